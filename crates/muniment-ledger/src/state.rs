@@ -204,12 +204,6 @@ impl LedgerState {
         &self.exchanges
     }
 
-    /// How many bureaus are registered.
-    #[must_use]
-    pub const fn bureau_count(&self) -> usize {
-        self.bureaus
-    }
-
     /// The bureau for which a key may sign admissions at `now`; `None` if it is unknown, retired, expired or
     /// revoked.
     #[must_use]

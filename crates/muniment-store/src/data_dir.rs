@@ -65,13 +65,7 @@ impl DataDir {
     pub fn open(disk: Arc<dyn Disk>, path: &Path, identity: &Identity) -> Result<Self, OpenError> {
         disk.create_dir_all(path).at("create", path)?;
         sync_ancestors(&*disk, path)?;
-        let lock_path = path.join("LOCK");
-        let lock = match disk.lock(&lock_path) {
-            Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
-                return Err(OpenError::Locked { path: lock_path });
-            }
-            other => other.at("lock", &lock_path)?,
-        };
+        let lock = lock_data_dir(&*disk, path)?;
         let mut repairs = Vec::new();
         for name in [DAMAGED, INCOMING, REPAIR, PLACING] {
             repairs.extend(move_aside_non_directory(&*disk, &path.join(name))?);
@@ -255,6 +249,14 @@ impl DataDir {
     /// [`StorageError::Full`] with the available and the needed bytes.
     pub fn ensure_space(&self, bytes: u64) -> Result<(), StorageError> {
         ensure_space(&*self.disk, &self.path, bytes)
+    }
+}
+
+pub(crate) fn lock_data_dir(disk: &dyn Disk, data_dir: &Path) -> Result<Box<dyn DiskLock>, OpenError> {
+    let path = data_dir.join("LOCK");
+    match disk.lock(&path) {
+        Err(error) if error.kind() == io::ErrorKind::WouldBlock => Err(OpenError::Locked { path }),
+        other => Ok(other.at("lock", &path)?),
     }
 }
 

@@ -2,16 +2,10 @@
 
 use muniment_core::{Reason, RecordError, record};
 
-/// A varint of at most two bytes, minimal.
-fn varint(value: usize) -> Vec<u8> {
-    let value = u16::try_from(value).expect("values here are small");
-    let [high, low] = (value << 1).to_be_bytes();
-    assert!(high < 0x80, "values here are below 2^14");
-    if high == 0 { vec![low >> 1] } else { vec![0x80 | low >> 1, high] }
-}
-
-fn delimited(number: usize, content: &[u8]) -> Vec<u8> {
-    [varint(number << 3 | 2), varint(content.len()), content.to_vec()].concat()
+fn delimited(number: u32, content: &[u8]) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    prost::encoding::bytes::encode(number, &content.to_vec(), &mut bytes);
+    bytes
 }
 
 /// The fields of a small valid record, in order: an access with two references.

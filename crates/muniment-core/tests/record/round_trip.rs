@@ -27,16 +27,7 @@ fn an_example_of_every_kind_round_trips() {
 }
 
 fn take_varint(bytes: &mut &[u8]) -> usize {
-    let mut value = 0;
-    for shift in (0..).step_by(7) {
-        let (byte, rest) = bytes.split_first().expect("a varint ends");
-        *bytes = rest;
-        value |= usize::from(byte & 0x7f) << shift;
-        if *byte < 0x80 {
-            break;
-        }
-    }
-    value
+    prost::decode_length_delimiter(bytes).expect("a varint")
 }
 
 /// Numbers of a message's fields in the order of its bytes, and the content of the last one.

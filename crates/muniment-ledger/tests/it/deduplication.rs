@@ -146,10 +146,7 @@ fn a_refused_decision_stays_refused_when_its_signed_bytes_are_resent() {
     let (first, second) = (scene.id(), scene.id());
     let key = admission_key(HEFEI);
     let both = scene.part(&key, &[(first, &records[..2]), (second, &records[2..])]);
-    let resend = |scene: &mut Scene| match scene.apply(std::slice::from_ref(&both)).parts.remove(0) {
-        muniment_ledger::PartOutcome::Admission(admission) => describe_all(&admission.outcomes),
-        other => panic!("{other:?}"),
-    };
+    let resend = |scene: &mut Scene| describe_all(&scene.outcomes_of(both.clone()));
     let refused = "DECISION_REFUSED authorisation_granted.data_sets";
     assert_eq!(resend(&mut scene), [refused, "leaf A01", refused]);
     scene.append(HEFEI, published(DATA_SET));

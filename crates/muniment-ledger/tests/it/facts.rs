@@ -444,8 +444,7 @@ fn an_exchange_id_used_again_with_other_content_on_one_side_is_flagged() {
         scene.now += later;
         let mut body = access("exchange 1", authorisation);
         change(&mut body);
-        let record = scene.record(BOZHOU, body);
-        describe(&scene.submit(BOZHOU, &[record]).remove(0))
+        describe(&scene.outcome(BOZHOU, body))
     };
     assert_eq!(report(&|_| (), 0), "leaf");
     assert_eq!(report(&|_| (), 0), "leaf S04", "the same once more under another id");

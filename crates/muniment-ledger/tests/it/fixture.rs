@@ -143,17 +143,24 @@ impl Scene {
     /// Submits records of a bureau under an id, as one entry.
     pub(crate) fn submit_as(&mut self, bureau: u32, id: RequestId, records: &[Record]) -> Vec<Outcome> {
         let part = self.part(&admission_key(bureau), &[(id, records)]);
-        let mut applied = self.apply(&[part]);
-        match applied.parts.remove(0) {
+        self.outcomes_of(part)
+    }
+
+    /// Applies an entry of one admission.
+    pub(crate) fn outcomes_of(&mut self, part: Vec<u8>) -> Vec<Outcome> {
+        match self.apply(&[part]).parts.remove(0) {
             PartOutcome::Admission(admission) => admission.outcomes,
             other => panic!("an admission went in: {other:?}"),
         }
     }
 
+    pub(crate) fn outcome(&mut self, bureau: u32, body: impl Into<BodyOf>) -> Outcome {
+        self.submit(bureau, &[self.record(bureau, body)]).remove(0)
+    }
+
     /// Submits one record, checks that it is appended without flags, and returns its leaf.
     pub(crate) fn append(&mut self, bureau: u32, body: impl Into<BodyOf>) -> LeafIndex {
-        let record = self.record(bureau, body);
-        match self.submit(bureau, &[record]).remove(0) {
+        match self.outcome(bureau, body) {
             Outcome::Appended { leaf, verdict: Verdict::NONE, reused_request_id: false } => leaf,
             other => panic!("expected a leaf without flags: {other:?}"),
         }
@@ -195,10 +202,7 @@ impl Scene {
     pub(crate) fn signed_by(&mut self, key: &SigningKey, record: Record) -> String {
         let id = self.id();
         let part = self.part(key, &[(id, &[record])]);
-        match self.apply(&[part]).parts.remove(0) {
-            PartOutcome::Admission(admission) => describe(&admission.outcomes[0]),
-            other => panic!("an admission went in: {other:?}"),
-        }
+        describe(&self.outcomes_of(part)[0])
     }
 
     /// An admission of submissions, signed.
@@ -300,9 +304,7 @@ pub(crate) type TestStep = (&'static str, u32, BodyOf, &'static str);
 /// Submits each body in turn and checks its outcome.
 pub(crate) fn check(scene: &mut Scene, steps: Vec<TestStep>) {
     for (name, bureau, body, expected) in steps {
-        let record = scene.record(bureau, body);
-        let outcome = scene.submit(bureau, &[record]).remove(0);
-        assert_eq!(describe(&outcome), expected, "{name}");
+        assert_eq!(describe(&scene.outcome(bureau, body)), expected, "{name}");
     }
 }
 

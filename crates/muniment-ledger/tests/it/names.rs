@@ -120,8 +120,7 @@ fn every_decision_in_a_founder_s_name_is_that_founder_s_alone() {
             for name in NAMES {
                 let Some((body, is_new)) = decision(row.kind, name) else { continue };
                 let mut scene = scene.clone();
-                let record = scene.record(submitter, body);
-                let outcome = describe(&scene.submit(submitter, &[record])[0]);
+                let outcome = describe(&scene.outcome(submitter, body));
                 let may = name == own && (is_new || submitter == HEFEI);
                 assert_eq!(outcome == "leaf", may, "{} in the name of {name} by {own}: {outcome}", row.name);
             }

@@ -57,11 +57,6 @@ fn flags(scene: &mut Scene, bureau: u32, body: impl Into<BodyOf>) -> String {
     flags_of(scene, record)
 }
 
-fn outcome(scene: &mut Scene, bureau: u32, body: impl Into<BodyOf>) -> Outcome {
-    let record = scene.record(bureau, body);
-    scene.submit(bureau, &[record]).remove(0)
-}
-
 fn owner(scene: &Scene, name: &str) -> Option<u32> {
     let restored = Ledger::restore(&scene.founding, &scene.dump()).unwrap();
     assert_eq!(restored.state().names().owner(name), scene.ledger.state().names().owner(name), "restored");
@@ -122,11 +117,8 @@ fn a_bureau_s_names_are_one_party_in_decisions_from_version_3() {
             Some(terms(hefei[0], bozhou[1])),
             v1::CataloguePublished { version: 2, ..entry(DATA_SET, hefei[1]) },
         );
-        let again = outcome(
-            &mut scene.clone(),
-            HEFEI,
-            v1::LicenceIssued { issuer: other.clone(), ..licence.clone() },
-        );
+        let again =
+            scene.clone().outcome(HEFEI, v1::LicenceIssued { issuer: other.clone(), ..licence.clone() });
         assert_eq!(describe(&again) == "leaf", rules == 2, "one licence is issued once");
         let decisions: [(u32, BodyOf); 7] = [
             (BOZHOU, applied(&[OTHER_DATA_SET, DATA_SET]).into()),
@@ -141,7 +133,7 @@ fn a_bureau_s_names_are_one_party_in_decisions_from_version_3() {
             ),
         ];
         for (position, (bureau, body)) in decisions.into_iter().enumerate() {
-            let described = describe(&outcome(&mut scene, bureau, body));
+            let described = describe(&scene.outcome(bureau, body));
             assert_eq!(described == "leaf", rules == 3, "decision {position}, version {rules}: {described}");
         }
     }
@@ -181,10 +173,7 @@ fn an_owner_alone_acts_in_a_name_takes_over_its_objects_and_reads_its_records() 
         let licence = v1::LicenceIssued { issuer: name.to_owned(), ..issued(Some(Period::default()), false) };
         let published = entry(&format!("dataset:of-{name}"), name);
         for body in [BodyOf::from(published), applied.into(), licence.into(), terms(CLINIC, name).into()] {
-            assert!(
-                describe(&outcome(&mut scene, WUHU, body.0.clone())).starts_with("DECISION_REFUSED"),
-                "{name}"
-            );
+            assert!(describe(&scene.outcome(WUHU, body.0.clone())).starts_with("DECISION_REFUSED"), "{name}");
             scene.append(HEFEI, body);
         }
     }
@@ -196,7 +185,7 @@ fn an_owner_alone_acts_in_a_name_takes_over_its_objects_and_reads_its_records() 
     for consumer in [NAMES[0][0], "org:hefei-gas"] {
         assert_eq!(flags(&mut scene, HEFEI, read(own, CLINIC, consumer)), "A07", "owning is not being");
     }
-    assert!(describe(&outcome(&mut scene, WUHU, revocation(leaf))).starts_with("DECISION_REFUSED"));
+    assert!(describe(&scene.outcome(WUHU, revocation(leaf))).starts_with("DECISION_REFUSED"));
     scene.append(HEFEI, revocation(leaf));
 
     scene.agree(list(HEFEI, 2, &["org:hefei-*"]));
@@ -220,7 +209,7 @@ fn a_list_that_is_invalid_or_overlaps_is_refused_with_the_value_and_a_remedy() {
         ("clinic", "write scheme:value"),
         ("org:*a", "only at the end"),
     ] {
-        let Outcome::Rejected(rejection) = outcome(&mut scene, WUHU, list(WUHU, 1, &[code])) else {
+        let Outcome::Rejected(rejection) = scene.outcome(WUHU, list(WUHU, 1, &[code])) else {
             panic!("{code}")
         };
         assert!(
@@ -262,29 +251,21 @@ fn a_suspended_bureau_s_names_and_list_can_move_to_a_successor() {
     scene.append(WUHU, entry(OTHER_DATA_SET, CLINIC));
     let leaf = scene.append(WUHU, terms(wuhu[1], CONSUMER));
     let inherited = list(HEFEI, 1, &[wuhu[0], wuhu[1], "org:wuhu-port"]);
-    assert_eq!(describe(&outcome(&mut scene, HEFEI, inherited.clone())), REFUSED);
+    assert_eq!(describe(&scene.outcome(HEFEI, inherited.clone())), REFUSED);
     let held = Holding { data_sets: 2, authorisations: 1, ..Holding::default() };
     let (state, now) = (scene.ledger.view(), UnixMillis(scene.now));
     assert_eq!(Holding::of_bureau(&state, BureauNumber(WUHU), now), (held, [CLINIC].into()));
 
     scene.agree(suspension(WUHU));
-    assert!(describe(&outcome(&mut scene, HEFEI, revocation(leaf))).starts_with("DECISION_REFUSED"));
+    assert!(describe(&scene.outcome(HEFEI, revocation(leaf))).starts_with("DECISION_REFUSED"));
     scene.agree(inherited);
     scene.agree(list(WUHU, 2, &["org:wuhu-*"]));
     assert_eq!(
         [wuhu[0], "org:wuhu-port", "org:wuhu-gas"].map(|name| owner(&scene, name)),
         [HEFEI, HEFEI, WUHU].map(Some)
     );
-    assert_eq!(
-        describe(&outcome(&mut scene, BOZHOU, list(BOZHOU, 1, &[wuhu[0]]))),
-        REFUSED,
-        "it has a successor"
-    );
-    assert_eq!(
-        describe(&outcome(&mut scene, BOZHOU, list(WUHU, 3, &[CLINIC]))),
-        REFUSED,
-        "it can gain nothing"
-    );
+    assert_eq!(describe(&scene.outcome(BOZHOU, list(BOZHOU, 1, &[wuhu[0]]))), REFUSED, "it has a successor");
+    assert_eq!(describe(&scene.outcome(BOZHOU, list(WUHU, 3, &[CLINIC]))), REFUSED, "it can gain nothing");
     assert_eq!(flags(&mut scene, BOZHOU, read(leaf, wuhu[1], CONSUMER)), "");
     scene.now += 1;
     scene.append(HEFEI, revocation(leaf));
@@ -303,7 +284,7 @@ fn only_lists_that_were_adopted_under_version_3_count() {
     }
     scene.agree(v1::RuleSetAdopted { rules: 3 });
     assert_eq!(owner(&scene, CLINIC), None);
-    assert_eq!(describe(&outcome(&mut scene, HEFEI, list(HEFEI, 2, &[NAMES[2][0]]))), REFUSED);
+    assert_eq!(describe(&scene.outcome(HEFEI, list(HEFEI, 2, &[NAMES[2][0]]))), REFUSED);
     scene.agree(list(HEFEI, 2, &[CLINIC]));
     assert_eq!(owner(&scene, CLINIC), Some(HEFEI));
 }

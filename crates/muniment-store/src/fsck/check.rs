@@ -11,7 +11,7 @@ use super::frames::Frames;
 use super::leaf_check::LeafCheck;
 use super::leaves::{Leaves, lengths};
 use super::report::Report;
-use crate::data_dir::OpenError;
+use crate::data_dir::{OpenError, lock_data_dir};
 use crate::disk::Disk;
 use crate::duplicated::{RESTORED_FROM_COPY, copy_of, describe_damage, has_damaged_copy};
 use crate::error::{At, StorageError};
@@ -42,13 +42,7 @@ pub fn fsck(disk: &Arc<dyn Disk>, data_dir: &Path, leaf_check: LeafCheck<'_>) ->
     if !was_written && !entries.iter().any(|entry| entry.name.starts_with(IDENTITY_FILE)) {
         return Err(OpenError::NoDataDir { path: data_dir.to_owned() });
     }
-    let lock_path = data_dir.join("LOCK");
-    let _lock = match disk.lock(&lock_path) {
-        Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
-            return Err(OpenError::Locked { path: lock_path });
-        }
-        other => other.at("lock", &lock_path)?,
-    };
+    let _lock = lock_data_dir(&**disk, data_dir)?;
     let mut report = Report::default();
     let Some(identity) = load_identity(&**disk, data_dir, &mut report)? else { return Ok(report) };
     let (ledger_dir, raft_dir) = (data_dir.join("ledger"), data_dir.join("raft"));

@@ -1,7 +1,7 @@
 //! `fsck` finds damage in the evidence files and reports its file and offset.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use muniment_core::admission::{GroupRoots, KeptAdmission};
@@ -9,9 +9,11 @@ use muniment_core::{Suite, TreeSize};
 use muniment_store::disk::Disk;
 use muniment_store::fsck::{Finding, Report, fsck};
 use muniment_store::raft_log::{self, Frame, Options};
-use muniment_store::{DataDir, FileDisk, OpenError, ledger};
+use muniment_store::{FileDisk, OpenError};
 
-use crate::support::{append, batch, check_all, check_leaves, identity, purged, recovery_point};
+use crate::support::{
+    append, batch, check_all, check_leaves, data_dir, files_below, open_ledger, purged, recovery_point,
+};
 
 const SUITE: Suite = Suite::Blake3;
 
@@ -25,9 +27,9 @@ fn try_check(dir: &Path) -> Result<Report, OpenError> {
 }
 
 /// A data directory with 23 batches, and a 24th beyond the recovery point if `unsynced`.
-fn data_dir(unsynced: bool) -> tempfile::TempDir {
+fn filled_dir(unsynced: bool) -> tempfile::TempDir {
     let dir = tempfile::tempdir().unwrap();
-    let data = DataDir::open(Arc::new(FileDisk), dir.path(), &identity(SUITE)).unwrap();
+    let data = data_dir(dir.path());
     let (mut log, ..) = raft_log::open(
         data.disk(),
         &data.raft_dir(),
@@ -36,7 +38,7 @@ fn data_dir(unsynced: bool) -> tempfile::TempDir {
     .unwrap();
     log.write_group(&[Frame::Vote(b"vote"), purged(23)]).unwrap();
     log.sync().unwrap();
-    let mut opened = ledger::open(data.disk(), &data.ledger_dir(), data.identity()).unwrap();
+    let mut opened = open_ledger(&data).unwrap();
     for number in 1..=23 {
         append(&mut opened.writer, &batch(SUITE, number, number % 5)).unwrap();
         opened.checkpoints.append(TreeSize(number), b"note").unwrap();
@@ -46,19 +48,6 @@ fn data_dir(unsynced: bool) -> tempfile::TempDir {
         append(&mut opened.writer, &batch(SUITE, 24, 4)).unwrap();
     }
     dir
-}
-
-fn files_below(dir: &Path) -> Vec<PathBuf> {
-    let mut files = Vec::new();
-    let mut pending = vec![dir.to_owned()];
-    while let Some(path) = pending.pop() {
-        for entry in fs::read_dir(path).unwrap() {
-            let path = entry.unwrap().path();
-            if path.is_dir() { pending.push(path) } else { files.push(path) }
-        }
-    }
-    files.sort();
-    files
 }
 
 /// Flips bits of one byte, checks, and puts the byte back.
@@ -74,7 +63,7 @@ fn findings_of_flip(data: &Path, file: &Path, at: usize, mask: u8) -> Vec<Findin
 
 #[test]
 fn a_sound_directory_is_sound_and_bytes_beyond_the_recovery_point_are_no_damage() {
-    let dir = data_dir(true);
+    let dir = filled_dir(true);
     let report = check(dir.path());
     assert_eq!(report.findings, []);
     assert!(report.notes.iter().any(|note| note.contains("beyond the recovery point")), "{:?}", report.notes);
@@ -86,7 +75,7 @@ fn a_sound_directory_is_sound_and_bytes_beyond_the_recovery_point_are_no_damage(
 #[test]
 #[expect(clippy::print_stdout, reason = "a random test prints its seed")]
 fn any_byte_changed_in_an_evidence_file_is_found_in_its_file_and_row() {
-    let dir = data_dir(false);
+    let dir = filled_dir(false);
     let ledger = dir.path().join("ledger");
     let mut seed: u64 = 0x5eed_0001;
     println!("seed {seed:#x}");
@@ -134,8 +123,8 @@ fn any_byte_changed_in_an_evidence_file_is_found_in_its_file_and_row() {
 #[test]
 fn an_address_row_with_the_digest_of_another_record_is_found() {
     let dir = tempfile::tempdir().unwrap();
-    let data = DataDir::open(Arc::new(FileDisk), dir.path(), &identity(SUITE)).unwrap();
-    let mut opened = ledger::open(data.disk(), &data.ledger_dir(), data.identity()).unwrap();
+    let data = data_dir(dir.path());
+    let mut opened = open_ledger(&data).unwrap();
     let mut wrong = batch(SUITE, 1, 4);
     wrong.digests.swap(1, 2);
     append(&mut opened.writer, &wrong).unwrap();
@@ -151,8 +140,8 @@ fn an_address_row_with_the_digest_of_another_record_is_found() {
 #[test]
 fn an_admission_with_the_group_roots_of_other_records_is_found() {
     let dir = tempfile::tempdir().unwrap();
-    let data = DataDir::open(Arc::new(FileDisk), dir.path(), &identity(SUITE)).unwrap();
-    let mut opened = ledger::open(data.disk(), &data.ledger_dir(), data.identity()).unwrap();
+    let data = data_dir(dir.path());
+    let mut opened = open_ledger(&data).unwrap();
     for (number, is_wrong) in [(1, false), (2, true)] {
         let mut batch = batch(SUITE, number, 40);
         if let KeptAdmission::Admission { groups, .. } = &mut batch.kept
@@ -172,7 +161,7 @@ fn an_admission_with_the_group_roots_of_other_records_is_found() {
 
 #[test]
 fn removed_swapped_and_cut_files_are_found() {
-    let dir = data_dir(false);
+    let dir = filled_dir(false);
     for name in ["stubs/0000", "records/3y/00000000", "admissions/00000000", "addresses/0000", "tree/01/0000"]
     {
         let path = dir.path().join("ledger").join(name);
@@ -198,15 +187,15 @@ fn removed_swapped_and_cut_files_are_found() {
 
 #[test]
 fn a_directory_in_use_is_not_checked() {
-    let dir = data_dir(false);
-    let _open = DataDir::open(Arc::new(FileDisk), dir.path(), &identity(SUITE)).unwrap();
+    let dir = filled_dir(false);
+    let _open = data_dir(dir.path());
     assert!(matches!(try_check(dir.path()), Err(OpenError::Locked { .. })));
 }
 
 /// The remaining log is valid in itself, and nothing in it shows that there was more.
 #[test]
 fn a_log_that_lost_its_end_is_found() {
-    let dir = data_dir(false);
+    let dir = filled_dir(false);
     let path = dir.path().join("raft/0000000000000001.log");
     let mut log = fs::read(&path).unwrap();
     log[32..].fill(0);
@@ -221,10 +210,10 @@ fn a_log_that_lost_its_end_is_found() {
 /// An empty or outdated ledger is valid in itself, so only the log reveals the gap.
 #[test]
 fn evidence_files_that_end_before_the_log_begins_are_found() {
-    let dir = data_dir(false);
+    let dir = filled_dir(false);
     fs::remove_dir_all(dir.path().join("ledger")).unwrap();
-    let data = DataDir::open(Arc::new(FileDisk), dir.path(), &identity(SUITE)).unwrap();
-    drop(ledger::open(data.disk(), &data.ledger_dir(), data.identity()).unwrap());
+    let data = data_dir(dir.path());
+    drop(open_ledger(&data).unwrap());
     drop(data);
     let findings = check(dir.path()).findings;
     assert!(matches!(&findings[..], [found] if found.file == "ledger/CURRENT"), "{findings:?}");

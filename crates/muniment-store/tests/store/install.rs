@@ -3,28 +3,21 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::Path;
-use std::sync::Arc;
 
 use muniment_core::leaf::OpenLeaf;
-use muniment_core::{BureauNumber, Hash, LeafIndex, NodeId, Suite, TreeSize};
+use muniment_core::{BureauNumber, Hash, LeafIndex, Suite, TreeSize};
 use muniment_store::fsck::CheckLeaf;
 use muniment_store::install::install;
 use muniment_store::manifest::{DirectorySource, FileSource, Manifest};
-use muniment_store::{DataDir, FileDisk, Identity, StorageError, ledger};
+use muniment_store::{DataDir, FileDisk, Identity, StorageError};
 
-use crate::support::{append, batch, check_leaves, identity, recovery_point, signer, state_after};
+use crate::support::{append, batch, check_leaves, node, open_ledger, recovery_point, signer, state_after};
 
 const SUITE: Suite = Suite::Blake3;
 
-fn node(dir: &Path, number: u64) -> DataDir {
-    let identity = Identity { node_id: NodeId(number), ..identity(SUITE) };
-    DataDir::open(Arc::new(FileDisk), dir, &identity).unwrap()
-}
-
 /// Appends batches and writes a recovery point with a dump. Returns the size and root.
 fn fill(data: &DataDir, batches: u64) -> (TreeSize, Hash) {
-    let mut opened = ledger::open(data.disk(), &data.ledger_dir(), data.identity()).unwrap();
+    let mut opened = open_ledger(data).unwrap();
     for number in 1..=batches {
         append(&mut opened.writer, &batch(SUITE, number, 3)).unwrap();
     }
@@ -78,7 +71,7 @@ fn only_a_peers_newer_bytes_are_installed_and_local_checkpoints_stay() {
         requests.iter().all(|(name, offset)| *offset == local_lengths[name]),
         "only what lies beyond: {requests:?}, {local_lengths:?}"
     );
-    let opened = ledger::open(our_node.disk(), &our_node.ledger_dir(), our_node.identity()).unwrap();
+    let opened = open_ledger(&our_node).unwrap();
     assert_eq!(opened.view.tree_head(), head);
     assert_eq!(opened.state.unwrap().state, state_after(9));
     assert_eq!(opened.checkpoints.latest().unwrap(), Some((TreeSize(2), b"own note".to_vec())));
@@ -99,7 +92,7 @@ fn no_damaged_file_and_no_other_root_is_installed() {
     let source = DirectorySource::new(their_node.disk(), &their_node.ledger_dir());
     let error = install(&our_node, &manifest, (head.0, Hash([0; 32])), &source, &check_leaves).unwrap_err();
     assert!(matches!(error, StorageError::Refused { .. }), "{error}");
-    let opened = ledger::open(our_node.disk(), &our_node.ledger_dir(), our_node.identity()).unwrap();
+    let opened = open_ledger(&our_node).unwrap();
     assert_eq!(opened.view.tree_head(), before, "the own files are untouched");
 }
 
@@ -169,7 +162,7 @@ fn records_signed_by_someone_other_than_their_submitter_are_not_installed() {
         error.contains("admissions/") && error.contains(&format!("stranger signed for leaf {first}")),
         "{error}"
     );
-    let opened = ledger::open(our_node.disk(), &our_node.ledger_dir(), our_node.identity()).unwrap();
+    let opened = open_ledger(&our_node).unwrap();
     assert_eq!(opened.view.tree_head(), before, "the own files are untouched");
     install(&our_node, &manifest, head, &source, &SignedBy(signer())).unwrap();
 }

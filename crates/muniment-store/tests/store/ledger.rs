@@ -9,27 +9,21 @@ use muniment_core::digest::record_digest;
 use muniment_core::{Hash, LeafIndex, RetentionClass, Suite, Tree, TreeSize, tree};
 use muniment_store::disk::Disk;
 use muniment_store::fsck::Finding;
-use muniment_store::{DataDir, FileDisk, StorageError, ledger};
+use muniment_store::{StorageError, ledger};
 
 use crate::faulty::FaultyDisk;
-use crate::support::{append, batch, batch_of, check_all, identity, meta, open, recovery_point, state_after};
+use crate::support::{
+    append, batch, batch_of, check_all, data_dir, files_below, identity, meta, open, recovery_point,
+    state_after,
+};
 
 /// Content of every common evidence file below a ledger directory.
 fn common_files(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut files = BTreeMap::new();
-    let mut pending = vec![dir.to_owned()];
-    while let Some(path) = pending.pop() {
-        for entry in fs::read_dir(path).unwrap() {
-            let path = entry.unwrap().path();
-            let relative = path.strip_prefix(dir).unwrap().to_owned();
-            if path.is_dir() {
-                pending.push(path);
-            } else if !["world", "CURRENT", "CURRENT.copy", "checkpoints"]
-                .iter()
-                .any(|own| relative.starts_with(own))
-            {
-                files.insert(relative, fs::read(&path).unwrap());
-            }
+    for path in files_below(dir) {
+        let relative = path.strip_prefix(dir).unwrap();
+        if !["world", "CURRENT", "CURRENT.copy", "checkpoints"].iter().any(|own| relative.starts_with(own)) {
+            files.insert(relative.to_owned(), fs::read(&path).unwrap());
         }
     }
     files
@@ -104,8 +98,7 @@ fn a_recovery_point_never_goes_back() {
 #[test]
 fn records_continue_in_a_second_segment_and_pass_replay_and_fsck() {
     let dir = tempfile::tempdir().unwrap();
-    let identity = crate::support::identity(Suite::Blake3);
-    let data = DataDir::open(Arc::new(FileDisk), dir.path(), &identity).unwrap();
+    let data = data_dir(dir.path());
     // 1,040 records of 64 KiB: more than 64 MiB.
     let large = |number| batch_of(Suite::Blake3, number, 16, |_| (64 * 1024, RetentionClass::TenYears));
     let mut opened = open(&data.ledger_dir(), Suite::Blake3);

@@ -2,13 +2,14 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use muniment_core::Suite;
 use muniment_store::ledger::{CheckpointAges, OpenLedger};
-use muniment_store::{DataDir, FileDisk, SideFile, ledger};
+use muniment_store::{DataDir, SideFile};
 
-use crate::support::{append, batch, check_all, identity, meta, recovery_point, state_after};
+use crate::support::{
+    append, batch, check_all, data_dir, flip, meta, open_ledger, recovery_point, state_after,
+};
 
 const SUITE: Suite = Suite::Blake3;
 /// Batches applied, with a checkpoint each.
@@ -20,7 +21,7 @@ const SIDE_FILES: [(SideFile, &[u8]); 2] =
 
 /// Opens the ledger and replays the batches after its state dump.
 fn open(data: &DataDir) -> OpenLedger {
-    let mut opened = ledger::open(data.disk(), &data.ledger_dir(), data.identity()).unwrap();
+    let mut opened = open_ledger(data).unwrap();
     let dumped = opened.state.as_ref().map(|dumped| (dumped.reference.position.log_index.0, &dumped.state));
     if let Some((number, state)) = dumped {
         assert_eq!(*state, state_after(number));
@@ -38,7 +39,7 @@ fn build(dir: &Path) {
     for (file, content) in SIDE_FILES {
         data.store(file, content).unwrap();
     }
-    let mut opened = ledger::open(data.disk(), &data.ledger_dir(), data.identity()).unwrap();
+    let mut opened = open_ledger(&data).unwrap();
     opened.checkpoints.set_ages(CheckpointAges { all_s: 5, minute_s: 1, minutes_s: 10, hour_s: 10 });
     for number in 1..=BATCHES {
         append(&mut opened.writer, &batch(SUITE, number, 2)).unwrap();
@@ -56,10 +57,8 @@ fn build(dir: &Path) {
 fn copy_dir(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
     for entry in fs::read_dir(from).unwrap() {
-        let (path, target) = {
-            let entry = entry.unwrap();
-            (entry.path(), to.join(entry.file_name()))
-        };
+        let entry = entry.unwrap();
+        let (path, target) = (entry.path(), to.join(entry.file_name()));
         if path.is_dir() { copy_dir(&path, &target) } else { fs::copy(path, target).map(|_| ()).unwrap() }
     }
 }
@@ -94,17 +93,8 @@ const DAMAGES: [Damage; 4] = [
         let bytes = fs::read(path).unwrap();
         fs::write(path, &bytes[..bytes.len() / 2]).unwrap();
     }),
-    ("with a changed byte", |path| {
-        let mut bytes = fs::read(path).unwrap();
-        let at = bytes.len() / 2;
-        bytes[at] ^= 0x10;
-        fs::write(path, bytes).unwrap();
-    }),
+    ("with a changed byte", |path| flip(path, fs::read(path).unwrap().len() / 2)),
 ];
-
-fn data_dir(dir: &Path) -> DataDir {
-    DataDir::open(Arc::new(FileDisk), dir, &identity(SUITE)).unwrap()
-}
 
 #[test]
 fn a_start_recovers_from_damage_in_any_local_file() {
@@ -144,7 +134,7 @@ fn a_start_recovers_from_damage_in_any_local_file() {
             let findings = check_all(dir.path()).findings;
             assert_eq!(findings.is_empty(), !name.ends_with(&snapshot_suffix), "{name} {what}: {findings:?}");
             let data = data_dir(dir.path());
-            let again = ledger::open(data.disk(), &data.ledger_dir(), data.identity()).unwrap();
+            let again = open_ledger(&data).unwrap();
             assert_eq!((data.repairs(), again.view.repairs()), (&[][..], &[][..]), "{name} {what}");
             assert_eq!(again.checkpoints.latest().unwrap().unwrap(), (size, b"the next note".to_vec()));
         }
@@ -206,6 +196,6 @@ fn a_file_in_the_place_of_a_directory_is_put_aside() {
     fs::remove_file(&stubs).unwrap();
     std::os::unix::fs::symlink("/nowhere", &stubs).unwrap();
     let data = data_dir(built.path());
-    let error = ledger::open(data.disk(), &data.ledger_dir(), data.identity()).unwrap_err();
+    let error = open_ledger(&data).unwrap_err();
     assert!(error.to_string().contains("it has 0 bytes"), "{error}");
 }

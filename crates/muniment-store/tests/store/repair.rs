@@ -5,16 +5,19 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use muniment_core::{NodeId, Stub, Suite, TreeSize};
+use muniment_core::{Stub, Suite, TreeSize};
 use muniment_store::fsck::{Finding, check_file, newest_files};
 use muniment_store::ledger::LedgerFile;
 use muniment_store::manifest::{DirectorySource, FileSource as _};
 use muniment_store::repair::{Checked, Repair, VerifiedRepair};
-use muniment_store::{DataDir, FileDisk, Identity, StorageError, ledger};
+use muniment_store::{DataDir, FileDisk, StorageError, ledger};
 use tempfile::TempDir;
 
 use crate::faulty::FaultyDisk;
-use crate::support::{Batch, append, batch, check_all, check_leaves, identity, recovery_point};
+use crate::support::{
+    Batch, append, batch, check_all, check_leaves, files_below, flip, identity, node, open_ledger,
+    recovery_point,
+};
 
 const SUITE: Suite = Suite::Blake3;
 
@@ -34,9 +37,8 @@ fn pair() -> Pair {
 fn pair_of(change: impl Fn(&mut Batch)) -> Pair {
     let (ours, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let open = |dir: &Path, number: u64| {
-        let identity = Identity { node_id: NodeId(number), ..identity(SUITE) };
-        let data = DataDir::open(Arc::new(FileDisk), dir, &identity).unwrap();
-        let mut opened = ledger::open(data.disk(), &data.ledger_dir(), data.identity()).unwrap();
+        let data = node(dir, number);
+        let mut opened = open_ledger(&data).unwrap();
         for batch_number in 1..=9 {
             let mut next = batch(SUITE, batch_number, 3);
             if batch_number == 8 && number == 2 {
@@ -61,19 +63,9 @@ impl Pair {
 
     /// The files that must be identical on both nodes.
     fn names(&self) -> Vec<String> {
-        let mut names = Vec::new();
-        let mut pending = vec![PathBuf::new()];
         let ledger = self.theirs.path().join("ledger");
-        while let Some(dir) = pending.pop() {
-            for entry in fs::read_dir(ledger.join(&dir)).unwrap() {
-                let name = dir.join(entry.unwrap().file_name());
-                if ledger.join(&name).is_dir() {
-                    pending.push(name);
-                } else {
-                    names.push(name.to_str().unwrap().to_owned());
-                }
-            }
-        }
+        let name = |path: PathBuf| path.strip_prefix(&ledger).unwrap().display().to_string();
+        let mut names: Vec<_> = files_below(&ledger).into_iter().map(name).collect();
         names.retain(|name| {
             name.contains('/') && !name.starts_with("world/") && !name.starts_with("checkpoints/")
         });
@@ -174,12 +166,6 @@ impl Pair {
         drop(node);
         check_all(ours.path()).is_sound()
     }
-}
-
-fn flip(path: &Path, at: usize) {
-    let mut bytes = fs::read(path).unwrap();
-    bytes[at] ^= 0x10;
-    fs::write(path, bytes).unwrap();
 }
 
 #[test]
@@ -413,7 +399,7 @@ fn a_crash_between_the_two_renames_leaves_a_missing_file_that_is_repaired_again(
     let original = fs::read(&path).unwrap();
     fs::create_dir_all(pair.ours.path().join("damaged/0001/stubs")).unwrap();
     fs::rename(&path, pair.ours.path().join("damaged/0001/stubs/0000")).unwrap();
-    let error = ledger::open(pair.node.disk(), &pair.node.ledger_dir(), pair.node.identity()).unwrap_err();
+    let error = open_ledger(&pair.node).unwrap_err();
     assert!(matches!(error, StorageError::Corrupt { .. }), "{error}");
     let closed =
         ledger::open_closed(pair.node.disk(), &pair.node.ledger_dir(), pair.node.identity()).unwrap();
@@ -520,7 +506,7 @@ fn checking_the_newest_files_finds_a_flipped_byte_in_any_of_them() {
 #[test]
 fn what_a_read_finds_damaged_is_not_read_again_before_it_is_repaired() {
     let pair = pair();
-    let opened = ledger::open(pair.node.disk(), &pair.node.ledger_dir(), pair.node.identity()).unwrap();
+    let opened = open_ledger(&pair.node).unwrap();
     let view = opened.view;
     let leaf = muniment_core::LeafIndex(5);
     assert!(view.stub(leaf).is_ok() && !view.is_damaged());
@@ -574,7 +560,7 @@ fn what_a_repair_reads_does_not_grow_with_the_ledger() {
     disk.set_available(u64::MAX);
     let grow = |numbers: std::ops::RangeInclusive<u64>| {
         let data = DataDir::open(Arc::new(disk.clone()), dir.path(), &identity(SUITE)).unwrap();
-        let mut opened = ledger::open(data.disk(), &data.ledger_dir(), data.identity()).unwrap();
+        let mut opened = open_ledger(&data).unwrap();
         let last = *numbers.end();
         append_segments(&mut opened.writer, numbers);
         recovery_point(&opened.writer, last, true).unwrap();

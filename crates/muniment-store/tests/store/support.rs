@@ -1,6 +1,7 @@
 //! A small deterministic ledger for the store's tests: records, admissions and stubs that belong together.
 
-use std::path::Path;
+use std::fs;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use muniment_core::admission::{Admission, GroupRoots, KeptAdmission, Submission};
@@ -18,7 +19,7 @@ use muniment_store::ledger::{
 };
 use muniment_store::manifest::Manifest;
 use muniment_store::raft_log::{self, Frame, Options};
-use muniment_store::{FileDisk, Identity};
+use muniment_store::{DataDir, FileDisk, Identity, StorageError};
 
 /// Checks a data directory. If the test made no Raft log, creates one that is purged up to the recovery
 /// point.
@@ -139,7 +140,7 @@ pub(crate) fn batch_of(
     Batch { kept, stubs, classes, blinds, records, digests }
 }
 
-pub(crate) fn append(writer: &mut Writer, batch: &Batch) -> Result<(), muniment_store::StorageError> {
+pub(crate) fn append(writer: &mut Writer, batch: &Batch) -> Result<(), StorageError> {
     let kept = batch.kept.encode();
     // An admission without leaves is not stored.
     let kept: &[&[u8]] = if batch.records.is_empty() { &[] } else { &[&kept] };
@@ -172,7 +173,7 @@ pub(crate) fn recovery_point(
     writer: &Writer,
     number: u64,
     dump: bool,
-) -> Result<RecoveryPoint, muniment_store::StorageError> {
+) -> Result<RecoveryPoint, StorageError> {
     let state = move |sink: &mut dyn FnMut(&[u8])| sink(&state_after(number));
     let dump = dump.then(|| Box::new(state) as ledger::StateDump);
     writer.prepare_recovery_point(meta(number), dump)?.run()
@@ -186,6 +187,36 @@ pub(crate) fn state_after(number: u64) -> Vec<u8> {
 pub(crate) fn open(dir: &Path, suite: Suite) -> OpenLedger {
     let disk: Arc<dyn Disk> = Arc::new(FileDisk);
     ledger::open(disk, dir, &identity(suite)).unwrap()
+}
+
+/// Opens the data directory of a node of a BLAKE3 ledger.
+pub(crate) fn node(dir: &Path, number: u64) -> DataDir {
+    let identity = Identity { node_id: NodeId(number), ..identity(Suite::Blake3) };
+    DataDir::open(Arc::new(FileDisk), dir, &identity).unwrap()
+}
+
+/// Opens the data directory of the node that [`identity`] describes.
+pub(crate) fn data_dir(dir: &Path) -> DataDir {
+    node(dir, 2)
+}
+
+pub(crate) fn open_ledger(data: &DataDir) -> Result<OpenLedger, StorageError> {
+    ledger::open(data.disk(), &data.ledger_dir(), data.identity())
+}
+
+pub(crate) fn files_below(dir: &Path) -> Vec<PathBuf> {
+    let paths = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
+    let mut files: Vec<_> =
+        paths.flat_map(|path| if path.is_dir() { files_below(&path) } else { vec![path] }).collect();
+    files.sort();
+    files
+}
+
+/// Changes one byte of a file. A second call restores it.
+pub(crate) fn flip(path: &Path, at: usize) {
+    let mut bytes = fs::read(path).unwrap();
+    bytes[at] ^= 0x10;
+    fs::write(path, bytes).unwrap();
 }
 
 /// A stand-in for the check of real records, which are opaque to the store.

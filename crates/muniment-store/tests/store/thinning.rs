@@ -3,7 +3,6 @@
 
 use std::fs;
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use muniment_core::checkpoint::{Checkpoint, CheckpointBody};
@@ -14,10 +13,10 @@ use muniment_store::install::install;
 use muniment_store::ledger::{CheckpointAges, LedgerFile, OpenLedger, Tier};
 use muniment_store::manifest::{DirectorySource, Manifest};
 use muniment_store::repair::{Checked, Repair};
-use muniment_store::{DataDir, FileDisk, ledger};
+use muniment_store::{DataDir, FileDisk};
 
 use crate::support::{
-    ORIGIN, append, batch, check_all, check_leaves, identity, meta, recovery_point, state_after,
+    ORIGIN, append, batch, check_all, check_leaves, data_dir, meta, open_ledger, recovery_point, state_after,
 };
 
 const SUITE: Suite = Suite::Blake3;
@@ -56,12 +55,8 @@ const HANDOVER: u64 = 333;
 /// The sizes of two snapshots. The second has no note.
 const SNAPSHOTS: [u64; 2] = [217, 455];
 
-fn data_dir(dir: &Path) -> DataDir {
-    DataDir::open(Arc::new(FileDisk), dir, &identity(SUITE)).unwrap()
-}
-
 fn open(data: &DataDir) -> OpenLedger {
-    let opened = ledger::open(data.disk(), &data.ledger_dir(), data.identity()).unwrap();
+    let opened = open_ledger(data).unwrap();
     opened.checkpoints.set_ages(AGES);
     opened
 }
