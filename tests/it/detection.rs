@@ -16,9 +16,9 @@ use muniment_core::{
     Blind, BureauNumber, LeafIndex, LogIndex, NodeId, RaftTerm, RequestId, RulesVersion, Suite, TreeSize,
     UnixMillis, Verdict, record,
 };
-use muniment_intake::generator::{Options, Traffic};
 use muniment_intake::{Import, Mapping, Rows};
 use muniment_ledger::{EntryPosition, Ledger, Outcome, verify_batch};
+use muniment_synthetic::generator::{Options, Traffic};
 
 use harness::ledger::contact;
 

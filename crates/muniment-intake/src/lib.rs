@@ -1,18 +1,17 @@
-//! Sources of records: log rows read through a mapping file, and synthetic traffic with known violations.
+//! Turns the rows of other systems' logs into records, through a mapping file.
 //!
-//! Owns: the mapping language (`mappings/*.toml`), the readers of CSV, JSON and text logs (plain or gzip, in
-//! any encoding), the generator of traffic modelled on Anhui province with its list of injected violations,
-//! and specimens of every kind of record.
+//! Owns: the mapping language (`mappings/*.toml`), the built-in mappings, and the readers of CSV, JSON and
+//! text logs (plain or gzip, in any encoding).
 //!
 //! Guarantees: a file is streamed with bounded memory; each row becomes one record or one typed error that
-//! names the file, line and field; a bad row affects no other row; equal input gives equal records, also in
-//! the generator.
+//! names the file, line and field; a bad row affects no other row; equal input gives equal records.
 //!
 //! Must never: use the network, know the rules by which records are judged, read a clock, or show a field's
 //! value in an error (rows may hold personal data that the ledger would refuse). The only row shown is the
 //! one that was read as a CSV header.
 
 mod aligned;
+mod built_in;
 mod container;
 mod csv_parser;
 mod digests;
@@ -20,7 +19,6 @@ mod envelope;
 mod error;
 pub mod event;
 mod fields;
-pub mod generator;
 mod grant;
 mod gzip;
 mod input;
@@ -29,14 +27,13 @@ mod looks;
 mod mapping;
 mod objects;
 mod quotes;
-mod random;
 mod rows;
-pub mod specimen;
 mod spelling;
 mod suffix;
 mod target;
 mod texts;
 
+pub use built_in::BUILT_IN;
 pub use error::{FileError, IntakeError, Position, RowError, RowFault};
 pub use grant::{Foreign, Grant};
 pub use input::{KEPT, KEPT_AS_IS, KEPT_OF_CONTAINER, Writing};

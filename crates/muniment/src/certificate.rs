@@ -2,12 +2,11 @@
 
 use std::path::Path;
 
+use muniment_console::UsageError;
 use muniment_core::{Hash, Suite, v1};
 use muniment_io::pem;
 use x509_parser::extensions::GeneralName;
 use x509_parser::time::ASN1Time;
-
-use crate::exit::UsageError;
 
 /// The first certificate of a PEM file.
 pub(crate) struct Certificate {

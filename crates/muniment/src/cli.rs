@@ -3,8 +3,10 @@
 use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
+use muniment_bench::BenchArguments;
+use muniment_console::OutputFormat;
+use muniment_demo::DemoArguments;
 
-use crate::bench::BenchArguments;
 use crate::commands::access::AccessCommand;
 use crate::commands::audit::AuditCommand;
 use crate::commands::authorisation::AuthorisationCommand;
@@ -25,9 +27,8 @@ use crate::commands::record::RecordCommand;
 use crate::commands::report::ReportCommand;
 use crate::commands::shell::{CompletionsArguments, ManArguments};
 use crate::commands::trust::OnlineTrustCommand;
-use crate::demo::Scenes;
 use crate::generate::GenerateArguments;
-use crate::mappings::MappingCommand;
+use crate::mapping::MappingCommand;
 
 /// The end of `muniment --help`.
 const AFTER_HELP: &str = "\
@@ -176,47 +177,6 @@ pub(crate) struct Connection {
     pub(crate) stale: bool,
 }
 
-/// Arguments of `muniment demo`.
-#[derive(Debug, Args)]
-pub(crate) struct DemoArguments {
-    /// File to import, plain or gzip. May be repeated; each file becomes a stream of one bureau. Default:
-    /// synthetic traffic.
-    #[arg(long, value_name = "FILE")]
-    pub(crate) input: Vec<PathBuf>,
-    /// How rows become records: a mapping file, or the name of a built-in mapping. Default: xroad-opmon.
-    #[arg(long, value_name = "MAPPING", requires = "input")]
-    pub(crate) mapping: Option<PathBuf>,
-    /// Hash suite of the ledger.
-    #[arg(long, value_enum, default_value_t = SuiteName::Blake3)]
-    pub(crate) suite: SuiteName,
-    /// Directory for the members' files, which is kept afterwards. Scene 1 requires it to be new or empty.
-    /// Default: a new directory in the system's temporary directory.
-    #[arg(long, value_name = "DIR")]
-    pub(crate) dir: Option<PathBuf>,
-    /// Scenes to run, such as 1-4. A later run with the same --dir can continue with 5-8. In scene 8 a
-    /// bureau joins and another leaves.
-    #[arg(long, value_name = "SCENES", default_value = "1-7")]
-    pub(crate) scenes: Scenes,
-    /// Path of the node program. Default: munimentd in the same directory as this program.
-    #[arg(long, value_name = "FILE")]
-    pub(crate) munimentd: Option<PathBuf>,
-    /// Print one JSON document at the end, and send the narration to stderr.
-    #[arg(long)]
-    pub(crate) json: bool,
-    /// Where to write the receipt. Default: receipt.txt in the demo directory.
-    #[arg(long, value_name = "FILE")]
-    pub(crate) receipt: Option<PathBuf>,
-    /// Where to write the trust file. Default: trust.json in the demo directory.
-    #[arg(long, value_name = "FILE")]
-    pub(crate) trust: Option<PathBuf>,
-    /// Stop the import at the first bad row. By default, bad rows are reported and skipped.
-    #[arg(long)]
-    pub(crate) strict: bool,
-    /// Random seed for the synthetic traffic.
-    #[arg(long, value_name = "NUMBER", default_value_t = 1, conflicts_with = "input")]
-    pub(crate) seed: u64,
-}
-
 /// Commands of `muniment trust`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum TrustCommand {
@@ -250,26 +210,6 @@ pub(crate) struct VerifyArguments {
     pub(crate) output: OutputFormat,
 }
 
-/// Hash suites by name.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum SuiteName {
-    /// BLAKE3.
-    Blake3,
-    /// SHA-256 (RFC 9162, C2SP).
-    Sha256,
-    /// SM3 (Chinese commercial cryptography).
-    Sm3,
-}
-
-/// How results are printed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum OutputFormat {
-    /// Human-readable text.
-    Table,
-    /// JSON.
-    Json,
-}
-
 /// How rows are printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum RowsFormat {
@@ -280,14 +220,4 @@ pub(crate) enum RowsFormat {
     /// CSV (RFC 4180). Load ID columns as text, because spreadsheets round long numbers. LibreOffice parses
     /// the times if "Detect special numbers" is ticked; `soffice --headless` needs `--infilter=CSV:44,34,76`.
     Csv,
-}
-
-impl From<SuiteName> for muniment_core::Suite {
-    fn from(name: SuiteName) -> Self {
-        match name {
-            SuiteName::Blake3 => Self::Blake3,
-            SuiteName::Sha256 => Self::Sha256,
-            SuiteName::Sm3 => Self::Sm3,
-        }
-    }
 }

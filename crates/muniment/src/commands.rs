@@ -38,13 +38,11 @@ use std::path::Path;
 use anyhow::Context as _;
 use audit::AuditCommand;
 use muniment_client::Client;
+use muniment_console::{Exit, failure, utc};
 use record::RecordCommand;
 
 use crate::cli::{Command, Connection, TrustCommand};
 use crate::contexts;
-use crate::exit::Exit;
-use crate::failure;
-use crate::utc::utc;
 
 /// Runs a command until it finishes or the user interrupts it.
 ///

@@ -6,15 +6,13 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
+use muniment_console::{Exit, OutputFormat, SuiteName, UsageError};
 use muniment_core::digest::record_digest;
 use muniment_core::v1::Record;
-use muniment_core::{Blind, Hash, LeafIndex, LedgerId, Suite, UnixMillis, record};
-use muniment_intake::generator::{Options, Submission, Traffic};
-use muniment_intake::specimen::{self, Specimens};
+use muniment_core::{Blind, Hash, LeafIndex, LedgerId, Suite, UnixMillis, hex, record};
+use muniment_synthetic::generator::{Options, Submission, Traffic};
+use muniment_synthetic::specimen::{self, Specimens};
 use serde::Serialize;
-
-use crate::cli::{OutputFormat, SuiteName};
-use crate::exit::{Exit, UsageError};
 
 /// The end of the synthetic traffic, 2026-01-01T00:00:00Z. It is fixed so that the same arguments give the
 /// same bytes on any day.
@@ -160,10 +158,4 @@ fn blind(seed: u64, number: u64) -> Blind {
 
 fn ledger_id(text: &str) -> Result<LedgerId, String> {
     LedgerId::from_hex(text).ok_or_else(|| "expected 64 lower-case hexadecimal digits".to_owned())
-}
-
-fn hex(bytes: &[u8]) -> String {
-    const DIGITS: &[u8; 16] = b"0123456789abcdef";
-    let digits = |byte: &u8| [DIGITS[usize::from(byte >> 4)], DIGITS[usize::from(byte & 15)]];
-    bytes.iter().flat_map(digits).map(char::from).collect()
 }

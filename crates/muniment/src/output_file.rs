@@ -6,6 +6,7 @@ use std::io::{self, Read as _, Write as _};
 use std::path::Path;
 
 use anyhow::Context as _;
+use muniment_console::UsageError;
 use muniment_core::answer::file::TITLE_START;
 use muniment_core::mailed::cleaned;
 use muniment_core::receipt::TITLES;
@@ -13,8 +14,6 @@ use muniment_core::roster::{ROSTER_BYTES_MAX, Roster};
 use muniment_core::trust::{TRUST_BYTES_MAX, TrustFile};
 use muniment_io::draft::{Draft, Readers};
 use muniment_io::read_small;
-
-use crate::exit::UsageError;
 
 /// How many bytes are read to find a file's first line.
 const START_BYTES: u64 = 4_096;

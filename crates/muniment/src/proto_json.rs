@@ -5,12 +5,11 @@ mod handwritten;
 use std::sync::OnceLock;
 
 use anyhow::{Context as _, anyhow};
+use muniment_console::UsageError;
 use muniment_proto::FILE_DESCRIPTOR_SET;
 use prost::Message;
 use prost_reflect::{DescriptorPool, DynamicMessage, MessageDescriptor, SerializeOptions};
 use serde_json::Value;
-
-use crate::exit::UsageError;
 
 /// The schema's descriptor of a message.
 fn descriptor(name: &str) -> anyhow::Result<MessageDescriptor> {

@@ -1,10 +1,10 @@
 //! Rows on stdout: as a table, as JSON, or as CSV.
 
 use csv_core::{WriteResult, Writer};
+use muniment_console::{OutputFormat, console};
 use serde_json::Value;
 
-use crate::cli::{OutputFormat, RowsFormat};
-use crate::console;
+use crate::cli::RowsFormat;
 
 /// Rows that are all known before the first is printed.
 pub(crate) struct Rows {

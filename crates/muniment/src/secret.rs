@@ -5,8 +5,7 @@ use std::io::{self, Write as _};
 use std::path::Path;
 
 use anyhow::anyhow;
-
-use crate::console;
+use muniment_console::console;
 
 /// 32 random bytes.
 pub(crate) fn random() -> anyhow::Result<[u8; 32]> {

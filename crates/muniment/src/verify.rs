@@ -9,6 +9,7 @@ use std::io::{Chain, Cursor, Read};
 use std::path::Path;
 
 use anyhow::Context as _;
+use muniment_console::{Exit, OutputFormat, console, failure, utc};
 use muniment_core::mailed;
 use muniment_core::members::MemberList;
 use muniment_core::receipt::RECEIPT_BYTES_MAX;
@@ -20,14 +21,11 @@ use serde_json::{Value, json};
 
 use self::basis::Basis;
 use self::trusted::Trusted;
-use crate::cli::{OutputFormat, VerifyArguments};
+use crate::cli::VerifyArguments;
 use crate::commands::bureau::Bureaus;
 use crate::commands::listing::print_json;
 use crate::commands::{cited, flags, flags_in_words, is_proposal, judged, summary};
-use crate::console;
-use crate::exit::Exit;
 use crate::proto_json;
-use crate::utc::utc;
 
 /// The name of the record's protobuf message.
 const RECORD: &str = "muniment.v1.Record";
@@ -42,7 +40,7 @@ pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
         Ok((trusted, Opened::Answer(file))) => return answer::run(file, &trusted, arguments.output),
         Ok((trusted, Opened::Receipt(bytes))) => (trusted, bytes),
         Err(error) => {
-            let reason = crate::failure::message(&error);
+            let reason = failure::message(&error);
             console::note(format_args!("muniment: {reason}"))?;
             // A trust file of a later format is not malformed: this build can't read it.
             let is_later = error.downcast_ref().is_some_and(TrustError::is_undecidable);

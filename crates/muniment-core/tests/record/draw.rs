@@ -1,7 +1,7 @@
 //! Valid records of every kind for proptest, which generates and shrinks the bytes that they are drawn from.
 
 use muniment_core::v1::Record;
-pub(crate) use muniment_intake::specimen::{Draw, example, submitted_kinds};
+pub(crate) use muniment_synthetic::specimen::{Draw, example, submitted_kinds};
 use proptest::prelude::*;
 
 /// Any valid record.

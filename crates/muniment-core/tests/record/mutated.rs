@@ -5,7 +5,7 @@
 
 use muniment_core::canonical;
 use muniment_core::v1::Record;
-use muniment_intake::specimen::Specimens;
+use muniment_synthetic::specimen::Specimens;
 use proptest::prelude::Rng as _;
 use proptest::test_runner::{RngAlgorithm, TestRng};
 use prost::Message as _;

@@ -9,8 +9,6 @@ mod encodings;
 #[cfg(test)]
 mod envelopes;
 #[cfg(test)]
-mod generator;
-#[cfg(test)]
 #[path = "../../../../tests/it/inputs.rs"]
 mod inputs;
 #[cfg(test)]

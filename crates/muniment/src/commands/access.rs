@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use clap::{Args, Subcommand};
 use muniment_client::Client;
+use muniment_console::{Exit, OutputFormat, utc};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Actor, Leaf, Record, Side, Time};
 use muniment_core::{Flag, Judged, LeafIndex, RulesVersion, UnixMillis, Verdict};
@@ -16,12 +17,9 @@ use super::party::Parties;
 use super::record::meaning;
 use super::spellings::Spellings;
 use super::view;
-use crate::cli::OutputFormat;
-use crate::exit::Exit;
 use crate::proto_json;
 use crate::rows::print_one;
 use crate::time_input::exact_time;
-use crate::utc::utc;
 
 /// Flags that depend on a record's IDs, which do not exist before it is submitted.
 const UNCHECKED_FLAGS: Verdict =

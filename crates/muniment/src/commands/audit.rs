@@ -8,10 +8,9 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
+use muniment_console::{Exit, OutputFormat};
 
 use super::stale;
-use crate::cli::OutputFormat;
-use crate::exit::Exit;
 use auditor::Auditor;
 
 /// Commands of `muniment audit`.

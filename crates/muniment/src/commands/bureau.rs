@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use clap::{Args, Subcommand};
 use futures::TryStreamExt as _;
 use muniment_client::{Client, Error, ListOptions};
+use muniment_console::{Exit, OutputFormat, UsageError};
 use muniment_core::founding::FOUNDERS_SCHEME;
 use muniment_core::invitation::NodeEntry;
 use muniment_core::members::MemberList;
@@ -18,9 +19,8 @@ use serde_json::json;
 
 use super::party::Parties;
 use super::view::roles;
-use crate::cli::{OutputFormat, RowsFormat};
+use crate::cli::RowsFormat;
 use crate::commands::{proposal, stale};
-use crate::exit::{Exit, UsageError};
 use crate::rows::Rows;
 
 /// Commands of `muniment bureau`.

@@ -2,12 +2,12 @@
 
 use clap::{Args, Subcommand};
 use muniment_client::{Client, MemberCheckpoint};
+use muniment_console::{Exit, OutputFormat};
 use muniment_core::TreeSize;
 use muniment_core::checkpoint::Checkpoint;
 use serde_json::{Value, json};
 
-use crate::cli::{OutputFormat, RowsFormat};
-use crate::exit::Exit;
+use crate::cli::RowsFormat;
 use crate::rows::{Rows, print_one};
 
 /// Commands of `muniment checkpoint`.

@@ -6,12 +6,11 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
+use muniment_console::{Exit, OutputFormat, UsageError, console};
 use serde_json::json;
 
-use crate::cli::{Connection, OutputFormat, RowsFormat};
-use crate::console;
+use crate::cli::{Connection, RowsFormat};
 use crate::contexts::{self, Context, ContextAuthority, Contexts};
-use crate::exit::{Exit, UsageError};
 use crate::rows::{Rows, print_one};
 use crate::secret;
 

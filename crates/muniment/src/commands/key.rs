@@ -7,6 +7,7 @@ use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
+use muniment_console::{Exit, OutputFormat, UsageError, console, now, utc};
 use muniment_core::keys::SigningKey;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{CertificateBound, CertificateRevoked, Record, Time};
@@ -16,12 +17,10 @@ use muniment_proto::v1::RecordFilter;
 use serde_json::json;
 
 use crate::certificate::Certificate;
-use crate::cli::{Connection, OutputFormat};
+use crate::cli::Connection;
 use crate::contexts::{self, Contexts};
-use crate::exit::{Exit, UsageError};
 use crate::rows::print_one;
-use crate::utc::{now, utc};
-use crate::{console, secret};
+use crate::secret;
 
 /// Commands for keys.
 #[derive(Debug, Subcommand)]

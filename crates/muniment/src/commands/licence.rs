@@ -2,6 +2,7 @@
 
 use clap::{Args, Subcommand};
 use muniment_client::{Client, LedgerRecord, ListOptions};
+use muniment_console::{Exit, Missing, console};
 use muniment_core::Kind;
 use muniment_core::v1::record::Body;
 use muniment_proto::v1::RecordFilter;
@@ -12,8 +13,6 @@ use super::period::Period;
 use super::spellings::Spellings;
 use crate::cli::RowsFormat;
 use crate::commands::stale;
-use crate::console;
-use crate::exit::{Exit, Missing};
 
 /// Commands of `muniment licence`.
 #[derive(Debug, Subcommand)]

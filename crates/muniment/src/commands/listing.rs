@@ -10,6 +10,7 @@ use std::io::{self, BufWriter, Read as _, Seek as _, SeekFrom, Write as _};
 use anyhow::Context as _;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_client::{Client, LedgerRecord, ListOptions};
+use muniment_console::console;
 use muniment_core::Verdict;
 use serde::ser::{Error as _, Serialize, SerializeSeq as _, Serializer};
 use serde_json::Value;
@@ -22,7 +23,6 @@ use super::period::Period;
 use super::record::meaning;
 use super::{sheet, view};
 use crate::cli::RowsFormat;
-use crate::console;
 use crate::rows::Table;
 
 /// How many bytes of records stay in memory before they spill to a file.

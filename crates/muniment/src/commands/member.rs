@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use muniment_client::Client;
+use muniment_console::{Exit, Missing, OutputFormat, UsageError, console};
 use muniment_core::invitation::{JoinRequest, MembershipDocument, NodeEntry, TEXT_BYTES_MAX};
 use muniment_core::roster::{Roster, Standing};
 use muniment_core::v1::MemberRemoved;
@@ -18,9 +19,7 @@ use muniment_core::v1::record::Body;
 pub(super) use self::list::member_lists;
 use super::party::change::left_behind;
 use super::proposal;
-use crate::cli::{Connection, OutputFormat};
-use crate::console;
-use crate::exit::{Exit, Missing, UsageError};
+use crate::cli::Connection;
 use crate::output_file::OutputFile;
 
 /// Commands of `muniment member`.

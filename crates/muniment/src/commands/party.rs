@@ -9,6 +9,7 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, Subcommand};
 use muniment_client::Client;
+use muniment_console::{Exit, Missing, OutputFormat, UsageError, console};
 use muniment_core::parties::{ENTRIES_MAX, Entry, list_name};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{VocabularyAdopted, Word};
@@ -21,9 +22,7 @@ pub(crate) use self::names::Parties;
 use super::bureau::Bureaus;
 use super::listing::print_json;
 use super::{proposal, sheet};
-use crate::cli::{OutputFormat, RowsFormat};
-use crate::console;
-use crate::exit::{Exit, Missing, UsageError};
+use crate::cli::RowsFormat;
 
 /// The longest title in bytes, as for any vocabulary label.
 const TITLE_BYTES_MAX: usize = 256;

@@ -3,10 +3,10 @@
 use chrono::{DateTime, Local};
 use clap::Args;
 use muniment_client::LedgerRecord;
+use muniment_console::UsageError;
 use muniment_core::{Flag, UnixMillis};
 use muniment_proto::v1::RecordFilter;
 
-use crate::exit::UsageError;
 use crate::time_input::{first_time, last_time};
 
 /// How far a record's time may be ahead of the ledger's without a flag: twice what any rules version allows.

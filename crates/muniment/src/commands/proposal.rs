@@ -3,6 +3,7 @@
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use muniment_client::{Client, Error, LedgerRecord, Submitted};
+use muniment_console::{Exit, Missing, OutputFormat, Settled, now, utc};
 use muniment_core::invitation::{Invitation, MembershipDocument};
 use muniment_core::roster::Standing;
 use muniment_core::v1::record::Body;
@@ -17,10 +18,8 @@ use serde_json::{Value, json};
 use super::bureau::Bureaus;
 use super::party::change::Change;
 use super::view;
-use crate::cli::{OutputFormat, RowsFormat};
-use crate::exit::{Exit, Missing, Settled};
+use crate::cli::RowsFormat;
 use crate::rows::{Rows, print_one};
-use crate::utc::{now, utc};
 
 /// Commands of `muniment proposal`. A bureau proposes with `record submit`, and approves by submitting the
 /// same body.

@@ -13,6 +13,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use clap::Args;
 use muniment_client::{Answer, Client, QueryError, QueryOptions};
+use muniment_console::{Exit, UsageError, console};
 use muniment_core::answer::{AnswerVerifier, file};
 use muniment_core::v1::{Period, Question};
 use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, Reason, UnixMillis};
@@ -28,8 +29,6 @@ use super::record::{flag, hex, kind};
 use super::spellings::Spellings;
 use super::{period, stale};
 use crate::cli::RowsFormat;
-use crate::console;
-use crate::exit::{Exit, UsageError};
 use crate::output_file::OutputFile;
 use crate::time_input::{first_time, last_time};
 

@@ -4,12 +4,10 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use muniment_client::Client;
+use muniment_console::{Exit, OutputFormat, console};
 use muniment_core::LeafIndex;
 use serde_json::json;
 
-use crate::cli::OutputFormat;
-use crate::console;
-use crate::exit::Exit;
 use crate::output_file::OutputFile;
 
 /// Commands of `muniment receipt`.

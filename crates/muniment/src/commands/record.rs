@@ -11,7 +11,6 @@ mod write;
 
 pub(crate) use example::example;
 pub(super) use explain::meaning;
-pub(crate) use explain::revocation;
 pub(super) use import::advice as import_advice;
 
 use std::path::{Path, PathBuf};
@@ -19,6 +18,7 @@ use std::path::{Path, PathBuf};
 use clap::builder::{PathBufValueParser, TypedValueParser as _};
 use clap::{Args, Subcommand, ValueEnum};
 use muniment_client::Client;
+use muniment_console::{Exit, OutputFormat, UsageError};
 use muniment_core::{BureauNumber, Flag, Hash, Kind, LeafIndex, RequestId};
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::submission::Level;
@@ -27,8 +27,7 @@ use muniment_proto::v1;
 use self::example::ExampleArguments;
 use super::bureau::Bureaus;
 use super::period::Period;
-use crate::cli::{Connection, OutputFormat, RowsFormat};
-use crate::exit::{Exit, UsageError};
+use crate::cli::{Connection, RowsFormat};
 
 /// The longest server name that a record accepts.
 const TERMINAL_BYTES_MAX: usize = 64;

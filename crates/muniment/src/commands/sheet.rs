@@ -2,6 +2,7 @@
 
 use chrono::{DateTime, FixedOffset, Local, Offset as _};
 use muniment_client::LedgerRecord;
+use muniment_console::console;
 use muniment_core::UnixMillis;
 use serde_json::Value;
 
@@ -10,8 +11,8 @@ use super::period::{local, span};
 use super::record::meaning;
 use super::view::{about, flags, kind_name};
 use crate::cli::RowsFormat;
+use crate::proto_json;
 use crate::rows::{Rows, csv_line};
-use crate::{console, proto_json};
 
 /// The columns that every record has. Columns for its fields follow.
 pub(super) const COLUMNS: &[&str] = &[

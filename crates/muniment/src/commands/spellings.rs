@@ -3,6 +3,7 @@
 
 use std::fmt::Write as _;
 
+use muniment_console::UsageError;
 use muniment_core::identifier::Identifier;
 use muniment_core::personal_data::{self, PersonalData};
 use muniment_core::spelling;
@@ -10,7 +11,6 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use super::bureau::Bureaus;
 use super::party::Parties;
-use crate::exit::UsageError;
 
 /// The longest exchange ID, in bytes.
 const EXCHANGE_BYTES_MAX: usize = 128;

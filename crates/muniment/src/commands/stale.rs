@@ -3,12 +3,11 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use muniment_client::{Error, ListOptions};
+use muniment_console::{UsageError, console};
 use muniment_core::Reason;
 use muniment_proto::header::Freshness;
 
 use crate::cli::Command;
-use crate::console;
-use crate::exit::UsageError;
 
 use super::bureau::BureauCommand;
 use super::party::PartyCommand;

@@ -4,11 +4,10 @@ use std::path::PathBuf;
 
 use clap::Subcommand;
 use muniment_client::Client;
+use muniment_console::{Exit, console};
 
 use crate::cli::Connection;
-use crate::console;
 use crate::contexts::{self, Contexts};
-use crate::exit::Exit;
 use crate::output_file::OutputFile;
 
 /// The commands of `muniment trust` that call a ledger.

@@ -1,6 +1,7 @@
 //! Formats ledger data as table cells and as JSON.
 
 use muniment_client::LedgerRecord;
+use muniment_console::utc;
 use muniment_core::invitation::{Invitation, MembershipDocument};
 use muniment_core::terms::{Field, terms_of};
 use muniment_core::v1::record::Body;
@@ -12,7 +13,6 @@ use super::bureau::Bureaus;
 use super::period::{is_open_ended, span};
 use super::record::meaning;
 use crate::proto_json;
-use crate::utc::utc;
 
 /// Headings of a row of records.
 pub(super) const COLUMNS: &[&str] = &["leaf", "kind", "submitter", "occurred_at", "flags", "what"];

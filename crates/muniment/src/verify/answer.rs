@@ -6,6 +6,7 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use muniment_client::LedgerRecord;
+use muniment_console::{Exit, OutputFormat, console, utc};
 use muniment_core::answer::file::{FileVerifier, LINE_BYTES_MAX, TITLE_START};
 use muniment_core::answer::{AnswerFailure, AnswerLeaf, AnswerVerifier};
 use muniment_core::members::MemberList;
@@ -18,15 +19,13 @@ use serde_json::{Value, json};
 use super::basis::Basis;
 use super::tolerance;
 use super::trusted::Trusted;
-use crate::cli::{OutputFormat, RowsFormat};
+use crate::cli::RowsFormat;
 use crate::commands::bureau::Bureaus;
 use crate::commands::corrections::Corrections;
 use crate::commands::listing::{Listing, Printer, print_json};
 use crate::commands::query;
-use crate::exit::Exit;
+use crate::proto_json;
 use crate::rows::print_one;
-use crate::utc::utc;
-use crate::{console, proto_json};
 
 /// What a saved answer says about corrections.
 const CORRECTIONS: &str = "only those among the answer's records are shown; later ones, and those that do not match \

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_core::v1::Side;
 use muniment_core::{LedgerId, UnixMillis};
-use muniment_intake::generator::Sample;
+use muniment_synthetic::generator::Sample;
 use serde_json::{Value, json};
 
 use crate::ledger::{Ledger, json, now_ms};

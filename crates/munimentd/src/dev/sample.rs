@@ -4,8 +4,8 @@ use std::io::{self, Write as _};
 
 use anyhow::Context as _;
 use muniment_core::LeafIndex;
-use muniment_intake::generator::{Sample, Submission};
 use muniment_raft::{Environment as _, Handle, SystemEnvironment};
+use muniment_synthetic::generator::{Sample, Submission};
 
 use super::bureau::Bureau;
 use super::submit::submit;

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
+use muniment_console::{Exit, OutputFormat, UsageError, console};
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::leaf::Content;
 use muniment_core::receipt::{RECEIPT_BYTES_MAX, Receipt};
@@ -15,10 +16,7 @@ use muniment_ledger::replay::{Replay, Submitted};
 use serde::Serialize;
 
 use super::AuditArguments;
-use crate::cli::OutputFormat;
 use crate::commands::listing::print_json;
-use crate::console;
-use crate::exit::{Exit, UsageError};
 use crate::verify::{answer, read_cleaned};
 
 /// The most deviations that are listed. Later ones are only counted.

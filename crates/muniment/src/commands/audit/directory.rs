@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::Context as _;
+use muniment_console::{Exit, UsageError};
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::leaf::{CHUNK_LEAVES, Content, OpenLeaf, check_each};
 use muniment_core::roster::{ROSTER_BYTES_MAX, Roster};
@@ -17,7 +18,6 @@ use muniment_store::{FileDisk, Identity, SideFile, StorageError};
 
 use super::AuditArguments;
 use super::auditor::Auditor;
-use crate::exit::{Exit, UsageError};
 use crate::verify::read_cleaned;
 
 /// Replays the evidence files, and then checks every byte of the directory.

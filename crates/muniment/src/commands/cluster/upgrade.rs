@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use clap::Args;
 use muniment_client::Client;
+use muniment_console::{Exit, UsageError, console};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{MemberCapabilities, RuleSetAdopted};
 use muniment_core::{LeafIndex, Reason};
@@ -15,8 +16,6 @@ use muniment_proto::submission::Level;
 
 use crate::commands::member::member_lists;
 use crate::commands::proposal::submit_body;
-use crate::console;
-use crate::exit::{Exit, UsageError};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 

@@ -6,6 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use muniment_console::UsageError;
 use muniment_core::contact::Contact;
 use muniment_core::invitation::NodeEntry;
 use muniment_core::pem;
@@ -15,7 +16,6 @@ use muniment_io::draft::write_public;
 
 use crate::certificate::Certificate;
 use crate::contexts::{Context, ContextAuthority, resolve};
-use crate::exit::UsageError;
 
 /// Adds the members that a context lacks, and drops those that have left. `file` is the contexts file.
 ///

@@ -11,6 +11,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::post;
 use bytes::Bytes;
 use muniment_client::{Client, Error, RawRead};
+use muniment_console::{Exit, Missing, UsageError, failure};
 use muniment_core::UnixMillis;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -19,8 +20,6 @@ use serde_json::{Value, json};
 use crate::commands::report::effectiveness::{Effectiveness, TERMINALS};
 use crate::commands::report::reconcile::Reconciliation;
 use crate::commands::{query, stale};
-use crate::exit::{Exit, Missing, UsageError};
-use crate::failure;
 
 /// How many exchanges of each status a reconciliation lists, by default and at most.
 const LISTED: usize = 200;

@@ -5,15 +5,14 @@ use std::time::{Duration, Instant};
 use anyhow::anyhow;
 use clap::Args;
 use muniment_client::{Class, Client};
+use muniment_console::{Exit, console, failure};
 use muniment_core::invitation::Invitation;
 use muniment_proto::admin::v1::{ListMembersResponse, ListedNode, Member, Standing};
 use serde_json::json;
 
 use super::pending::Pending;
 use crate::cli::RowsFormat;
-use crate::exit::Exit;
 use crate::rows::Rows;
-use crate::{console, failure};
 
 const COLUMNS: &[&str] =
     &["node", "bureau", "state", "health", "records", "peer_address", "client_address", "waits_for"];

@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, bail};
 use clap::Args;
 use muniment_client::Client;
+use muniment_console::{Exit, UsageError, console, failure};
 use muniment_core::invitation::NodeEntry;
 use muniment_core::roster::{Roster, Standing};
 use muniment_core::trust::TrustFile;
@@ -24,8 +25,6 @@ use crate::certificate::Certificate;
 use crate::cli::Connection;
 use crate::commands::context::founders::{check_trust_domains, ledger_dir, read_roster, read_trust};
 use crate::contexts::{self, Context, Contexts, resolve};
-use crate::exit::{Exit, UsageError};
-use crate::{console, failure};
 
 /// Arguments of `muniment member sync`.
 #[derive(Debug, Args)]

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use muniment_console::UsageError;
 use muniment_core::spelling;
 use muniment_core::v1::Word;
 
 use super::entries;
-use crate::exit::UsageError;
 
 /// Several times the size of a full list in UTF-16.
 const FILE_BYTES_MAX: usize = 1024 * 1024;

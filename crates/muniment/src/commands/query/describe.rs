@@ -1,7 +1,7 @@
 //! Describes a question as it is evaluated.
 
 use muniment_core::v1::{Period, Question};
-use muniment_core::{UnixMillis, Verdict};
+use muniment_core::{UnixMillis, Verdict, hex};
 
 use crate::commands::view::{flags, kind_name};
 
@@ -10,9 +10,7 @@ pub(crate) fn in_words(question: &Question, time: fn(UnixMillis) -> String) -> S
     let Question { providers, consumers, data_sets, authorisations, licences, subject_tags, .. } = question;
     let Question { holder_tags, exchanges, certificates, flags_any, kinds, submitters, .. } = question;
     let texts = |values: &[String]| values.iter().map(|text| format!("{text:?}")).collect();
-    let in_hex =
-        |bytes: &Vec<u8>| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat();
-    let digests = |values: &[Vec<u8>]| values.iter().map(in_hex).collect();
+    let digests = |values: &[Vec<u8>]| values.iter().map(|value| hex(value)).collect();
     let period = |period| period_in_words(period, time);
     let lists: [(&str, Vec<String>); 14] = [
         ("provider", texts(providers)),

@@ -1,6 +1,7 @@
 //! Turns names from the command line into the values of a question.
 
 use muniment_client::Client;
+use muniment_console::UsageError;
 use muniment_core::question::VALUES_MAX;
 use muniment_core::{BureauNumber, LeafIndex, Reason, RulesVersion};
 use muniment_proto::record_filter::RecordName;
@@ -9,7 +10,6 @@ use crate::commands::bureau::Bureaus;
 use crate::commands::party::Parties;
 use crate::commands::spellings::Spellings;
 use crate::commands::stale;
-use crate::exit::UsageError;
 
 /// The warning for a question by name or ID in a ledger that an earlier release bootstrapped.
 pub(super) const EARLIER_IMPORTS: &str = "rows that release 0.2.0 or earlier imported are not found if they had space around \

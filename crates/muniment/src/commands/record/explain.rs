@@ -3,6 +3,7 @@
 
 use futures::TryStreamExt as _;
 use muniment_client::{Client, Error, ListOptions};
+use muniment_console::{Exit, utc};
 use muniment_core::{Flag, Kind, LeafIndex, Reason, UnixMillis};
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::v1::{AuthorisationState, AuthorisationVersion, RecordFilter};
@@ -13,9 +14,7 @@ use super::super::view::{self, cited};
 use super::ExplainArguments;
 use super::disclosures;
 use crate::commands::stale;
-use crate::exit::Exit;
 use crate::rows::print_one;
-use crate::utc::utc;
 
 /// Explains one record's flags.
 pub(super) async fn explain(client: &Client, arguments: &ExplainArguments) -> anyhow::Result<Exit> {
@@ -164,10 +163,7 @@ fn covers(version: &AuthorisationVersion) -> String {
 }
 
 /// Finds the record that revoked an authorisation. The authorisation's state has only the time, not the leaf.
-pub(crate) async fn revocation(
-    client: &Client,
-    authorisation: LeafIndex,
-) -> Result<Option<LeafIndex>, Error> {
+async fn revocation(client: &Client, authorisation: LeafIndex) -> Result<Option<LeafIndex>, Error> {
     let kinds = vec![i32::from(Kind::AuthorisationRevoked.number())];
     let filter = Some(RecordFilter { kinds, ..RecordFilter::default() });
     let options = ListOptions { from: authorisation, filter, ..stale::list_options() };

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use anyhow::anyhow;
 use muniment_client::{Class, Client, Error};
+use muniment_console::{Exit, OutputFormat, UsageError, console, mappings, now};
 use muniment_core::{BureauNumber, Reason};
 use muniment_import::{Counts, Job, Owners, Report};
 use muniment_intake::{Import, Mapping};
@@ -15,12 +16,9 @@ use serde_json::json;
 
 use self::progress::Bar;
 use super::{EqualRows, ImportArguments};
-use crate::cli::OutputFormat;
 use crate::commands::party::Parties;
-use crate::exit::{Exit, UsageError};
 use crate::rows::print_one;
-use crate::utc::now;
-use crate::{console, mappings, secret};
+use crate::secret;
 
 /// Imports files one after another.
 pub(super) async fn import(

@@ -2,6 +2,7 @@
 
 use futures::StreamExt as _;
 use muniment_client::{Client, LedgerRecord, ListOptions, WatchOptions, Watched};
+use muniment_console::{Exit, console, utc};
 use muniment_core::LeafIndex;
 
 use super::super::bureau::Bureaus;
@@ -11,10 +12,7 @@ use super::super::{sheet, view};
 use super::{GetArguments, ListArguments, WatchArguments};
 use crate::cli::RowsFormat;
 use crate::commands::stale;
-use crate::console;
-use crate::exit::Exit;
 use crate::rows::print_one;
-use crate::utc::utc;
 
 /// Prints one record.
 pub(super) async fn get(client: &Client, arguments: &GetArguments) -> anyhow::Result<Exit> {

@@ -2,12 +2,12 @@
 //! `recovered`.
 
 use muniment_client::{Client, Prepared};
+use muniment_console::UsageError;
 use muniment_core::{RequestId, UnixMillis};
 use serde_json::{Map, Value};
 
 use super::stream_blind;
 use crate::cli::Connection;
-use crate::exit::UsageError;
 use crate::proto_json;
 
 /// The field that marks such a line.

@@ -6,13 +6,12 @@
 use std::io::ErrorKind;
 
 use muniment_client::{Client, Prepared};
+use muniment_console::{UsageError, console};
 use muniment_core::{Blind, v1};
 use ring::hmac;
 
 use crate::cli::Connection;
-use crate::console;
 use crate::contexts::{self, Contexts};
-use crate::exit::UsageError;
 
 /// The length of a stream key.
 const KEY_BYTES: usize = 32;

@@ -8,6 +8,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use muniment_client::{Client, Prepared};
+use muniment_console::failure::Resend;
+use muniment_console::{Exit, OutputFormat, UsageError, console, now, utc};
 use muniment_core::digest::record_digest;
 use muniment_core::limits::REQUEST_ID_WINDOW_MS;
 use muniment_core::record::NewRecord;
@@ -17,14 +19,10 @@ use serde_json::{Value, json};
 
 use super::super::view::flags;
 use super::{EncodeArguments, SubmitArguments, hex, recovered, stream_blind};
-use crate::cli::{Connection, OutputFormat};
-use crate::console;
-use crate::exit::{Exit, UsageError};
-use crate::failure::Resend;
+use crate::cli::Connection;
 use crate::output_file::OutputFile;
 use crate::proto_json;
 use crate::rows::print_one;
-use crate::utc::{now, utc};
 
 /// The largest input in bytes: ample for a 64 KiB record as JSON.
 const INPUT_BYTES_MAX: u64 = 1024 * 1024;

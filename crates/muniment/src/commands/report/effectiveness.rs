@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use clap::Args;
 use muniment_client::{Client, LedgerRecord};
+use muniment_console::{Exit, console, utc};
 use muniment_core::v1::record::Body;
 use muniment_core::{Flag, Judged, Kind, LeafIndex, Nature, UnixMillis, v1};
 use serde_json::{Map, Value, json};
@@ -20,10 +21,7 @@ use crate::commands::listing::print_json;
 use crate::commands::record::meaning;
 use crate::commands::scan::Basis;
 use crate::commands::sheet;
-use crate::console;
-use crate::exit::Exit;
 use crate::time_input::{first_time, last_time};
-use crate::utc::utc;
 
 /// The default number of terminals from which a certificate counts as shared.
 pub(crate) const TERMINALS: u16 = 3;

@@ -1,6 +1,7 @@
 //! Formats an exchange as a table row, a CSV row or JSON.
 
 use chrono::SecondsFormat;
+use muniment_console::utc;
 use serde_json::{Value, json};
 
 use super::exchange::{Exchange, Status};
@@ -8,7 +9,6 @@ use super::side::{Report, SIDES};
 use super::totals::name;
 use crate::commands::bureau::Bureaus;
 use crate::commands::period::local;
-use crate::utc::utc;
 
 /// The CSV columns.
 pub(super) const COLUMNS: &[&str] = &[

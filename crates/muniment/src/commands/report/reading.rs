@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use muniment_client::{Client, LedgerRecord};
+use muniment_console::now;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{Kind, LeafIndex, UnixMillis};
 use muniment_proto::record_filter::RecordName;
@@ -17,7 +18,6 @@ use crate::commands::bureau::Bureaus;
 use crate::commands::corrections::Corrections;
 use crate::commands::scan::{Basis, scan};
 use crate::commands::stale;
-use crate::utc::now;
 
 const DELIVERIES: [Kind; 2] = [Kind::DataDelivered, Kind::DeliveryAcknowledged];
 

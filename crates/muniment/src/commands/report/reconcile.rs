@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use clap::Args;
 use muniment_client::Client;
+use muniment_console::{Exit, UsageError, console};
 use muniment_core::UnixMillis;
 use serde::ser::{Error as _, SerializeMap as _, SerializeSeq as _};
 use serde::{Serialize, Serializer};
@@ -21,8 +22,6 @@ use crate::commands::bureau::Bureaus;
 use crate::commands::listing::print_json;
 use crate::commands::scan::Basis;
 use crate::commands::sheet;
-use crate::console;
-use crate::exit::{Exit, UsageError};
 use crate::rows::Table;
 use crate::time_input::{first_time, last_time};
 

@@ -2,6 +2,7 @@
 //! names.
 
 use muniment_client::LedgerRecord;
+use muniment_console::utc;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Outcome, Side};
 use muniment_core::{Flag, Hash, UnixMillis, Verdict, spelling};
@@ -9,7 +10,6 @@ use muniment_core::{Flag, Hash, UnixMillis, Verdict, spelling};
 use super::owners::Owners;
 use crate::commands::corrections::{Correction, Corrections};
 use crate::commands::query::digest;
-use crate::utc::utc;
 
 /// The sides, by their index in [`Report::parties`].
 pub(super) const SIDES: [&str; 2] = ["provider", "consumer"];

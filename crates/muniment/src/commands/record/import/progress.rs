@@ -5,10 +5,9 @@ use std::mem::{Discriminant, discriminant};
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
+use muniment_console::console;
 use muniment_import::{Observer, Progress};
 use parking_lot::Mutex;
-
-use crate::console;
 
 /// One bar for all phases. It is cleared when dropped.
 pub(super) struct Bar {

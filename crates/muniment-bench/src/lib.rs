@@ -1,0 +1,162 @@
+//! `muniment bench`: runs three member processes and a load generator on this machine, over mutual TLS and on
+//! a real disk.
+//!
+//! A figure is meaningful only as a ratio to another system measured on the same machine in the same hour.
+
+mod copies;
+mod disk;
+mod load;
+mod queries;
+mod records;
+mod report;
+mod reports;
+mod resource_usage;
+mod tree;
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Context as _, bail};
+use clap::Args;
+use muniment_console::{Exit, OutputFormat, SuiteName, UsageError, console};
+use muniment_core::Suite;
+use muniment_processes::Processes;
+
+use load::{LOADS, Load};
+use report::Report;
+pub use reports::Reconcile;
+
+/// How long the members may take to be ready.
+const READY_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Lifts the per-bureau rate limits, which would otherwise cap the throughput that is measured.
+const UNLIMITED: &[&str] = &["rate.records_per_second=1000000000", "rate.bytes_per_second=1000000000000"];
+
+/// Arguments of `muniment bench`.
+#[derive(Debug, Args)]
+pub struct BenchArguments {
+    /// Parent of the benchmark's data directory, which is removed afterwards. Must be on a disk, not in
+    /// memory. Default: the system's temporary directory.
+    #[arg(long, value_name = "DIR")]
+    dir: Option<PathBuf>,
+    /// Path of the node program. Default: munimentd in the same directory as this program.
+    #[arg(long, value_name = "FILE")]
+    munimentd: Option<PathBuf>,
+    /// Hash suite of the ledger.
+    #[arg(long, value_enum, default_value_t = SuiteName::Blake3)]
+    suite: SuiteName,
+    /// Measurement time per workload, in seconds.
+    #[arg(long, value_name = "SECONDS", default_value_t = 7, value_parser = clap::value_parser!(u64).range(1..=600))]
+    window: u64,
+    /// Warm-up time per workload, in seconds.
+    #[arg(long, value_name = "SECONDS", default_value_t = 2, value_parser = clap::value_parser!(u64).range(0..=600))]
+    warm_up: u64,
+    /// Run only the workloads whose name contains NAME. May be repeated.
+    #[arg(long, value_name = "NAME")]
+    only: Vec<String>,
+    /// Fill the ledger to this many leaves, then measure proofs, memory and restart time. 0 skips that part.
+    #[arg(long, value_name = "NUMBER", default_value_t = 1_000_000)]
+    leaves: u64,
+    /// Then also measure backing up and restoring that ledger, and for one window the lag of a read replica.
+    #[arg(long)]
+    copies: bool,
+    /// Then also measure a query with 100 matches in that ledger, and rebuilding a member's index.
+    #[arg(long)]
+    queries: bool,
+    /// Then also add this many exchanges, spread over 100 days, and measure reconciling one day and all of
+    /// them.
+    #[arg(long, value_name = "EXCHANGES", value_parser = clap::value_parser!(u64).range(reports::DAYS..=100_000_000))]
+    reports: Option<u64>,
+    /// Size of each record, in bytes.
+    #[arg(long, value_name = "NUMBER", default_value_t = 512, value_parser = clap::value_parser!(u64).range(400..=2_000))]
+    record_bytes: u64,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+    output: OutputFormat,
+}
+
+/// Runs the benchmark, prints the report and removes the data directory.
+///
+/// # Errors
+/// If the file system is in memory, `munimentd` is missing, or a member or a call fails.
+pub fn run(arguments: &BenchArguments, reconcile: Reconcile) -> anyhow::Result<Exit> {
+    let parent = arguments.dir.clone().unwrap_or_else(std::env::temp_dir);
+    let device = disk::disk_device(&parent)?;
+    arguments.check_load_names()?;
+    if arguments.queries && arguments.leaves == 0 {
+        return Err(UsageError("--queries needs a filled ledger: set --leaves above 0".to_owned()).into());
+    }
+    let loads: Vec<&Load> = LOADS.iter().filter(|load| arguments.wants(load.name)).collect();
+    let scratch = disk::Scratch::create(&parent)?;
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().enable_all().build().context("start threads")?;
+    let program = arguments.munimentd.as_deref();
+    let mut processes = Processes::bootstrap(program, &scratch.path, Suite::from(arguments.suite))?;
+    processes.settings = UNLIMITED;
+    let mut report = Report::new(device, arguments.record_bytes, &scratch.path)?;
+    let measured = runtime.block_on(measure(arguments, &loads, &mut processes, reconcile, &mut report));
+    drop(processes);
+    measured?;
+    report.flush_after = Some(disk::probe(&scratch.path)?);
+    match arguments.output {
+        OutputFormat::Table => console::result(report.to_table())?,
+        OutputFormat::Json => console::result(serde_json::to_string_pretty(&report)?)?,
+    }
+    Ok(Exit::Ok)
+}
+
+impl BenchArguments {
+    /// Rejects a mistyped `--only`, which would otherwise run for minutes without the intended workload.
+    fn check_load_names(&self) -> Result<(), UsageError> {
+        let is_unknown = |part: &&String| LOADS.iter().all(|load| !load.name.contains(part.as_str()));
+        let Some(unknown) = self.only.iter().find(is_unknown) else { return Ok(()) };
+        let names: Vec<&str> = LOADS.iter().map(|load| load.name).collect();
+        Err(UsageError(format!(
+            "no workload name contains {unknown:?}; the workloads are {}",
+            names.join(", ")
+        )))
+    }
+
+    fn wants(&self, name: &str) -> bool {
+        self.only.is_empty() || self.only.iter().any(|part| name.contains(part.as_str()))
+    }
+}
+
+async fn measure(
+    arguments: &BenchArguments,
+    loads: &[&Load],
+    processes: &mut Processes,
+    reconcile: Reconcile,
+    report: &mut Report,
+) -> anyhow::Result<()> {
+    for member in 0..processes.len() {
+        processes.start(member)?;
+    }
+    let members: Vec<usize> = (0..processes.len()).collect();
+    let leader = processes.leader(&members, READY_TIMEOUT).await?;
+    report.idle_rss_bytes = resource_usage::rss(processes)?;
+    let window = Duration::from_secs(arguments.window);
+    let warm_up = Duration::from_secs(arguments.warm_up);
+    let record_bytes = usize::try_from(arguments.record_bytes).context("the size of a record")?;
+    for load in loads {
+        console::note(format_args!("{} ...", load.name))?;
+        let row = load::run(load, processes, leader, record_bytes, (warm_up, window)).await?;
+        if processes.leader(&members, READY_TIMEOUT).await? != leader {
+            bail!("{}: the leader changed; the machine is too busy to measure", load.name);
+        }
+        report.loads.push(row);
+    }
+    if arguments.leaves > 0 {
+        report.tree = Some(tree::measure(processes, leader, arguments.leaves, record_bytes).await?);
+    }
+    if let Some(exchanges) = arguments.reports {
+        report.reports = Some(Box::pin(reports::measure(processes, exchanges, reconcile)).await?);
+    }
+    if arguments.queries {
+        report.queries = Some(queries::measure(processes, leader).await?);
+    }
+    if arguments.copies {
+        report.copies = Some(copies::measure(processes, leader, record_bytes, window).await?);
+    }
+    Ok(())
+}
