@@ -23,7 +23,7 @@ pub(crate) struct Expected {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Figures {
     rows: u64,
-    bad_rows: u64,
+    pub(crate) bad_rows: u64,
     leaves: u64,
     in_force: u64,
     by_flag: BTreeMap<Flag, u64>,
@@ -86,10 +86,10 @@ impl Figures {
         self.rows.saturating_sub(self.bad_rows).saturating_sub(self.leaves)
     }
 
-    /// Whether no row was lost or bad, every violation was found, and there were no false positives.
-    pub(crate) fn is_clean(&self) -> bool {
+    /// Whether no valid row was lost, every violation was found, and there were no false positives.
+    pub(crate) fn is_complete(&self) -> bool {
         let scored = self.injected.is_none_or(|(injected, found)| injected == found);
-        self.lost() == 0 && self.bad_rows == 0 && scored && self.false_positives == 0
+        self.lost() == 0 && scored && self.false_positives == 0
     }
 
     pub(crate) fn to_json(&self) -> serde_json::Value {

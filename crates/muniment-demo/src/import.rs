@@ -45,7 +45,7 @@ pub(super) async fn import(stage: &mut Stage) -> anyhow::Result<()> {
     let figures = stage.count().await?;
     stage.narrator.say(format_args!("flags other than A01: {}", figures.other_flags()))?;
     stage.narrator.say(&figures)?;
-    if !figures.is_clean() {
+    if !figures.is_complete() || figures.bad_rows > 0 {
         bail!("the ledger's contents do not match the imported rows");
     }
     Ok(())

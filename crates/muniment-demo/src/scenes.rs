@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
 
 use super::stage::Stage;
 use super::{damage, failover, import, licence, members, membership, offline};
@@ -52,9 +52,6 @@ impl FromStr for Scenes {
 
 /// Plays scenes until one fails. If members are running at the end, stops them gracefully and compares their
 /// files.
-///
-/// # Errors
-/// If a check fails.
 pub(super) async fn play(stage: &mut Stage, scenes: &Scenes) -> anyhow::Result<()> {
     for scene in &scenes.0 {
         let title = TITLES[scene - 1];
@@ -85,10 +82,11 @@ async fn stop_and_compare(stage: &mut Stage, scenes: &Scenes) -> anyhow::Result<
     stage.settle().await?;
     stage.stop_all()?;
     super::files::check(stage)?;
-    // If scene 4 was the last, it has just printed these totals.
+    // If scene 4 was the last, it has just printed and checked these totals.
     if stage.scenario.imported && scenes.0.last() > Some(&4) {
         let figures = stage.figures.take().context("the import totals are missing")?;
-        stage.narrator.say(figures)?;
+        stage.narrator.say(&figures)?;
+        ensure!(figures.is_complete(), "the ledger's contents no longer match the imported rows");
     }
     Ok(())
 }
