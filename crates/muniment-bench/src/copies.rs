@@ -68,9 +68,6 @@ impl fmt::Display for CopiesRow {
 }
 
 /// Backs up a follower's ledger, restores it for a replica, and runs that replica under load for `window`.
-///
-/// # Errors
-/// When a command or a call fails.
 pub(super) async fn measure(
     processes: &mut Processes,
     leader: usize,

@@ -70,9 +70,6 @@ pub(super) fn disk_device(dir: &Path) -> anyhow::Result<String> {
 }
 
 /// Measures the latency of writing and flushing 4 KiB.
-///
-/// # Errors
-/// On any I/O error.
 pub(super) fn probe(dir: &Path) -> anyhow::Result<FlushTime> {
     let path = dir.join("flush-probe");
     let mut file = File::create(&path).with_context(|| format!("write {}", path.display()))?;

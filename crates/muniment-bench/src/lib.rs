@@ -88,8 +88,7 @@ pub fn run(arguments: &BenchArguments, reconcile: Reconcile) -> anyhow::Result<E
     }
     let loads: Vec<&Load> = LOADS.iter().filter(|load| arguments.wants(load.name)).collect();
     let scratch = disk::Scratch::create(&parent)?;
-    let runtime =
-        tokio::runtime::Builder::new_multi_thread().enable_all().build().context("start threads")?;
+    let runtime = tokio::runtime::Runtime::new().context("start threads")?;
     let program = arguments.munimentd.as_deref();
     let mut processes = Processes::bootstrap(program, &scratch.path, Suite::from(arguments.suite))?;
     processes.settings = UNLIMITED;

@@ -225,7 +225,6 @@ pub(super) fn as_f64(count: u64) -> f64 {
     count as f64
 }
 
-/// Rounded to a tenth.
 pub(super) fn tenths(number: f64) -> f64 {
     (number * 10.0).round() / 10.0
 }

@@ -60,7 +60,6 @@ impl Records {
         self.build(None)
     }
 
-    /// The next record of a stream.
     pub(super) fn next_in_stream(&self, id: &str, sequence: u64) -> Record {
         self.build(Some(Stream { id: id.to_owned(), sequence }))
     }

@@ -32,9 +32,6 @@ pub(super) fn usage(processes: &Processes) -> anyhow::Result<Usage> {
 }
 
 /// Returns the CPU time of this process, which generates the load.
-///
-/// # Errors
-/// If `/proc` cannot be read.
 pub(super) fn own_cpu() -> anyhow::Result<Duration> {
     cpu("self")
 }

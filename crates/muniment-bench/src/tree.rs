@@ -60,9 +60,6 @@ pub(super) struct TreeRow {
 }
 
 /// Fills the ledger to `leaves`, then takes the measurements.
-///
-/// # Errors
-/// If a call fails or a member does not restart.
 pub(super) async fn measure(
     processes: &mut Processes,
     leader: usize,
@@ -244,7 +241,6 @@ impl Histogram {
     }
 }
 
-/// Reads a member's metrics.
 pub(super) fn metrics(address: &str) -> anyhow::Result<String> {
     let mut stream = TcpStream::connect(address).with_context(|| format!("connect to {address}"))?;
     write!(stream, "GET /metrics HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n")?;
@@ -253,7 +249,6 @@ pub(super) fn metrics(address: &str) -> anyhow::Result<String> {
     Ok(text)
 }
 
-/// Bytes as mebibytes.
 pub(super) fn mib(bytes: u64) -> f64 {
     tenths(as_f64(bytes) / 1_048_576.0)
 }

@@ -96,7 +96,6 @@ impl Accesses {
         Ok(accesses)
     }
 
-    /// The accesses at a stream position.
     pub(crate) fn at(&self, position: &StreamPosition) -> &[Access] {
         self.by_position.get(position).map_or(&[], Vec::as_slice)
     }

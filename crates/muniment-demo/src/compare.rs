@@ -45,9 +45,6 @@ impl fmt::Display for Difference {
 }
 
 /// Compares every member's files with the first member's.
-///
-/// # Errors
-/// When a file can't be read.
 pub(crate) fn compare(ledger_dirs: &[PathBuf]) -> anyhow::Result<Comparison> {
     let mut comparison = Comparison::default();
     let mut names = BTreeSet::new();

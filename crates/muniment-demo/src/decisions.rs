@@ -67,9 +67,6 @@ fn grant(application: LeafIndex) -> Body {
 }
 
 /// Submits the catalogue entry, the application and the grant. Returns the grant's leaf.
-///
-/// # Errors
-/// If a decision is refused.
 pub(crate) async fn decide(stage: &Stage) -> anyhow::Result<LeafIndex> {
     let (provider, applicant) = (PROVIDER_MEMBER, APPLICANT_MEMBER);
     let record = |member, body| stage.record(member, SYSTEM, now(), body);

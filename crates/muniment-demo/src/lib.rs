@@ -94,8 +94,7 @@ pub fn run(arguments: &DemoArguments, verify_files: VerifyFiles) -> anyhow::Resu
         Some(dir) => absolute(dir).with_context(|| format!("find {}", dir.display()))?,
         None => std::env::temp_dir().join(format!("muniment-demo-{:x}", now().0)),
     };
-    let runtime =
-        tokio::runtime::Builder::new_multi_thread().enable_all().build().context("start threads")?;
+    let runtime = tokio::runtime::Runtime::new().context("start threads")?;
     let program = arguments.munimentd.as_deref();
     let narrator = Narrator::new(arguments.json);
     let (scenario, processes) = if arguments.scenes.includes_first() {

@@ -54,9 +54,6 @@ impl Narrator {
     }
 
     /// Starts a scene. `None` is the final check after the last scene.
-    ///
-    /// # Errors
-    /// When stdout is closed.
     pub(crate) fn begin(&mut self, scene: Option<usize>, title: &'static str) -> anyhow::Result<()> {
         self.current = Some((scene, title, Instant::now(), Vec::new()));
         match scene {
@@ -66,9 +63,6 @@ impl Narrator {
     }
 
     /// Prints a line of the current scene.
-    ///
-    /// # Errors
-    /// When stdout is closed.
     pub(crate) fn say(&mut self, line: impl Display) -> anyhow::Result<()> {
         let at_ms = millis(self.begun.elapsed());
         if let Some((_, _, _, said)) = &mut self.current {
@@ -99,9 +93,6 @@ impl Narrator {
     }
 
     /// Prints the JSON document, if `--json` was given.
-    ///
-    /// # Errors
-    /// When stdout is closed.
     pub(crate) fn finish(&self, dir: &Path) -> anyhow::Result<()> {
         if !self.is_json {
             return Ok(());

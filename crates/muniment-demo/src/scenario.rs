@@ -64,9 +64,6 @@ pub(crate) enum Source {
 
 impl Scenario {
     /// Writes the scenario into the demo's directory.
-    ///
-    /// # Errors
-    /// When the file can't be written.
     pub(crate) fn write(&self, demo_dir: &Path) -> anyhow::Result<()> {
         let path = demo_dir.join(FILE);
         let text = serde_json::to_string_pretty(self).context("describe the demo")? + "\n";
@@ -74,9 +71,6 @@ impl Scenario {
     }
 
     /// Reads the scenario of a demo's directory.
-    ///
-    /// # Errors
-    /// When there is none, or it is not what [`Scenario::write`] writes.
     pub(crate) fn read(demo_dir: &Path) -> anyhow::Result<Self> {
         let path = demo_dir.join(FILE);
         let text = fs::read(&path).map_err(|error| {
@@ -91,14 +85,10 @@ impl Scenario {
 }
 
 /// Reads the mapping at `path`, or else the built-in `xroad-opmon`.
-///
-/// # Errors
-/// [`muniment_intake::MappingError`].
 pub(crate) fn mapping(path: Option<&Path>) -> anyhow::Result<Mapping> {
     path.map_or_else(|| mappings::built_in(Path::new("xroad-opmon")), mappings::read)
 }
 
-/// The synthetic traffic for a seed.
 pub(crate) fn traffic(ledger_id: LedgerId, seed: u64, until: UnixMillis) -> Traffic {
     let bureaus = u32::try_from(MEMBERS).expect("three");
     Traffic::new(Options::small(seed, ledger_id, bureaus, until))
@@ -117,9 +107,6 @@ pub(crate) fn stream(position: usize) -> String {
 }
 
 /// Creates the demo's directory, which must be new or empty.
-///
-/// # Errors
-/// If it cannot be created or is not empty.
 pub(crate) fn make_dir(demo_dir: &Path) -> anyhow::Result<()> {
     fs::create_dir_all(demo_dir).with_context(|| format!("create {}", demo_dir.display()))?;
     let mut entries = fs::read_dir(demo_dir).with_context(|| format!("list {}", demo_dir.display()))?;

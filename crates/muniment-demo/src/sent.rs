@@ -24,9 +24,6 @@ pub(super) struct Sent {
 }
 
 /// Reads the source again.
-///
-/// # Errors
-/// When a file can't be read.
 pub(super) fn sent(source: &Source, ledger_id: LedgerId) -> anyhow::Result<Sent> {
     match source {
         Source::Files { inputs, mapping } => sent_files(inputs, mapping.as_deref(), ledger_id),

@@ -50,7 +50,6 @@ impl Stage {
         letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
     }
 
-    /// The member of a bureau.
     pub(crate) fn member(&self, bureau: BureauNumber) -> anyhow::Result<usize> {
         let found = (0..self.processes.len()).find(|member| self.processes.bureau(*member) == bureau);
         found.with_context(|| format!("no bureau {bureau} in this ledger"))
@@ -62,15 +61,11 @@ impl Stage {
         self.processes.client(bureau, &members)
     }
 
-    /// Whether any member runs.
     pub(crate) fn is_running(&self) -> bool {
         (0..self.processes.len()).any(|member| self.processes.pid(member).is_some())
     }
 
     /// Starts the members that are not running, and waits until each responds.
-    ///
-    /// # Errors
-    /// If a member cannot be started or does not respond in time.
     pub(crate) async fn start_all(&mut self) -> anyhow::Result<()> {
         for member in 0..self.processes.len() {
             if self.processes.pid(member).is_none() {
@@ -84,9 +79,6 @@ impl Stage {
     }
 
     /// Waits until this member serves a linearizable read.
-    ///
-    /// # Errors
-    /// If it does not do so in time.
     pub(crate) async fn wait_ready(&self, member: usize) -> anyhow::Result<()> {
         let client = self.client_once(member, member, "client")?;
         let deadline = Instant::now() + TIMEOUT;
@@ -129,9 +121,6 @@ impl Stage {
     }
 
     /// Returns a member's own status.
-    ///
-    /// # Errors
-    /// If the member does not respond.
     pub(crate) async fn status(&self, member: usize) -> anyhow::Result<NodeStatus> {
         let client = self.client_once(member, member, "admin")?;
         let (_, response) = client.status().await.pop().context("a member was asked")?;
@@ -141,9 +130,6 @@ impl Stage {
     /// Waits until all members have the same leaves, all cosigned and covered by a recovery point. After a
     /// stop, their files are then identical and fully checkable. First reads the totals of the import, if
     /// there was one.
-    ///
-    /// # Errors
-    /// If the members do not converge in time.
     pub(crate) async fn settle(&mut self) -> anyhow::Result<()> {
         if self.scenario.imported {
             self.figures = Some(self.count().await?);
@@ -198,7 +184,6 @@ impl Stage {
         Ok(figures)
     }
 
-    /// A record of a bureau.
     pub(crate) fn record(&self, bureau: usize, system: &str, occurred: UnixMillis, body: Body) -> Record {
         Record {
             region: self.processes.founding.founders[bureau].region.clone(),
@@ -210,9 +195,6 @@ impl Stage {
     }
 
     /// Submits a record in a bureau's name.
-    ///
-    /// # Errors
-    /// When it is not appended.
     pub(crate) async fn submit(
         &self,
         bureau: usize,
@@ -225,9 +207,6 @@ impl Stage {
     }
 
     /// Submits a record that must be appended without flags. Returns its leaf.
-    ///
-    /// # Errors
-    /// When it is refused or flagged.
     pub(crate) async fn decide(&self, bureau: usize, record: Record) -> anyhow::Result<LeafIndex> {
         let (place, _) = self.submit(bureau, record, Level::Committed).await?;
         if place.verdict != Verdict::NONE {

@@ -65,7 +65,6 @@ impl Digests {
         Self { file: PrefixDigest::new([0; 2]), rotated: Vec::new() }
     }
 
-    /// Adds the current row.
     pub(crate) fn add_row(&mut self, texts: &RowReader) {
         self.file.add_row(texts);
         self.rotated.retain(|second| second.rows < ROWS_MAX);

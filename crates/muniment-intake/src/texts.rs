@@ -191,9 +191,6 @@ enum Layout {
 impl RowReader {
     /// Creates a reader for an input in this encoding, which follows `lines_before` other lines of the file.
     /// In CSV, the first row is the header.
-    ///
-    /// # Errors
-    /// If reading the input fails.
     pub(crate) fn new(
         input: Box<dyn BufRead + Send>,
         lines_before: u64,
@@ -258,9 +255,6 @@ impl RowReader {
     }
 
     /// Advances to the next row, or returns `None` after the last. Reading can continue after a fault.
-    ///
-    /// # Errors
-    /// If reading the input fails.
     pub(crate) fn advance(&mut self) -> io::Result<Option<Result<(), RowFault>>> {
         self.raw.clear();
         // This buffer is swapped with the container's buffers, so each of them would keep the capacity of the

@@ -7,7 +7,7 @@ use std::fs;
 use std::io::{self, Write as _};
 use std::ops::Range;
 use std::path::Path;
-use std::time::{Instant, SystemTime, UNIX_EPOCH};
+use std::time::Instant;
 
 use muniment_client::{Authority, Client, IdentityFiles, Options};
 use muniment_core::founding::Founding;
@@ -87,7 +87,6 @@ async fn write(client: &Client, batches: Range<u64>, padding: usize) -> Outcome<
 
 /// An access whose items have `padding` characters besides their numbers.
 fn access(serial: u64, padding: usize) -> v1::Record {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let item = |number: usize| format!("{number:03}{}", "i".repeat((padding - number * 45).min(45)));
     let body = v1::AccessExecuted {
         side: v1::Side::Provider.into(),
@@ -105,7 +104,7 @@ fn access(serial: u64, padding: usize) -> v1::Record {
     v1::Record {
         region: "gbt2260:340100".to_owned(),
         actor: Some(v1::Actor { system: "system:muniment-bench".to_owned(), ..Default::default() }),
-        occurred_at: Some(v1::Time::at(UnixMillis(since.as_secs() * 1_000))),
+        occurred_at: Some(v1::Time::at(UnixMillis(muniment_console::now().0 / 1_000 * 1_000))),
         body: Some(Body::AccessExecuted(body)),
         ..Default::default()
     }

@@ -6,7 +6,7 @@ use std::fs;
 use std::io::{self, Write as _};
 use std::path::PathBuf;
 use std::pin::pin;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
@@ -177,7 +177,7 @@ fn record_of(body: Body) -> v1::Record {
 }
 
 fn now() -> UnixMillis {
-    UnixMillis(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs() * 1_000)
+    UnixMillis(muniment_console::now().0 / 1_000 * 1_000)
 }
 
 fn result_line(result: Result<()>) -> String {

@@ -66,8 +66,7 @@ pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<E
         stale::allow(&command)?;
     }
     let (client, import_key) = contexts::client(connection)?;
-    let runtime =
-        tokio::runtime::Builder::new_multi_thread().enable_all().build().context("start threads")?;
+    let runtime = tokio::runtime::Runtime::new().context("start threads")?;
     let result = runtime.block_on(async {
         tokio::select! {
             // Poll the command first, so that one which handles Ctrl-C itself can report on it.

@@ -70,7 +70,6 @@ pub(crate) struct ContextAuthority {
     pub(crate) ca: PathBuf,
 }
 
-/// Returns the path of the contexts file.
 pub(crate) fn file(connection: &Connection) -> anyhow::Result<PathBuf> {
     let default = || user_dir("XDG_CONFIG_HOME", ".config").map(|dir| dir.join("muniment/contexts.toml"));
     connection.config.clone().map_or_else(default, Ok)

@@ -62,9 +62,6 @@ struct Line<'a> {
 }
 
 /// Writes the records.
-///
-/// # Errors
-/// When the file exists or can't be made, or writing fails.
 pub(crate) fn run(arguments: &GenerateArguments) -> anyhow::Result<Exit> {
     let mut out: Box<dyn Write> = match &arguments.out {
         Some(path) => Box::new(BufWriter::new(create(path)?)),

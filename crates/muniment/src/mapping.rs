@@ -18,7 +18,6 @@ pub(crate) enum MappingCommand {
     },
 }
 
-/// Runs `muniment mapping`.
 pub(crate) fn run(MappingCommand::Show { name }: &MappingCommand) -> anyhow::Result<Exit> {
     console::result(mappings::text_of(Path::new(name))?.trim_end())?;
     Ok(Exit::Ok)

@@ -23,7 +23,6 @@ impl Rows {
         self.rows.push((cells, json));
     }
 
-    /// Prints all rows.
     pub(crate) fn print(&self, format: RowsFormat) -> anyhow::Result<()> {
         match format {
             RowsFormat::Json => {
@@ -59,7 +58,6 @@ pub(crate) struct Table {
 }
 
 impl Table {
-    /// Columns with these headings.
     pub(crate) fn new(columns: &[&'static str]) -> Self {
         Self { columns: columns.to_vec(), widths: columns.iter().map(|name| name.len()).collect() }
     }
@@ -77,7 +75,6 @@ impl Table {
         self.line(&heads.collect::<Vec<_>>())
     }
 
-    /// A row.
     pub(crate) fn line(&self, cells: &[String]) -> String {
         let padded = cells.iter().zip(&self.widths).map(|(cell, width)| format!("{cell:<width$}"));
         padded.collect::<Vec<_>>().join("  ").trim_end().to_owned()

@@ -7,7 +7,6 @@ use std::path::Path;
 use anyhow::anyhow;
 use muniment_console::console;
 
-/// 32 random bytes.
 pub(crate) fn random() -> anyhow::Result<[u8; 32]> {
     let mut bytes = [0; 32];
     getrandom::fill(&mut bytes).map_err(|error| anyhow!("cannot generate random numbers: {error}"))?;

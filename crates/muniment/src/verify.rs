@@ -70,9 +70,6 @@ pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
 }
 
 /// Verifies a receipt against a trust file. Opens no other file.
-///
-/// # Errors
-/// If either cannot be read, or the trust file is invalid.
 pub(crate) fn verify_files(receipt: &Path, trust: &Path) -> anyhow::Result<Verification> {
     match open(receipt, trust)? {
         (trusted, Opened::Receipt(bytes)) => Ok(verify(&bytes, &trusted.file)),
@@ -151,7 +148,6 @@ fn print_table(
     Ok(())
 }
 
-/// Describes what is proven.
 fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
     let Proven { stub, checkpoint, members, .. } = proven;
     let record = match (&proven.record, proven.body_withheld) {

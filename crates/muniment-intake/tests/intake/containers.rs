@@ -8,7 +8,7 @@ use muniment_core::v1::record::Body;
 use muniment_intake::{IntakeError, Mapping, RowFault, Rows};
 
 use crate::inputs::public_data;
-use crate::rows::{CSV, NGINX, XROAD, file, first, gzip, import, read, xroad_line};
+use crate::rows::{CSV, NGINX, XROAD, file, first, gzip, import, read, read_as, xroad_line};
 
 /// The nginx mapping without `stream`.
 static ANY_STREAM: LazyLock<String> = LazyLock::new(|| {
@@ -23,14 +23,13 @@ const ACCESS: &str = r#"10.5.1.1 - - [16/Dec/2026:09:30:00 +0800] "GET /deeds HT
 /// If the log was rotated within a row, the rest of the row is not in the file.
 #[test]
 fn a_container_row_without_its_last_part_is_rejected() {
-    let folder = tempfile::tempdir().unwrap();
     let row = r#"10.5.1.1 - - [16/Dec/2026:09:30:00 +0800] "GET /deeds HTTP/1.1" 200 17"#;
     for stream in ["stdout", "stderr"] {
         let part = format!("2026-12-16T01:30:00.1Z {stream} P {row}\n");
-        let fault = first(&folder, part.as_bytes(), &ANY_STREAM).unwrap_err();
+        let fault = first(part.as_bytes(), &ANY_STREAM).unwrap_err();
         assert!(fault.to_string().contains("join it with the next file"), "{fault}");
         let whole = format!("{part}2026-12-16T01:30:00.1Z {stream} F 0\n");
-        first(&folder, whole.as_bytes(), &ANY_STREAM).unwrap();
+        first(whole.as_bytes(), &ANY_STREAM).unwrap();
     }
 }
 
@@ -67,7 +66,7 @@ fn lines_that_docker_wrapped_are_read_as_the_container_wrote_them() {
     assert_eq!((found, rows.remarks()), (expected, 1));
 
     let cut = docker("stdout", &lines[0][..PART_BYTES]);
-    let fault = first(&folder, cut.as_bytes(), &ANY_STREAM).unwrap_err();
+    let fault = first(cut.as_bytes(), &ANY_STREAM).unwrap_err();
     assert!(fault.to_string().contains("join it with the next file"), "{fault}");
 }
 
@@ -104,9 +103,8 @@ fn startup_messages_of_the_nginx_image_are_skipped() {
 /// A row must not be joined to a program's last message and then silently skipped.
 #[test]
 fn rows_on_container_stderr_are_read_or_reported() {
-    let folder = tempfile::tempdir().unwrap();
     let count = |log: &[u8], mapping: &str| {
-        let found = read(&file(&folder, "log", log), mapping);
+        let found = read_as("log", log, mapping);
         (found.iter().filter(|row| row.is_ok()).count(), found.iter().filter(|row| row.is_err()).count())
     };
     for stream in ["stdout", "stderr"] {
@@ -148,7 +146,6 @@ fn container_logs_are_read_as_json_and_as_json_lines() {
 /// On stderr, the tail must not be skipped as other program output.
 #[test]
 fn the_tail_of_a_row_at_the_start_of_a_container_log_is_reported() {
-    let folder = tempfile::tempdir().unwrap();
     let object = xroad_line("Client", "RestTest", r#","more":{"a":[1]}"#);
     let notices = [
         "2026/12/16 09:29:59 [notice] 1#1: start worker processes",
@@ -165,7 +162,7 @@ fn the_tail_of_a_row_at_the_start_of_a_container_log_is_reported() {
         for stream in ["stderr", "stdout"] {
             for at in [row.len() / 4, row.len() / 2, row.len() - 9, row.len() - 1] {
                 let log = docker(stream, &format!("{}\n", &row[at..])) + &docker(stream, &format!("{row}\n"));
-                let rows = read(&file(&folder, "log", log.as_bytes()), mapping);
+                let rows = read_as("log", log.as_bytes(), mapping);
                 let Err(IntakeError::Row(error)) = &rows[0] else { panic!("{stream} {at}: {rows:?}") };
                 assert_eq!((error.at.line, &error.fault), (1, &RowFault::MayBeTail), "{stream} {at}");
                 assert!(rows.len() == 2 && rows[1].is_ok(), "{rows:?}");
@@ -173,20 +170,19 @@ fn the_tail_of_a_row_at_the_start_of_a_container_log_is_reported() {
         }
         for notice in notices {
             let log = docker("stderr", &format!("{notice}\n")) + &docker("stderr", &format!("{row}\n"));
-            assert_eq!(read(&file(&folder, "log", log.as_bytes()), mapping).len(), 1, "{notice}");
+            assert_eq!(read_as("log", log.as_bytes(), mapping).len(), 1, "{notice}");
         }
     }
     let log = docker("stderr", &format!("{}\n", notices[0]));
-    assert_eq!(read(&file(&folder, "log", log.as_bytes()), &open).len(), 0);
+    assert_eq!(read_as("log", log.as_bytes(), &open).len(), 0);
 }
 
 /// Truncating a log while it is written puts NUL bytes before the next row. They must not become part of the
 /// caller's address.
 #[test]
 fn nul_bytes_before_a_row_are_stripped() {
-    let folder = tempfile::tempdir().unwrap();
-    let plain = first(&folder, ACCESS.as_bytes(), &ANY_STREAM).unwrap();
-    let emptied = first(&folder, format!("{}{ACCESS}", "\0".repeat(50)).as_bytes(), &ANY_STREAM).unwrap();
+    let plain = first(ACCESS.as_bytes(), &ANY_STREAM).unwrap();
+    let emptied = first(format!("{}{ACCESS}", "\0".repeat(50)).as_bytes(), &ANY_STREAM).unwrap();
     assert_eq!(plain.record, emptied.record);
 }
 
@@ -194,12 +190,11 @@ fn nul_bytes_before_a_row_are_stripped() {
 /// become one access.
 #[test]
 fn nul_bytes_within_a_row_are_reported() {
-    let folder = tempfile::tempdir().unwrap();
     let cut = &ACCESS[..ACCESS.len() - 10];
     for before in ["", "2026-07-14T05:50:05.1Z stdout F ", "2026-07-14T05:50:05.1Z stderr F "] {
         let log =
             format!("{before}{ACCESS}\n{before}{cut}{}{before}{ACCESS}\n{before}{ACCESS}\n", "\0".repeat(7));
-        let rows = read(&file(&folder, "log", log.as_bytes()), &ANY_STREAM);
+        let rows = read_as("log", log.as_bytes(), &ANY_STREAM);
         let fault = rows[1].as_ref().unwrap_err().to_string();
         assert!(fault.contains("line 2: contains NUL bytes"), "{fault}");
         assert!(rows.len() == 3 && rows[0].is_ok() && rows[2].is_ok(), "{rows:?}");
@@ -209,11 +204,10 @@ fn nul_bytes_within_a_row_are_reported() {
 /// Objects with the same fields as Docker's may be rows themselves.
 #[test]
 fn rows_with_the_same_fields_as_docker_lines_are_not_unwrapped() {
-    let folder = tempfile::tempdir().unwrap();
     let mapping = XROAD.replace(r#"field = "messageId""#, r#"field = "log""#);
     assert_ne!(mapping, XROAD);
     let exchange = |content: &str, mapping: &str| {
-        let row = first(&folder, content.as_bytes(), mapping).unwrap();
+        let row = first(content.as_bytes(), mapping).unwrap();
         let Some(Body::AccessExecuted(access)) = row.record.body else { panic!("{row:?}") };
         access.exchange
     };
@@ -244,12 +238,11 @@ exchange = { field = "log" }
     // A row with a further field shows that the others are not Docker's either.
     let other = own.replace(r#"exchange = { field = "log" }"#, "");
     let log = docker("stderr", "read").replace("}", r#","user":"bob"}"#) + &docker("stderr", "read\n");
-    assert_eq!(read(&file(&folder, "log", log.as_bytes()), &other).len(), 2);
+    assert_eq!(read_as("log", log.as_bytes(), &other).len(), 2);
 }
 
 #[test]
 fn the_parts_of_a_row_are_joined_across_a_line_on_stderr() {
-    let folder = tempfile::tempdir().unwrap();
     let row = xroad_line("Client", "RestTest", "");
     let (start, end) = row.split_at(100);
     let log = [
@@ -261,8 +254,7 @@ fn the_parts_of_a_row_are_joined_across_a_line_on_stderr() {
     ]
     .map(|(marks, text)| format!("2026-06-16T01:30:00.1Z {marks} {text}\n"))
     .concat();
-    let rows: Vec<_> =
-        read(&file(&folder, "log", log.as_bytes()), XROAD).into_iter().map(Result::unwrap).collect();
+    let rows: Vec<_> = read_as("log", log.as_bytes(), XROAD).into_iter().map(Result::unwrap).collect();
     assert_eq!(rows.iter().map(|row| row.at.line).collect::<Vec<_>>(), [1, 2, 5]);
     assert_eq!(rows[1].record.body, rows[0].record.body);
 }
@@ -281,12 +273,11 @@ fn the_parts_in_a_real_container_log_are_joined() {
 /// Otherwise all lines would be read without unwrapping, and give records without a caller.
 #[test]
 fn a_docker_log_is_detected_despite_a_damaged_first_line() {
-    let folder = tempfile::tempdir().unwrap();
     let row = xroad_line("Client", "RestTest", "");
     let whole = docker("stdout", &format!("{row}\n"));
     for damaged in [whole.replace("\n", &format!("\0\0{whole}")), format!("{}{whole}", &whole[..40])] {
         let log = format!("{damaged}{whole}{whole}");
-        let rows = read(&file(&folder, "log", log.as_bytes()), XROAD);
+        let rows = read_as("log", log.as_bytes(), XROAD);
         assert!(rows.len() == 3 && rows[0].is_err() && rows[1].is_ok() && rows[2].is_ok(), "{rows:?}");
     }
 }
@@ -295,28 +286,26 @@ fn a_docker_log_is_detected_despite_a_damaged_first_line() {
 /// a user named `5.5.5.5 - -`.
 #[test]
 fn a_partial_nginx_line_joined_to_the_next_is_rejected() {
-    let folder = tempfile::tempdir().unwrap();
     let rest = r#" [20/Dec/2026:10:00:01 +0000] "GET /a HTTP/1.1" 200 5 "-" "x""#;
     for line in
         ["1.1.1.1 - 5.5.5.5 - -", "1.1.1.1 - li5.5.5.5 - -", "1.1.1.5.5.5.5 - -", "1.1.1.1 5.5.5.5 - ann"]
     {
-        let found = first(&folder, format!("{line}{rest}").as_bytes(), &ANY_STREAM);
+        let found = first(format!("{line}{rest}").as_bytes(), &ANY_STREAM);
         assert!(matches!(found, Err(RowFault::NoMatch | RowFault::Joined)), "{line}");
     }
     for line in ["1.1.1.1 - ann lee", "::ffff:1.2.3.4 - -", "2001:db8::1 - o'neil", "unix: - -x y-"] {
-        first(&folder, format!("{line}{rest}").as_bytes(), &ANY_STREAM).expect(line);
+        first(format!("{line}{rest}").as_bytes(), &ANY_STREAM).expect(line);
     }
 }
 
 /// A row that a power failure cut off must not be read as a complete one with half a name.
 #[test]
 fn nul_bytes_that_end_a_csv_row_are_reported_unless_other_cells_are_padded() {
-    let folder = tempfile::tempdir().unwrap();
     for (row, is_read) in
         [("a,0,yes,zh\0\0\0", false), ("a\0\0,0,yes,zh\0\0", true), ("a\0\0,0,yes,zh", true)]
     {
         let log = format!("id,day,ok,note\n{row}\nb,0,yes,\n");
-        let rows = read(&file(&folder, "log", log.as_bytes()), CSV);
+        let rows = read_as("log", log.as_bytes(), CSV);
         assert!(rows.len() == 2 && rows[0].is_ok() == is_read && rows[1].is_ok(), "{row:?}: {rows:?}");
     }
 }
@@ -341,8 +330,7 @@ fn container_rows_are_read_only_from_the_configured_stream() {
 /// containerd marks the last line of a program that crashed within it as continued.
 #[test]
 fn a_whole_object_needs_no_line_end() {
-    let folder = tempfile::tempdir().unwrap();
     let object = xroad_line("Client", "RestTest", "");
     let log = format!("2026-12-16T01:30:00.1Z stdout P {object}\n");
-    first(&folder, log.as_bytes(), XROAD).unwrap();
+    first(log.as_bytes(), XROAD).unwrap();
 }

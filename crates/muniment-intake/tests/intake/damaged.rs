@@ -1,9 +1,9 @@
 //! Damaged and forged logs: no other row is lost, and no text from a caller becomes a row.
 
-use muniment_core::v1::record::Body;
 use muniment_intake::{IntakeError, Mapping, Row, RowFault, Rows};
 
-use crate::rows::{CSV, NGINX, file, import, read};
+use crate::ordinary::body;
+use crate::rows::{CSV, NGINX, file, import, read_as};
 
 const CLOUDEVENTS: &str = include_str!("../../../../mappings/cloudevents.toml");
 const KUBERNETES: &str = include_str!("../../../../mappings/kubernetes-audit.toml");
@@ -11,13 +11,9 @@ const FHIR: &str = include_str!("../../../../mappings/fhir-audit-event.toml");
 
 /// Returns the consumer of each row that became a record, and the faults of the other rows.
 fn consumers(log: &str, mapping: &str) -> (Vec<String>, Vec<RowFault>) {
-    let folder = tempfile::tempdir().unwrap();
-    let rows = read(&file(&folder, "log", log.as_bytes()), mapping);
+    let rows = read_as("log", log.as_bytes(), mapping);
     let (good, bad): (Vec<_>, Vec<_>) = rows.into_iter().partition(Result::is_ok);
-    let consumer = |row: Result<Row, IntakeError>| match row.unwrap().record.body {
-        Some(Body::AccessExecuted(access)) => access.consumer,
-        other => panic!("{other:?}"),
-    };
+    let consumer = |row: Result<Row, IntakeError>| body(&row.unwrap().record).consumer;
     let fault = |row: Result<Row, IntakeError>| match row.unwrap_err() {
         IntakeError::Row(error) => error.fault,
         IntakeError::File(error) => panic!("{error}"),
@@ -160,14 +156,10 @@ fn a_header_cell_may_contain_another_line_ending_than_the_file_uses() {
 /// A client chooses its own request IDs, and could otherwise hide one request behind another.
 #[test]
 fn kubernetes_requests_that_share_an_id_are_separate_exchanges() {
-    let folder = tempfile::tempdir().unwrap();
     let log = format!("{}\n{}\n", request(1, 123_100), request(1, 123_600));
-    let exchanges: Vec<String> = read(&file(&folder, "log", log.as_bytes()), KUBERNETES)
+    let exchanges: Vec<String> = read_as("log", log.as_bytes(), KUBERNETES)
         .into_iter()
-        .map(|row| match row.unwrap().record.body {
-            Some(Body::AccessExecuted(access)) => access.exchange,
-            other => panic!("{other:?}"),
-        })
+        .map(|row| body(&row.unwrap().record).exchange)
         .collect();
     assert_ne!(exchanges[0], exchanges[1]);
 }
@@ -208,10 +200,9 @@ fn an_overlong_event_is_reported_whatever_its_content_and_layout() {
 /// Otherwise names and data sets would be swapped in all later rows.
 #[test]
 fn a_second_csv_header_with_other_columns_ends_the_import() {
-    let folder = tempfile::tempdir().unwrap();
     let read = |second: &str| {
         let csv = format!("id,day,ok\na,0,yes\n{second}\nb,0,yes\n");
-        read(&file(&folder, "table.csv", csv.as_bytes()), CSV)
+        read_as("table.csv", csv.as_bytes(), CSV)
     };
     assert_eq!(read("\"id\",\"day\",\"ok\"").into_iter().filter(Result::is_ok).count(), 2);
     for second in ["day,id,ok", "id,more,day,ok", "Day,Number,OK", "c,0,yesid,ok,day"] {
@@ -333,10 +324,7 @@ fn no_text_in_a_csv_cell_hides_a_row_or_becomes_one() {
             let Ok(rows) = Rows::open(&path, &mapping, import()) else { continue };
             let rows: Vec<_> = rows.collect();
             let has_fault = rows.iter().any(Result::is_err);
-            let exchange = |row: Row| match row.record.body {
-                Some(Body::AccessExecuted(access)) => access.exchange,
-                other => panic!("{other:?}"),
-            };
+            let exchange = |row: Row| body(&row.record).exchange;
             let found: Vec<String> = rows.into_iter().flatten().map(exchange).collect();
             assert!(found.iter().all(|id| id.len() == 1), "{found:?} of {csv}");
             assert!(found.len() == 4 || has_fault, "{found:?} of {csv}");

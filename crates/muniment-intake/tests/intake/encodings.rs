@@ -3,7 +3,7 @@
 use muniment_core::v1::record::Body;
 use muniment_intake::{IntakeError, Mapping, RowFault, Rows};
 
-use crate::rows::{CSV, XROAD, file, first, gzip, import, read, xroad_line};
+use crate::rows::{CSV, XROAD, file, first, gzip, import, read, read_as, xroad_line};
 
 #[test]
 fn a_file_is_read_in_its_encoding_by_name_or_mark() {
@@ -26,7 +26,7 @@ fn a_file_is_read_in_its_encoding_by_name_or_mark() {
         (&in_utf8, named("gbk")),
         (&in_utf8, named("utf-16le")),
     ] {
-        let row = first(&folder, content, &mapping).unwrap();
+        let row = first(content, &mapping).unwrap();
         let Some(Body::AccessExecuted(access)) = row.record.body else { panic!("{row:?}") };
         assert_eq!(access.exchange, "\u{7532}-1");
     }
@@ -73,7 +73,7 @@ fn a_row_that_was_read_in_the_wrong_encoding_can_be_read_again_in_the_right_one(
     for (mapping, text) in formats(&character) {
         let with_encoding = |encoding: &str| format!("encoding = \"{encoding}\"\n{mapping}");
         let expected: Vec<_> =
-            read(&file(&folder, "log", text.as_bytes()), &mapping).into_iter().map(Result::unwrap).collect();
+            read_as("log", text.as_bytes(), &mapping).into_iter().map(Result::unwrap).collect();
         assert_eq!(expected.len(), 3);
         let in_gbk = encoding_rs::GBK.encode(&text).0.into_owned();
         for (log, wrong, right) in [
@@ -90,8 +90,7 @@ fn a_row_that_was_read_in_the_wrong_encoding_can_be_read_again_in_the_right_one(
             while rows.next().is_some() {
                 kept.extend([rows.raw(), b"\n"].concat());
             }
-            let again =
-                read(&file(&folder, "again", &kept), &with_encoding(right)).into_iter().map(Result::unwrap);
+            let again = read_as("again", &kept, &with_encoding(right)).into_iter().map(Result::unwrap);
             let again: Vec<_> = again.map(|row| row.record).collect();
             let expected: Vec<_> = expected.iter().map(|row| row.record.clone()).collect();
             assert_eq!(again, expected, "{wrong}: {mapping}");
@@ -105,12 +104,12 @@ fn utf_16_is_detected_by_its_nul_bytes() {
     let folder = tempfile::tempdir().unwrap();
     for (mapping, text) in formats("\u{7532}") {
         let expected: Vec<_> =
-            read(&file(&folder, "log", text.as_bytes()), &mapping).into_iter().map(Result::unwrap).collect();
+            read_as("log", text.as_bytes(), &mapping).into_iter().map(Result::unwrap).collect();
         let little: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
         let big: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
         for content in [&little, &big, &gzip(&little)] {
             for setting in ["", "encoding = \"gbk\"\n", "encoding = \"utf-16le\"\n"] {
-                let rows = read(&file(&folder, "log", content), &format!("{setting}{mapping}"));
+                let rows = read_as("log", content, &format!("{setting}{mapping}"));
                 let rows: Vec<_> = rows.into_iter().map(Result::unwrap).collect();
                 assert_eq!(rows, expected, "{setting}{mapping}");
             }
@@ -134,12 +133,11 @@ fn utf_16_is_detected_by_its_nul_bytes() {
 /// Rows in one encoding would be read in the other.
 #[test]
 fn rejects_in_two_encodings_are_not_read_as_one_file() {
-    let folder = tempfile::tempdir().unwrap();
     let good = xroad_line("Client", "RestTest", "");
     let file_of = |first: &str| format!("{first}\n{good}\n");
     let [utf8, as_is] = [muniment_intake::KEPT, muniment_intake::KEPT_AS_IS].map(file_of);
     for (one, other) in [(&utf8, &as_is), (&as_is, &utf8)] {
-        let rows = read(&file(&folder, "all", [one.as_str(), one, other].concat().as_bytes()), XROAD);
+        let rows = read_as("all", [one.as_str(), one, other].concat().as_bytes(), XROAD);
         assert_eq!(rows.len(), 3);
         let message = rows[2].as_ref().unwrap_err().to_string();
         assert!(
@@ -151,11 +149,10 @@ fn rejects_in_two_encodings_are_not_read_as_one_file() {
 
 /// What becomes of rows with these ids in a log of text: how many are records, and why the others are none.
 fn records_of(ids: &[Vec<u8>], more: &str) -> (usize, Vec<RowFault>) {
-    let folder = tempfile::tempdir().unwrap();
     let format = "format = \"text\"\nrow = '(?<id>[^,]+),(?<day>[^,]+),(?<ok>[^,]+),(?<note>.*)'";
     let mapping = CSV.replace("format = \"csv\"", &format!("{format}\n{more}"));
     let log = ids.iter().flat_map(|id| [id, &b",0,yes,\n"[..]].concat()).collect::<Vec<u8>>();
-    let rows = read(&file(&folder, "log", &log), &mapping);
+    let rows = read_as("log", &log, &mapping);
     let faults = rows.iter().filter_map(|row| match row {
         Ok(_) => None,
         Err(IntakeError::Row(error)) => Some(error.fault.clone()),
@@ -296,19 +293,17 @@ fn a_file_in_the_encoding_that_the_mapping_names_is_read_whatever_its_texts_are(
 /// Reading the whole file as UTF-16 would lose the first access and garble another.
 #[test]
 fn a_log_that_switches_to_utf_16_keeps_its_earlier_rows_and_reports_the_rest() {
-    let folder = tempfile::tempdir().unwrap();
     let utf16 = "bob,0,yes\r\ncarl,0,yes\r\ndora,0,yes\r\n".encode_utf16().flat_map(u16::to_le_bytes);
     let log = [&b"a-long-name-of-somebody,0,yes\n"[..], &utf16.collect::<Vec<u8>>()].concat();
     let mapping =
         CSV.replace("format = \"csv\"", "format = \"text\"\nrow = '(?<id>[^,]+),(?<day>[^,]+),(?<ok>.*)'");
-    let rows = read(&file(&folder, "log", &log), &mapping);
+    let rows = read_as("log", &log, &mapping);
     assert!(rows.len() > 3 && rows[0].is_ok() && rows[1..].iter().all(Result::is_err), "{rows:?}");
 }
 
 /// The ASCII rows would otherwise be lost, as the start of the next row's first value.
 #[test]
 fn ascii_lines_within_utf_16_are_reported() {
-    let folder = tempfile::tempdir().unwrap();
     let utf16 = |text: &str| text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>();
     let mapping =
         CSV.replace("format = \"csv\"", "format = \"text\"\nrow = '(?<id>[^,]+),(?<day>[^,]+),(?<ok>.*)'");
@@ -317,7 +312,7 @@ fn ascii_lines_within_utf_16_are_reported() {
     for ascii in ["carl,0,yes\r\ndora,0,yes\r\n", "carla,0,yes\r\ndora,0,yes\r\n"] {
         let log =
             [utf16("\u{feff}bob,0,yes\r\n"), ascii.into(), utf16("emma,0,yes\r\nfred,0,yes\r\n")].concat();
-        let rows = read(&file(&folder, "log", &log), &mapping);
+        let rows = read_as("log", &log, &mapping);
         assert!(rows[0].is_ok(), "{rows:?}");
         let fault = rows[1].as_ref().unwrap_err().to_string();
         assert!(fault.contains("line 2: contains ASCII lines"), "{fault}");
@@ -326,7 +321,7 @@ fn ascii_lines_within_utf_16_are_reported() {
     }
     let chinese =
         "\u{4e2d}\u{6587}\u{7cfb}\u{7edf}\u{6570}\u{636e}\u{5171}\u{4eab}\u{5ba1}\u{8ba1}".repeat(3);
-    let rows = read(&file(&folder, "log", &utf16(&format!("\u{feff}{chinese},0,yes\n"))), &mapping);
+    let rows = read_as("log", &utf16(&format!("\u{feff}{chinese},0,yes\n")), &mapping);
     assert!(rows[0].is_ok(), "{rows:?}");
 }
 
@@ -339,45 +334,38 @@ fn bytes_that_the_named_encoding_does_not_have_make_a_row_unreadable() {
     assert_eq!((records, faults.len()), (1, 1));
     assert!(faults[0].to_string().contains("not valid GBK"), "{faults:?}");
     // An unmapped column may hold anything.
-    let folder = tempfile::tempdir().unwrap();
     let mapping = format!("encoding = \"gbk\"\n{CSV}");
-    first(&folder, b"id,day,ok,remark\na,0,yes,\xff\n", &mapping).unwrap();
-    first(&folder, "id,day,ok,remark\na,0,yes,\u{7532}\u{4e59}\n".as_bytes(), &mapping).unwrap();
+    first(b"id,day,ok,remark\na,0,yes,\xff\n", &mapping).unwrap();
+    first("id,day,ok,remark\na,0,yes,\u{7532}\u{4e59}\n".as_bytes(), &mapping).unwrap();
 }
 
 #[test]
 fn the_first_line_of_a_rejects_file_sets_its_encoding() {
-    let folder = tempfile::tempdir().unwrap();
     // An editor has removed the byte order mark.
     let kept = format!("{}\nid,day,ok\n\u{7532}\u{4e59},0,yes\n", muniment_intake::KEPT);
-    let row = first(&folder, kept.as_bytes(), &format!("encoding = \"gbk\"\n{CSV}")).unwrap();
+    let row = first(kept.as_bytes(), &format!("encoding = \"gbk\"\n{CSV}")).unwrap();
     let Some(Body::AccessExecuted(access)) = &row.record.body else { panic!("{row:?}") };
     assert_eq!((row.at.line, access.exchange.as_str()), (3, "\u{7532}\u{4e59}"));
 }
 
 #[test]
 fn an_unmapped_column_may_hold_anything() {
-    let folder = tempfile::tempdir().unwrap();
-    first(&folder, b"id,day,ok,remark\na,0,yes,\xbc\xd7\n", CSV).unwrap();
+    first(b"id,day,ok,remark\na,0,yes,\xbc\xd7\n", CSV).unwrap();
     let good = xroad_line("Client", "RestTest", r#","remark":"?""#).into_bytes();
     let other: Vec<u8> = good.into_iter().map(|byte| if byte == b'?' { 0xbc } else { byte }).collect();
-    first(&folder, &other, XROAD).unwrap();
+    first(&other, XROAD).unwrap();
 }
 
 /// A program that truncates a text to a number of bytes may split a character.
 #[test]
 fn half_a_character_in_an_unmapped_column_is_ignored_if_the_encoding_is_certain() {
-    let folder = tempfile::tempdir().unwrap();
     let csv = b"id,day,ok,note\n\xbc\xd7-1,0,yes,\xb1\xb8\xd7\n";
     let named = CSV.replace("[record]", "encoding = \"gbk\"\n[record]");
-    assert_eq!(first(&folder, csv, &named).unwrap_err(), RowFault::InvalidEncoding { encoding: "GBK" });
+    assert_eq!(first(csv, &named).unwrap_err(), RowFault::InvalidEncoding { encoding: "GBK" });
     let certain = named.replace("[record]", "encoding_is_certain = true\n[record]");
-    first(&folder, csv, &certain).unwrap();
+    first(csv, &certain).unwrap();
     let in_mapped = b"id,day,ok,note\n\xbc\xd7-\xbc,0,yes,\n";
-    assert_eq!(
-        first(&folder, in_mapped, &certain).unwrap_err(),
-        RowFault::InvalidEncoding { encoding: "GBK" }
-    );
+    assert_eq!(first(in_mapped, &certain).unwrap_err(), RowFault::InvalidEncoding { encoding: "GBK" });
 }
 
 /// Any caller can send thirty names in UTF-8. That must not keep the other rows of a GBK log out of the
@@ -446,7 +434,6 @@ fn a_few_invalid_bytes_do_not_block_arabic_names() {
 /// The GBK word for "system" is also valid UTF-8, and would permanently become two Greek letters.
 #[test]
 fn a_gbk_word_is_not_read_as_utf_8_in_a_short_file() {
-    let folder = tempfile::tempdir().unwrap();
     let csv = b"id,day,ok,note\n\xcf\xb5\xcd\xb3,0,yes,\xcd\xf5\n";
-    assert_eq!(first(&folder, csv, CSV).unwrap_err(), RowFault::NotUtf8);
+    assert_eq!(first(csv, CSV).unwrap_err(), RowFault::NotUtf8);
 }

@@ -4,7 +4,7 @@ use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Outcome, Record};
 use muniment_intake::{Import, Mapping, Row, Rows};
 
-use crate::rows::{XROAD, file, import, read, xroad_line};
+use crate::rows::{XROAD, file, import, read_as, xroad_line};
 
 pub(crate) const GATEWAY: &str = include_str!("../../../../tests/compat/logs/gateway.toml");
 const KUBERNETES: &str = include_str!("../../../../mappings/kubernetes-audit.toml");
@@ -171,9 +171,7 @@ fn only_the_requestor_is_the_consumer_of_a_fhir_event() {
 #[test]
 fn the_advice_for_a_cloud_event_without_a_time_works() {
     let event = r#"{"specversion":"1.0","id":"1","source":"a","type":"read"}"#;
-    let folder = tempfile::tempdir().unwrap();
-    let message =
-        read(&file(&folder, "events", event.as_bytes()), CLOUDEVENTS).remove(0).unwrap_err().to_string();
+    let message = read_as("events", event.as_bytes(), CLOUDEVENTS).remove(0).unwrap_err().to_string();
     let source = r#"{ constant = "2026-12-16", offset = "+08:00" }"#;
     assert!(message.contains("`occurred_at`") && message.contains(source), "{message}");
     let sources = format!(r#"[{{ field = "time", optional = true }}, {source}]"#);

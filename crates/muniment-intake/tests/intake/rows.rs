@@ -60,6 +60,11 @@ pub(crate) fn read(path: &Path, mapping: &str) -> Vec<Result<Row, IntakeError>> 
     Rows::open(path, &mapping, import()).unwrap().collect()
 }
 
+/// Reads a temporary file with this name and content.
+pub(crate) fn read_as(name: &str, content: &[u8], mapping: &str) -> Vec<Result<Row, IntakeError>> {
+    read(&file(&tempfile::tempdir().unwrap(), name, content), mapping)
+}
+
 pub(crate) fn xroad_line(kind: &str, service: &str, more: &str) -> String {
     format!(
         r#"{{"securityServerType":"{kind}","requestInTs":1603802102192,"clientXRoadInstance":"DEV","clientMemberClass":"ORG","clientMemberCode":"1234567-8","clientSubsystemCode":"TEST","serviceXRoadInstance":"DEV","serviceMemberClass":"ORG","serviceMemberCode":"1234567-8","serviceCode":"{service}","messageId":"54ae525b","clientSecurityServerAddress":"ss1","serviceSecurityServerAddress":"ss2","succeeded":true{more}}}"#
@@ -422,9 +427,8 @@ fn check_xroad_rows(path: &Path, records: usize, citing: usize) {
 }
 
 /// The first record of a text in a file, or what is wrong with its first row.
-pub(crate) fn first(folder: &tempfile::TempDir, content: &[u8], mapping: &str) -> Result<Row, RowFault> {
-    let path = file(folder, "first", content);
-    read(&path, mapping).remove(0).map_err(|error| match error {
+pub(crate) fn first(content: &[u8], mapping: &str) -> Result<Row, RowFault> {
+    read_as("first", content, mapping).remove(0).map_err(|error| match error {
         IntakeError::Row(error) => error.fault,
         IntakeError::File(error) => RowFault::Refused(error.to_string()),
     })
@@ -437,7 +441,6 @@ fn timed(source: &str) -> String {
 
 #[test]
 fn times_are_read_from_numbers_and_text() {
-    let folder = tempfile::tempdir().unwrap();
     let good = xroad_line("Client", "RestTest", "");
     let at = 1_781_573_400_000; // 2026-06-16T01:30:00Z
     let (minute, day) = (60_000, 86_400_000);
@@ -499,7 +502,7 @@ fn times_are_read_from_numbers_and_text() {
         (r#""2026-06-16 01:30:07""#, r#", offset = "+00:00", precision = "minute""#, at, minute),
     ];
     for (time, source, from_ms, length) in cases {
-        let row = first(&folder, good.replace("1603802102192", time).as_bytes(), &timed(source)).unwrap();
+        let row = first(good.replace("1603802102192", time).as_bytes(), &timed(source)).unwrap();
         let until_ms = if length == 0 { 0 } else { from_ms + length };
         assert_eq!(row.record.occurred_at, Some(Time { from_ms, until_ms }), "{time}{source}");
     }
@@ -508,7 +511,6 @@ fn times_are_read_from_numbers_and_text() {
 /// A record is permanent, so a time that suggests a wrong unit or zone is rejected.
 #[test]
 fn an_unlikely_time_is_rejected() {
-    let folder = tempfile::tempdir().unwrap();
     let good = xroad_line("Client", "RestTest", "");
     let cases = [
         ("1781573400", r#", unit = "ms""#, RowFault::LongAgo { year: 1970 }),
@@ -522,20 +524,19 @@ fn an_unlikely_time_is_rejected() {
     ];
     for (time, source, fault) in cases {
         let line = good.replace("1603802102192", time);
-        assert_eq!(first(&folder, line.as_bytes(), &timed(source)), Err(fault), "{time}{source}");
+        assert_eq!(first(line.as_bytes(), &timed(source)), Err(fault), "{time}{source}");
     }
     let meant = timed(r#", unit = "ms", unlikely = true"#);
-    first(&folder, good.replace("1603802102192", "1781573400").as_bytes(), &meant).unwrap();
+    first(good.replace("1603802102192", "1781573400").as_bytes(), &meant).unwrap();
 }
 
 /// IDs of 24 digits would be equal as floating-point numbers.
 #[test]
 fn a_number_keeps_every_digit_at_any_depth() {
-    let folder = tempfile::tempdir().unwrap();
     let good = xroad_line("Client", "RestTest", "");
     let id = good.split(r#""messageId":"#).nth(1).unwrap().split(['}', ',']).next().unwrap();
     let exchange = |id_now: &str, mapping: &str| {
-        let row = first(&folder, good.replace(id, id_now).as_bytes(), mapping).unwrap();
+        let row = first(good.replace(id, id_now).as_bytes(), mapping).unwrap();
         let Some(Body::AccessExecuted(access)) = row.record.body else { panic!("{row:?}") };
         access.exchange
     };
@@ -545,7 +546,7 @@ fn a_number_keeps_every_digit_at_any_depth() {
         assert_eq!(exchange(&format!(r#"[{{"id": {number}}}]"#), &nested), number);
     }
     let deep = good.replace(id, &("[".repeat(20_000) + &"]".repeat(20_000)));
-    let fault = first(&folder, deep.as_bytes(), XROAD).unwrap_err();
+    let fault = first(deep.as_bytes(), XROAD).unwrap_err();
     assert!(matches!(fault, RowFault::NotAnObject { .. }), "{fault:?}");
 }
 
@@ -593,20 +594,19 @@ fn a_wholly_unreadable_file_is_reported() {
 
 #[test]
 fn a_text_line_that_does_not_match_whole_is_reported() {
-    let folder = tempfile::tempdir().unwrap();
     let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/samples/nginx.log");
     let sample = fs::read_to_string(samples).unwrap();
     let lines: Vec<&str> = sample.lines().collect();
     for glued in [format!("{}{}\n", lines[0], lines[1]), format!("{}\r{}\r", lines[0], lines[1])] {
-        let fault = first(&folder, glued.as_bytes(), NGINX).unwrap_err();
+        let fault = first(glued.as_bytes(), NGINX).unwrap_err();
         assert!(matches!(fault, RowFault::NoMatch | RowFault::Joined), "{glued:?}");
     }
     let common = lines[0].rsplitn(5, '"').last().unwrap().trim_end();
-    first(&folder, common.as_bytes(), NGINX).unwrap();
+    first(common.as_bytes(), NGINX).unwrap();
     // User names from a company directory contain spaces.
     let (address, rest) = common.split_once(" - - ").unwrap();
-    first(&folder, format!("{address} - John Smith {rest}").as_bytes(), NGINX).unwrap();
-    assert_eq!(first(&folder, format!("x {}", lines[0]).as_bytes(), NGINX), Err(RowFault::Joined));
+    first(format!("{address} - John Smith {rest}").as_bytes(), NGINX).unwrap();
+    assert_eq!(first(format!("x {}", lines[0]).as_bytes(), NGINX), Err(RowFault::Joined));
 }
 
 /// Otherwise every import of a public server's log would end with an error that the user cannot fix.
@@ -695,7 +695,7 @@ fn a_header_is_refused_if_it_lacks_a_column_that_every_row_needs() {
 fn multi_line_cells_are_read_and_an_open_quote_loses_only_its_line() {
     let folder = tempfile::tempdir().unwrap();
     let check = |text: &str, expected: &[(u64, Option<RowFault>)]| {
-        let found = read(&file(&folder, "a.csv", text.as_bytes()), CSV);
+        let found = read_as("a.csv", text.as_bytes(), CSV);
         let found = found.into_iter().map(|row| match row {
             Ok(row) => (row.at.line, None),
             Err(IntakeError::Row(error)) => (error.at.line, Some(error.fault)),
@@ -749,14 +749,13 @@ fn multi_line_cells_are_read_and_an_open_quote_loses_only_its_line() {
 
 #[test]
 fn a_time_that_the_mapping_misreads_names_the_setting_to_change() {
-    let folder = tempfile::tempdir().unwrap();
     for (time, advice) in [
         (r#""2026-06-16 09:30:00""#, "without a zone; set `offset`"),
         ("1781573400", "check `unit`"),
         ("1781573400000000000", "check `unit`"),
     ] {
         let line = xroad_line("Client", "RestTest", "").replace("1603802102192", time);
-        let fault = first(&folder, line.as_bytes(), XROAD).unwrap_err();
+        let fault = first(line.as_bytes(), XROAD).unwrap_err();
         assert!(fault.to_string().contains(advice), "{time}: {fault}");
     }
 }
@@ -798,7 +797,6 @@ fn real_state_samples_are_read_or_the_error_gives_a_remedy() {
 
 #[test]
 fn a_row_without_an_id_gets_the_prefix_of_generated_ids() {
-    let folder = tempfile::tempdir().unwrap();
     let mapping = CSV.replace(r#"exchange = { field = "id" }"#, "");
     // Tracers write an all-zero ID if there is no trace. Equal rows must not count as one access then.
     let no_trace = "00000000-0000-0000-0000-000000000000";
@@ -818,7 +816,7 @@ fn a_row_without_an_id_gets_the_prefix_of_generated_ids() {
         none.chain(["$request_id", "${id}", "%{id}", "{{ id }}", "[object Object]", "(blank)", "N.A."]);
     let none = none.map(|id| (CSV, id)).chain([(&*joined, "null"), (&*joined, "-"), (&*joined, no_trace)]);
     for (mapping, id) in none.chain([(&*mapping, "a")]) {
-        let row = first(&folder, format!("id,day,ok\n{id},0,yes\n").as_bytes(), mapping).unwrap();
+        let row = first(format!("id,day,ok\n{id},0,yes\n").as_bytes(), mapping).unwrap();
         let Some(Body::AccessExecuted(access)) = row.record.body else { panic!("{row:?}") };
         assert_eq!(access.exchange, muniment_intake::event::GENERATED, "{id}");
     }
@@ -835,7 +833,7 @@ fn a_row_without_an_id_gets_the_prefix_of_generated_ids() {
         "{F9619FF8-8B86}",
         "$Rqnc",
     ] {
-        let row = first(&folder, format!("id,day,ok\n{id},0,yes\n").as_bytes(), CSV).unwrap();
+        let row = first(format!("id,day,ok\n{id},0,yes\n").as_bytes(), CSV).unwrap();
         let Some(Body::AccessExecuted(access)) = row.record.body else { panic!("{row:?}") };
         assert_eq!(access.exchange, id);
     }

@@ -4,7 +4,7 @@ use muniment_core::v1::record::Body;
 use muniment_intake::{IntakeError, Mapping, Row, RowFault, Rows};
 use serde_json::Value;
 
-use crate::rows::{CSV, NGINX, XROAD, file, import, read, xroad_line};
+use crate::rows::{CSV, NGINX, XROAD, file, import, read, read_as, xroad_line};
 
 /// Values that the ledger refuses in most fields, or that are not valid text.
 const CHOSEN: [&str; 9] = [
@@ -68,7 +68,6 @@ fn a_request_is_imported_whatever_values_its_sender_chooses() {
         (cloud, CLOUD_EVENT, &["type", "source", "time", "data"]),
         (XROAD, &xroad, &["securityServerType", "serviceCode"]),
     ];
-    let folder = tempfile::tempdir().unwrap();
     let long = "x".repeat(70_000);
     for (mapping, event, fixed) in logs {
         let event: Value = serde_json::from_str(event).unwrap();
@@ -86,7 +85,7 @@ fn a_request_is_imported_whatever_values_its_sender_chooses() {
             // The server replaces an empty ID by its own.
             let has_id = |event: &&Value| event["auditID"] != "" && (event["id"] != "" || mapping == fhir);
             for event in events.iter().filter(has_id) {
-                let rows = read(&file(&folder, "log", format!("{event}\n").as_bytes()), mapping);
+                let rows = read_as("log", format!("{event}\n").as_bytes(), mapping);
                 assert!(matches!(&rows[..], [Ok(_)]), "{rows:?} of {event}");
             }
         }
@@ -96,9 +95,8 @@ fn a_request_is_imported_whatever_values_its_sender_chooses() {
 /// The names are as nginx itself logged them. A partial line joined to the next is still reported.
 #[test]
 fn a_caller_of_any_name_is_in_the_ledger() {
-    let folder = tempfile::tempdir().unwrap();
     let rest = r#" [20/Dec/2026:10:00:01 +0000] "GET /a HTTP/1.1" 200 5 "-" "x""#;
-    let read = |line: &str| read(&file(&folder, "log", line.as_bytes()), NGINX);
+    let read = |line: &str| read_as("log", line.as_bytes(), NGINX);
     for (name, consumer) in [
         ("-", "ip:10.0.0.1"),
         ("", "ip:10.0.0.1"),
@@ -136,10 +134,9 @@ fn a_caller_of_any_name_is_in_the_ledger() {
 /// Half an IPv6 address followed by a whole one.
 #[test]
 fn two_joined_addresses_are_rejected() {
-    let folder = tempfile::tempdir().unwrap();
     let rest = r#" - - [20/Dec/2026:10:00:01 +0000] "GET /a HTTP/1.1" 200 5 "-" "x""#;
     for address in ["2001:db8:10.0.0.2", "2001:db8::2001:db8::7", "2001:db8:1:2:3:4:2001:db8:1:2:3:4:5:6"] {
-        let rows = read(&file(&folder, "log", format!("{address}{rest}\n").as_bytes()), NGINX);
+        let rows = read_as("log", format!("{address}{rest}\n").as_bytes(), NGINX);
         assert!(matches!(&rows[..], [Err(_)]), "{address}: {rows:?}");
     }
 }
@@ -147,7 +144,6 @@ fn two_joined_addresses_are_rejected() {
 /// Unmapped fields may hold anything, and do not affect neighbouring events.
 #[test]
 fn unmapped_fields_block_no_event() {
-    let folder = tempfile::tempdir().unwrap();
     let cloud = include_str!("../../../../mappings/cloudevents.toml");
     let event = |note: &str| {
         format!(
@@ -156,17 +152,17 @@ fn unmapped_fields_block_no_event() {
     };
     let deep = format!("{}{}", "[".repeat(200), "]".repeat(200));
     let events = [r#""half \ud83d""#, r#""\ud83d\ude00""#, r#"{"\udc00":"\ud83d\ud83d"}"#, &deep].map(event);
-    let rows = read(&file(&folder, "log", (events.join("\n") + "\n").as_bytes()), cloud);
+    let rows = read_as("log", (events.join("\n") + "\n").as_bytes(), cloud);
     assert!(rows.len() == 4 && rows.iter().all(Result::is_ok), "{rows:?}");
     let mut bytes = event(r#""@""#).into_bytes();
     let at = bytes.iter().position(|byte| *byte == b'@').unwrap();
     bytes[at] = 0xff;
-    assert!(matches!(&read(&file(&folder, "log", &bytes), cloud)[..], [Ok(_)]));
+    assert!(matches!(&read_as("log", &bytes, cloud)[..], [Ok(_)]));
     // An event without its start loses only itself.
     let damaged = events[0].split_once("\"source\"").unwrap().1;
     let log =
         [&events[0], &format!("\"source\"{damaged}"), &events[1]].map(|line| format!("{line}\n")).concat();
-    let rows = read(&file(&folder, "log", log.as_bytes()), cloud);
+    let rows = read_as("log", log.as_bytes(), cloud);
     assert_eq!(rows.iter().filter(|row| row.is_ok()).count(), 2, "{rows:?}");
     assert_eq!(rows.len(), 3);
 }
@@ -174,12 +170,11 @@ fn unmapped_fields_block_no_event() {
 /// Giving up on a long cell would read its author's text as rows.
 #[test]
 fn the_lines_of_a_huge_cell_do_not_become_rows() {
-    let folder = tempfile::tempdir().unwrap();
     let mapping = CSV.replace("row_bytes_max = 64", "quotes = \"doubled\"");
     for bytes in [4_300_000, 17_000_000] {
         let note = format!("{}\n9100,0,yes,\nbye", "x".repeat(bytes));
         let csv = format!("id,day,ok,note\n1,0,yes,a\n2,0,yes,\"{note}\"\n3,0,yes,\"b\n666,0,yes,\"\n");
-        let rows = read(&file(&folder, "t.csv", csv.as_bytes()), &mapping);
+        let rows = read_as("t.csv", csv.as_bytes(), &mapping);
         let [Ok(_), Err(IntakeError::Row(long)), Ok(_)] = &rows[..] else { panic!("{} rows", rows.len()) };
         assert_eq!((long.at.line, &long.fault), (3, &RowFault::LongRow { lines: 3 }));
     }
@@ -188,10 +183,9 @@ fn the_lines_of_a_huge_cell_do_not_become_rows() {
 /// If the mapping sets `quotes`, two lines in a cell are one text.
 #[test]
 fn a_cell_that_looks_like_a_row_hides_no_access() {
-    let folder = tempfile::tempdir().unwrap();
     let csv = "id,day,ok,note\n1,0,yes,\"x\n9100,0,yes,\"\n2,0,yes,\n";
     let mapping = CSV.replace("row_bytes_max", "quotes = \"doubled\"\nrow_bytes_max");
-    assert!(read(&file(&folder, "t.csv", csv.as_bytes()), &mapping).iter().all(Result::is_ok));
+    assert!(read_as("t.csv", csv.as_bytes(), &mapping).iter().all(Result::is_ok));
 }
 
 /// Python before version 3.10 escapes quotes with a backslash, but does not escape backslashes.
@@ -208,15 +202,11 @@ fn csv_with_escaped_quotes_and_unescaped_backslashes_is_refused() {
 /// Databases export a null as `\N`.
 #[test]
 fn an_unquoted_database_null_is_absent() {
-    let folder = tempfile::tempdir().unwrap();
     let csv = "id,day,ok,rows\n1,0,yes,\\N\n\"\\N\",0,yes,\\N\n";
-    let rows = read(&file(&folder, "t.csv", csv.as_bytes()), CSV);
+    let rows = read_as("t.csv", csv.as_bytes(), CSV);
     assert!(matches!(&rows[..], [Ok(_), Ok(_)]), "{rows:?}");
     let csv = "id,day,ok,rows\n1,0,yes,\"\\N\"\n";
-    assert!(
-        matches!(&read(&file(&folder, "t.csv", csv.as_bytes()), CSV)[..], [Err(_)]),
-        "a text is no number"
-    );
+    assert!(matches!(&read_as("t.csv", csv.as_bytes(), CSV)[..], [Err(_)]), "a text is no number");
 }
 
 /// An access log that begins its lines with a time and the caller's name.
@@ -262,15 +252,14 @@ fn a_user_name_cannot_make_a_row_a_container_line() {
     ];
     let names = [&names[..], &["gus"; 30]].concat();
     let log: String = names.iter().enumerate().map(|(second, name)| gateway_line(second, name)).collect();
-    let rows: Vec<_> =
-        read(&file(&folder, "log", log.as_bytes()), GATEWAY).into_iter().map(Result::unwrap).collect();
+    let rows: Vec<_> = read_as("log", log.as_bytes(), GATEWAY).into_iter().map(Result::unwrap).collect();
     let found: Vec<_> = rows.iter().map(consumer).collect();
     let expected: Vec<_> = names.iter().map(|name| format!("user:{}", name.replace(' ', "%20"))).collect();
     assert_eq!(found, expected);
     // If most lines are like this, they cannot be distinguished from a container's. A rejects file marks them
     // as ordinary lines.
     let log = gateway_line(1, "stdout P") + &gateway_line(2, names[3]) + &gateway_line(3, "ann");
-    let rows = read(&file(&folder, "log", log.as_bytes()), GATEWAY);
+    let rows = read_as("log", log.as_bytes(), GATEWAY);
     let [Err(IntakeError::Row(first)), Err(IntakeError::Row(second)), Ok(ann)] = &rows[..] else {
         panic!("{rows:?}")
     };
@@ -287,10 +276,7 @@ fn a_user_name_cannot_make_a_row_a_container_line() {
     assert_eq!(users(false, &log), ["user:stdout%20P", &expected[3], "user:ann"]);
     assert_eq!(users(true, &wrapped(&gateway_line(1, "ann"))), ["user:ann"]);
     let kept = format!("{}\n{log}", muniment_intake::KEPT);
-    assert_eq!(
-        read(&file(&folder, "again", kept.as_bytes()), GATEWAY).iter().filter(|row| row.is_ok()).count(),
-        3
-    );
+    assert_eq!(read_as("again", kept.as_bytes(), GATEWAY).iter().filter(|row| row.is_ok()).count(), 3);
 }
 
 /// Wraps a line as a container runtime does.
@@ -301,14 +287,13 @@ fn wrapped(line: &str) -> String {
 /// The `row` pattern also matches the runtime's prefix, as part of a name.
 #[test]
 fn a_container_log_is_unwrapped_even_if_its_lines_match_the_row_pattern() {
-    let folder = tempfile::tempdir().unwrap();
     let log = |name: &str| (0..12).map(|second| gateway_line(second, name)).collect::<String>();
     let container: String = log("ann").split_inclusive('\n').map(wrapped).collect();
-    let rows = read(&file(&folder, "log", container.as_bytes()), GATEWAY);
+    let rows = read_as("log", container.as_bytes(), GATEWAY);
     let found: Vec<_> = rows.iter().map(|row| consumer(row.as_ref().unwrap())).collect();
     assert_eq!(found, ["user:ann"; 12]);
     // If two logs were concatenated, the wrapped lines are ambiguous.
-    let rows = read(&file(&folder, "log", (container + &log("bob")).as_bytes()), GATEWAY);
+    let rows = read_as("log", (container + &log("bob")).as_bytes(), GATEWAY);
     let (reported, found) = rows.split_at(12);
     let is_reported =
         |row: &_| matches!(row, Err(IntakeError::Row(error)) if error.fault == RowFault::AmbiguousLine);
@@ -322,8 +307,7 @@ fn a_rejected_row_is_unwrapped_only_if_it_came_from_a_container_log() {
     use muniment_intake::{KEPT, KEPT_OF_CONTAINER};
     let folder = tempfile::tempdir().unwrap();
     let sent = "stdout F 2026-12-16T07:00:00+00:00 boss";
-    let read =
-        |first: &str, row: &str| read(&file(&folder, "again", format!("{first}\n{row}").as_bytes()), GATEWAY);
+    let read = |first: &str, row: &str| read_as("again", format!("{first}\n{row}").as_bytes(), GATEWAY);
     let container_header = format!("{KEPT}{KEPT_OF_CONTAINER}");
     // The row matches `row` only if its start is stripped as a runtime's prefix.
     let exact = GATEWAY.replace("(?<user>.*?)", "(?<user>[a-z]+)");
@@ -345,15 +329,15 @@ fn a_rejected_row_is_unwrapped_only_if_it_came_from_a_container_log() {
 /// A row may have its own `log` string, and a caller may put `{"log":...}` in it.
 #[test]
 fn a_log_field_cannot_make_a_row_a_docker_line() {
-    let folder = tempfile::tempdir().unwrap();
     let mapping = gateway_in("json-lines").replace("{user}", "{log}").replace("{request}", "{stream}");
     let forged = r#"{\"log\":\"boss\",\"stream\":\"x\",\"time\":\"2026-12-16T07:00:00Z\"}"#;
     let names = [&["ann", forged, "bob", "dan"][..], &["eve"; 8]].concat();
     let row =
         |name| format!("{{\"log\":\"{name}\",\"stream\":\"stdout\",\"time\":\"2026-12-16T08:00:00.1Z\"}}\n");
     for format in ["json-lines", "json"] {
-        let rows = read(
-            &file(&folder, "log", names.iter().map(row).collect::<String>().as_bytes()),
+        let rows = read_as(
+            "log",
+            names.iter().map(row).collect::<String>().as_bytes(),
             &mapping.replace("json-lines", format),
         );
         let found: Vec<_> = rows.iter().map(|row| consumer(row.as_ref().unwrap())).collect();
@@ -400,7 +384,6 @@ fn gateway_in(format: &str) -> String {
 #[test]
 fn an_invalid_byte_keeps_no_request_out() {
     use encoding_rs::{Encoding, GBK, UTF_8};
-    let folder = tempfile::tempdir().unwrap();
     let characters = ["\u{738b}", "\u{6797}", "\u{9ad8}", "\u{6c5f}", "\u{65b9}", "\u{91d1}"];
     let chinese = |encoding: &'static Encoding| {
         let names = characters.iter().flat_map(|first| characters.map(|last| format!("{first}{last}")));
@@ -419,7 +402,7 @@ fn an_invalid_byte_keeps_no_request_out() {
         let read = |names: &[Vec<u8>], setting: &str| {
             let lines = names.iter().flat_map(|name| [before.as_bytes(), name, after.as_bytes()].concat());
             let log: Vec<u8> = head.bytes().chain(lines).collect();
-            read(&file(&folder, "log", &log), &format!("{setting}\n{mapping}"))
+            read_as("log", &log, &format!("{setting}\n{mapping}"))
         };
         let plain = vec![b"ann".to_vec()];
         for (names, sent, setting) in [
@@ -451,11 +434,10 @@ fn an_invalid_byte_keeps_no_request_out() {
 /// A NUL byte in an unmapped cell must not be mistaken for damage from a power failure.
 #[test]
 fn nul_bytes_inside_quotes_are_text_if_the_mapping_sets_quotes() {
-    let folder = tempfile::tempdir().unwrap();
     let with_quotes = CSV.replace("row_bytes_max", "quotes = \"doubled\"\nrow_bytes_max");
     let read = |row: &str, mapping: &str| {
         let csv = format!("id,day,ok,note\n{row}\nb,0,yes,\n");
-        read(&file(&folder, "t.csv", csv.as_bytes()), mapping)
+        read_as("t.csv", csv.as_bytes(), mapping)
     };
     for row in ["a,0,yes,\"x\0y\"", "a,0,yes,\"x\0\0\0\"", "a,0,yes,\"\0\0\n\0\0y\""] {
         let rows = read(row, &with_quotes);
@@ -472,7 +454,6 @@ fn nul_bytes_inside_quotes_are_text_if_the_mapping_sets_quotes() {
 /// The error must not advise raising a limit that cannot be raised.
 #[test]
 fn the_advice_for_a_row_above_every_limit_works() {
-    let folder = tempfile::tempdir().unwrap();
     let mapping = include_str!("../../../../mappings/kubernetes-audit.toml");
     let event = |more: &str| {
         format!(
@@ -481,8 +462,7 @@ fn the_advice_for_a_row_above_every_limit_works() {
     };
     let long = event(&format!(r#","responseObject":{{"items":["{}"]}}"#, "x".repeat(17 * 1024 * 1024)));
     let log = format!("{long}\n{}\n", event(""));
-    let [Err(IntakeError::Row(error)), Ok(_)] = &read(&file(&folder, "log", log.as_bytes()), mapping)[..]
-    else {
+    let [Err(IntakeError::Row(error)), Ok(_)] = &read_as("log", log.as_bytes(), mapping)[..] else {
         panic!("one is too long")
     };
     let message = error.to_string();

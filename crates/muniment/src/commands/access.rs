@@ -127,7 +127,6 @@ fn describe(access: &AccessExecuted) -> String {
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
-/// Runs `muniment access`.
 pub(crate) async fn run(client: &Client, command: AccessCommand) -> anyhow::Result<Exit> {
     let AccessCommand::Check(arguments) = command;
     let access = Box::pin(arguments.access(client)).await?;

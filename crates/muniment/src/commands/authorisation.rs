@@ -49,7 +49,6 @@ pub(crate) struct ShowArguments {
     output: OutputFormat,
 }
 
-/// Runs `muniment authorisation`.
 pub(crate) async fn run(client: &Client, command: AuthorisationCommand) -> anyhow::Result<Exit> {
     match command {
         AuthorisationCommand::List(arguments) => Box::pin(list(client, &arguments)).await,

@@ -80,9 +80,6 @@ impl Bureau {
 
 impl Bureaus {
     /// Reads the bureaus. Members' codes come from the trust file.
-    ///
-    /// # Errors
-    /// When the ledger can't be read.
     pub(super) async fn read(client: &Client) -> anyhow::Result<Self> {
         // Fetching a checkpoint discovers members that joined after the trust file was written. If there is
         // no checkpoint, none has joined.
@@ -140,9 +137,6 @@ impl Bureaus {
     }
 
     /// Each bureau's own names, for members that lack `ListParties`.
-    ///
-    /// # Errors
-    /// When the roster cannot be read.
     pub(super) async fn own_names(&self, client: &Client) -> anyhow::Result<Vec<BureauParties>> {
         let roster = match client.roster().await {
             // Release 0.1.0 has no roster either, so the founders' official codes are unknown.
@@ -218,7 +212,6 @@ async fn numbers(client: &Client) -> Result<Vec<u32>, Error> {
     proposed.try_collect().await
 }
 
-/// Runs `muniment bureau`.
 pub(crate) async fn run(client: &Client, command: BureauCommand) -> anyhow::Result<Exit> {
     let bureaus = Bureaus::read(client).await?;
     match command {

@@ -42,7 +42,6 @@ pub(crate) struct CompareArguments {
     output: RowsFormat,
 }
 
-/// Runs `muniment checkpoint`.
 pub(crate) async fn run(client: &Client, command: CheckpointCommand) -> anyhow::Result<Exit> {
     match command {
         CheckpointCommand::Show(arguments) => show(client, &arguments).await,

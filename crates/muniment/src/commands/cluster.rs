@@ -71,7 +71,6 @@ const COLUMNS: &[&str] = &[
     "version",
 ];
 
-/// Runs `muniment cluster`.
 pub(crate) async fn run(client: &Client, command: ClusterCommand) -> anyhow::Result<Exit> {
     match command {
         ClusterCommand::Status(arguments) => status(client, &arguments).await,

@@ -40,7 +40,6 @@ pub(crate) struct ListArguments {
     output: RowsFormat,
 }
 
-/// Runs `muniment flag`.
 pub(crate) async fn run(client: &Client, command: FlagCommand) -> anyhow::Result<Exit> {
     let FlagCommand::List(arguments) = command;
     // Without `--flag`, match every bit, including those that this build does not know.

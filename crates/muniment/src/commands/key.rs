@@ -76,7 +76,6 @@ fn fingerprint(text: &str) -> Result<[u8; 32], &'static str> {
     super::record::hex(&text.replace(':', "")).ok_or("expected 64 hexadecimal digits")
 }
 
-/// Runs a command.
 pub(super) async fn run(
     connection: &Connection,
     client: &Client,

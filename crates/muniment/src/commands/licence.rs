@@ -45,7 +45,6 @@ const KINDS: [Kind; 5] = [
     Kind::LicenceUsed,
 ];
 
-/// Runs `muniment licence`.
 pub(crate) async fn run(client: &Client, command: LicenceCommand) -> anyhow::Result<Exit> {
     let LicenceCommand::Show(arguments) = command;
     let kinds = KINDS.iter().map(|kind| i32::from(kind.number())).collect();

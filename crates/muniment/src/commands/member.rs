@@ -89,7 +89,6 @@ pub(crate) struct RemoveArguments {
     output: OutputFormat,
 }
 
-/// Runs `muniment member`.
 pub(crate) async fn run(
     connection: &Connection,
     client: &Client,

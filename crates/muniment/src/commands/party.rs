@@ -95,7 +95,6 @@ pub(crate) struct RemoveArguments {
 /// Titles by entry.
 type List = BTreeMap<String, String>;
 
-/// Runs `muniment party`.
 pub(crate) async fn run(client: &Client, command: PartyCommand) -> anyhow::Result<Exit> {
     let bureaus = Bureaus::read(client).await?;
     let parties = Parties::read(client).await?;

@@ -109,7 +109,6 @@ pub(super) fn span(record: &LedgerRecord) -> (Option<DateTime<Local>>, Option<Da
     (local(record.stub.occurred_at), end)
 }
 
-/// Converts to local time.
 pub(super) fn local(time: UnixMillis) -> Option<DateTime<Local>> {
     let time = DateTime::from_timestamp_millis(i64::try_from(time.0).ok()?)?;
     Some(time.with_timezone(&Local))

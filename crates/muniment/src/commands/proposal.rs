@@ -55,7 +55,6 @@ pub(crate) struct ProposalArguments {
     output: OutputFormat,
 }
 
-/// Runs `muniment proposal`.
 pub(crate) async fn run(client: &Client, command: ProposalCommand) -> anyhow::Result<Exit> {
     match command {
         ProposalCommand::List(arguments) => Box::pin(list(client, &arguments)).await,
@@ -251,7 +250,6 @@ pub(super) async fn submit_body(client: &Client, body: Body, level: Level) -> Re
     client.submit(&client.prepare(record)?, level).await
 }
 
-/// Describes a proposal's state.
 fn state(proposal: &Proposal, needed: u32) -> String {
     let approved = proposal.approvals.len();
     match proposal.adopted_leaf_index {

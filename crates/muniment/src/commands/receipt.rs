@@ -33,7 +33,6 @@ pub(crate) struct GetArguments {
     output: OutputFormat,
 }
 
-/// Runs `muniment receipt`.
 pub(crate) async fn run(client: &Client, command: ReceiptCommand) -> anyhow::Result<Exit> {
     let ReceiptCommand::Get(arguments) = command;
     let receipt = client.receipt(LeafIndex(arguments.leaf)).await?;

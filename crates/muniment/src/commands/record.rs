@@ -250,7 +250,6 @@ impl FilterArguments {
     }
 }
 
-/// Runs `muniment record`.
 pub(crate) async fn run(
     connection: &Connection,
     client: &Client,

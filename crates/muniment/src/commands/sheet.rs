@@ -91,7 +91,6 @@ impl Sheet {
     }
 }
 
-/// A record as a row.
 pub(super) fn row(record: &LedgerRecord, bureaus: &Bureaus) -> anyhow::Result<Row> {
     let names = COLUMNS.iter().map(|name| (*name).to_owned());
     Ok(names.zip(cells(record, bureaus)).chain(fields(record)?).collect())

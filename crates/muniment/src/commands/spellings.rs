@@ -45,7 +45,6 @@ impl Spellings {
         Self(all)
     }
 
-    /// Parses an exchange ID.
     pub(super) fn of_exchange(text: &str) -> Result<Self, String> {
         let all = Self::of_text(text);
         if !(1..=EXCHANGE_BYTES_MAX).contains(&all.0[0].len()) || all.0[0].contains(char::is_control) {

@@ -54,7 +54,6 @@ pub(super) fn is_allowed() -> bool {
     IS_ALLOWED.load(Ordering::Relaxed)
 }
 
-/// The freshness of reads.
 pub(super) fn freshness() -> Freshness {
     if is_allowed() { Freshness::StaleOk { max_lag: None } } else { Freshness::Linearizable }
 }

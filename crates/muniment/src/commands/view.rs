@@ -44,7 +44,6 @@ fn when(record: &LedgerRecord) -> String {
     format!("{}{until} {}", from.format("%Y-%m-%d %H:%M:%S"), from.format("%:z"))
 }
 
-/// A record as JSON.
 pub(super) fn json(record: &LedgerRecord) -> anyhow::Result<Value> {
     let body = record.record.as_ref().map(|record| proto_json::to_json("muniment.v1.Record", record));
     let stub = &record.stub;
@@ -76,7 +75,6 @@ pub(crate) fn flags_in_words(verdict: Verdict) -> String {
     }
 }
 
-/// The name of a kind.
 pub(super) fn kind_name(kind: u8) -> &'static str {
     Kind::from_number(kind).map_or("unknown to this build", |kind| kind.row().name)
 }
@@ -218,7 +216,6 @@ fn subject(record: Option<&Record>, bureaus: &Bureaus) -> String {
     }
 }
 
-/// Formats a bureau's roles.
 pub(super) fn roles(roles: impl Iterator<Item = Role>) -> String {
     let names = roles.map(|role| role.as_str_name().trim_start_matches("ROLE_").to_lowercase());
     let names = names.collect::<Vec<_>>().join(" ");

@@ -41,9 +41,6 @@ pub(super) fn is_answer(start: &[u8]) -> bool {
 }
 
 /// Verifies a saved answer, and visits its records. They count only if the result is `Ok(Ok(_))`.
-///
-/// # Errors
-/// If the file cannot be read, or `visit` fails.
 pub(crate) fn read(
     path: &Path,
     trust: &TrustFile,
@@ -88,8 +85,8 @@ struct Report<'a> {
 
 /// The names of bureaus for an answer of this size. Later epochs are left out, because the answer does not
 /// rest on them.
-fn bureaus_at(trust: &TrustFile, handed_over: &[MemberList], size: TreeSize) -> Bureaus {
-    let lists = trust.epochs.iter().chain(handed_over).filter(|list| list.from.0 <= size.0);
+fn bureaus_at(trust: &TrustFile, later_lists: &[MemberList], size: TreeSize) -> Bureaus {
+    let lists = trust.epochs.iter().chain(later_lists).filter(|list| list.from.0 <= size.0);
     Bureaus::of_lists(&lists.cloned().collect::<Vec<_>>())
 }
 

@@ -82,9 +82,6 @@ pub(super) fn quorum(list: &MemberList) -> String {
 }
 
 /// Prints the values with which the result of a verification is compared.
-///
-/// # Errors
-/// If the file is no trust file.
 pub(crate) fn show(path: &Path, output: OutputFormat) -> anyhow::Result<Exit> {
     let trusted = Trusted::read(path)?;
     let TrustFile { origin, suite, ledger_id, epochs, .. } = &trusted.file;

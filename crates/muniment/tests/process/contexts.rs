@@ -18,47 +18,14 @@ fn a_context_is_set_listed_used_shown_and_selected_by_the_environment() {
     let (certificate, key, ca, trust) =
         (file("hefei/client.pem"), file("hefei/client.key"), file("hefei/ca.pem"), file("trust.json"));
     let state = dir.path().join("state");
-    muniment([
-        "--config",
-        config,
-        "context",
-        "set",
-        "mine",
-        "--endpoint",
-        &endpoint,
-        "--certificate",
-        &certificate,
-        "--key",
-        &key,
-        "--ca",
-        &ca,
-        "--trust",
-        &trust,
-        "--bureau",
-        "1",
-        "--state",
-        state.to_str().unwrap(),
-    ])
-    .expect_code(0);
-    muniment(["--config", config, "context", "set", "other", "--endpoint", "localhost:1"]).expect_code(2);
-    muniment([
-        "--config",
-        config,
-        "context",
-        "set",
-        "other",
-        "--endpoint",
-        "127.0.0.1:1",
-        "--certificate",
-        &certificate,
-        "--key",
-        &key,
-        "--ca",
-        &ca,
-        "--trust",
-        &trust,
-    ])
-    .expect_code(0);
+    let credentials = ["--certificate", &certificate, "--key", &key, "--ca", &ca, "--trust", &trust];
+    let set = |name: &str, endpoint: &str, more: &[&str]| {
+        muniment(["--config", config, "context", "set", name, "--endpoint", endpoint].iter().chain(more))
+    };
+    let own = ["--bureau", "1", "--state", state.to_str().unwrap()];
+    set("mine", &endpoint, &[&credentials[..], &own].concat()).expect_code(0);
+    set("other", "localhost:1", &[]).expect_code(2);
+    set("other", "127.0.0.1:1", &credentials).expect_code(0);
     let listed = json(&muniment(["--config", config, "context", "list", "-o", "json"]).expect_code(0));
     assert_eq!(listed[0]["name"], "mine");
     assert_eq!((listed[0]["current"].clone(), listed[1]["current"].clone()), (true.into(), false.into()));

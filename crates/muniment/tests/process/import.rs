@@ -6,8 +6,6 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use flate2::Compression;
-use flate2::write::GzEncoder;
 use muniment_intake::KEPT;
 use serde_json::Value;
 
@@ -92,6 +90,12 @@ impl Logs {
         assert_eq!(counts["flagged"], flags_of_missing_authorisation(&counts), "{counts}");
         (counts["appended"].as_u64().unwrap(), counts["duplicates"].as_u64().unwrap())
     }
+}
+
+pub(crate) fn gzip(content: impl AsRef<[u8]>) -> Vec<u8> {
+    let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default());
+    encoder.write_all(content.as_ref()).unwrap();
+    encoder.finish().unwrap()
 }
 
 /// The content of a rejects file with these lines, as `--rejects` writes it.
@@ -185,9 +189,7 @@ fn a_known_log_is_not_written_again_whatever_happened_to_it() {
     let copy = logs.write("access copy.log", &content);
     // Import it together with its copy.
     assert_eq!(logs.import(&[&file, &copy]), (500, 500));
-    let mut compressed = GzEncoder::new(Vec::new(), Compression::default());
-    compressed.write_all(content.as_bytes()).unwrap();
-    let compressed = logs.write("access.log.2.gz", compressed.finish().unwrap());
+    let compressed = logs.write("access.log.2.gz", gzip(&content));
     assert_eq!(logs.import(&[&compressed]), (0, 500));
     fs::remove_dir_all(&logs.state).unwrap();
     assert_eq!(logs.import(&[&logs.write("rotated", &content)]), (0, 500));

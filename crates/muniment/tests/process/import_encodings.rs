@@ -2,12 +2,8 @@
 //! be imported with the right encoding.
 
 use std::fs;
-use std::io::Write as _;
 
-use flate2::Compression;
-use flate2::write::GzEncoder;
-
-use crate::import::{Logs, MAPPING, WITHOUT_IDS, row};
+use crate::import::{Logs, MAPPING, WITHOUT_IDS, gzip, row};
 use crate::ledger::json;
 
 /// The only non-ASCII character in the logs.
@@ -32,9 +28,7 @@ fn rejected_rows_can_be_read_in_the_right_encoding_whatever_other_files_there_we
         let declared_logs = logs(MAPPING, declared);
         let bad = write(declared, &format!("bad {CHARACTER}\n"));
         let good = declared_logs.write("good", [write(declared, &rows("good")), bad.clone()].concat());
-        let mut compressed = GzEncoder::new(Vec::new(), Compression::default());
-        compressed.write_all(&write(actual, &rows("misread"))).unwrap();
-        let misread = declared_logs.write("misread.gz", compressed.finish().unwrap());
+        let misread = declared_logs.write("misread.gz", gzip(write(actual, &rows("misread"))));
         let rejects = declared_logs.dir.path().join("again.log");
         let output = declared_logs.run(&[&good, &misread], &["--rejects", rejects.to_str().unwrap()]);
         let counts = json(&output.expect_code(2));

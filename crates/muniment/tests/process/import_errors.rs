@@ -3,12 +3,9 @@
 
 use std::ffi::OsStr;
 use std::fs;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-use flate2::Compression;
-use flate2::write::GzEncoder;
-
+use crate::import::gzip;
 use crate::muniment::{Ended, demo};
 
 const ROW: &str = r#"{"securityServerType":"Client","requestInTs":1603802102192,"clientXRoadInstance":"DEV","clientMemberClass":"ORG","clientMemberCode":"1234567-8","clientSubsystemCode":"TEST","serviceXRoadInstance":"DEV","serviceMemberClass":"ORG","serviceMemberCode":"1234567-8","serviceSubsystemCode":"TEST","serviceCode":"RestTest","messageId":"ID","succeeded":true}"#;
@@ -67,9 +64,7 @@ fn a_strict_import_stops_at_the_first_bad_row() {
 fn truncated_gzip_reports_the_last_row_that_was_read() {
     let folder = tempfile::tempdir().unwrap();
     let text: String = (0..50).map(|number| row(number) + "\n").collect();
-    let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
-    encoder.write_all(text.as_bytes()).unwrap();
-    let compressed = encoder.finish().unwrap();
+    let compressed = gzip(text);
     let path = file(folder.path(), "rows.jsonl.gz", &compressed[..compressed.len() - 4]);
     let ended = import(folder.path(), &path, &[]).expect_code(1);
     let expected = "rows.jsonl.gz: gzip data ends after row 50 without its trailer";

@@ -1,13 +1,9 @@
 //! `muniment record import` of logs without IDs that begin with the same rows, and so may be one log or two.
 
 use std::fs;
-use std::io::Write as _;
 use std::path::PathBuf;
 
-use flate2::Compression;
-use flate2::write::GzEncoder;
-
-use crate::import::{Logs, WITHOUT_IDS};
+use crate::import::{Logs, WITHOUT_IDS, gzip};
 use crate::import_without_ids::{accesses, counts};
 use crate::ledger::{json, ledger};
 use crate::muniment::Ended;
@@ -35,9 +31,7 @@ fn fetch(logs: &Logs, name: &str, content: &str) {
 
 /// Compresses a log as log rotation does.
 fn compress(logs: &Logs, name: &str, to: &str) {
-    let mut compressed = GzEncoder::new(Vec::new(), Compression::default());
-    compressed.write_all(&fs::read(logs.dir.path().join(name)).unwrap()).unwrap();
-    logs.write(to, compressed.finish().unwrap());
+    logs.write(to, gzip(fs::read(logs.dir.path().join(name)).unwrap()));
     fs::remove_file(logs.dir.path().join(name)).unwrap();
 }
 

@@ -8,11 +8,9 @@ use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::process::Command;
 
-use flate2::Compression;
-use flate2::write::GzEncoder;
 use serde_json::Value;
 
-use crate::import::{Logs, MAPPING, WITHOUT_IDS, rejected_rows, rejects, row, rows};
+use crate::import::{Logs, MAPPING, WITHOUT_IDS, gzip, rejected_rows, rejects, row, rows};
 use crate::ledger::{Ledger, json};
 use crate::muniment::ended;
 
@@ -61,9 +59,7 @@ fn a_row_that_is_still_being_written_waits() {
     // Once the ledger has the last row, it is no longer reported.
     assert_eq!(logs.import(&[&file]), (0, 2));
     // A log may be compressed while it is being written.
-    let mut compressed = GzEncoder::new(Vec::new(), Compression::default());
-    compressed.write_all(export.replace("export", "packed").as_bytes()).unwrap();
-    let compressed = logs.write("log.csv.gz", compressed.finish().unwrap());
+    let compressed = logs.write("log.csv.gz", gzip(export.replace("export", "packed")));
     assert_eq!(json(&logs.run(&[&compressed], &[]).expect_code(2))["appended"], 1);
     assert_eq!(json(&logs.run(&[&compressed], &["--complete"]).expect_code(0))["appended"], 1);
     // A complete JSON object needs no line ending.

@@ -114,6 +114,5 @@ pub(crate) fn json(ended: &Ended) -> Value {
 
 /// Milliseconds since 1970.
 pub(crate) fn now_ms() -> u64 {
-    let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).expect("after 1970");
-    u64::try_from(since.as_millis()).expect("small")
+    muniment_console::now().0
 }

@@ -14,7 +14,6 @@ const FILE_BYTES_MAX: usize = 1024 * 1024;
 /// The cell delimiters that spreadsheets use.
 const DELIMITERS: [char; 3] = [',', ';', '\t'];
 
-/// The entries of a file.
 pub(super) fn read(path: &Path) -> Result<Vec<Word>, UsageError> {
     let bytes = muniment_io::read_small(path, FILE_BYTES_MAX).map_err(|error| error.to_string());
     let words = bytes.and_then(|bytes| parse(&bytes));

@@ -37,7 +37,6 @@ fn body(later: &LedgerRecord) -> Option<&Disclosed> {
     }
 }
 
-/// Describes a disclosure.
 pub(super) fn in_words(later: &LedgerRecord) -> Option<String> {
     let disclosed = body(later)?;
     let licence = (!disclosed.licence.is_empty()).then(|| disclosed.licence.clone());

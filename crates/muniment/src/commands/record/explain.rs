@@ -16,7 +16,6 @@ use super::disclosures;
 use crate::commands::stale;
 use crate::rows::print_one;
 
-/// Explains one record's flags.
 pub(super) async fn explain(client: &Client, arguments: &ExplainArguments) -> anyhow::Result<Exit> {
     let name = RecordName::Leaf(LeafIndex(arguments.leaf));
     let record = client.get(name, stale::freshness()).await?;
@@ -176,7 +175,6 @@ async fn revocation(client: &Client, authorisation: LeafIndex) -> Result<Option<
     Ok(None)
 }
 
-/// Describes a flag.
 pub(in crate::commands) const fn meaning(flag: Flag) -> &'static str {
     match flag {
         Flag::A01 => "no authorisation is cited",

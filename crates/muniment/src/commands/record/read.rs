@@ -14,7 +14,6 @@ use crate::cli::RowsFormat;
 use crate::commands::stale;
 use crate::rows::print_one;
 
-/// Prints one record.
 pub(super) async fn get(client: &Client, arguments: &GetArguments) -> anyhow::Result<Exit> {
     let record = client.get(arguments.record, stale::freshness()).await?;
     let corrected = Box::pin(Corrected::read(client, &record)).await?;

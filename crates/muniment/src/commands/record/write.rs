@@ -38,7 +38,6 @@ pub(super) fn encode(
     Ok(Exit::Ok)
 }
 
-/// Appends a record.
 pub(super) async fn submit(
     connection: &Connection,
     client: &Client,
