@@ -20,8 +20,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
     let descriptors = protox::compile(FILES, [root])?;
     let messages: Vec<_> = descriptors.file.iter().flat_map(|file| &file.message_type).collect();
-    // A table of each message's fields and nested messages, with which `src/records/schema.rs` detects
-    // a later schema.
+    // Each message's fields and nested messages, with which `src/records/schema.rs` detects a later schema.
     let mut table = String::from("static MESSAGES: &[&[(u64, Option<usize>)]] = &[\n");
     let mut impls = String::new();
     for (index, message) in messages.iter().enumerate() {

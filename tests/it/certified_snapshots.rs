@@ -52,8 +52,7 @@ pub(crate) async fn certify(scene: &Scene) -> TreeSize {
     size
 }
 
-/// Stops member 3 at a recovery point with 20 records, and writes until the others have purged the entries
-/// that follow.
+/// Stops member 3 at a recovery point with 20 records, and writes until the others purge the next entries.
 async fn leave_behind(scene: &mut Scene, batches: usize) {
     let size = scene.submit(3, 20).await;
     until("member 3 has them", || scene.status(3).size == size).await;
@@ -280,7 +279,6 @@ fn lose(ledger: &Path, names: &[&str]) {
     }
 }
 
-/// Changes a byte in the middle of every state dump.
 fn damage_dumps(ledger: &Path) {
     for dump in fs::read_dir(ledger.join("world")).expect("listed") {
         let path = dump.expect("listed").path();
@@ -343,8 +341,7 @@ async fn a_member_recovers_from_losing_its_evidence_files_or_state_dumps() {
     }
 }
 
-/// Only a member that fetches a snapshot reads its state dump. It must not fetch the same damaged dump again
-/// and again.
+/// Only a member that fetches a snapshot reads its state dump. It must not keep fetching a damaged one.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_snapshot_is_made_if_all_peers_have_damaged_state_dumps() {
     let mut scene = bootstrap(|_| {}).await;

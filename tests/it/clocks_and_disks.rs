@@ -289,8 +289,7 @@ impl ThreeNodes {
         }
     }
 
-    /// Waits until every member has applied the submission, and asserts that the ledger's time is close to
-    /// the real time.
+    /// Waits until all members apply the submission, and asserts that the ledger's time is near real time.
     async fn assert_applied_on_time(&self, outcome: &SubmissionOutcome) {
         for node in self.nodes.values() {
             until("all apply it", || node.status().size >= outcome.size).await;
@@ -487,8 +486,7 @@ async fn a_full_follower_refuses_entries_and_catches_up_when_it_has_space() {
     let three = ThreeNodes::running().await;
     let before = three.submit(1).await;
     until("member 3 has it", || three.nodes[&3].status().size >= before.size).await;
-    // A follower accepts entries that the others could commit without it, until only half of its reserve is
-    // left.
+    // A follower accepts entries that the others could commit without it, until half its reserve is left.
     three.disks[&3].available.store(RESERVE / 2, Ordering::SeqCst);
     let before = three.submit(1).await;
     until("member 3 has that, too", || three.nodes[&3].status().size >= before.size).await;
@@ -516,8 +514,7 @@ async fn a_leader_with_full_followers_refuses_new_submissions_and_completes_acce
     for id in [2, 3] {
         three.disks[&id].available.store(RESERVE, Ordering::SeqCst);
     }
-    // The leader learns of it only from their next responses. Submissions that it accepts meanwhile must
-    // complete.
+    // The leader learns of it only from their next responses. Submissions accepted meanwhile must complete.
     let mut refused = None;
     for _ in 0..200 {
         refused = three.try_submit(1).await.err();
@@ -602,8 +599,7 @@ async fn a_leader_whose_flush_hangs_transfers_leadership_and_later_fails() {
     three.submit(3).await;
 }
 
-/// Disks that share storage are slow together. A recent slow flush must not stop all members from campaigning
-/// for 30 s.
+/// Disks that share storage are slow together. A slow flush must not stop all members campaigning for 30 s.
 #[tokio::test(flavor = "multi_thread")]
 async fn members_that_all_had_a_slow_flush_elect_one_of_them_when_their_leader_is_gone() {
     let three = ThreeNodes::with_a_record().await;

@@ -49,8 +49,7 @@ async fn what_is_cosigned_survives_a_restart_of_every_node_and_verifies_offline(
             assert_eq!(view.size.0, 15);
             let after = node.receipt(LeafIndex(7)).await.expect("the proof holds");
             assert_eq!(verify(&after.text, &trust).outcome, Verified::Verified);
-            // The paths lead to the newest checkpoint that this node holds, which need not be the other
-            // nodes'.
+            // The paths lead to this node's newest checkpoint, which need not be the other nodes'.
             assert_eq!(
                 (after.receipt.leaf.stub, &after.receipt.leaf.content),
                 (receipt.receipt.leaf.stub, &receipt.receipt.leaf.content)

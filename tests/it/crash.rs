@@ -248,8 +248,7 @@ fn check_evidence(node: &Node, entries: &[SyntheticEntry], applied: u32) -> Outc
     Ok(())
 }
 
-/// Crashes the script at operation `at`, keeps what `seed` decides, perhaps crashes the recovery too, and
-/// recovers.
+/// Crashes the script at operation `at`, keeps what `seed` decides, may crash the recovery too, and recovers.
 fn crash_and_recover(at: u64, seed: u64, lie: Lie, entries: &[SyntheticEntry]) -> Outcome<()> {
     let disk = SimDisk::new();
     disk.lie(lie);
@@ -270,8 +269,7 @@ fn crash_and_recover(at: u64, seed: u64, lie: Lie, entries: &[SyntheticEntry]) -
     recover(&disk, entries, &progress)
 }
 
-/// Crashes at every operation with `seeds` seeds. Returns the number of runs, the losses, and the number of
-/// panics.
+/// Crashes at every operation with `seeds` seeds. Returns the run count, the losses, and the panic count.
 fn crash_everywhere(lie: Lie, seeds: u64) -> (u64, Vec<String>, u64) {
     let entries = entries();
     let whole = SimDisk::new();

@@ -1,5 +1,4 @@
-//! Tests members whose tree diverges, or whose apply worker panics or falls behind. Uses real nodes, files
-//! and threads.
+//! Tests members whose tree diverges, or whose apply worker panics or lags, on real nodes, files and threads.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -80,8 +79,7 @@ async fn a_leader_with_another_tree_than_the_majority_steps_down_and_halts() {
     assert!(matches!(scene.state(2), NodeState::Running) && matches!(scene.state(3), NodeState::Running));
 }
 
-/// The others refuse a Raft term, not a member. Otherwise a repaired member could not lead until they
-/// restarted.
+/// The others refuse a Raft term, not a member, or a repaired member could not lead until they restarted.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_that_was_refused_for_its_tree_is_accepted_in_a_later_term() {
     let is_diverging = Arc::new(AtomicBool::new(true));

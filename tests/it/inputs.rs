@@ -1,5 +1,4 @@
-//! Finds the public data sets and their synthetic counterparts. Other crates' tests include this file by
-//! path.
+//! Finds the public data sets and their synthetic counterparts. Other crates' tests include this by path.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -16,11 +15,8 @@ pub(crate) fn synthetic(name: &str) -> PathBuf {
     checkout().join("tests/synthetic").join(name)
 }
 
-/// A file or folder of the public data. Reports a skip if the variable is unset and the default place lacks
-/// it.
-///
-/// # Panics
-/// If the variable is set and its directory lacks it.
+/// A file or folder of the public data. If it is missing, panics if the variable is set, and otherwise
+/// reports a skip.
 pub(crate) fn public_data(name: &str) -> Option<PathBuf> {
     if let Some(folder) = std::env::var_os(VARIABLE) {
         let path = checkout().join(folder).join(name);

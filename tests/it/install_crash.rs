@@ -1,5 +1,4 @@
-//! Crashes a snapshot installation at every disk operation. It must leave the old files or the new ones,
-//! never a mixture.
+//! Crashes a snapshot installation at every disk operation. It must leave the old or new files, never a mix.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -54,7 +53,6 @@ fn fill(disk: &SimDisk, node: u64, entries: u32) {
     job.and_then(|job| job.run()).expect("the disk has no fault yet");
 }
 
-/// Installs node 2's files at node 1.
 fn install_from_peer(disk: &SimDisk) -> Result<(), StorageError> {
     let (ours, theirs) = (open(disk, 1), open(disk, 2));
     let source = DirectorySource::new(theirs.disk(), &theirs.ledger_dir());
@@ -74,8 +72,7 @@ fn prepared() -> SimDisk {
 fn an_installation_crashed_anywhere_leaves_the_old_files_or_the_new() {
     let whole = prepared();
     let (old, new) = (head(&open(&whole, 1)), head(&open(&whole, 2)));
-    // Opening a directory also truncates and tidies files. Count those operations, so that the crashes come
-    // after them.
+    // Opening a directory also truncates and tidies files. Count those operations, to crash after them.
     let opening = {
         let disk = prepared();
         let before = disk.operations();

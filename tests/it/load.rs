@@ -1,5 +1,4 @@
-//! Tests whole clusters under load in virtual time: their latency, and their tolerance of a stalled follower
-//! and a panicking rule.
+//! Tests clusters under load in virtual time: latency, and tolerance of a stalled follower or panicking rule.
 
 #![expect(clippy::print_stdout, reason = "the figures are what these tests are run for")]
 

@@ -1,5 +1,4 @@
-//! Tests members that lost acknowledged entries, with the end of their Raft log, the whole log or the whole
-//! disk.
+//! Tests members that lost acknowledged entries with the end of their Raft log, all of it, or the disk.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,8 +13,7 @@ use muniment_store::raft_log::{self, Options};
 use crate::certified_snapshots::{bootstrap, certify, findings};
 use crate::scene::{Scene, until};
 
-/// The newest segment of a stopped member's log, and the middle of its frames. The rest of the file is
-/// preallocated or recycled.
+/// A stopped member's newest log segment, and the middle of its frames. The rest is preallocated or recycled.
 fn newest_segment(dir: &Path) -> (PathBuf, usize) {
     let opened = raft_log::open(Arc::new(FileDisk), &dir.join("raft"), Options::default());
     let (_, _, found) = opened.expect("it is whole");

@@ -20,8 +20,7 @@ use crate::scene::{Scene, TIMEOUT, until};
 /// Counts and intercepts a node's requests for file ranges.
 #[derive(Clone, Default)]
 struct Tap {
-    /// `OPEN` delivers the ranges unchanged, `CLOSED` fails the requests, and `CORRUPTING` changes one byte
-    /// of each.
+    /// `OPEN` delivers ranges unchanged, `CLOSED` fails requests, and `CORRUPTING` changes a byte of each.
     state: Arc<AtomicU8>,
     requests: Arc<AtomicU64>,
 }
@@ -65,8 +64,7 @@ async fn bootstrap_with(scrub: Duration, change: impl FnOnce(&mut ClusterOptions
 
 const NEVER: Duration = Duration::from_secs(1_000_000);
 
-/// Writes records, and then a recovery point with a state dump on member 2, so that its replay starts after
-/// them.
+/// Writes records, then a recovery point with a state dump on member 2, so that its replay starts after them.
 async fn filled(scene: &mut Scene) -> TreeSize {
     for _ in 0..4 {
         scene.submit(1, 50).await;
@@ -97,8 +95,7 @@ fn flip(path: &Path, at: usize) {
     file.write_all_at(&[byte[0] ^ 0x20], at as u64).expect("it can be written");
 }
 
-/// Checks that member 2 serves and signs again, has the same data as the others, and has kept the damaged
-/// file.
+/// Checks that member 2 serves and signs again, has the same data as the others, and kept the damaged file.
 async fn recovered(scene: &mut Scene, name: &str, damaged: &[u8]) {
     recovered_from(scene, name, name, damaged).await;
 }
@@ -278,8 +275,7 @@ async fn a_leader_steps_down_when_the_scrub_finds_a_damaged_tree_hash() {
     let name = "tree/01/0000";
     flip(&file(&scene, 2, name), 3 * 32);
     let damaged = fs::read(file(&scene, 2, name)).expect("it is there");
-    // The scrub may just have passed that file. It then finds the mismatch at the parent, and waits for the
-    // repair.
+    // The scrub may just have passed that file. It then finds the mismatch at the parent, and awaits repair.
     let places = [(name, 3 * 32), ("tree/02/0000", 32)];
     until("it says so", || node.status().damaged.iter().any(|it| places.contains(&(&it.file, it.offset))))
         .await;
@@ -316,8 +312,7 @@ async fn a_damaged_hash_of_the_tree_never_becomes_a_root_to_sign() {
     assert_eq!(OwnState.body(&context, TreeSize(128), &files).expect("it is sound"), sound);
 }
 
-/// Applying waits for the repair, so neither the start nor the acknowledgement of entries may wait for
-/// applying.
+/// Applying waits for the repair, so neither starting nor acknowledging entries may wait for applying.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_damaged_member_acknowledges_entries_and_applies_them_after_its_repair() {
     const APPLY_QUEUE_BYTES: u64 = 20_000;

@@ -231,8 +231,7 @@ async fn a_member_reports_why_its_fetch_fails_until_it_succeeds() {
     .await;
 }
 
-/// A check that finds damage stays in the status until the next attempt, which is long enough for the test to
-/// see it.
+/// A check that finds damage stays in the status until the next attempt, long enough for the test to see it.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_reports_how_many_fetched_leaves_it_has_checked() {
     let (mut scene, meter) = left_behind().await;
@@ -295,8 +294,7 @@ async fn an_interrupted_repair_resumes() {
     assert_fetched_once(&meter, &before);
     let size = scene.submit(3, 2).await;
     until("it signs", || node.status().signed_size >= size).await;
-    // A repair requests no snapshot, so none may be kept for this member. That would also stop the others
-    // from purging their logs.
+    // A repair requests no snapshot, so none may be kept for this member. That would also block log purging.
     scene.stop(3).await;
     let two_snapshots = async {
         certify(&scene).await;

@@ -60,8 +60,7 @@ async fn refused(scene: &Scene, id: u64) -> (Status, String) {
     (status, text)
 }
 
-/// Checks that a rolled-back member takes no part while only one other member, `up`, is running, so that
-/// nothing is written.
+/// Checks that a rolled-back member takes no part while only `up` runs beside it, so that nothing is written.
 async fn takes_no_part(scene: &mut Scene, id: u64, up: u64) {
     let before = scene.status(id);
     let error = scene.try_submit(id, 1, Wait::Committed).await.expect_err("it takes nothing in");
@@ -100,8 +99,7 @@ async fn copy_aside(scene: &mut Scene) -> std::path::PathBuf {
     aside
 }
 
-/// Writes records, copies member 3's directory, and writes more, which member 3 signs. Returns the stale
-/// copy.
+/// Writes records, copies member 3's directory, and writes more, which member 3 signs. Returns the copy.
 async fn make_stale_copy(scene: &mut Scene) -> std::path::PathBuf {
     let size = scene.submit(1, 20).await;
     until("member 3 has it", || scene.status(3).size == size).await;
@@ -176,8 +174,7 @@ async fn a_wiped_member_that_no_peer_remembers_cannot_bootstrap_a_second_ledger(
     assert_eq!(scene.status(3).last_log_index, None);
 }
 
-/// Two founders lose their disks while the third is unreachable. They must not write other records under the
-/// same origin.
+/// Two founders lose their disks while the third is unreachable. They must not reuse the ledger's origin.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_majority_of_new_disks_cannot_bootstrap_a_second_ledger() {
     let mut scene = bootstrap().await;
@@ -349,8 +346,7 @@ async fn an_undetected_rollback_does_not_undo_committed_entries() {
     scene.stop(1).await;
     remove_with_copy(&scene.dir(1), "PROMISES");
     copy(&aside, &scene.dir(3));
-    // Member 3 learns the commit index from member 1, which cannot become leader and stops before member 2
-    // starts.
+    // Member 3 learns the commit index from member 1, which cannot lead and stops before member 2 starts.
     blocks_campaigns.store(true, Ordering::SeqCst);
     scene.start(1).await;
     scene.start(3).await;

@@ -18,7 +18,6 @@ pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(crate) struct Scene {
     pub(crate) cluster: Cluster<SystemEnvironment>,
-    /// Submissions so far.
     pub(crate) serial: u64,
     root: TempDir,
 }
@@ -93,8 +92,7 @@ impl Scene {
         let node = &self.cluster.running()[0];
         let before = node.status().derived_size;
         let deadline = Instant::now() + TIMEOUT;
-        // A new leader does not know of requests to the previous one, so repeat the request in each Raft
-        // term.
+        // A new leader does not know of requests to the previous one, so ask again in each Raft term.
         let mut requested_in = None;
         loop {
             let status = node.status();

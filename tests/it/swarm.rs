@@ -23,16 +23,14 @@ const IS_OTHER: &str = "MUNIMENT_IS_OTHER_PROCESS";
 /// snapshot, with no log after it yet, and hung at startup.
 const FOUND: [u64; 2] = [71, 349];
 
-/// Seeds that found bugs with logs kept. 318: a slow link counted as healed while it was still sending a
-/// whole log. 1133: a member that had lost its log signed a smaller size than before, after all had lost
-/// power and no peer remembered the larger one. 1529: a state dump used the last space on a disk, and stopped
-/// the member.
+/// Seeds that found bugs with logs kept. 318: a slow link counted as healed while still sending a whole log.
+/// 1133: a member that had lost its log signed a smaller size than before, after all had lost power and no
+/// peer remembered the larger one. 1529: a state dump filled a disk, and stopped the member.
 const FOUND_WITH_LOGS: [u64; 3] = [318, 1133, 1529];
 
 const SEEDS: u64 = 50;
 /// Seeds of the sweeps of one special scenario. The soak part runs many more.
 const FEW_SEEDS: u64 = 12;
-/// Seeds of the sweep with changes of the members.
 const SEEDS_WITH_CHANGES: u64 = 36;
 
 /// One in this many seeds may be void, meaning that its run tested nothing.
@@ -228,8 +226,7 @@ fn each_planted_bug_breaks_what_it_must_break_within_fifty_seeds() {
     for bug in Bug::ALL {
         let seen = (0..SEEDS).find_map(|seed| {
             let run = bug.scenario(bug.plant(Setup::honest(voters(seed)))).run(seed);
-            // Ignore runs with a panic or a directory that does not open: their other violations may have any
-            // cause.
+            // Ignore runs with a panic or an unopenable directory: other violations may have any cause.
             let opens = |violation: &Violation| !violation.seen.contains("it does not start");
             let is_clean = run.panics.is_empty() && run.violations.iter().all(opens);
             run.violations.into_iter().find(|violation| is_clean && bug.is_seen_in(violation))

@@ -1,5 +1,4 @@
-//! Tests the thinning of checkpoint notes on running nodes with real files, with ages of seconds instead of
-//! hours.
+//! Tests the thinning of checkpoint notes on running nodes with real files, with ages of seconds, not hours.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -77,8 +76,7 @@ fn check_sound(dir: &Path) -> Report {
     report
 }
 
-/// The number of segments of recent notes: those of the last three seconds, and those not yet due for
-/// thinning.
+/// The number of segments of recent notes: those of the last three seconds, or not yet due for thinning.
 fn segments(dir: &Path) -> usize {
     let names = fs::read_dir(dir.join("ledger/checkpoints")).expect("it is there");
     names.filter(|name| name.as_ref().is_ok_and(|name| name.path().is_file())).count()
@@ -122,8 +120,7 @@ async fn notes_are_thinned_in_a_running_node_and_receipts_restart_and_catch_up_g
         assert!(!scene.dir(id).join("ledger/checkpoints/00000000").exists(), "node {id} thins");
     }
     check_receipts(&scene, size).await;
-    // A member is offline while a snapshot is certified and the log is purged. It installs the snapshot, and
-    // keeps its notes.
+    // A member misses a snapshot and a purge of the log. It installs the snapshot, and keeps its notes.
     scene.stop(3).await;
     check_sound(&scene.dir(3));
     let last_known = scene.status(1).last_log_index;

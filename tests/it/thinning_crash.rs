@@ -65,8 +65,7 @@ fn recovery_point(opened: &OpenLedger, size: u64, is_snapshot: bool) -> Result<(
     job.run().map(drop)
 }
 
-/// Continues from the current size. Replayed entries get no new note, because a node never signs a size
-/// twice.
+/// Continues from the current size. Replayed entries get no new note, as a node never signs a size twice.
 fn run_script(opened: &mut OpenLedger, until: u64, progress: &mut Progress) -> Result<(), StorageError> {
     while opened.writer.size().0 < until {
         let size = opened.writer.size().0 + 1;
@@ -96,8 +95,7 @@ fn check_notes(opened: &OpenLedger, progress: &Progress) -> Outcome<()> {
         }
         let span_s = if age_s <= AGES.minutes_s { AGES.minute_s } else { AGES.hour_s };
         let covers = |other: &u64| (1_000 + other) / span_s == (1_000 + size) / span_s;
-        // Any note from this size on in the same span will do: the span's last note may have been lost in the
-        // crash.
+        // Any note from this size on in the same span will do: the crash may have lost the span's last.
         if !kept.range(size..).any(covers) {
             return Err(format!("nothing of its {span_s} s covers {size}, {progress:?}: {kept:?}"));
         }

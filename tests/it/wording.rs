@@ -26,8 +26,7 @@ const AVOIDED: &[(&str, &str)] = &[
     ("whoever", "the subject's name"),
 ];
 
-/// Names that a format, the API or a file in `xtask/unlinted.txt` fixes, each with a part of the paths in
-/// which it may appear.
+/// Names fixed by a format, the API or a file in `xtask/unlinted.txt`, each with part of its allowed paths.
 const FIXED: &[(&str, &str)] = &[
     ("World", "muniment-core/"),
     ("World", "muniment-ledger/src/state/"),

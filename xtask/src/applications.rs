@@ -7,11 +7,7 @@ use crate::clients::Language;
 use crate::part::{self, Outcome};
 use crate::{compat, dist, files, tools};
 
-/// Tests the jars' contents, the example as it is shipped, and the oldest combinations of Spring Boot and
-/// gRPC.
-///
-/// # Errors
-/// If the tests cannot be started.
+/// Tests the jars' contents, the shipped example, and the oldest combinations of Spring Boot and gRPC.
 pub(crate) fn usual(root: &Path, unpacked_archive: &Path) -> Result<Outcome, String> {
     let mut paths = vec![("MUNIMENT_PACKAGE", unpacked_archive.to_path_buf())];
     let runtime = if let Some(java) = java_11(root)? {

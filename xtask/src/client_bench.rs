@@ -18,9 +18,6 @@ const JAVA_HEAP: &str = "-Xmx256m";
 type Figures = BTreeMap<String, Vec<Vec<u64>>>;
 
 /// Builds and runs the three programs, and prints a table.
-///
-/// # Errors
-/// Says which step failed.
 pub(crate) fn run() -> Result<(), String> {
     let (root, release) =
         (tools::root(), tools::release_build(&["--bin=munimentd", "--example=client_bench"])?);

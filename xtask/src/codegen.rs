@@ -10,7 +10,6 @@ use crate::{files, tools};
 
 /// The directory of the Go tools. The trailing slash makes `go build` create it.
 const GO_TOOLS: &str = "target/go/bin/";
-/// Where Go's code is committed.
 const GO_CODE: &str = "clients/go/gen";
 
 /// Checks that the committed Go code matches the schema.
@@ -34,9 +33,6 @@ pub(crate) fn check_go(root: &Path) -> Outcome {
 }
 
 /// Regenerates the committed Go code.
-///
-/// # Errors
-/// Says which generator or file.
 pub(crate) fn replace_go(root: &Path) -> Result<(), String> {
     let (fresh, committed) = (files(&generate(root)?)?, root.join(GO_CODE));
     files::remove_dir(&committed)?;
@@ -44,9 +40,6 @@ pub(crate) fn replace_go(root: &Path) -> Result<(), String> {
 }
 
 /// Programs of Go's modules, built from the versions in go.mod: the generator, and grpcurl.
-///
-/// # Errors
-/// When they can't be built.
 pub(crate) fn go_tools(root: &Path) -> Result<PathBuf, String> {
     let mut go = Command::new("go");
     go.args(["build", "-o"]).arg(root.join(GO_TOOLS)).arg("tool").current_dir(root.join("clients/go/tools"));

@@ -1,5 +1,4 @@
-//! The parts that test the current build's compatibility with earlier releases. Their tests are in
-//! `tests/compat`.
+//! The parts that test this build's compatibility with earlier releases. Their tests are in `tests/compat`.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -20,8 +19,7 @@ pub(crate) fn released(root: &Path) -> Outcome {
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
-/// Go and Java programs of every release. It builds in `clients/java`, so it must not run beside the part
-/// `java`.
+/// Go and Java programs of every release. It builds in `clients/java`, so it cannot run with the part `java`.
 pub(crate) fn libraries(root: &Path) -> Outcome {
     let check = || {
         tools::java()?;
@@ -75,7 +73,6 @@ pub(crate) fn upgrade(root: &Path) -> Outcome {
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
-/// The reader of format 8001.
 pub(crate) fn format_8001(root: &Path) -> Outcome {
     let programs = format_8001::export().and_then(|_| release::programs(format_8001::COMMIT));
     python(root, &["test_export_8001"], "MUNIMENT_RELEASED", programs)

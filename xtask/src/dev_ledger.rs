@@ -7,7 +7,6 @@ use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
-/// The time allowed for the ledger to start.
 const START_MAX: Duration = Duration::from_secs(60);
 /// The time allowed for stopping. A node stops within 25 seconds.
 const STOP_MAX: Duration = Duration::from_secs(30);
@@ -20,9 +19,6 @@ pub(crate) struct DevLedger {
 
 impl DevLedger {
     /// Starts one in a new directory and waits until it is up.
-    ///
-    /// # Errors
-    /// When it can't be started or is not up in time.
     pub(crate) fn start(munimentd: &Path, dir: PathBuf, suite: &str) -> Result<Self, String> {
         if dir.exists() {
             fs::remove_dir_all(&dir).map_err(|error| format!("{}: {error}", dir.display()))?;

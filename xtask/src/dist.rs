@@ -31,17 +31,11 @@ const COMPLETIONS: [(&str, &str, &str); 3] = [
 ];
 
 /// Builds release programs and packs them; returns the archive.
-///
-/// # Errors
-/// Says which step failed.
 pub(crate) fn build() -> Result<PathBuf, String> {
     pack(&tools::release_programs()?, &tools::root().join("target/dist"))
 }
 
 /// Packs the programs in the directory `programs` into an archive in `out`, and returns its path.
-///
-/// # Errors
-/// Says which step failed.
 pub(crate) fn pack(programs: &Path, out: &Path) -> Result<PathBuf, String> {
     tools::debian_packages(&[("strip", "binutils")], "binutils")?;
     let (os, arch) = (std::env::consts::OS, std::env::consts::ARCH);
@@ -75,9 +69,6 @@ pub(crate) fn pack(programs: &Path, out: &Path) -> Result<PathBuf, String> {
 
 /// Puts a client library and its examples into `staged`, at their paths in the archive. Go's library is its
 /// source, and Java's is a Maven repository.
-///
-/// # Errors
-/// Says which step failed.
 pub(crate) fn stage_library(language: Language, staged: &Path) -> Result<(), String> {
     copy_tracked(&[&format!("examples/{}", language.name())], staged)?;
     match language {
@@ -97,8 +88,7 @@ pub(crate) fn stage_library(language: Language, staged: &Path) -> Result<(), Str
     }
 }
 
-/// Copies the tracked files below some paths. An operator's overlay in deploy/ may have untracked keys beside
-/// it.
+/// Copies the tracked files below some paths. An operator's overlay in deploy/ may have untracked keys.
 fn copy_tracked(paths: &[&str], to: &Path) -> Result<(), String> {
     let root = tools::root();
     let tracked = part::output(Command::new("git").args(["ls-files", "-z"]).args(paths).current_dir(&root))?;

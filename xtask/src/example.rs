@@ -8,19 +8,14 @@ use crate::dev_ledger::DevLedger;
 use crate::{dist, files, part, tools};
 
 /// Packages one library, and runs its example.
-///
-/// # Errors
-/// Says which step failed.
 pub(crate) fn run(language: Language) -> Result<(), String> {
     let (programs, package) = (tools::programs()?, files::Scratch::new("package")?);
     dist::stage_library(language, package.path())?;
     run_from(language, package.path(), &programs)
 }
 
-/// Runs the example in `package`, which has the layout of the archive, against a new ledger.
-///
-/// # Errors
-/// If it fails, or does not end with a verified receipt.
+/// Runs the example in `package`, which has the layout of the archive, against a new ledger. Fails unless it
+/// ends with a verified receipt.
 pub(crate) fn run_from(language: Language, package: &Path, programs: &Path) -> Result<(), String> {
     let scratch = files::Scratch::new("example")?;
     let (project, library) = (scratch.path().join("example"), language.library(package));

@@ -35,7 +35,6 @@ pub(crate) fn remove_dir(dir: &Path) -> Result<(), String> {
     if dir.exists() { fs::remove_dir_all(dir).map_err(at(dir)) } else { Ok(()) }
 }
 
-/// Leaves an empty directory at a path.
 pub(crate) fn empty_dir(dir: &Path) -> Result<(), String> {
     remove_dir(dir)?;
     fs::create_dir_all(dir).map_err(at(dir))

@@ -20,7 +20,6 @@ const ADDED: [(&str, &str); 3] = [
     ("crates/muniment-raft/src/offline.rs", include_str!("../format-8001/offline.rs")),
 ];
 
-/// What the command accepts.
 pub(crate) const USAGE: &str = "usage: cargo xtask format-8001 <command>
 
   export DATA_DIR --founding FILE --out DIR   write every record of a stopped member, its receipt, and a trust file
@@ -29,17 +28,11 @@ pub(crate) const USAGE: &str = "usage: cargo xtask format-8001 <command>
 The first use builds commit 30fe4a2 from git history, which takes about a quarter of an hour on two cores.";
 
 /// The exporter, still without arguments.
-///
-/// # Errors
-/// If it can't be built.
 pub(crate) fn export() -> Result<Command, String> {
     exporter().map(Command::new)
 }
 
 /// That commit's `muniment verify`, still without arguments.
-///
-/// # Errors
-/// If it can't be built.
 pub(crate) fn verify() -> Result<Command, String> {
     let mut muniment = Command::new(release::programs(COMMIT)?.join("muniment"));
     muniment.arg("verify");

@@ -13,7 +13,6 @@ const TAG: &str = concat!("localhost/muniment:", env!("CARGO_PKG_VERSION"));
 /// Where the time zones are, on this machine and in the image.
 const ZONES: &str = "/usr/share/zoneinfo";
 
-/// How programs are built.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Build {
     /// For operators.
@@ -22,13 +21,8 @@ pub(crate) enum Build {
     Debug,
 }
 
-/// Builds the programs and their image. Returns the archive, which `docker load`, `podman load` and
-/// `ctr images import` read.
-///
-/// File times and owners are omitted, so that the same programs give the same image.
-///
-/// # Errors
-/// Says which step failed.
+/// Builds the programs and their image. Returns an archive for `docker load`, `podman load` or
+/// `ctr images import`. File times and owners are omitted, so that the same programs give the same image.
 pub(crate) fn build(build: Build) -> Result<PathBuf, String> {
     tools::debian_packages(&[("buildah", "buildah"), ("strip", "binutils")], "buildah and binutils")?;
     let programs = match build {
@@ -68,7 +62,6 @@ fn commit(programs: &Path) -> Result<String, String> {
     Ok(version.split(['(', ')']).nth(1).unwrap_or_default().to_owned())
 }
 
-/// Collects the image's files in `root`.
 fn stage(programs: &Path, root: &Path) -> Result<(), String> {
     files::remove_dir(root)?;
     let mut system_files = vec![stage_zones(root)?];

@@ -1,5 +1,4 @@
-//! Tests the deployment files on a real Kubernetes and under a real systemd, each in its own namespaces on
-//! this machine.
+//! Tests the deployment files on a real Kubernetes and a real systemd, each in its own local namespaces.
 
 use std::fs;
 use std::path::Path;

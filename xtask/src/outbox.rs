@@ -25,9 +25,6 @@ pub(crate) fn test(root: &Path) -> Outcome {
 }
 
 /// Returns the directory of PostgreSQL's programs, and installs them if they are missing.
-///
-/// # Errors
-/// Says what to install when it can't be done here.
 pub(crate) fn postgres() -> Result<PathBuf, String> {
     let find = || {
         let versions = std::fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();

@@ -9,20 +9,16 @@ use std::process::{Command, Stdio};
 /// Follows the counts of a part that could not run all its checks.
 const SKIPPED: &str = ", the rest SKIPPED: the reason is above";
 
-/// How many checks of a part passed and failed.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Outcome {
     passed: u64,
     failed: u64,
-    /// Whether this machine could not run some checks. That is not a failure, but it must not look like a
-    /// pass either.
+    /// Whether this machine could not run some checks. That is no failure, but must not look like a pass.
     skipped: bool,
 }
 
 impl Outcome {
-    /// One check that passed.
     pub(crate) const PASSED: Self = Self { passed: 1, failed: 0, skipped: false };
-    /// One check that failed.
     const FAILED: Self = Self { passed: 0, failed: 1, skipped: false };
 
     /// A part that could not be run at all has failed.
@@ -54,7 +50,6 @@ impl Outcome {
         self.failed == 0 && (self.passed > 0 || self.skipped)
     }
 
-    /// Combines two outcomes.
     pub(crate) fn and(self, other: Self) -> Self {
         Self {
             passed: self.passed + other.passed,
@@ -63,8 +58,7 @@ impl Outcome {
         }
     }
 
-    /// A runner that exits non-zero without naming a failed test (it did not compile, say) counts as one
-    /// failure.
+    /// A runner that exits non-zero without naming a failed test (a compile error, say) is one failure.
     pub(crate) fn with_exit(mut self, success: bool) -> Self {
         if !success && self.failed == 0 {
             self.failed = 1;
@@ -89,10 +83,6 @@ pub(crate) fn check(command: &mut Command) -> Outcome {
     }
 }
 
-/// Runs a command that must succeed.
-///
-/// # Errors
-/// Says which command did not succeed.
 pub(crate) fn succeed(command: &mut Command) -> Result<(), String> {
     let program = command.get_program().display().to_string();
     match command.status() {
@@ -103,9 +93,6 @@ pub(crate) fn succeed(command: &mut Command) -> Result<(), String> {
 }
 
 /// What a command that must succeed prints on stdout.
-///
-/// # Errors
-/// Says which command did not succeed.
 pub(crate) fn output(command: &mut Command) -> Result<String, String> {
     let program = command.get_program().display().to_string();
     match command.stderr(Stdio::inherit()).output() {
@@ -115,8 +102,7 @@ pub(crate) fn output(command: &mut Command) -> Result<String, String> {
     }
 }
 
-/// Runs nextest or Playwright, counts its JUnit report, and repeats the SKIPPED messages of tests that
-/// passed.
+/// Runs nextest or Playwright, counts its JUnit report, and repeats the SKIPPED messages of passing tests.
 pub(crate) fn junit(command: &mut Command, report: &Path) -> Outcome {
     // A report of an earlier run must not count.
     drop(fs::remove_file(report));
@@ -164,8 +150,7 @@ pub(crate) fn surefire(command: &mut Command, reports: &[PathBuf]) -> Outcome {
     sum.with_exit(success)
 }
 
-/// Counts of one report: attributes of the element that begins with `start`. A skipped test is neither passed
-/// nor failed.
+/// Reads counts from the element that begins with `start`. A skipped test is neither passed nor failed.
 fn of_report(text: &str, start: &str) -> Outcome {
     let element = text.split_once(start).map_or("", |(_, after)| after);
     let element = element.split('>').next().unwrap_or_default();

@@ -7,9 +7,6 @@ use std::process::Command;
 use crate::{files, part, tools};
 
 /// Builds both programs of a commit, unless that was done before, and returns their directory.
-///
-/// # Errors
-/// If the commit is not in this clone, or does not build.
 pub(crate) fn programs(commit: &str) -> Result<PathBuf, String> {
     let source = Source::of(commit)?;
     let bin = source.dir.with_file_name("bin");
@@ -28,10 +25,7 @@ pub(crate) struct Source {
 }
 
 impl Source {
-    /// Finds a commit by its hash, tag or branch.
-    ///
-    /// # Errors
-    /// If this clone does not have it.
+    /// Finds a commit in this clone by its hash, tag or branch.
     pub(crate) fn of(name: &str) -> Result<Self, String> {
         let mut git = Command::new("git");
         git.args(["rev-parse", "--verify", "--quiet", "--end-of-options", &format!("{name}^{{commit}}")]);
@@ -46,9 +40,6 @@ impl Source {
     }
 
     /// Writes the commit's files, replacing whatever is there.
-    ///
-    /// # Errors
-    /// If git or tar fails.
     pub(crate) fn unpack(&self) -> Result<(), String> {
         files::empty_dir(&self.dir)?;
         let archive = self.dir.with_extension("tar");
@@ -61,11 +52,7 @@ impl Source {
         fs::remove_file(&archive).map_err(files::at(&archive))
     }
 
-    /// Builds packages in the commit's development profile, and puts their programs into the directory `bin`,
-    /// which appears only when it is complete.
-    ///
-    /// # Errors
-    /// If the build fails.
+    /// Builds packages in the commit's development profile into `bin`, which appears only when complete.
     pub(crate) fn build(&self, options: &[&str], packages: &[&str], bin: &Path) -> Result<(), String> {
         let target = releases().join("build");
         let mut cargo = tools::cargo(&["build"]);

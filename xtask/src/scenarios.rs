@@ -17,32 +17,22 @@ pub(crate) fn test(root: &Path) -> Outcome {
 }
 
 /// The command that plays scenarios, with the programs of the tests.
-///
-/// # Errors
-/// Says what could not be installed or built.
 pub(crate) fn play(root: &Path) -> Result<Command, String> {
     haproxy()?;
     script(root, "play.py", &tools::tests()?)
 }
 
 /// The command that measures streams at a distance and failover, with release programs.
-///
-/// # Errors
-/// Says what could not be installed or built.
 pub(crate) fn measure(root: &Path) -> Result<Command, String> {
     script(root, "measure.py", &tools::release_build(&["--bins", &format!("--example={RUST_DRIVER}")])?)
 }
 
 /// Installs HAProxy if it is missing.
-///
-/// # Errors
-/// Says what to install when it can't be done here.
 pub(crate) fn haproxy() -> Result<(), String> {
     tools::debian_packages(&[("/usr/sbin/haproxy", "haproxy")], "HAProxy")
 }
 
-/// Builds the Go and Java drivers, and returns the command of a script. The Rust driver is among the
-/// `programs`.
+/// Builds the Go and Java drivers, and returns a script's command. The Rust driver is among the `programs`.
 fn script(root: &Path, name: &str, programs: &Path) -> Result<Command, String> {
     let (drivers, java) = (root.join("target/drivers"), Language::Java.library(root));
     files::empty_dir(&drivers)?;

@@ -96,7 +96,6 @@ fn full_run() -> impl Iterator<Item = &'static str> {
     STAGES.iter().copied().flatten().flat_map(|(_, names)| names.iter().copied())
 }
 
-/// What `cargo xtask test` accepts.
 pub(crate) fn usage() -> String {
     let list = |in_full_run: bool| -> String {
         let parts = PARTS.iter().filter(|part| full_run().any(|name| name == part.name) == in_full_run);
@@ -110,9 +109,6 @@ pub(crate) fn usage() -> String {
 }
 
 /// Runs the parts named one after another, or else the full run, and ends with a line for each part.
-///
-/// # Errors
-/// For an unknown part.
 pub(crate) fn run(names: &[&str]) -> Result<ExitCode, String> {
     let find = |name: &&str| {
         PARTS

@@ -8,11 +8,7 @@ use crate::{part, tools};
 /// The Python package that writes and validates CycloneDX, and a module of it.
 pub(crate) const CYCLONEDX: (&str, &str) = ("cyclonedx-python-lib[json-validation]==11.12.0", "cyclonedx");
 
-/// Writes them into the directory `out`, for release programs and the files that are copied from this
-/// machine.
-///
-/// # Errors
-/// Says which step failed.
+/// Writes them into the directory `out`, for release programs and the files copied from this machine.
 pub(crate) fn write(out: &Path, system_files: &[PathBuf]) -> Result<(), String> {
     let root = tools::root();
     let mut python = tools::like_cargo(tools::python(&root, &[CYCLONEDX])?);

@@ -1,6 +1,5 @@
-//! Compares our verifier with one in Python that was written from `docs/reference/data-format.md` alone. Both
-//! run on the shared vectors, on receipts of running ledgers in every suite, and on thousands of mutations of
-//! these.
+//! Compares our verifier with one in Python, written from `docs/reference/data-format.md` alone. Both run on
+//! the shared vectors, receipts of running ledgers in every suite, and thousands of mutations of these.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -13,7 +12,6 @@ use crate::{files, tools};
 /// What the verifier needs beside Python's standard library.
 const PACKAGES: [(&str, &str); 2] = [("cryptography==46.0.3", "cryptography"), ("blake3==1.0.8", "blake3")];
 const SUITES: [&str; 3] = ["blake3", "sha256", "sm3"];
-/// Where the cases are written.
 const CASES: &str = "target/verifier";
 /// The number of mutations of each suite's receipts.
 const MUTATIONS: &str = "3400";
@@ -37,8 +35,7 @@ pub(crate) fn c2sp(root: &Path) -> Outcome {
     )
 }
 
-/// The directory with `SUITE.jsonl` for each suite, and `epochs.jsonl`. In a full run, an earlier part has
-/// written them.
+/// The directory with `epochs.jsonl` and each `SUITE.jsonl`. In a full run, an earlier part has written them.
 pub(crate) fn mutated_receipts(root: &Path) -> Result<PathBuf, String> {
     if std::env::var_os(tools::IS_BUILT).is_none() {
         write_cases(root)?;
@@ -63,15 +60,13 @@ fn cases_across_epochs(programs: &Path, dir: &Path) -> Result<PathBuf, String> {
     write_mutations(programs, &file("trust.json"), &receipts, dir.join("epochs.jsonl"))
 }
 
-/// Writes a file of cases for one suite: a ledger's receipts, mutations of them, and our verifier's result
-/// for each.
+/// Writes one suite's cases: a ledger's receipts, mutations of them, and our verifier's result for each.
 fn cases(root: &Path, programs: &Path, dir: &Path, suite: &str) -> Result<PathBuf, String> {
     let ledger = DevLedger::start(&programs.join("munimentd"), dir.join(format!("ledger-{suite}")), suite)?;
     let contexts = ledger.dir().join("contexts.toml");
     let mut receipts = Vec::new();
     for (leaf, record) in records(&root.join("tests/verifier/records"))?.iter().enumerate() {
-        // Bozhou submits `3-bozhou-uses.json` and gets an open receipt. Another bureau then gets a withheld
-        // one.
+        // Bozhou submits `3-bozhou-uses.json` and gets an open receipt. Another bureau gets a withheld one.
         let name = record.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         let bureau = name.split('-').nth(1).unwrap_or_default();
         let reader = if bureau == "wuhu" { "bozhou" } else { "wuhu" };

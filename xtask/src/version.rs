@@ -39,9 +39,6 @@ pub(crate) fn check(root: &Path) -> Outcome {
 }
 
 /// Rewrites the stale copies.
-///
-/// # Errors
-/// Says which file.
 pub(crate) fn replace(root: &Path) -> Result<(), String> {
     stale(root)?.iter().try_for_each(|(path, text)| files::write(path, text))
 }

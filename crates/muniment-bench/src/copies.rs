@@ -28,7 +28,6 @@ const BATCH: usize = 15;
 /// How long the replica may take to start, and to deliver the last record.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// The results of `--copies`.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct CopiesRow {
     /// The size of the backup.

@@ -14,7 +14,6 @@ use super::load::quantile;
 
 /// File system numbers of tmpfs and ramfs (Linux, `statfs(2)`).
 const IN_MEMORY: [u64; 2] = [0x0102_1994, 0x8584_58f6];
-/// The number of flushes in one probe.
 const FLUSHES: usize = 200;
 
 /// The latency of a durable 4 KiB write.
@@ -30,8 +29,6 @@ pub(super) struct Scratch {
 }
 
 impl Scratch {
-    /// # Errors
-    /// When the parent can't be written to.
     pub(super) fn create(parent: &Path) -> anyhow::Result<Self> {
         let mut random = [0; 8];
         getrandom::fill(&mut random).context("generate a name")?;
@@ -48,10 +45,8 @@ impl Drop for Scratch {
     }
 }
 
-/// Returns the device that holds `dir`.
-///
-/// # Errors
-/// [`UsageError`] for a file system in memory, where flushes are free and the figures would be meaningless.
+/// Returns the device that holds `dir`. Fails with [`UsageError`] for a file system in memory, where flushes
+/// are free and the figures would be meaningless.
 pub(super) fn disk_device(dir: &Path) -> anyhow::Result<String> {
     let stats = statfs(dir).with_context(|| format!("inspect the file system of {}", dir.display()))?;
     let kind = u64::try_from(stats.f_type).unwrap_or_default();

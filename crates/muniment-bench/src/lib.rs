@@ -1,5 +1,4 @@
-//! `muniment bench`: runs three member processes and a load generator on this machine, over mutual TLS and on
-//! a real disk.
+//! `muniment bench`: runs three member processes and a load generator locally, on mutual TLS and a real disk.
 //!
 //! A figure is meaningful only as a ratio to another system measured on the same machine in the same hour.
 
@@ -26,7 +25,6 @@ use load::{LOADS, Load};
 use report::Report;
 pub use reports::Reconcile;
 
-/// How long the members may take to be ready.
 const READY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Lifts the per-bureau rate limits, which would otherwise cap the throughput that is measured.

@@ -18,7 +18,6 @@ use super::resource_usage as cost;
 /// The most connections that the workers share, across all members.
 const CONNECTIONS_MAX: usize = 8;
 
-/// What a worker sends.
 #[derive(Clone, Copy, Debug)]
 enum Shape {
     /// One record a call.
@@ -29,7 +28,6 @@ enum Shape {
     Stream,
 }
 
-/// A workload.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Load {
     pub(super) name: &'static str,
@@ -83,10 +81,7 @@ struct Window {
     until: Instant,
 }
 
-/// Runs a load.
-///
-/// # Errors
-/// The first call that fails after all its retries.
+/// Fails as soon as a call has used up its retries.
 pub(super) async fn run(
     load: &Load,
     processes: &Processes,

@@ -23,7 +23,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long indexing may stall before the benchmark gives up.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// The results of `--queries`.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct QueriesRow {
     matches: usize,

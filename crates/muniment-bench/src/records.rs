@@ -14,7 +14,6 @@ const DATA_SET: &str = "catalogue:307009001/15";
 /// The data set that a query looks for. It is as long as the usual one.
 pub(super) const RARE_DATA_SET: &str = "catalogue:307009001/16";
 
-/// Generates access records for one bureau.
 pub(super) struct Records {
     ledger_id: LedgerId,
     submitter: u32,

@@ -12,7 +12,6 @@ use super::queries::QueriesRow;
 use super::reports::ReportsRow;
 use super::tree::{TreeRow, mib};
 
-/// A run's figures.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Report {
     version: &'static str,
@@ -34,8 +33,6 @@ pub(super) struct Report {
 }
 
 impl Report {
-    /// # Errors
-    /// When the disk can't be measured.
     pub(super) fn new(device: String, record_bytes: u64, dir: &Path) -> anyhow::Result<Self> {
         Ok(Self {
             version: env!("CARGO_PKG_VERSION"),
@@ -52,7 +49,6 @@ impl Report {
         })
     }
 
-    /// The report as text.
     pub(super) fn to_table(&self) -> String {
         let mut text = format!(
             "muniment {}, {} byte records, 3 members and the load on this machine, mutual TLS\ndisk {}\n",

@@ -35,7 +35,6 @@ const REPEATS: usize = 3;
 /// the number of matched exchanges.
 pub type Reconcile = fn(&Client, Range<UnixMillis>) -> LocalBoxFuture<'_, anyhow::Result<usize>>;
 
-/// The results of `--reports`.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct ReportsRow {
     exchanges: u64,

@@ -12,14 +12,10 @@ use rustix::param::{clock_ticks_per_second, page_size};
 pub(super) struct Usage {
     /// User and system time.
     pub(super) cpu: Duration,
-    /// Bytes written to disk.
     pub(super) written: u64,
 }
 
-/// Returns the members' resource usage so far.
-///
-/// # Errors
-/// If a member has exited.
+/// Returns the members' resource usage so far. Fails if a member has exited.
 pub(super) fn usage(processes: &Processes) -> anyhow::Result<Usage> {
     let mut usage = Usage::default();
     for pid in pids(processes)? {
@@ -36,10 +32,7 @@ pub(super) fn own_cpu() -> anyhow::Result<Duration> {
     cpu("self")
 }
 
-/// Returns each member's resident memory, in bytes.
-///
-/// # Errors
-/// If a member has exited.
+/// Returns each member's resident memory, in bytes. Fails if a member has exited.
 pub(super) fn rss(processes: &Processes) -> anyhow::Result<Vec<u64>> {
     let page = u64::try_from(page_size()).context("the size of a page")?;
     let of = |pid: String| {

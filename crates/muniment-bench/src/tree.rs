@@ -31,12 +31,10 @@ const CPU_SAMPLE_INTERVAL: Duration = Duration::from_millis(500);
 const IDLE_DIVISOR: u32 = 10;
 /// How long the members may take to become idle.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long a member may take to restart.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(120);
 /// The pause between calls to a member that is starting.
 const RETRY_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The results of `--leaves`.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct TreeRow {
     pub(super) leaves: u64,
@@ -132,8 +130,7 @@ async fn fill(client: &Client, records: Arc<Records>, leaves: u64) -> anyhow::Re
     }
 }
 
-/// Waits until the members are idle, so that state dumps and flushes left by earlier load do not disturb the
-/// next measurement.
+/// Waits until the members are idle, so that leftover state dumps and flushes do not skew the next figure.
 pub(super) async fn settle(processes: &Processes) -> anyhow::Result<()> {
     let begun = Instant::now();
     loop {
@@ -200,10 +197,7 @@ struct Histogram {
 }
 
 impl Histogram {
-    /// Computes the difference for the histogram `name`, from the lines that contain `label`.
-    ///
-    /// # Errors
-    /// If there were no observations.
+    /// The difference for the histogram `name`, from the lines with `label`. Fails without observations.
     fn between(before: &str, after: &str, name: &str, label: &str) -> anyhow::Result<Self> {
         let lines = |text: &str, part: &str| -> Vec<(Option<f64>, f64)> {
             let start = format!("{name}_{part}");

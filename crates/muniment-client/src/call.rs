@@ -18,8 +18,7 @@ use crate::member::{Bureau, Member};
 use crate::options::RetryPolicy;
 use crate::tls::{DialError, Dialler};
 
-/// How long the client waits beyond the deadline that it sent, so that the member's own response arrives
-/// first.
+/// How long the client waits beyond the deadline that it sent, so that the member's response arrives first.
 const GRACE: Duration = Duration::from_millis(250);
 
 /// Appended to a refusal that another member of the same bureau might not have made.
@@ -29,10 +28,8 @@ const NO_OTHER_SIGNER: &str =
 /// The type of a call, which decides how it is routed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Purpose {
-    /// A read.
     Read,
-    /// A read after the endpoint at this position gave a bad response. The endpoints after it are tried
-    /// first.
+    /// A read after a bad response from the endpoint at this position. Later endpoints are tried first.
     ReadAfter(usize),
     /// A read that only the first endpoint may see.
     Private,
@@ -70,20 +67,20 @@ impl Purpose {
     }
 }
 
-/// A response, and the member that sent it.
 pub(crate) struct Reply<T> {
     pub(crate) response: T,
     pub(crate) member: Arc<Member>,
 }
 
-/// Why one attempt failed.
 pub(crate) enum Fault {
     /// Nothing was sent.
     Dial(DialError),
-    /// A member refused.
     Refused(ErrorReport),
     /// A gRPC error without a member's error report. The request may have arrived.
-    Bare { code: Code, message: String },
+    Bare {
+        code: Code,
+        message: String,
+    },
 }
 
 pub(crate) struct Caller {
@@ -104,8 +101,7 @@ struct Attempts {
     /// Whether an attempt may have written.
     is_unknown: bool,
     refused: Option<(String, ErrorReport)>,
-    /// A refusal to sign for another bureau's client. It becomes the call's error only if nothing else
-    /// failed.
+    /// A refusal to sign for another bureau's client. It is the call's error only if nothing else failed.
     foreign: Option<(String, ErrorReport)>,
     others_failed: bool,
     /// A member that refused the caller's certificate, and why.
@@ -159,13 +155,11 @@ impl Caller {
         self.members.iter().position(|it| Arc::ptr_eq(it, member)).map_or(Purpose::Read, Purpose::ReadAfter)
     }
 
-    /// Whether a member may be tried for this purpose.
     fn is_candidate(&self, member: &Member, purpose: Purpose) -> bool {
         !matches!(purpose, Purpose::Write(_)) || may_sign(member, &self.members)
     }
 
-    /// Follows a leader hint, but only to a configured endpoint: a response must never make the client dial a
-    /// new address.
+    /// Follows a leader hint only to a configured endpoint: no response may make the client dial elsewhere.
     pub(crate) fn hint(&self, address: &str) {
         if self.members.iter().any(|member| member.address == address) {
             let mut leader = self.leader.lock();
@@ -249,7 +243,6 @@ impl Caller {
         self.members.len() > 1 && self.members.iter().all(is_alone)
     }
 
-    /// Tries once, at one member.
     pub(crate) async fn once<R, T, F, Fut>(
         &self,
         member: &Member,
@@ -293,16 +286,14 @@ impl Caller {
     }
 }
 
-/// Whether to send an unsigned write to a member. A member that was not reached yet may be of the client's
-/// bureau, so the client waits for it and skips other bureaus' members. If all belong to other bureaus, any
-/// may be tried.
+/// Whether to send an unsigned write to a member. One not yet reached may be of the client's bureau, so the
+/// client waits for it and skips other bureaus' members. If all belong to other bureaus, any may be tried.
 fn may_sign(member: &Member, members: &[Arc<Member>]) -> bool {
     let is_foreign = |member: &Member| member.bureau() == Bureau::Other;
     !is_foreign(member) || members.iter().all(|member| is_foreign(member))
 }
 
-/// The members that refused the client's certificate in consecutive faults. Streams and watches use this to
-/// detect that no retry will help.
+/// The members that refused the certificate in consecutive faults, so streams and watches can stop retrying.
 #[derive(Default)]
 pub(crate) struct CertificateRefusals {
     addresses: BTreeSet<String>,
@@ -330,10 +321,7 @@ enum Next {
 }
 
 impl Attempts {
-    /// Records a fault.
-    ///
-    /// # Errors
-    /// The call's error, if a retry cannot help.
+    /// Records a fault. Fails with the call's error if a retry cannot help.
     fn note(
         &mut self,
         purpose: Purpose,
@@ -366,8 +354,7 @@ impl Attempts {
             Fault::Refused(report) => {
                 let retry = if is_rerouted { Retry::Elsewhere } else { retry_of(report.reason) };
                 self.is_unknown |= is_write && written_of(report.reason) == Written::Unknown;
-                // Invalid bytes are refused at every attempt. Any other refusal does not show that an earlier
-                // attempt wrote nothing.
+                // Only invalid bytes, which every attempt refuses, show that earlier attempts wrote nothing.
                 let is_definite =
                     retry == Retry::No && (!self.is_unknown || report.code() == Code::InvalidArgument);
                 if is_definite {
@@ -435,8 +422,7 @@ impl std::fmt::Display for Fault {
 mod tests {
     use super::*;
 
-    /// While the own bureau's member restarts, writes must not go to other members, which would refuse them
-    /// until the deadline.
+    /// While the own bureau's member restarts, other members would refuse writes until the deadline.
     #[test]
     fn a_member_that_was_not_reached_yet_is_waited_for() {
         let members = ["own", "other", "third"].map(|address| Arc::new(Member::new(address.to_owned())));

@@ -24,8 +24,7 @@ use crate::signer::Signer;
 use crate::tls::Dialler;
 use crate::verifier::Verifier;
 
-/// The clock error above which request IDs use the ledger's time instead. It is well below the window of two
-/// minutes.
+/// The clock error above which request IDs use the ledger's time. It is well below the two-minute window.
 const CLOCK_TOLERANCE_MS: u64 = 30_000;
 
 /// A client of one ledger.
@@ -200,7 +199,6 @@ impl Client {
     }
 }
 
-/// The ledger's service on a connection.
 pub(crate) fn ledger(channel: Channel) -> LedgerServiceClient<Channel> {
     LedgerServiceClient::new(channel).max_decoding_message_size(RESPONSE_BYTES_MAX)
 }

@@ -22,14 +22,12 @@ use crate::member::Member;
 pub struct MemberCheckpoint {
     /// The member's address.
     pub endpoint: String,
-    /// Its newest cosigned checkpoint: verified, and consistent with the pin and so with every other
-    /// member's.
+    /// Its newest cosigned checkpoint: verified, and consistent with the pin and so with all other members.
     pub checkpoint: Result<Checkpoint, Error>,
 }
 
 impl Client {
-    /// Requests every member's status concurrently, without retries. The responses have no proof. Needs an
-    /// administrator's certificate.
+    /// Requests all members' unproven status concurrently, without retries. Only administrators may call it.
     pub async fn status(&self) -> Vec<(String, Result<admin::GetStatusResponse, Error>)> {
         self.statuses(admin::GetStatusRequest { ask_members: false }).await
     }

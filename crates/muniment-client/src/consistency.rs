@@ -19,8 +19,7 @@ const WAITING_MAX: usize = 32;
 /// Where a checkpoint came from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Source {
-    /// A receipt or another proof. It may be older than the pin, and is not proven again if it was proven
-    /// before.
+    /// A receipt or another proof. It may be older than the pin, and is not proven twice.
     Receipt,
     /// A request for the newest checkpoint. One that is older than the pin may mean a rollback.
     Newest,
@@ -42,7 +41,6 @@ impl Comparisons {
         }
     }
 
-    /// Takes the waiting checkpoints, ascending by size.
     fn take(&self) -> impl Iterator<Item = Checkpoint> {
         std::mem::take(&mut *self.waiting.lock()).into_values()
     }
@@ -54,8 +52,7 @@ impl Client {
         self.pins().is_proven(checkpoint)
     }
 
-    /// Verifies a checkpoint, proves it consistent with the pin, and pins it if it is newer. Returns the
-    /// newest checkpoint.
+    /// Verifies a checkpoint, proves it consistent with the pin, and pins and returns the newer of the two.
     pub(crate) async fn accept_checkpoint(
         &self,
         call: &'static str,
@@ -107,8 +104,7 @@ impl Client {
         }
     }
 
-    /// The part of [`Self::accept_checkpoint`] for a checkpoint that is not proven yet. Only one task runs it
-    /// at a time.
+    /// The part of [`Self::accept_checkpoint`] for an unproven checkpoint. Only one task runs it at a time.
     async fn prove_and_pin(
         &self,
         call: &'static str,
@@ -187,8 +183,7 @@ impl Client {
         Err(Error::evidence(CALL, &endpoint, forked(pinned, offered, why)))
     }
 
-    /// If a member reports that a cosigned size is beyond its tree, converts that error to a rollback. Other
-    /// errors are unchanged.
+    /// Converts the error to a rollback if a member reports that a cosigned size is beyond its tree.
     pub(crate) fn map_rollback(&self, error: Error, pinned: &CheckpointBody) -> Error {
         match error {
             Error::Refused(refusal) if refusal.report.reason == Reason::ResumePointUnavailable => {

@@ -53,8 +53,7 @@ impl<S: AsyncRead + Unpin> AsyncRead for FirstFrame<S> {
 }
 
 impl<S: AsyncRead + AsyncWrite + Unpin> FirstFrame<S> {
-    /// After a failed write, reports the alert that the member may have sent before closing, or else the
-    /// write's error.
+    /// After a failed write, reports the member's closing alert, if any, or else the write's error.
     fn report_write_error(&mut self, context: &mut Context<'_>, error: &io::Error) {
         if self.report.is_none() {
             return;

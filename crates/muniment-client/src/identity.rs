@@ -1,5 +1,4 @@
-//! The client's certificate and key. They are reloaded for every connection, because a service outlives its
-//! certificates.
+//! The client's certificate and key, reloaded for each connection because services outlive certificates.
 
 use std::sync::Arc;
 
@@ -35,8 +34,7 @@ impl Identity {
         Ok(Arc::new(Self { files, provider, trust_domain, current }))
     }
 
-    /// Reloads the files. If they are unusable, as in the middle of a rotation, logs a warning and keeps the
-    /// current certificate.
+    /// Reloads the files. If they are unusable, as during a rotation, warns and keeps the old certificate.
     pub(crate) fn refresh(&self) {
         match self.read_again() {
             Ok(key) => *self.current.lock() = Arc::new(key),

@@ -39,7 +39,6 @@ pub struct ListOptions {
 /// A member's unverified response for one page.
 type Page = Result<Reply<v1::ListRecordsResponse>, Error>;
 
-/// The state of a list in progress.
 struct Pages {
     client: Client,
     request: v1::ListRecordsRequest,
@@ -113,8 +112,7 @@ impl Pages {
         self.is_last = response.next_page_token.is_empty();
         self.request.page_token = response.next_page_token;
         if !self.is_last && !is_first {
-            // A caller that wants a second page probably wants more, so prefetch the next page while this one
-            // is checked.
+            // A caller that wants a second page probably wants more, so prefetch while this one is checked.
             let (task, handle) = self.fetch().remote_handle();
             tokio::spawn(task);
             self.ahead = Some(handle);
@@ -152,7 +150,6 @@ impl Pages {
         Ok(())
     }
 
-    /// Fetches the page that the request names.
     fn fetch(&self) -> impl Future<Output = Page> + Send + use<> {
         let (client, request) = (self.client.clone(), self.request.clone());
         async move {
@@ -165,8 +162,7 @@ impl Pages {
     }
 }
 
-/// A linearizable response must cover everything that was cosigned before the request. A stale read may lag
-/// behind.
+/// A linearizable response must cover all that was cosigned before the request. A stale read may lag.
 fn check_size(
     request: &v1::ListRecordsRequest,
     known: &CheckpointBody,

@@ -23,7 +23,6 @@ const PROBE_INTERVAL: Duration = Duration::from_secs(2);
 pub(crate) enum Bureau {
     /// The client's own bureau, whose member signs the client's writes.
     Own = 0,
-    /// Not known yet.
     Unknown = 1,
     /// Another bureau.
     Other = 2,
@@ -71,8 +70,7 @@ impl Member {
         self.is_failing.load(Ordering::Relaxed) || self.lacks_quorum.load(Ordering::Relaxed)
     }
 
-    /// Avoids the member until a probe succeeds. A member that is cut off from its peers still responds to
-    /// some calls.
+    /// Avoids the member until a probe succeeds. One that is cut off from its peers still serves some calls.
     pub(crate) fn lost_quorum(&self) {
         self.lacks_quorum.store(true, Ordering::Relaxed);
     }
@@ -88,8 +86,7 @@ impl Member {
         *self.channel.lock().await = None;
     }
 
-    /// Finds out in the background whether an avoided member reaches a majority again, so that no call waits
-    /// for that.
+    /// Checks whether an avoided member reaches a majority again, in the background so that no call waits.
     pub(crate) fn probe(self: &Arc<Self>, dialler: &Dialler) {
         if self.is_being_probed.swap(true, Ordering::Relaxed) {
             return;
@@ -112,9 +109,8 @@ impl Member {
         });
     }
 
-    /// Returns the connection, and dials if there is none. It waits until the member has accepted the
-    /// connection, so an error here means that nothing was sent. A call over it that gets no response may
-    /// have arrived.
+    /// Returns the connection, dialling if needed. It waits until the member accepts it, so an error here
+    /// means that nothing was sent. A call over it that gets no response may have arrived.
     pub(crate) async fn channel(&self, dialler: &Dialler, limit: Duration) -> Result<Channel, DialError> {
         let locked = tokio::time::timeout(limit, self.channel.lock()).await;
         let mut slot = locked.map_err(|_| DialError::TimedOut(limit))?;
@@ -124,8 +120,7 @@ impl Member {
         let dialled = dialler.dial(&self.address, limit).await?;
         self.learn(if dialled.is_own { Bureau::Own } else { Bureau::Other });
         let mut first = Some(dialled.io);
-        // The connector yields the stream only once, so that after a broken connection the next call dials
-        // here again.
+        // The connector yields the stream only once, so that the call after a broken connection dials again.
         let connector = tower::service_fn(move |_| {
             let io = first.take().ok_or_else(|| std::io::Error::other("the connection is closed"));
             std::future::ready(io)
@@ -149,7 +144,6 @@ impl Member {
     }
 }
 
-/// Formats an error with its chain of sources.
 fn chain_of(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();

@@ -21,8 +21,7 @@ use crate::member::Member;
 const CALL: &str = "GetMembers";
 
 impl Client {
-    /// The trust file with the later epochs that this client has verified so far. [`Self::roster`] brings it
-    /// up to date.
+    /// The trust file with the later epochs that this client has verified. [`Self::roster`] updates it.
     #[must_use]
     pub fn current_trust(&self) -> TrustFile {
         self.verifier().receipts().trust().clone()
@@ -67,8 +66,7 @@ impl Client {
         join_all(self.caller().members.iter().map(with_address)).await
     }
 
-    /// The invitation for a join request, with the next unused numbers. Nothing is written. Needs an
-    /// administrator's certificate.
+    /// The invitation for a join request, with the next unused numbers. Read-only, and for administrators.
     ///
     /// # Errors
     /// [`Error`]; DECISION_REFUSED before rules version 2.
@@ -107,8 +105,7 @@ impl Client {
         Ok(None)
     }
 
-    /// Fetches and verifies the handovers up to at least `min_epoch`. After an invalid proof, it tries the
-    /// other members before it fails.
+    /// Fetches and verifies handovers up to at least `min_epoch`. After a bad proof, tries the other members.
     async fn follow(&self, min_epoch: u64) -> Result<(String, v1::GetMembersResponse), Error> {
         let mut others = self.caller().members.len().saturating_sub(1);
         let mut purpose = Purpose::Read;

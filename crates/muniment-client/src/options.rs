@@ -53,15 +53,13 @@ pub struct Authority {
 /// How often and when a call is tried again; only for reasons whose row in docs/reference/errors.md says so.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RetryPolicy {
-    /// The number of attempts, including the first; at least 1. Unreachable members are skipped within one
-    /// attempt.
+    /// The number of attempts, including the first; at least 1. Each attempt skips unreachable members.
     pub attempts: u32,
     /// The pause before the second attempt. Each further pause is four times as long.
     pub pause_min: Duration,
     /// Longest pause, unless a member asks for a longer one.
     pub pause_max: Duration,
-    /// Whether attempts that reached no member are not counted, so that a call waits for restarting members
-    /// until its deadline.
+    /// Whether a call waits for restarting members until its deadline, not counting attempts that reach none.
     pub wait_for_ready: bool,
 }
 
@@ -124,8 +122,7 @@ impl Options {
 }
 
 impl Default for RetryPolicy {
-    /// Five attempts over about three seconds, which is longer than a leader election. Attempts that reach no
-    /// member do not count.
+    /// Five attempts over about three seconds, to outlast an election. Only those that reach a member count.
     fn default() -> Self {
         Self { attempts: 5, wait_for_ready: true, ..Self::ONCE }
     }

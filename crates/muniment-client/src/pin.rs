@@ -11,7 +11,6 @@ use muniment_core::checkpoint::{Checkpoint, CheckpointBody, CheckpointError};
 use parking_lot::Mutex;
 use thiserror::Error;
 
-/// The number of proven checkpoints that are cached.
 const PROVEN_MAX: usize = 64;
 
 /// Why the pinned checkpoint cannot be used. It is never replaced silently.
@@ -44,8 +43,7 @@ pub enum StateError {
 /// Keeps one ledger's pin: in a file, or in memory.
 pub(crate) struct Pins {
     file: Option<PathBuf>,
-    /// The newest checkpoint that this process has verified. Locked only to read or replace it, never while
-    /// waiting.
+    /// The newest checkpoint that this process has verified. The lock is never held while waiting.
     newest: Mutex<Option<Checkpoint>>,
     /// Checkpoints that were verified and proven consistent with the pin, newest last. Submissions that were
     /// sealed together have the same checkpoint.
@@ -98,8 +96,7 @@ impl Pins {
         Ok(Some(checkpoint))
     }
 
-    /// Replaces `expected` with `new`. Returns false, and changes nothing, if another process replaced it
-    /// first.
+    /// Replaces `expected` with `new`. Returns false and changes nothing if another process came first.
     ///
     /// The file is replaced atomically (write, sync, rename); a crash leaves the old pin.
     pub(crate) fn replace(

@@ -25,8 +25,7 @@ pub struct QueryOptions {
     pub question: evidence::Question,
     /// By default, the answer covers every record that was acknowledged before the call.
     pub freshness: Freshness,
-    /// Asks only the first endpoint, which should be the caller's own node. Each record is still proven, but
-    /// not that none is missing.
+    /// Asks only the first endpoint, ideally the caller's node. Records are proven, but completeness is not.
     pub unproven: bool,
     /// The maximum number of records in a page; `None` = 1,000.
     pub page_size: Option<u32>,
@@ -161,8 +160,7 @@ impl Client {
 }
 
 impl Answer {
-    /// The next page, verified; `None` once the pages cover the checkpoint. After an error it can be called
-    /// again.
+    /// The next page, verified; `None` once the pages cover the checkpoint. It can be retried after an error.
     ///
     /// # Errors
     /// [`QueryError`].

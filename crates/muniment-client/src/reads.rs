@@ -88,8 +88,7 @@ impl Client {
         Ok(())
     }
 
-    /// Proves a leaf under the pinned checkpoint. If the pin does not cover the leaf, first advances it to
-    /// the size of the member's proof.
+    /// Proves a leaf under the pin. A pin that does not cover it first advances to the member's proof size.
     async fn prove_inclusion(
         &self,
         record: &LedgerRecord,
@@ -174,8 +173,7 @@ impl Client {
         Ok(VerifiedReceipt { text, proven })
     }
 
-    /// The newest checkpoint, of at least a size where one is given: verified, and consistent with what was
-    /// verified before.
+    /// The newest checkpoint, of at least `min_size`: verified, and consistent with those verified before.
     ///
     /// # Errors
     /// [`Error`]; NOT_FOUND while there is none, NO_QUORUM if the size is not cosigned in time, and
@@ -217,8 +215,7 @@ impl Client {
         Ok(response)
     }
 
-    /// A bureau's state after the decisions that took effect; most records about bureaus are only proposals.
-    /// The response has no proof.
+    /// A bureau's unproven state after the decisions in effect; most records about bureaus are proposals.
     ///
     /// # Errors
     /// [`Error`]; NOT_FOUND.
@@ -252,8 +249,7 @@ impl Client {
         Ok(response)
     }
 
-    /// Counts of the objects in force that a bureau holds, or that a proposed party list would move. The
-    /// response has no proof.
+    /// Unproven counts of the objects in force that a bureau holds, or that a proposed party list would move.
     ///
     /// # Errors
     /// [`Error`]. Members before 0.3.0 do not have the method.

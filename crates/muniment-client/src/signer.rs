@@ -46,7 +46,6 @@ fn read(file: &Path) -> Result<SigningKey, OptionsError> {
 }
 
 impl Client {
-    /// How a write under this request id is routed.
     pub(crate) fn write_purpose(&self, request_id: RequestId) -> Purpose {
         if self.signer().is_some() { Purpose::Signed(request_id) } else { Purpose::Write(request_id) }
     }

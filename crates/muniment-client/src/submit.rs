@@ -20,11 +20,9 @@ use crate::record::LedgerRecord;
 /// A record that is in the ledger.
 #[derive(Clone, Debug)]
 pub struct Submitted {
-    /// Its position in the ledger. `None` for a record of a stream whose sequence number has other content,
-    /// or whose position is unknown.
+    /// Its position in the ledger. `None` if that is unknown, or its stream position has other content.
     pub place: Option<Place>,
-    /// The level that it reached: [`Level::Committed`] is an acknowledgement, [`Level::Cosigned`] has a
-    /// receipt.
+    /// The level reached: [`Level::Committed`] is an acknowledgement, [`Level::Cosigned`] has a receipt.
     pub level: Level,
     /// Whether it was already in the ledger.
     pub duplicate: bool,
@@ -71,8 +69,7 @@ impl Client {
             Err(error) if matches!(error.reason(), Some(Reason::Expired | Reason::ClientClock)) => error,
             done => return done,
         };
-        // The ledger accepts no new attempt with this ID. An earlier attempt may still be waiting for a
-        // majority.
+        // The ledger accepts no new attempt with this ID. An earlier one may still await a majority.
         match Box::pin(self.get(RecordName::Digest(prepared.digest), Freshness::Linearizable)).await {
             Ok(LedgerRecord { leaf, stub, .. }) => {
                 let place = Some(Place { leaf, accepted_at: stub.accepted_at, verdict: stub.verdict });
@@ -263,8 +260,7 @@ impl Client {
         Submitted { place, level, duplicate, receipt: None, renewed: None }
     }
 
-    /// Learns the ledger's time from a clock-related refusal, for later request IDs. Returns the error
-    /// unchanged.
+    /// Learns the ledger's time from a clock-related refusal, for later request IDs. Passes the error on.
     pub(crate) fn learn_clock(&self, error: Error) -> Error {
         if let Error::Refused(refusal) = &error
             && matches!(refusal.report.reason, Reason::ClientClock | Reason::Expired)

@@ -32,7 +32,6 @@ const ANY_ID: RequestId = RequestId([0; 16]);
 const PENDING_MAX: usize = 2_048;
 /// The maximum size of the pending records, including their overhead.
 const PENDING_BYTES_MAX: usize = 2 * 1024 * 1024;
-/// The maximum number of records in a message.
 const MESSAGE_RECORDS_MAX: usize = 256;
 /// The maximum size of a message, unless its only record is larger.
 const MESSAGE_BYTES_MAX: usize = 256 * 1024;
@@ -45,9 +44,8 @@ pub struct StreamOptions {
     /// Whether the stream continues after a refused record, which may leave a gap (S01) in its sequence
     /// numbers. Otherwise nothing after it is written.
     pub skip_refused: bool,
-    /// Whether to return no place for duplicates that the ledger did not compare because their streams have
-    /// advanced too far. Otherwise each is looked up with an extra call, because the ledger may have other
-    /// content there.
+    /// Whether to return no place for duplicates that the ledger did not compare because their streams are
+    /// too far ahead. Otherwise each takes an extra call, because the ledger may have other content there.
     pub leave_unplaced: bool,
 }
 
@@ -156,13 +154,11 @@ enum End {
     Done,
     /// The caller dropped the stream of results.
     Gone,
-    /// The stream's error.
     Error(Error),
     /// It broke, or a member ended it.
     Fault(Arc<Member>, Fault),
 }
 
-/// An open call.
 struct Session {
     member: Arc<Member>,
     messages: Option<mpsc::Sender<v1::SubmitStreamRequest>>,
@@ -247,8 +243,7 @@ impl Run {
             return Err(End::Error(error));
         }
         let error = self.client.learn_clock(error);
-        // A call that broke may have written the record. Only a refusal of the bytes themselves rules that
-        // out.
+        // A broken call may have written the record. Only a refusal of the bytes themselves rules that out.
         let is_unknown =
             position.is_some_and(|at| at < self.lost_before) && report.code() != Code::InvalidArgument;
         let result = if is_unknown { Err(self.unknown()) } else { Err(error) };
@@ -278,7 +273,6 @@ impl Run {
         }
     }
 
-    /// Opens a call and runs it until it ends.
     async fn session(&mut self) -> End {
         let Some(member) = self.client.caller().order(self.purpose).into_iter().next() else {
             let last = "no endpoint".to_owned();
@@ -436,7 +430,6 @@ impl Run {
         self.send(session, from, self.pending.len()).await
     }
 
-    /// Delivers the results of a message.
     async fn received(
         &mut self,
         session: &Session,

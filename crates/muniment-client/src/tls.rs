@@ -1,8 +1,7 @@
 //! Authenticates members: TLS 1.3, the node's SPIFFE name, and the CA of that name's bureau.
 //!
 //! A node's certificate has exactly one URI, `spiffe://<trust domain>/node/<name>` (X509-SVID 2). The trust
-//! domain selects *one* CA, so that no bureau's CA can certify another bureau's nodes. Host names and common
-//! names are ignored.
+//! domain selects *one* CA, so no bureau can certify another's nodes. Host and common names are ignored.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -61,7 +60,6 @@ pub enum DialError {
 pub(crate) const CHECK_CERTIFICATE: &str = "check that the certificate was issued by your bureau's CA for its trust domain, and is neither expired \
      nor revoked";
 
-/// Why a certificate does not name a known node.
 #[derive(Debug, ThisError)]
 pub(crate) enum CertificateNameError {
     #[error("cannot parse the certificate: {0}")]
@@ -72,7 +70,6 @@ pub(crate) enum CertificateNameError {
     UnknownDomain(String),
 }
 
-/// Dials members.
 #[derive(Clone)]
 pub(crate) struct Dialler {
     config: Arc<ClientConfig>,
@@ -140,8 +137,7 @@ impl Dialler {
     }
 }
 
-/// The SNI name: the endpoint's host, by which a proxy can route. An IP address is not sent, and the verifier
-/// ignores both.
+/// The SNI name: the endpoint's host, for routing by proxies. IP addresses are not sent. Neither is verified.
 fn server_name(address: &str) -> ServerName<'static> {
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
     ServerName::try_from(host.to_owned()).unwrap_or_else(|_| std::net::Ipv4Addr::UNSPECIFIED.into())
@@ -228,8 +224,7 @@ pub(crate) fn uri_of(der: &CertificateDer<'_>) -> Result<String, CertificateName
     Ok(uri.to_owned())
 }
 
-/// The trust domain of a canonical `spiffe://<trust domain>/<role>/<name>`. If `role` is given, the URI must
-/// have it.
+/// The trust domain of a canonical `spiffe://<trust domain>/<role>/<name>`. A given `role` must match.
 pub(crate) fn trust_domain(uri: &str, role: Option<&str>) -> Result<String, CertificateNameError> {
     let wrong = || CertificateNameError::Name(uri.chars().take(120).collect());
     let parts: Vec<&str> = uri.strip_prefix("spiffe://").ok_or_else(wrong)?.split('/').collect();

@@ -181,7 +181,6 @@ fn ledger_record(
     Ok(LedgerRecord { leaf, stub, record_digest, content, record, included_in: None })
 }
 
-/// The error for two inconsistent checkpoints.
 pub(crate) fn forked(pinned: &CheckpointBody, offered: &CheckpointBody, why: String) -> EvidenceError {
     EvidenceError::Forked { pinned: Summary::from(pinned), offered: Summary::from(offered), why }
 }

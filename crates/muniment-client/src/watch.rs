@@ -48,7 +48,6 @@ pub enum Watched {
     },
 }
 
-/// The state of a watch.
 struct Watch {
     client: Client,
     options: WatchOptions,
@@ -138,10 +137,7 @@ impl Watch {
         }
     }
 
-    /// Handles a fault, and waits before the next attempt.
-    ///
-    /// # Errors
-    /// If there will be no further attempt.
+    /// Handles a fault, and waits before the next attempt. Fails if there will be none.
     async fn handle_fault(&mut self, member: &Member, fault: Fault) -> Result<(), Error> {
         let since = *self.failing_since.get_or_insert_with(Instant::now);
         let endpoint = &member.address;

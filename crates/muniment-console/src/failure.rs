@@ -10,8 +10,7 @@ pub struct Resend(pub String);
 
 /// An error and its causes on one line.
 ///
-/// The libraries' errors quote their source so that they can be logged alone. anyhow's `{:#}` would print
-/// such a source a second time.
+/// Library errors quote their source so that they can be logged alone. anyhow's `{:#}` would repeat it.
 pub fn message(error: &anyhow::Error) -> String {
     let mut message = error.to_string();
     let mut outer = message.clone();

@@ -49,8 +49,7 @@ impl Archive {
     }
 
     /// Copies the intact data directory of a stopped member or replica to the new directory `dir`. A member's
-    /// whole Raft log is applied, since an entry may have been acknowledged to a client without this member's
-    /// knowledge.
+    /// whole Raft log is applied, since a client may have had an acknowledgement without its knowledge.
     pub(super) fn of_data_dir(source: &Path, dir: &Path, roster: &Roster) -> Result<Self, CopyError> {
         convert(source, dir, roster)?;
         match fsck(&(Arc::new(FileDisk) as Arc<dyn Disk>), dir, &check_leaves)?.findings.first() {

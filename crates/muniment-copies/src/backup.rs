@@ -1,7 +1,6 @@
 //! Backups: a certified snapshot in a directory (`docs/internals/node-format.md`, "Backups").
 //!
-//! The file `BACKUP` is written last and says which bytes count. Until it is replaced, the directory is the
-//! previous backup, or none.
+//! The file `BACKUP` is written last and says which bytes count. Until then, any previous backup stands.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -34,7 +33,6 @@ pub(super) const EVIDENCE: &str = "evidence";
 const LOCK: &str = "LOCK";
 /// The first bytes of `BACKUP`, with its version.
 const MAGIC: &[u8; 10] = b"MUNIBACK\x00\x01";
-/// Bytes of `BACKUP` that are read, at most.
 const BACKUP_BYTES_MAX: u64 = 64 * 1024 * 1024;
 /// Snapshots that one backup tries.
 const ATTEMPTS: usize = 3;
@@ -120,8 +118,7 @@ impl Backup {
         if fs::metadata(&path)?.len() > BACKUP_BYTES_MAX { Ok(Vec::new()) } else { fs::read(&path) }
     }
 
-    /// The roster and the offer in a file `BACKUP` that may be damaged. A block that cannot be found is
-    /// empty.
+    /// The roster and the offer in a possibly damaged `BACKUP` file. A block that is not found is empty.
     pub(super) fn blocks(bytes: &[u8]) -> (&[u8], &[u8]) {
         let mut reader = Reader::new(bytes.get(MAGIC.len() + size_of::<u64>()..).unwrap_or_default());
         (reader.block().unwrap_or_default(), reader.block().unwrap_or_default())
@@ -175,8 +172,7 @@ impl Backup {
         Ok(BackupCheck { backup: Some(backup), report })
     }
 
-    /// Makes `dir` a backup of all that is committed now, copying only what it lacks. Returns the backup and
-    /// the bytes that it gained.
+    /// Backs up all that is committed, copying only what `dir` lacks. Returns the backup and the bytes added.
     ///
     /// # Errors
     /// [`CopyError`]. An earlier backup in `dir` stays valid.
@@ -206,8 +202,7 @@ impl Backup {
                 "the ledger has no records yet, so there is nothing to back up".into(),
             ));
         }
-        // An idle ledger's last leaf may be the one that certifies its snapshot. Another snapshot would only
-        // add a leaf.
+        // An idle ledger's last leaf may certify its snapshot. Another snapshot would only add a leaf.
         let mut min_size = TreeSize(size.0.saturating_sub(1).max(1));
         let mut failure = CopyError::Member("the member has no checkpoint for its snapshot".to_owned());
         for _ in 0..ATTEMPTS {
@@ -254,8 +249,7 @@ fn checksum(bytes: &[u8]) -> [u8; 32] {
     Suite::Blake3.hash(&[bytes]).0
 }
 
-/// Locks a directory that is new, empty or a backup of this ledger. Returns the complete backup in it, if
-/// any.
+/// Locks a directory that is new, empty or a backup of this ledger. Returns its complete backup, if any.
 fn claim(dir: &Path, roster: &Roster) -> Result<(Box<dyn DiskLock>, Option<Backup>), CopyError> {
     let refused = |what: String| CopyError::Refused(format!("{} {what}", dir.display()));
     let failed = |error| refused(format!("cannot be written: {error}"));
@@ -348,8 +342,7 @@ fn commit(
     mut certified: Certified,
     snapshot: &Snapshot,
 ) -> Result<(), StorageError> {
-    // A backup is verified from an empty tree, so it needs no proof for `held`. Store the roster that
-    // verified it.
+    // A backup is verified from an empty tree, so `held` needs no proof. Store the roster that verified it.
     certified.offer.held.clear();
     certified.roster = snapshot.roster.encode();
     let mut bytes = [MAGIC, &SystemEnvironment.now().0.to_be_bytes()[..], &certified.encode()].concat();

@@ -47,7 +47,6 @@ struct Follower {
     syncing: Option<JoinHandle<Result<Instant, StorageError>>>,
 }
 
-/// A feed whose calls end when the replica stops.
 struct Stoppable(Arc<dyn Feed>, Lifecycle);
 
 impl Feed for Stoppable {
@@ -263,8 +262,7 @@ impl Follower {
                 Err(ApplyError::Storage(error)) => return Err(error.into()),
                 Err(halt) => self.shared.lifecycle.halt(AlarmCode::ApplyHalted, halt.to_string()),
             }
-            // Keep the target until it is reached: a replica that is behind would never reach the latest
-            // checkpoint.
+            // Keep the target until it is reached: a lagging replica would never reach the latest one.
             let target = self.target.take().unwrap_or_else(|| latest.clone());
             if self.copy.machine.size() < target.body.size {
                 self.target = Some(target);

@@ -34,8 +34,7 @@ pub(crate) fn store_roster(data_dir: &DataDir, roster: &Roster) -> Result<(), St
 }
 
 impl LocalCopy {
-    /// Opens the files at their recovery point. `restored` is the state at that point, if the caller has it
-    /// already.
+    /// Opens the files at their recovery point. `restored` is the state there, if the caller has it.
     pub(crate) fn open(
         data_dir: &DataDir,
         founding: &Founding,
@@ -57,14 +56,12 @@ impl LocalCopy {
         Ok(Self { machine: Machine::at_recovery_point(ledger, writer, view)?, checkpoints })
     }
 
-    /// The latest stored checkpoint, verified.
     pub(crate) fn checkpoint(&self, roster: &Roster) -> Result<Option<Checkpoint>, CopyError> {
         let note = self.checkpoints.latest()?.map(|(_, note)| note);
         verified_checkpoint(roster, &note.unwrap_or_default())
     }
 
-    /// Stores a checkpoint, and prepares a recovery point of the current state. `None` before the first
-    /// entry.
+    /// Stores a checkpoint and prepares a recovery point of the current state. `None` before the first entry.
     pub(crate) fn prepare_sync(
         &self,
         checkpoint: Option<&Checkpoint>,

@@ -198,8 +198,7 @@ impl Replica {
         self.view()
     }
 
-    /// Gets the committed size from the member. Reads that wait together share one call, which must begin
-    /// after them.
+    /// Gets the member's committed size. Waiting reads share one call, which must begin after them.
     async fn confirm(&self, feed: &dyn Feed) -> Result<TreeSize, String> {
         let requested_at = Instant::now();
         let mut confirmed = self.0.confirmed.lock().await;

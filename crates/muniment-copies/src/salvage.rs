@@ -67,8 +67,7 @@ impl Salvage {
     /// Reads a source, and copies it to the new directory `dir` if it is intact.
     ///
     /// # Errors
-    /// [`CopyError::Refused`] if it is no copy of this ledger, or cannot be read. Any other if a node runs on
-    /// it, or `dir` is full.
+    /// [`CopyError::Refused`] if it is unreadable or not this ledger's; others if it is in use or `dir` full.
     pub fn begin(source: &Path, dir: &Path, roster: &Roster, progress: &Progress) -> Result<Self, CopyError> {
         let mut salvage = Self::identify(source, dir, roster)?;
         let copy = dir.join("copy");
@@ -115,8 +114,7 @@ impl Salvage {
             {
                 return Err(foreign(&own.founding().origin));
             }
-            // The checkpoint of exactly its leaves is the last one. The one before is that of the offer's
-            // receipt.
+            // The last checkpoint covers exactly its leaves. The one before is that of the offer's receipt.
             let notes = notes_in(&bytes, &founding.origin).into_iter().rev().collect();
             (
                 Layout::Backup(Offer::decode(offer).ok()),

@@ -79,8 +79,7 @@ impl Source<'_> {
         }
     }
 
-    /// Copies what a snapshot has beyond a data directory's recovery point, checks it and installs it.
-    /// Returns its state.
+    /// Copies, checks and installs what a snapshot has beyond the recovery point. Returns its state.
     pub(crate) fn install(
         &self,
         data_dir: &DataDir,
@@ -112,8 +111,7 @@ impl Source<'_> {
     }
 }
 
-/// The member's snapshot of at least `min_size` leaves, with a proof for the first `held`. Waits while the
-/// members make one.
+/// The member's snapshot of at least `min_size` leaves, with a proof for the first `held`. May wait for one.
 pub(crate) fn request_snapshot(
     feed: &dyn Feed,
     held: TreeSize,

@@ -8,7 +8,6 @@ use muniment_core::{LeafIndex, Suite, Tree};
 
 /// Leaves of the tree that proofs are made in.
 const LEAVES: u64 = 1_000_000;
-/// Leaves of one append sample.
 const APPENDED: u64 = 2_048;
 
 fn leaf(suite: Suite, index: u64) -> muniment_core::Hash {

@@ -10,7 +10,6 @@ pub fn hex(bytes: &[u8]) -> String {
     HEXLOWER.encode(bytes)
 }
 
-/// Declares a newtype over an unsigned integer.
 macro_rules! number {
     ($(#[$doc:meta])* $name:ident($inner:ty)) => {
         $(#[$doc])*
@@ -54,8 +53,7 @@ number!(
     BureauNumber(u32)
 );
 number!(
-    /// A node's Raft id: founders are 1..n, later nodes get `epoch << 48 | (1024 + leaf index)`. Never
-    /// reused.
+    /// A node's Raft id, never reused: 1..n for founders, `epoch << 48 | (1024 + leaf index)` for others.
     NodeId(u64)
 );
 number!(

@@ -11,7 +11,6 @@ use muniment_proto::v1::RecordFilter;
 
 use super::stage::Stage;
 
-/// The number of records per page.
 const PAGE_SIZE: u32 = 1_000;
 
 /// A record's submitter, stream and sequence number.
@@ -20,9 +19,7 @@ pub(crate) type StreamPosition = (BureauNumber, String, u64);
 /// One access as a member holds it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Access {
-    /// Its leaf.
     pub(crate) leaf: LeafIndex,
-    /// Its flags.
     pub(crate) verdict: Verdict,
     /// Whether it cites an authorisation.
     pub(crate) cites: bool,
@@ -60,10 +57,7 @@ impl Access {
 
 impl Accesses {
     /// Fetches from one member all accesses and licence uses that belong to a stream. Each bureau's client
-    /// reads its own.
-    ///
-    /// # Errors
-    /// If the member does not respond, or returns a record that does not match its stub.
+    /// reads its own. Fails if a record does not match its stub.
     pub(crate) async fn fetch(stage: &Stage, member: usize) -> anyhow::Result<Self> {
         let mut accesses = Self::default();
         for bureau in 0..stage.processes.len() {

@@ -8,14 +8,11 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 
-/// The families of files that must be equal on every member (`docs/internals/node-format.md`, "Files on
-/// disk").
+/// The file families that must be equal on every member (`docs/internals/node-format.md`, "Files on disk").
 pub(crate) const FAMILIES: [&str; 4] = ["records", "admissions", "stubs", "tree"];
 
-/// What the comparison found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Comparison {
-    /// Files compared.
     pub(crate) files: u64,
     /// Bytes compared, summed over all pairs of files.
     pub(crate) bytes: u64,
@@ -26,9 +23,7 @@ pub(crate) struct Comparison {
 /// The first difference of one file between two members.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Difference {
-    /// The file of one member.
     pub(crate) one: PathBuf,
-    /// The same file of another.
     pub(crate) other: PathBuf,
     /// Offset of the first byte that differs; `None` where a file is missing.
     pub(crate) offset: Option<u64>,

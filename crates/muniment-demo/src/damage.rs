@@ -21,7 +21,6 @@ use super::stage::{POLL_INTERVAL, Stage, TIMEOUT};
 /// The member of the court's bureau, which submitted the record and so may read it at any member.
 const READER: usize = 0;
 
-/// A byte of a member's file.
 struct TargetByte {
     /// The file's path relative to the member's `ledger` directory.
     name: String,
@@ -30,11 +29,8 @@ struct TargetByte {
     original: u8,
 }
 
-/// Flips the byte, reads the record and waits for the repair.
-///
-/// # Errors
-/// If the damaged record is served, the damage is not reported or repaired in time, or the other members are
-/// affected.
+/// Flips the byte, reads the record and waits for the repair. Fails if the damaged record is served, the
+/// damage is not reported or repaired in time, or the other members are affected.
 pub(super) async fn damage_and_repair(stage: &mut Stage) -> anyhow::Result<()> {
     let story = stage.scenario.licence;
     let LicenceLeaves { used, .. } = story.ok_or_else(|| {

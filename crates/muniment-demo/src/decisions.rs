@@ -1,5 +1,4 @@
-//! The decisions against which the X-Road records are judged: who published the service RestTest, and who may
-//! call it.
+//! The decisions by which X-Road records are judged: who published the service RestTest, and who may call it.
 
 use anyhow::Context as _;
 use muniment_console::now;
@@ -27,7 +26,6 @@ const PURPOSE: &str = "interface-test";
 /// 2020-01-01T00:00:00Z, without an end.
 const VALID: Period = Period { from_ms: 1_577_836_800_000, to_ms: 0 };
 
-/// The catalogue entry for RestTest.
 fn catalogue() -> Body {
     Body::CataloguePublished(CataloguePublished {
         data_set: DATA_SET.to_owned(),

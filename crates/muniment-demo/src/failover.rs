@@ -19,7 +19,6 @@ use tokio::task::JoinSet;
 
 use super::stage::{POLL_INTERVAL, Stage, TIMEOUT};
 
-/// How many times the leader is killed.
 const KILLS: usize = 5;
 /// Callers of each bureau, each with one call outstanding.
 const CALLERS: usize = 2;
@@ -29,7 +28,6 @@ const PAUSE: Duration = Duration::from_millis(10);
 const ACKS_PER_STEP: u64 = 50;
 const CONCURRENT_READS: usize = 8;
 
-/// One acknowledged submission.
 #[derive(Clone, Debug)]
 pub(super) struct Acknowledged {
     bureau: BureauNumber,
@@ -37,7 +35,6 @@ pub(super) struct Acknowledged {
     pub(super) leaf: LeafIndex,
 }
 
-/// State shared by the callers.
 #[derive(Default)]
 pub(super) struct Load {
     pub(super) is_stopped: AtomicBool,
@@ -46,11 +43,8 @@ pub(super) struct Load {
     unanswered: AtomicU64,
 }
 
-/// Kills and restarts leaders under load, then checks every acknowledged record.
-///
-/// # Errors
-/// If no leader is elected in time, a killed member does not rejoin, or an acknowledged record is not found
-/// or not proven.
+/// Kills and restarts leaders under load, then checks that every acknowledged record is found and proven.
+/// Fails if no leader is elected in time, or a killed member does not rejoin.
 pub(super) async fn kill_leaders(stage: &mut Stage) -> anyhow::Result<()> {
     stage.start_all().await?;
     let load = Arc::new(Load::default());
@@ -134,8 +128,7 @@ pub(super) async fn wait_load(load: &Load, further: u64) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Submits one record at a time until the load is stopped. A record that gets no response is resent
-/// unchanged.
+/// Submits one record at a time until the load stops. A record without a response is resent unchanged.
 pub(super) async fn submit_until_stopped(
     client: Client,
     bureau: BureauNumber,
@@ -168,8 +161,7 @@ pub(super) async fn submit_until_stopped(
     Ok(acknowledged)
 }
 
-/// Checks that each acknowledged submission is found by its request ID, is proven under the last checkpoint,
-/// and has a receipt.
+/// Checks that each acknowledged request ID is found, proven under the last checkpoint, and has a receipt.
 async fn check_all(
     stage: &mut Stage,
     acknowledged: Vec<Acknowledged>,
@@ -203,8 +195,7 @@ async fn check_all(
     ))
 }
 
-/// Checks that a submission has the acknowledged leaf index and digest, and is included in the checkpoint of
-/// `size`.
+/// Checks that a submission has the acknowledged leaf index and digest, and is in the checkpoint of `size`.
 async fn check_one(client: &Client, ack: &Acknowledged, size: TreeSize) -> anyhow::Result<()> {
     client.checkpoint(Some(size)).await?;
     let (submitter, request_id) = (ack.bureau, ack.prepared.request_id);

@@ -8,10 +8,8 @@ use serde_json::json;
 
 use super::accesses::{Access, Accesses, StreamPosition};
 
-/// One record that must be in the ledger.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Expected {
-    /// The record's position in its stream.
     pub(crate) position: StreamPosition,
     /// The exchange ID, if the source gives it. It distinguishes two records at the same stream position.
     pub(crate) exchange: Option<String>,
@@ -36,8 +34,7 @@ pub(crate) struct Figures {
 }
 
 impl Figures {
-    /// Computes the totals. `rows` is the number of rows in the source, and `bad_rows` the number of invalid
-    /// ones.
+    /// Computes the totals. `rows` counts the source's rows, and `bad_rows` the invalid ones.
     pub(crate) fn count(rows: u64, bad_rows: u64, expected: &[Expected], members: &[Accesses]) -> Self {
         let mut figures = Self { rows, bad_rows, ..Self::default() };
         let mut uses: BTreeMap<(String, i32), usize> = BTreeMap::new();

@@ -12,10 +12,7 @@ use muniment_store::fsck::{check_leaves, fsck};
 use super::compare::compare;
 use super::stage::Stage;
 
-/// Checks every byte of every member, and prints each finding.
-///
-/// # Errors
-/// When a file is damaged, or two members' evidence differs.
+/// Checks every byte of every member, and prints each finding. Fails on damage or differing evidence.
 pub(super) fn check(stage: &mut Stage) -> anyhow::Result<()> {
     let damaged = check_each(stage)?;
     let different = compare_members(stage)?;

@@ -1,5 +1,4 @@
-//! Scene 4: imports another system's records. Each file is one bureau's stream, and the bureaus import
-//! concurrently.
+//! Scene 4: imports another system's records. Each file is one bureau's stream; all are imported at once.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -21,13 +20,10 @@ use super::decisions::{self, CITATION};
 use super::scenario::{self, Source, importer, traffic};
 use super::stage::Stage;
 
-/// Records that are read ahead of what is sent.
 const READ_AHEAD: usize = 1_024;
 
-/// Submits the decisions, imports the records, and checks the totals at every member.
-///
-/// # Errors
-/// If a file cannot be read, a write fails, a row is bad or lost, or a synthetic violation is not found.
+/// Submits the decisions, imports the records, and checks the totals at every member. Fails if a row is bad
+/// or lost, or a synthetic violation is not found.
 pub(super) async fn import(stage: &mut Stage) -> anyhow::Result<()> {
     if stage.scenario.imported {
         return Err(UsageError("scene 4 has already run in this directory".to_owned()).into());
@@ -51,8 +47,7 @@ pub(super) async fn import(stage: &mut Stage) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Imports files through a mapping, which may cite the grant for RestTest. Returns the number of records
-/// submitted.
+/// Imports files through a mapping, which may cite RestTest's grant. Returns how many records it submitted.
 async fn import_files(
     stage: &mut Stage,
     inputs: &[PathBuf],
@@ -116,8 +111,7 @@ async fn import_file(
     Ok(u64::try_from(numbers.len()).unwrap_or(u64::MAX))
 }
 
-/// Reads rows and sends the valid ones to `sender`. Returns their row numbers, and any error that stopped the
-/// reading.
+/// Sends the valid rows to `sender`. Returns their row numbers, and any error that stopped the reading.
 fn read(
     client: &Client,
     bar: &ProgressBar,

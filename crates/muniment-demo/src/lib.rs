@@ -1,5 +1,4 @@
-//! `muniment demo`: eight scenes on a ledger of three bureaus. Each scene checks what it shows, and fails
-//! otherwise.
+//! `muniment demo`: eight scenes on a ledger of three bureaus. Each fails unless what it shows is true.
 //!
 //! The members are separate processes, and every claim about the ledger comes from its public API. The
 //! directory is kept, so that a later run can continue with further scenes.
@@ -158,8 +157,7 @@ fn check_arguments(arguments: &DemoArguments) -> Result<(), UsageError> {
     }
 }
 
-/// Builds the scenario from the arguments. Opens each input, so that an unusable one fails before any file is
-/// created.
+/// Builds the scenario. Opens each input, so that an unusable one fails before any file is created.
 fn scenario(arguments: &DemoArguments, dir: &Path) -> anyhow::Result<Scenario> {
     let full = |path: &PathBuf| absolute(path).with_context(|| format!("find {}", path.display()));
     let or_in_dir =

@@ -1,5 +1,4 @@
-//! Scenes 2 and 3: a Hefei court relies on a Bozhou lawyer's practice licence, first under an authorisation
-//! and then after its revocation.
+//! Scenes 2 and 3: a Hefei court uses a Bozhou lawyer's practice licence, before and after losing its grant.
 
 use std::fs;
 
@@ -39,9 +38,7 @@ const COUNTER: &str = "system:hefei-court-counter";
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
 /// Scene 2: issues the licence, grants access to its register, uses it, and saves the receipt of that use.
-///
-/// # Errors
-/// If a step is refused or flagged, or the receipt is invalid.
+/// Fails if a step is refused or flagged, or the receipt is invalid.
 pub(super) async fn use_licence(stage: &mut Stage) -> anyhow::Result<()> {
     if stage.scenario.licence.is_some() {
         return Err(UsageError("scene 2 has already run in this directory".to_owned()).into());
@@ -87,10 +84,7 @@ pub(super) async fn use_licence(stage: &mut Stage) -> anyhow::Result<()> {
     ))
 }
 
-/// Scene 3: revokes the grant. The next use is still appended, but flagged.
-///
-/// # Errors
-/// If the use is not appended, its flags are not exactly A03, or the ledger's explanation is wrong.
+/// Scene 3: revokes the grant. The next use must be appended, flagged A03 only, and correctly explained.
 pub(super) async fn use_after_revocation(stage: &mut Stage) -> anyhow::Result<()> {
     let story = stage.scenario.licence;
     let story = story.ok_or_else(|| {
@@ -142,8 +136,7 @@ struct Explanation {
     revoked: Option<(LeafIndex, UnixMillis)>,
 }
 
-/// Asks the ledger why a licence use is flagged: the rule, the authorisation version in force, and the
-/// relevant leaves.
+/// Asks the ledger why a licence use is flagged: the rule, the authorisation version in force and the leaves.
 async fn explain(client: &Client, leaf: LeafIndex) -> anyhow::Result<Explanation> {
     let record = client.get(RecordName::Leaf(leaf), Freshness::Linearizable).await?;
     let stub = &record.stub;
@@ -199,8 +192,7 @@ async fn revocation(client: &Client, grant: LeafIndex) -> anyhow::Result<LeafInd
     bail!("no leaf revokes it")
 }
 
-/// The licence record. It has the holder's tag and a salted digest of the document, so no name enters the
-/// ledger.
+/// The licence record has the holder's tag and the document's salted digest, so no name enters the ledger.
 fn issued(valid: Period) -> anyhow::Result<Body> {
     let (mut holder_tag, mut digest) = ([0; 32], [0; 32]);
     getrandom::fill(&mut holder_tag).context("generate a tag")?;

@@ -14,11 +14,8 @@ use muniment_proto::submission::Level;
 
 use super::stage::Stage;
 
-/// Starts the members and shows who they are.
-///
-/// # Errors
-/// If a member does not respond over mutual TLS, two share a process or a CA, or one bureau alone can adopt a
-/// proposal.
+/// Starts the members and shows who they are. Fails if a member does not respond over mutual TLS, two share a
+/// process or a CA, or one bureau alone can adopt a proposal.
 pub(super) async fn introduce(stage: &mut Stage) -> anyhow::Result<()> {
     let founding = &stage.processes.founding;
     let line = format!("ledger {} ({}), suite {}", founding.ledger_id(), founding.origin, founding.suite);

@@ -35,10 +35,7 @@ struct Scene<'a> {
     load: Arc<Load>,
 }
 
-/// Plays the scene.
-///
-/// # Errors
-/// When a command fails, Fuyang does not cosign, or a receipt does not verify with the first trust file.
+/// Fails if a command fails, Fuyang does not cosign, or a receipt does not verify with the first trust file.
 pub(super) async fn join_and_leave(stage: &mut Stage) -> anyhow::Result<()> {
     let dir = stage.dir.join("membership");
     if dir.exists() {

@@ -16,11 +16,9 @@ pub(crate) struct Narrator {
     scenes: Vec<SceneReport>,
     ending: Option<SceneReport>,
     current: Option<(Option<usize>, &'static str, Instant, Vec<NarratedLine>)>,
-    /// The most recent totals of the import.
     figures: Option<serde_json::Value>,
 }
 
-/// A scene that was played.
 #[derive(Debug, Serialize)]
 struct SceneReport {
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -62,7 +60,6 @@ impl Narrator {
         }
     }
 
-    /// Prints a line of the current scene.
     pub(crate) fn say(&mut self, line: impl Display) -> anyhow::Result<()> {
         let at_ms = millis(self.begun.elapsed());
         if let Some((_, _, _, said)) = &mut self.current {
@@ -71,15 +68,11 @@ impl Narrator {
         self.print(format_args!("   {line}"))
     }
 
-    /// Keeps figures for the JSON document.
     pub(crate) fn keep_figures(&mut self, figures: serde_json::Value) {
         self.figures = Some(figures);
     }
 
-    /// Ends the current scene and records its outcome.
-    ///
-    /// # Errors
-    /// If no scene has been started.
+    /// Ends the current scene and records its outcome. Fails if no scene has been started.
     pub(crate) fn end(&mut self, outcome: &anyhow::Result<()>) -> anyhow::Result<()> {
         let (scene, title, begun, said) = self.current.take().context("a scene without a begin")?;
         let error = outcome.as_ref().err().map(failure::message);

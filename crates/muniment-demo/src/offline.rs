@@ -14,9 +14,6 @@ use super::stage::Stage;
 const CHANGED: &str = "receipt-changed.txt";
 
 /// Stops all members, checks their files, and checks that the receipt verifies but an altered copy does not.
-///
-/// # Errors
-/// When a file is damaged, the receipt does not verify, or the altered one does.
 pub(super) async fn check(stage: &mut Stage) -> anyhow::Result<()> {
     if stage.is_running() {
         stage.settle().await?;

@@ -15,20 +15,15 @@ const FILE: &str = "demo.json";
 /// Members of the demo's ledger: Hefei, Bozhou, Wuhu.
 pub(crate) const MEMBERS: usize = 3;
 
-/// Where the records came from. It stores no counts, which are always recomputed from the source and the
-/// ledger.
+/// Where the records came from. Counts are not stored, but always recomputed from the source and the ledger.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Scenario {
-    /// The source.
     pub(crate) source: Source,
-    /// The path of the receipt.
     pub(crate) receipt: PathBuf,
-    /// The path of the trust file.
     pub(crate) trust: PathBuf,
     /// The leaves that scene 2 wrote, for later scenes.
     pub(crate) licence: Option<LicenceLeaves>,
-    /// Whether the records were imported.
     pub(crate) imported: bool,
 }
 
@@ -42,7 +37,6 @@ pub(crate) struct LicenceLeaves {
     pub(crate) used: u64,
 }
 
-/// Source of the records.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum Source {
@@ -53,9 +47,7 @@ pub(crate) enum Source {
         /// The mapping. `None` means the built-in one for X-Road operational monitoring.
         mapping: Option<PathBuf>,
     },
-    /// Synthetic traffic.
     Generated {
-        /// Its seed.
         seed: u64,
         /// Its end, milliseconds since 1970 UTC.
         until_ms: u64,
@@ -63,14 +55,12 @@ pub(crate) enum Source {
 }
 
 impl Scenario {
-    /// Writes the scenario into the demo's directory.
     pub(crate) fn write(&self, demo_dir: &Path) -> anyhow::Result<()> {
         let path = demo_dir.join(FILE);
         let text = serde_json::to_string_pretty(self).context("describe the demo")? + "\n";
         fs::write(&path, text).with_context(|| format!("write {}", path.display()))
     }
 
-    /// Reads the scenario of a demo's directory.
     pub(crate) fn read(demo_dir: &Path) -> anyhow::Result<Self> {
         let path = demo_dir.join(FILE);
         let text = fs::read(&path).map_err(|error| {
@@ -94,8 +84,7 @@ pub(crate) fn traffic(ledger_id: LedgerId, seed: u64, until: UnixMillis) -> Traf
     Traffic::new(Options::small(seed, ledger_id, bureaus, until))
 }
 
-/// The bureau that imports the file at `position`. Each file is one stream, and a stream belongs to one
-/// bureau.
+/// The bureau that imports the file at `position`. Each file is one stream, which belongs to one bureau.
 pub(crate) fn importer(position: usize) -> BureauNumber {
     let bureau = MEMBERS - position % MEMBERS;
     BureauNumber(u32::try_from(bureau).expect("1 to 3"))

@@ -50,8 +50,7 @@ impl FromStr for Scenes {
     }
 }
 
-/// Plays scenes until one fails. If members are running at the end, stops them gracefully and compares their
-/// files.
+/// Plays scenes until one fails. At the end, stops any running members gracefully and compares their files.
 pub(super) async fn play(stage: &mut Stage, scenes: &Scenes) -> anyhow::Result<()> {
     for scene in &scenes.0 {
         let title = TITLES[scene - 1];

@@ -1,5 +1,4 @@
-//! Rereads the source to find which records must be in the ledger, without relying on the import's own
-//! counts.
+//! Rereads the source to find which records must be in the ledger, without relying on the import's counts.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -17,13 +16,11 @@ use super::scenario::{Source, importer, mapping, stream, traffic};
 pub(super) struct Sent {
     /// The number of rows in the files, or of synthetic accesses.
     pub(super) rows: u64,
-    /// The number of invalid rows.
     pub(super) bad_rows: u64,
     /// The records that must be in the ledger.
     pub(super) expected: Vec<Expected>,
 }
 
-/// Reads the source again.
 pub(super) fn sent(source: &Source, ledger_id: LedgerId) -> anyhow::Result<Sent> {
     match source {
         Source::Files { inputs, mapping } => sent_files(inputs, mapping.as_deref(), ledger_id),

@@ -1,5 +1,4 @@
-//! The state that all scenes share: the member processes, the bureaus' clients, and the results of earlier
-//! scenes.
+//! The state that all scenes share: the member processes, the bureaus' clients, and earlier scenes' results.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -108,10 +107,7 @@ impl Stage {
         Client::new(&options).context("create a client")
     }
 
-    /// Stops all members gracefully (SIGTERM), in parallel.
-    ///
-    /// # Errors
-    /// If a member has already exited or does not exit in time.
+    /// Stops all members in parallel with SIGTERM. Fails if one has already exited or does not exit in time.
     pub(crate) fn stop_all(&mut self) -> anyhow::Result<()> {
         let begun = Instant::now();
         self.processes.stop_all()?;
@@ -120,16 +116,14 @@ impl Stage {
         self.narrator.say(line)
     }
 
-    /// Returns a member's own status.
     pub(crate) async fn status(&self, member: usize) -> anyhow::Result<NodeStatus> {
         let client = self.client_once(member, member, "admin")?;
         let (_, response) = client.status().await.pop().context("a member was asked")?;
         response?.node.context("a status without its node")
     }
 
-    /// Waits until all members have the same leaves, all cosigned and covered by a recovery point. After a
-    /// stop, their files are then identical and fully checkable. First reads the totals of the import, if
-    /// there was one.
+    /// Reads the import's totals, if any, then waits until all members have the same leaves, all cosigned and
+    /// covered by a recovery point. After a stop, their files are then identical and fully checkable.
     pub(crate) async fn settle(&mut self) -> anyhow::Result<()> {
         if self.scenario.imported {
             self.figures = Some(self.count().await?);
@@ -168,10 +162,7 @@ impl Stage {
         ))
     }
 
-    /// Computes the import's totals from the records that all members return.
-    ///
-    /// # Errors
-    /// If the source cannot be read, or a member does not respond or returns an invalid record.
+    /// Computes the import's totals from the records that all members return. Fails if one is invalid.
     pub(crate) async fn count(&mut self) -> anyhow::Result<Figures> {
         let sent = sent(&self.scenario.source, self.ledger_id())?;
         let mut members = Vec::new();
@@ -194,7 +185,6 @@ impl Stage {
         }
     }
 
-    /// Submits a record in a bureau's name.
     pub(crate) async fn submit(
         &self,
         bureau: usize,

@@ -1,5 +1,4 @@
-//! An on-disk cache of the bureau's events in the ledger. It is read from the ledger once, and rebuilt if the
-//! file is deleted.
+//! An on-disk cache of the bureau's events, read from the ledger once and rebuilt if the file is deleted.
 
 use std::fs::{self, File, TryLockError};
 use std::io;
@@ -19,7 +18,6 @@ use crate::key::{ImportKey, Name};
 use crate::origin::{Origin, written};
 use crate::tally::Tally;
 
-/// Name of the file in the state directory.
 pub(crate) const CACHE: &str = "import.cache";
 /// The page size for listing records: the largest allowed.
 pub(crate) const PAGE_SIZE: u32 = 1_000;

@@ -1,5 +1,4 @@
-//! Reads what an import needs from the ledger before it reads rows: the rules version and the authorisations
-//! to cite.
+//! Reads what an import first needs from the ledger: the rules version and the authorisations to cite.
 
 use std::collections::BTreeMap;
 
@@ -90,8 +89,7 @@ async fn can_read_state(client: &Client, leaf: LeafIndex) -> Result<bool, Error>
     }
 }
 
-/// The authorisations of all bureaus that the caller can read, and whether it could read every change in the
-/// ledger.
+/// All bureaus' authorisations that the caller can read, and whether it could read every change.
 async fn list(client: &Client) -> Result<(Vec<Listed>, bool), Error> {
     let kinds = [
         Kind::AuthorisationGranted,

@@ -1,9 +1,8 @@
 //! The files of an import, as they were when it began.
 //!
 //! They are opened one at a time, because there may be more than a process can have open. A log may be
-//! rotated meanwhile, so that its path leads to other rows and a whole file is never read. The inode does not
-//! show this, because a log may be truncated in place or replaced by a longer copy. So the file's first bytes
-//! are compared.
+//! rotated meanwhile, so that its path leads to other rows and a whole file is never read. The inode misses a
+//! log that is truncated in place or replaced by a longer copy, so the first bytes are compared.
 
 use std::fs::{self, File};
 use std::io::Read as _;
@@ -14,7 +13,6 @@ use muniment_core::{Hash, Suite};
 /// The number of bytes at a file's start that are compared.
 const BEGINNING_BYTES: u64 = 16 * 1024;
 
-/// A file that the user named.
 pub(crate) struct InputFile {
     pub(crate) path: PathBuf,
     /// The size, or 0 for a pipe or a missing file.

@@ -11,8 +11,7 @@ use prost::Message as _;
 use crate::Unusable;
 use crate::origin::Fingerprint;
 
-/// The number of streams that all imports with one key share. A ledger tracks some 50,000 at a time, for all
-/// its bureaus.
+/// The number of streams that all imports with one key share. A whole ledger tracks some 50,000 at a time.
 const STREAMS: u16 = 4_096;
 /// A stream's name is this prefix and `STREAM_BYTES` bytes of a keyed hash, as [`letters`]. The rules
 /// recognise import streams by that form.
@@ -22,8 +21,7 @@ const STREAM_BYTES: usize = 8;
 /// A keyed hash that identifies a row, a file or a stream.
 pub(crate) type Name = [u8; 16];
 
-/// A secret of the bureau, to be protected like its certificate's key. It lets its holder confirm guesses
-/// about withheld records.
+/// A bureau's secret that can confirm guesses about withheld records. Protect it like the certificate's key.
 #[derive(Clone)]
 pub(crate) struct ImportKey(pub(crate) [u8; 32]);
 
@@ -37,9 +35,8 @@ impl ImportKey {
         Ok(Self(key))
     }
 
-    /// Returns two names for the event that a record reports. The first ignores its stream position, its
-    /// citation and a generated ID, so equal rows have equal names. The second includes the citation, and is
-    /// used to encrypt the blind.
+    /// Returns two names for a record's event. The first ignores its stream position, citation and generated
+    /// ID, so equal rows have equal names. The second includes the citation, and encrypts the blind.
     ///
     /// It changes `record`: the stream position is removed, and a generated ID is truncated to [`GENERATED`].
     pub(crate) fn event(&self, record: &mut Record) -> (Name, Name) {
@@ -64,8 +61,7 @@ impl ImportKey {
         self.name(b"event", &record.encode_to_vec())
     }
 
-    /// Replaces an exchange ID that the ledger refuses by its keyed hash, so that equal IDs stay equal and
-    /// others stay distinct.
+    /// Replaces an exchange ID that the ledger refuses by its keyed hash, so that only equal IDs stay equal.
     pub(crate) fn withhold_exchange(&self, record: &mut Record, refused_id: &[u8]) {
         if let Some(exchange) = event::exchange(record) {
             *exchange = format!("{WITHHELD}{}", letters(&self.name(b"exchange", refused_id)));
@@ -93,7 +89,6 @@ impl ImportKey {
         std::array::from_fn(|at| name[at])
     }
 
-    /// A keyed hash.
     pub(crate) fn name(&self, label: &[u8], input: &[u8]) -> Name {
         let digest = Suite::Blake3.hash(&[b"muniment/v1/import ", label, b"\0", &self.0, input]);
         let mut name = [0; 16];

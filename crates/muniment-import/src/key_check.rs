@@ -1,8 +1,7 @@
 //! Whether an import key is the one of the bureau's earlier imports.
 //!
 //! Rows without IDs, and rows whose IDs were withheld, are recognised only with the key that wrote them. A
-//! key's records are in streams whose names only that key gives, so the ledger shows whether it has been
-//! used.
+//! key's records are in streams whose names only that key gives, so the ledger shows whether it was used.
 
 use std::collections::HashSet;
 use std::path::Path;
@@ -25,7 +24,6 @@ use crate::{Observer, Progress, Unusable};
 /// The file in the state directory that names the key of the last import, so that a key is checked once.
 const ACCEPTED: &str = "import.accepted";
 
-/// The advice on continuing with a new key.
 const NEW_KEY: &str = "If it is lost, or this machine imports other logs, pass --new-key once, and do not \
      import the earlier logs with the new key";
 
@@ -95,8 +93,7 @@ async fn written_by_others(
             continue;
         };
         if own_streams.is_none() {
-            // Read this late, because a concurrent first import may have created the key and written this
-            // record.
+            // Read this late: a concurrent first import may have created the key and written this record.
             own_streams = Some(read(key_file)?.map(|key| key.streams().collect()).unwrap_or_default());
         }
         if own_streams.as_ref().is_some_and(|streams| streams.contains(&stream.id)) {

@@ -18,13 +18,11 @@ const HOUR_MS: u64 = 3_600 * SECOND_MS;
 pub(crate) enum Presence {
     /// The ledger does not have it.
     Absent,
-    /// The ledger has an equal row that counts as another access. This happens if a log was rotated within a
-    /// second, or two exports overlap.
+    /// The ledger has an equal row that is another access: a log rotated within a second, or exports overlap.
     Repeated,
     /// The ledger has an equal row that may be this one.
     Ambiguous,
-    /// The row is probably a copy: the ledger has equals of it and its neighbours, or the user declared it
-    /// the same.
+    /// Probably a copy: the ledger has equals of the row and its neighbours, or the user said so.
     Copied,
     /// The ledger has it.
     Known,
@@ -50,8 +48,7 @@ pub(crate) struct Neighbours {
     shared: usize,
     /// Whether the file's first rows were returned.
     has_begun: bool,
-    /// Whether the file has at most two timestamps. The rows of each may equal those of the log before or
-    /// after it.
+    /// Whether the file has at most two timestamps. Each one's rows may equal those of an adjacent log.
     is_short: bool,
     /// Whether the rows before `held` are copies.
     follows_copied: bool,
@@ -59,9 +56,8 @@ pub(crate) struct Neighbours {
     current: TimeGroup,
 }
 
-/// Whether a time has a precision of one second, so that equal rows at the ends of two logs are probably
-/// separate accesses. With milliseconds they hardly are, and a whole day may be one file that was exported
-/// again.
+/// Whether a time has whole seconds, so that equal rows at the ends of two logs are probably separate
+/// accesses. With milliseconds they hardly are, and a whole day may be one file that was exported again.
 fn has_second_precision(at: Time) -> bool {
     let length = at.end().0.saturating_sub(at.from_ms);
     // When clocks are put back, a second occurs twice, an hour apart.
@@ -74,8 +70,7 @@ fn has_second_precision(at: Time) -> bool {
 struct TimeGroup {
     at: Option<Time>,
     rows: Vec<Found>,
-    /// Whether another file also starts with these rows and then differs. Their neighbours are then just as
-    /// ambiguous.
+    /// Whether another file starts with these rows and then differs, making their neighbours as ambiguous.
     is_shared: bool,
 }
 
@@ -106,7 +101,6 @@ impl Neighbours {
         decided
     }
 
-    /// Returns the file's remaining rows.
     pub(crate) fn end(&mut self) -> Vec<Found> {
         self.is_short = !self.has_begun;
         let mut rows = self.advance(false);

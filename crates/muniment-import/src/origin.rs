@@ -1,5 +1,4 @@
-//! The position of a row without an ID in its file. It is stored in the record's blind, encrypted with the
-//! import key.
+//! Where a row without an ID is in its file. The record's blind stores this, encrypted with the import key.
 
 use std::array::from_fn;
 use std::io;
@@ -30,8 +29,7 @@ impl Origin {
         Self { before: [0; 8], row: reading }
     }
 
-    /// The blind of the row's record: as hard to guess as a random one, and the same in every import of the
-    /// file.
+    /// The record's blind: as hard to guess as a random one, and the same in every import of the file.
     pub(crate) fn blind(self, key: &ImportKey, event: &Name) -> Blind {
         let (plain, pad) = (join(self.before, self.row), key.name(b"blind", event));
         Blind(from_fn(|at| plain[at] ^ pad[at]))
@@ -67,8 +65,7 @@ impl Origin {
         Self { before: [CORRECTED, CORRECTED, CORRECTED, CORRECTED, a, b, c, d], row }
     }
 
-    /// Whether the row was bad until the user corrected it. Among rows with IDs, only these have a position
-    /// that matters.
+    /// Whether the row was bad until the user corrected it. For rows with IDs, position matters only then.
     pub(crate) fn was_corrected(self) -> bool {
         self.before.starts_with(&[CORRECTED; 4])
     }

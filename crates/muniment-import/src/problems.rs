@@ -24,22 +24,16 @@ pub(crate) struct RowText {
     pub(crate) text: Text,
 }
 
-/// The problems of an import so far.
 pub(crate) struct Problems {
     observer: Arc<dyn Observer>,
-    /// The path of the rejects file, if there is one.
     rejects: Option<PathBuf>,
-    /// One rejects file for each combination of encoding and [`preamble`], because a file can have only one
-    /// of each.
+    /// One rejects file for each combination of encoding and [`preamble`], as a file has only one of each.
     drafts: Vec<(Writing, Vec<u8>, Draft)>,
-    /// The position lines of the saved rows. The same row may come from its log and from an earlier rejects
-    /// file.
+    /// The saved rows' position lines. The same row may come from its log and from an earlier rejects file.
     positions: Tally<1>,
     /// The rejects files that were read to their end.
     retried: Vec<(u64, u64)>,
-    /// Rows that could not be read.
     pub(crate) unreadable: u64,
-    /// Rows that the ledger refused.
     pub(crate) refused: u64,
     /// Rows that the ledger may or may not have.
     pub(crate) ambiguous: u64,
@@ -62,7 +56,6 @@ impl Problems {
         })
     }
 
-    /// Reports a problem to the user.
     pub(crate) fn report(&self, what: impl Display) -> anyhow::Result<()> {
         Ok(self.observer.note(&what.to_string())?)
     }
@@ -139,8 +132,7 @@ impl Problems {
         Ok(())
     }
 
-    /// Whether a new file can replace this one without losing rows: all its rows were retried, or are in the
-    /// new file too.
+    /// Whether a new file can replace this one without loss: all its rows were retried, or are in both.
     fn can_replace(&self, new: &NamedTempFile, place: &Path) -> io::Result<bool> {
         if identity(place).is_none_or(|found| self.retried.contains(&found)) {
             return Ok(true);

@@ -35,7 +35,6 @@ pub(crate) struct Reader {
     pub(crate) problems: Arc<Mutex<Problems>>,
     /// The channel that takes batches of records to the writer.
     pub(crate) records: mpsc::Sender<Vec<Prepared>>,
-    /// The next batch of records.
     pub(crate) batch: Vec<Prepared>,
     pub(crate) sent: Sender<Sent>,
     pub(crate) spool: Spool,
@@ -51,12 +50,10 @@ pub(crate) struct Held {
     text: Option<RowText>,
 }
 
-/// A file that rows come from.
 pub(crate) struct Source {
     pub(crate) file: PathBuf,
     /// The CSV header, which is needed to read its rows.
     pub(crate) header: Vec<u8>,
-    /// Whether it is a container log.
     pub(crate) is_container_log: bool,
 }
 
@@ -281,8 +278,7 @@ impl Reader {
     /// Reports the current row, which is bad, and saves it with its position in its log. If the user has
     /// already corrected and imported it, it counts as known.
     fn bad_row(&mut self, error: RowError, rows: &Rows, source: &Source) -> anyhow::Result<()> {
-        // Do not save rows that need their log to be completed or interpreted, or that are too long to have
-        // been read whole.
+        // Do not save rows that need their log to be completed or interpreted, or were too long to read.
         let can_save = !matches!(
             error.fault,
             RowFault::Unfinished
@@ -322,14 +318,12 @@ impl Reader {
         Ok(())
     }
 
-    /// Reports a file that was not read completely.
     fn bad_file(&self, what: impl Display) -> anyhow::Result<()> {
         let mut problems = self.problems.lock();
         problems.files += 1;
         problems.report(what)
     }
 
-    /// Reports a row that produced no record.
     fn unreadable(&self, error: &RowError) -> anyhow::Result<()> {
         if self.job.strict {
             return Err(Unusable(error.to_string()).into());
@@ -362,8 +356,7 @@ impl Reader {
                     self.counts.known += 1;
                     self.counts.copied += u64::from(found.is_from_other_file);
                     if found.origin.is_some_and(Origin::was_corrected) {
-                        // Another file had the row too, and would report it again unless it is marked as
-                        // corrected.
+                        // Another file had the row too, and would report it again unless marked corrected.
                         self.recogniser.mark_same(&found)?;
                     }
                     continue;
@@ -382,8 +375,7 @@ impl Reader {
                     continue;
                 }
                 (Presence::Repeated | Presence::Ambiguous | Presence::Copied, decision) => {
-                    // A corrected row would be reported again unless the decision is also stored for its
-                    // position.
+                    // A corrected row is reported again unless the decision is also stored for its position.
                     if decision.is_some() || found.presence == Presence::Copied {
                         self.recogniser.mark_same(&found)?;
                     }

@@ -27,8 +27,7 @@ use crate::same_rows::SameRows;
 use crate::server_name;
 use crate::tally::Tally;
 
-/// The number of rows without IDs that distinguish files with the same start. Files that share more are one
-/// log.
+/// How many rows without IDs distinguish files with the same start. Files that share more are one log.
 const FIRST_ROWS: usize = 256;
 
 /// Recognises rows from the ledger's records and from those that this import added.
@@ -36,8 +35,7 @@ pub(crate) struct Recogniser {
     events: Events,
     /// The catalogue entries and authorisations that other bureaus recorded in this bureau's names.
     taken_over: HashSet<Name>,
-    /// For each event without an ID that was read: its count in the ledger so far, the last file that had it,
-    /// and its count in that file.
+    /// For each event read without an ID: its count in the ledger so far, its last file, and its count there.
     met: Tally<3>,
     /// The rows that this import wrote, with the number of their file. The key is the event if the row has an
     /// ID, and otherwise its position in its file.
@@ -50,8 +48,7 @@ pub(crate) struct Recogniser {
     pub(crate) key: ImportKey,
     /// Distinguishes this mapping's logs from those of other servers, which may have equal rows.
     server: Name,
-    /// Identifies how this import makes records of rows: its mapping, and whether the rules accept serial
-    /// numbers.
+    /// Identifies how rows become records: the mapping, and whether the rules accept serial numbers.
     reading: Fingerprint,
     file: u32,
     /// The rows read from rejects files, by their position in their log.
@@ -79,7 +76,6 @@ pub(crate) struct Recogniser {
     decided: VecDeque<Found>,
 }
 
-/// A row, and whether the ledger has it.
 pub(crate) struct Found {
     /// The row's record. It is large, and the row passes through many queues.
     pub(crate) record: Box<Record>,
@@ -91,15 +87,13 @@ pub(crate) struct Found {
     pub(crate) is_unfinished: bool,
     /// Why it must not be written.
     pub(crate) unwritable: Option<Box<RowError>>,
-    /// Whether the ledger has it.
     pub(crate) presence: Presence,
     /// Whether the row has no ID and this import wrote it from another file.
     pub(crate) is_from_other_file: bool,
     event: Name,
     /// The event's name including its citation.
     cited: Name,
-    /// The events without IDs that earlier imports may have made of the row and that the ledger has, each
-    /// with both names.
+    /// Both names of each event without an ID in the ledger that earlier imports may have made of the row.
     formers: Vec<(Name, Name)>,
     /// Digest of the file up to it.
     digest: Hash,
@@ -154,7 +148,6 @@ impl Recogniser {
         })
     }
 
-    /// Starts the next file.
     pub(crate) fn begin(&mut self, is_rejects_file: bool) {
         self.file += 1;
         self.stream.clear();
@@ -180,7 +173,6 @@ impl Recogniser {
         self.position_line(origin)
     }
 
-    /// The position line for a row with this origin.
     pub(crate) fn position_line(&self, origin: Option<Origin>) -> Vec<u8> {
         origin.map(|origin| origin.position_line(&self.server)).unwrap_or_default()
     }
@@ -281,8 +273,7 @@ impl Recogniser {
     }
 
     /// Whether another release, mapping or rules version wrote the event `former`, and it matches the row
-    /// that is `event` now. It matches only the first such row, because rows that differ now are different
-    /// accesses.
+    /// that is `event` now. Only the first such row matches, as rows that differ now are different accesses.
     fn stands_for(&mut self, former: &Name, event: &Name) -> io::Result<bool> {
         let is_present = self.events.get(former)? != [0] || self.taken_over.contains(former);
         if !is_present || self.events.get(&written(self.reading, former))? != [0] {
@@ -396,8 +387,7 @@ impl Recogniser {
         Ok(self.neighbours.push(found))
     }
 
-    /// Whether the user declared a row the same as another one. Earlier releases stored that under the name
-    /// with the citation.
+    /// Whether the user declared a row the same as another. Earlier releases stored that under `cited`.
     fn was_declared_same(&self, origin: Origin, (event, cited): (Name, Name)) -> io::Result<bool> {
         Ok(self.same_rows.has(&written(origin.row, &event))?
             || self.same_rows.has(&written(origin.row, &cited))?)

@@ -20,7 +20,6 @@ use crate::recognise::{ReadBack, Recogniser};
 use crate::spool::Spool;
 use crate::{Job, Observer, Owners, Progress, Report, key_check, taken_over};
 
-/// The most rows to read ahead of the writer.
 const READ_AHEAD_ROWS: usize = 1_024;
 
 /// The totals of the ledger's responses.
@@ -148,8 +147,7 @@ async fn write(
 /// The context of an error that stops an import.
 const STOPPED: &str = "the import stopped early, without saving rejected rows";
 
-/// Checks against the ledger that every written row is there. A row is missing if the ledger acknowledged it
-/// but does not list it.
+/// Checks that the ledger lists every written row that it acknowledged.
 async fn read_back(
     client: &Client,
     observer: &dyn Observer,

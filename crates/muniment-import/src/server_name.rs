@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 
-/// Encodes a mapping's constants.
 pub(crate) fn encode(constants: &BTreeMap<&str, String>) -> Vec<u8> {
     let entries: Vec<String> =
         constants.iter().map(|(field, text)| format!("{}: {}", quoted(field), quoted(text))).collect();

@@ -1,8 +1,7 @@
 //! Buffers the texts of rows until it is certain that they are not rejected.
 //!
-//! A few thousand rows are pending at any time, waiting for their neighbours or for the ledger's response.
-//! Each may have megabytes, so only short ones stay in memory. The others go to unnamed files, each of which
-//! is deleted with its last text.
+//! A few thousand rows at a time wait for their neighbours or the ledger's response. Each may have megabytes,
+//! so only short ones stay in memory. The others go to unnamed files, each deleted with its last text.
 
 use std::fs::File;
 use std::io::{self, Write};
@@ -11,14 +10,11 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// The longest text that stays in memory.
 const SHORT_BYTES_MAX: usize = 1_024;
 /// The number of texts per file, so that few files are open and none grows with the log.
 const FILE_TEXTS: u64 = 1_024;
-/// Bytes that are copied at once.
 const COPY_BYTES: usize = 64 * 1024;
 
-/// The buffer of pending texts.
 pub(crate) struct Spool {
     dir: PathBuf,
     /// The file that takes the next long text, and its length.
@@ -26,7 +22,6 @@ pub(crate) struct Spool {
     long_texts: u64,
 }
 
-/// A row's text.
 pub(crate) enum Text {
     Short(Vec<u8>),
     Long(Arc<File>, Range<u64>),

@@ -17,8 +17,7 @@ use crate::key::Name;
 /// First bytes of the file; the last is the format's version.
 const MAGIC: &[u8; 8] = b"munimp\0\x04";
 const HEAD_BYTES: usize = 64;
-/// The unit of reading and writing. The first page has the header, and each further page as many slots as
-/// fit.
+/// The unit of reading and writing. The first page has the header, and each other as many slots as fit.
 const PAGE_BYTES: usize = 4_096;
 /// The number of slot pages in a new table.
 const PAGES: u64 = 16;
@@ -44,8 +43,7 @@ pub(crate) struct Tally<const N: usize> {
     sum: u128,
     /// The changes that are not in the file yet.
     pending: HashMap<Name, [u32; N]>,
-    /// A Bloom filter of the names in the file, with one bit per name. Most requested names are new, and then
-    /// need no read.
+    /// A Bloom filter of the file's names, one bit each. Most requested names are new, and then need no read.
     filter: Vec<u64>,
     /// The page that was searched last, with its number. Names that are requested in order share pages.
     last: RefCell<(Option<u64>, Box<Page>)>,
@@ -55,7 +53,6 @@ impl<const N: usize> Tally<N> {
     const SLOT_BYTES: usize = NAME_BYTES + 4 * N;
     const PAGE_SLOTS: u64 = (PAGE_BYTES / Self::SLOT_BYTES) as u64;
 
-    /// An empty table for this process alone.
     pub(crate) fn temporary(dir: &Path) -> io::Result<Self> {
         Self::with_pages(None, dir, PAGES)
     }
@@ -101,8 +98,7 @@ impl<const N: usize> Tally<N> {
     }
 
     /// Opens a table that [`Self::finish`] left with this mark, and clears the mark until it is finished
-    /// again. Also returns the cursor that was stored with it. Returns `None` if there is no such table, or
-    /// it is damaged.
+    /// again. Also returns its stored cursor. `None` if there is no such table, or it is damaged.
     pub(crate) fn open(path: &Path, dir: &Path, mark: &Name) -> io::Result<Option<(Self, u64)>> {
         let file = match OpenOptions::new().read(true).write(true).open(path) {
             Ok(file) => file,
@@ -135,8 +131,7 @@ impl<const N: usize> Tally<N> {
         Ok(Some((table, cursor)))
     }
 
-    /// Flushes the table and then marks it as complete. A crash before that leaves no mark, so the file is
-    /// not opened again.
+    /// Flushes the table, then marks it complete. After a crash before that, the file is never opened again.
     pub(crate) fn finish(&mut self, mark: &Name, cursor: u64) -> io::Result<()> {
         self.write()?;
         self.pending = HashMap::new();
@@ -152,7 +147,6 @@ impl<const N: usize> Tally<N> {
         [&MAGIC[..], mark, &numbers, &checksum.0[..16]].concat()
     }
 
-    /// The numbers of a name.
     pub(crate) fn get(&self, name: &Name) -> io::Result<[u32; N]> {
         if let Some(numbers) = self.pending.get(name) {
             return Ok(*numbers);
@@ -175,7 +169,6 @@ impl<const N: usize> Tally<N> {
         }
     }
 
-    /// Sets the numbers of a name.
     pub(crate) fn set(&mut self, name: &Name, numbers: [u32; N]) -> io::Result<()> {
         self.pending.insert(*name, numbers);
         if self.pending.len() < PENDING_MAX { Ok(()) } else { self.write() }
@@ -205,7 +198,6 @@ impl<const N: usize> Tally<N> {
         Ok(())
     }
 
-    /// Writes the buffered changes.
     fn write(&mut self) -> io::Result<()> {
         if self.pending.is_empty() {
             return Ok(());
@@ -247,8 +239,7 @@ impl<const N: usize> Tally<N> {
         number.map_or(Ok(()), |number| self.file.write_all_at(&page, page_offset(number)))
     }
 
-    /// The most names that the file may hold. A quarter of the slots stay free, so that a name is nearly
-    /// always in its own page.
+    /// The most names the file may hold. A quarter of the slots stay free, so names rarely overflow a page.
     const fn capacity(&self) -> u64 {
         self.pages * Self::PAGE_SLOTS / 4 * 3
     }
@@ -265,8 +256,7 @@ impl<const N: usize> Tally<N> {
         Ok(())
     }
 
-    /// The page of a name. If that is full, the name is in the next. Names are hashes, and the pages are in
-    /// their order.
+    /// The page of a name, which overflows into the next. Names are hashes, and the pages are in their order.
     fn page_of(&self, name: &Name) -> u64 {
         let hash = name[..4].iter().fold(0, |sum, byte| sum << 8 | u64::from(*byte));
         (hash * self.pages) >> 32
@@ -280,7 +270,6 @@ fn filter_bit(name: &Name, words: usize) -> (usize, u64) {
     ((hash >> 6) & (words - 1), 1 << (hash & 63))
 }
 
-/// The offset of a slot page in the file.
 const fn page_offset(number: u64) -> u64 {
     (number + 1) * PAGE_BYTES as u64
 }
@@ -299,8 +288,7 @@ fn find<const N: usize>(page: &Page, name: &Name) -> Option<(usize, [u32; N])> {
     })
 }
 
-/// What a name and its numbers add to the checksum. Names are hashes, so damage is unlikely to give the same
-/// sum.
+/// What a name and its numbers add to the checksum. Names are hashes, so damage is unlikely to keep the sum.
 fn checksum_term<const N: usize>(name: &Name, numbers: [u32; N]) -> u128 {
     let numbers = numbers.iter().fold(0, |all: u128, number| all << 32 | u128::from(*number));
     u128::from_be_bytes(*name).wrapping_mul(numbers)

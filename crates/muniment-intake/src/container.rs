@@ -6,7 +6,6 @@ use std::borrow::Cow;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-/// A container's output stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Stream {
@@ -64,9 +63,8 @@ impl Count {
     }
 }
 
-/// Removes a container runtime's wrapping from a line, or returns `None` if there is none. If the log's own
-/// rows have a `log` string (`has_log_field`), a line counts as Docker's only if that string starts a JSON
-/// object or continues.
+/// Removes a container runtime's wrapping from a line; `None` if it has none. If the log's own rows have a
+/// `log` string (`has_log_field`), a line is Docker's only if that string starts a JSON object or continues.
 pub(crate) fn unwrap_line(line: &[u8], has_log_field: bool) -> Option<Part<'_>> {
     let is_docker = |part: &Part<'_>| !has_log_field || part.continues || part.text.starts_with(b"{");
     kubernetes(line).or_else(|| docker(line).filter(is_docker))
@@ -119,7 +117,6 @@ pub(crate) fn docker(line: &[u8]) -> Option<Part<'_>> {
     is_time(time.as_bytes()).then_some(Part { stream, continues, text })
 }
 
-/// Converts a string to bytes without copying.
 pub(crate) fn bytes(text: Cow<'_, str>) -> Cow<'_, [u8]> {
     match text {
         Cow::Borrowed(text) => Cow::Borrowed(text.as_bytes()),

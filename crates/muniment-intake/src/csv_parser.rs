@@ -7,18 +7,14 @@ use csv_core::{ReadRecordResult, Reader, ReaderBuilder, Terminator};
 use crate::quotes::{QuoteState, Quotes, is_line_end};
 use crate::spelling::column_name;
 
-/// The column separators, the usual one first. Spreadsheets use the others where numbers have a decimal
-/// comma.
+/// The column separators, the usual one first. Spreadsheets with decimal commas use the others.
 const SEPARATORS: &[u8] = b",;\t|";
 
-/// Splits CSV rows into cells, one row at a time.
 pub(crate) struct CsvParser {
     pub(crate) separator: u8,
-    /// Whether a carriage return alone ends a row.
     cr_ends_row: bool,
     quotes: Quotes,
-    /// The quote state after the text fed so far. `None` keeps the spaces before quotes, as earlier releases
-    /// did.
+    /// The quote state after the text so far. `None` keeps spaces before quotes, as earlier releases did.
     at: Option<QuoteState>,
     /// Whether the row has a quoted cell after a space.
     pub(crate) has_spaced_quote: bool,
@@ -89,15 +85,13 @@ impl CsvParser {
         Self::with(self.separator, self.cr_ends_row, None)
     }
 
-    /// Starts a new row.
     pub(crate) fn begin(&mut self) {
         self.reader.reset();
         (self.bytes, self.columns) = (0, 0);
         (self.at, self.has_spaced_quote) = (Some(QuoteState::Start), false);
     }
 
-    /// Removes the spaces before opening quotes from the row's next text. The reader would treat a quote
-    /// after a space as text.
+    /// Removes the spaces before opening quotes, or the reader would treat those quotes as text.
     fn without_spaces<'a>(&mut self, text: &'a [u8]) -> Cow<'a, [u8]> {
         let Some(at) = &mut self.at else { return text.into() };
         let (mut kept, mut from, mut spaces) = (Vec::new(), 0, 0);
@@ -139,8 +133,7 @@ impl CsvParser {
         }
     }
 
-    /// Parses the next piece of an overlong row without keeping its cells. Returns whether the row is
-    /// complete.
+    /// Parses the next piece of an overlong row, discarding its cells. Returns whether the row is complete.
     pub(crate) fn skip(&mut self, piece: &[u8]) -> bool {
         let mut piece = &*self.without_spaces(piece);
         (self.bytes, self.columns) = (0, 0);

@@ -36,7 +36,6 @@ pub(crate) struct Digests {
     rotated: Vec<PrefixDigest>,
 }
 
-/// The digest of a file up to a row.
 #[derive(Clone, Copy)]
 struct PrefixDigest {
     digest: Hash,

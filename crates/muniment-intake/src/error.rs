@@ -108,8 +108,7 @@ pub enum RowFault {
          neighbouring rows, and import it from the `--rejects` file if it is complete"
     )]
     AfterNulBytes,
-    /// The CSV file reads differently with doubled and with backslash-escaped quotes, and nothing shows which
-    /// is right.
+    /// The CSV file reads differently with doubled and backslash-escaped quotes, and either may be right.
     #[error(
         "ambiguous quoting: a backslash may or may not escape a quote here, so text inside a cell could be \
          read as rows; in the mapping, set `quotes = \"escaped\"` if the writer escapes quotes and \
@@ -401,8 +400,7 @@ pub enum FileError {
         /// The decoder's error.
         source: io::Error,
     },
-    /// Gzip data from a pipe has damaged content or a wrong checksum, or gzip data is followed by other
-    /// bytes.
+    /// Piped gzip data has damaged content or a wrong checksum, or gzip data is followed by other bytes.
     #[error("{file}: gzip data is damaged after row {after_row}: {source}; fetch the file again")]
     DamagedGzip {
         /// The file's path, as given.

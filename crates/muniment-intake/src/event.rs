@@ -20,8 +20,7 @@ pub fn exchange(record: &mut Record) -> Option<&mut String> {
     }
 }
 
-/// Whether a record is a catalogue entry or an authorisation. Its body alone identifies it, whenever it was
-/// logged.
+/// Whether a record is a catalogue entry or an authorisation, which its body identifies whatever its time.
 #[must_use]
 pub const fn is_registered(record: &Record) -> bool {
     matches!(record.body, Some(Body::CataloguePublished(_) | Body::AuthorisationGranted(_)))
@@ -44,8 +43,7 @@ pub fn has_id(record: &mut Record) -> bool {
     is_registered(record) || exchange(record).is_some_and(|exchange| !exchange.starts_with(GENERATED))
 }
 
-/// Returns the log's ID if it has one of the importer's prefixes. A caller may have chosen it to imitate a
-/// generated ID.
+/// Returns the log's ID if it has one of the importer's prefixes, and so may imitate a generated ID.
 pub(crate) fn imitated_id(record: &mut Record) -> Option<String> {
     let is_imitated = |id: &&mut String| {
         id.starts_with(WITHHELD) || id.len() > GENERATED.len() && id.starts_with(GENERATED)
@@ -76,8 +74,7 @@ pub(crate) fn mark_missing_id(record: &mut Record) {
     }
 }
 
-/// The minimum length of an all-zero last part that means "no ID". A shorter one may be a counter or part of
-/// a time.
+/// The minimum length of an all-zero last part that means "no ID". A shorter one may be a counter or a time.
 const ZEROS_MIN: usize = 8;
 
 /// Whether the ID is an unexpanded variable: `$request_id`, `${request_id}`, `%{request_id}`, `{{id}}`.
@@ -89,8 +86,7 @@ fn is_placeholder(id: &str) -> bool {
     name.starts_with(char::is_alphabetic) && (is_marked || is_plain())
 }
 
-/// Whether the ID is a number that a spreadsheet rounded, such as `2.02612E+17`. Many IDs round to the same
-/// one.
+/// Whether the ID is a number that a spreadsheet rounded, such as `2.02612E+17`. Many IDs then collide.
 pub(crate) fn is_rounded(id: &str) -> bool {
     let Some((digits, exponent)) = id.split_once(['E', 'e']) else { return false };
     let (whole, fraction) = digits.split_once(['.', ',']).unwrap_or((digits, ""));
@@ -101,7 +97,6 @@ pub(crate) fn is_rounded(id: &str) -> bool {
     whole.len() == 1 && is_number(whole) && is_number(fraction) && exponent > Some(fraction.len())
 }
 
-/// The error values of spreadsheets.
 const SPREADSHEET_ERRORS: &[&str] = &[
     "#REF!", "#NAME?", "#VALUE!", "#DIV/0!", "#NUM!", "#NULL!", "#N/A", "#SPILL!", "#ERROR!", "#NV",
     "#WERT!", "#BEZUG!", "#CALC!",

@@ -12,7 +12,6 @@ use serde_json::{Map, Value};
 use crate::error::RowFault;
 use crate::spelling::{Spelling, logged};
 
-/// The error text for a truncated JSON object.
 pub(crate) const UNEXPECTED_END: &str = "unexpected end of the row";
 
 /// The values of one row that a mapping reads.
@@ -100,8 +99,7 @@ pub(crate) fn find<'a>(value: &'a Value, path: &str) -> Option<&'a Value> {
     })
 }
 
-/// Returns an object's field, or a list's item: by its position from 0, or the first that matches
-/// `field=value`.
+/// Returns an object's field, or a list's item: by position from 0, or the first that matches `field=value`.
 fn step<'a>(value: &'a Value, name: &str) -> Option<&'a Value> {
     match (value, name.split_once('=')) {
         (Value::Object(fields), _) => fields.get(name),
@@ -123,12 +121,10 @@ pub(crate) fn scalar_text(value: &Value) -> Option<Cow<'_, str>> {
     }
 }
 
-/// The maximum nesting depth of lists and objects.
 const DEPTH_MAX: u8 = 127;
 
-/// Extracts the parts of a value that the `wanted` paths need. Numbers are kept as text, exactly as written,
-/// because an ID may not fit any numeric type. Returns `None` if a string is invalid or the nesting is too
-/// deep.
+/// Extracts the parts of a value that the `wanted` paths need. Numbers are kept exactly as written, because
+/// an ID may not fit any numeric type. Returns `None` if a string is invalid or the nesting is too deep.
 fn extract(raw: &RawValue, wanted: &[&str], depth: u8) -> Option<Value> {
     let (text, depth) = (raw.get(), depth.checked_sub(1)?);
     match text.as_bytes().first()? {

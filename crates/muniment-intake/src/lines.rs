@@ -6,7 +6,6 @@ use std::io::{self, BufRead};
 /// The most bytes that are kept of one row.
 pub(crate) const TEXT_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// The outcome of reading a line.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Line {
     /// The whole line was appended, with its ending.
@@ -15,21 +14,17 @@ pub(crate) enum Line {
     TooLong,
     /// The text reached that limit, and `in_parts` is set. The next read continues the line.
     Part,
-    /// No line is left.
     End,
 }
 
-/// A stream's lines.
 pub(crate) struct Lines {
     input: Box<dyn BufRead + Send>,
-    /// Whether a carriage return alone also ends a line.
     pub(crate) cr_ends_line: bool,
     /// Whether an overlong line is returned in parts.
     pub(crate) in_parts: bool,
     /// Whether the next read continues the previous line.
     continues: bool,
     pushed_back: VecDeque<u8>,
-    /// The number of lines read so far.
     pub(crate) count: u64,
 }
 
@@ -39,10 +34,7 @@ impl Lines {
         Self { input, cr_ends_line, in_parts: false, continues: false, pushed_back: VecDeque::new(), count }
     }
 
-    /// Appends the next line, with its ending, to `text`.
-    ///
-    /// # Errors
-    /// If reading fails. Any bytes already appended are then not a valid line.
+    /// Appends the next line, with its ending, to `text`. After an error, the appended bytes are not a line.
     pub(crate) fn append(&mut self, text: &mut Vec<u8>) -> io::Result<Line> {
         if !self.pushed_back.is_empty() {
             let end = length(self.pushed_back.make_contiguous(), self.cr_ends_line)
@@ -183,8 +175,7 @@ mod tests {
         assert_eq!(text, b"next\n");
     }
 
-    /// A log that is truncated while being written has NUL bytes up to the writer's offset. The rows after
-    /// them must not be lost.
+    /// A log truncated while being written has NUL bytes up to the writer's offset, and then more rows.
     #[test]
     fn a_row_after_any_number_of_nul_bytes_or_spaces_is_found() {
         for padding in [0, b' '] {

@@ -14,11 +14,9 @@ pub(crate) enum Looks {
     /// UTF-8 with several characters of three bytes or more. Of 110,000 Chinese words in GBK, none decodes to
     /// even one such character. Of those in traditional characters, 8 in 10,000 decode to one.
     Utf8,
-    /// Plausible UTF-8, such as accents or letters of other alphabets. 3 in 1,000 of those GBK words look
-    /// like this.
+    /// Plausible UTF-8, such as accents or other alphabets. 3 in 1,000 of those GBK words look like this.
     LikeUtf8,
-    /// Valid UTF-8, but with very unusual characters. 2 in 100 of those GBK words look like this, including
-    /// "system" and "hospital".
+    /// Valid but very unusual UTF-8, as are 2 in 100 of those GBK words, including "system" and "hospital".
     UnlikeUtf8,
     /// Not valid UTF-8.
     Other,
@@ -51,8 +49,7 @@ impl Looks {
 /// ASCII lines. Hardly one in a million texts of 30 Chinese characters has such a run.
 const ASCII_PAIRS_MIN: usize = 10;
 
-/// Whether a text that was decoded as UTF-16 contains ASCII lines, which then appear as characters within one
-/// line.
+/// Whether a text decoded as UTF-16 contains ASCII lines, which then appear as characters within one line.
 pub(crate) fn has_ascii_as_utf16(text: &[u8]) -> bool {
     let pair = |c: char| u16::try_from(u32::from(c)).unwrap_or_default().to_be_bytes();
     let is_ascii = |c| pair(c).iter().all(|byte| matches!(byte, b' '..=b'~' | b'\t' | b'\r' | b'\n'));

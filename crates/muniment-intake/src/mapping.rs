@@ -1,8 +1,7 @@
 //! The mapping language, which describes how a log row becomes a record (`mappings/README.md`).
 //!
-//! `[record]` fills the envelope, and `[body]` the body of the mapping's kind. A field has one source or a
-//! list of them, and the first that applies is used. Stream and sequence number are never mapped: the
-//! importer assigns them.
+//! `[record]` fills the envelope, and `[body]` the body of the mapping's kind. A field uses the first of its
+//! sources that applies. Stream and sequence number are never mapped: the importer assigns them.
 
 mod error;
 mod reader;
@@ -38,13 +37,10 @@ use crate::target::{EXCHANGE, Slot, TERMINAL, empty_body};
 /// evade the import with a long request.
 pub(crate) const ROW_BYTES_MAX: usize = 1024 * 1024;
 
-/// The largest mapping file, in bytes.
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
 
-/// The format of a log file.
 #[derive(Clone, Debug)]
 pub(crate) enum Format {
-    /// One JSON object per line.
     JsonLines,
     /// JSON objects in any layout.
     Json,
@@ -82,15 +78,13 @@ pub struct Mapping {
     only: Vec<Condition>,
     /// The path of the list of rows in an object that is an envelope.
     pub(crate) rows: Option<String>,
-    /// A list of which the mapping reads one item as if it were the row, such as `Records` in
-    /// `Records.0.time`.
+    /// A list of which the mapping reads one item as the row, such as `Records` in `Records.0.time`.
     pub(crate) numbered_list: Option<String>,
     /// The path of a list whose items each give one record.
     pub(crate) each: Option<String>,
     rules: Vec<Rule>,
     fields: Vec<String>,
-    /// The default substitute for a text that the ledger refuses. It is used if the source has no substitute
-    /// that the ledger accepts.
+    /// The default substitute for a text that the ledger refuses, if the source has none that it accepts.
     refused: Option<Template>,
     /// Whether the texts that it compares values with are the same in every spelling.
     pub(crate) compares_plain_texts: bool,
@@ -144,7 +138,6 @@ impl Mapping {
         self
     }
 
-    /// The row's fields that give its time.
     pub(crate) fn time_fields(&self) -> Vec<String> {
         let rules = self.rules.iter().filter(|rule| rule.target.path == "occurred_at");
         rules.flat_map(|rule| &rule.sources).filter_map(Source::field).collect()

@@ -1,10 +1,9 @@
-//! Detects how a CSV file escapes quotes: by doubling, as in RFC 4180, or with a backslash, as Spark and
-//! Python may.
+//! Detects how a CSV file escapes quotes: by doubling (RFC 4180), or with a backslash as Spark and Python
+//! may.
 //!
-//! A single row does not show which. If it is read the wrong way, a cell ends early and its author can forge
-//! the next row. So the whole file is scanned first. A file written one way is usually malformed when read
-//! the other way. If both readings or neither are valid, and rows would end in different places, the mapping
-//! must set `quotes`.
+//! A single row does not show which. Read the wrong way, a cell ends early and its author can forge the next
+//! row. So the whole file is scanned first: it is usually malformed when read the wrong way. If both readings
+//! or neither are valid, and rows would end in different places, the mapping must set `quotes`.
 
 use crate::input::MARK;
 
@@ -18,7 +17,6 @@ pub(crate) enum Quotes {
     Escaped,
 }
 
-/// The parser's state within a row.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum QuoteState {
     /// At a cell's beginning, or after only spaces there.
@@ -28,7 +26,6 @@ pub(crate) enum QuoteState {
     Plain,
     /// In an unquoted cell, after a backslash.
     PlainEscaped,
-    /// In a quoted cell.
     Quoted,
     /// In a quoted cell, after a backslash.
     QuotedEscaped,
@@ -36,7 +33,6 @@ pub(crate) enum QuoteState {
     Quote,
 }
 
-/// Malformed quoting.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum QuoteFault {
     /// A quote in an unquoted cell. Some programs do write that.

@@ -42,8 +42,7 @@ pub struct Import {
     pub rules: RulesVersion,
     /// The authorisations that rows may cite, by each name of their grantee.
     pub grants: BTreeMap<String, Vec<Grant>>,
-    /// The importer's clock, for rejecting times in the future. It is read for each row, since an import may
-    /// run for days.
+    /// The importer's clock, for rejecting future times. It is read for each row, as imports may take days.
     pub now: fn() -> UnixMillis,
 }
 
@@ -64,12 +63,10 @@ impl Import {
 /// row's position in its log.
 pub const POSITION_PREFIX: &str = "# Where the next row stood in its log: ";
 
-/// The prefix that the rejects file of a container log gives to a row that itself looks like a runtime's
-/// line.
+/// The prefix that a container log's rejects file gives to a row that itself looks like a runtime's line.
 const WRAPPING: &[u8] = b"0000-01-01T00:00:00Z stdout F ";
 
-/// One row's record, which passed every check that needs no ledger state. It has no stream or sequence number
-/// yet.
+/// One row's record, which passed all checks that need no ledger state. It has no stream position yet.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Row {
     /// Number of the row, from 1.
@@ -80,13 +77,11 @@ pub struct Row {
     pub is_unfinished: bool,
     /// The record.
     pub record: Record,
-    /// The log's exchange ID, if the ledger refuses it or it imitates a generated ID. The ID in `record` must
-    /// then not be used.
+    /// The log's exchange ID, if it is refused or imitates a generated ID. Then do not use that in `record`.
     pub refused_id: Option<Vec<u8>>,
     /// The records that earlier imports may have made of the row, newest first.
     pub formers: Vec<Former>,
-    /// Why it must not be written, if it is unknown what it should cite. It can still be recognised in the
-    /// ledger.
+    /// Why it must not be written, if its citation is unknown. It can still be recognised in the ledger.
     pub unwritable: Option<Box<RowError>>,
 }
 
@@ -115,7 +110,6 @@ pub struct Rows {
     bytes_read: Arc<AtomicU64>,
     /// Whether the file was converted from UTF-16 to UTF-8.
     was_utf16: bool,
-    /// Whether some lines are not valid UTF-8.
     has_invalid_utf8: bool,
     /// The file's most likely encoding, if it is not the mapping's.
     likely_encoding: Option<&'static Encoding>,
@@ -127,7 +121,6 @@ pub struct Rows {
     is_container_log: bool,
     /// The position line before the current row, in a rejects file.
     position_line: Vec<u8>,
-    /// Whether the file may still be being written.
     may_grow: bool,
     /// Whether rows come with [`Row::formers`].
     has_formers: bool,
@@ -254,8 +247,7 @@ impl Rows {
         self.number
     }
 
-    /// The number of lines so far that were skipped, because they are not rows or the mapping does not select
-    /// them.
+    /// The number of lines skipped so far because they are not rows or the mapping does not select them.
     #[must_use]
     pub const fn skipped(&self) -> u64 {
         self.skipped
@@ -267,16 +259,14 @@ impl Rows {
         self.without_selector
     }
 
-    /// The number of skipped lines that are a container's other output, on stderr or outside the mapping's
-    /// `stream`.
+    /// The number of skipped lines that are a container's output on stderr or outside the mapping's `stream`.
     #[must_use]
     pub const fn remarks(&self) -> u64 {
         self.remarks
     }
 
-    /// Whether no row was found and the skipped lines do not explain that, so that the mapping is probably
-    /// wrong for this file. It is normal in a quiet hour that no row has the value that `only` selects, or
-    /// that all lines match `remark`.
+    /// Whether no row was found and the skipped lines do not explain that, so the mapping is probably wrong.
+    /// In a quiet hour it is normal that no row has the value that `only` selects, or all match `remark`.
     #[must_use]
     pub const fn lacks_rows(&self) -> bool {
         let suspect = self.without_selector + self.remarks;
@@ -330,8 +320,7 @@ impl Rows {
         if looks_wrapped { [WRAPPING, self.raw()].concat().into() } else { self.raw().into() }
     }
 
-    /// The line of a rejects file that gives the current row's position in its log ([`POSITION_PREFIX`]).
-    /// Empty if there is none.
+    /// The rejects file's line ([`POSITION_PREFIX`]) with the current row's position in its log, or empty.
     #[must_use]
     pub fn position_line(&self) -> &[u8] {
         &self.position_line
@@ -441,8 +430,7 @@ impl Rows {
         }
     }
 
-    /// Returns the record for these values, which may be garbled, or `None` if the mapping does not select
-    /// the row.
+    /// Returns the record for these possibly garbled values, or `None` if the mapping skips the row.
     fn record_of(&mut self, fields: &Fields, is_garbled: bool) -> Result<Option<Reading>, Fault> {
         if !self.mapping.selects(fields) {
             let lacks_selector = !self.mapping.has_selector(fields);
@@ -494,8 +482,7 @@ impl Iterator for Rows {
                     return Some(Err(read_error(self.file.clone(), self.number, source).into()));
                 }
             };
-            // The initial scan missed this escape: it was written later, or lies beyond the scanned start of
-            // a pipe.
+            // The initial scan missed this escape: it was written later, or lies further on in a pipe.
             if self.quotes_are_guessed && self.texts.text().windows(2).any(|pair| pair == br#"\""#) {
                 return Some(Err(self.stop(|file, _| ambiguous_quotes(file))));
             }
@@ -555,7 +542,6 @@ impl Iterator for Rows {
     }
 }
 
-/// Strips trailing NUL bytes.
 fn without_padding(text: &[u8]) -> &[u8] {
     let end = text.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
     &text[..end]

@@ -8,8 +8,7 @@ use unicode_normalization::UnicodeNormalization as _;
 /// The character with which some databases pad values.
 const PADDING: char = '\0';
 
-/// A way to spell values. Those of earlier releases must not change, because the rows that they imported are
-/// recognised by them.
+/// A way to spell values. Those of earlier releases must not change: they identify rows already imported.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Spelling {
     /// The current spelling, which queries use too.
@@ -68,8 +67,7 @@ pub(crate) fn logged(raw: &str, follows_slash: bool) -> String {
     spelling::text(&if is_path { decode_path(&text) } else { Cow::Borrowed(&*text) }).into_owned()
 }
 
-/// Decodes `\xE7`, `\"` and `\\`, as nginx and Apache write them. Any other backslash shows that the value
-/// has no escapes.
+/// Decodes `\xE7`, `\"` and `\\` from nginx and Apache. Any other backslash means the value has no escapes.
 fn unescape(raw: &str) -> Cow<'_, str> {
     let escape = |rest: &[u8]| match rest {
         [b'x', digits @ ..] => Some((hexadecimal(digits)?, 3)),
@@ -84,8 +82,7 @@ fn decode_path(raw: &str) -> Cow<'_, str> {
 }
 
 /// Replaces each `marker`, and the bytes after it that `escape` counts, by the byte that it returns. `None`
-/// if there is no marker, or if decoding would lose something: an escape is invalid, or the result is not
-/// text.
+/// if there is no marker, or if decoding would be lossy: an escape is invalid, or the result is not text.
 fn decode(raw: &str, marker: u8, escape: impl Fn(&[u8]) -> Option<(u8, usize)>) -> Option<String> {
     let mut rest = Some(raw.as_bytes()).filter(|raw| raw.contains(&marker))?;
     let mut bytes = Vec::with_capacity(rest.len());
@@ -102,7 +99,6 @@ fn hexadecimal(digits: &[u8]) -> Option<u8> {
     u8::try_from(digit(0)? << 4 | digit(1)?).ok()
 }
 
-/// Normalises a column name for comparison.
 pub(crate) fn column_name(text: impl AsRef<[u8]>) -> String {
     spelling::text(&String::from_utf8_lossy(text.as_ref())).to_lowercase()
 }

@@ -7,8 +7,7 @@ use regex_automata::nfa::thompson;
 use regex_automata::util::syntax;
 use regex_automata::{Anchored, Input};
 
-/// Whether a text can be the suffix of a match. Returns false if the pattern accepts any ending, because the
-/// text then proves nothing.
+/// Whether a text can end a match. False if the pattern accepts any ending, as the text then proves nothing.
 pub(crate) fn may_end_match(pattern: &Regex, text: &[u8]) -> bool {
     let Some(mut reverse) = ReverseMatcher::new(pattern) else { return false };
     reverse.read(text).is_some() && reverse.read(b"\x01").is_none()

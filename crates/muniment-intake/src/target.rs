@@ -8,29 +8,22 @@ use muniment_core::v1::{
 };
 use muniment_core::{Kind, LeafIndex};
 
-/// How one field of a record takes a value.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Slot {
-    /// Text.
     Text(fn(&mut Record, String)),
     /// Texts, ascending and each once.
     Texts(fn(&mut Record, Vec<String>)),
     /// A non-negative integer.
     Number(fn(&mut Record, u64)),
-    /// A time.
     Time(fn(&mut Record, Time)),
-    /// One of these names.
     Choice(&'static [(&'static str, i32)], fn(&mut Record, i32)),
-    /// A leaf of the ledger.
     Leaf(fn(&mut Record, LeafIndex)),
 }
 
-/// One field that may be filled.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Target {
     /// Path below `[record]` or `[body]`.
     pub(crate) path: &'static str,
-    /// How it takes a value.
     pub(crate) slot: Slot,
 }
 
@@ -98,7 +91,6 @@ pub(crate) const ENVELOPE: &[Target] = &[
     TERMINAL,
 ];
 
-/// The path of the exchange ID field.
 pub(crate) const EXCHANGE: &str = "exchange";
 
 /// The machine that an exchange ran on.
@@ -215,7 +207,6 @@ const LICENCE_USED: &[Target] = &[
     target("authorisation", Slot::Leaf(body!(LicenceUsed leaf authorisation))),
 ];
 
-/// Kinds that can be imported.
 pub(crate) const KINDS: &[Kind] = &[
     Kind::AccessExecuted,
     Kind::DataDelivered,

@@ -1,5 +1,4 @@
-//! Splits a file into the texts of its rows, with the line where each begins. The raw bytes are kept for
-//! rejects files.
+//! Splits a file into row texts with their starting lines. The raw bytes are kept for rejects files.
 
 use std::borrow::Cow;
 use std::io::{self, BufRead};
@@ -99,7 +98,6 @@ impl Container {
     }
 }
 
-/// How a row ended.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum End {
     /// With a line ending.
@@ -122,7 +120,6 @@ impl End {
     }
 }
 
-/// Reads the texts of a file's rows in order.
 pub(crate) struct RowReader {
     layout: Layout,
     pub(crate) encoding: &'static Encoding,
@@ -138,7 +135,6 @@ pub(crate) struct RowReader {
     decoded: Option<Vec<u8>>,
     /// Whether the row has bytes that are invalid in its encoding.
     pub(crate) is_garbled: bool,
-    /// Where the row begins.
     pub(crate) at: Position,
     /// Whether the file ends before the row does.
     pub(crate) is_open: bool,
@@ -176,8 +172,7 @@ pub(crate) struct LineOrigin {
     pub(crate) is_first: bool,
 }
 
-/// The number of bytes of a long text that are decoded at once, and the buffer capacity that is kept between
-/// rows.
+/// The bytes of a long text that are decoded at once, and the buffer capacity kept between rows.
 const PIECE_BYTES: usize = 64 * 1024;
 /// The most lines of a CSV header that are read to detect the file's line ending.
 const HEADER_LINES_MAX: usize = 64;
@@ -223,8 +218,7 @@ impl RowReader {
                         break;
                     }
                 }
-                // A carriage return alone ends rows only if it ends the header. Otherwise it is text in a
-                // cell.
+                // A lone carriage return ends rows only if it ends the header. Otherwise it is cell text.
                 let cr_ends_row = header.ends_with(b"\r");
                 let table = Box::new(CsvParser::new(
                     &decode(encoding, &header[..header.len().min(mapping.row_bytes_max)]),
@@ -257,8 +251,7 @@ impl RowReader {
     /// Advances to the next row, or returns `None` after the last. Reading can continue after a fault.
     pub(crate) fn advance(&mut self) -> io::Result<Option<Result<(), RowFault>>> {
         self.raw.clear();
-        // This buffer is swapped with the container's buffers, so each of them would keep the capacity of the
-        // longest row.
+        // This buffer is swapped with the container's, so each would keep the longest row's capacity.
         self.raw.shrink_to(PIECE_BYTES);
         self.splits.clear();
         let Some((line, end)) = self.next_row()? else { return Ok(None) };
@@ -345,7 +338,6 @@ impl RowReader {
     }
 }
 
-/// Decodes a text to UTF-8.
 fn decode<'a>(encoding: &'static Encoding, text: &'a [u8]) -> Cow<'a, [u8]> {
     bytes(encoding.decode_without_bom_handling(text).0)
 }
@@ -488,8 +480,7 @@ const BEGINNING_BYTES: usize = 1024;
 const CELL_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// Reads the next CSV row, and returns its first line's number and how it ended. An unclosed quote loses only
-/// its own line. Another row's quote may seem to close it, but text then follows that quote, which is
-/// invalid.
+/// its own line. Another row's quote may seem to close it, but the text after that quote is invalid.
 fn next_csv_row(
     lines: &mut Lines,
     table: &mut CsvParser,

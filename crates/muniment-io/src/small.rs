@@ -1,5 +1,4 @@
-//! Reads files that are expected to be small. A large file given by mistake, such as a log, is refused at
-//! once.
+//! Reads files that should be small. A large file given by mistake, such as a log, is refused at once.
 
 use std::fs::File;
 use std::io::{self, Read as _};

@@ -55,7 +55,6 @@ impl Measurement for CpuTime {
     }
 }
 
-/// Prints microseconds of CPU time per record.
 impl ValueFormatter for CpuTime {
     fn scale_values(&self, _typical_value: f64, values: &mut [f64]) -> &'static str {
         values.iter_mut().for_each(|value| *value /= 1_000.0);
@@ -74,7 +73,6 @@ impl ValueFormatter for CpuTime {
     }
 }
 
-/// How records are deduplicated.
 #[derive(Clone, Copy)]
 enum Identity {
     /// By one request id for the batch.
@@ -158,8 +156,7 @@ fn apply_batches(criterion: &mut Criterion<CpuTime>) {
     group.finish();
 }
 
-/// Measures a state with a full window of exchange sides: the background work, and taking a view on the apply
-/// thread.
+/// Measures background work, and taking a view on the apply thread, with a full window of exchange sides.
 fn views_of_a_full_window(criterion: &mut Criterion<CpuTime>) {
     let mut scene = Scene::new(Suite::Blake3);
     let authorisation = scene.granted();

@@ -1,5 +1,4 @@
-//! The result of applying one batch: leaves for the store, outcomes for the submitters and alarms for the
-//! operators.
+//! The result of applying a batch: leaves for the store, outcomes for submitters and alarms for operators.
 
 use std::fmt;
 use std::ops::Deref;
@@ -67,8 +66,7 @@ pub struct Leaf {
 pub struct Rejection {
     /// The reason code in the API.
     pub reason: Reason,
-    /// The path of the field; empty if the problem concerns the whole record, its admission or its request
-    /// ID.
+    /// The field's path; empty if the problem concerns the whole record, its admission or its request ID.
     pub field: String,
     /// What is wrong, and what to do. Never personal data.
     pub detail: String,
@@ -97,8 +95,7 @@ pub enum Outcome {
         leaf: LeafIndex,
         /// The flags that the rules raised.
         verdict: Verdict,
-        /// I01: the request ID was used before with other content. The client gets ALREADY_EXISTS with this
-        /// leaf.
+        /// I01: the request ID was reused with other content. The client gets ALREADY_EXISTS with this leaf.
         reused_request_id: bool,
     },
     /// It is already in the ledger, so nothing was appended. Its verdict is in its stub.
@@ -116,8 +113,7 @@ pub enum Outcome {
 pub struct AdmissionOutcome {
     /// One outcome per record, in order.
     pub outcomes: Vec<Outcome>,
-    /// Why the whole admission was dropped, which rejects each record for the same reason; `None` if it is
-    /// valid.
+    /// Why the whole admission was dropped, which is also each record's rejection; `None` if it is valid.
     pub dropped: Option<Rejection>,
 }
 

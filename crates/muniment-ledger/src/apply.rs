@@ -1,5 +1,4 @@
-//! Applies one batch. Admissions and records are processed in order: each record is deduplicated, judged and
-//! committed.
+//! Applies one batch, admission by admission. Each record in turn is deduplicated, judged and committed.
 //!
 //! This is the only code that changes the state. It applies the rules' effects without further decisions.
 
@@ -18,7 +17,6 @@ use crate::verify::{VerifiedBatch, VerifiedContent};
 /// A batch that crosses a multiple of this many leaves is sealed even if the leader did not request it.
 const SEAL_EVERY_LEAVES: u64 = 65_536;
 
-/// One batch while it is applied.
 struct BatchRun<'a> {
     ledger: &'a mut Ledger,
     log_index: LogIndex,

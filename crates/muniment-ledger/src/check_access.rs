@@ -1,8 +1,7 @@
 //! Predicts the flags that an access would get if it were recorded now.
 //!
-//! It runs the same rules as apply, on a view. Nothing is written and nothing is guaranteed, because a later
-//! entry may change the result. Flags that depend on the exchange ID (S03), on gaps in the stream or on the
-//! request ID are not checked.
+//! It runs apply's rules on a view. It writes and guarantees nothing, because a later entry may change the
+//! result. Flags that depend on the exchange ID (S03), stream gaps or the request ID are not checked.
 
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, RulesVersion, UnixMillis, Verdict, v1};

@@ -1,5 +1,4 @@
-//! Counts the objects in force by the bureau that controls them, to inform the approval of a party list or a
-//! removal.
+//! Counts the objects in force by controlling bureau, to inform the approval of a party list or a removal.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,7 +24,6 @@ pub struct Holding {
     pub licences: u64,
 }
 
-/// An object in force.
 struct Held<'a> {
     /// The name in which it was recorded.
     name: &'a str,
@@ -35,8 +33,7 @@ struct Held<'a> {
 }
 
 impl Holding {
-    /// The objects that a bureau controls, and those of their names that have no owner. Reads the whole
-    /// state.
+    /// The objects that a bureau controls, and their unowned names. Reads the whole state.
     #[must_use]
     pub fn of_bureau(state: &StateView, bureau: BureauNumber, now: UnixMillis) -> (Self, BTreeSet<&str>) {
         let (mut holding, mut unowned) = (Self::default(), BTreeSet::new());

@@ -42,8 +42,7 @@ pub enum MayAsk {
     Yes,
     /// It may not.
     No,
-    /// It may unless a record that it may not read cited one of the question's authorisations before the
-    /// grant.
+    /// It may unless a record hidden from it cited one of the question's authorisations before the grant.
     IfNotCitedEarly,
 }
 
@@ -121,8 +120,7 @@ struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// A reader of the current state. It has the same rights as for a non-confidential record that follows
-    /// all others.
+    /// A reader of the current state, with the same rights as for a non-confidential record after all others.
     const fn of_state(caller: BureauNumber, state: &'a StateView) -> Self {
         Self { caller, state, leaf: LeafIndex(u64::MAX), is_confidential: false }
     }
@@ -181,8 +179,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// As [`Reader::is_party`], for facts, licences and oversight. The match is exhaustive, so that each new
-    /// kind needs a decision here.
+    /// As [`Reader::is_party`], for facts, licences and oversight. Each new kind must be matched explicitly.
     fn is_party_of_fact(&self, body: &Body) -> bool {
         let under = |leaf: Option<&v1::Leaf>| self.is_party_of_leaf(leaf);
         match body {
@@ -288,8 +285,7 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// Whether the caller provides a data set that was in the catalogue by then, or published it for its
-    /// provider.
+    /// Whether the caller provides a data set catalogued by then, or published it for its provider.
     fn provides(&self, data_set: &String) -> bool {
         let is_earlier =
             |entry: &&CatalogueEntry| entry.versions.first().is_some_and(|it| it.leaf < self.leaf);

@@ -1,5 +1,4 @@
-//! Judging a ledger's leaves again, for audits. Evidence files keep neither batches nor refused records, so
-//! this goes leaf by leaf.
+//! Rejudges a ledger for audits, leaf by leaf, since evidence files keep neither batches nor refused records.
 
 use muniment_core::roster::Roster;
 use muniment_core::{Flag, HashInputs, Kind, RulesVersion, Stub, TreeSize, Verdict, v1};

@@ -8,13 +8,10 @@ use crate::state::stream::short_digest;
 
 /// The number of the first body field of `muniment.v1.Record`. Envelope fields have lower numbers.
 const FIRST_BODY_FIELD: u64 = 20;
-/// The domain separator of a side's name.
 const NAME: &[u8] = b"muniment/v1/exchange\0";
-/// The domain separator of a side's content.
 const CONTENT: &[u8] = b"muniment/v1/exchange content\0";
 
-/// Adds the hash inputs for the name and the content of the side that a record reports. Returns whether it
-/// reports one.
+/// Adds the hash inputs for the name and content of a record's side. Returns whether it reports one.
 ///
 /// The name covers the submitter, kind, side and exchange. The submitter is included so that one bureau's
 /// false report cannot flag another's later honest one. The kind is included because an access and a delivery
@@ -37,7 +34,6 @@ pub(crate) fn push_side(inputs: &mut HashInputs, record: &v1::Record, bytes: &[u
     true
 }
 
-/// The side whose name and content were hashed.
 pub(crate) fn side_of(name: &Hash, content: &Hash) -> SideReport {
     SideReport { name: short_digest(name), content: short_digest(content) }
 }

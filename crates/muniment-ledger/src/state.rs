@@ -204,8 +204,7 @@ impl LedgerState {
         &self.exchanges
     }
 
-    /// The bureau for which a key may sign admissions at `now`; `None` if it is unknown, retired, expired or
-    /// revoked.
+    /// The bureau whose admissions a key may sign at `now`; `None` if unknown, retired, expired or revoked.
     #[must_use]
     pub fn signer(&self, public_key: &[u8; 32], now: UnixMillis) -> Option<BureauNumber> {
         read_state::signer(self, public_key, now)

@@ -101,7 +101,6 @@ pub(crate) struct CheckedRecord {
     pub(crate) kind: Kind,
     /// The keys of its index terms, without flags, strictly ascending.
     pub(crate) term_keys: Vec<Hash>,
-    /// The side of an exchange that it reports.
     pub(crate) side: Option<SideReport>,
 }
 
@@ -112,7 +111,6 @@ pub(crate) struct VerifiedStatement {
     pub(crate) signers: Result<Vec<[u8; PUBLIC_KEY_LENGTH]>, ()>,
 }
 
-/// Checks the bytes of one record.
 type CheckRecord = fn(&VerifyContext, &mut TermMemo, &[u8]) -> Result<Box<CheckedRecord>, Rejection>;
 
 /// Verifies a whole batch on this thread.
@@ -127,8 +125,7 @@ pub fn verify_batch(context: &VerifyContext, bytes: Bytes) -> VerifiedBatch {
     }
 }
 
-/// The digest that distinguishes the contents of one request ID: 16 bytes of H("muniment/v1/submission" 00
-/// record digests).
+/// Distinguishes the contents of one request ID: 16 bytes of H("muniment/v1/submission" 00 record digests).
 #[must_use]
 pub(crate) fn submission_digest(suite: Suite, records: &[VerifiedRecord]) -> [u8; 16] {
     let mut input = Vec::with_capacity(23 + 32 * records.len());

@@ -10,8 +10,7 @@ use futures::{Stream, StreamExt as _};
 use parking_lot::Mutex;
 
 /// Yields requests until it is closed. The connection owns the request stream and may poll it at any time.
-/// The caller must not be asked for another request once it has seen an error, so the stream is dropped
-/// first.
+/// The caller must not be asked for another request after seeing an error, so the stream is dropped first.
 ///
 /// Cheap to clone. All clones share one stream.
 #[derive(Clone)]
@@ -38,7 +37,6 @@ impl ClosableRequests {
         drop(requests);
     }
 
-    /// The number of requests sent.
     pub(crate) fn sent(&self) -> u64 {
         self.shared.lock().sent
     }

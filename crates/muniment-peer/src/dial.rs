@@ -26,10 +26,8 @@ const PAUSE_MIN: Duration = Duration::from_millis(50);
 /// The longest pause. A restarted node is reached within this time.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
-/// A connection to a node.
 pub(crate) type Dialled = TokioIo<AfterPreface<Guarded<TlsStream<TcpStream>>>>;
 
-/// Why a dial failed.
 #[derive(Clone, Debug, Error)]
 pub(crate) enum DialError {
     #[error("{0}")]
@@ -109,7 +107,6 @@ impl Dialler {
         Self { address, server_name, config, trust, limit, greeting: &[], failures: Mutex::default() }
     }
 
-    /// Adapts the dialler to a node's client port.
     pub(crate) fn for_client_port(self) -> Self {
         Self { greeting: PREFACE, ..self }
     }
@@ -183,8 +180,7 @@ impl Dialler {
     }
 }
 
-/// Runs one dial. A panic fails only that dial, because it runs in tonic's task for the peer, which nothing
-/// would restart.
+/// Runs one dial. A panic fails only that dial, because nothing would restart tonic's task for the peer.
 async fn attempt<T>(
     limit: Duration,
     connect: impl Future<Output = Result<T, DialError>>,

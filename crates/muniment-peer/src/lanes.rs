@@ -7,7 +7,6 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::refused::Refused;
 
-/// Bytes of one permit of a queue.
 const PERMIT_BYTES: usize = 1024;
 
 /// The limits on calls and streams that are pending at the node.
@@ -17,8 +16,7 @@ pub struct LaneLimits {
     pub calls_max: usize,
     /// The most bytes of a lane's calls. At least one message; 64 MiB by default.
     pub bytes_max: usize,
-    /// The most streams. At least one per peer; 64 by default. HTTP/2's flow control bounds the data pending
-    /// in each.
+    /// The most streams: at least one per peer, 64 by default. HTTP/2 flow control bounds the data in each.
     pub streams_max: usize,
 }
 
@@ -28,7 +26,6 @@ impl Default for LaneLimits {
     }
 }
 
-/// The queues of the server.
 pub(crate) struct Lanes {
     urgent: Queue,
     bulk: Queue,
@@ -54,8 +51,7 @@ impl Lanes {
         Self { urgent: queue(), bulk: queue(), streams: Arc::new(Semaphore::new(limits.streams_max)) }
     }
 
-    /// Takes a slot for a call of this size, or fails at once. A call that had to wait for a slot would be
-    /// late anyway.
+    /// Takes a slot for a call of this size, or fails at once. A call that had to wait would be late anyway.
     pub(crate) fn enter(&self, lane: Lane, bytes: usize) -> Result<LanePermit, Refused> {
         let queue = match lane {
             Lane::Urgent => &self.urgent,
@@ -68,7 +64,6 @@ impl Lanes {
         Ok(LanePermit { _permits: [call, bytes] })
     }
 
-    /// Takes a slot for a stream.
     pub(crate) fn open_stream(&self) -> Result<OwnedSemaphorePermit, Refused> {
         Arc::clone(&self.streams).try_acquire_owned().map_err(|_| Refused::NoStream)
     }

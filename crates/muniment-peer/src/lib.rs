@@ -3,9 +3,8 @@
 //! Owns: the authentication of connections ([`tls`]), the Raft transport over gRPC ([`GrpcTransport`]), the
 //! server of port 7444 ([`PeerServer`]), and the runtime that both run on ([`PeerRuntime`]).
 //!
-//! Guarantees: a certificate represents a bureau only if that bureau's own CA issued it; a revoked
-//! certificate loses its open connections; a message reaches the node only if it comes from the node that it
-//! names, in this ledger.
+//! Guarantees: a certificate represents a bureau only if that bureau's CA issued it; a revoked certificate
+//! loses its open connections; a message arrives only if it is from the node that it names, in this ledger.
 //!
 //! Must never: decide anything about records, write to the store, or interpret a message's payload.
 

@@ -28,7 +28,6 @@ use crate::transport::{
     TransportError, TransportTimings, channel, description, dialler_of, timed_out, with_causes,
 };
 
-/// How long a feed request may take.
 const CALL_MAX: Duration = Duration::from_secs(30);
 
 /// The options of a link.

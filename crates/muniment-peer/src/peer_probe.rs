@@ -65,7 +65,6 @@ impl PeerProbe {
         own.is_some_and(|own| own.standing == Standing::Invited)
     }
 
-    /// Creates a dialler for each other member.
     fn diallers(&self) -> Result<Vec<(NodeId, Dialler)>, TransportError> {
         let Some(options) = &self.0 else { return Ok(Vec::new()) };
         let mut others = options.peers.all();
@@ -101,8 +100,7 @@ impl PeerProbe {
         ProbeResult { failed, problems }
     }
 
-    /// Presents each new certificate to all peers until they accept it, and records whether one refuses it.
-    /// Never returns.
+    /// Presents each new certificate to all peers until they accept it, and records refusals. Never returns.
     pub async fn run(self, credentials: Arc<Credentials>) {
         let (mut probed_chain, mut is_waiting) = (Vec::new(), false);
         // Each peer's latest response, if it gave one.

@@ -39,23 +39,19 @@ const STREAM_WINDOW: u32 = 8 * 1024 * 1024;
 const CONNECTION_WINDOW: u32 = 16 * 1024 * 1024;
 /// The most concurrent calls and streams on one connection.
 const CONNECTION_STREAMS_MAX: u32 = 1024;
-/// The maximum size of a call's headers.
 const HEADER_BYTES_MAX: u32 = 16 * 1024;
-/// The most streams that a peer may reset before they are accepted. More end the connection (CVE-2023-44487,
-/// rapid reset).
+/// The most unaccepted streams that a peer may reset. More end the connection (CVE-2023-44487, rapid reset).
 const RESETS_PENDING_MAX: usize = 64;
 /// The most streams that a peer may make this side reset over a connection's life. More end it
 /// (CVE-2025-8671). tonic has no limit by default.
 const STREAM_ERRORS_MAX: usize = 64;
-/// The interval between HTTP/2 pings.
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(2);
 /// How long a ping may go unanswered. It is long because the reply queues behind the peer's entries, and it
 /// is the dialling peer that must detect a failure quickly.
 const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(60);
 /// The time limit of a call, whatever deadline its caller sets.
 const CALL_MAX: Duration = Duration::from_secs(60);
-/// How long a stream may be open without its first message. That message can be 1 MiB if this member is
-/// catching up.
+/// How long a stream may be open without its first message, which can be 1 MiB if this member is catching up.
 const FIRST_MESSAGE_TIMEOUT: Duration = CALL_MAX;
 
 /// The options of the server.

@@ -139,7 +139,6 @@ impl GrpcTransport {
         PeerProbe::new(self.options.clone())
     }
 
-    /// A connection to the node's current address.
     fn client(&self, to: NodeId, lane: Lane) -> Result<Client, Unreachable> {
         let unreachable = |reason: String| Unreachable { to, reason };
         let peer = self.options.peers.get(to).filter(|_| to != self.options.me);
@@ -172,7 +171,6 @@ impl GrpcTransport {
     }
 }
 
-/// Creates the endpoint and the dialler for a peer.
 pub(crate) fn dialler(
     options: &TransportOptions,
     id: NodeId,
@@ -182,8 +180,7 @@ pub(crate) fn dialler(
     dialler_of((id, &peer.id, &peer.address), trust, credentials, timings)
 }
 
-/// Creates the endpoint and the dialler for a node, given its ID, the name in its certificate and its
-/// address.
+/// Creates the endpoint and the dialler for a node. The name is the one in its certificate.
 pub(crate) fn dialler_of(
     (node, name, address): (NodeId, &SpiffeId, &str),
     trust: &Arc<Trust>,

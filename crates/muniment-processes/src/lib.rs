@@ -83,8 +83,7 @@ impl Processes {
         self.len() - 1
     }
 
-    /// Binds a free loopback port just above the founders', and so, like theirs, well below the ephemeral
-    /// range.
+    /// Binds a free loopback port just above the founders', and so well below the ephemeral range.
     ///
     /// # Errors
     /// When there is none.
@@ -201,8 +200,7 @@ impl Processes {
         self.wait_stopped(member, child, signalled)
     }
 
-    /// Stops all running members gracefully. All are signalled first, so that none waits for peers that have
-    /// already exited.
+    /// Stops all running members gracefully. All are signalled first, so that none waits for exited peers.
     ///
     /// # Errors
     /// The first error, as for [`Self::stop`].
@@ -337,7 +335,6 @@ fn terminate(child: &Child) -> anyhow::Result<()> {
     kill_process(pid, Signal::TERM).context("send SIGTERM")
 }
 
-/// Waits until a process exits successfully.
 fn wait_success(child: &mut Child) -> anyhow::Result<()> {
     let deadline = Instant::now() + STOP_TIMEOUT;
     loop {

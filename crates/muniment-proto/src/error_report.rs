@@ -178,8 +178,7 @@ impl ErrorReport {
         Ok(report)
     }
 
-    /// Decodes the status of a write. A transport failure becomes OUTCOME_UNKNOWN, because the write may have
-    /// happened.
+    /// Decodes a write's status. A transport failure becomes OUTCOME_UNKNOWN: the write may have happened.
     ///
     /// # Errors
     /// [`Unreported`] for other bare codes, such as UNIMPLEMENTED, and for reasons of a newer build.

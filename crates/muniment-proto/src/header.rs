@@ -18,8 +18,7 @@ pub struct Header {
     pub node_id: NodeId,
     /// The node's current Raft term.
     pub raft_term: RaftTerm,
-    /// The number of leaves that the node has applied. For a read, it is the tree size that the response
-    /// reflects.
+    /// The number of leaves that the node has applied. For a read, the tree size that the response reflects.
     pub size: TreeSize,
     /// Size of the latest checkpoint that the node knows q bureaus to have cosigned, or 0 if there is none.
     pub cosigned_size: TreeSize,

@@ -81,8 +81,7 @@ pub fn submitter(field: &str, number: u32) -> Result<BureauNumber, FieldError> {
     if number == 0 { Err(FieldError::missing(field)) } else { Ok(BureauNumber(number)) }
 }
 
-/// The leaves `[from, until)` of a tree of `size` leaves. An `until` of 0, or beyond the tree, means the
-/// tree's size.
+/// The leaves `[from, until)` of a tree of `size` leaves. An `until` of 0, or beyond the tree, means `size`.
 ///
 /// # Errors
 /// INVALID_REQUEST if `until` is given and not after `from`.

@@ -1,12 +1,10 @@
-//! Muniment's gRPC services, generated from `proto/`, and the checked conversions between their messages and
-//! `muniment_core`'s types.
+//! Muniment's gRPC services, generated from `proto/`, and checked conversions to and from `muniment_core`.
 //!
 //! Owns: the generated clients and servers, the descriptors for reflection, the conversions, and the mapping
 //! of error reasons to gRPC codes and details.
 //!
-//! Guarantees: converting a received message gives a value within bounds, or an error that names the field.
-//! Each [`muniment_core::Reason`] has one gRPC code. Records and evidence are `muniment_core::v1`'s messages,
-//! not copies.
+//! Guarantees: a received message converts to a value within bounds, or an error naming the field. Each
+//! [`muniment_core::Reason`] has one gRPC code. Records and evidence are `muniment_core::v1`'s own messages.
 //!
 //! Must never: contain business logic, open a connection, or depend on Raft.
 

@@ -1,6 +1,5 @@
 //! The metadata keys of google.rpc.ErrorInfo. A test checks them against `docs/reference/errors.md`.
 
-/// Declares the table of keys.
 macro_rules! keys {
     ($($(#[$doc:meta])* $name:ident $key:literal),+ $(,)?) => {
         $($(#[$doc])* pub const $name: &str = $key;)+

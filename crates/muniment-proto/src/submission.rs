@@ -40,8 +40,7 @@ pub struct Submission {
     pub records: Vec<NewRecord>,
     /// What to wait for.
     pub wait_for: Level,
-    /// The submitter's own admission, of exactly this request id and count. Its signature and root are not
-    /// checked.
+    /// The submitter's own admission, of exactly this request ID and count. Signature and root are unchecked.
     pub admission: Option<Admission>,
 }
 
@@ -278,7 +277,6 @@ mod tests {
             .into()
     }
 
-    /// Reasons and fields of a refusal.
     fn faults<T>(result: Result<T, RequestError>) -> Vec<(Reason, String)> {
         let Err(error) = result else { panic!("it was taken") };
         error.errors().map(|error| (error.reason, error.field.clone())).collect()

@@ -22,8 +22,7 @@ impl From<Verdict> for v1::Verdict {
 impl TryFrom<&v1::Verdict> for Verdict {
     type Error = FieldError;
 
-    /// Uses the bits. A listed flag that is not among them is an error. A flag that the server did not know
-    /// may be missing from the list.
+    /// Uses the bits. A listed flag must be among them, but the list may omit flags unknown to the server.
     fn try_from(verdict: &v1::Verdict) -> Result<Self, FieldError> {
         let bit = |flag: &i32| u32::try_from(*flag).ok()?.checked_sub(1).filter(|bit| *bit < 64);
         let named = |flag: &i32| bit(flag).is_some_and(|bit| verdict.bits & (1 << bit) != 0);

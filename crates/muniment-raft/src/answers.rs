@@ -26,8 +26,7 @@ const PEER_TIMEOUT: Duration = Duration::from_secs(10);
 /// Why a page has too few signatures.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum Unsigned {
-    /// A quorum would sign a page that ends at this leaf. Members whose index lags evaluate less of the
-    /// range.
+    /// A quorum would sign a page ending at this leaf. Members whose index lags evaluate less of the range.
     #[error("a quorum got only as far as leaf {0}")]
     Shorter(LeafIndex),
     /// Too few members signed.

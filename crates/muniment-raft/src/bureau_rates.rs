@@ -130,8 +130,7 @@ impl RateLimiter {
         Self { limits, buckets: BTreeMap::new() }
     }
 
-    /// Charges a submission and counts it as in flight until [`Self::done`]. `now` is a monotonic time from
-    /// any origin.
+    /// Charges a submission and counts it as in flight until [`Self::done`]. `now` is any monotonic time.
     ///
     /// # Errors
     /// [`OverRate`]; nothing was counted.

@@ -8,8 +8,7 @@ use openraft::AsyncRuntime;
 use openraft::async_runtime::Instant as _;
 use openraft_rt_tokio::TokioRuntime;
 
-/// The machine that a node runs on. Production uses tokio and OS threads; the simulation uses virtual time
-/// and tasks.
+/// The machine that a node runs on: tokio and OS threads in production, virtual time and tasks in simulation.
 ///
 /// The same [`crate::Node`] runs on both. It uses a clock, a thread or a runtime only through this trait.
 pub trait Environment: Clone + Send + Sync + 'static {
@@ -19,8 +18,7 @@ pub trait Environment: Clone + Send + Sync + 'static {
     /// The wall clock. It goes into entry headers and cosignatures, never into `apply`.
     fn now(&self) -> UnixMillis;
 
-    /// Starts a worker that may block on disk or computation: an OS thread in production, a task in
-    /// simulation.
+    /// Starts a worker that may block on disk or CPU work: an OS thread in production, a task in simulation.
     ///
     /// A worker awaits nothing but channels, so it needs no reactor.
     fn spawn_worker(&self, name: &'static str, work: impl Future<Output = ()> + Send + 'static);

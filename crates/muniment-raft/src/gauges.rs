@@ -22,7 +22,6 @@ struct Counters {
     since_snapshot_bytes: AtomicU64,
     /// Counts both the starts and the ends of Raft log flushes, so it is odd during a flush.
     flushes: AtomicU64,
-    /// Milliseconds that it took to store the last vote.
     vote_took_ms: AtomicU64,
     /// Whether a snapshot was requested and is not marked in the log yet.
     snapshot_wanted: AtomicBool,

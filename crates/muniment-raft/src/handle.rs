@@ -98,8 +98,7 @@ impl<R: Environment> Handle<R> {
     /// which is an indivisible part of one entry. Returns the outcomes of all their records, in order.
     ///
     /// # Errors
-    /// [`SubmitError`] distinguishes a definite failure from an unknown outcome. It applies to all the
-    /// submissions.
+    /// [`SubmitError`] distinguishes a definite failure from an unknown outcome, for all the submissions.
     pub async fn submit_local_group(
         &self,
         submissions: Vec<Submission>,
@@ -169,8 +168,7 @@ impl<R: Environment> Handle<R> {
         self.core.answering.set_evaluator(evaluator);
     }
 
-    /// Has a quorum sign a page that this node has evaluated. Each other member evaluates the question
-    /// itself.
+    /// Has a quorum sign a page that this node has evaluated. Each other member evaluates the question too.
     ///
     /// # Errors
     /// [`Unsigned`].
@@ -195,8 +193,7 @@ impl<R: Environment> Handle<R> {
         obstacles::node_reports(&self.core)
     }
 
-    /// Why a membership record must not be submitted now, such as a quorum that the change would lose. `None`
-    /// for any other record.
+    /// Why a membership record must not be submitted now, such as losing a quorum. `None` for other records.
     #[must_use]
     pub fn objection(&self, body: &Body) -> Option<String> {
         obstacles::objection(&self.core, body)
@@ -325,14 +322,12 @@ impl<R: Environment> Handle<R> {
         R::Runtime::timeout(waited, wait).await.map_err(late)?
     }
 
-    /// Makes this node report itself as not healthy to the other members, because it is about to stop.
-    /// Nothing else changes.
+    /// Makes this node report itself unhealthy to its peers, as it is about to stop. Nothing else changes.
     pub fn leave(&self) {
         self.core.lifecycle.leave();
     }
 
-    /// Wraps a task that the node depends on. A panic in it fails the node, with the task's name in the
-    /// reason.
+    /// Wraps a task that the node depends on. A panic in it fails the node, and the reason names the task.
     pub fn guard<F>(&self, name: &'static str, task: F) -> impl Future<Output = ()> + Send + use<R, F>
     where
         F: Future<Output = ()> + Send,
@@ -360,8 +355,7 @@ impl<R: Environment> Handle<R> {
         let voted_term = core.tail.vote().map_or(0, |vote| vote.leader_id.term);
         let (alarms, alarms_raised) = core.lifecycle.alarms();
         let disk_available_bytes = core.space.available_bytes();
-        // A leader that gets no responses from a majority learns of no successor, and may have been replaced
-        // long ago.
+        // A leader cut off from a majority learns of no successor, and may have been replaced long ago.
         let lease = 2 * core.timings.election_max;
         let peers = core.membership.peers();
         let lacks_quorum = metrics.state == ServerState::Leader
@@ -447,9 +441,8 @@ impl<R: Environment> Handle<R> {
         }
     }
 
-    /// Requests a certified snapshot from the leader. At its mark in the log all members compute the state
-    /// digest, and a statement that q of them sign becomes a leaf of kind 200. Returns when the leader has
-    /// the request.
+    /// Requests a certified snapshot, and returns when the leader has the request. At its mark in the log all
+    /// members compute the state digest, and a statement that q of them sign becomes a leaf of kind 200.
     ///
     /// # Errors
     /// [`ReadError::NoQuorum`] if no leader responded.

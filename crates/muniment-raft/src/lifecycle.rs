@@ -26,8 +26,7 @@ pub enum NodeState {
     /// Serves reads, but neither votes nor signs, because its data may contradict what others signed.
     Halted(String),
     /// Its disk is older than what it acknowledged, voted or signed. It serves reads, but neither votes nor
-    /// signs until all other members have responded (`docs/internals/recovery.md`, "Rejoining after a
-    /// rollback").
+    /// signs until all peers have responded (`docs/internals/recovery.md`, "Rejoining after a rollback").
     RolledBack(String),
     /// A storage failure, or a panic outside the rules. In production the process exits.
     Failed(String),
@@ -63,7 +62,6 @@ struct Shared {
     unconfirmed: AtomicBool,
     /// The newest evidence files are not yet checked since this start.
     unchecked: AtomicBool,
-    /// The node is about to stop.
     leaving: AtomicBool,
     /// The damage that is not yet repaired.
     damage: Mutex<Vec<Finding>>,
@@ -74,7 +72,6 @@ struct Shared {
 struct Alarms {
     /// The newest [`ALARMS_MAX`], oldest first.
     kept: Vec<Alarm>,
-    /// The number raised since the node started.
     raised: u64,
 }
 
@@ -113,8 +110,7 @@ impl Default for Lifecycle {
 }
 
 impl Lifecycle {
-    /// Runs one of the node's workers or tasks. A panic in it fails the node, since its work would otherwise
-    /// stop unnoticed.
+    /// Runs one of the node's workers or tasks. A panic fails the node, or the work would stop unnoticed.
     pub async fn guard(self, name: &'static str, work: impl Future<Output = ()> + Send) {
         if let Err(panic) = AssertUnwindSafe(work).catch_unwind().await {
             self.fail(format!("{name} panicked: {}", panic_message(&*panic)));
@@ -139,7 +135,6 @@ impl Lifecycle {
         matches!(*self.shared.state.lock(), NodeState::Failed(_) | NodeState::Stopped)
     }
 
-    /// Whether the node may sign what it has recomputed.
     pub(crate) fn may_sign(&self) -> bool {
         matches!(*self.shared.state.lock(), NodeState::Recovering | NodeState::Running)
             && !self.is_unconfirmed()
@@ -213,7 +208,6 @@ impl Lifecycle {
         *self.shared.damage.lock() = findings;
     }
 
-    /// Records that the files are repaired and open.
     pub(crate) fn clear_damage(&self) {
         let was = std::mem::take(&mut *self.shared.damage.lock());
         if was.iter().any(|finding| finding.file == RAFT_DIR) {

@@ -40,13 +40,11 @@ pub(crate) struct Proposal {
 pub(crate) struct Payer {
     pub(crate) bureau: BureauNumber,
     /// Whether another bureau's node sent it. Such parts have separate buckets: any node that has seen an
-    /// admission can resend it while its signature is valid, and would use up the rate of the signer's own
-    /// node.
+    /// admission can resend it while its signature is valid, and would use up the signer's node's rate.
     pub(crate) is_relayed: bool,
 }
 
 pub(crate) enum ApplyCommand<Rt: AsyncRuntime> {
-    /// The next committed entry.
     Entry(CommittedEntry<Rt>),
     /// The next committed entries, which are to be read from the log.
     Backlog(Backlog),
@@ -56,10 +54,8 @@ pub(crate) enum ApplyCommand<Rt: AsyncRuntime> {
     Tick,
     /// Make a recovery point now, with a state dump.
     RecoveryPoint(oneshot::Sender<Result<(), StorageError>>),
-    /// This derived leaf is cosigned. Make a recovery point, and then offer the snapshot that the leaf
-    /// certifies.
+    /// This derived leaf is cosigned. Make a recovery point, then offer the snapshot that it certifies.
     Offer(LeafIndex),
-    /// Install another node's snapshot.
     Install(SnapshotData, oneshot::Sender<Result<(), String>>),
 }
 
@@ -71,7 +67,6 @@ pub(crate) struct CommittedEntry<Rt: AsyncRuntime> {
     pub(crate) responder: Option<ApplyResponder<TypeConfig<Rt>>>,
 }
 
-/// The payload of a committed entry.
 pub(crate) enum Content {
     Blank,
     Membership(RaftMembership),
@@ -82,9 +77,7 @@ pub(crate) enum Content {
     },
 }
 
-/// Where a batch is verified.
 pub(crate) enum Verifying {
-    /// A verify worker has it.
     ByWorker(oneshot::Receiver<VerifiedBatch>),
     /// The apply worker verifies it itself.
     Inline(VerifyContext, Bytes),
@@ -94,7 +87,6 @@ pub(crate) enum Verifying {
 #[derive(Clone)]
 pub(crate) struct Backlog(Arc<Mutex<Option<BacklogExtent>>>);
 
-/// The end and size of a backlog.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct BacklogExtent {
     pub(crate) upto: RaftLogId,
@@ -124,12 +116,10 @@ impl Backlog {
 pub(crate) enum SyncTask {
     /// Flushes what was written, so that dirty pages don't pile up.
     Background(BackgroundSync),
-    /// A derived leaf is in the ledger. The snapshot that it certifies is kept for others, and the log up to
-    /// it may be purged.
+    /// A derived leaf is in the ledger. Its snapshot is kept for others, and the log up to it may be purged.
     Confirm { files: View, leaf: LeafIndex },
     /// Signals when all earlier tasks are done.
     Barrier(oneshot::Sender<()>),
-    /// Makes a recovery point.
     RecoveryPoint {
         job: Box<RecoveryPointJob>,
         /// Notified when it is durable.
@@ -164,8 +154,7 @@ pub(crate) enum SealTask {
     Signatures(SignedBody, Option<oneshot::Sender<SignedBody>>),
     /// Resend the signatures that have not led to a checkpoint yet.
     Tick,
-    /// A peer reported that this node signed this body before it lost its log. The time is in seconds since
-    /// 1970.
+    /// A peer reported that this node signed this body before losing its log. The time is in Unix seconds.
     SignedBefore(CheckpointBody, u64),
     /// The evidence files were reopened. The sender is notified once nothing more is written to the old ones.
     Reopened(Checkpoints, oneshot::Sender<()>),

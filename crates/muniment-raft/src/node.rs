@@ -1,5 +1,4 @@
-//! Starts one member of a ledger. This file is long because it is the one place that connects all parts of a
-//! node.
+//! Starts one member of a ledger. This file is long because it alone connects all parts of a node.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -95,8 +94,7 @@ impl Node {
         Self::start(options).boxed()
     }
 
-    /// The two storages under openraft, on the node's real files, without a Raft: for openraft's own test
-    /// suite.
+    /// The two storages under openraft, on the node's real files, without a Raft: for openraft's test suite.
     ///
     /// # Errors
     /// As [`Node::start`].
@@ -469,8 +467,7 @@ fn raft_config(timings: &Timings, has_peers: bool) -> Result<Config, openraft::C
         install_snapshot_timeout: millis(5 * timings.peer_call),
         max_payload_entries: 64,
         snapshot_policy: SnapshotPolicy::Never,
-        // openraft would purge up to each snapshot. `catch_up/retention.rs` purges instead, up to state
-        // dumps.
+        // openraft would purge up to each snapshot. Instead `catch_up/retention.rs` purges to state dumps.
         max_in_snapshot_log_to_keep: u64::MAX,
         state_machine_channel_size: Some(65_536),
         quorum_loss_probe_interval: Some(2 * millis(timings.election_max)),

@@ -1,5 +1,4 @@
-//! Decides when a node signs, and what. It signs only what it computed from its own state, never what a peer
-//! claims.
+//! Decides when a node signs, and what: only what it computed from its own state, never what a peer claims.
 
 use muniment_core::checkpoint::CheckpointBody;
 use muniment_core::index::root_of_no_runs;
@@ -20,11 +19,9 @@ pub struct CheckpointContext {
     pub members: MemberList,
 }
 
-/// Decides at which sizes checkpoints are made, and forms them. The provided methods are the honest ones, and
-/// tests override them.
+/// Chooses checkpoint sizes and forms checkpoints. The provided methods are honest, and tests override them.
 pub trait Notary: Send + Sync + 'static {
-    /// Whether the members sign at the size reached by the entry just applied. `marked` is whether it has a
-    /// seal mark.
+    /// Whether the members sign at the size after the entry just applied, which has a seal mark if `marked`.
     fn seals(&self, marked: bool, _size: TreeSize) -> bool {
         marked
     }

@@ -24,8 +24,7 @@ pub struct Options<R> {
     pub disk: Arc<dyn Disk>,
     /// The node's own directory, `<data>`. Its identity file names the node.
     pub data_dir: PathBuf,
-    /// A roster that has this node: for a founder, the founding file will do. The node adds what it has
-    /// stored.
+    /// A roster that has this node, such as a founder's founding file. The node adds what it has stored.
     pub roster: Roster,
     /// This node.
     pub node_id: NodeId,
@@ -35,8 +34,7 @@ pub struct Options<R> {
     pub keys: NodeKeys,
     /// Its side of the network.
     pub transport: Arc<dyn Transport>,
-    /// Forms checkpoints from the node's state. It is [`crate::OwnState`], except in tests of a dishonest
-    /// node.
+    /// Forms checkpoints from the node's state: [`crate::OwnState`], except in tests of a dishonest node.
     pub notary: Arc<dyn Notary>,
     /// Rules that replace this build's own, for tests of rules that fail.
     pub rules: Option<Arc<dyn Rules>>,
@@ -143,8 +141,7 @@ pub struct Limits {
     pub derived_bytes: u64,
     /// Bytes of Raft log kept even though the newest state dump and snapshot cover them.
     pub log_keep_bytes: u64,
-    /// The least bytes of log that a leader keeps while a member is away that would catch up faster by
-    /// snapshot.
+    /// The least bytes of log that a leader keeps while an absent member would catch up faster by snapshot.
     pub short_log_bytes: u64,
     /// The most bytes of Raft log kept for a member that is fetching the snapshot before them.
     pub log_keep_for_peer_bytes: u64,

@@ -25,9 +25,7 @@ pub(crate) struct Queues<R: Environment> {
     pub(crate) divergences: Queue<Divergence>,
     /// To every other member.
     pub(crate) gossip: Queue<SignedBody>,
-    /// To the admitter.
     pub(crate) submissions: Queue<Waiting>,
-    /// To the proposer.
     pub(crate) proposals: Queue<Proposal>,
     /// States whose digest is to be computed, from the apply worker to the derive worker.
     pub(crate) views: Queue<StateView>,

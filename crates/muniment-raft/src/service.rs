@@ -41,8 +41,7 @@ pub(crate) struct Service<R: Environment> {
 }
 
 impl<R: Environment> Service<R> {
-    /// Responds to one message. One that cannot be decoded, or that this node must not handle, gets no
-    /// response.
+    /// Responds to one message, unless it cannot be decoded or this node must not handle it.
     async fn dispatch(core: Arc<Core<R>>, from: NodeId, message: Bytes) -> Option<Bytes> {
         let mut reader = Reader::new(&message);
         let kind = Kind::read(&mut reader);
@@ -178,10 +177,9 @@ impl<R: Environment> Service<R> {
         }))
     }
 
-    /// Handles a request to install a snapshot, which the leader sends when its log no longer reaches back to
-    /// this node's. The node fetches the snapshot and then installs it. Until then it does not respond, and
-    /// the leader retries. Nor does it respond while its own files are being repaired, because the fetched
-    /// bytes are appended to those.
+    /// Handles a request to install a snapshot, sent when the leader's log no longer reaches back to this
+    /// node's. The node responds only once it has fetched and installed it, and the leader retries. Nor does
+    /// it respond while its own files are being repaired, because the fetched bytes are appended to those.
     async fn snapshot(
         core: &Arc<Core<R>>,
         from: NodeId,
@@ -189,8 +187,7 @@ impl<R: Environment> Service<R> {
     ) -> Result<Option<Bytes>, CodecError> {
         let (vote, log_id) = raft::read_snapshot_request(reader)?;
         reader.end()?;
-        // The leader pauses before it retries. So hold its request while a fetch is under way, and install as
-        // soon as that ends.
+        // The leader pauses between retries, so hold its request during a fetch and install right after.
         R::Runtime::timeout(4 * core.timings.peer_call, core.snapshots.catch_up.fetched()).await.ok();
         // openraft trusts any sender of a snapshot, so accept only the leader that the vote names.
         let is_leader = vote.committed
@@ -228,16 +225,14 @@ impl<R: Environment> Service<R> {
         Ok(response.map(|response| codec::encode_vote(&response.vote).into()))
     }
 
-    /// Offers this node's newest snapshot to a member that has fewer leaves and needs one at a given entry or
-    /// later.
+    /// Offers the newest snapshot to a member that has fewer leaves and needs one at a given entry or later.
     fn offer(core: &Core<R>, from: NodeId, reader: &mut Reader<'_>) -> Result<Option<Bytes>, CodecError> {
         let (held, from_entry) = (TreeSize(reader.u64()?), LogIndex(reader.u64()?));
         reader.end()?;
         Ok(snapshot_server::offer(core, from, held, from_entry))
     }
 
-    /// Receives a peer's signed state digest. The response is this node's own for that snapshot, if it has
-    /// one.
+    /// Receives a peer's signed state digest, and responds with this node's own for that snapshot, if any.
     async fn state_digest(core: &Core<R>, reader: &mut Reader<'_>) -> Result<Option<Bytes>, CodecError> {
         let Ok(statement) = SnapshotStatement::read(reader) else {
             return Err(CodecError::Unknown { what: "signed state digest of length", found: 0 });
@@ -279,9 +274,8 @@ impl<R: Environment> PeerService for Service<R> {
     fn respond_stream(&self, from: NodeId, requests: BoxStream<'static, Bytes>) -> BoxStream<'static, Bytes> {
         let core = Arc::clone(&self.core);
         let node = Arc::clone(&core);
-        // A refused request ends the stream, and the leader opens another and resends it. After a partly
-        // accepted request the stream ends at once, because the leader may have nothing else to send for
-        // hours.
+        // A refused request ends the stream, and the leader resends it on another. A partly accepted request
+        // ends the stream at once, because the leader may have nothing else to send for hours.
         let decoded = futures::stream::unfold(Some((requests, node)), move |open| async move {
             let (mut requests, node) = open?;
             let message = requests.next().await?;

@@ -48,11 +48,8 @@ impl Candidates {
     }
 }
 
-/// Decodes a submitted record, and checks that the caller may submit it.
-///
-/// # Errors
-/// If the record is invalid. NOT_PERMITTED for another bureau's record, or if a service submits a record that
-/// needs an administrator.
+/// Decodes and validates a submitted record. Fails with NOT_PERMITTED for another bureau's record, or if a
+/// service submits one that needs an administrator.
 pub(crate) fn decode_into(
     record: &mut records::Record,
     service: &Service,
@@ -91,11 +88,8 @@ fn is_for_administrators(kind: Kind) -> bool {
         || matches!(kind, Kind::CertificateBound | Kind::CertificateRevoked)
 }
 
-/// Checks every record of a request, and returns whether any has no stream. `path` names a record by its
-/// position.
-///
-/// # Errors
-/// Lists every malformed record by its path.
+/// Checks every record of a request, and returns whether any has no stream. The error lists every malformed
+/// record by the name that `path` gives its position.
 pub(crate) fn decode_all<'a>(
     service: &Service,
     caller: &Caller,
@@ -112,14 +106,12 @@ pub(crate) fn decode_all<'a>(
     RequestError::of(errors).map_or(Ok(lacks_stream), Err)
 }
 
-/// The later of this node's clock and the ledger's time, so that a slow clock on this node causes no
-/// refusals.
+/// The later of this node's clock and the ledger's time, so that a slow local clock causes no refusals.
 fn ledger_time(service: &Service) -> UnixMillis {
     service.node.view().map_or(Service::now(), |view| view.state.head().accepted_at.max(Service::now()))
 }
 
-/// Refuses a request ID from the future early, as apply would refuse it later. Records of a stream are
-/// exempt.
+/// Refuses a request ID from the future early, as apply would later. Records of a stream are exempt.
 pub(crate) fn check_clock(service: &Service, id: RequestId) -> ApiResult<()> {
     let ledger_time = ledger_time(service);
     if id.time().0 > ledger_time.0.saturating_add(REQUEST_ID_WINDOW_MS) {
@@ -135,11 +127,8 @@ pub(crate) fn may_expire(service: &Service, id: RequestId) -> bool {
     id.time().0.saturating_add(REQUEST_ID_WINDOW_MS / 2) < ledger_time(service).0
 }
 
-/// Decides who signs the admission: this node for its own bureau's clients, otherwise the client. The records
-/// have already been decoded.
-///
-/// # Errors
-/// ATTRIBUTION_REQUIRED, BAD_SIGNATURE.
+/// Decides who signs the admission of decoded records: this node for its own bureau's clients, otherwise the
+/// client. Fails with ATTRIBUTION_REQUIRED or BAD_SIGNATURE.
 pub(crate) fn admit(service: &Service, caller: &Caller, candidates: Candidates) -> ApiResult<Admitted> {
     let wait = match candidates.wait_for {
         Level::Committed => Wait::Committed,
@@ -197,13 +186,9 @@ fn check_signature(
     }
 }
 
-/// Submits admitted records to the node and waits for the outcome until `deadline`.
+/// Submits admitted records to the node. Fails with OUTCOME_UNKNOWN if there is no outcome by `deadline`.
 ///
-/// The submission runs in its own task, so it continues if the caller disconnects, and it counts as in flight
-/// until it finishes.
-///
-/// # Errors
-/// The node's error, or OUTCOME_UNKNOWN if the deadline passes first.
+/// The submission has its own task, so it outlives a disconnected caller and is in flight until it finishes.
 pub(crate) async fn deliver(
     service: &Arc<Service>,
     caller: &Caller,

@@ -13,7 +13,6 @@ use crate::members;
 use crate::refused::ApiResult;
 use crate::service::Service;
 
-/// Implements the operators' service for one node.
 pub(crate) struct ClusterApi(pub(crate) Arc<Service>);
 
 #[tonic::async_trait]
@@ -22,8 +21,7 @@ impl ClusterService for ClusterApi {
         call_of(&request)?;
         let node = self.0.node.member()?;
         let (status, introduced) = if request.get_ref().ask_members {
-            // Use a separate task: the check's file reads continue if the caller disconnects, so its lock
-            // must stay held too.
+            // Use a separate task: the check's file reads outlive a disconnected caller, so its lock must.
             let service = Arc::clone(&self.0);
             let check = tokio::spawn(async move { service.restart.check().await });
             let (status, check) = tokio::join!(node.status_now(), check);

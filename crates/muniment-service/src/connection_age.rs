@@ -1,7 +1,6 @@
 //! Staggers the maximum age of connections, so that those opened together do not close together (gRFC A9).
 //!
-//! tonic has one maximum age for all connections of a server. So several servers with different ages take the
-//! connections in turn.
+//! tonic has one maximum age per server, so several servers with different ages take the connections in turn.
 
 use std::time::Duration;
 
@@ -9,7 +8,6 @@ use futures::channel::mpsc;
 use futures::future::join_all;
 use futures::{SinkExt as _, Stream, StreamExt as _};
 
-/// The number of distinct maximum ages.
 const AGE_COUNT: u32 = 8;
 
 /// The greatest age at which a connection is asked to close: a fifth above `min_age`.
@@ -17,8 +15,7 @@ pub(crate) fn max_age(min_age: Duration) -> Duration {
     min_age.saturating_add(min_age / 5)
 }
 
-/// Distributes connections round-robin until all servers have stopped. `serve` creates the server for each
-/// age.
+/// Distributes connections round-robin until all servers have stopped. `serve` creates one server per age.
 pub(crate) async fn distribute<C, F: Future<Output = ()>>(
     incoming: impl Stream<Item = C> + Unpin,
     min_age: Duration,

@@ -11,8 +11,7 @@ const HEADER: &str = "grpc-timeout";
 /// The time by which a call must have its response.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Deadline {
-    /// 90 % of the way to the deadline. The node responds with what it has by then, so that the response
-    /// arrives in time.
+    /// 90 % of the way to the deadline, when the node sends what it has so that it arrives in time.
     pub(crate) soft: Instant,
 }
 
@@ -44,7 +43,6 @@ impl Deadline {
         Self { soft: self.soft.min(Instant::now() + time) }
     }
 
-    /// The time that is left.
     pub(crate) fn left(&self) -> Duration {
         self.soft.saturating_duration_since(Instant::now())
     }

@@ -13,7 +13,6 @@ use crate::ledger_service::{call_of, result};
 use crate::refused::{ApiResult, Refused};
 use crate::service::Service;
 
-/// The feed of one member.
 pub(crate) struct FeedApi(pub(crate) Arc<Service>);
 
 #[tonic::async_trait]

@@ -22,14 +22,12 @@ use crate::permissions;
 use crate::refused::{ApiResult, Refused};
 use crate::request_validator::Call;
 
-/// The header that names the caller as `BUREAU/ROLE/NAME`. A member trusts it only from its own bureau's
-/// replicas.
+/// Names the caller as `BUREAU/ROLE/NAME`. A member trusts it only from its own bureau's replicas.
 const HEADER: &str = "muniment-forwarded-for";
 
 /// The caller in whose name a replica has forwarded a request, if it has.
 ///
-/// It has a service's rights at most. Every replica has the key that opened the connection, and could name
-/// anyone.
+/// It has a service's rights at most: every replica has the connection's key, and could name anyone.
 pub(crate) fn original_caller(request: &Request) -> Option<Caller> {
     let header = request.headers().get(HEADER).filter(|_| permissions::is_forwarded(request.uri().path()))?;
     let mut parts = header.to_str().ok()?.splitn(3, '/');

@@ -1,5 +1,4 @@
-//! The internal port, for the node's host: probes, metrics and health. It has no TLS and must not be
-//! reachable from outside.
+//! The internal port: probes, metrics and health. It has no TLS, so only the node's host may reach it.
 
 use std::sync::Arc;
 
@@ -19,7 +18,6 @@ use crate::status_cache::StatusSample;
 /// The content type of `/metrics` (OpenMetrics 1.0.0).
 const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
-/// The state that the internal port's handlers read.
 #[derive(Clone)]
 pub(crate) struct Internal {
     pub(crate) service: Arc<Service>,

@@ -17,7 +17,6 @@ use crate::request_validator::Call;
 use crate::service::Service;
 use crate::{encode_record, members, submit, submit_stream};
 
-/// Implements the public service for one node.
 pub(crate) struct LedgerApi(pub(crate) Arc<Service>);
 
 /// The caller and deadline that request validation attached to the request.
@@ -26,7 +25,6 @@ pub(crate) fn call_of<T>(request: &Request<T>) -> Result<Call, Status> {
     call.ok_or_else(|| Refused::internal("the call was not validated").into())
 }
 
-/// What a gRPC method returns.
 pub(crate) type GrpcResult<T> = Result<Response<T>, Status>;
 
 pub(crate) fn result<T>(result: ApiResult<T>) -> GrpcResult<T> {

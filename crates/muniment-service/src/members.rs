@@ -44,8 +44,7 @@ pub(crate) async fn get_members(
     })
 }
 
-/// Lists the nodes as this one sees them. It needs no quorum, because operators call it when something is
-/// wrong.
+/// Lists the nodes as this one sees them. It needs no quorum, because operators call it during failures.
 pub(crate) fn list_members(service: &Service) -> ApiResult<admin::ListMembersResponse> {
     let (view, reports, roster) =
         (service.node.view()?, service.node.member()?.node_reports(), service.node.roster());
@@ -98,7 +97,6 @@ pub(crate) async fn draft_invitation(
     })
 }
 
-/// A node with the addresses that are in use.
 pub(crate) fn member(service: &Service, node: &NodeEntry) -> admin::Member {
     let (peer_address, client_address) = match service.restart.introductions.peer(node.node_id) {
         Some(peer) => (peer.address, peer.client_address),

@@ -1,5 +1,4 @@
-//! The service's metrics. They are named `muniment_*` or `grpc_server_*`, use base units and have bounded
-//! labels.
+//! The service's metrics, named `muniment_*` or `grpc_server_*`, with base units and bounded labels.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -64,7 +63,6 @@ pub(crate) struct Metrics {
     rate_limited: Family<BureauLabel, Counter>,
     connections_closed: Family<ReasonLabel, Counter>,
     peer_connections_closed: Family<ReasonLabel, Counter>,
-    /// The time to build and verify a receipt.
     receipt_making: Histogram,
     /// Requests for a tree size or leaf beyond the ledger's end.
     pub(crate) resume_points_beyond: Counter,
@@ -306,7 +304,6 @@ impl Metrics {
         self.log_lines_dropped.inner().fetch_max(count, std::sync::atomic::Ordering::Relaxed);
     }
 
-    /// Records the time taken to build a receipt.
     pub(crate) fn observe_receipt(&self, took: Duration) {
         self.receipt_making.observe(took.as_secs_f64());
     }
@@ -326,7 +323,6 @@ impl Metrics {
         self.backed_up.set(i64::try_from(backed_up_s).unwrap_or(i64::MAX));
     }
 
-    /// Counts a refusal by rate limit.
     pub(crate) fn rate_limited(&self, bureau: BureauNumber) {
         self.rate_limited.get_or_create(&BureauLabel { bureau: bureau.0 }).inc();
     }
@@ -347,8 +343,7 @@ impl Metrics {
         set(&self.recovery_point_size, status.recovery_point_size.0);
         set(&self.raft_term, status.raft_term.0);
         set(&self.leads, u64::from(status.role == muniment_raft::Role::Leader));
-        // `lag_entries` misses entries that have not arrived, because the node does not know that they are
-        // committed.
+        // `lag_entries` misses entries that have not arrived: the node does not know they are committed.
         set(&self.lag_entries, lag_entries(status).max(status.missing_leaves.unwrap_or_default()));
         set(&self.alarms, status.alarms_raised);
         set(&self.damaged_places, status.damaged.len() as u64);

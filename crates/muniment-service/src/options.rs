@@ -13,7 +13,7 @@ use crate::node::Node;
 
 /// Everything needed to start a node's server.
 pub struct ServerOptions {
-    /// The node. It may still be recovering: until it runs, calls fail with HALTED.
+    /// The node. It may still be recovering: until it runs, reads fail with HALTED.
     pub node: Node,
     /// The directory of the secondary index, `<data>/lookup`. It is rebuilt whenever it may be damaged. With
     /// `None`, reads by digest and by submission fail with UNAVAILABLE.
@@ -67,19 +67,16 @@ pub struct ServerTls {
     pub accept: AcceptOptions,
 }
 
-/// The limits of one server. Limits on records and batches are fixed by the rules version and cannot be
-/// configured.
+/// The limits of one server. Those on records and batches are fixed by the rules version.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServiceLimits {
-    /// The rates at which each bureau may write through this node. The leader checks again, with
-    /// `muniment_raft::Limits`.
+    /// Each bureau's write rates through this node. The leader checks again, with `muniment_raft::Limits`.
     pub rates: RateLimits,
     /// Concurrent watches per bureau, at least 1. Further ones get RATE_LIMITED.
     pub watches_per_bureau_max: usize,
     /// Concurrent submit streams per bureau, at least 1. Further ones get RATE_LIMITED.
     pub submit_streams_per_bureau_max: usize,
-    /// Bytes of unacknowledged records in all submit streams together. At the limit, the node stops reading
-    /// from them.
+    /// Bytes of unacknowledged records across all submit streams. At the limit, the node stops reading them.
     pub submit_streams_bytes_max: usize,
     /// Reads per second per bureau, at least 1. Further ones get RATE_LIMITED.
     pub reads_per_second: u64,
@@ -89,13 +86,11 @@ pub struct ServiceLimits {
     /// calls. Clients queue further calls.
     pub streams_per_connection: u32,
     /// The age at which a connection is asked to close, so that clients spread over the members again. After
-    /// the GOAWAY, running calls finish and new ones use another connection. Each connection gets up to a
-    /// fifth more.
+    /// the GOAWAY, running calls finish and new ones use another connection. Each gets up to a fifth more.
     pub connection_age: Duration,
     /// The minimum time for which calls may continue after the GOAWAY. Calls still running then are cut off.
     pub connection_grace: Duration,
-    /// The interval between keepalive pings. A connection is closed if a ping gets no response within
-    /// [`Self::keepalive_timeout`].
+    /// The interval between pings. No response within [`Self::keepalive_timeout`] closes the connection.
     pub keepalive: Duration,
     /// How long a keepalive ping waits for its response.
     pub keepalive_timeout: Duration,

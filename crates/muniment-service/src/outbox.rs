@@ -15,12 +15,10 @@ pub(crate) struct Outbox<T> {
     end: oneshot::Sender<Status>,
 }
 
-/// The outcome of sending a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum SendOutcome {
     /// There was room for it.
     Queued,
-    /// The reader has disconnected.
     Closed,
     /// The reader did not make room in time.
     TooSlow,

@@ -1,17 +1,14 @@
 //! The access table, with one row per method. Every other path is refused.
 //!
-//! It is checked at ingress, so that calls fail early. Apply decides whether a record may be appended, from
-//! the log alone.
+//! It is checked at ingress, so that calls fail early. Apply decides from the log alone what may be appended.
 
 use muniment_peer::tls::Role;
 
-/// Who may call a method.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Access {
     /// Everybody who reaches the port, with or without a certificate.
     Anybody,
-    /// Services and administrators of any bureau of the ledger. Write and read rights are then checked for
-    /// each record.
+    /// Services and administrators of any bureau of the ledger. Rights are then checked for each record.
     Clients,
     /// Administrators of any bureau of the ledger.
     Admins,
@@ -84,7 +81,6 @@ pub(crate) fn is_forwarded(path: &str) -> bool {
         || access_of(path) == Some(Access::Admins)
 }
 
-/// The paths of all methods.
 pub(crate) fn methods() -> impl Iterator<Item = &'static str> {
     TABLE.iter().map(|(method, _)| *method)
 }

@@ -16,9 +16,7 @@ use crate::refused::{ApiResult, Refused};
 
 /// The retry delay for a stream that finds no free slot. It is fixed, because open streams may never end.
 const SLOT_RETRY_AFTER: Duration = Duration::from_secs(1);
-/// How long a rate limit refusal is delayed.
 const REFUSAL_DELAY: Duration = Duration::from_millis(500);
-/// The shortest retry delay that a client is given.
 const RETRY_MIN: Duration = Duration::from_millis(1);
 
 /// The token buckets that are checked at ingress. Cheap to clone.
@@ -47,10 +45,7 @@ impl IngressRates {
         Self { started: Instant::now(), limiter: Arc::new(Mutex::new(RateLimiter::new(limits))) }
     }
 
-    /// Charges a submission to its bureau's rate and counts it as in flight.
-    ///
-    /// # Errors
-    /// RATE_LIMITED, with QuotaFailure and RetryInfo.
+    /// Charges a submission to its bureau's rate and counts it as in flight, or fails with RATE_LIMITED.
     pub(crate) fn admit(
         &self,
         bureau: BureauNumber,
@@ -63,18 +58,12 @@ impl IngressRates {
     }
 
     /// Charges a stream's records to their bureau's rate. [`Self::enter`] counts them as in flight.
-    ///
-    /// # Errors
-    /// As [`Self::admit`].
     pub(crate) fn charge(&self, bureau: BureauNumber, records: usize, bytes: usize) -> ApiResult<()> {
         let charged = self.lock().pay(bureau, records, bytes, self.started.elapsed());
         charged.map_err(|over| limited(over, "this node"))
     }
 
-    /// Counts a stream's records, already charged, as one submission in flight.
-    ///
-    /// # Errors
-    /// As [`Self::admit`].
+    /// Counts a stream's records, already charged, as one submission in flight, or fails with RATE_LIMITED.
     pub(crate) fn enter(&self, bureau: BureauNumber) -> ApiResult<InFlight> {
         let entered = self.lock().enter(bureau, self.started.elapsed());
         entered.map_err(|over| limited(over, "this node"))?;
@@ -108,10 +97,7 @@ impl StreamSlots {
         Self { kind, max, running: Arc::default() }
     }
 
-    /// Takes a slot for one more stream of a bureau.
-    ///
-    /// # Errors
-    /// RATE_LIMITED, with QuotaFailure and RetryInfo.
+    /// Takes a slot for one more stream of a bureau, or fails with RATE_LIMITED.
     pub(crate) fn acquire(&self, bureau: BureauNumber) -> Result<StreamSlot, Refused> {
         let Self { kind, max, .. } = *self;
         let mut running = self.lock();
@@ -155,10 +141,7 @@ impl ReadRates {
         Self(IngressRates::new(limits), per_second)
     }
 
-    /// Charges one read to a bureau's rate.
-    ///
-    /// # Errors
-    /// RATE_LIMITED, with QuotaFailure and RetryInfo.
+    /// Charges one read to a bureau's rate, or fails with RATE_LIMITED.
     pub(crate) fn charge(&self, bureau: BureauNumber) -> ApiResult<()> {
         let Self(rates, per_second) = self;
         let charged = rates.lock().pay(bureau, 1, 0, rates.started.elapsed());

@@ -7,7 +7,6 @@ use muniment_copies::Following;
 use muniment_peer::tls::Credentials;
 use muniment_raft::{CatchUpProgress, NodeState, Status, off_by};
 
-/// The result of one check.
 pub(crate) struct Check {
     /// The name that the probe prints.
     pub(crate) name: &'static str,
@@ -23,8 +22,7 @@ impl Check {
     }
 }
 
-/// Checks that the process and its disk work. It ignores the quorum: otherwise losing a majority would
-/// restart the remaining members.
+/// Checks that the process and its disk work. It ignores the quorum, whose loss would restart the survivors.
 pub(crate) fn liveness(state: &NodeState) -> Check {
     let fault = match state {
         NodeState::Failed(reason) => Some(reason.clone()),

@@ -10,15 +10,12 @@ use muniment_store::StorageError;
 
 use crate::rate_limit::limited;
 
-/// An error that is returned to the caller.
 #[derive(Clone, Debug)]
 pub(crate) struct Refused(Box<ErrorReport>);
 
-/// The result of an API method.
 pub(crate) type ApiResult<T> = Result<T, Refused>;
 
 impl Refused {
-    /// A refusal without further details.
     pub(crate) fn new(reason: Reason, message: impl Into<String>) -> Self {
         ErrorReport::new(reason, message).into()
     }

@@ -1,5 +1,4 @@
-//! Validates every call on the public port: checks access, sets the deadline, limits reads and records
-//! metrics.
+//! Validates every public call: checks access, sets the deadline, limits reads and records metrics.
 //!
 //! Errors that tonic raises itself, such as for an oversized or undecodable message, also pass through here
 //! and are converted to the documented errors.
@@ -43,7 +42,6 @@ pub(crate) struct Call {
     pub(crate) deadline: Deadline,
 }
 
-/// The state of the request validation middleware.
 #[derive(Clone)]
 pub(crate) struct RequestValidator {
     pub(crate) limits: ServiceLimits,
@@ -140,8 +138,7 @@ pub(crate) async fn middleware(
     response
 }
 
-/// The status code in the response headers. A response with a body has its code in the trailers, which are
-/// not awaited.
+/// The status code in the response headers. With a body, the code is in the trailers, which are not awaited.
 fn code_of(headers: &HeaderMap) -> Code {
     headers.get(Status::GRPC_STATUS).map_or(Code::Ok, |code| Code::from_bytes(code.as_bytes()))
 }

@@ -39,7 +39,6 @@ use crate::restart_check::RestartCheck;
 use crate::service::{Service, ServiceParts};
 use crate::status_cache::{StatusCache, follow_checkpoints};
 
-/// Bytes of a call's headers, at most.
 const HEADER_LIST_BYTES_MAX: u32 = 16 * 1024;
 /// The most calls that a client may reset before they are accepted. More close its connection
 /// (CVE-2023-44487, rapid reset).
@@ -179,8 +178,7 @@ impl Server {
 }
 
 impl RunningServer {
-    /// Announces that this node is about to stop. It reports not ready and NOT_SERVING, but still serves
-    /// calls.
+    /// Announces that this node is about to stop. It reports not ready and NOT_SERVING, but still serves.
     pub fn drain(&self) {
         self.draining.send_replace(true);
     }
@@ -207,8 +205,7 @@ impl RunningServer {
     }
 }
 
-/// Starts a task that runs as long as the server. A panic in it fails the node, with the task's name in the
-/// reason.
+/// Starts a task that runs as long as the server. A panic in it fails the node and names the task.
 fn spawn(node: &Node, name: &'static str, task: impl Future<Output = ()> + Send + 'static) -> JoinHandle<()> {
     tokio::spawn(node.guard(name, task))
 }
@@ -278,8 +275,7 @@ fn transport(limits: &ServiceLimits) -> tonic::transport::Server {
         .http2_max_local_error_reset_streams(Some(STREAM_ERRORS_MAX))
         .http2_keepalive_interval(Some(limits.keepalive))
         .http2_keepalive_timeout(Some(limits.keepalive_timeout))
-        // Set no grace period here: with one, tonic sends no GOAWAY and cuts off running calls. The accept
-        // loop enforces the grace period.
+        // The accept loop enforces the grace period. Given one, tonic sends no GOAWAY and cuts off calls.
         .max_connection_age(limits.connection_age)
         .timeout(limits.call)
 }
@@ -302,7 +298,6 @@ async fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartE
     Ok((listener, address))
 }
 
-/// Completes when a stop is requested.
 async fn stop_requested(mut stopping: watch::Receiver<bool>) {
     // A dropped sender means that the server is gone.
     drop(stopping.wait_for(|stopping| *stopping).await);

@@ -23,7 +23,6 @@ use crate::refused::{ApiResult, Refused};
 use crate::restart_check::RestartCheck;
 use crate::status_cache::{CosignedView, StatusCache};
 
-/// The state shared by a server's methods.
 pub(crate) struct Service {
     pub(crate) node: Node,
     /// A member's feed for its replicas and backups.
@@ -108,7 +107,6 @@ impl Service {
         self.founding.suite
     }
 
-    /// This machine's clock.
     pub(crate) fn now() -> UnixMillis {
         SystemEnvironment.now()
     }
@@ -132,8 +130,7 @@ impl Service {
         .into()
     }
 
-    /// The header of a response that reflects no particular tree. It has the node's current size, or 0 during
-    /// recovery.
+    /// The header of a response that reflects no particular tree: the node's current size, or 0 in recovery.
     pub(crate) fn header(&self) -> v1::ResponseHeader {
         self.header_at(self.node.view().map_or(TreeSize(0), |view| view.size))
     }
@@ -181,8 +178,7 @@ impl Service {
         Ok(view)
     }
 
-    /// Waits for a checkpoint of `size` leaves that q bureaus cosigned, until `deadline`; false if there is
-    /// none by then.
+    /// Waits for a checkpoint of `size` leaves that q bureaus cosigned; false if there is none by `deadline`.
     pub(crate) async fn wait_cosigned(&self, size: TreeSize, deadline: Deadline) -> bool {
         loop {
             if self.node.cosigned().is_some_and(|checkpoint| checkpoint.body.size >= size) {
@@ -210,7 +206,6 @@ impl Service {
         Refused::new(Reason::ResumePointUnavailable, message).with(metadata::TREE_SIZE, size)
     }
 
-    /// Whether the server is stopping.
     pub(crate) fn is_stopping(&self) -> bool {
         *self.stopping.borrow()
     }

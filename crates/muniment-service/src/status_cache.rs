@@ -12,7 +12,6 @@ use tokio::sync::watch;
 
 use crate::node::Node;
 
-/// The interval between polls of the node's status.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The pause after publishing a checkpoint, so that a burst does not wake every watcher for each one.
 const CHECKPOINT_PAUSE: Duration = Duration::from_millis(5);
@@ -26,7 +25,6 @@ pub(crate) struct StatusCache {
     newest: Arc<Mutex<StatusSample>>,
 }
 
-/// The result of one poll of the node.
 #[derive(Clone)]
 pub(crate) struct StatusSample {
     pub(crate) status: Arc<Status>,
@@ -50,7 +48,6 @@ impl StatusSample {
 }
 
 impl StatusCache {
-    /// Creates the cache with a first sample.
     pub(crate) fn of(node: &Node) -> Self {
         let status = Arc::new(node.status());
         let leaderless_since = status.leader.is_none().then(Instant::now);
@@ -104,8 +101,7 @@ pub(crate) struct CosignedView {
     pub(crate) view: Arc<LedgerView>,
 }
 
-/// Publishes each newer cosigned checkpoint with a view that covers it. Runs until the node stops or `stop`
-/// is set.
+/// Publishes each newer cosigned checkpoint with a covering view, until the node stops or `stop` is set.
 pub(crate) async fn follow_checkpoints(
     node: Node,
     sender: watch::Sender<Option<CosignedView>>,

@@ -22,7 +22,6 @@ use crate::refused::{ApiResult, Refused};
 use crate::request_validator::Call;
 use crate::service::Service;
 
-/// Appends one record.
 #[instrument(name = "record.submit", skip_all, fields(bureau = call.caller.bureau.0, leaf))]
 pub(crate) async fn submit(
     service: &Arc<Service>,
@@ -47,8 +46,7 @@ pub(crate) async fn submit(
                 submitted.level = Level::Cosigned;
                 submitted.receipt = proven.text.into();
             }
-            // The record is written, and an error would hide that. The acknowledgement reports the level that
-            // was reached.
+            // An error would hide that the record is written. The acknowledgement reports the level reached.
             Err(error) => {
                 tracing::error!(leaf = leaf.0, %error, "cannot build the receipt of a record that was just written")
             }
@@ -175,10 +173,8 @@ const fn needed(outcome: &Outcome, size: TreeSize) -> TreeSize {
     }
 }
 
-/// The acknowledgement of one record.
-///
-/// # Errors
-/// Why the record is not in the ledger, or REQUEST_ID_REUSED if it was appended with that flag.
+/// The acknowledgement of one record. Fails if the record is not in the ledger, or with REQUEST_ID_REUSED if
+/// it was appended with that flag.
 async fn submitted(
     service: &Arc<Service>,
     outcome: &Outcome,

@@ -37,7 +37,6 @@ use crate::refused::{ApiResult, Refused};
 use crate::request_validator::Call;
 use crate::service::Service;
 
-/// The most unacknowledged records per call.
 const UNACKED_RECORDS_MAX: usize = 4_096;
 /// The most unacknowledged bytes of records per call.
 const UNACKED_BYTES_MAX: usize = 4 * BATCH_BYTES_MAX;
@@ -59,15 +58,12 @@ enum Step {
     Items(Vec<Item>),
     /// Items that their submitter signed. They form one part of an entry.
     Signed(Vec<Item>, Admission),
-    /// The call ends here.
     End(Refused),
 }
 
 /// A message from the writer to the responder.
 enum Written {
-    /// A group with its outcome.
     Group { items: Vec<Item>, outcome: SubmissionOutcome },
-    /// The call ends here.
     End(Refused),
 }
 
@@ -136,10 +132,7 @@ fn at(position: u64, refused: impl Into<Refused>) -> Refused {
     refused.into().with(metadata::POSITION, position)
 }
 
-/// Starts a call.
-///
-/// # Errors
-/// RATE_LIMITED if the bureau has too many open streams.
+/// Starts a call. Fails with RATE_LIMITED if the bureau has too many open streams.
 pub(crate) fn submit_stream(
     service: &Arc<Service>,
     call: Call,

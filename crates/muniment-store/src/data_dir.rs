@@ -260,9 +260,8 @@ pub(crate) fn lock_data_dir(disk: &dyn Disk, data_dir: &Path) -> Result<Box<dyn 
     }
 }
 
-/// Replaces `CURRENT` with the certified snapshot if it is missing or older. It is older only if someone
-/// restored an old file, and the evidence files would then be truncated to it. The Raft log reaches back to
-/// the snapshot.
+/// Replaces a missing or older `CURRENT` with the certified snapshot, to which the Raft log reaches back. It
+/// is older only if someone restored an old file, and the evidence files would then be truncated to it.
 fn replace_stale_current(disk: &dyn Disk, ledger_dir: &Path) -> Result<Option<String>, StorageError> {
     let (current, Some(snapshot)) =
         (load_valid(disk, ledger_dir, CURRENT_FILE)?, load_valid(disk, ledger_dir, DERIVED_FILE)?)

@@ -16,8 +16,7 @@ pub(crate) fn copy_of(path: &Path) -> PathBuf {
     path.with_extension("copy")
 }
 
-/// Replaces `path` and then its copy with `bytes`. Durable on return; an earlier crash may leave either one
-/// unchanged.
+/// Replaces `path` and then its copy. Durable on return; an earlier crash may leave either one unchanged.
 pub(crate) fn replace_both(disk: &dyn Disk, path: &Path, bytes: &[u8]) -> Result<(), StorageError> {
     replace_file(disk, path, bytes)?;
     replace_file(disk, &copy_of(path), bytes)
@@ -34,9 +33,8 @@ pub(crate) fn remove_both(disk: &dyn Disk, path: &Path) -> Result<(), StorageErr
     Ok(())
 }
 
-/// Makes a file and its copy equal again. The copy replaces a file that is damaged, missing, or older
-/// according to `progress`. The old file is then kept in `damaged/`, and a message is returned. If neither is
-/// valid, both stay as they are.
+/// Makes a file and its copy equal again, unless neither is valid. The copy replaces a file that is damaged,
+/// missing, or older by `progress`. The old file is then kept in `damaged/`, and a message is returned.
 pub(crate) fn restore_from_copy<T: PartialOrd>(
     disk: &dyn Disk,
     data_dir: &Path,
@@ -125,8 +123,7 @@ pub(crate) fn describe_damage(disk: &dyn Disk, path: &Path) -> Result<Option<Str
 /// The end of the finding for a damaged file that has a valid copy.
 pub(crate) const RESTORED_FROM_COPY: &str = "; the next start restores it from its copy";
 
-/// A file's bytes, if it is readable and ends with the BLAKE3 digest of the preceding bytes, as all these
-/// files do.
+/// A file's bytes, if it is readable and ends with the BLAKE3 digest of the rest, as all these files do.
 fn read_valid(disk: &dyn Disk, path: &Path) -> Result<Option<Vec<u8>>, StorageError> {
     let bytes = match read_file(disk, path) {
         Err(error) if error.is_damage() => return Ok(None),

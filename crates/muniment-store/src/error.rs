@@ -31,8 +31,7 @@ pub enum StorageError {
         path: PathBuf,
         /// Bytes that were available.
         available: u64,
-        /// Bytes that were needed; 0 if the operating system refused a write, in which case neither figure is
-        /// known.
+        /// Bytes needed; 0 if the operating system refused a write, in which case neither figure is known.
         needed: u64,
     },
     /// The bytes on disk differ from what was written. Nothing was truncated or changed.

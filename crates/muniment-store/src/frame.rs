@@ -49,7 +49,6 @@ impl FrameKind {
     }
 }
 
-/// A frame's header as stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct FrameHeader {
     /// Bytes of the payload.

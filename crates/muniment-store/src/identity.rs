@@ -110,8 +110,7 @@ impl Identity {
         self.node_id.0 == 0
     }
 
-    /// Reads the identity of a data directory, from its copy if it is damaged or lost; `None` if it has none
-    /// yet.
+    /// Reads a data directory's identity, from its copy if it is damaged or lost; `None` if it has none yet.
     ///
     /// # Errors
     /// [`IdentityError::Format`] and [`IdentityError::Storage`].

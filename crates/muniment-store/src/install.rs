@@ -165,12 +165,11 @@ impl Incoming {
     }
 
     /// Checks all fetched bytes as `fsck` does, and that they extend the local ledger to the signed root.
-    /// `state` checks the leaves with the state restored from [`Incoming::state`], or says why that state is
-    /// invalid.
+    /// `state` checks the leaves with the state from [`Incoming::state`], or says why that is invalid.
     ///
     /// # Errors
-    /// [`StorageError::Corrupt`] with the first invalid file; all fetched data is then discarded. Otherwise a
-    /// disk error.
+    /// A disk error, or [`StorageError::Corrupt`] with the first invalid file, which discards all fetched
+    /// data.
     pub fn finish(self, state: Result<LeafCheck<'_>, String>) -> Result<Fetched, StorageError> {
         if self.dump_cursors.get().is_none() {
             self.state()?;

@@ -52,8 +52,7 @@ pub fn check_log_start(
 /// log, up to a certified snapshot.
 ///
 /// # Errors
-/// [`StorageError::Corrupt`] with the position of the log's end, or a disk error. An unreadable recovery
-/// point is ignored.
+/// [`StorageError::Corrupt`] at the log's end, or a disk error. An unreadable recovery point is ignored.
 pub fn check_log_end(disk: &dyn Disk, ledger_dir: &Path, log: &Recovered) -> Result<(), StorageError> {
     let applied = |name| match load(disk, &ledger_dir.join(name)) {
         Err(StorageError::Corrupt { .. }) => Ok(None),
@@ -79,7 +78,6 @@ fn load(disk: &dyn Disk, path: &Path) -> Result<Option<Current>, StorageError> {
     }
 }
 
-/// The last entry that a recovery point covers.
 fn applied(current: Option<&Current>) -> Option<LogIndex> {
     current?.point.position.map(|position| position.log_index)
 }

@@ -1,5 +1,4 @@
-//! Appends fetched bytes to the local evidence files, also after a crash. Also cleans up after an interrupted
-//! repair.
+//! Appends fetched bytes to the local evidence files, even after a crash, and cleans up interrupted repairs.
 
 use std::path::Path;
 
@@ -18,8 +17,7 @@ use crate::replace::{exists, read_file, remove_dir, replace_file, sync_dirs};
 
 /// The directory into which a snapshot's files are fetched.
 pub(crate) const INCOMING: &str = "ledger.incoming";
-/// The file with the `Plan` of a fetch. The fetched files are kept until this node reaches that size by
-/// itself.
+/// The file with a fetch's `Plan`. The fetched files are kept until this node reaches that size by itself.
 const MANIFEST_FILE: &str = "MANIFEST";
 /// The evidence files in use.
 const LEDGER: &str = "ledger";
@@ -67,8 +65,7 @@ impl Plan {
     }
 }
 
-/// Moves the data in `ledger.incoming` into `ledger`, and replaces `CURRENT` last. It can be repeated after a
-/// crash.
+/// Moves the data in `ledger.incoming` into `ledger`, and replaces `CURRENT` last. Repeatable after a crash.
 pub(crate) fn put_in_place(disk: &dyn Disk, data_dir: &Path) -> Result<(), StorageError> {
     let (ledger, incoming) = (data_dir.join(LEDGER), data_dir.join(INCOMING));
     let (Some(plan), Some(current)) = (Plan::load(disk, &incoming)?, Current::load(disk, &incoming)?) else {
@@ -116,8 +113,7 @@ fn append(disk: &dyn Disk, from: &Path, to: &Path, start: u64) -> Result<(), Sto
     target.sync_data().at("flush", to)
 }
 
-/// Finishes a [`put_in_place`] that a crash interrupted. Keeps a partial fetch, unless this node has reached
-/// its size by itself.
+/// Finishes an interrupted [`put_in_place`]. Keeps a partial fetch, unless this node reached its size itself.
 pub(crate) fn recover(disk: &dyn Disk, data_dir: &Path) -> Result<(), StorageError> {
     let (ledger, incoming) = (data_dir.join(LEDGER), data_dir.join(INCOMING));
     if exists(disk, &incoming.join(CURRENT_FILE))? {

@@ -5,9 +5,8 @@
 //! is the damaged file moved aside and replaced. The peer is not trusted: a copy that does not lead to this
 //! node's own root is a finding like any other.
 //!
-//! If the damaged files are known, only the changes made by their copies are checked, so the time does not
-//! grow with the ledger. If that does not locate the damage, all files are checked, before and after fetching
-//! copies.
+//! If the damaged files are known, only what their copies change is checked, so the time does not grow with
+//! the ledger. If that does not locate the damage, all files are checked, before and after fetching copies.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -38,7 +37,6 @@ pub struct Repair {
     identity: Identity,
     data_dir: PathBuf,
     current: Current,
-    /// The files that have a copy.
     copied: BTreeSet<LedgerFile>,
     /// The damage found in the local files, to be recorded in `damaged/`.
     local_findings: Vec<Finding>,
@@ -86,8 +84,7 @@ impl Repair {
     }
 
     /// Checks only what the copies change, which suffices if no other file is damaged. Returns
-    /// [`Checked::Damaged`] if another file is damaged or a copy is wrong. `known` is the damage for which
-    /// the copies were fetched.
+    /// [`Checked::Damaged`] if one is, or if a copy is wrong. `known` is the damage that the copies are for.
     ///
     /// # Errors
     /// If disk I/O fails.
@@ -226,9 +223,8 @@ impl Repair {
         Ok(())
     }
 
-    /// Starts a copy, or resumes one from an earlier attempt, even a complete one. A copy that this attempt
-    /// already made was found damaged, and starts again. From now on checks use the copy, so an incomplete
-    /// one counts as damaged.
+    /// Starts a copy, or resumes an earlier attempt's, even if complete. One that this attempt already made
+    /// was found damaged, and restarts. Checks now use the copy, so an incomplete one counts as damaged.
     ///
     /// # Errors
     /// [`StorageError::Refused`] if the file is not from [`Repair::needed`] or [`Repair::suspects`], or a

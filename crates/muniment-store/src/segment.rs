@@ -12,12 +12,10 @@ pub const FORMAT_VERSION: u16 = 0x8004;
 
 const MAGIC: &[u8; 8] = b"MUNISEGM";
 
-/// Bytes of a segment's header: magic 8, format u16, kind u8, class u8, generation u64, first sequence u64,
-/// CRC32C u32.
+/// A segment header: magic 8, format u16, kind u8, class u8, generation u64, first sequence u64, CRC32C u32.
 pub(crate) const SEGMENT_HEADER: usize = 8 + 2 + 1 + 1 + 8 + 8 + 4;
 
-/// The length after which a ledger segment takes no more frames. Also the default length of a Raft log
-/// segment.
+/// The length after which a ledger segment takes no more frames, and a Raft log segment's default length.
 pub const SEGMENT_BYTES: u64 = 64 * 1024 * 1024;
 
 /// The content of a segment. The numbers are stored, so they never change.
@@ -25,7 +23,6 @@ pub const SEGMENT_BYTES: u64 = 64 * 1024 * 1024;
 #[repr(u8)]
 pub(crate) enum SegmentKind {
     RaftLog = 1,
-    /// Records of one retention class.
     Records = 2,
     Admissions = 3,
     Checkpoints = 4,
@@ -62,8 +59,7 @@ impl SegmentHeader {
         Chain { generation: self.generation, sequence: self.first_sequence, previous: crc }
     }
 
-    /// Reads a segment's header and checks it against the expected values. If `first_sequence` is `None`, it
-    /// is taken from the file.
+    /// Reads and checks a segment's header. If `first_sequence` is `None`, it is taken from the file.
     pub(crate) fn check(
         file: &FileHandle,
         path: &Path,

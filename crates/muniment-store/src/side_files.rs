@@ -1,5 +1,4 @@
-//! `PROMISES`, `VOTE` and `MEMBERS`: files that the Raft layer keeps beside its log. It defines their
-//! content.
+//! `PROMISES`, `VOTE` and `MEMBERS`: files that the Raft layer defines and keeps beside its log.
 
 use std::path::Path;
 
@@ -19,8 +18,7 @@ pub enum SideFile {
     DurableStates,
     /// Records that this node lost its log, and its newest vote since. Absent otherwise.
     Vote,
-    /// The roster, which a node needs before it has applied its log. Absent while the founders are the
-    /// members.
+    /// The roster, which a node needs before applying its log. Absent while the founders are the members.
     Members,
 }
 

@@ -1,8 +1,7 @@
 //! Data directories that were initialised for a ledger that was never bootstrapped.
 //!
-//! Founders create their directories before the founding file is final. If one of them regenerates its keys,
-//! the ledger ID changes. A member's directory must never be deleted, but clearing one that was never used
-//! loses nothing.
+//! Founders create their directories before the founding file is final. If one regenerates its keys, the
+//! ledger ID changes. A member's directory must never be deleted, but clearing an unused one loses nothing.
 
 use std::path::Path;
 use std::sync::Arc;

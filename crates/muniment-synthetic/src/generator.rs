@@ -37,15 +37,13 @@ pub struct Options {
     pub seed: u64,
     /// The ledger that the records are for.
     pub ledger_id: LedgerId,
-    /// The number of bureaus, at least 1. The cities are divided among them, and each city has its own
-    /// stream.
+    /// The number of bureaus, at least 1. They share out the cities, each of which has its own stream.
     pub bureaus: u32,
     /// The number of data sets in the catalogue, at least 1.
     pub data_sets: u32,
     /// Exchanges between departments; each is reported by both sides.
     pub exchanges: u32,
-    /// The number of violations of each type. Fewer are injected unless there are about twenty times as many
-    /// exchanges.
+    /// The number of violations of each type. Injecting them all takes about twenty times as many exchanges.
     pub violations: u32,
     /// The end of the traffic, which covers the 20 hours before. If it is submitted by then or within four
     /// hours after, only the injected violations are late.
@@ -76,7 +74,6 @@ pub struct Traffic {
     plan: Plan,
     reports: Vec<Report>,
     injected: Vec<Injected>,
-    /// The bureau that submits for each city.
     bureaus: Vec<BureauNumber>,
 }
 

@@ -17,8 +17,7 @@ impl Random {
         mixed ^ (mixed >> 31)
     }
 
-    /// Draws a number below `bound`, which must not be 0. For small bounds the bias is less than one part in
-    /// 2^32.
+    /// Draws a number below `bound`, which must not be 0. For small bounds the bias is under 2^-32.
     pub(crate) fn below(&mut self, bound: u64) -> u64 {
         let product = u128::from(self.next()) * u128::from(bound);
         u64::try_from(product >> 64).expect("the high half of a 128-bit product has 64 bits")

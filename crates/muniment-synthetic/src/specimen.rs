@@ -27,8 +27,7 @@ pub fn submitted_kinds() -> Vec<Kind> {
     Kind::TABLE.iter().map(|row| row.kind).filter(|kind| kind.is_submitted()).collect()
 }
 
-/// One valid record of a kind that submitters write, with most optional fields present: the same on every
-/// run.
+/// A fixed, valid record of a kind that submitters write, with most optional fields present.
 #[must_use]
 pub fn example(kind: Kind) -> Record {
     let bytes = (0..400_u32).map(|n| n.wrapping_mul(2_654_435_761).to_be_bytes()[0] | 1).collect();

@@ -66,7 +66,6 @@ async fn throughput(client: &Client, records: u64) -> Outcome<()> {
     )?)
 }
 
-/// Writes the batches with these numbers.
 async fn write(client: &Client, batches: Range<u64>, padding: usize) -> Outcome<()> {
     let mut workers = tokio::task::JoinSet::<Outcome<()>>::new();
     for worker in 0..WORKERS {

@@ -14,7 +14,6 @@ pub(crate) struct Certificate {
     pub(crate) fingerprint: Hash,
     /// The trust domain in its SPIFFE name, which identifies its bureau.
     pub(crate) trust_domain: String,
-    /// When it is valid.
     pub(crate) valid: v1::Period,
 }
 
@@ -38,8 +37,7 @@ impl Certificate {
         })?;
         let millis = |time: ASN1Time| u64::try_from(time.timestamp()).unwrap_or(0) * 1_000;
         let validity = parsed.validity();
-        // X.509 includes the last second. One more millisecond would exceed the year 9999, which means "no
-        // expiry".
+        // X.509 includes the last second. One more millisecond would exceed the year 9999 ("no expiry").
         let valid =
             v1::Period { from_ms: millis(validity.not_before), to_ms: millis(validity.not_after) + 999 };
         Ok(Self { fingerprint: Suite::Sha256.hash(&[&der]), trust_domain, valid })

@@ -30,7 +30,6 @@ use crate::commands::trust::OnlineTrustCommand;
 use crate::generate::GenerateArguments;
 use crate::mapping::MappingCommand;
 
-/// The end of `muniment --help`.
 const AFTER_HELP: &str = "\
 Results go to stdout. Errors, warnings and progress go to stderr.
 

@@ -44,10 +44,8 @@ use record::RecordCommand;
 use crate::cli::{Command, Connection, TrustCommand};
 use crate::contexts;
 
-/// Runs a command until it finishes or the user interrupts it.
-///
-/// # Errors
-/// If no client can be created. The command's own error is printed here, with its advice.
+/// Runs a command until it finishes or the user interrupts it. Fails only if no client can be created: the
+/// command's own error is printed here, with its advice.
 pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<Exit> {
     if let Command::Record(RecordCommand::Example(arguments)) = &command {
         return record::example(arguments);

@@ -15,14 +15,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::cli::Connection;
 
-/// The contexts file.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Contexts {
     /// The context to use when `--context` is not given.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) current: Option<String>,
-    /// The contexts by name.
     #[serde(default)]
     pub(crate) contexts: BTreeMap<String, Context>,
 }
@@ -35,11 +33,9 @@ pub(crate) struct Context {
     pub(crate) endpoints: Vec<String>,
     /// The caller's certificate chain.
     pub(crate) certificate: PathBuf,
-    /// The certificate's private key.
     pub(crate) key: PathBuf,
     /// The bureaus' CAs.
     pub(crate) authorities: Vec<ContextAuthority>,
-    /// The trust file.
     pub(crate) trust: PathBuf,
     /// Where verified checkpoints are kept. Default: the user's state directory.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -50,8 +46,7 @@ pub(crate) struct Context {
     /// The bound key that signs writes for other bureaus' members.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) admission_key: Option<PathBuf>,
-    /// The secret from which the blinds of stream records are derived. Default: `stream.key` beside the
-    /// certificate's key.
+    /// The secret from which stream records' blinds are derived. Default: `stream.key` beside `key`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) stream_key: Option<PathBuf>,
     /// The bureau in whose name records are submitted.
@@ -59,14 +54,12 @@ pub(crate) struct Context {
     pub(crate) bureau: Option<u32>,
 }
 
-/// A bureau's CA.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ContextAuthority {
     /// The CA's trust domain. Default: that of the caller's own certificate.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) trust_domain: Option<String>,
-    /// The CA's certificate.
     pub(crate) ca: PathBuf,
 }
 
@@ -131,7 +124,6 @@ pub(crate) fn resolve(file: &Path, path: &Path) -> PathBuf {
     file.parent().unwrap_or(Path::new(".")).join(path)
 }
 
-/// The name of the context in use.
 pub(crate) fn name(connection: &Connection) -> anyhow::Result<String> {
     let file = file(connection)?;
     Ok(Contexts::read(&file)?.chosen(connection.context.as_deref(), &file)?.0.to_owned())

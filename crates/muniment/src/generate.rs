@@ -14,8 +14,7 @@ use muniment_synthetic::generator::{Options, Submission, Traffic};
 use muniment_synthetic::specimen::{self, Specimens};
 use serde::Serialize;
 
-/// The end of the synthetic traffic, 2026-01-01T00:00:00Z. It is fixed so that the same arguments give the
-/// same bytes on any day.
+/// The end of the traffic, 2026-01-01T00:00:00Z. It is fixed so that the same arguments give the same bytes.
 const UNTIL: UnixMillis = UnixMillis(1_767_225_600_000);
 /// Bureaus that submit the traffic.
 const BUREAUS: u32 = 3;
@@ -50,7 +49,6 @@ pub(crate) struct GenerateArguments {
     output: OutputFormat,
 }
 
-/// One line of the result.
 #[derive(Serialize)]
 struct Line<'a> {
     number: u64,
@@ -61,7 +59,6 @@ struct Line<'a> {
     record_digest: String,
 }
 
-/// Writes the records.
 pub(crate) fn run(arguments: &GenerateArguments) -> anyhow::Result<Exit> {
     let mut out: Box<dyn Write> = match &arguments.out {
         Some(path) => Box::new(BufWriter::new(create(path)?)),

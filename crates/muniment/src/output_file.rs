@@ -18,7 +18,6 @@ use muniment_io::read_small;
 /// How many bytes are read to find a file's first line.
 const START_BYTES: u64 = 4_096;
 
-/// The kind of file that a command writes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum OutputFile {
     Receipt,

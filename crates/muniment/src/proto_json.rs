@@ -18,10 +18,7 @@ fn descriptor(name: &str) -> anyhow::Result<MessageDescriptor> {
     found.ok_or_else(|| anyhow!("this build's schema has no {name}"))
 }
 
-/// A message as JSON.
-///
-/// # Errors
-/// If `name` is not the message's.
+/// A message as JSON. Fails if `name` is not the message's.
 pub(crate) fn to_json(name: &str, message: &impl Message) -> anyhow::Result<Value> {
     let bytes = message.encode_to_vec();
     let message = DynamicMessage::decode(descriptor(name)?, bytes.as_slice()).context("read a message")?;
@@ -29,10 +26,8 @@ pub(crate) fn to_json(name: &str, message: &impl Message) -> anyhow::Result<Valu
     message.serialize_with_options(serde_json::value::Serializer, &options).context("write a message as JSON")
 }
 
-/// A message from JSON; a field that the schema does not have is an error. Times may be RFC 3339.
-///
-/// # Errors
-/// [`UsageError`] with line and column.
+/// A message from JSON. Times may be RFC 3339. Bad input, such as a field that the schema does not have,
+/// gives a [`UsageError`] with line and column.
 pub(crate) fn from_json<M: Message + Default>(name: &str, text: &str) -> anyhow::Result<M> {
     let text =
         handwritten::normalised(text).map_err(|why| UsageError(format!("invalid JSON for {name}: {why}")))?;

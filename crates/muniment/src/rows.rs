@@ -13,12 +13,10 @@ pub(crate) struct Rows {
 }
 
 impl Rows {
-    /// Creates an empty set of rows with these headings.
     pub(crate) fn new(columns: &[&'static str]) -> Self {
         Self { columns: columns.to_vec(), rows: Vec::new() }
     }
 
-    /// Adds a row, as cells and as JSON.
     pub(crate) fn push(&mut self, cells: Vec<String>, json: Value) {
         self.rows.push((cells, json));
     }
@@ -69,7 +67,6 @@ impl Table {
         }
     }
 
-    /// The headings.
     pub(crate) fn head(&self) -> String {
         let heads = self.columns.iter().map(|name| name.to_uppercase().replace('_', " "));
         self.line(&heads.collect::<Vec<_>>())

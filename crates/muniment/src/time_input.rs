@@ -7,12 +7,10 @@ use muniment_core::UnixMillis;
 
 use crate::commands::zone;
 
-/// The accepted formats of local times.
 const LOCAL_FORMATS: &[&str] =
     &["%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M"];
 
-/// Parses the start of a period. An ambiguous local time means its first occurrence, so that nothing is left
-/// out.
+/// Parses a period's start. An ambiguous local time means its first occurrence, so that nothing is left out.
 pub(crate) fn first_time(text: &str) -> Result<UnixMillis, String> {
     time(text, Iterator::min)
 }
@@ -22,8 +20,7 @@ pub(crate) fn last_time(text: &str) -> Result<UnixMillis, String> {
     time(text, Iterator::max)
 }
 
-/// Reads a time for a record: milliseconds since 1970, or RFC 3339. A record's time never depends on this
-/// machine's zone.
+/// Reads a record's time: milliseconds since 1970, or RFC 3339. It never depends on this machine's zone.
 pub(crate) fn exact_time(text: &str) -> Result<UnixMillis, String> {
     let Ok(number) = text.parse::<u64>() else {
         let found = zoned(text).and_then(|ms| u64::try_from(ms).ok()).map(UnixMillis);

@@ -27,14 +27,10 @@ use crate::commands::listing::print_json;
 use crate::commands::{cited, flags, flags_in_words, is_proposal, judged, summary};
 use crate::proto_json;
 
-/// The name of the record's protobuf message.
 const RECORD: &str = "muniment.v1.Record";
 
-/// Verifies the file, prints the steps and the result, and returns the outcome's exit code.
-///
-/// # Errors
-/// If the result cannot be printed. An unreadable file gives [`Exit::Malformed`], like a malformed one. A
-/// trust file of a later format is undecidable, like a receipt of a later format.
+/// Verifies the file, prints the steps and the result, and returns the exit code. An unreadable file gives
+/// [`Exit::Malformed`]. A trust file or receipt of a later format is undecidable.
 pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
     let (trusted, bytes) = match open(&arguments.file, &arguments.trust) {
         Ok((trusted, Opened::Answer(file))) => return answer::run(file, &trusted, arguments.output),

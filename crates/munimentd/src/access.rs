@@ -19,8 +19,7 @@ const MEMBER_FILES: [&str; 10] =
     ["ABORTED", "FIRST", "LOCK", "PROMISES", "VOTE", "damaged", "identity", "ledger", "lookup", "raft"];
 
 /// If this process is root, finds a path which shows that the data directory belongs to another user. It
-/// checks the directory and its `identity` file or, if the directory does not exist yet, its nearest existing
-/// ancestor.
+/// checks the directory and its `identity` file or, if the directory is missing, its nearest ancestor.
 fn non_root_owner(data: &Path) -> Option<(PathBuf, Metadata)> {
     let absolute = path::absolute(data).ok().filter(|_| geteuid().is_root())?;
     let paths = match absolute.exists() {
@@ -31,8 +30,7 @@ fn non_root_owner(data: &Path) -> Option<(PathBuf, Metadata)> {
     found.into_iter().find(|(_, found)| found.uid() != 0)
 }
 
-/// Refuses to run as root on another user's data directory, because that user could not open the files that
-/// root creates.
+/// Refuses to run as root on another user's data directory, because that user could not open root's files.
 pub(crate) fn check_owner(data: &Path) -> anyhow::Result<()> {
     let Some((path, found)) = non_root_owner(data) else { return Ok(()) };
     let (path, user) = (path.display(), found.uid());
@@ -48,9 +46,6 @@ pub(crate) fn check_owner(data: &Path) -> anyhow::Result<()> {
 
 /// If this process is root, switches to the data directory's owner and returns that user. The member will run
 /// as that user, so checking root's access would prove nothing. Call this before any other thread starts.
-///
-/// # Errors
-/// If this process may not become another user.
 pub(crate) fn become_owner(data: &Path) -> anyhow::Result<Option<u32>> {
     let Some((path, found)) = non_root_owner(data) else { return Ok(None) };
     let groups = groups(&found);

@@ -13,8 +13,7 @@ use muniment_peer::{Advertised, Peers};
 use crate::config::Config;
 use crate::setup;
 
-/// Each line has a node ID, its peer address and its client address, separated by commas. Either may be
-/// empty.
+/// Each line has a node ID, its peer address and its client address, comma-separated. Either may be empty.
 const FILE: &str = "ADDRESSES";
 /// The pause between two checks for new addresses.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);

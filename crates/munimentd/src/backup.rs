@@ -77,7 +77,6 @@ pub(crate) struct RestoreArguments {
     if_needed: bool,
 }
 
-/// Runs a subcommand.
 pub(crate) fn run(command: &Command, output: Output) -> anyhow::Result<ExitCode> {
     match command {
         Command::Create { dir, given } => {

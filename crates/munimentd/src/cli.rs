@@ -152,19 +152,16 @@ pub(crate) struct ConfigArguments {
 }
 
 impl ConfigArguments {
-    /// All configuration layers, merged.
     pub(crate) fn layers(&self) -> anyhow::Result<Layers> {
         let variables = std::env::vars_os()
             .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)));
         Layers::load(self.config.as_deref(), variables, &self.set)
     }
 
-    /// The member's parsed configuration.
     pub(crate) fn config(&self) -> anyhow::Result<Config> {
         Config::read(&self.layers()?)
     }
 
-    /// The same for a read replica.
     pub(crate) fn replica_config(&self) -> anyhow::Result<ReplicaConfig> {
         ReplicaConfig::read(&self.layers()?)
     }

@@ -1,5 +1,4 @@
-//! `munimentd dev`: a development ledger. It runs several bureaus in one process, each with its own CA, keys
-//! and directory.
+//! `munimentd dev`: a development ledger of bureaus in one process, each with its own CA, keys and directory.
 //!
 //! The files are the same as a real bureau's. After stopping it, you can run a member with `munimentd serve
 //! --config <dir>/<bureau>/munimentd.toml`.
@@ -56,8 +55,7 @@ pub(crate) struct Arguments {
 /// Runs a ledger until the process gets a stop signal.
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let _log = logging::start_quietly();
-    // All members share one process. The limit is raised but not checked, because development needs few
-    // connections.
+    // All members share one process. Development needs few connections, so the raised limit is not checked.
     descriptors::raise();
     // Create a temporary directory only if needed: in a container, `--data` may be the only writable path.
     let scratch = arguments

@@ -33,7 +33,6 @@ pub(crate) struct Files {
 }
 
 impl Files {
-    /// Reads and checks all files.
     pub(crate) fn read(config: &Config) -> anyhow::Result<Self> {
         let Config { client, peer, .. } = config;
         let single = [&config.founding, &client.certificate, &client.key, &peer.certificate, &peer.key];
@@ -52,8 +51,7 @@ impl Files {
         let keys = secrets::load(&config.keys, &founding.origin, &founder.code, founding.suite)?;
         secrets::check_keys(&keys, founder)?;
         let trust = Trust::with_lists(&roster, &config.crls)?;
-        // Check the peer port first. If one certificate serves both ports, the error then lists all the
-        // usages that it needs.
+        // Check the peer port first, so that the error for a shared certificate lists all required usages.
         let peer = credentials(&config.peer, &trust, founder, &[Purpose::Server, Purpose::Client])?;
         let client = credentials(&config.client, &trust, founder, &[Purpose::Server])?;
         Ok(Self { roster, keys, trust, client, peer })
@@ -112,8 +110,7 @@ pub(crate) fn warn_of_lists(trust: &Trust) {
     }
 }
 
-/// A warning if a listener does not match the address at which it is called. That can work only through a
-/// proxy.
+/// A warning if a listener does not match the address at which it is called, which works only with a proxy.
 fn address_mismatch(port: &str, listen: SocketAddr, [advertised, first]: [&str; 2]) -> Option<String> {
     let address = if advertised.is_empty() { first } else { advertised };
     let is_same_port = listen.port() == 0 || address.ends_with(&format!(":{}", listen.port()));
@@ -162,8 +159,7 @@ fn check_peer_addresses(config: &Config, roster: &Roster) -> anyhow::Result<()> 
     Ok(())
 }
 
-/// Checks that the data directory's disk is large enough for the reserve and two log segments, and has room
-/// for the current segment.
+/// Checks that the data disk can hold the reserve and two log segments, and has room for the current segment.
 pub(crate) fn check_disk(config: &Config) -> anyhow::Result<()> {
     let Limits { disk_reserve_bytes: reserve, log_segment_bytes: segment, .. } = config.limits;
     let data = path::absolute(&config.data)?;

@@ -120,14 +120,12 @@ struct FounderFile {
     ca_certificate: String,
 }
 
-/// Parses a hash suite's name.
 pub(crate) fn suite(name: &str) -> Result<Suite, String> {
     Suite::from_name(name).ok_or_else(|| format!("{name:?} is not blake3, sha256 or sm3"))
 }
 
 /// What an operator needs to know about a node's new keys.
 pub(crate) struct NewKeys {
-    /// The fingerprint of the join request.
     pub(crate) fingerprint: String,
     /// A remark about the CA certificate.
     remark: Option<String>,
@@ -145,10 +143,8 @@ impl NewKeys {
     }
 }
 
-/// Makes a node's keys, its founder file and its join request.
-///
-/// # Errors
-/// If keys are there already, or the result would not be valid in a founding file.
+/// Makes a node's keys, its founder file and its join request. Fails if keys are there already, or the result
+/// would not be valid in a founding file.
 pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<NewKeys> {
     let bureau = &arguments.bureau;
     let BureauArguments { origin, suite, code, .. } = bureau;
@@ -251,10 +247,7 @@ pub(crate) fn read(path: &Path) -> anyhow::Result<Roster> {
     Roster::decode(&bytes).with_context(|| path.display().to_string())
 }
 
-/// A node of a roster.
-///
-/// # Errors
-/// If the roster has no such node.
+/// Fails if the roster has no such node.
 pub(crate) fn node_of(roster: &Roster, node: NodeId) -> anyhow::Result<&NodeEntry> {
     roster.node(node).with_context(|| {
         let count = roster.nodes().count();

@@ -25,22 +25,16 @@ pub(crate) struct InUse {
 }
 
 impl InUse {
-    /// Records them at startup.
-    ///
-    /// # Errors
-    /// If the data directory does not exist.
+    /// Records them at startup. Fails if the data directory does not exist.
     pub(crate) fn of(config: &Config) -> anyhow::Result<Self> {
         let data_id = file_id(&config.data).with_context(|| config.data.display().to_string())?;
         let ports = config.ports().map(|(_, address)| address);
         Ok(Self { data: path::absolute(&config.data)?, data_id, ports, peer: config.peer.listen })
     }
 
-    /// Checks that a restart would find the directory that this member is running on, with its identity and
-    /// its log.
-    ///
-    /// # Errors
-    /// Says what to restore. With a new directory the member would lose its votes, acknowledged entries and
-    /// signatures, and could not take part until all others are reachable.
+    /// Checks that a restart would find this member's current directory, with its identity and its log. With
+    /// a new directory the member would lose its votes, acknowledged entries and signatures, and could not
+    /// take part until all others are reachable. The error says what to restore.
     pub(crate) fn check_data_dir(&self, data: &Path) -> anyhow::Result<()> {
         let found = file_id(data);
         // Report a permission problem first, since it hides everything else. Skip this for a missing
@@ -75,10 +69,8 @@ impl InUse {
         Ok(())
     }
 
-    /// Checks that the peer port stays at the address that the other members dial.
-    ///
-    /// # Errors
-    /// Names both addresses. If the two already differ, as behind a proxy, nothing can be checked.
+    /// Checks that the peer port stays at the address that the other members dial. If the two already differ,
+    /// as behind a proxy, nothing can be checked.
     pub(crate) fn check_peer_port(&self, config: &Config, roster: &Roster) -> anyhow::Result<()> {
         let founder = founding::node_of(roster, config.node)?;
         let advertised = Some(&config.advertised.peer).filter(|address| !address.is_empty());
@@ -108,7 +100,6 @@ fn is_reached(address: &str, listen: SocketAddr) -> bool {
     is_host && is_family && port.parse() == Ok(listen.port())
 }
 
-/// Whether a file is named like a Raft log segment.
 fn is_segment(file: &Path) -> bool {
     let name = file.file_stem().and_then(|name| name.to_str()).unwrap_or_default();
     file.extension().is_some_and(|extension| extension == "log")

@@ -34,11 +34,8 @@ pub(crate) struct InitArguments {
     pub(crate) if_needed: bool,
 }
 
-/// Creates the configured node's data directory. Returns a message for the user if an existing one was
-/// changed.
-///
-/// # Errors
-/// If the configuration is inconsistent, or the directory already belongs to a node. Existing data is kept.
+/// Creates the node's data directory. Returns a message for the user if an existing one was changed. Fails if
+/// the configuration is inconsistent, or the directory already belongs to a node. Existing data is kept.
 pub(crate) fn run(config: &Config, arguments: InitArguments) -> anyhow::Result<Option<String>> {
     if arguments.first && arguments.if_needed {
         bail!(
@@ -103,7 +100,6 @@ pub(crate) fn run(config: &Config, arguments: InitArguments) -> anyhow::Result<O
     Ok(message)
 }
 
-/// The incarnation of a new data directory.
 pub(crate) fn new_incarnation() -> anyhow::Result<u64> {
     getrandom::u64().context("cannot generate an incarnation ID")
 }
@@ -130,10 +126,7 @@ fn mark_first(data: &Path) -> anyhow::Result<()> {
     FileDisk.sync_dir(data).context("cannot flush the data directory")
 }
 
-/// The identity of the configured node.
-///
-/// # Errors
-/// If the founding file names no such node.
+/// The identity of the configured node. Fails if the founding file names no such node.
 pub(crate) fn identity(roster: &Roster, config: &Config, incarnation: u64) -> anyhow::Result<Identity> {
     let (founding, founder) = (roster.founding(), founding::node_of(roster, config.node)?);
     Ok(Identity {
@@ -146,10 +139,8 @@ pub(crate) fn identity(roster: &Roster, config: &Config, incarnation: u64) -> an
     })
 }
 
-/// Checks the data directory without changing it. Returns advice if it is not initialised yet.
-///
-/// # Errors
-/// If it belongs to another node or ledger.
+/// Checks the data directory without changing it. Returns advice if it is not initialised yet, and fails if
+/// it belongs to another node or ledger.
 pub(crate) fn check(config: &Config, roster: &Roster) -> anyhow::Result<Option<String>> {
     access::check_data_dir(&config.data)?;
     let Some(found) = Identity::load(&FileDisk, &config.data)? else {
@@ -183,11 +174,8 @@ fn not_initialised(data: &Path) -> String {
     format!("{} is not a data directory; create it with `munimentd init`", data.display())
 }
 
-/// The incarnation of a directory that `init` created.
-///
-/// # Errors
-/// If it is not initialised, if root runs this on another user's directory, or if this user cannot read and
-/// write its files.
+/// The incarnation of a directory that `init` created. Fails if it is not initialised, if root runs this on
+/// another user's directory, or if this user cannot read and write its files.
 pub(crate) fn incarnation(data: &Path) -> anyhow::Result<u64> {
     access::check_owner(data)?;
     access::check_data_dir(data)?;
@@ -209,8 +197,7 @@ pub(crate) fn ports_in_use(config: &Config) -> Vec<SocketAddr> {
         lock.exists() && FileDisk.lock(&lock).is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock);
     let recorded = std::fs::read_to_string(lock).ok().filter(|_| is_in_use).unwrap_or_default();
     match recorded.is_empty() && is_in_use {
-        // The member is still starting, or its version records no ports. Assume that it uses the configured
-        // ones.
+        // The member is still starting, or its version records no ports. Assume the configured ones.
         true => config.ports().map(|(_, address)| address).into(),
         false => recorded.lines().filter_map(|port| port.parse().ok()).collect(),
     }

@@ -70,10 +70,7 @@ impl LinkFiles {
         Ok(Self { address: address.clone(), roster, member, trust, credentials })
     }
 
-    /// The connection to the member, which is dialled when it is needed.
-    ///
-    /// # Errors
-    /// If its address is not `host:port`.
+    /// The connection to the member, which is dialled when needed. Fails if its address is not `host:port`.
     pub(crate) fn connect(&self, runtime: Handle) -> anyhow::Result<Arc<MemberLink>> {
         let Self { roster, member, trust, credentials, address } = self;
         let ledger_id = roster.founding().ledger_id();

@@ -1,7 +1,6 @@
 //! The Muniment node.
 //!
-//! Owns: the node's command line, its configuration, and the order in which it starts and stops. It contains
-//! no ledger logic.
+//! Owns: the node's command line, its configuration, and its start and stop order. It has no ledger logic.
 
 mod access;
 mod addresses;
@@ -118,7 +117,6 @@ fn show_config(given: &ConfigArguments, with_origin: bool) -> anyhow::Result<Out
     Ok(Outcome { text: lines.join("\n"), json })
 }
 
-/// Prints a line to standard output.
 fn print_line(text: &str) -> anyhow::Result<()> {
     writeln!(io::stdout(), "{text}")?;
     Ok(())

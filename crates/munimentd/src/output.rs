@@ -26,8 +26,7 @@ pub(crate) struct Outcome {
 }
 
 impl Outcome {
-    /// A result whose text tells the operator what to do next. The JSON has `fields`, and the text as
-    /// `message`.
+    /// A result whose text tells the operator what to do next. The JSON adds it to `fields` as `message`.
     pub(crate) fn with_message(text: String, mut fields: Value) -> Self {
         fields["message"] = json!(text);
         Self { text, json: fields }

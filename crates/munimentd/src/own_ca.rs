@@ -14,10 +14,8 @@ use x509_parser::parse_x509_certificate;
 /// The days of validity that a CA must have left. OpenSSL's default is only 30.
 const DAYS_MIN: i64 = 360;
 
-/// The root CA of a file that may have a whole chain, and what to tell the user about that choice.
-///
-/// # Errors
-/// If the file has no root or several, or members could not use it.
+/// The root CA of a file that may have a whole chain, and what to tell the user about that choice. Fails if
+/// the file has no root or several, or members could not use it.
 pub(crate) fn root(file: &Path) -> anyhow::Result<(CertificateDer<'static>, Option<String>)> {
     let name = file.display();
     let mut all = certificates(file).map_err(|reason| anyhow!("CA certificate {name}: {reason}"))?;

@@ -12,7 +12,6 @@ const TERMINAL_INTERVAL: Duration = Duration::from_millis(100);
 /// The interval between progress lines in a log, unless the step changes.
 const LOG_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Runs `work`, and shows its progress meanwhile.
 pub(crate) fn with_progress<T>(work: impl FnOnce(&Progress) -> T) -> T {
     let (progress, (running, ended)) = (Progress::default(), mpsc::channel::<()>());
     std::thread::scope(|scope| {

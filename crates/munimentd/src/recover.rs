@@ -49,10 +49,8 @@ pub(crate) struct Arguments {
     output: Output,
 }
 
-/// Writes the results, and prints the report.
-///
-/// # Errors
-/// If the new origin is the old one, no source has a cosigned checkpoint, or a file cannot be written.
+/// Writes the results, and prints the report. Fails if the new origin is the old one, or no source has a
+/// cosigned checkpoint.
 pub(crate) fn run(
     Arguments { sources, founding, new_origin, out, output }: &Arguments,
 ) -> anyhow::Result<ExitCode> {

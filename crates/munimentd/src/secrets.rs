@@ -1,7 +1,6 @@
 //! A node's signing keys as files: one PKCS #8 PEM file (RFC 8410) per key, readable only by its owner.
 //!
-//! They belong to one node ID. They are never copied or backed up, and never leave the directory in which
-//! they were created.
+//! They belong to one node ID. They are never copied or backed up, and never leave their original directory.
 
 use std::fs::{self, OpenOptions};
 use std::io::Write as _;
@@ -19,16 +18,13 @@ use muniment_raft::NodeKeys;
 const ADMISSION: &str = "admission.key";
 const COSIGNING: &str = "cosigning.key";
 const LOG: &str = "log.key";
-/// The file names of all keys that a node may have.
 pub(crate) const NAMES: [&str; 3] = [ADMISSION, COSIGNING, LOG];
 
 /// The names and contents of files for the private key directory.
 pub(crate) type Files = Vec<(&'static str, String)>;
 
-/// Generates a node's keys, and returns them with their files. Nothing is written.
-///
-/// # Errors
-/// If `origin` and `code` do not form a valid key name.
+/// Generates a node's keys, and returns them with their files. Nothing is written. Fails if `origin` and
+/// `code` do not form a valid key name.
 pub(crate) fn generate(origin: &str, code: &str, suite: Suite) -> anyhow::Result<(NodeKeys, Files)> {
     let mut files = Files::new();
     let keys = of_seeds(origin, code, suite, |name| {
@@ -39,17 +35,13 @@ pub(crate) fn generate(origin: &str, code: &str, suite: Suite) -> anyhow::Result
     Ok((keys, files))
 }
 
-/// 32 random bytes.
 pub(crate) fn random() -> anyhow::Result<[u8; 32]> {
     let mut bytes = [0; 32];
     getrandom::fill(&mut bytes).context("cannot generate a key")?;
     Ok(bytes)
 }
 
-/// Writes new files into a directory, either all or none.
-///
-/// # Errors
-/// If one already exists: its key may have signed something.
+/// Writes new files into a directory, all or none. Fails if one exists: its key may have signed something.
 pub(crate) fn write_new(dir: &Path, files: &Files) -> anyhow::Result<()> {
     let is_new = !dir.exists();
     fs::create_dir_all(dir).with_context(|| format!("cannot create {}", dir.display()))?;
@@ -65,8 +57,7 @@ pub(crate) fn write_new(dir: &Path, files: &Files) -> anyhow::Result<()> {
     });
     let result = result.and_then(|()| sync_dir(dir));
     if result.is_err() {
-        // A partial set would make the next call fail. That call reports any file that cannot be removed
-        // here.
+        // A partial set would fail the next call, which reports any file that cannot be removed here.
         written.iter().for_each(|path| drop(fs::remove_file(path)));
         if is_new {
             drop(fs::remove_dir(dir));
@@ -75,7 +66,6 @@ pub(crate) fn write_new(dir: &Path, files: &Files) -> anyhow::Result<()> {
     result
 }
 
-/// Reads a node's keys.
 pub(crate) fn load(dir: &Path, origin: &str, code: &str, suite: Suite) -> anyhow::Result<NodeKeys> {
     of_seeds(origin, code, suite, |name| read(&dir.join(name)))
 }

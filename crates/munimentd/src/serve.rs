@@ -23,11 +23,9 @@ use node::RunningMember;
 use replica::RunningReplica;
 use signals::{Signal, Signals};
 
-/// How long the node reports not ready before it starts to stop, so that load balancers and clients can move
-/// away.
+/// How long the node reports not ready before stopping, so that load balancers and clients can move away.
 const DRAIN_DELAY: Duration = Duration::from_secs(3);
-/// The time limit for shutdown, because a thread may hang on the disk. The next start then recovers as after
-/// a crash.
+/// The time limit for shutdown, as a thread may hang on the disk. The next start recovers as after a crash.
 const STOP_MAX: Duration = Duration::from_secs(24);
 /// The interval between checks that the node has not failed.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -52,8 +50,7 @@ pub(crate) fn run(config: &Config, given: ConfigArguments) -> anyhow::Result<()>
     descriptors::insist_on(&config.accept)?;
     let runtime = runtime()?;
     let runtime_handle = runtime.handle().clone();
-    // Check and record the directory now. `start_check` reads the configuration again, which may have changed
-    // by then.
+    // Check and record the directory now. `start_check` rereads the configuration, which may change by then.
     init::incarnation(&config.data)?;
     let in_use = InUse::of(config)?;
     let start_check: StartCheck = Arc::new(move || {
@@ -113,8 +110,7 @@ async fn serve(start: impl Future<Output = anyhow::Result<impl Served>>) -> anyh
     let mut signals = Signals::listen()?;
     let running = tokio::select! {
         running = start => running?,
-        // Replaying the log may take a while. An interrupted start is safe: the next one recovers as after a
-        // crash.
+        // Log replay may take a while. Interrupting it is safe: the next start recovers as after a crash.
         () = signals.stop() => {
             tracing::info!("stop requested during start: exiting immediately");
             return Ok(());

@@ -32,7 +32,6 @@ use predecessor::Predecessor;
 
 /// How long certificates are valid by default.
 const DAYS: u16 = 365;
-/// The name of a configuration file.
 const CONFIG: &str = "munimentd.toml";
 /// The largest file that is read or copied, in bytes. A member reads no larger revocation list.
 const FILE_BYTES_MAX: usize = 32 * 1024 * 1024;

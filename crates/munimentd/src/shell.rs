@@ -9,7 +9,6 @@ use clap_complete::Shell;
 
 use crate::cli::Cli;
 
-/// Prints the completion script for a shell.
 pub(crate) fn completions(shell: Shell) -> anyhow::Result<()> {
     // The generator panics if its output is closed.
     let mut script = Vec::new();

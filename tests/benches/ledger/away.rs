@@ -1,5 +1,4 @@
-//! Measures how long a member takes to rejoin after missing many records, under a load of 1,500 records a
-//! second.
+//! Measures how long a member takes to rejoin after missing many records, at 1,500 records a second.
 //!
 //! The baseline is copying and hashing the files that it lacks, which is the least that rejoining can take.
 //! All three members share this machine's cores.
@@ -23,13 +22,11 @@ use crate::Outcome;
 
 /// Records of a submission while the member is away.
 const SUBMISSION_RECORDS: u64 = 1_000;
-/// The number of submissions in flight.
 const CONCURRENT: usize = 16;
 /// The load while the member rejoins: records per submission, and the interval between submissions.
 const ONGOING_LOAD: (u64, Duration) = (15, Duration::from_millis(10));
-/// The pause around records that are written at full speed. It lets the others notice the member's absence,
-/// and certify the snapshots that they would in the eleven minutes that a million records take at 1,500 a
-/// second.
+/// The pause around records written at full speed. It lets the others notice the member's absence, and
+/// certify the snapshots that they would in the eleven minutes that a million records take at 1,500 a second.
 const SETTLE: Duration = Duration::from_secs(15);
 /// A member has caught up once it lags by fewer records than this, because that many are always in flight.
 const CAUGHT_UP_LAG: u64 = 1_500;
@@ -81,8 +78,7 @@ async fn rejoin(suite: Suite, dir: &Path, records: u64, way: Way) -> Outcome<()>
     submit(0, 1).await?;
     cluster.remove(away).ok_or("it runs")?.shutdown().await;
     let first_after = records.div_ceil(SUBMISSION_RECORDS) + 1;
-    // Records after the last snapshot come from the log. Of a million records that is up to a fifth, so use a
-    // tenth here.
+    // Records after the last snapshot come from the log: up to a fifth of a million, so use a tenth here.
     let last_tenth = first_after - first_after / 10;
     for serials in [1..last_tenth, last_tenth..first_after] {
         sleep(SETTLE).await;

@@ -14,9 +14,7 @@ use muniment_store::FileDisk;
 
 use crate::Outcome;
 
-/// Records of a submission.
 const SUBMISSION_RECORDS: u64 = 1_000;
-/// The number of submissions in flight.
 const CONCURRENT: usize = 16;
 
 /// Fills a one-node ledger with ordinary submissions, and restarts the node.

@@ -108,9 +108,8 @@ impl SimDisk {
         self.0.lock().lie = lie;
     }
 
-    /// Makes crashes lose all unsynced data in files below `dir`. This is the mildest crash behaviour, and
-    /// the only one that can hide a skipped sync: a later write that survived could reveal what should have
-    /// been synced before it.
+    /// Makes crashes lose all unsynced data below `dir`. This is the mildest crash behaviour, and the only
+    /// one that can hide a skipped sync, which a later write that survived could reveal.
     pub fn lose_unsynced_below(&self, dir: &Path) {
         self.0.lock().lossy = Some(dir.to_owned());
     }
@@ -155,8 +154,7 @@ impl SimDisk {
         self.0.lock().crashed = true;
     }
 
-    /// Restarts after a crash, and cancels the scheduled faults. `seed` decides which unsynced changes
-    /// survive.
+    /// Restarts after a crash, and cancels scheduled faults. `seed` decides which unsynced changes survive.
     pub fn restart(&self, seed: u64) {
         let mut state = self.0.lock();
         let mut random = Random::new(seed);

@@ -1,13 +1,11 @@
-//! The deterministic simulation of whole clusters, with every kind of fault and client, and an invariant
-//! checker.
+//! Deterministic simulation of whole clusters, with every kind of fault and client, and an invariant checker.
 //!
 //! Real nodes run on simulated clocks, links and disks ([`cluster`]). Seeded clients ([`workload`]) and a
 //! fault injector, the nemesis, act on them, and a history records what happens. The checker tests the
 //! invariants I1 to I12 (`swarm/violation.rs`), and is itself tested on corrupted histories. It reads
 //! histories and files, never a node's in-memory state.
 //!
-//! The seed alone determines a run. A violation reports the seed, the invariant, and what was expected and
-//! seen.
+//! The seed alone determines a run. A violation reports it, the invariant, and what was expected and seen.
 
 pub mod administrators;
 pub mod bare_majority;

@@ -1,5 +1,4 @@
-//! Synthetic evidence for storage tests. The stubs, records and signed admissions are consistent, but the
-//! records are meaningless bytes.
+//! Synthetic evidence for storage tests: consistent stubs and signed admissions of meaningless record bytes.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -140,8 +139,7 @@ pub fn note(suite: Suite, size: TreeSize, members_epoch: u64, time_s: u64) -> Ve
     Checkpoint { body, lines }.to_note().into_bytes()
 }
 
-/// Creates a Raft log for a test that has only evidence files. All entries up to the recovery point count as
-/// purged.
+/// Creates a Raft log for a test with only evidence files. Entries up to the recovery point count as purged.
 ///
 /// # Errors
 /// If a disk operation fails.

@@ -1,5 +1,4 @@
-//! The client's own certificate: a refusal is reported and leaves no write in doubt, and a replacement is
-//! picked up.
+//! The client's certificate: a refusal is reported and leaves no write in doubt; a replacement is picked up.
 
 use std::time::{Duration, Instant};
 
@@ -55,7 +54,6 @@ async fn a_refused_certificate_is_reported_and_leaves_no_write_in_doubt() {
     ledger.stop().await;
 }
 
-/// The error of a stream of one record.
 async fn stream_error(ledger: &Ledger, client: &Client) -> Error {
     let records = futures::stream::iter([ledger.prepare(client, 1_000)]);
     let mut answers = std::pin::pin!(client.submit_stream(records, StreamOptions::default()));
@@ -118,8 +116,7 @@ async fn a_certificate_that_is_replaced_on_disk_is_used_for_the_next_connection(
     let client = ledger.client(ledger.install(&ledger.ca, GOOD));
     client.submit(&ledger.prepare(&client, 1), Level::Committed).await.expect("it is good");
 
-    // In the middle of a rotation the key does not match the certificate, so the client keeps the previous
-    // pair.
+    // During a rotation the key does not match the certificate, so the client keeps the previous pair.
     let renewed = ledger.install(&ledger.ca, CertificateSpec { serial: 8, ..GOOD });
     let key = std::fs::read(&renewed.key).expect("read");
     std::fs::write(&renewed.key, b"no key yet").expect("write");

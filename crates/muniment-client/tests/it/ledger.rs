@@ -24,7 +24,6 @@ use rcgen::{
 };
 use tempfile::TempDir;
 
-/// Hash suite of the ledger.
 const SUITE: Suite = Suite::Blake3;
 
 pub(crate) struct Ca {
@@ -41,10 +40,8 @@ pub(crate) struct CertificateSpec {
     pub(crate) serial: u64,
 }
 
-/// A valid client certificate.
 pub(crate) const GOOD: CertificateSpec = CertificateSpec { role: "client", years: (2020, 2100), serial: 7 };
 
-/// One running member.
 pub(crate) struct Ledger {
     dir: TempDir,
     founding: Founding,
@@ -103,7 +100,6 @@ impl Ca {
 }
 
 impl Ledger {
-    /// Starts a ledger that accepts records.
     pub(crate) async fn start(accept: AcceptOptions) -> Self {
         let dir = tempfile::tempdir().expect("a directory");
         let ca = Ca::new("hefei");

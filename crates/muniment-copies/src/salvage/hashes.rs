@@ -12,7 +12,6 @@ use muniment_store::ledger::Remains;
 /// Tree sizes, each with a root that a checkpoint states for it.
 pub(super) type Roots = BTreeSet<(u64, [u8; 32])>;
 
-/// Yields the leaf hashes in order.
 pub(super) struct Hashes<'a> {
     suite: Suite,
     /// The source's files, then those of the others.
@@ -50,8 +49,7 @@ impl<'a> Hashes<'a> {
         self.copies.iter().flat_map(move |copy| self.stored(copy, leaf)).flatten()
     }
 
-    /// The candidate hash that leads to the source's stored parent hash, or to a checkpoint that ends with
-    /// this leaf.
+    /// The candidate that leads to the source's stored parent hash, or to a checkpoint ending with this leaf.
     fn confirmed(&self, leaf: u64) -> Option<Hash> {
         let parent = self.copies.first()?.node(1, leaf >> 1);
         let has_parent = |hash: &Hash| {

@@ -16,7 +16,6 @@ use muniment_store::ledger::{FrameStart, Remains, SalvagedLeaf, StoredAddress};
 /// Leaves that are read ahead: those of the largest admission, and the first of the next.
 const READ_AHEAD: usize = 2049;
 
-/// The parts of a leaf that were found.
 pub(super) struct Found {
     pub(super) leaf: SalvagedLeaf,
     /// `None` if the stub or the record is lost.
@@ -29,7 +28,6 @@ pub(super) struct Found {
 pub(super) struct Group {
     pub(super) leaves: Vec<Found>,
     pub(super) admission: Option<Vec<u8>>,
-    /// The key that signed the admission.
     pub(super) signer: Option<[u8; PUBLIC_KEY_LENGTH]>,
 }
 
@@ -40,7 +38,6 @@ pub(super) struct Leaves<'a, H> {
     /// The source's files, then those of the others.
     copies: &'a [Remains],
     hashes: H,
-    /// The next leaf that is read.
     next: u64,
     ahead: VecDeque<Found>,
     /// Where the next record of each class is expected. These replace lost address rows.
@@ -112,13 +109,11 @@ impl<'a, H: Iterator<Item = Hash>> Leaves<'a, H> {
         check_each(self.founding.suite, &self.ledger_id, &[leaf], |record| record).pop()?.ok()
     }
 
-    /// The admission that starts with the first leaf ahead: its frame, its bytes, and the result of
-    /// [`Self::verify_admission`].
+    /// The admission that starts at the first leaf ahead: its frame, bytes and verified positions.
     fn admission(&self) -> Option<(FrameStart, Vec<u8>, AdmittedPositions)> {
         let addressed = self.ahead.front()?.admission_at;
         let next = self.ahead.iter().filter_map(|found| found.admission_at).find(|at| Some(*at) != addressed);
-        // The expected frame may be a damaged one whose leaves were already yielded, so try the one after it
-        // too.
+        // The expected frame may be a damaged one whose leaves were already yielded, so try the next too.
         let stated = self.copies.iter().filter_map(|copy| copy.stated_bytes(self.admissions));
         let skipped = stated.map(|bytes| self.admissions.after(bytes));
         addressed.into_iter().chain([self.admissions]).chain(skipped).find_map(|start| {
@@ -133,7 +128,6 @@ impl<'a, H: Iterator<Item = Hash>> Leaves<'a, H> {
         })
     }
 
-    /// Verifies an admission against the leaves ahead.
     fn verify_admission(&self, payload: &[u8]) -> Option<AdmittedPositions> {
         let Founding { suite, origin, .. } = self.founding;
         match KeptAdmission::decode(payload).ok()? {

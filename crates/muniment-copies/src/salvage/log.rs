@@ -20,8 +20,7 @@ pub(super) struct Log {
 }
 
 impl Log {
-    /// Copies the log in `source` to `dir`, and opens the copy. `None` if its newest segment is damaged or
-    /// lost.
+    /// Copies the log in `source` to `dir` and opens it. `None` if its newest segment is damaged or lost.
     pub(super) fn open(source: &Path, dir: &Path) -> Option<Self> {
         copy_dir(source, dir).ok()?;
         let reader = match raft_log::open(Arc::new(FileDisk), dir, Options::default()) {

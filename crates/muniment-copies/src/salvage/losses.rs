@@ -30,8 +30,7 @@ pub struct Gap {
 pub struct Losses {
     /// The gaps, in ascending order.
     pub gaps: Vec<Gap>,
-    /// If the state was rebuilt from the leaves: the last leaf of each kind whose effect it lacks. A leaf
-    /// whose stub is lost has no kind.
+    /// If the state was rebuilt: the last leaf of each kind whose effect it lacks. A lost stub has no kind.
     pub not_in_state: BTreeMap<Option<u8>, LeafIndex>,
 }
 

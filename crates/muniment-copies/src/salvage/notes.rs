@@ -1,16 +1,12 @@
-//! Finding checkpoints in a file that may be damaged. A note proves itself, so nothing around it needs to be
-//! intact.
+//! Finds checkpoints in a possibly damaged file. A note proves itself, so nothing around it must be intact.
 
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::roster::Roster;
 
-/// The maximum length of a checkpoint's body.
 const BODY_BYTES_MAX: usize = 2048;
-/// The prefix of a signature line.
 const DASH: &[u8] = "\u{2014} ".as_bytes();
 
-/// The checkpoints of an origin in these bytes, in their order, each with the signature lines that can be
-/// parsed. They are not verified.
+/// An origin's unverified checkpoints in these bytes, in order, each with the signature lines that parse.
 pub(super) fn notes_in(bytes: &[u8], origin: &str) -> Vec<Checkpoint> {
     let first_line = format!("{origin}\n");
     let starts = bytes.windows(first_line.len()).enumerate().filter(|(_, it)| *it == first_line.as_bytes());

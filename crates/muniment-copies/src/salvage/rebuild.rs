@@ -40,13 +40,11 @@ pub(super) struct Rebuilt {
     data_dir: DataDir,
     pub(super) copy: LocalCopy,
     pub(super) losses: Losses,
-    /// An admission whose key is not its submitter's.
     pub(super) wrong_signer: Option<String>,
 }
 
 impl Rebuild<'_> {
-    /// Writes the first `size` leaves in place of an earlier attempt. Without their `state`, it is rebuilt
-    /// from them.
+    /// Writes the first `size` leaves, replacing an earlier attempt. A missing `state` is rebuilt from them.
     pub(super) fn write(&self, size: u64, state: Option<State>) -> Result<Rebuilt, CopyError> {
         if self.dir.exists() {
             fs::remove_dir_all(self.dir).map_err(|error| CopyError::io("remove", self.dir, &error))?;
@@ -125,8 +123,7 @@ impl Judge {
         let submitted = record.and_then(|(bytes, checked)| {
             Some(Submitted { record: checked.record.as_ref()?, bytes, digest: &checked.record_digest })
         });
-        // A leaf without a stub must still take its index. Only its time and its rules version matter for
-        // that.
+        // A leaf without a stub must still take its index. Only its time and rules version matter for that.
         let stub = stub.or(self.previous).unwrap_or_else(|| self.first_stub());
         self.previous = Some(stub);
         let judged = self.replay.leaf(&stub, submitted);

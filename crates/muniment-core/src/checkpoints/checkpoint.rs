@@ -189,8 +189,7 @@ impl Checkpoint {
     /// Signatures by unknown keys are ignored, as C2SP signed-note requires.
     ///
     /// # Errors
-    /// [`CheckpointError`] if the origin or member list differs, a known key's signature is invalid, or fewer
-    /// than q bureaus cosigned.
+    /// [`CheckpointError`] for a wrong origin or member list, a known key's bad signature, or no quorum.
     pub fn verify(&self, members: &MemberList) -> Result<CosignedAt, CheckpointError> {
         self.verify_once(members, &HeldSignatures::default())
     }
@@ -211,8 +210,7 @@ impl Checkpoint {
         self.verify_quorum(members, held)
     }
 
-    /// Verifies that q bureaus of `members` cosigned the body, whichever epoch it names. A handover needs a
-    /// quorum of both epochs.
+    /// Verifies that q of `members` cosigned the body, whichever epoch it names, as a handover needs of both.
     pub(crate) fn verify_quorum(
         &self,
         members: &MemberList,

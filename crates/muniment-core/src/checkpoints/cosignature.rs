@@ -1,5 +1,4 @@
-//! Cosignatures: one bureau's timestamped signature on a checkpoint body, and a sha256 ledger's log
-//! signature.
+//! Cosignatures: a bureau's timestamped signature on a checkpoint body, and a sha256 ledger's log signature.
 
 use thiserror::Error;
 
@@ -50,8 +49,7 @@ pub struct CosigningKey {
 }
 
 impl CosigningKey {
-    /// Derives the key from a seed. `name` is `<origin>/<code>`; returns `None` if it is not a valid key
-    /// name.
+    /// Derives the key from a seed. `name` is `<origin>/<code>`; returns `None` if it is invalid.
     #[must_use]
     pub fn from_seed(suite: Suite, name: &str, seed: &[u8; 32]) -> Option<Self> {
         let key = SigningKey::from_seed(seed);

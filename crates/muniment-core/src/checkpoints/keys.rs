@@ -1,5 +1,4 @@
-//! Ed25519 (RFC 8032) with strict verification: small-order and non-canonical keys and signatures are
-//! refused.
+//! Strict Ed25519 (RFC 8032): small-order and non-canonical keys and signatures are refused.
 
 use std::fmt;
 

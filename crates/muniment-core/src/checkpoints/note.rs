@@ -20,8 +20,7 @@ pub const CODE_BYTES_MAX: usize = 64;
 /// The start of a signature line: an em dash and a space.
 const LINE_START: &str = "\u{2014} ";
 
-/// Whether a text can be an origin: visible ASCII without `+`, 1 to 255 bytes (C2SP signed-note forbids
-/// spaces and plus).
+/// Whether a text can be an origin: 1 to 255 bytes of visible ASCII, without `+` as C2SP signed-note demands.
 #[must_use]
 pub fn is_origin(text: &str) -> bool {
     (1..=ORIGIN_BYTES_MAX).contains(&text.len())
@@ -67,8 +66,7 @@ impl KeyType {
     }
 }
 
-/// Identifies the key of a signature: the first four bytes of SHA-256 over name, line feed, type and key
-/// (C2SP signed-note).
+/// A key's ID: the first four bytes of SHA-256 over name, line feed, type and key (C2SP signed-note).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct KeyId(pub [u8; 4]);
 
@@ -111,8 +109,7 @@ pub struct VerifierKeyError {
 }
 
 impl VerifierKey {
-    /// Names a key. Returns `None` if the name is invalid (C2SP signed-note forbids spaces and plus; Muniment
-    /// also requires visible ASCII).
+    /// Names a key. `None` unless the name is visible ASCII; C2SP signed-note also forbids spaces and plus.
     #[must_use]
     pub fn new(name: &str, key_type: KeyType, key: PublicKey) -> Option<Self> {
         if !is_key_name(name) {
@@ -238,8 +235,7 @@ impl Line {
         let (name, encoded) = text.strip_prefix(LINE_START)?.split_once(' ')?;
         let bytes = from_base64(encoded)?;
         let (key_id, signature) = bytes.split_first_chunk::<4>()?;
-        // C2SP allows any Unicode but spaces and plus in names. Muniment's are ASCII, and others are of no
-        // use here.
+        // C2SP allows any Unicode but spaces and plus in names. Only ASCII names can be Muniment's.
         (is_key_name(name) && !signature.is_empty()).then(|| Self {
             name: name.to_owned(),
             key_id: KeyId(*key_id),

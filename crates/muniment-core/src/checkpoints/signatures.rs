@@ -7,7 +7,6 @@ use parking_lot::Mutex;
 
 use crate::keys::{PUBLIC_KEY_LENGTH, SIGNATURE_LENGTH};
 
-/// The number of signatures in one generation.
 const GENERATION_SIZE: usize = 4_096;
 
 /// A cache of valid signatures: at least the newest 4,096, in up to 600 KiB. Clones share the cache.
@@ -22,8 +21,7 @@ struct Generations {
 }
 
 impl HeldSignatures {
-    /// Runs `verify`, unless this key, message and signature were already found valid. Failures are not
-    /// cached.
+    /// Runs `verify`, unless this key, message and signature already passed. Failures are not cached.
     pub(crate) fn once<E>(
         &self,
         key: &[u8; PUBLIC_KEY_LENGTH],

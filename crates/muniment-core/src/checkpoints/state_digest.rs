@@ -1,5 +1,4 @@
-//! State digests, which every member computes at one tree size, and the statements in which q members sign
-//! them (leaf kind 200).
+//! State digests, which all members compute at one tree size, and q members' signatures (leaf kind 200).
 
 use thiserror::Error;
 
@@ -7,8 +6,7 @@ use crate::keys::{KeyError, PUBLIC_KEY_LENGTH, PublicKey, SIGNATURE_LENGTH, Sign
 use crate::reader::{Reader, ShapeError};
 use crate::{Hash, LogIndex, RaftTerm, RulesVersion, TreeSize};
 
-/// The digests of a member's state at one log position: the record bytes of a derived leaf (fixed layout,
-/// big-endian).
+/// A member's state digests at one log position: a derived leaf's record bytes (fixed layout, big-endian).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StateDigest {
     /// The tree size at which the digests were computed.

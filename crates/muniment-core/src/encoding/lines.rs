@@ -45,8 +45,7 @@ pub(crate) struct Lines<'a> {
 }
 
 impl<'a> Lines<'a> {
-    /// Starts at the first line of `bytes`, which must be UTF-8, end with a line feed and have no other
-    /// control character.
+    /// `bytes` must be UTF-8, end with a line feed and have no other control character.
     pub(crate) fn new(bytes: &'a [u8]) -> Result<Self, LineError> {
         let text =
             std::str::from_utf8(bytes).map_err(|error| LineError::NotUtf8 { at: error.valid_up_to() })?;
@@ -141,18 +140,15 @@ pub(crate) fn decimal<T: std::str::FromStr>(text: &str) -> Option<T> {
     if canonical { text.parse().ok() } else { None }
 }
 
-/// Writes standard base64 (RFC 4648 4).
 pub(crate) fn to_base64(bytes: &[u8]) -> String {
     STANDARD.encode(bytes)
 }
 
-/// Reads standard base64 in its one canonical form: padded, with unused bits zero. `STANDARD` refuses any
-/// other.
+/// Reads standard base64 in its one canonical form: padded, with unused bits zero, as `STANDARD` demands.
 pub(crate) fn from_base64(text: &str) -> Option<Vec<u8>> {
     STANDARD.decode(text).ok()
 }
 
-/// Reads canonical base64 of exactly `N` bytes.
 pub(crate) fn array_from_base64<const N: usize>(text: &str) -> Option<[u8; N]> {
     from_base64(text)?.try_into().ok()
 }

@@ -7,11 +7,9 @@ use crate::note::{Line, VerifierKey, is_key_name};
 use crate::receipt::Receipt;
 use crate::trust::TrustFile;
 
-/// The start of a signature line.
 const SIGNATURE: &str = "\u{2014} ";
 
-/// Removes a byte order mark, spaces around lines, and leading and trailing blank lines. Each line of the
-/// result ends with a line feed.
+/// Removes a byte order mark, spaces around lines, and outer blank lines. Ends each line with a line feed.
 #[must_use]
 pub fn cleaned(bytes: &[u8]) -> Vec<u8> {
     let text = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes).trim_ascii();
@@ -20,9 +18,8 @@ pub fn cleaned(bytes: &[u8]) -> Vec<u8> {
     lines.flat_map(|line| line.iter().chain(b"\n")).copied().collect()
 }
 
-/// Removes the signatures of keys that are neither in the trust file nor in the receipt's handovers, which
-/// C2SP signed-note says to ignore. Returns `None` if the bytes are not a receipt, or no signature would
-/// remain.
+/// Removes the signatures of keys that are in neither the trust file nor the receipt's handovers, which C2SP
+/// signed-note says to ignore. `None` if the bytes are not a receipt, or no signature would remain.
 #[must_use]
 pub fn without_foreign_signatures(receipt: &[u8], trust: &TrustFile) -> Option<Vec<u8>> {
     let (text, lines) = str::from_utf8(receipt).ok()?.rsplit_once("\n\n")?;

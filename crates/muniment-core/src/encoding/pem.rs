@@ -1,5 +1,4 @@
-//! Explains to an operator what is wrong with a PEM file (RFC 7468). Parsers report only what they did not
-//! find.
+//! Explains to an operator what is wrong with a PEM file (RFC 7468). Parsers report only what is missing.
 
 use crate::encoding::lines::to_base64;
 

@@ -1,5 +1,4 @@
-//! A cursor over untrusted bytes with fixed big-endian layouts. Missing bytes give a typed error with the
-//! offset.
+//! A cursor over untrusted bytes in fixed big-endian layouts. Truncation gives a typed error with the offset.
 
 use thiserror::Error;
 

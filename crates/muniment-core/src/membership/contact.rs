@@ -12,20 +12,17 @@ const HOST_BYTES_MAX: usize = 253;
 pub const ADDRESS_SHAPE: &str = "an address must be host:port, with an IPv6 host in brackets";
 const CA_BYTES_MAX: usize = 8 * 1024;
 
-/// One bureau's network identity. It is used only for connections; the keys that sign evidence are in
-/// `members`.
+/// One bureau's network identity, used only for connections. The keys that sign evidence are in `members`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Contact {
-    /// The bureau's SPIFFE trust domain: lower-case letters, digits, dots, hyphens and underscores, at most
-    /// 255 bytes. A certificate belongs to the bureau if it names this domain *and* the bureau's own CA
-    /// issued it.
+    /// The bureau's SPIFFE trust domain: up to 255 lower-case letters, digits, dots, hyphens and underscores.
+    /// A certificate belongs to the bureau if it names this domain *and* the bureau's own CA issued it.
     pub trust_domain: String,
     /// Where peers reach its node: `host:port`.
     pub peer_address: String,
     /// Where services reach its node: `host:port`.
     pub client_address: String,
-    /// The bureau's CA certificate, DER, at most 8 KiB. Only its outer shape is checked here; the TLS code
-    /// parses it (RFC 5280).
+    /// The bureau's CA certificate (RFC 5280), DER, at most 8 KiB. Only the TLS code parses it in full.
     pub ca_certificate: Vec<u8>,
 }
 
@@ -75,8 +72,7 @@ fn is_trust_domain(text: &str) -> bool {
     (1..=TRUST_DOMAIN_BYTES_MAX).contains(&text.len()) && text.bytes().all(allowed)
 }
 
-/// Whether a text is `host:port`: a name or an IPv4 address, or an IPv6 address in brackets, and a port that
-/// is not 0.
+/// Whether a text is `host:port`: a name, an IPv4 address or a bracketed IPv6 address, and a non-zero port.
 #[must_use]
 pub fn is_address(text: &str) -> bool {
     let Some((host, port)) = text.rsplit_once(':') else { return false };

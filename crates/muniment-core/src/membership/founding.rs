@@ -30,9 +30,8 @@ pub struct Founder {
     pub code: String,
     /// Its region, scheme-qualified ("gbt2260:340100"): visible ASCII, at most 256 bytes.
     pub region: String,
-    /// Its official code, scheme-qualified ("uscc:91350100M000100Y43"), if it has one. From the first leaf
-    /// on, no other bureau may submit decisions under that name, or under `bureau:` and its
-    /// [code](Self::code).
+    /// Its official code, scheme-qualified ("uscc:91350100M000100Y43"), if any. From the first leaf on, no
+    /// other bureau may submit decisions under that name, or under `bureau:` and its [code](Self::code).
     pub official_code: Option<String>,
     /// Its node: 1..n in order.
     pub node_id: NodeId,

@@ -54,8 +54,7 @@ pub enum HandoverError {
 }
 
 impl Handover {
-    /// Verifies that q bureaus of `old` and q of the new list cosigned a body that names the new list, and
-    /// returns that list.
+    /// Verifies that quorums of `old` and the new list cosigned a body naming the new list, which it returns.
     ///
     /// # Errors
     /// [`HandoverError`].

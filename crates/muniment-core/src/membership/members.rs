@@ -26,8 +26,7 @@ pub struct Member {
     pub cosigning_key: VerifierKey,
     /// The key with which that node signs admissions and state digests.
     pub admission_key: [u8; PUBLIC_KEY_LENGTH],
-    /// The log key, named after the origin, which signs a note's first signature line. Only sha256 ledgers
-    /// have one.
+    /// In sha256 ledgers only: the log key, named after the origin, which makes a note's first signature.
     pub log_key: Option<VerifierKey>,
 }
 
@@ -105,8 +104,7 @@ impl MembersError {
 
 /// The quorum of `n` members: `(q, f)` with f = floor((n - 1) / 3), q = ceil((n + f + 1) / 2).
 ///
-/// Any two quorums of q overlap in more than f members. `n` = 0 gives (1, 0), which an empty list cannot
-/// reach.
+/// Any two quorums overlap in more than f members. `n` = 0 gives (1, 0), which an empty list cannot reach.
 #[must_use]
 pub const fn quorum(n: u32) -> (u32, u32) {
     let f = n.saturating_sub(1) / 3;
@@ -239,8 +237,7 @@ impl MemberList {
             let later = || MembersError::UnknownTitle(title.chars().take(64).collect());
             return Err(if is_later { later() } else { lines.unexpected(Self::TITLE).into() });
         }
-        // Count before parsing: a verifier must treat a longer list as a later format, whatever its lines
-        // contain.
+        // Count before parsing: a verifier must treat a longer list as a later format, whatever it contains.
         let count = lines.rest().lines().count().saturating_sub(2);
         if count > MEMBERS_MAX {
             return Err(MembersError::Count(count));

@@ -9,8 +9,7 @@ use crate::{BureauNumber, LedgerId};
 /// The domain label of the signed message, ending with a NUL byte.
 const LABEL: &[u8] = b"muniment/v1/possession\0";
 
-/// Signs the key owner's consent to bind it to `bureau`, with the certificate that has this SHA-256
-/// fingerprint.
+/// Signs the owner's consent to bind the key to `bureau`, with the certificate of this SHA-256 fingerprint.
 #[must_use]
 pub fn prove(
     key: &SigningKey,

@@ -232,8 +232,7 @@ impl Roster {
         &self.lists
     }
 
-    /// The member lists whose nodes may be Raft voters: the latest, preceded by the previous one during a
-    /// change.
+    /// The member lists whose nodes may be Raft voters: the previous one during a change, then the latest.
     #[must_use]
     pub fn voting_lists(&self) -> &[MemberList] {
         &self.lists[self.lists.partition_point(|list| list.epoch < self.completed)..]

@@ -1,5 +1,4 @@
-//! What a question matches (`docs/reference/data-format.md`, "Answer"). Members and verifiers share this
-//! code.
+//! What a question matches (`docs/reference/data-format.md`, "Answer"), for both members and verifiers.
 
 use thiserror::Error;
 

@@ -197,8 +197,7 @@ impl Part<'_> {
         Admission::read(&mut content).map_err(|error| BatchError::Admission { part: 0, error })
     }
 
-    /// Returns when the admission of an encoded part was signed; `None` for another type of part or too few
-    /// bytes.
+    /// Returns when an encoded part's admission was signed; `None` for another type of part or too few bytes.
     #[must_use]
     pub fn signed_at(bytes: &[u8]) -> Option<UnixMillis> {
         let mut reader = Reader::new(bytes);

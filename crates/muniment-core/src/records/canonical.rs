@@ -1,10 +1,8 @@
-//! The canonical form of protobuf messages: the one encoding of a message that Muniment hashes, stores and
-//! accepts.
+//! The canonical form of protobuf messages: the one encoding that Muniment hashes, stores and accepts.
 //!
 //! It has fields in ascending order of their numbers, singular fields once, minimal varints, packed repeated
-//! numbers, no explicit defaults, no groups and no unknown fields. prost's encoder writes exactly this form
-//! for messages without maps and floats (the schema has none), so bytes are canonical if decoding and
-//! re-encoding reproduces them.
+//! numbers, and no explicit defaults, groups or unknown fields. prost writes exactly this form for messages
+//! without maps and floats (the schema has none), so bytes are canonical if they survive a round trip.
 
 mod fields;
 

@@ -36,8 +36,7 @@ pub fn push_record(inputs: &mut HashInputs, blind: &Blind, record: &[u8]) {
     inputs.push([RECORD, &blind.0, record]);
 }
 
-/// Stops a terms digest from confirming guesses: a record has few index terms, and often all but one are
-/// known.
+/// Stops a terms digest from confirming guesses: a record has few index terms, often with only one unknown.
 ///
 /// The salt is a one-way function of the blind, so it can be kept with the index terms when a body is pruned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

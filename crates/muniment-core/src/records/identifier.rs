@@ -1,9 +1,8 @@
 //! Scheme-qualified identifiers: `scheme:value`, checked the same way on every machine.
 //!
 //! These schemes have their own rules: `uscc` (unified social credit code, GB 32100), `gbt2260` (regions of
-//! China), `catalogue` (codes of government data sets) and `xroad` (X-Road paths). Any other scheme is
-//! checked by a generic rule, so that other deployments can use their own. The ledger does not interpret such
-//! schemes.
+//! China), `catalogue` (codes of government data sets) and `xroad` (X-Road paths). Any other is checked by a
+//! generic rule and not interpreted, so that other deployments can use their own.
 
 use thiserror::Error;
 
@@ -26,14 +25,12 @@ const USCC_VALUES: [u8; 256] = {
 /// Weights of the first 17 characters: 3^i mod 31.
 const USCC_WEIGHTS: [usize; 17] = [1, 3, 9, 27, 19, 26, 16, 17, 20, 29, 25, 13, 8, 24, 10, 30, 28];
 const USCC_LENGTH: usize = 18;
-/// First two digits of the regions of GB/T 2260: provinces, autonomous regions, municipalities, special
-/// regions.
+/// First two digits of GB/T 2260 regions: provinces, autonomous regions, municipalities, special regions.
 const PROVINCES: [u8; 34] = [
     11, 12, 13, 14, 15, 21, 22, 23, 31, 32, 33, 34, 35, 36, 37, 41, 42, 43, 44, 45, 46, 50, 51, 52, 53, 54,
     61, 62, 63, 64, 65, 71, 81, 82,
 ];
-/// The number of parts in a catalogue code. National codes have a classification and a sequence number;
-/// provinces add their own levels.
+/// The parts in a catalogue code: a classification and a sequence number, plus any levels a province adds.
 const CATALOGUE_PARTS: std::ops::RangeInclusive<usize> = 2..=4;
 /// The number of digits in one part of a catalogue code.
 const CATALOGUE_PART_DIGITS: std::ops::RangeInclusive<usize> = 1..=20;
@@ -45,8 +42,7 @@ pub struct Identifier<'a> {
     value: &'a str,
 }
 
-/// Why a text is not an identifier. Offsets are bytes from the start of the whole text; the text itself is
-/// never shown.
+/// Why a text is not an identifier. Offsets are bytes from its start; the text itself is never shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum IdentifierError {
     /// Longer than any identifier may be.
@@ -240,8 +236,7 @@ fn check_catalogue_code(value: &str, offset: usize) -> Result<(), IdentifierErro
     if well_formed { Ok(()) } else { Err(IdentifierError::CatalogueCode) }
 }
 
-/// X-Road forbids some characters in the parts of an identifier, because its notations use them as
-/// separators.
+/// X-Road forbids some characters in an identifier's parts, because its notations use them as separators.
 fn check_xroad_path(value: &str, offset: usize) -> Result<(), IdentifierError> {
     let forbidden = |byte: u8| byte <= 0x20 || matches!(byte, 0x7f | b':' | b';' | b'\\' | b'%');
     if let Some(at) = value.bytes().position(forbidden) {

@@ -2,8 +2,7 @@
 
 use crate::v1::record::Body;
 
-/// The category of a record kind. An invalid *decision* is refused; a *fact* is never refused for breaking a
-/// rule.
+/// A record kind's category. An invalid *decision* is refused; a *fact* is never refused for breaking a rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Nature {
     /// Something that happened; appended with flags when it breaks a rule.
@@ -80,8 +79,7 @@ pub struct KindRow {
 /// Declares the append-only table of kinds.
 macro_rules! kinds {
     ($($(#[$doc:meta])* $number:literal $variant:ident $name:literal $nature:ident $class:ident),+ $(,)?) => {
-        /// The kind of a record: the number of its body in `muniment.v1.Record`; 200-255 are the ledger's
-        /// own.
+        /// A record's kind: the number of its body in `muniment.v1.Record`; 200-255 are the ledger's own.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[repr(u8)]
         pub enum Kind {

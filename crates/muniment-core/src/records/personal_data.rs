@@ -22,8 +22,7 @@ const RESIDENT_WEIGHTS: [u32; 17] = [7, 9, 10, 5, 8, 4, 2, 1, 6, 3, 7, 9, 10, 5,
 const RESIDENT_CHECKS: &[u8; 11] = b"10X98765432";
 /// Digits of bank cards (ISO/IEC 7812-1 allows up to 19).
 const CARD_DIGITS: std::ops::RangeInclusive<usize> = 13..=19;
-/// How many characters before a number are examined: one more than a passport has letters, so that longer
-/// words are recognised.
+/// How many characters before a number are examined: one more than a passport's letters, to detect words.
 const BEFORE_MAX: usize = 3;
 /// The maximum number of groups in which a bank card number is written.
 const CARD_GROUPS_MAX: usize = 5;
@@ -163,8 +162,7 @@ fn may_contain_number(text: &str) -> bool {
     is_in_group && is_whole(resident, mobile)
 }
 
-/// Whether an ASCII character may occur inside a number: [`normalise`] turns it into [`SEPARATOR`] or
-/// [`MARK`].
+/// Whether an ASCII character may occur in a number: [`normalise`] turns it into [`SEPARATOR`] or [`MARK`].
 const fn is_separator(byte: u8) -> bool {
     matches!(byte, b' ' | b'-' | b'.' | b'_' | b'/' | b'(' | b')')
 }
@@ -188,12 +186,10 @@ fn scan_code(text: &str, claimed: Option<Time>) -> Option<PersonalData> {
     })
 }
 
-/// A run of digits, with its context.
 struct DigitGroup<'a> {
     digits: &'a [u8],
     /// Letters directly before it, at most [`BEFORE_MAX`] of them.
     before: &'a [u8],
-    /// Whether a letter follows directly.
     letter_follows: bool,
     /// Whether X follows, directly or after a separator.
     x_follows: bool,
@@ -251,8 +247,7 @@ fn is_near(day: i64, time: Time) -> bool {
     day_of(time.from_ms) <= day + 1 && day - 1 <= day_of(time.end().0.saturating_sub(1))
 }
 
-/// The birth day of the resident number that starts with the first group, if one does: 18 digits in any
-/// grouping, or 17 and X.
+/// The birth day of a resident number (18 digits in any grouping, or 17 and X) starting at the first group.
 fn resident_birth_day(groups: &[DigitGroup<'_>]) -> Option<i64> {
     let mut number = Vec::with_capacity(18);
     for group in groups {
@@ -299,7 +294,6 @@ fn birth_day(digits: &[u8]) -> Option<i64> {
     })
 }
 
-/// Splits the text into its runs of digits.
 fn digit_groups(text: &[u8]) -> Vec<DigitGroup<'_>> {
     let mut groups: Vec<DigitGroup<'_>> = Vec::new();
     let mut at = 0;
@@ -325,9 +319,8 @@ fn digit_groups(text: &[u8]) -> Vec<DigitGroup<'_>> {
     groups
 }
 
-/// The number of groups in a mobile number that starts at the first group, if there is one. A mobile number
-/// is 1, then 3 to 9, then nine digits, in one of the usual groupings. The country code 86 may precede it,
-/// joined or as a separate group.
+/// The number of groups in a mobile number that starts at the first group. It is 1, then 3 to 9, then nine
+/// digits, in one of the usual groupings. The country code 86 may precede it, joined or as a separate group.
 fn mobile_groups(groups: &[DigitGroup<'_>]) -> Option<usize> {
     let shapes: [&[usize]; 4] = [&[11], &[3, 4, 4], &[3, 8], &[7, 4]];
     mobile_starts(groups[0].digits).find_map(|start| {

@@ -1,8 +1,7 @@
 //! Distinguishes bytes of a later schema from malformed ones, by their field numbers.
 //!
 //! A decoder skips unknown fields, so re-encoding loses them, which looks like tampering to a verifier. A
-//! later schema may simply have more fields, so bytes that do not round-trip are scanned again for unknown
-//! fields.
+//! later schema may simply have more fields, so bytes that do not round-trip are scanned for unknown ones.
 
 use prost::Message;
 

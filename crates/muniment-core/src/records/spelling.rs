@@ -1,8 +1,7 @@
 //! The canonical spelling of text that people type and programs log (`docs/reference/names.md`).
 //!
-//! The ledger compares bytes. The importer, the command line and the explorer pass text through these
-//! functions first, so that one name always has the same bytes. The rules never call them, because Unicode's
-//! tables differ between builds.
+//! The ledger compares bytes. The importer, the command line and the explorer use these functions so that one
+//! name always has the same bytes. The rules never call them, because Unicode's tables differ between builds.
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
@@ -21,8 +20,7 @@ pub fn text(raw: &str) -> Cow<'_, str> {
     trimmed.chars().map(|it| if is_space(it) { ' ' } else { it }).nfc().collect()
 }
 
-/// Percent-encodes `%`, `/`, white space and controls, so that different parts never join to the same
-/// identifier.
+/// Percent-encodes `%`, `/`, white space and controls, so that different parts never join to one identifier.
 #[must_use]
 pub fn escape(part: &str) -> String {
     escape_where(part, |rest| rest.starts_with(['%', '/']))

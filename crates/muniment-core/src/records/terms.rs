@@ -1,8 +1,7 @@
 //! Index terms: the (field, value) pairs by which records are found, and which define a complete answer.
 //!
-//! Every member computes the same index terms from the same record, and the leaf commits to their keys
-//! (`terms_digest`). So a record's index term cannot be left out of an answer undetected. Field numbers are
-//! append-only.
+//! Every member computes the same index terms from a record, and the leaf commits to their keys
+//! (`terms_digest`), so none can be left out of an answer undetected. Field numbers are append-only.
 
 mod field;
 mod memo;
@@ -130,8 +129,7 @@ pub fn terms_of(record: &Record, kind: Kind) -> Vec<Term<'_>> {
     terms.terms
 }
 
-/// The keys of the index terms and of the verdict's flags, strictly ascending, as `terms_digest` and the
-/// index need them.
+/// The keys of the index terms and the verdict's flags, strictly ascending for `terms_digest` and the index.
 #[must_use]
 pub fn term_keys(suite: Suite, terms: &[Term<'_>], verdict: Verdict) -> Vec<Hash> {
     let flags = verdict.bits().map(Term::flag);

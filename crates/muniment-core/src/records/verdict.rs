@@ -98,8 +98,7 @@ impl Flag {
     }
 }
 
-/// The outcome of the rules for one record: a set of flags. Empty means that no rule of the set in force was
-/// broken.
+/// The outcome of the rules for one record: a set of flags. Empty means that no rule in force was broken.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Verdict(pub u64);
 
@@ -144,8 +143,7 @@ impl Verdict {
         self.0 & (1 << flag.bit()) != 0
     }
 
-    /// The flags raised, ascending by bit. Bits that this build does not know are left out: see
-    /// [`Verdict::bits`].
+    /// The flags raised, ascending by bit. Bits unknown to this build are left out: see [`Verdict::bits`].
     pub fn flags(self) -> impl Iterator<Item = Flag> {
         Flag::ALL.iter().copied().filter(move |flag| self.has(*flag))
     }

@@ -95,8 +95,7 @@ fn subjects_stated_once(access: &AccessExecuted) -> Checked {
         .at("subject_set")
 }
 
-/// Refuses personal data in a record's exchange ID. With the claimed time, a serial number of that date
-/// passes.
+/// Refuses personal data in a record's exchange ID. A serial number with the claimed time's date passes.
 pub(crate) fn exchange_id(record: &Record, claimed: Option<Time>) -> Checked {
     let Some(body) = &record.body else { return Ok(()) };
     let id = match body {

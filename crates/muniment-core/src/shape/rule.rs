@@ -228,8 +228,7 @@ fn too_large(found: usize, most: usize, unit: &str) -> Box<Fault> {
     Fault::new(Reason::RecordTooLarge, format!("has {found} {unit}, at most {most} are allowed"))
 }
 
-/// Refuses control and invisible characters. In UTF-8, ASCII controls are single bytes that never occur in a
-/// longer code point.
+/// Refuses control and invisible characters. In UTF-8, ASCII control bytes never occur in longer code points.
 fn without_controls(value: &str) -> Checked {
     let is_control = |byte: u8| byte < 0x20 || byte == 0x7f;
     // A scan without an early exit is vectorised, 16 bytes at a time.

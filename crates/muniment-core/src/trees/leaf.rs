@@ -94,8 +94,7 @@ pub enum LeafError {
 }
 
 impl LeafError {
-    /// Whether the leaf may be valid for a later build or another ledger, so that the error does not prove
-    /// tampering.
+    /// Whether the leaf may be valid for a later build or another ledger, so that tampering is not proven.
     #[must_use]
     pub const fn is_undecidable(&self) -> bool {
         match self {
@@ -111,8 +110,7 @@ impl LeafError {
     }
 }
 
-/// Computes the digest of a leaf's index terms, including its flags. `record` is `None` if the ledger wrote
-/// it.
+/// The digest of a leaf's index terms, including its flags. `record` is `None` if the ledger wrote it.
 ///
 /// # Errors
 /// [`LeafError::UnknownKind`].

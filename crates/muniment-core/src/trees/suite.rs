@@ -22,8 +22,7 @@ impl AsRef<[u8]> for Hash {
     }
 }
 
-/// The trees of a ledger. Each has a leaf and a node domain of its own (`docs/reference/data-format.md`,
-/// "Trees").
+/// A ledger's trees. Each has its own leaf and node domains (`docs/reference/data-format.md`, "Trees").
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tree {
     /// The ledger's leaves; a leaf's input is its 64-byte stub.
@@ -210,7 +209,6 @@ pub enum Suite {
     Sm3,
 }
 
-/// Calls a function of the suite's implementation.
 macro_rules! dispatch {
     ($suite:expr, $function:ident($($argument:expr),*)) => {
         match $suite {
@@ -283,8 +281,7 @@ impl Suite {
         dispatch!(self, leaves(tree, inputs))
     }
 
-    /// [`Suite::node`] of each pair of children, in order. The blake3 suite hashes them in parallel with
-    /// SIMD.
+    /// [`Suite::node`] of each pair of children, in order. The blake3 suite hashes them in parallel (SIMD).
     #[must_use]
     pub fn nodes(self, tree: Tree, children: &[[Hash; 2]]) -> Vec<Hash> {
         dispatch!(self, nodes(tree, children))

@@ -1,5 +1,4 @@
-//! Append-only Merkle trees in the shape of RFC 9162 2.1: how they grow, their proofs, and how those are
-//! verified.
+//! Append-only Merkle trees in the shape of RFC 9162 2.1: their growth, proofs and verification.
 
 mod memory;
 mod prove;
@@ -26,8 +25,7 @@ pub struct TreeAt {
 }
 
 impl TreeAt {
-    /// Leaves [first, end) of the complete subtree of 2^`level` leaves at position `index`, if the tree has
-    /// it.
+    /// Leaves [first, end) of the complete subtree of 2^`level` leaves at `index`, if the tree has it.
     fn subtree(&self, level: u8, index: u64) -> Option<(u64, u64)> {
         let leaves = 1_u64.checked_shl(u32::from(level))?;
         let first = index.checked_mul(leaves)?;
@@ -84,8 +82,7 @@ impl Frontier {
         TreeSize(self.size)
     }
 
-    /// Appends a leaf hash and reports each complete subtree that it finishes, the leaf itself first:
-    /// `(level, index, hash)`.
+    /// Appends a leaf hash and reports `(level, index, hash)` of each subtree it completes, the leaf first.
     pub fn push(&mut self, leaf: Hash, mut completed: impl FnMut(u8, u64, Hash)) {
         let (mut hash, mut index) = (leaf, self.size);
         completed(0, index, hash);

@@ -164,8 +164,7 @@ impl Conflict {
             lines.next("the end")?;
             return Err(lines.unexpected("the end of the file").into());
         }
-        // Parse the checkpoints last, so that a broken file is reported as malformed even if they have a
-        // later format.
+        // Parse the checkpoints last, so that a broken file is malformed even if they have a later format.
         let (first, second) = (Checkpoint::parse(&first)?, Checkpoint::parse(&second)?);
         let ground = match (position, first_proof, second_proof) {
             (Some((level, index)), Some(first), Some(second)) => {

@@ -43,8 +43,7 @@ pub struct KeyBinding {
     pub admission: AdmissionProof,
 }
 
-/// One leaf, bound to a cosigned checkpoint (`docs/reference/data-format.md`, "Receipt"). Nothing is verified
-/// yet.
+/// One unverified leaf, bound to a cosigned checkpoint (`docs/reference/data-format.md`, "Receipt").
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Receipt {
     /// Suite that the first line names.
@@ -260,12 +259,10 @@ fn read_title(lines: &mut Lines<'_>) -> Result<Suite, ReceiptError> {
     Err(lines.unexpected(expected).into())
 }
 
-/// Exactly `N` bytes of a field.
 fn array<const N: usize>(bytes: &[u8], field: &'static str) -> Result<[u8; N], ExtraError> {
     bytes.try_into().map_err(|_| ExtraError::Field(field))
 }
 
-/// A path's hashes.
 fn hashes(path: &[Vec<u8>], field: &'static str) -> Result<Vec<Hash>, ExtraError> {
     if path.len() > PATH_LENGTH_MAX {
         return Err(ExtraError::Field(field));
@@ -281,7 +278,6 @@ fn open_message(blind: &Blind, record: &[u8]) -> v1::OpenRecord {
     v1::OpenRecord { blind: blind.0.to_vec(), record: record.to_vec() }
 }
 
-/// A record with its blind.
 fn open_content(open: &v1::OpenRecord, field: &'static str) -> Result<Content, ExtraError> {
     Ok(Content::Open { blind: Blind(array(&open.blind, field)?), record: open.record.clone() })
 }

@@ -23,8 +23,7 @@ pub const TRUST_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// The only format that this build reads.
 const FORMAT: &str = "muniment/v1/trust";
 
-/// A ledger, and the members of one or more consecutive epochs of it (`docs/reference/data-format.md`, "Trust
-/// file").
+/// A ledger and its members in consecutive epochs (`docs/reference/data-format.md`, "Trust file").
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TrustFile {
     /// The ledger's origin.
@@ -35,8 +34,7 @@ pub struct TrustFile {
     pub ledger_id: LedgerId,
     /// Member lists, consecutive and ascending by epoch, at least one.
     pub epochs: Vec<MemberList>,
-    /// The last checkpoint of each ended epoch, if the file's author knew it. It stops that epoch's keys from
-    /// signing a later checkpoint.
+    /// Each ended epoch's last checkpoint, if known. It stops that epoch's keys from signing a later one.
     pub last_checkpoints: BTreeMap<u64, LastCheckpoint>,
 }
 
@@ -319,8 +317,7 @@ impl TrustFile {
         text + "\n"
     }
 
-    /// Checks what parsing does not: that the lists are valid and of this ledger, and that the epochs are
-    /// consecutive.
+    /// Checks what parsing does not: that the lists are valid and of this ledger, and the epochs consecutive.
     ///
     /// # Errors
     /// [`TrustError::Members`], [`TrustError::KeyType`], [`TrustError::Epochs`],

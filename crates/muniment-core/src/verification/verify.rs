@@ -180,8 +180,7 @@ impl<'a> Verifier<'a> {
                 return Err(Failure::tampered(Step::Handover, reason));
             }
             last = Some(epoch);
-            // An epoch up to the trust file's newest needs no proof, although the receipt may contain its
-            // handover.
+            // An epoch up to the trust file's newest needs no proof, but the receipt may have its handover.
             let newest = epochs.last().expect("a trust file has an epoch");
             if epoch <= newest.epoch {
                 continue;
@@ -226,8 +225,7 @@ impl<'a> Verifier<'a> {
             );
             return Err(Failure::new(Step::Members, Outcome::Undecidable, reason));
         }
-        // Revocation is by size: an epoch's keys are valid from its first size up to, but excluding, the next
-        // epoch's.
+        // Revocation is by size: an epoch's keys are valid from its first size to just before the next's.
         let ended = epochs.get(position + 1).is_some_and(|next| body.size >= next.from);
         if body.size < members.from || ended {
             let size = body.size;
@@ -242,8 +240,7 @@ impl<'a> Verifier<'a> {
         Ok(members)
     }
 
-    /// Verifies the checkpoint's signatures. Those by keys outside the epoch are skipped, as C2SP signed-note
-    /// requires.
+    /// Verifies the checkpoint's signatures, skipping keys outside the epoch as C2SP signed-note requires.
     fn cosigned(&self, checkpoint: &Checkpoint, members: &MemberList) -> Result<CosignedAt, Failure> {
         if let Some(cosigned) = self.cache.checkpoint(checkpoint) {
             return Ok(cosigned);
@@ -319,9 +316,8 @@ impl<'a> Verifier<'a> {
         Ok(statement)
     }
 
-    /// Verifies that an earlier leaf bound the key of `statement` to the record's bureau, and that a member's
-    /// node signed that leaf's admission. The cosigners attest that the key was not revoked in between,
-    /// because they judged the record.
+    /// Verifies that an earlier leaf, admitted by a member's node, bound the key of `statement` to the
+    /// record's bureau. The cosigners judged the record, so they attest that the key was not revoked since.
     fn binding(
         &self,
         receipt: &Receipt,
@@ -346,9 +342,8 @@ impl<'a> Verifier<'a> {
             return Err(refused(format!("leaf {index} binds no key")));
         };
         let valid = body.valid.as_ref().is_none_or(|valid| valid.contains(leaf.stub.accepted_at));
-        // A bureau with a member binds its own keys; another bureau's record about it does not count. For a
-        // bureau without a member, a majority of member bureaus binds them, and the cosigners attest to that
-        // majority.
+        // A bureau with a member binds its own keys; another bureau's record about it does not count. For one
+        // without a member, a majority of member bureaus binds them, which the cosigners attest.
         let bureau = leaf.stub.submitter;
         let own = body.bureau == bureau.0
             && (bound.stub.submitter == bureau || in_force(epochs, index)?.by_number(bureau).is_none());
@@ -378,7 +373,6 @@ fn refused(reason: impl std::fmt::Display) -> Failure {
     Failure::tampered(Step::Admission, reason)
 }
 
-/// The member list in force at a leaf.
 fn in_force(epochs: &[MemberList], index: LeafIndex) -> Result<&MemberList, Failure> {
     epochs.iter().rev().find(|list| list.from.0 <= index.0).ok_or_else(|| {
         let reason = format!("leaf {index} is older than the trust file's first epoch");

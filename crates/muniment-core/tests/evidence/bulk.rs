@@ -10,8 +10,7 @@ fn open(proof: &LeafProof) -> OpenLeaf<'_> {
     OpenLeaf { stub: &proof.stub, blind, record }
 }
 
-/// For each byte of stub, blind and record: the leaf with one bit of that byte flipped, followed by the
-/// unchanged leaf.
+/// For each byte of stub, blind and record: the leaf with a bit of it flipped, then the unchanged leaf.
 fn changes(valid: &LeafProof) -> Vec<LeafProof> {
     let OpenLeaf { stub, blind, record } = open(valid);
     let change = |at: usize| {

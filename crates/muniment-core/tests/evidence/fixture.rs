@@ -12,7 +12,6 @@ pub(crate) const ORIGIN: &str = "anhui.example/ledger/2026";
 /// The time of the first cosignature, in seconds.
 pub(crate) const TIME_S: u64 = 1_790_000_000;
 
-/// One bureau's secrets.
 pub(crate) struct Bureau {
     pub(crate) number: BureauNumber,
     pub(crate) code: String,
@@ -45,7 +44,6 @@ impl Bureau {
         }
     }
 
-    /// Its entry in a founding file.
     pub(crate) fn founder(&self, suite: Suite) -> Founder {
         Founder {
             number: self.number,
@@ -76,7 +74,6 @@ pub(crate) fn founding(suite: Suite, bureaus: &[Bureau]) -> Founding {
     Founding { origin: ORIGIN.to_owned(), suite, rules: muniment_core::RulesVersion::FIRST, founders }
 }
 
-/// A body under a member list.
 pub(crate) fn body(suite: Suite, members: &MemberList, size: u64, root: Hash) -> CheckpointBody {
     CheckpointBody {
         origin: members.origin.clone(),
@@ -88,8 +85,7 @@ pub(crate) fn body(suite: Suite, members: &MemberList, size: u64, root: Hash) ->
     }
 }
 
-/// A checkpoint that these bureaus cosign, each a second after the one before; the first one's log key signs
-/// too in a sha256 ledger.
+/// These bureaus cosign it, a second apart. In a sha256 ledger, the first one's log key signs too.
 pub(crate) fn cosigned<'a>(
     body: CheckpointBody,
     signers: impl IntoIterator<Item = &'a Bureau>,

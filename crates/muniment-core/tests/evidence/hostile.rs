@@ -1,5 +1,4 @@
-//! Arbitrary bytes: every decoder returns without a panic, and nothing verifies that the members did not
-//! sign.
+//! Arbitrary bytes: no decoder panics, and nothing verifies that the members did not sign.
 
 use std::sync::OnceLock;
 

@@ -68,7 +68,6 @@ impl Ledger {
         ledger
     }
 
-    /// Its trust file: epoch 0.
     pub(crate) fn trust(&self) -> TrustFile {
         TrustFile::of_founding(&self.founding)
     }
@@ -269,7 +268,6 @@ pub(crate) fn envelope(ledger: &Ledger, bureau: u32, body: Body) -> v1::Record {
     }
 }
 
-/// An access with this exchange number.
 pub(crate) fn access(ledger: &Ledger, bureau: u32, number: u64) -> v1::Record {
     let body = v1::AccessExecuted {
         side: v1::Side::Provider.into(),

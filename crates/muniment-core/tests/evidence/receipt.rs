@@ -204,8 +204,7 @@ fn no_other_text_of_a_receipt_is_accepted() {
         refused("a JSON view", format!("{{\"receipt\": {text:?}}}"));
         let lines: Vec<&str> = text.split_inclusive('\n').collect();
         for at in 0..lines.len() {
-            // A log key's signature is for C2SP tools. Without it, q bureaus have still signed the
-            // checkpoint.
+            // A log key's signature is for C2SP tools. Without it, q bureaus have still signed.
             if !lines[at].starts_with(&format!("\u{2014} {ORIGIN} ")) {
                 let without: String = [&lines[..at], &lines[at + 1..]].concat().concat();
                 refused(&format!("line {} left out", at + 1), without);
@@ -403,8 +402,7 @@ fn a_record_that_binds_another_key_bureau_or_time_does_not_count() {
     check_refused(&ledger.receipt(1, TreeSize(4)), &ledger.trust(), Step::Admission, Outcome::Tampered);
 }
 
-/// Clocks differ, so such a receipt is valid but reports the contradiction. The end of the cosigned second
-/// counts.
+/// Clocks differ, so such a receipt is valid. The end of the cosigned second counts.
 #[test]
 fn contradictory_times_are_reported_and_the_receipt_still_verifies() {
     for (accepted_at, contradicts) in [(1_000, false), (1_999, false), (2_000, true)] {
@@ -436,8 +434,7 @@ fn an_admission_is_valid_for_two_minutes() {
     }
 }
 
-/// A trust file is renewed when members change, and a receipt is kept for years. A newer trust file must
-/// accept older receipts.
+/// Receipts are kept for years, so a trust file that was renewed when members changed must accept older ones.
 #[test]
 fn a_receipt_verifies_with_every_trust_file_of_its_time_and_later() {
     for suite in Suite::ALL {
@@ -476,8 +473,7 @@ fn a_handover_is_valid_at_every_size_of_its_epoch() {
     }
 }
 
-/// The keys of an ended epoch can be stolen later, so they must not be able to sign a larger tree than the
-/// epoch did.
+/// An ended epoch's keys can be stolen later, so they must not be able to sign a larger tree than it did.
 #[test]
 fn an_ended_epoch_cannot_sign_beyond_its_last_checkpoint() {
     for suite in Suite::ALL {

@@ -1,5 +1,4 @@
-//! What can be wrong with a receipt, and which step finds it. One table for the tests and for the shared
-//! vectors.
+//! What can be wrong with a receipt, and which step finds it. One table for the tests and the shared vectors.
 
 use muniment_core::TreeSize;
 use muniment_core::receipt::Receipt;
@@ -17,7 +16,6 @@ pub(crate) struct Change {
     pub(crate) apply: fn(&Ledger, &mut Receipt),
 }
 
-/// A change of a receipt's text.
 pub(crate) struct TextChange {
     pub(crate) name: &'static str,
     /// The expected outcome of the step "format".

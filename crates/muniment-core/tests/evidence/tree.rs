@@ -1,5 +1,4 @@
-//! Trees and their proofs, compared with the certificate-transparency reference tree and a naive recursive
-//! tree.
+//! Compares trees and proofs with the certificate-transparency reference tree and a naive recursive tree.
 
 use muniment_core::tree::{Frontier, MemoryTree, ProofError, TREE_SIZE_MAX, TreeAt, root_of};
 use muniment_core::{Hash, LeafIndex, Suite, Tree, TreeSize};

@@ -22,7 +22,6 @@ fn directory() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../tests/vectors")
 }
 
-/// The files and their expected contents.
 fn files() -> Vec<(&'static str, Value)> {
     vec![
         ("admission.json", receipts::admission()),

@@ -50,8 +50,7 @@ fn the_record_built_by_hand_is_valid() {
     assert_eq!(decode(&fields()), Ok(()));
 }
 
-/// Changes the fields, and expects the error to report the first byte that differs from the canonical
-/// encoding.
+/// Changes the fields, and expects the error to report the first byte that differs from the canonical form.
 fn check_not_canonical(what: &str, at: usize, change: impl FnOnce(&mut Vec<Vec<u8>>)) {
     let mut fields = fields();
     change(&mut fields);

@@ -4,7 +4,6 @@ use muniment_core::v1::Record;
 pub(crate) use muniment_synthetic::specimen::{Draw, example, submitted_kinds};
 use proptest::prelude::*;
 
-/// Any valid record.
 pub(crate) fn valid_record() -> impl Strategy<Value = Record> {
     let kinds = submitted_kinds();
     (0..kinds.len(), prop::collection::vec(any::<u8>(), 0..400))

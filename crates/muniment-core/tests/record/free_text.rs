@@ -1,5 +1,4 @@
-//! Free text that looks like a personal number is refused. The error names the field and never shows the
-//! value.
+//! Free text that looks like a personal number is refused. The error names the field but never the value.
 
 use muniment_core::identifier::credit_code_check;
 use muniment_core::personal_data::{self, PersonalData};

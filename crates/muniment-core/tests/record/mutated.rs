@@ -1,5 +1,4 @@
-//! Compares the one-pass decoder with the definition of the canonical form: prost re-encodes what it decoded
-//! to the same bytes.
+//! Compares the one-pass decoder with the definition of the canonical form: bytes that round-trip in prost.
 //!
 //! `MUNIMENT_MUTATIONS` sets the number of mutated records.
 

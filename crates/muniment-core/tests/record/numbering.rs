@@ -15,8 +15,7 @@ use crate::draw::{Draw, submitted_kinds};
 const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
 const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/vectors/numbering.txt");
 
-/// The schema as the build read it: one row "message field number type label" per field, and the
-/// enumerations' values.
+/// The schema as the build read it: a row "message field number type label" per field, and the enum values.
 struct Schema {
     /// Fields: (message, name, number, type's number or message's name, repeated).
     fields: Vec<(String, String, i32, String, bool)>,

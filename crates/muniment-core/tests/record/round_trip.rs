@@ -90,8 +90,7 @@ fn a_record_for_another_ledger_is_refused() {
     assert_eq!((error.reason, error.field.as_str()), (Reason::LedgerIdMismatch, "ledger_id"));
 }
 
-/// The record with the most index terms: a confidential amendment with the maximum of data sets, a stream and
-/// a certificate.
+/// That record is a confidential amendment with the maximum of data sets, a stream and a certificate.
 #[test]
 fn the_record_with_the_most_terms_keeps_to_their_bound() {
     let mut amended = example(Kind::AuthorisationAmended);

@@ -147,8 +147,7 @@ fn rows(value: &Value<'_>, format: &Value<'_>) -> Located<String> {
 }
 
 /// Reads the path of the list whose items each give one record. Rows without IDs are recognised by their
-/// position in the file, which items would share, so this is only for kinds that are recognised by their
-/// content.
+/// position in the file, which items would share, so this is only for kinds recognised by their content.
 fn each(value: &Value<'_>, kind: Kind) -> Located<String> {
     if kind.row().nature != Nature::Decision {
         let what = "`each` at the top of a mapping is for catalogue entries and authorisations".to_owned();

@@ -23,7 +23,6 @@ pub(super) struct Rule {
     pub(super) sources: Vec<Source>,
 }
 
-/// One source of a value.
 #[derive(Clone, Debug)]
 pub(super) struct Source {
     /// The source applies only to rows that meet this condition.
@@ -45,7 +44,6 @@ pub(super) struct Condition {
     pub(super) equals: Vec<String>,
 }
 
-/// Where the unconverted value comes from.
 #[derive(Clone, Debug)]
 pub(super) enum Origin {
     Constant(Value),
@@ -56,14 +54,12 @@ pub(super) enum Origin {
     GrantedTo(Template),
 }
 
-/// How the value is converted.
 #[derive(Clone, Debug)]
 pub(super) enum Conversion {
     /// According to the type of the record's field.
     Plain,
     /// By the table `values`.
     Values(Vec<(String, i32)>),
-    /// As a time.
     Time(TimeRule),
 }
 
@@ -79,8 +75,7 @@ pub(crate) struct Notes {
 }
 
 /// Test values for a template's fields. If the ledger accepts any value there, it accepts one of these: one
-/// for ordinary schemes, one for each scheme with its own rules (`catalogue`, `gbt2260`, `uscc`), and a whole
-/// identifier.
+/// for ordinary schemes, one each for `catalogue`, `gbt2260` and `uscc`, and a whole identifier.
 const PROBE_VALUES: [&str; 5] = ["a", "1", "340100", "91350100M000100Y43", "aa:a"];
 
 /// Which field of the row is at fault, and how.
@@ -96,7 +91,6 @@ impl Condition {
 }
 
 impl Rule {
-    /// Gives a field the same text in every record.
     pub(super) fn constant(target: Target, text: &str) -> Self {
         let origin = Origin::Constant(Value::from(text));
         Self {
@@ -129,8 +123,7 @@ impl Rule {
         self.sources.iter().map(of_source).max().unwrap_or_default()
     }
 
-    /// Whether the mapping's own text makes the ledger refuse `field` of `record`, whatever values the row
-    /// has.
+    /// Whether the mapping's own text makes the ledger refuse `field` of `record`, whatever the row's values.
     pub(super) fn is_always_refused(
         &self,
         fields: &Fields,
@@ -291,8 +284,7 @@ impl Source {
                 // A template that is just one field holds the whole identifier.
                 let whole = template.only_field().and_then(|name| fields.get(name));
                 let names = whole.into_iter().chain([&filled]).filter_map(Value::as_str);
-                // The possible spellings of the grantee's name. The rest of the record decides which has a
-                // grant to cite.
+                // The grantee's possible spellings. The rest of the record decides which has a grant.
                 let names = names.flat_map(|name| [fields.spelling.field(name, true), name.into()]);
                 Ok(Cow::Owned(names.collect()))
             }

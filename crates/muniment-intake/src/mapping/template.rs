@@ -1,21 +1,18 @@
 //! Templates: `xroad:{instance}/{class}[/{subsystem}]`.
 //!
-//! A field's value stands in for `{field}`; `[...]` is left out when a field within is absent. In values `%`,
-//! `/` and spaces become `%25`, `%2F` and `%20` (as in X-Road's own REST paths): no two rows with different
-//! parts share an identifier.
+//! A field's value replaces `{field}`; `[...]` is left out if a field within is absent. In values `%`, `/`
+//! and spaces become `%25`, `%2F` and `%20`, as in X-Road's REST paths, so different parts never collide.
 
 use muniment_core::spelling;
 
 use super::error::MappingFault;
 use crate::fields::{Fields, scalar_text};
 
-/// A parsed template.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Template {
     parts: Vec<Part>,
 }
 
-/// The empty template.
 pub(crate) static EMPTY: Template = Template { parts: Vec::new() };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,17 +25,13 @@ enum Part {
 /// Why a template gave no text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Unfilled {
-    /// The field is absent.
     Absent(String),
     /// The field's value is not a scalar.
     Unusable(String),
 }
 
 impl Template {
-    /// Reads a template.
-    ///
-    /// # Errors
-    /// [`MappingFault::Template`] for unbalanced or nested brackets and empty names.
+    /// Fails with [`MappingFault::Template`] for unbalanced or nested brackets and empty names.
     pub(crate) fn parse(text: &str) -> Result<Self, MappingFault> {
         let mut parser = Parser { parts: Vec::new(), literal: String::new(), group: None };
         let mut characters = text.chars().enumerate();
@@ -68,7 +61,6 @@ impl Template {
         parser.finish().map_err(|what| MappingFault::Template { what, column: text.chars().count() })
     }
 
-    /// Whether the template contains a field.
     pub(crate) fn has_field(&self) -> bool {
         self.parts.iter().any(|part| !matches!(part, Part::Literal(_)))
     }
@@ -87,7 +79,6 @@ impl Template {
         literals.collect()
     }
 
-    /// The names of the template's fields.
     pub(crate) fn fields(&self) -> impl Iterator<Item = &str> {
         let within = self.parts.iter().flat_map(|part| match part {
             Part::Optional(group) => group.as_slice(),
@@ -99,10 +90,7 @@ impl Template {
         })
     }
 
-    /// Fills the template from a row.
-    ///
-    /// # Errors
-    /// [`Unfilled`] names the first field outside `[...]` that is absent, or any field that is not a scalar.
+    /// Fails with the first field outside `[...]` that is absent, or any field that is not a scalar.
     pub(crate) fn fill(&self, fields: &Fields) -> Result<String, Unfilled> {
         fill(&self.parts, fields)
     }

@@ -45,7 +45,6 @@ const LOCAL: &[&str] = &[
 /// Patterns with only a date.
 const DATES: &[&str] = &["%Y-%m-%d", "%Y/%m/%d"];
 
-/// The precision of a log's times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Precision {
     Millisecond,
@@ -58,7 +57,6 @@ pub(super) enum Precision {
 /// The time zone of local times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Zone {
-    /// A fixed offset from UTC.
     Offset(FixedOffset),
     /// A zone of the IANA database, with its daylight saving changes.
     Named(Tz),
@@ -82,7 +80,6 @@ impl Zone {
     }
 }
 
-/// A time parsed from text.
 struct ParsedTime {
     time: DateTime<FixedOffset>,
     precision: Precision,
@@ -90,7 +87,6 @@ struct ParsedTime {
     or_later: TimeDelta,
 }
 
-/// How a mapping reads times.
 #[derive(Clone, Debug, Default)]
 pub(super) struct TimeRule {
     /// The unit of numeric times, in nanoseconds.
@@ -105,7 +101,6 @@ pub(super) struct TimeRule {
     pub(super) unlikely: bool,
 }
 
-/// The precision of times in this pattern.
 fn precision(pattern: &str) -> Precision {
     let has_seconds = |item| {
         let numeric = matches!(item, Item::Numeric(Numeric::Second | Numeric::Timestamp, _));
@@ -159,7 +154,6 @@ impl TimeRule {
         }
     }
 
-    /// Parses a value as a time.
     pub(super) fn read(&self, value: &Value, now: UnixMillis) -> Result<Time, RowFault> {
         let text = scalar_text(value).ok_or(RowFault::NoTime)?;
         // ISO 8601 lets a fraction begin with a comma, and many programs' logs do.
@@ -304,8 +298,7 @@ impl Precision {
     }
 }
 
-/// Whether a spreadsheet rounded a number to six digits, as in `1.79738E+12`. Such a time is only accurate to
-/// hours.
+/// Whether a spreadsheet rounded a number to six digits, as in `1.79738E+12`, so that it may be hours off.
 fn is_rounded_time(text: &str) -> bool {
     let digits = text.split(['E', 'e']).next().unwrap_or_default();
     // Java writes all digits, and no plus sign.

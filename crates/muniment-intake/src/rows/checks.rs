@@ -1,5 +1,4 @@
-//! Checks on a row besides its values: it may be truncated, two rows in one, other program output, or in
-//! another encoding.
+//! Checks whether a row is truncated, two rows in one, other program output, or in another encoding.
 
 use encoding_rs::UTF_8;
 use serde::de::IgnoredAny;
@@ -122,8 +121,7 @@ impl Rows {
         if !text.iter().any(is_end) {
             return false;
         }
-        // A cell's text seldom ends with a separator, so a quote after one probably opens a cell of another
-        // row.
+        // A cell seldom ends with a separator, so a quote after one probably opens another row's cell.
         let last = text.rsplit(is_end).next().unwrap_or_default();
         let quote = last.iter().position(|byte| *byte == b'"').unwrap_or(0);
         let opens_cell = quote > 0 && last[quote - 1] == table.separator;
@@ -136,8 +134,7 @@ impl Rows {
             is_whole && self.cells(&table, Spelling::Current).is_ok_and(is_record)
         };
         let lines: Vec<bool> = text.split(is_end).map(is_row).collect();
-        // If the cell is last in its row, the first line looks like a row. If it is first, the last line
-        // does.
+        // The first line looks like a row if the cell is last in its row, and the last line if it is first.
         matches!(
             &lines[..],
             [first, between @ .., last] if *last && (*first || opens_cell) || between.contains(&true)
@@ -178,9 +175,8 @@ impl Rows {
             && self.mapping.selectors_are_intact(fields)
     }
 
-    /// Whether the NUL bytes before the row may have replaced its start, which could turn an address into
-    /// another one. If a log was truncated while being written, the NUL bytes start the file and the row
-    /// after them is complete.
+    /// Whether the NUL bytes before the row may have replaced its start, which could change an address. If a
+    /// log was truncated while being written, they start the file and the next row is complete.
     pub(super) fn may_lack_beginning(&self) -> bool {
         let is_behind_rows = self.number + self.skipped > 0;
         self.texts.holes.is_before

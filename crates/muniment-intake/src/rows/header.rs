@@ -23,8 +23,7 @@ pub(super) struct Header {
     pub(super) text: Vec<u8>,
     /// Each column's name in the mapping; empty if it is not mapped.
     pub(super) names: Vec<String>,
-    /// Like `names`, but only for the columns that release 0.1.0 found: those spelled exactly as in the
-    /// mapping.
+    /// Like `names`, but only the columns that release 0.1.0 found: those spelled exactly as in the mapping.
     pub(super) exact_names: Vec<String>,
     pub(super) warnings: Vec<String>,
 }

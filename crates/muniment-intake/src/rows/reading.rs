@@ -48,8 +48,7 @@ fn may_have_differed(mapping: &Mapping, fields: &Fields, current: &[Reading]) ->
     fields.is_respelled || !mapping.compares_plain_texts || current.iter().any(differs)
 }
 
-/// Whether a mapping makes one record of a row, the same under all rules and spellings, and replaces no
-/// value.
+/// Whether a row gives one record, the same under all rules and spellings, with no value replaced.
 fn reads_alike(mapping: &Mapping, fields: &Fields, current: &[Reading]) -> bool {
     matches!(current, [Reading { withheld: 0, .. }]) && !may_have_differed(mapping, fields, current)
 }
@@ -63,8 +62,7 @@ impl Rows {
         Row { number, at, is_unfinished, record, refused_id, formers, unwritable }
     }
 
-    /// Returns the records of the current row, which has these values: one, or one for each item if the
-    /// mapping has `each`.
+    /// Returns the current row's records: one, or one for each item if the mapping has `each`.
     pub(super) fn readings(&self, fields: &Fields, is_garbled: bool) -> Result<Vec<Reading>, Fault> {
         let mut readings = self.items(&self.mapping, fields, self.import.rules, is_garbled)?;
         let mut is_plain = reads_alike(&self.mapping, fields, &readings);
@@ -72,8 +70,7 @@ impl Rows {
         let earlier = is_needed.then(|| self.earlier(&self.mapping, fields, &readings, is_garbled));
         for earlier in earlier.unwrap_or_default() {
             for (reading, mut earlier) in readings.iter_mut().zip(earlier) {
-                // An authorisation that an earlier release imported covers its names only in that release's
-                // spelling.
+                // An authorisation imported by an earlier release covers only that release's spelling.
                 let may_be_covered =
                     earlier.notes.is_covered || earlier.is_undecided() && !reading.is_undecided();
                 if may_be_covered && !reading.notes.is_covered {

@@ -10,12 +10,10 @@ use crate::mapping::Format;
 use crate::spelling::Spelling;
 
 impl Rows {
-    /// The row's values in the current spelling.
     pub(super) fn fields(&self) -> Result<Fields, RowFault> {
         self.fields_in(Spelling::Current)
     }
 
-    /// The row's values in the given spelling.
     pub(super) fn fields_in(&self, spelling: Spelling) -> Result<Fields, RowFault> {
         let (mapping, text) = (&self.mapping, self.texts.text());
         match &mapping.format {

@@ -17,7 +17,6 @@ static ANY_STREAM: LazyLock<String> = LazyLock::new(|| {
     mapping
 });
 
-/// A row of an nginx log.
 const ACCESS: &str = r#"10.5.1.1 - - [16/Dec/2026:09:30:00 +0800] "GET /deeds HTTP/1.1" 200 17 "-" "curl""#;
 
 /// If the log was rotated within a row, the rest of the row is not in the file.
@@ -48,8 +47,7 @@ fn lines_that_docker_wrapped_are_read_as_the_container_wrote_them() {
     let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/samples/nginx.log");
     let sample = fs::read_to_string(&samples).unwrap();
     let expected: Vec<_> = read(&samples, &ANY_STREAM).into_iter().map(|row| row.unwrap().record).collect();
-    // Put every second line on stderr, and split each as Docker does with long lines. The two streams are
-    // interleaved.
+    // Interleave the streams: put every second line on stderr, and split each as Docker does long lines.
     let mut log = docker("stderr", "2026/12/16 09:29:59 [notice] 1#1: start worker processes\n");
     let long = format!("{}\"", "x".repeat(2 * PART_BYTES));
     let lines: Vec<String> =
@@ -177,8 +175,7 @@ fn the_tail_of_a_row_at_the_start_of_a_container_log_is_reported() {
     assert_eq!(read_as("log", log.as_bytes(), &open).len(), 0);
 }
 
-/// Truncating a log while it is written puts NUL bytes before the next row. They must not become part of the
-/// caller's address.
+/// Truncating a live log puts NUL bytes before the next row. They must not join the caller's address.
 #[test]
 fn nul_bytes_before_a_row_are_stripped() {
     let plain = first(ACCESS.as_bytes(), &ANY_STREAM).unwrap();
@@ -186,8 +183,7 @@ fn nul_bytes_before_a_row_are_stripped() {
     assert_eq!(plain.record, emptied.record);
 }
 
-/// After a power failure, NUL bytes can replace one row's end and the next row's start. The two must not
-/// become one access.
+/// A power failure can replace the boundary of two rows with NUL bytes. They must not become one access.
 #[test]
 fn nul_bytes_within_a_row_are_reported() {
     let cut = &ACCESS[..ACCESS.len() - 10];

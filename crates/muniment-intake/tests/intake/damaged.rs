@@ -238,8 +238,7 @@ fn a_request_can_not_keep_itself_out_of_the_ledger() {
     assert_eq!(consumers(&event, FHIR), (vec!["fhir:name-withheld".to_owned()], vec![]));
 }
 
-/// PHP, Spark and others escape quotes with a backslash. If the cell ended there, its author could forge the
-/// next row.
+/// PHP and Spark escape quotes with a backslash. If the cell ended there, its author could forge a row.
 #[test]
 fn a_backslash_escaped_quote_does_not_end_a_cell() {
     let row = |id: &str, note: &str| format!("{id},0,yes,{note}\n");
@@ -270,8 +269,7 @@ fn a_backslash_escaped_quote_does_not_end_a_cell() {
     }
 }
 
-/// A quote that stays open beyond the row size limit must not count as unclosed, or the cell's lines would
-/// become rows.
+/// A quote still open at the row size limit must not count as unclosed, or its lines would become rows.
 #[test]
 fn a_cell_that_is_far_too_long_becomes_no_rows() {
     let long = "9100,0,yes,\n".repeat(50_000);

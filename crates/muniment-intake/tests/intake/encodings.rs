@@ -368,8 +368,7 @@ fn half_a_character_in_an_unmapped_column_is_ignored_if_the_encoding_is_certain(
     assert_eq!(first(in_mapped, &certain).unwrap_err(), RowFault::InvalidEncoding { encoding: "GBK" });
 }
 
-/// Any caller can send thirty names in UTF-8. That must not keep the other rows of a GBK log out of the
-/// ledger.
+/// Any caller can send thirty names in UTF-8. That must not block the other rows of a GBK log.
 #[test]
 fn a_few_texts_in_another_encoding_do_not_block_other_rows() {
     let characters = ["\u{738b}", "\u{6797}", "\u{9ad8}", "\u{6c5f}", "\u{65b9}", "\u{91d1}"];

@@ -256,8 +256,7 @@ fn a_user_name_cannot_make_a_row_a_container_line() {
     let found: Vec<_> = rows.iter().map(consumer).collect();
     let expected: Vec<_> = names.iter().map(|name| format!("user:{}", name.replace(' ', "%20"))).collect();
     assert_eq!(found, expected);
-    // If most lines are like this, they cannot be distinguished from a container's. A rejects file marks them
-    // as ordinary lines.
+    // If most lines are like this, they look like a container's. A rejects file marks them as ordinary.
     let log = gateway_line(1, "stdout P") + &gateway_line(2, names[3]) + &gateway_line(3, "ann");
     let rows = read_as("log", log.as_bytes(), GATEWAY);
     let [Err(IntakeError::Row(first)), Err(IntakeError::Row(second)), Ok(ann)] = &rows[..] else {
@@ -419,8 +418,7 @@ fn an_invalid_byte_keeps_no_request_out() {
             assert!(found.ends_with(&["text:withheld"]) && found.len() == names.len() + 1, "{found:?}");
             assert_eq!(found.iter().filter(|name| **name == "text:withheld").count(), 1);
         }
-        // Names in another encoding than the mapping's are reported and not withheld, also in concatenated
-        // logs.
+        // Names that are not in the mapping's encoding are reported, not withheld, also in joined logs.
         for (names, good) in
             [(&chinese(GBK)[..1], 0), (&chinese(GBK), 0), (&[chinese(UTF_8), chinese(GBK)].concat(), 36)]
         {

@@ -1,5 +1,4 @@
-//! Applies one admission: checks its signer, checks its submissions against the request ID window, and
-//! applies each record.
+//! Applies one admission: checks its signer, looks up its submissions' request IDs, and applies each record.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -29,9 +28,7 @@ use crate::verify::{CheckedRecord, SignedRecords, VerifiedAdmission, VerifiedRec
 enum SubmissionStatus {
     /// It is new. The value is the number of contents that the ID already has; above 0 raises I01.
     New(u8),
-    /// It was appended before.
     Duplicate(Request),
-    /// It cannot be accepted.
     Refused(Rejection),
 }
 
@@ -144,8 +141,7 @@ impl BatchRun<'_> {
         let Submission { request_id, count } = submission;
         let first = u32::try_from(range.start).expect("at most 2,048 records");
         let records = &records[range];
-        // A stream's record is deduplicated by its sequence number alone. Only the others need the request
-        // ID.
+        // A stream's record is deduplicated by sequence number alone. Only others need the request ID.
         let needs_id = records.iter().any(is_checked_without_stream);
         let digest = needs_id.then(|| submission_digest(self.ledger.state.suite, records));
         let status = match &digest {
@@ -177,7 +173,6 @@ impl BatchRun<'_> {
         }
     }
 
-    /// Looks for a submission in the request ID window.
     fn status(&self, bureau: BureauNumber, id: RequestId, count: u32, digest: &[u8; 16]) -> SubmissionStatus {
         let state = &self.ledger.state;
         let refuse =
@@ -203,7 +198,6 @@ impl BatchRun<'_> {
         }
     }
 
-    /// Deduplicates, judges and commits one record.
     fn record(&mut self, source: &Source<'_>, record: &VerifiedRecord, checked: &CheckedRecord) -> Outcome {
         let state = &self.ledger.state;
         let bureau = self.located.bureau(state, BureauNumber(checked.record.submitter));
@@ -333,8 +327,7 @@ fn deduplicate(
     Ok((flags, Some(StreamContent { sequence, leaf: state.head.size.next_leaf(), digest })))
 }
 
-/// Checks that the record's submitter is the signer's bureau. A suspended bureau's decisions are refused, but
-/// its facts are not.
+/// Checks that the submitter is the signer's bureau. A suspended bureau may submit facts but not decisions.
 fn check_submitter(
     bureau: Option<&Bureau>,
     signer: Signer,
@@ -364,8 +357,7 @@ fn check_submitter(
     Ok(())
 }
 
-/// Rejects as malformed the records that only a later rules version accepts, as a build without that version
-/// would.
+/// Rejects as malformed the records that need a later rules version, as a build without it would.
 fn within_rules(records: &[VerifiedRecord], rules: RulesVersion) -> Cow<'_, [VerifiedRecord]> {
     let mut within = Cow::Borrowed(records);
     for (position, verified) in records.iter().enumerate() {

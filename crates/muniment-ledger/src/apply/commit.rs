@@ -15,7 +15,6 @@ use crate::verify::{CheckedRecord, VerifiedRecord};
 /// A stub's content until [`BatchRun::hash_contents`] has run.
 const PENDING: Hash = Hash([0; 32]);
 
-/// A record that is to become a leaf.
 pub(super) struct Admitted<'a> {
     pub(super) record: &'a VerifiedRecord,
     pub(super) checked: &'a CheckedRecord,
@@ -119,8 +118,7 @@ impl BatchRun<'_> {
         keys
     }
 
-    /// Completes the stubs of the batch. Their content depends on the verdicts, and is hashed for many leaves
-    /// at a time.
+    /// Completes the batch's stubs. Their content depends on the verdicts, and is hashed in bulk.
     pub(super) fn hash_contents(&mut self) {
         let (suite, mut inputs) = (self.ledger.state.suite, HashInputs::new());
         for leaves in self.applied.leaves.chunks_mut(CHUNK_LEAVES) {

@@ -41,7 +41,6 @@ fn code(bureau: u32) -> String {
     format!("org:{bureau}")
 }
 
-/// A state in which one bureau has some roles.
 fn state(caller: u32, roles: &[Role]) -> StateView {
     state_of(caller, roles).view()
 }
@@ -164,7 +163,6 @@ fn sample(kind: Kind) -> (Body, &'static [u32]) {
     };
     let entry = v1::CataloguePublished { provider: p.clone(), ..Default::default() };
     let (data_set, licence) = (DATA_SET.to_owned(), LICENCE.to_owned());
-    /// A body with some fields set.
     macro_rules! body {
         ($kind:ident { $($field:ident: $value:expr),* }) => {
             Body::$kind(v1::$kind { $($field: $value,)* ..Default::default() })

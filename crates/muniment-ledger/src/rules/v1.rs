@@ -1,7 +1,6 @@
 //! Rules version 1: flags A01 to A08, S03, S04, T01, T02, and the decisions that are impossible.
 //!
-//! I01, S01 and S02 follow from deduplication, X01 from a rule that fails. Bits of other flags mean *not
-//! judged*.
+//! I01, S01 and S02 follow from deduplication, X01 from a failed rule. Bits of other flags mean *not judged*.
 
 mod authorisation;
 mod catalogue;

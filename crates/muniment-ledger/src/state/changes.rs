@@ -48,7 +48,6 @@ impl Changes {
         })
     }
 
-    /// The bytes of all texts.
     pub(crate) fn bytes(&self) -> usize {
         self.invitations.iter().chain(&self.ended).chain(&self.notes).map(String::len).sum()
     }

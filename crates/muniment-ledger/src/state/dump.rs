@@ -22,8 +22,7 @@ use super::stream::Stream;
 use super::streams::Streams;
 use super::view::DUMP_TITLE;
 
-/// Why bytes are not a dump of this ledger's state. Nothing was changed; restore another dump, or replay the
-/// log.
+/// Why bytes are not a dump of this ledger's state. Nothing changed; restore another dump or replay the log.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum RestoreError {
     /// Too few or too many bytes.
@@ -111,11 +110,8 @@ impl LedgerState {
         collected.finish(founding)
     }
 
-    /// The [`digest`](super::StateView::digest) of the state in a dump. A dump has the digest's inputs in
-    /// order, so nothing needs to be restored.
-    ///
-    /// # Errors
-    /// [`RestoreError`] if the bytes are not in the shape of a dump of this ledger.
+    /// The [`digest`](super::StateView::digest) of the state in a dump, which has the digest's inputs in
+    /// order, so nothing is restored. Fails if the bytes are not in the shape of a dump of this ledger.
     pub(crate) fn digest_of_dump(founding: &Founding, dump: &[u8]) -> Result<Hash, RestoreError> {
         let mut reader = skip_header(founding, dump)?;
         let mut leaves = Vec::with_capacity(BUCKETS);

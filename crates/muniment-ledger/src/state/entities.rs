@@ -85,8 +85,7 @@ layout! {
     pub struct Node {
         /// Its bureau.
         pub bureau: BureauNumber,
-        /// The highest rules version that it has reported knowing, or else the version in force when it was
-        /// registered.
+        /// The highest rules version that it has reported knowing, or else the one in force at registration.
         pub rules_max: RulesVersion,
         /// Whether it has left.
         pub removed: bool,
@@ -210,8 +209,7 @@ layout! {
 layout! {
     /// A licence.
     pub struct Licence {
-        /// The bureau that submitted its issue. It controls the licence unless the issuer's name has an
-        /// owner.
+        /// The bureau that submitted its issue. It controls the licence if the issuer's name is unowned.
         pub submitter: BureauNumber,
         /// Issuer, scheme-qualified.
         pub issuer: String,

@@ -1,8 +1,7 @@
 //! The last 2^20 exchange sides, kept to detect an exchange ID that is reused with other content (S03).
 //!
-//! A log keeps them in arrival order, in chunks, so that a view is cheap and the oldest is dropped first. An
-//! index finds a side by its name, which only the log holds in full. Only apply uses the index, and it can be
-//! rebuilt from the log.
+//! A chunked log keeps them in arrival order, so a view is cheap and the oldest is dropped first. An index,
+//! used only by apply and rebuildable from the log, finds a side by name. Only the log holds full names.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -16,8 +15,7 @@ pub const EXCHANGE_SIDES_MAX: u64 = 1 << 20;
 /// Sides per copy-on-write chunk.
 const CHUNK: u64 = 512;
 
-/// Identifies one side of an exchange: the first 16 bytes of H("muniment/v1/exchange" 00 submitter kind side
-/// exchange).
+/// Identifies a side: the first 16 bytes of H("muniment/v1/exchange" 00 submitter kind side exchange).
 pub type SideName = [u8; 16];
 
 layout! {
@@ -110,7 +108,6 @@ impl ExchangeLog {
         }
     }
 
-    /// Removes the oldest side and returns its name.
     fn pop(&mut self) -> Option<SideName> {
         let name = self.get(self.oldest)?.name;
         self.oldest += 1;
@@ -140,14 +137,12 @@ impl ExchangeWindow {
         Self { log, index: HashTable::new(), sides_max: EXCHANGE_SIDES_MAX }
     }
 
-    /// The window's content as a view.
     #[must_use]
     pub(crate) fn log(&self) -> ExchangeLog {
         self.log.clone()
     }
 
-    /// Loads into the CPU cache what [`content`](Self::content) and [`insert`](Self::insert) will read for
-    /// these sides.
+    /// Loads what [`content`](Self::content) and [`insert`](Self::insert) will read into the CPU cache.
     ///
     /// The index is larger than the cache, and is accessed at random. Between other work, each access would
     /// wait for memory separately. Consecutive accesses overlap their waits.
@@ -193,7 +188,6 @@ impl ExchangeWindow {
     }
 }
 
-/// A side's number as the index stores it.
 fn offset_of(number: u64) -> u32 {
     u32::try_from(number & u64::from(u32::MAX)).expect("masked to 32 bits")
 }
@@ -203,8 +197,7 @@ fn prefix_of(name: &SideName) -> u32 {
     u32::from_be_bytes(std::array::from_fn(|at| name[at]))
 }
 
-/// The table picks a bucket by the lowest bits, at most 21, and distinguishes neighbours by the highest
-/// seven.
+/// The table picks a bucket by up to 21 low bits, and distinguishes neighbours by the highest seven.
 fn hash(prefix: u32) -> u64 {
     u64::from(prefix) << 32 | u64::from(prefix)
 }

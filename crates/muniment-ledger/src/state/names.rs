@@ -1,5 +1,4 @@
-//! Maps a name to the bureau that it denotes and the bureau that owns it. The rules and the read rights both
-//! use this.
+//! Maps a name to the bureau that it denotes and the bureau that owns it, for the rules and the read rights.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -40,8 +39,7 @@ impl PartyList {
     }
 }
 
-/// An index of the state's bureaus, their codes and their party lists. It is computed from those objects, and
-/// is not stored.
+/// An index of the state's bureaus, their codes and their party lists. It is computed from them, not stored.
 #[derive(Clone, Debug, Default)]
 pub struct Names {
     own: BTreeMap<String, BureauNumber>,

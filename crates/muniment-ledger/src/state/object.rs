@@ -41,7 +41,6 @@ macro_rules! entities {
         }
 
         impl Object {
-            /// Appends the value's encoding.
             pub(crate) fn put(&self, out: &mut Vec<u8>) {
                 match self { $(Self::$variant(value) => value.put(out)),+ }
             }
@@ -178,8 +177,7 @@ wrapper!(
     Vocabulary(Adopted)
 );
 wrapper!(
-    /// Decisions about the ledger itself that members' bureaus submitted within the last 30 days, adopted
-    /// ones too.
+    /// Decisions about the ledger itself, adopted or not, that member bureaus submitted in the last 30 days.
     Proposals(Vec<Proposal>)
 );
 wrapper!(
@@ -231,8 +229,7 @@ mod tests {
     use crate::state::requests::{Request, RequestKey};
     use crate::state::stream::{Gap, StreamContent};
 
-    /// Checks that a value round-trips, that truncated bytes are refused, and that a changed byte is refused
-    /// or gives another value.
+    /// Checks that a value round-trips, truncation is refused, and a changed byte is refused or alters it.
     fn check<T: Layout + PartialEq + std::fmt::Debug>(value: &T) {
         let encode = |value: &T| {
             let mut bytes = Vec::new();

@@ -18,7 +18,6 @@ const GROUP: usize = 64;
 /// Cells of one bucket: the next 4 bits of H(key).
 const CELLS: usize = 16;
 
-/// Objects of one cell by encoded key.
 pub(crate) type Cell = BTreeMap<Arc<[u8]>, Arc<Object>>;
 
 #[derive(Clone, Debug)]
@@ -46,7 +45,6 @@ pub(crate) struct Located<E> {
     entity: PhantomData<E>,
 }
 
-/// The bucket and cell of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct CellId {
     bucket: usize,
@@ -109,8 +107,7 @@ impl Objects {
         self.cell_mut(cell_id).remove(key.as_slice());
     }
 
-    /// Changes the object of a key in place, made from its default if there is none. Copies it only if a view
-    /// holds it.
+    /// Changes a key's object in place, starting from the default if absent. Copies only if a view holds it.
     pub(crate) fn update<E: Entity + Default>(&mut self, located: &Located<E>, change: impl FnOnce(&mut E)) {
         let cell = self.cell_mut(located.cell_id);
         let key = Arc::clone(&located.key);

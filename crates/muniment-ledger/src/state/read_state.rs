@@ -75,8 +75,7 @@ impl ReadState for StateView {
     }
 }
 
-/// The bureau for which a key may sign admissions at `now`; `None` if it is unknown, retired, expired or
-/// revoked.
+/// The bureau for which a key may sign admissions at `now`; `None` if unknown, retired, expired or revoked.
 pub(super) fn signer(state: &impl ReadState, public_key: &[u8; 32], now: UnixMillis) -> Option<BureauNumber> {
     let key = state.object::<AdmissionKey>(public_key)?;
     let is_valid = match key.certificate {

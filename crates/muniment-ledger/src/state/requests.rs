@@ -17,7 +17,6 @@ use super::stream::CONTENTS_PER_NAME_MAX;
 pub const REQUEST_IDS_MAX: usize = 1 << 21;
 /// Entries per copy-on-write chunk of a slot.
 const CHUNK: usize = 256;
-/// Milliseconds of one slot.
 const SLOT_MS: u64 = 1_000;
 /// The content number that marks an admission with a refused record. The admission's name then replaces the
 /// request ID. No ID has this many real contents.
@@ -30,8 +29,7 @@ layout! {
         pub submitter: BureauNumber,
         /// The submission's request ID.
         pub request_id: RequestId,
-        /// 0 for the ID's first content, higher for reuses (I01), and 255 for an admission with a refused
-        /// record.
+        /// 0 for the ID's first content, higher for reuses (I01), 255 for an admission with a refused record.
         pub content: u8,
     }
 }
@@ -103,7 +101,6 @@ pub struct RequestWindow {
     per_bureau: BTreeMap<BureauNumber, usize>,
 }
 
-/// Slot and position of an entry.
 #[derive(Clone, Copy, Debug)]
 struct Location {
     slot: u64,
@@ -147,7 +144,6 @@ impl RequestWindow {
         Self { log: RequestLog::default(), index: OpaqueMap::new(), per_bureau: BTreeMap::new() }
     }
 
-    /// The window's content as a view.
     #[must_use]
     pub(crate) fn log(&self) -> RequestLog {
         self.log.clone()
@@ -165,8 +161,7 @@ impl RequestWindow {
         self.len() == 0
     }
 
-    /// Classifies a submission. Once the window is half full, each of the `bureaus` is limited to an equal
-    /// share.
+    /// Classifies a submission. Once the window is half full, each of the `bureaus` gets only an equal share.
     #[must_use]
     pub fn status(
         &self,
@@ -209,8 +204,7 @@ impl RequestWindow {
         self.get(submitter, admission, REFUSED).is_some()
     }
 
-    /// Remembers an admission with a refused record for as long as its signature is timely. The entry counts
-    /// towards its bureau's share.
+    /// Remembers an admission with a refused record, in its bureau's share, while its signature is timely.
     pub(crate) fn insert_refused(&mut self, submitter: BureauNumber, admission: RequestId) {
         let key = RequestKey { submitter, request_id: admission, content: REFUSED };
         self.insert(key, Request { first_leaf: LeafIndex(0), count: 0, digest: [0; 16], absent: Vec::new() });

@@ -38,9 +38,8 @@ layout! {
 layout! {
     /// A stream of one submitter.
     ///
-    /// It holds every appended record with a sequence number of at least `floor`. Below that it knows only
-    /// the gaps. A *dormant* stream holds no record, because it was long unused and other streams needed the
-    /// space.
+    /// It holds every appended record from sequence number `floor` on. Below that it knows only the gaps. A
+    /// *dormant* stream holds no record, because it was long unused and other streams needed the space.
     pub struct Stream {
         /// The sequence that comes next if there is no gap.
         pub next: u64,
@@ -120,8 +119,7 @@ impl Stream {
         self.contents.is_empty()
     }
 
-    /// Adds a record that was appended at `now`. Drops the lowest sequence number if there are too many
-    /// records.
+    /// Adds a record appended at `now`. Drops the lowest sequence number if there are too many records.
     pub(crate) fn insert(&mut self, content: StreamContent, now: UnixMillis) {
         self.used_at = now;
         if content.sequence < self.floor {

@@ -11,13 +11,11 @@ use muniment_core::{BureauNumber, Suite, UnixMillis};
 
 use super::stream::{Stream, short_digest};
 
-/// The domain separator of a stream's name.
 const LABEL: &[u8] = b"muniment/v1/stream\0";
 /// The most streams in the state.
 pub const STREAMS_MAX: usize = 3 << 14;
 /// The most streams that hold records.
 pub const ACTIVE_MAX: usize = 3 << 10;
-/// How long an unused stream is remembered.
 const EXPIRY_MS: u64 = 365 * 24 * 60 * 60 * 1000;
 
 /// Identifies a stream: its submitter, and the first 16 bytes of a digest of its ID.
@@ -75,8 +73,7 @@ impl Streams {
         None
     }
 
-    /// Whether a bureau cannot add a stream. Once half of the capacity is used, each of the `bureaus` is
-    /// limited to an equal share.
+    /// Whether a bureau cannot add a stream. From half capacity on, each bureau gets only an equal share.
     pub(crate) fn is_full_for(&self, submitter: BureauNumber, bureaus: usize) -> bool {
         let used = self.per_bureau.get(&submitter).copied().unwrap_or(0);
         let share = STREAMS_MAX / bureaus.max(1);

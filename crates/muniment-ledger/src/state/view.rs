@@ -22,7 +22,6 @@ pub(crate) const DUMP_TITLE: &[u8] = b"muniment/v1/world\0";
 /// The number of buckets whose window objects are sorted at a time. The windows hold two million objects, and
 /// a list of them all would be the largest thing in a node's memory.
 const GATHERED_BUCKETS: usize = 1024;
-/// Bytes of a block's length.
 const BLOCK_HEAD: usize = 4;
 
 /// The immutable state after one entry. Cheap to clone.
@@ -181,8 +180,7 @@ impl StateView {
         root_of(self.suite, Tree::World, leaves)
     }
 
-    /// The state digest of this view, as a snapshot statement has it. `index_root` must be for this view's
-    /// size.
+    /// This view's state digest, as in a snapshot statement. `index_root` must be for this view's size.
     #[must_use]
     pub fn state_digest(&self, index_root: Hash) -> StateDigest {
         StateDigest {
@@ -243,7 +241,6 @@ impl StateView {
         }
     }
 
-    /// The windows' objects, in the windows' order.
     fn windowed(&self) -> impl Iterator<Item = Windowed<'_>> {
         let requests = self.requests.entries().map(|(key, request)| Windowed::Request(key, request));
         let exchanges = self.exchanges.entries().map(|(number, side)| Windowed::Exchange(number, side));

@@ -1,5 +1,4 @@
-//! Retries, reused IDs and streams: each pair of ID and content becomes at most one leaf, and nothing
-//! vanishes.
+//! Retries, reused IDs and streams: each pair of ID and content gives at most one leaf, and nothing vanishes.
 
 use muniment_core::v1::{Record, Stream};
 use muniment_core::{RequestId, Suite, UnixMillis};
@@ -132,9 +131,8 @@ fn a_submission_of_which_nothing_was_appended_may_be_tried_again() {
     assert_eq!(describe_all(&scene.submit_as(HEFEI, id, &records)), ["leaf"], "signed anew");
 }
 
-/// Anyone with the signed bytes can resend them, for example from a log, a member or a stolen backup. A
-/// refused record must not be appended without its submitter's knowledge, and an appended one must not be
-/// doubled.
+/// Anyone can resend signed bytes, for example from a log, a member or a stolen backup. A refused record must
+/// not be appended without its submitter's knowledge, and an appended one must not be doubled.
 #[test]
 fn a_refused_decision_stays_refused_when_its_signed_bytes_are_resent() {
     let mut scene = Scene::new(Suite::Blake3);
@@ -204,8 +202,7 @@ fn a_stream_is_judged_by_its_sequence_alone() {
         (5, "h", "leaf A01"),
         (u64::MAX, "i", "INVALID_RECORD stream.sequence"),
     ];
-    // Equal exchanges must be equal bytes, hence the fixed time. The request ID is old, which a stream
-    // ignores.
+    // The time is fixed because equal exchanges must be equal bytes. A stream ignores the old request ID.
     let time = scene.record(BOZHOU, access("a", None)).occurred_at;
     for (later, (sequence, exchange, expected)) in (0..).zip(steps) {
         scene.now = START + later * MINUTE;

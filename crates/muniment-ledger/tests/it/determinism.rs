@@ -1,5 +1,4 @@
-//! The same log gives the same leaves, outcomes and state, whatever views are held and wherever it was
-//! restored.
+//! The same log gives the same leaves, outcomes and state, regardless of held views and restore points.
 
 use muniment_core::batch::{BatchHeader, Part, SealMark, encode_batch};
 use muniment_core::founding::Founding;
@@ -12,8 +11,7 @@ use proptest::prelude::*;
 
 use crate::fixture::*;
 
-/// One step of a synthetic log. The numbers are small and collide often, which causes retries, reuses, gaps
-/// and refusals.
+/// One step of a synthetic log. Its small numbers collide often, causing retries, reuses, gaps and refusals.
 #[derive(Clone, Debug)]
 enum Step {
     Publish { bureau: u32, data_set: u8 },
@@ -58,7 +56,6 @@ fn data_set(number: u8) -> String {
 }
 
 impl Step {
-    /// The submitter and the record of a step.
     fn record(&self, scene: &Scene) -> Option<(u32, Record)> {
         let authorised = |leaf: Option<u64>| leaf.map(LeafIndex);
         let (bureau, body): (u32, BodyOf) = match self {
@@ -114,8 +111,7 @@ fn change_of(authorisation: Option<v1::Leaf>, change: u8, effective_ms: u64) -> 
     }
 }
 
-/// The entries of a synthetic log, each a batch of some steps. `guide` tracks the state for the snapshot
-/// statements.
+/// The entries of a synthetic log, each a batch of steps. `guide` tracks the state for snapshot statements.
 fn entries(suite: Suite, log: &[Vec<Submitted>]) -> (Founding, Vec<bytes::Bytes>) {
     let mut guide = Scene::new(suite);
     let mut entries = Vec::new();

@@ -406,8 +406,7 @@ fn other_facts_are_judged_by_what_they_cite() {
         assert_eq!(describe(&outcome), expected, "{}", name_of(&record));
     }
 
-    // After the revocation, a licence use under the grant is flagged, but earlier usage may still be
-    // reported.
+    // After revocation, a licence use under the grant is flagged, but earlier usage may still be reported.
     revoke(&mut scene, grant, START);
     for (body, expected) in
         [(BodyOf::from(used(at(grant))), "leaf A03"), (reported(at(grant)).into(), "leaf")]

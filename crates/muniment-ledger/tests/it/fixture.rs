@@ -32,7 +32,6 @@ pub(crate) const CONSUMER: &str = "org:bozhou-clinic";
 pub(crate) const DATA_SET: &str = "dataset:vaccinations";
 pub(crate) const OTHER_DATA_SET: &str = "dataset:births";
 
-/// A ledger with its signers, clock and log.
 #[derive(Clone)]
 pub(crate) struct Scene {
     pub(crate) founding: Founding,
@@ -205,7 +204,6 @@ impl Scene {
         describe(&self.outcomes_of(part)[0])
     }
 
-    /// An admission of submissions, signed.
     pub(crate) fn part(&self, key: &SigningKey, submissions: &[(RequestId, &[Record])]) -> Vec<u8> {
         let records = submissions.iter().flat_map(|(_, records)| records.iter());
         let encoded: Vec<Vec<u8>> = records.map(|record| record::encode(record).unwrap()).collect();
@@ -232,7 +230,6 @@ impl Scene {
         encode_admission_part(&admission, &records)
     }
 
-    /// The header of the next entry.
     pub(crate) fn header(&self) -> BatchHeader {
         BatchHeader {
             rules: RulesVersion(1),
@@ -267,8 +264,7 @@ impl Scene {
         applied
     }
 
-    /// Publishes both data sets of Hefei and grants [`DATA_SET`] to Bozhou without an end. Returns the
-    /// grant's leaf.
+    /// Publishes Hefei's two data sets, grants [`DATA_SET`] to Bozhou indefinitely, and returns the grant.
     pub(crate) fn granted(&mut self) -> LeafIndex {
         self.append(HEFEI, published(DATA_SET));
         self.append(HEFEI, published(OTHER_DATA_SET));
@@ -282,8 +278,7 @@ impl Scene {
     }
 }
 
-/// Checks that the raised flags are among those reported as judged, and that a withheld record reports no
-/// more as judged.
+/// Checks that all raised flags are reported as judged, and that a withheld record reports no more as judged.
 fn check_judged(leaf: &muniment_ledger::Leaf) {
     let (stub, record) = (&leaf.stub, record::decode(&leaf.record, None).ok());
     let [open, withheld] = [record.as_ref(), None].map(|record| Judged::of_leaf(stub, record).unwrap());
@@ -301,7 +296,6 @@ fn check_judged(leaf: &muniment_ledger::Leaf) {
 /// One step of a test: its name, the submitter, the body and the expected outcome.
 pub(crate) type TestStep = (&'static str, u32, BodyOf, &'static str);
 
-/// Submits each body in turn and checks its outcome.
 pub(crate) fn check(scene: &mut Scene, steps: Vec<TestStep>) {
     for (name, bureau, body, expected) in steps {
         assert_eq!(describe(&scene.outcome(bureau, body)), expected, "{name}");

@@ -1,5 +1,4 @@
-//! A name belongs to its bureau. This tests every kind of decision that is taken in a name, by every bureau,
-//! in every founder's name.
+//! A name belongs to its bureau. Tests every kind of decision in a name, by each bureau, for each founder.
 
 use muniment_core::v1::{self, Period};
 use muniment_core::{BureauNumber, Kind, LeafIndex, Nature, Suite};
@@ -128,8 +127,7 @@ fn every_decision_in_a_founder_s_name_is_that_founder_s_alone() {
     }
 }
 
-/// A clinic has a code but no member. The bureau that published for it acts for it, until it becomes a bureau
-/// itself.
+/// A clinic has a code but no member. The bureau that published for it acts for it until it becomes a bureau.
 #[test]
 fn an_unowned_name_is_controlled_by_its_recorder_until_a_bureau_gets_it() {
     let mut scene = Scene::new(Suite::Blake3);
@@ -214,8 +212,7 @@ fn an_application_is_decided_by_its_provider_alone() {
     check(&mut scene, steps);
 }
 
-/// Licence numbers are per issuer, so nobody can take one first, and a refusal reveals nothing about others'
-/// licences.
+/// Licence numbers are per issuer, so nobody can take one first or learn of others' licences from a refusal.
 #[test]
 fn a_licence_is_identified_by_its_issuer_and_its_number() {
     let mut scene = scene();

@@ -1,5 +1,4 @@
-//! Restoring a dump: anything that is not a dump of this ledger is refused, with the problem and its
-//! location.
+//! Restoring refuses anything that is not a dump of this ledger, and names the problem and its location.
 
 use muniment_core::state_digest::StateDigest;
 use muniment_core::{Hash, RequestId, RulesVersion, Suite, UnixMillis};

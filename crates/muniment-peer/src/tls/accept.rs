@@ -41,7 +41,6 @@ const LINGER_TIMEOUT: Duration = Duration::from_secs(1);
 const LINGERING_MAX: usize = 256;
 /// The most reads of up to 1 KiB from a lingering connection.
 const LINGER_READS_MAX: usize = 64;
-/// The minimum interval between logged refusals.
 const LOG_INTERVAL: Duration = Duration::from_secs(1);
 /// The interval between checks for expired connections.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
@@ -52,18 +51,15 @@ pub struct AcceptOptions {
     /// How long a handshake may take, and how long the client may be silent after it. 10 s by default.
     pub handshake_timeout: Duration,
     /// The most unfinished handshakes. At least 1; 256 by default. At the cap, a new connection evicts a
-    /// handshake of another host that has the most, or one that has taken over a second. If there is none,
-    /// the new connection is closed.
+    /// handshake of another host that has the most, or one over a second old, or else is closed.
     pub handshakes_max: usize,
-    /// The most open connections. At least 1; 4,096 by default. Further ones are closed after their
-    /// handshake.
+    /// The most open connections. At least 1; 4,096 by default. Others are closed after their handshake.
     pub connections_max: usize,
     /// The most open connections of one bureau. At least 1; 1,024 by default.
     pub connections_per_bureau_max: usize,
     /// The most open connections without a certificate, if the port allows them. 256 by default.
     pub anonymous_connections_max: usize,
-    /// The age at which a connection is cut, or `None` for no limit. It should exceed the age at which HTTP
-    /// asks the client to close.
+    /// The age at which a connection is cut, if any. It should exceed the age at which HTTP asks to close.
     pub age_max: Option<Duration>,
 }
 
@@ -80,8 +76,7 @@ impl Default for AcceptOptions {
     }
 }
 
-/// The stream of accepted connections, for tonic's `serve_with_incoming`. Dropping it ends the loop and
-/// closes the port.
+/// Accepted connections, for tonic's `serve_with_incoming`. Dropping it ends the loop and closes the port.
 #[derive(Debug)]
 pub struct Incoming {
     connections: mpsc::Receiver<Connection>,
@@ -93,7 +88,6 @@ pub struct Incoming {
 #[derive(Debug)]
 pub struct Port(JoinHandle<()>);
 
-/// Why a connection was not established.
 #[derive(Debug, Error)]
 enum HandshakeError {
     #[error("{}", handshake_fault(.0))]
@@ -111,7 +105,6 @@ enum HandshakeError {
     Full(#[from] Full),
 }
 
-/// A connection that was not established.
 struct Failed {
     error: HandshakeError,
     /// The socket, kept so that the client can read the reason.
@@ -187,8 +180,7 @@ impl Incoming {
 }
 
 impl Port {
-    /// Closes the port; it is free when this returns. The stream ends after the handshakes that are under
-    /// way.
+    /// Closes the port; it is free when this returns. The stream ends after the pending handshakes.
     pub async fn close(self) {
         self.0.abort();
         // The result only says that the task was aborted.

@@ -46,8 +46,7 @@ pub(super) fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
-/// The configuration of a port: TLS 1.3, client certificates according to `policy`, and no tickets,
-/// resumption or early data.
+/// Configures a port: TLS 1.3, client certificates as in `policy`, and no tickets, resumption or early data.
 ///
 /// A resumed handshake presents no certificate, so resumption would admit one that has since been revoked.
 ///
@@ -74,8 +73,7 @@ pub fn server_config(
     Ok(Arc::new(config))
 }
 
-/// The configuration for calling one node: TLS 1.3 and HTTP/2. The server must be `expected`, whatever its
-/// host name.
+/// Configures calls to one node: TLS 1.3 and HTTP/2. The server must be `expected`, whatever its host name.
 ///
 /// # Errors
 /// If rustls was built without TLS 1.3.

@@ -47,13 +47,10 @@ pub struct ClosedCounts(Arc<[AtomicU64; Closed::ALL.len()]>);
 /// The cap that was reached. The connection is closed after its handshake, before any HTTP is read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub(super) enum Full {
-    /// The port's cap.
     #[error("the port has reached its limit of {0} connections")]
     Port(usize),
-    /// One bureau's cap.
     #[error("bureau {0} has reached its limit of {1} connections on this port")]
     Bureau(BureauNumber, usize),
-    /// The cap on connections without a certificate.
     #[error("the port has reached its limit of {0} connections without a certificate")]
     Anonymous(usize),
 }
@@ -64,7 +61,6 @@ pub(super) struct Connections {
     shared: Arc<Shared>,
 }
 
-/// A weak reference to [`Connections`].
 pub(super) struct WeakConnections(Weak<Shared>);
 
 struct Shared {
@@ -179,9 +175,8 @@ impl Connections {
         &self.shared.counts
     }
 
-    /// Takes a slot for a handshake. At the cap it evicts a handshake of the host that has the most, so that
-    /// one host cannot block all others, or else the oldest if that is slow. Otherwise it returns `None`, and
-    /// the connection is closed.
+    /// Takes a slot for a handshake. At the cap it evicts one of the host with the most, so that no host can
+    /// block all others, or else the oldest if that is slow. Otherwise `None`: the connection is closed.
     pub(super) fn begin_handshake(&self, from: IpAddr) -> Option<Handshake> {
         let (mut table, host) = (self.shared.table.lock(), host(from));
         let mut evicted = None;
@@ -206,9 +201,6 @@ impl Connections {
     }
 
     /// Takes a slot for an authenticated connection. `of` is its bureau, or `None` without a certificate.
-    ///
-    /// # Errors
-    /// [`Full`]: the cap that was reached.
     pub(super) fn enter(&self, of: Option<BureauNumber>, cutter: Cutter) -> Result<ConnectionSlot, Full> {
         let AcceptOptions { connections_max, connections_per_bureau_max, anonymous_connections_max, .. } =
             self.shared.options;

@@ -18,8 +18,7 @@ use super::config::provider;
 use super::identity::{Identity, SpiffeId};
 use super::trust::{KINDS_OF_KEYS, Purpose, Refusal, Trust};
 
-/// A certificate chain and its key, from two PEM files. New handshakes use the latest ones, and open
-/// connections are unaffected.
+/// A certificate chain and its key, from two PEM files. A reload affects only new handshakes.
 #[derive(Debug)]
 pub struct Credentials {
     certificate_file: PathBuf,
@@ -97,13 +96,11 @@ impl Credentials {
         self.was_refused.load(Ordering::Relaxed) || self.is_refused_by_peer.load(Ordering::Relaxed)
     }
 
-    /// Records whether a peer refuses the current chain.
     pub(crate) fn set_refused_by_peer(&self, is_refused: bool) {
         self.is_refused_by_peer.store(is_refused, Ordering::Relaxed);
     }
 
-    /// The files that affect the next reload: the chain, the key, and the revocation lists, which may revoke
-    /// the chain.
+    /// The files that affect the next reload: the chain, the key, and the lists that may revoke the chain.
     pub(super) fn watched_files(&self) -> Vec<PathBuf> {
         let lists = self.expected.iter().flat_map(|expected| expected.trust.revocation_files());
         [self.certificate_file.clone(), self.key_file.clone()].into_iter().chain(lists).collect()
@@ -153,8 +150,7 @@ impl Credentials {
         self.is_refused_for(|error| matches!(error, webpki::Error::CrlExpired { .. }))
     }
 
-    /// Whether this process's own lists revoke the current chain, so that any node with those lists refuses
-    /// it. Takes about 0.2 ms.
+    /// Whether this process's lists revoke its chain, so any node with them refuses it. Takes about 0.2 ms.
     #[must_use]
     pub fn is_revoked(&self) -> bool {
         self.is_refused_for(|error| matches!(error, webpki::Error::CertRevoked))

@@ -12,8 +12,7 @@ use super::credentials::Credentials;
 use super::trust::Trust;
 use crate::supervisor::Supervisor;
 
-/// The interval between checks of the files. A new revocation takes effect, and cuts open connections, within
-/// 5 s.
+/// The interval between file checks. A new revocation takes effect, and cuts open connections, within 5 s.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// The number of reads after each change. The second catches bytes written in the same tick of the file
 /// system's clock as those first read.
@@ -34,7 +33,6 @@ enum Source {
     Revocations(Arc<Trust>),
 }
 
-/// A source, with the last stamps of its files.
 struct Watched {
     source: Source,
     stamps: Vec<FileStamp>,

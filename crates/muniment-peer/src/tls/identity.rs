@@ -10,7 +10,6 @@ use x509_parser::parse_x509_certificate;
 
 /// The maximum size of a SPIFFE ID (SPIFFE-ID 2.3).
 const ID_BYTES_MAX: usize = 2048;
-/// The maximum size of a bearer's name.
 const NAME_BYTES_MAX: usize = 255;
 /// The most characters of untrusted text that an error quotes.
 const SHOWN_MAX: usize = 120;

@@ -8,8 +8,7 @@ use muniment_core::BureauNumber;
 
 use super::revocation::RevocationError;
 
-/// The files of revocation lists: PEM (several lists per file) or DER (one). A bureau without a file has no
-/// revocation checks.
+/// Revocation list files: PEM (several lists each) or DER (one). A bureau without a file is not checked.
 #[derive(Clone, Debug, Default)]
 pub struct ListFiles {
     /// Files by the number of their bureau.
@@ -77,8 +76,7 @@ impl ListFiles {
     }
 }
 
-/// Lists a directory without hidden entries, such as an editor's temporary files and the `..data` of a
-/// Kubernetes volume.
+/// Lists a directory without hidden entries, such as an editor's temporary files and Kubernetes' `..data`.
 fn entries(directory: &Path) -> std::io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for entry in std::fs::read_dir(directory)? {

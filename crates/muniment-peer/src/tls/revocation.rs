@@ -20,7 +20,6 @@ use x509_parser::{parse_x509_certificate, parse_x509_crl};
 
 const AUTHORITY_KEY_IDENTIFIER: Oid<'static> = oid!(2.5.29.35);
 const ISSUING_DISTRIBUTION_POINT: Oid<'static> = oid!(2.5.29.28);
-/// The maximum size of a file of revocation lists.
 const FILE_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// Why a file of revocation lists is not used.
@@ -61,7 +60,6 @@ pub(super) struct Signers<'a> {
     pub(super) of_others: &'a [(&'a str, X509Certificate<'a>)],
 }
 
-/// The problems found in files of revocation lists.
 #[derive(Debug, Default)]
 pub(super) struct Findings {
     /// Errors under any roster. They prevent a start.
@@ -91,17 +89,14 @@ enum Signer<'a> {
 #[derive(Debug, Default)]
 pub(super) struct RevocationLists(BTreeMap<Scope, ScopeLists>);
 
-/// The lists of one scope.
 #[derive(Clone, Debug)]
 struct ScopeLists {
     /// The primary list, which chains are verified against.
     list: Arc<RevocationList>,
     /// Other lists that are not clearly older by both date and number: the CA's clock was put back, its
-    /// counter restarted, or the newest list had expired when it was read. A certificate in any of them is
-    /// revoked.
+    /// counter restarted, or the newest list had expired when read. All of their revocations apply.
     others: Vec<Arc<RevocationList>>,
-    /// Whether the files still have a list of this scope. If not, its certificates stay revoked until a
-    /// restart.
+    /// Whether the files still have a list of this scope. If not, its revocations last until a restart.
     is_in_files: bool,
 }
 
@@ -123,7 +118,6 @@ struct RevocationList {
     age: (i64, BigUint),
     /// Whether it was dated in the future, so that `age` has the time at which it was read.
     was_ahead: bool,
-    /// When it expires.
     end: Option<i64>,
 }
 
@@ -141,8 +135,7 @@ impl RevocationLists {
     /// expired list replaces a valid one. A faulty list is reported, and does not block the others.
     pub(super) fn load(files: &[PathBuf], signers: &Signers<'_>, current: &Self) -> (Self, Findings) {
         let (found, mut findings) = find(files, signers);
-        // A list that does not identify its signing key replaces all lists of its issuer that are no longer
-        // in the files.
+        // A list that does not name its signing key replaces all of its issuer's lists that left the files.
         let is_replaced = |(issuer, _): &Scope| {
             found.keys().any(|(name, [authority, _])| name == issuer && authority.is_empty())
         };
@@ -170,15 +163,13 @@ impl RevocationLists {
     }
 
     /// Orders the lists for verifying a chain. Each certificate is checked against the first list with its
-    /// issuer's name. An issuer that changed its key has a list for each key, so the one for the key that
-    /// signed this chain comes first. In the wrong order, the list's signature would not verify and the chain
-    /// would be refused.
+    /// issuer's name. An issuer that changed its key has a list for each key, so the one for this chain's key
+    /// comes first. Otherwise the list's signature would not verify and the chain would be refused.
     pub(super) fn lists_for(&self, chain: &[CertificateDer<'_>]) -> Vec<&CertRevocationList<'static>> {
         let chain: Vec<_> =
             chain.iter().filter_map(|der| Some(parse_x509_certificate(der).ok()?.1)).collect();
         let issuers = chain.iter().filter_map(|certificate| issuer_key(certificate.extensions()));
-        // Some certificates do not name their issuer's key, so also take it from the issuer's own
-        // certificate.
+        // Some certificates do not name their issuer's key, so also take it from the issuer's certificate.
         let own = chain.iter().filter_map(|certificate| own_key(certificate.extensions()));
         let keys: Vec<_> = issuers.chain(own).collect();
         let rank = |entry: &ScopeLists| keys.iter().position(|key| entry.list.key.as_ref() == Some(key));
@@ -187,8 +178,7 @@ impl RevocationLists {
         lists.into_iter().map(|entry| &entry.list.list).collect()
     }
 
-    /// Whether a list other than the primary one revokes a certificate. `issuer` is DER, and `serial` is the
-    /// raw serial number.
+    /// Whether a list other than the primary one revokes a certificate. `issuer` is DER, and `serial` is raw.
     pub(super) fn has_revoked(&self, issuer: &[u8], serial: &[u8]) -> bool {
         let of_issuer = self.0.iter().filter(|((name, _), _)| name == issuer).map(|(_, entry)| entry);
         let mut others = of_issuer.flat_map(|entry| &entry.others);
@@ -202,7 +192,6 @@ impl RevocationLists {
     }
 }
 
-/// Why a list can't be used, and what to do.
 fn advice(error: &webpki::Error) -> String {
     let what = match error {
         webpki::Error::InvalidCrlNumber => {
@@ -266,10 +255,7 @@ fn find(files: &[PathBuf], signers: &Signers<'_>) -> (BTreeMap<Scope, Vec<Revoca
 }
 
 /// Checks a file for a bureau that the roster does not have. Returns the code of one of `known` if their CAs
-/// signed all of its lists.
-///
-/// # Errors
-/// Why no bureau could use the file.
+/// signed all of its lists. Fails if no bureau could use the file.
 pub(super) fn check_waiting<'a>(
     file: &Path,
     known: &[(&'a str, X509Certificate<'_>)],
@@ -391,8 +377,7 @@ impl ScopeLists {
         self
     }
 
-    /// Merges newly read lists with the current ones. No list replaces a newer one, and no expired list
-    /// replaces a valid one.
+    /// Merges new lists with the current ones. No list replaces a newer one, nor an expired list a valid one.
     fn merge(&self, found: Vec<RevocationList>, faults: &mut Vec<RevocationError>) -> Self {
         let found = Self::new(found);
         let (new, used) = (&found.list, &self.list);
@@ -432,8 +417,7 @@ impl RevocationList {
     }
 }
 
-/// Checks that a list in the name of a known intermediate CA is signed by it. Otherwise all certificates of
-/// that CA would be refused.
+/// Checks that a known intermediate CA signed a list in its name, or all its certificates would be refused.
 fn check_issuer_signature(
     list: &CertificateRevocationList<'_>,
     issuers: &[X509Certificate<'_>],
@@ -493,5 +477,4 @@ fn read(file: &Path) -> Result<(Vec<CertificateRevocationListDer<'static>>, Vec<
     }
 }
 
-/// The first line of a revocation list in PEM.
 const BEGIN: &[u8] = b"-----BEGIN X509 CRL-----";

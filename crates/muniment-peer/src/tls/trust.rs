@@ -36,18 +36,13 @@ use lists::ListState;
 
 /// The most issuers remembered for one bureau. A CA has few.
 const ISSUERS_MAX: usize = 64;
-/// The most bearers (nodes, services and administrators) of one bureau whose latest certificate is
-/// remembered.
+/// The most bearers (nodes, services and administrators) per bureau whose latest certificate is remembered.
 const BEARERS_MAX: usize = 1_024;
 
-/// One CA's part of a [`Trust`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct BureauTrust {
-    /// The bureau.
     bureau: BureauNumber,
-    /// Its code.
     code: String,
-    /// Its trust domain.
     trust_domain: String,
     /// Its CA certificate, DER.
     ca_certificate: Vec<u8>,
@@ -55,8 +50,7 @@ struct BureauTrust {
     is_former: bool,
 }
 
-/// What a certificate is used for: the extended key usage that it must allow, if it limits any (RFC 5280
-/// 4.2.1.12).
+/// The extended key usage that a certificate must allow, if it limits any (RFC 5280 4.2.1.12).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
     /// Its bearer accepted the connection.
@@ -75,11 +69,9 @@ impl Purpose {
     }
 }
 
-/// This process's trust store: the CA of each trust domain, the revocation lists, and the connections that
-/// depend on them.
+/// This process's trust store: each trust domain's CA, the revocation lists, and the dependent connections.
 pub struct Trust {
-    /// One for each CA, those in use first. A bureau has two in use while its member is replaced with a new
-    /// CA.
+    /// One for each CA, those in use first. A bureau uses two while its member is replaced with a new CA.
     bureaus: ArcSwap<Vec<Arc<Bureau>>>,
     lists: ListState,
     pub(super) hints: Hints,
@@ -94,8 +86,7 @@ struct Bureau {
     about: BureauTrust,
     roots: RootCertStore,
     revocations: ArcSwap<RevocationLists>,
-    /// The bureau's first file of revocation lists. Once set, it stays set, and certificates must be covered
-    /// by a list.
+    /// The bureau's first revocation list file. Once set, it stays set, and a list must cover certificates.
     list_file: ArcSwapOption<PathBuf>,
     /// The last valid chain from each issuer of leaves. Its bearer may have disconnected.
     last: Mutex<BTreeMap<IssuerKey, Arc<PresentedChain>>>,
@@ -105,7 +96,6 @@ struct Bureau {
     issuers: Mutex<BTreeSet<Vec<u8>>>,
 }
 
-/// An issuer's name and the ID of one of its keys.
 type IssuerKey = (Vec<u8>, Option<Vec<u8>>);
 
 /// A chain, leaf first, and the purpose that it was presented for.
@@ -250,8 +240,7 @@ impl Trust {
         self.set_authorities(roster, |new, all| self.load_lists_of_new(new, all));
     }
 
-    /// `prepare` is called with each new CA and the full set, before any certificate is verified under the
-    /// new one.
+    /// `prepare` is called with each new CA and the full set, before that CA verifies any certificate.
     fn set_authorities(&self, roster: &Roster, prepare: impl Fn(&Bureau, &[Arc<Bureau>])) {
         let _guard = self.reloading.lock();
         let is_removed = |node: &NodeEntry| roster.standing(node.node_id) == Some(Standing::Removed);
@@ -296,12 +285,11 @@ impl Trust {
         }
     }
 
-    /// Verifies a chain, leaf first, at time `now`. Its one URI must name a bearer in a known trust domain,
-    /// and it must be valid under that domain's CA alone: unexpired, fit for `purpose` and not revoked (RFC
-    /// 5280 6).
+    /// Verifies a chain, leaf first, at time `now`. Its one URI must name a bearer in a known trust domain.
+    /// It must be valid under that domain's CA alone: unexpired, fit for `purpose` and unrevoked (RFC 5280
+    /// 6).
     ///
-    /// If a bureau has revocation lists, they must cover each certificate of the chain and be unexpired
-    /// themselves.
+    /// If a bureau has revocation lists, they must be unexpired and cover each certificate of the chain.
     ///
     /// # Errors
     /// [`Refusal`].
@@ -338,8 +326,7 @@ impl Trust {
         {
             let BureauTrust { bureau: number, is_former, .. } = bureau.about;
             match self.verify_under(bureau, (&**bureau.revocations.load(), lists), chain, purpose, now) {
-                // A former CA must not override a revocation error under the current one, because both may
-                // have the same key.
+                // A former CA must not override the current one's revocation error: they may share a key.
                 Ok(()) if is_former && refusal.as_ref().is_some_and(is_about_revocation) => {}
                 Ok(()) if is_former && (id.role, purpose) != (Role::Node, Purpose::Client) => {
                     return Err(Refusal::Former { id });
@@ -412,8 +399,7 @@ impl Trust {
         chain: &[CertificateDer<'_>],
         purpose: Purpose,
     ) -> Result<(Identity, Guard), Refusal> {
-        // Register before verifying, so that a concurrent reload either applies to this check or sees the
-        // guard.
+        // Register first, so that a concurrent reload either applies to this check or sees the guard.
         let chain: Vec<_> = chain.iter().map(|certificate| certificate.clone().into_owned()).collect();
         let guard = self.open.enter(chain.clone(), purpose);
         let identity = self.verify(&chain, purpose, UnixTime::now())?;
@@ -571,7 +557,6 @@ impl Refusal {
         }
     }
 
-    /// Refuses a bearer whose role is not among `roles`.
     pub(super) fn unless_role(identity: &Identity, roles: &[Role]) -> Result<(), Self> {
         let admitted = roles.contains(&identity.role);
         if admitted { Ok(()) } else { Err(Self::Role { id: identity.spiffe_id() }) }

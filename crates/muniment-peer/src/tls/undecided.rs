@@ -1,5 +1,4 @@
-//! Records callers that are refused because their revocation status is unknown, though their certificates may
-//! be valid.
+//! Records callers refused for an unknown revocation status, though their certificates may be valid.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

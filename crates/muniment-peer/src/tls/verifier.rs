@@ -16,7 +16,6 @@ use super::config::{ServerPolicy, provider};
 use super::identity::SpiffeId;
 use super::trust::{Purpose, Refusal, Trust};
 
-/// Verifies the client of a connection.
 #[derive(Debug)]
 pub(super) struct ClientVerifier {
     trust: Arc<Trust>,

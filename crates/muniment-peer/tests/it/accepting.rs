@@ -15,7 +15,6 @@ use crate::bench::{Bench, Started, TIMEOUT, eventually};
 
 const ONE: NodeId = NodeId(1);
 
-/// Waits until the server has closed the connection.
 async fn closed(stream: &mut TcpStream) {
     let mut bytes = [0; 64];
     let read = async { while stream.read(&mut bytes).await.is_ok_and(|read| read > 0) {} };

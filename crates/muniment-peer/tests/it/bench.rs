@@ -256,7 +256,6 @@ impl Bench {
     }
 }
 
-/// Presents no certificate.
 #[derive(Debug)]
 struct NoCertificate;
 
@@ -270,7 +269,6 @@ impl ResolvesClientCert for NoCertificate {
     }
 }
 
-/// Waits for a condition.
 pub(crate) async fn eventually(what: &str, mut condition: impl FnMut() -> bool) {
     let wait = async {
         while !condition() {

@@ -80,8 +80,7 @@ async fn a_removed_list_still_revokes_and_blocks_no_other_list() {
     );
 }
 
-/// The CA's clock was put back. Its new revocations must apply at once, also if the previous list is in the
-/// same file.
+/// The CA's clock was put back. New revocations must apply at once, even if the old list is in the same file.
 #[test]
 fn both_lists_revoke_if_their_dates_and_numbers_disagree() {
     let bench = Bench::new();
@@ -184,8 +183,7 @@ fn a_list_that_a_known_ca_did_not_sign_replaces_nothing() {
     assert!(!is_revoked(&bench, &trust, &good) && is_revoked(&bench, &trust, &revoked));
 }
 
-/// Open connections keep the previous certificate, so otherwise nothing would show that the member cannot
-/// rejoin after a restart.
+/// Open connections keep the old certificate, so nothing else shows that a restarted member could not rejoin.
 #[tokio::test]
 async fn a_new_certificate_that_a_peer_refuses_is_reported_before_a_restart() {
     let bench = Bench::new();

@@ -143,8 +143,7 @@ async fn hello(config: ClientConfig, served: &Served) -> std::io::Result<usize> 
     tokio::time::timeout(TIMEOUT, talk).await.expect("it is answered or refused")
 }
 
-/// A TLS 1.2 ClientHello (RFC 5246 7.4.1.2). It is written by hand because rustls is built without that
-/// version.
+/// A TLS 1.2 ClientHello (RFC 5246 7.4.1.2), written by hand because rustls is built without that version.
 const TLS_1_2_HELLO: &[&[u8]] = &[
     // A handshake record of 63 bytes: a client hello of 59.
     &[22, 3, 1, 0, 63, 1, 0, 0, 59],

@@ -264,8 +264,7 @@ LIsC81Np+HblxTdULJdtjSiVoatfHmjjCSAWARd4
 -----END X509 CRL-----
 ";
 
-/// Otherwise one would count as an older version of the other, and all certificates of its key would be
-/// refused.
+/// Otherwise one would count as an older version of the other, and its key's certificates would be refused.
 #[test]
 fn lists_of_an_intermediate_ca_with_two_keys_must_identify_their_key() {
     let bench = Bench::new();

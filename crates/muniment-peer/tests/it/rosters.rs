@@ -32,7 +32,6 @@ fn with_invitation(
     (roster, move |authority: &Authority| authority.issue(&wanted))
 }
 
-/// Why a certificate is refused, if it is.
 fn refusal(bench: &Bench, trust: &Trust, issued: &Issued) -> Option<webpki::Error> {
     match issued.credentials(bench.dir.path()).identity(trust, Purpose::Client) {
         Ok(_) => None,

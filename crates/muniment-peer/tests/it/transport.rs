@@ -30,7 +30,6 @@ fn requests() -> (mpsc::UnboundedSender<Bytes>, futures::stream::BoxStream<'stat
     (sender, stream.boxed(), polled)
 }
 
-/// An address with no listener.
 fn dead_address() -> SocketAddr {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
     listener.local_addr().expect("an address")

@@ -104,8 +104,7 @@ impl<R: Environment> ApplyWorker<R> {
                 Ok(()) => {}
                 Err(halt @ (ApplyError::Halt(_) | ApplyError::Aborted(_))) => {
                     self.lifecycle.halt(AlarmCode::ApplyHalted, halt.to_string());
-                    // Keep draining the queue. Closing it would stop Raft and with it the node, which must
-                    // stay up for reads.
+                    // Keep draining: closing the queue would stop Raft and the node, which must serve reads.
                     while self.lifecycle.next(&mut self.commands).await.is_some() {}
                     return;
                 }
@@ -145,8 +144,7 @@ impl<R: Environment> ApplyWorker<R> {
                 return Err(unreadable(next, &"it is missing"));
             }
             let take = |RaftEntry { log_id, payload }| {
-                // The verify stage counts these bytes again, so the leader always sees how far behind this
-                // node is.
+                // The verify stage counts these bytes again, so the leader always sees this node's lag.
                 let counted = batch_bytes(&payload).min(left);
                 self.gauges.sub_unapplied(counted);
                 left -= counted;
@@ -281,8 +279,7 @@ impl<R: Environment> ApplyWorker<R> {
         if sync { self.sync(Dump::Reuse, None) } else { Ok(()) }
     }
 
-    /// Starts a snapshot of the current state. Its files are kept, and the derive worker computes and signs
-    /// its digest.
+    /// Starts a snapshot. Its files are kept, and the derive worker computes and signs its state digest.
     fn derive(&mut self) -> Result<(), ApplyError> {
         self.sync(Dump::WriteAndKeep, None)?;
         self.snapshot_bytes = self.machine.writer.record_bytes();
@@ -348,8 +345,7 @@ impl<R: Environment> ApplyWorker<R> {
         worker.run().await;
     }
 
-    /// If files in use are damaged, stops applying until they are repaired. Raft continues: this node still
-    /// votes and accepts entries.
+    /// If files in use are damaged, pauses apply until their repair. Raft still votes and accepts entries.
     async fn repair_if_damaged(&mut self) -> Result<(), ApplyError> {
         if !self.machine.files.is_damaged() {
             return Ok(());
@@ -371,9 +367,8 @@ impl<R: Environment> ApplyWorker<R> {
         Ok(())
     }
 
-    /// Whether half of the disk reserve would be left after a state dump as large as the last one. That half
-    /// is for the log and the evidence files. Skipping a dump is safe, because the log is kept from the last
-    /// dump on.
+    /// Whether a state dump as large as the last would leave half of the disk reserve for the log and the
+    /// evidence files. Skipping a dump is safe, because the log is kept from the last dump on.
     fn has_room_for_dump(&self) -> bool {
         let data_dir = &self.reopening.data_dir;
         let last_bytes = self.machine.files.recovery_point().dump.map_or(0, |dump| dump.bytes);
@@ -438,7 +433,6 @@ fn unreadable(index: u64, error: &dyn std::fmt::Display) -> ApplyError {
 enum Dump {
     /// Refers to the existing dump.
     Reuse,
-    /// Writes a new dump.
     Write,
     /// Writes a new dump, and keeps it with the recovery point as a snapshot to be certified.
     WriteAndKeep,

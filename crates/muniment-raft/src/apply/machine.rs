@@ -1,5 +1,4 @@
-//! The state and the evidence files together. Applying an entry changes the state, then the files, then the
-//! readers' view.
+//! The state and the evidence files. Applying an entry changes the state, then the files, then the read view.
 
 use std::collections::VecDeque;
 
@@ -129,8 +128,7 @@ impl Machine {
         self.writer.size()
     }
 
-    /// Applies the batch of the entry at `log_id`. The state machine decides first, and its leaves are then
-    /// appended to the files.
+    /// Applies the batch at `log_id`. The state machine decides, then its leaves are appended to the files.
     ///
     /// # Errors
     /// [`ApplyError`].
@@ -139,8 +137,7 @@ impl Machine {
         let at =
             EntryPosition { log_index: LogIndex(log_id.index), raft_term: RaftTerm(log_id.leader_id.term) };
         let diverged = match batch.header().map(|header| self.compare(at.raft_term, header)) {
-            // Damaged files cannot be compared. The damage is recorded, and nothing is signed until it is
-            // repaired.
+            // Damaged files cannot be compared. The damage is recorded, and blocks signing until repaired.
             Some(Err(StorageError::Corrupt { .. })) | None => None,
             Some(compared) => compared?,
         };

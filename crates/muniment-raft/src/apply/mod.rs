@@ -1,5 +1,4 @@
-//! Applying committed entries to the state and the evidence files, making recovery points, and reopening
-//! both.
+//! Applies committed entries to the state and the evidence files, makes recovery points, and reopens both.
 
 pub(crate) mod apply_worker;
 pub(crate) mod machine;

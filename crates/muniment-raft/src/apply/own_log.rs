@@ -34,8 +34,7 @@ pub(crate) fn open_own_log(
 ) -> Result<OwnLog, StartError> {
     let options = Options { segment_bytes, ..Options::default() };
     let vote_file = data_dir.load(SideFile::Vote)?.map(|bytes| VoteFile::decode(&bytes)).transpose()?;
-    // Check this first: opening creates an empty log, and the error would then name a file that never
-    // existed.
+    // Check this first: opening creates an empty log, so the error would name a file that never existed.
     let is_absent = match data_dir.disk().list(&data_dir.raft_dir()) {
         Ok(entries) => entries.is_empty(),
         Err(error) => error.kind() == std::io::ErrorKind::NotFound,
@@ -133,8 +132,7 @@ fn replace_lost_log(
     vote_file: VoteFile,
     found: &str,
 ) -> Result<(), StartError> {
-    // Record the loss first. Otherwise, after a crash, the short new log would look like one that never had
-    // more.
+    // Record the loss first, or after a crash the short new log would look like one that never had more.
     data_dir.store(SideFile::Vote, &vote_file.encode())?;
     let raft_dir = data_dir.raft_dir();
     data_dir

@@ -116,8 +116,7 @@ pub(crate) fn recover<R>(options: &Options<R>) -> Result<Recovered, StartError> 
         open_machine(data_dir, roster.founding(), options.rules.as_ref(), &tail, ages, None)
     };
     let machine = match open(&data_dir) {
-        // The log may continue from an older state, or from the beginning. Otherwise another member has a
-        // state.
+        // The log may continue from an older state or the beginning. Otherwise another member has a state.
         Err(StartError::NoState(_)) if has_peers || tail.purged().is_none() => {
             data_dir.rewind_to_snapshot(tail.purged().map(|log_id| LogIndex(log_id.index)))?;
             open(&data_dir)
@@ -169,8 +168,7 @@ fn awaited_entry(data_dir: &DataDir, tail: &LogTail) -> Result<Option<LogIndex>,
     Ok(synced.filter(|_| tail.lacks_entries() && last.max(snapshot) < synced))
 }
 
-/// Prepares the start of a node with damaged evidence files. Returns `error` itself if no peer can repair its
-/// cause.
+/// Prepares to start a node with damaged evidence files. Returns `error` if no peer can repair its cause.
 fn open_closed(
     data_dir: &DataDir,
     (roster, has_peers): (&Roster, bool),

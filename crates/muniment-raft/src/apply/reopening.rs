@@ -19,8 +19,7 @@ use crate::log::log_tail::LogTail;
 use crate::log::snapshot::{CurrentSnapshot, FetchedSnapshot, SnapshotData, SnapshotFiles};
 use crate::messages::{Missing, RepairRequest};
 
-/// Everything needed to reopen the evidence files. The apply worker owns it, because nothing else may write
-/// to the files meanwhile.
+/// Everything needed to reopen the evidence files. The apply worker owns it, as nothing else may write then.
 pub(crate) struct Reopening {
     pub(crate) data_dir: Arc<DataDir>,
     pub(crate) founding: Founding,
@@ -57,8 +56,7 @@ impl Reopening {
         }
     }
 
-    /// Requests a repair and waits for it. Returns whether all files were checked, or `None` if the node has
-    /// stopped.
+    /// Requests and awaits a repair. Returns whether all files were checked, or `None` if the node stopped.
     async fn repair(&self, missing: Missing) -> Option<bool> {
         let (done, repaired) = oneshot::channel();
         // Fails only if the node has stopped.

@@ -15,7 +15,6 @@ use crate::log::snapshot::{CurrentSnapshot, RaftSnapshot, RaftSnapshotMeta, Snap
 use crate::log::type_config::{RaftEntry, RaftLogId, RaftPayload, RaftStoredMembership, TypeConfig};
 use crate::messages::{ApplyCommand, Backlog, BacklogExtent, CommittedEntry};
 
-/// openraft over this crate's types.
 pub(crate) type RaftOf<R> =
     openraft::Raft<TypeConfig<<R as Environment>::Runtime>, StateMachine<<R as Environment>::Runtime>>;
 

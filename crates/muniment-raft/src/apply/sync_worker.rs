@@ -26,7 +26,6 @@ pub(crate) struct SyncWorker {
 }
 
 impl SyncWorker {
-    /// Runs until the node stops.
     pub(crate) async fn run(mut self) {
         while let Some(task) = self.lifecycle.next(&mut self.tasks).await {
             let result = match task {

@@ -43,7 +43,6 @@ pub(crate) struct DeriveWorker {
 }
 
 impl DeriveWorker {
-    /// Runs until the node stops.
     pub(crate) async fn run(mut self) {
         while let Some(view) = self.lifecycle.next(&mut self.views).await {
             let state_digest = self.notary.state_digest(&self.membership.context_at(view.head().size), &view);
@@ -133,8 +132,7 @@ impl<R: Environment> DigestBoard<R> {
         }
     }
 
-    /// Accepts signatures over exactly the digest that this node computed. Signatures over another digest
-    /// raise an alarm.
+    /// Accepts signatures over exactly the digest that this node computed. Any other digest raises an alarm.
     fn receive(&mut self, statement: &SnapshotStatement) {
         let size = statement.state_digest.size;
         if size <= self.core.published.view().state.head().derived_size {
@@ -213,8 +211,7 @@ impl<R: Environment> DigestBoard<R> {
         own.proposed = core.router.hand_to_proposer(part);
     }
 
-    /// Sends this node's statements to the other members. Their responses are handled like their own
-    /// requests.
+    /// Sends this node's statements to the other members, and handles their responses like requests.
     fn broadcast(&self) {
         for own in self.own.values() {
             let mut message = Kind::Derived.message();

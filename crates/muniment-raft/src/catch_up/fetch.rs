@@ -39,24 +39,19 @@ use crate::shared::snapshots::CatchUpState;
 
 /// The most ranges requested at once. One arrives in time over a 1 Mbit/s link, and eight fill a fast link.
 const RANGES_IN_FLIGHT_MAX: usize = 8;
-/// Tries for one range, each with the next member, before the attempt ends. The leader then triggers another
-/// attempt.
+/// Tries for one range, each with the next member, before the attempt ends. The leader then triggers another.
 const RANGE_TRIES: usize = 6;
 /// The interval between requests for an offer that the peer cannot make yet.
 const OFFER_RETRY_INTERVAL: Duration = Duration::from_millis(500);
-/// Requests for an offer before the attempt ends. Another member may lead by then, and triggers the next
-/// attempt.
+/// Requests for an offer before the attempt ends. The leader, perhaps a new one, triggers the next attempt.
 const OFFER_TRIES: usize = 5;
 /// The pause after a failed attempt. Without it the leader would trigger the next one within 100 ms.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
-/// Why a file did not arrive.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum FetchError {
-    /// No member responded.
     #[error("{0}")]
     NoResponse(String),
-    /// Storing or checking the fetched bytes failed.
     #[error("{0}")]
     Storage(StorageError),
     #[error("the node has stopped")]
@@ -150,8 +145,7 @@ async fn report_failure<R: Environment>(core: &Core<R>, error: FetchError) -> St
     )
 }
 
-/// Fetches and checks the files of a verified offer. The state dump comes first, and is restored while the
-/// others arrive.
+/// Fetches and checks a verified offer's files. The state dump comes first and is restored as others arrive.
 async fn fetch_and_check<R: Environment>(
     core: &Core<R>,
     founding: &Founding,
@@ -177,8 +171,7 @@ async fn fetch_and_check<R: Environment>(
     let reading = Arc::clone(&incoming);
     let restored = restore(core, founding, offer, on_disk(core, move |_| reading.state()).await?);
     let fetched = fetch(evidence).await;
-    // Wait even if fetching failed. Otherwise the next attempt would restore concurrently, and each holds a
-    // whole state.
+    // Wait even if fetching failed, or the next attempt would restore a second whole state concurrently.
     let restored = restored.await;
     fetched?;
     let restored = restored.map_err(|_| FetchError::Stopped)?;
@@ -232,8 +225,7 @@ async fn renew_lease<R: Environment>(core: &Core<R>, from: NodeId, request: Byte
     }
 }
 
-/// Asks all other members to check a file that arrived damaged. It is not known which of them sent the bad
-/// bytes.
+/// Asks all other members to check a file that arrived damaged, since any of them may have sent the bytes.
 async fn report_suspect<R: Environment>(core: &Core<R>, name: &str) {
     let mut message = Kind::Suspect.message();
     put_block(&mut message, name.as_bytes());
@@ -274,7 +266,6 @@ async fn request_offer<R: Environment>(
         .to_owned())
 }
 
-/// The members from which file bytes are requested.
 pub(crate) struct Source {
     /// The member that is tried first. One that responds replaces one that does not, because detecting a
     /// frozen member takes seconds each time.
@@ -316,8 +307,7 @@ pub(crate) async fn fetch_file<R: Environment>(
         }));
         let Some((response, took)) = meter.wait(under_way.next()).await else { break };
         let bytes = response.map_err(FetchError::NoResponse)?;
-        // All ranges in flight share the link, even one that has timed out. So reduce their number before any
-        // is late.
+        // All ranges in flight share the link, even after a timeout, so reduce them before any is late.
         let is_quick = took < range_timeout(core) / 4;
         at_once = if is_quick { (at_once + 1).min(RANGES_IN_FLIGHT_MAX) } else { at_once.div_ceil(2) };
         let length = bytes.len() as u64;

@@ -17,7 +17,6 @@ use crate::shared::state_check::StateCheck;
 const UPDATE_INTERVAL: Duration = Duration::from_secs(1);
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Why files are fetched and checked.
 #[derive(Clone, Copy)]
 pub(crate) enum Purpose {
     CatchUp,

@@ -1,5 +1,4 @@
-//! A snapshot offer: a node's newest certified snapshot with its proofs, for a node that is too far behind
-//! for the log.
+//! A snapshot offer: the newest certified snapshot with its proofs, for a node too far behind for the log.
 //!
 //! The snapshot's files are trusted for three reasons, each checked before a byte is installed: q members
 //! signed the state digest at its size, that statement is a leaf of the ledger, and a checkpoint that q
@@ -97,8 +96,7 @@ impl Offer {
         Ok(Self { manifest, receipt, snapshot_path, held })
     }
 
-    /// Checks all that can be checked without the files. `held` is the size and root of this node's own
-    /// files.
+    /// Checks all that can be checked without the files. `held` is the size and root of this node's files.
     ///
     /// # Errors
     /// If it does not prove what it claims.

@@ -19,7 +19,6 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The interval between requests for a new snapshot, if this node's own is lost. Making one takes some time.
 const SNAPSHOT_RETRY_INTERVAL: Duration = Duration::from_secs(20);
 
-/// Notifies openraft of each new certified snapshot.
 pub(crate) async fn announce_snapshots<R: Environment>(core: Arc<Core<R>>, snapshot_made: Arc<Notify>) {
     loop {
         let stopped = std::pin::pin!(core.lifecycle.stopped());
@@ -75,10 +74,9 @@ fn must_keep_snapshot<R: Environment>(core: &Core<R>) -> bool {
     core.snapshots.leases.holders(now).iter().any(fetches) && kept.is_none_or(fits)
 }
 
-/// Bytes of log to keep. openraft sends a snapshot only if the log is purged, so a leader shortens its
-/// log while a member is away that would catch up faster by snapshot. But the log is a second way to
-/// catch up, and needs no state dump. So followers keep theirs, as does a leader that has no majority
-/// without that member.
+/// Bytes of log to keep. openraft sends a snapshot only if the log is purged, so a leader shortens its log
+/// while a member is away that would catch up faster by snapshot. But the log is a second way to catch up,
+/// and needs no state dump. So followers keep theirs, as does a leader with no majority without that member.
 fn log_keep_bytes<R: Environment>(core: &Core<R>) -> u64 {
     let now = core.time.uptime.now_ms();
     let healthy_voters =
@@ -90,9 +88,8 @@ fn log_keep_bytes<R: Environment>(core: &Core<R>) -> u64 {
     core.limits.log_keep_bytes.min(quick_bytes)
 }
 
-/// The last entry that may be purged. It is no later than the offered snapshot, or than the state dump
-/// from which a restart replays if the newest is damaged. It also precedes the entries kept for members
-/// that were away for a while.
+/// The last entry that may be purged. It is no later than the offered snapshot, or the state dump that a
+/// restart replays from if the newest is damaged. It also precedes the entries kept for absent members.
 fn purgeable<R: Environment>(core: &Core<R>) -> Option<LogIndex> {
     let limits = &core.limits;
     let kept = core.tail.first_index_kept(log_keep_bytes(core), limits.log_segment_bytes)?;

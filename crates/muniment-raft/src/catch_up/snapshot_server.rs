@@ -91,9 +91,8 @@ pub(crate) fn lacks_snapshot<R: Environment>(core: &Core<R>) -> bool {
         || core.snapshots.has_damage() && offers_damaged()
 }
 
-/// Whether a file may be served. Only the offered snapshot's state dump is checked here: nothing else
-/// reads it, and a peer would fetch a damaged one again and again. If it is damaged, a new snapshot is
-/// requested.
+/// Whether a file may be served. Only the offered snapshot's state dump is checked here: nothing else reads
+/// it, and a peer would fetch a damaged one repeatedly. If it is damaged, a new snapshot is requested.
 async fn may_serve<R: Environment>(core: &Core<R>, name: &str) -> bool {
     let Ok(manifest) = core.current.manifest() else { return true };
     if manifest.dump_name().as_deref() != Some(name) {
@@ -112,9 +111,8 @@ async fn may_serve<R: Environment>(core: &Core<R>, name: &str) -> bool {
     false
 }
 
-/// Whether a byte of a range is known to be damaged. Damage of unknown extent is assumed to span a few
-/// sectors. Otherwise everything after one lost sector would be lost too, and the receiver checks what it
-/// fetches anyway.
+/// Whether a range has known damage. Damage of unknown extent is assumed to span a few sectors. Otherwise
+/// everything after one lost sector would be lost too, and the receiver checks what it fetches anyway.
 pub(crate) fn has_damage<R: Environment>(core: &Core<R>, name: &str, offset: u64, length: u64) -> bool {
     let found = core.lifecycle.damage().into_iter().chain(core.published.view().files.damage());
     let mut extents = found.map(|found| match found.length {
@@ -153,8 +151,7 @@ pub(crate) async fn file_range<R: Environment>(
         core.snapshots.leases.release(to);
         return Ok(None);
     }
-    // Never serve bytes that are known to be damaged. An empty response means that other parts of the
-    // range may be available.
+    // Never serve known damage. An empty response means that other parts of the range may be available.
     if has_damage(core, &name, offset, length) {
         return Ok(Some(Bytes::new()));
     }

@@ -39,7 +39,6 @@ enum Step {
     Record(Box<Body>),
 }
 
-/// Runs until the node stops.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let mut learners = BTreeSet::new();
     while !core.lifecycle.has_stopped() {
@@ -77,8 +76,7 @@ fn open_invitations(members: &Members) -> impl Iterator<Item = &Invitation> {
     invited.filter_map(|node| roster.invitation(node.node_id))
 }
 
-/// Lets learners restart with an empty disk, since no commit depends on them, and withdraws that permission
-/// from voters.
+/// Lets learners restart with an empty disk, since no commit depends on them, but no longer voters.
 ///
 /// `config` is committed. So a new voter that loses its disk later learns of its epoch from any majority, and
 /// rejoins as other members do.
@@ -97,8 +95,7 @@ async fn allow_empty_disks<R: Environment>(
     }
 }
 
-/// A voter that should lead instead: this node is leaving, or its bureau is suspended and cannot record
-/// steps.
+/// A voter to lead instead, if this node is leaving, or its bureau is suspended and cannot record steps.
 fn successor<R: Environment>(
     core: &Core<R>,
     members: &Members,

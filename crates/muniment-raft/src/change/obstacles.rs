@@ -110,8 +110,7 @@ fn why_silent<R: Environment>(core: &Core<R>, node: NodeId) -> String {
     }
 }
 
-/// A message if an invited node responds to this one but has no connection to the leader, which alone can
-/// admit it.
+/// A message if an invited node responds to this one but is cut off from the leader, which must admit it.
 fn cut_off_from_leader<R: Environment>(core: &Core<R>, list: &MemberList, node: NodeId) -> Option<String> {
     let leader = list.by_node_id(core.router.leader()?)?;
     let reports = core.peers.reports.reports(core.time.uptime.now_ms());

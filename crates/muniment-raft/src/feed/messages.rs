@@ -19,8 +19,7 @@ pub(crate) const ENTRIES_MAX: u32 = 16_384;
 
 /// The connection to a member's feed.
 pub trait Feed: Send + Sync {
-    /// Sends a request at once. The future needs no runtime, and completes within a minute with the response
-    /// or an error.
+    /// Sends a request at once. The future needs no runtime, and succeeds or fails within a minute.
     fn call(&self, request: Bytes) -> BoxFuture<'static, Result<Bytes, String>>;
 
     /// Passes on a later roster, whose CAs are to be trusted.

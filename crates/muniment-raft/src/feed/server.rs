@@ -1,7 +1,6 @@
 //! A member's side of the feed.
 //!
-//! It shares no worker with Raft and keeps no state for its callers, so they can delay neither replication
-//! nor the purging of the log.
+//! It shares no worker with Raft and keeps no state for callers, so they cannot delay replication or purging.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -112,8 +111,7 @@ impl FeedServer {
         done.await.map_err(|error| ReadError::NotReadable(error.to_string()))?
     }
 
-    /// Requests a new snapshot, one at a time: members keep only one that awaits signatures, and a second
-    /// would replace it.
+    /// Requests one snapshot at a time: members keep only one awaiting signatures, and a second replaces it.
     async fn request_snapshot(&self) {
         let view = self.node.core.published.view();
         let offered = view.files.certified_snapshot().map(|snapshot| snapshot.size);

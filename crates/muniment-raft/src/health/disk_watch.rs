@@ -25,10 +25,9 @@ const RECOVERED_AFTER: Duration = Duration::from_secs(30);
 /// together, and a slow leader is better than none.
 const LEADERLESS_AFTER: Duration = Duration::from_secs(3);
 
-/// If this node leads and has no space left, transfers leadership to the member with the most. It would
-/// otherwise refuse what a majority can store. That member must be healthy, since its last report remains
-/// after it stops. It must also have twice the reserve, so that leadership does not circulate when all disks
-/// are nearly full.
+/// If this node leads and has no space left, transfers leadership to the member with the most, or it would
+/// refuse what a majority can store. That member must be healthy, since its last report remains after it
+/// stops, and have twice the reserve, so that leadership does not circulate when all disks are nearly full.
 async fn step_down_if_full<R: Environment>(core: &Core<R>) {
     if core.router.leader() != Some(core.me) || core.capacity().spare_bytes > 0 {
         return;
@@ -69,12 +68,10 @@ struct Flush {
     seen_at: Duration,
     /// The log's last entry then.
     last: Option<RaftLogId>,
-    /// The time of the first poll that saw a later entry committed. By then the others had begun and finished
-    /// a flush during this one.
+    /// When a poll first saw a later entry committed. The others had then done a whole flush during this one.
     overtaken_at: Option<Duration>,
 }
 
-/// Polls until the node stops.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let (mut watched, mut slow_at) = (None::<Flush>, None);
     let (mut were_peers_full, mut was_too_slow) = (false, false);
@@ -128,8 +125,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
                 );
             }
             core.voting.abstain(Abstention::SlowDisk, true);
-            // If the others are as slow, stepping down gains nothing, and they may be too slow to elect a
-            // leader.
+            // If the others are as slow, stepping down gains nothing, and they may fail to elect a leader.
             if flush.overtaken_at.is_some_and(|overtaken| now.saturating_sub(overtaken) > SLOW_FLUSH) {
                 core.transfer_leadership().await;
             }

@@ -18,7 +18,6 @@ use crate::shared::core::Core;
 /// The interval between polls while too few peers respond.
 const RETRY_INTERVAL: std::time::Duration = std::time::Duration::from_millis(500);
 
-/// Runs until the node stops.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>, mut found: mpsc::UnboundedReceiver<Divergence>) {
     while let Some(divergence) = core.lifecycle.next(&mut found).await {
         if core.lifecycle.is_root_disputed() {

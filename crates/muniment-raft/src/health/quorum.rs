@@ -37,8 +37,7 @@ const LAST_CALL_SPREAD: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long a response may take. It may be queued behind entries.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
-/// The timeout when a caller is waiting. It is allowed once more for each round in which the responder polls
-/// the others first.
+/// The timeout when a caller is waiting. It is added again for each round in which the responder polls first.
 const PROMPT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How long a leader may commit nothing before it checks whether a future timestamp is the cause.
@@ -100,8 +99,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         }
         was_unreached = unreached.is_some();
         let (is_unreachable, is_halted) = (core.peers.is_unreachable(), core.lifecycle.is_halted());
-        // Step down, because this node's heartbeats would keep the others from electing a leader that is
-        // reachable and can write.
+        // Step down, or this node's heartbeats would prevent electing a reachable leader that can write.
         core.voting.abstain(Abstention::Unreached, is_unreachable);
         core.voting.abstain(Abstention::Halted, is_halted);
         if is_unreachable || is_halted {
@@ -274,8 +272,7 @@ fn positions<R: Environment>(core: &Core<R>) -> (Option<u64>, Option<u64>) {
     (metrics.last_log_index, metrics.local_committed.map(|log_id| log_id.index))
 }
 
-/// A message with a remedy, if peers respond to this member but none of them, or not the leader, can call
-/// it.
+/// A message with a remedy, if peers respond to this member but the leader or all of them cannot call it.
 pub(crate) fn unreached<R: Environment>(core: &Core<R>) -> Option<String> {
     const REMEDY: &str = "open its peer port, or correct its address on the other members";
     let responding = core.peers.responding();
@@ -307,8 +304,7 @@ pub(crate) fn missing_leaves<R: Environment>(core: &Core<R>) -> Option<u64> {
     (missing_leaves > MISSING_LEAVES_MAX).then_some(missing_leaves)
 }
 
-/// Whether this member knows how far behind it is. After a pause it briefly believes that it has
-/// everything.
+/// Whether this member knows how far behind it is. After a pause it briefly believes that it is up to date.
 fn knows_size<R: Environment>(core: &Core<R>) -> bool {
     let leader = core.router.leader().filter(|leader| *leader != core.me);
     leader.is_none_or(|leader| core.peers.reports.size_before(leader).is_some())
@@ -346,8 +342,7 @@ fn is_near<R: Environment>(core: &Core<R>, peer: NodeId) -> bool {
     core.peers.clocks.round_trip(peer).is_none_or(|taken| 3 * taken < core.timings.election_max)
 }
 
-/// The healthy voters, ascending: this one if it is healthy, and those that report being healthy and are
-/// near enough.
+/// The healthy voters, ascending: this one if healthy, and those that report being so and are near enough.
 pub(crate) fn healthy_voters<R: Environment>(core: &Core<R>, others: &PeerReports) -> Vec<NodeId> {
     let peers = core.membership.peers();
     let is_healthy = |(peer, other): &(&NodeId, &HealthReport)| {

@@ -1,5 +1,4 @@
-//! Rejoining after a disk has lost durable state: the last seconds of its Raft log, all since a backup, or
-//! everything.
+//! Rejoining after a disk lost durable state: the last seconds of its Raft log, all since a backup, or all.
 //!
 //! Excluding such a member permanently is safe, but costs the ledger a member for one lost write. Letting it
 //! continue with what is left is unsafe: it may vote twice in a Raft term, or elect a leader that lacks an
@@ -25,8 +24,7 @@ use crate::shared::voting::Abstention;
 
 /// The interval between checks for whether the node is recovering again.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
-/// Advice on when another data directory helps. An older copy also lacks durable state, possibly some that
-/// this one has.
+/// When another data directory helps. An older copy also lacks durable state, perhaps some that this one has.
 const RESTORE_ADVICE: &str = "if the data directory that this member last ran with still exists, stop the member and restore it; \
      never use an older copy or another member's directory";
 
@@ -40,14 +38,12 @@ pub(crate) async fn finish_recovery<R: Environment>(core: Arc<Core<R>>) {
         if let Some(committed) = metrics.last_applied {
             core.published.wait_applied(muniment_core::LogIndex(committed.index)).await;
         }
-        // A log that is being refilled is confirmed piece by piece. If no peer remembers this node's latest
-        // signature, all peers have restarted since, so an entry of the current Raft term follows all that it
-        // signed.
+        // A log being refilled is confirmed piece by piece. If no peer remembers this node's last signature,
+        // all have restarted since, so an entry of the current Raft term follows all that it signed.
         let is_current = !may_lack_intents
             || metrics.last_applied.is_some_and(|applied| applied.leader_id.term == metrics.current_term);
         if core.lifecycle.is_recovering() && !lacked_entries && is_current {
-            // After a lost log, the signed root is instead compared with the tree once that has grown to its
-            // size.
+            // After a lost log, the signed root is instead compared once the tree has grown to its size.
             if core.tail.loss().is_none() {
                 check_signed_size(&core);
             }
@@ -72,8 +68,7 @@ pub(crate) fn note_lost_state<R: Environment>(core: &Core<R>, what: String) {
     }
 }
 
-/// Rejoins Raft if all other members have responded and have intact durable state. Until then, records on
-/// disk that this node must wait.
+/// Rejoins Raft once all other members report intact durable state. Until then, records the wait on disk.
 pub(crate) async fn try_rejoin<R: Environment>(core: &Core<R>) {
     let (lost_state, are_intact, vote_term) = {
         let responses = core.voting.rollback_check.lock();
@@ -81,8 +76,7 @@ pub(crate) async fn try_rejoin<R: Environment>(core: &Core<R>) {
     };
     // The node may have become leader before it learned of the loss.
     core.transfer_leadership().await;
-    // If no peer reported a loss, the whole ledger has less than this node signed, and it must not
-    // rejoin.
+    // If no peer reported a loss, the whole ledger has less than this node signed, so it cannot rejoin.
     let Some(lost_state) = lost_state else { return };
     if !are_intact {
         core.lifecycle.update_rollback_reason(rollback_reason(core));
@@ -93,20 +87,17 @@ pub(crate) async fn try_rejoin<R: Environment>(core: &Core<R>) {
         }
     }
     let own_term = core.tail.vote().map_or(0, |vote| vote.leader_id.term);
-    // Start a new Raft term even if a loss is already recorded, because durable state has been added
-    // since.
+    // Start a new Raft term even if a loss is already recorded: durable state has been added since.
     let lacks = if are_intact { Lacks::Entries } else { Lacks::Votes };
     let VoteFile { vote, loss } = VoteFile::after_term(own_term.max(vote_term), lacks);
     loss.into_iter().for_each(|loss| core.tail.begin_loss(loss));
-    // openraft adopts the Raft term of a vote request, so send it one for a candidate that does not
-    // exist.
+    // openraft adopts the Raft term of a vote request, so send it one for a nonexistent candidate.
     let last_log_id =
         core.tail.last().max(core.current.snapshot().and_then(|snapshot| snapshot.meta.last_log_id));
     let request = VoteRequest { vote, last_log_id, leadership_transfer: true };
     let is_granted = core.raft.vote(request).await.is_ok_and(|response| response.vote_granted);
     if !is_granted || !are_intact {
-        // The vote is refused if an earlier message has changed the vote or the log, or the node has
-        // stopped.
+        // The vote is refused if an earlier message changed the vote or the log, or the node has stopped.
         return;
     }
     core.voting.rollback_check.lock().lost_state = None;

@@ -48,7 +48,6 @@ enum RepairError {
     /// No peer can help.
     #[error("{0}")]
     Fatal(String),
-    /// The node has stopped.
     #[error("the node has stopped")]
     Stopped,
 }
@@ -261,8 +260,7 @@ async fn repair_all<R: Environment>(core: &Core<R>) -> Result<(), RepairError> {
             }
         };
         if round == 0 {
-            // Nothing has been fetched yet, so all findings are in this node's own files. Record where they
-            // are.
+            // Nothing is fetched yet, so all findings are in this node's own files. Record where they are.
             core.lifecycle.set_damage(findings.clone());
             core.published.view().files.add_damage(findings.clone());
         }

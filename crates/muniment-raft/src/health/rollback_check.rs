@@ -27,8 +27,7 @@ use crate::shared::core::Core;
 use crate::shared::voting::Abstention;
 use crate::write::flow_control;
 
-/// The interval between requests to members that have not responded yet, once this node takes part or is
-/// rolled back.
+/// The interval between requests to members yet to respond, once this node takes part or is rolled back.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// The interval at which changes to the peers' durable state are written to `PROMISES`.
 const STORE_INTERVAL: Duration = Duration::from_secs(10);
@@ -43,8 +42,7 @@ pub struct InitializeError(pub(crate) String);
 
 /// Polls until every member has responded once. The node takes part when all have, or after a timeout if it
 /// forms a majority with those that have. A late response still counts. With an empty disk it waits for all:
-/// the members that remember its durable state may be away, and those that respond may have lost their disks
-/// too.
+/// those that remember its durable state may be away, and those that respond may have lost their disks too.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let begun = core.time.uptime.elapsed();
     // Twice the time after which followers consider a silent leader gone.
@@ -81,8 +79,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             core.voting.abstain(Abstention::Unconfirmed, false);
             let is_intact = all && !core.tail.lacks_entries();
             core.voting.rollback_check.is_intact.fetch_or(is_intact, Ordering::Relaxed);
-            // Keep the loss until the node is running: it explains why the node may have signed more than its
-            // tree has yet.
+            // Keep the loss until the node runs: it explains why it may have signed more than its tree has.
             if is_intact && core.lifecycle.is_running() {
                 core.tail.clear_loss();
                 return;
@@ -95,8 +92,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     }
 }
 
-/// Periodically stores what this node has seen of its peers' durable state, in case both they and this node
-/// restart.
+/// Periodically stores what this node has seen of its peers' durable state, in case it and they all restart.
 pub(crate) async fn store_periodically<R: Environment>(core: Arc<Core<R>>) {
     while !core.lifecycle.has_stopped() {
         R::Runtime::sleep(STORE_INTERVAL).await;
@@ -114,8 +110,7 @@ pub(crate) fn rollback_response<R: Environment>(core: &Core<R>, from: NodeId, ve
         durable.vote_term = durable.vote_term.max(vote.leader_id.term);
     }
     if !core.voting.rollback_check.lock().from.contains_key(&from) {
-        // A peer that sends requests is up, so poll it now. The notification is stored until the next
-        // wait.
+        // A peer that sends requests is up, so poll it now. The notification is kept for the next wait.
         core.voting.rollback_check.peer_seen.notify_one();
     }
     let response = RollbackResponse {
@@ -255,8 +250,7 @@ pub(crate) async fn ensure_can_bootstrap<R: Environment>(core: &Core<R>) -> Resu
     }
 }
 
-/// If the responses so far show that the ledger is not bootstrapped, a message that says what it waits
-/// for.
+/// If the responses so far show that the ledger is not bootstrapped, a message on what it waits for.
 pub(crate) fn not_bootstrapped<R: Environment>(core: &Core<R>) -> Option<String> {
     let responses = core.voting.rollback_check.lock();
     if core.tail.last().is_some() || responses.last.is_some() || core.published.view().log_index.is_some() {

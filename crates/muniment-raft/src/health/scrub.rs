@@ -84,8 +84,7 @@ async fn check_suspects<R: Environment>(core: &Core<R>, time: Duration) {
     let mut pause = std::pin::pin!(pause(core, time));
     loop {
         let next = std::pin::pin!(core.snapshots.suspects.next());
-        // Poll the pause first, so that a peer that keeps reporting files cannot keep the other files from
-        // being checked.
+        // Poll the pause first, so that a peer that keeps reporting files cannot starve the other checks.
         match futures::future::select(pause.as_mut(), next).await {
             Either::Left(_) => return,
             Either::Right((file, _)) => check_until_intact(core, file).await,
@@ -93,8 +92,7 @@ async fn check_suspects<R: Environment>(core: &Core<R>, time: Duration) {
     }
 }
 
-/// Checks a file, and again after each repair that this causes, since a repair may fix only part of the
-/// damage.
+/// Checks a file, and again after each resulting repair, since a repair may fix only part of the damage.
 async fn check_until_intact<R: Environment>(core: &Core<R>, file: LedgerFile) {
     let mut is_intact = false;
     while !is_intact {
@@ -114,7 +112,6 @@ async fn check_until_intact<R: Environment>(core: &Core<R>, file: LedgerFile) {
     }
 }
 
-/// Waits while damage is known.
 async fn wait_repaired<R: Environment>(core: &Core<R>) {
     let is_damaged = || core.lifecycle.is_damaged() || core.published.view().files.is_damaged();
     while is_damaged() && !core.lifecycle.has_stopped() {

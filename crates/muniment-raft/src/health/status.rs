@@ -32,8 +32,7 @@ pub struct Status {
     pub node_id: NodeId,
     /// Its lifecycle state.
     pub state: NodeState,
-    /// Whether it has passed the rollback check at startup. Until then it neither votes, acknowledges nor
-    /// signs.
+    /// Whether it passed the startup rollback check. Until then it neither votes, acknowledges nor signs.
     pub confirmed: bool,
     /// Its role in Raft.
     pub role: Role,
@@ -71,8 +70,7 @@ pub struct Status {
     pub catch_up_fault: Option<String>,
     /// The progress of repairing damaged files.
     pub repairing: Option<CatchUpProgress>,
-    /// Damage in its evidence files that is not yet repaired. These bytes are neither read nor served to
-    /// peers.
+    /// Unrepaired damage in its evidence files. These bytes are neither read nor served to peers.
     pub damaged: Vec<Finding>,
     /// Whether it signs what it computes. It does not before its newest files are checked, while anything is
     /// damaged, or after its tree was found to differ from others'.
@@ -96,8 +94,7 @@ pub struct Status {
     /// The healthy voters, ascending: those that run, sign, have the right time and free disk space, and have
     /// applied all but the newest entries. Other members count if they reported so within the last 10 s.
     pub healthy_voters: Vec<NodeId>,
-    /// The members that can be stopped, ascending. Without any one of them, the rest reach each other and are
-    /// a majority.
+    /// The members that can be stopped, ascending. Without any one, the rest are a connected majority.
     pub dispensable: Vec<NodeId>,
     /// The members that did not respond to its last request for a health report, ascending.
     pub silent: Vec<NodeId>,
@@ -170,8 +167,7 @@ impl Status {
         self.alarm_texts(code).next().is_some()
     }
 
-    /// The first of the conditions that keep a running node from taking its full part, as a message for the
-    /// operator.
+    /// The first condition that keeps a running node from taking its full part, as a message for operators.
     #[must_use]
     pub fn hindrance(&self) -> Option<String> {
         let off = self.clock_ahead_ms.filter(|_| self.clock_unsynced);

@@ -1,9 +1,8 @@
-//! Muniment's own encoding of what openraft stores and sends (`docs/internals/node-format.md`, "Messages
-//! between nodes").
+//! The encoding of what openraft stores and sends (`docs/internals/node-format.md`, "Messages between
+//! nodes").
 //!
 //! openraft's serde derives guarantee no stable form, so votes, log IDs, memberships and entries have fixed
-//! big-endian layouts here. An entry has room for data *and* a membership at one log ID, which later openraft
-//! versions may need.
+//! big-endian layouts. An entry can hold data *and* a membership, which later openraft versions may need.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -59,7 +58,6 @@ pub enum CodecError {
     Membership,
 }
 
-/// Writes a length-prefixed block.
 pub(crate) fn put_block(bytes: &mut Vec<u8>, block: &[u8]) {
     let length = u32::try_from(block.len()).expect("every block of this crate is far below 4 GiB");
     bytes.extend_from_slice(&length.to_be_bytes());
@@ -81,7 +79,6 @@ pub(crate) fn put_count(bytes: &mut Vec<u8>, count: usize) {
     bytes.extend_from_slice(&count.to_be_bytes());
 }
 
-/// Reads a count and checks it against a limit.
 pub(crate) fn read_count(reader: &mut Reader<'_>, what: &'static str, limit: u32) -> Result<u32, CodecError> {
     let found = reader.u32()?;
     if found > limit {
@@ -90,7 +87,6 @@ pub(crate) fn read_count(reader: &mut Reader<'_>, what: &'static str, limit: u32
     Ok(found)
 }
 
-/// Reads a byte that must be 0 or 1.
 pub(crate) fn read_bool(reader: &mut Reader<'_>, what: &'static str) -> Result<bool, CodecError> {
     match reader.u8()? {
         0 => Ok(false),
@@ -202,7 +198,6 @@ pub(crate) fn read_membership(reader: &mut Reader<'_>) -> Result<RaftMembership,
     RaftMembership::new(configs, nodes).map_err(|_| CodecError::Membership)
 }
 
-/// A membership with the log id that set it.
 pub(crate) fn encode_stored_membership(stored: &RaftStoredMembership) -> Vec<u8> {
     let mut bytes = Vec::new();
     put_optional_log_id(&mut bytes, stored.log_id().as_ref());
@@ -229,7 +224,6 @@ pub(crate) fn encode_entry(entry: &RaftEntry) -> Vec<u8> {
     bytes
 }
 
-/// Appends the bytes that [`encode_entry`] returns.
 pub(crate) fn put_entry(bytes: &mut Vec<u8>, entry: &RaftEntry) {
     let data_length = if let RaftPayload::Normal(data) = &entry.payload { data.0.len() } else { 0 };
     bytes.reserve(32 + data_length);

@@ -1,5 +1,4 @@
-//! The single queue in front of the Raft log's files. It orders votes, entries, signing intents, truncation
-//! and purging.
+//! The single queue before the Raft log's files. It orders votes, entries, intents, truncation and purging.
 //!
 //! A worker takes all waiting writes as one group and makes it durable with one flush. Only then are the
 //! callers notified. The first failure stops the node and is never retried.
@@ -24,7 +23,6 @@ const GROUP_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// Called once the frame is durable, or with the reason why it never will be.
 pub(crate) type Done = Box<dyn FnOnce(Result<(), StorageError>) + Send>;
 
-/// An entry on its way to the files.
 pub(crate) struct QueuedEntry {
     pub(crate) index: LogIndex,
     pub(crate) raft_term: RaftTerm,
@@ -59,7 +57,6 @@ pub(crate) struct LogWorker {
     data_dir: Arc<DataDir>,
     /// The newest vote that is durable. The tail learns of it a moment later.
     vote: Option<RaftVote>,
-    /// Whether `VOTE` exists.
     has_vote_file: bool,
     tail: LogTail,
     lifecycle: Lifecycle,
@@ -87,10 +84,7 @@ impl LogQueue {
         }
     }
 
-    /// Queues a write and waits until it is durable.
-    ///
-    /// # Errors
-    /// The log's first failure, for this and every later write.
+    /// Queues a write and waits until it is durable. After the log's first failure, every write returns it.
     pub(crate) async fn write(&self, write: Write) -> Result<(), StorageError> {
         let (sender, receiver) = tokio::sync::oneshot::channel();
         let done = move |result| {
@@ -123,8 +117,7 @@ impl LogWorker {
             let result = self.write_group(&group);
             self.gauges.toggle_flush();
             if let Err(error) = &result {
-                // After a failed flush it is unknown what is on disk. The node stops, and a restart reads
-                // what is there.
+                // A failed flush leaves the disk's content unknown. The node stops, and a restart reads it.
                 self.lifecycle.fail(format!("Raft log: {error}"));
             }
             for job in group {
@@ -191,8 +184,7 @@ impl LogWorker {
         self.store_vote_file(Some(VoteFile { vote, loss }))
     }
 
-    /// Updates `VOTE` before any caller is notified of the group. After a loss has ended, the next group
-    /// removes the file.
+    /// Updates `VOTE` before the group's callers are notified. The first group after a loss ends removes it.
     fn update_vote_file(&mut self, group: &[Job]) -> Result<(), StorageError> {
         let vote = group.iter().rev().find_map(|job| job.write.vote());
         let term = group.iter().filter_map(|job| job.write.last_term()).max();

@@ -1,5 +1,4 @@
-//! Reads of the Raft log for openraft, which issues them on the thread that also sends heartbeats and counts
-//! votes.
+//! Reads of the Raft log, which openraft issues on the thread that also sends heartbeats and counts votes.
 //!
 //! The newest entries are in memory. A member that was away for long needs older ones, and the disk may be
 //! slow. A worker reads those, so that openraft continues meanwhile.

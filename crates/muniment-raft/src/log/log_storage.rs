@@ -108,8 +108,7 @@ impl<Rt: AsyncRuntime> RaftLogStorage<TypeConfig<Rt>> for LogStorage<Rt> {
         Ok(None)
     }
 
-    /// The entries are readable on return. The callback fires when they survive a crash, which is the
-    /// acknowledgement.
+    /// The entries are readable on return. The callback acknowledges them once they would survive a crash.
     async fn append<I>(&mut self, entries: I, callback: IOFlushed<TypeConfig<Rt>>) -> Result<(), io::Error>
     where
         I: IntoIterator<Item = RaftEntry> + OptionalSend,
@@ -131,8 +130,7 @@ impl<Rt: AsyncRuntime> RaftLogStorage<TypeConfig<Rt>> for LogStorage<Rt> {
     async fn truncate_after(&mut self, last_log_id: Option<RaftLogId>) -> Result<(), io::Error> {
         let kept = last_log_id.map(|log_id| LogIndex(log_id.index));
         self.queue.write(Write::TruncateAfter(kept)).await.map_err(io::Error::other)?;
-        // Truncate the tail only now. Otherwise entries queued earlier could mark the ones that replace them
-        // as written.
+        // Truncate the tail only now, or entries queued earlier could mark their replacements as written.
         self.reads.tail.truncate_after(last_log_id);
         Ok(())
     }

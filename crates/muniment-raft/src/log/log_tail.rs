@@ -1,5 +1,4 @@
-//! The log's newest entries in memory. openraft may read them here before the log worker has written them,
-//! and they then serve as a cache.
+//! The log's newest entries in memory. openraft may read them before they are written, and later as a cache.
 
 use std::collections::VecDeque;
 use std::io;
@@ -198,8 +197,7 @@ impl LogTail {
         first.is_some_and(|first| first <= index) || state.last.is_none_or(|last| last.index < index)
     }
 
-    /// The entries of `range` from its start on, until the next would exceed `bytes_max`; at least one if the
-    /// log holds the first.
+    /// The first entries of `range` that fit in `bytes_max`; at least one if the log holds the first.
     pub(crate) fn read(&self, range: Range<u64>, bytes_max: usize) -> io::Result<Vec<RaftEntry>> {
         let mut found: Vec<RaftEntry> = Vec::new();
         let mut bytes = 0;
@@ -234,8 +232,7 @@ impl LogTail {
         let next = found.last().map_or(range.start.max(on_disk.end), |last| last.log_id.index + 1);
         let skip = usize::try_from(next.saturating_sub(first_cached)).unwrap_or(usize::MAX);
         if next < first_cached {
-            // Either the entries were written and evicted since the lock was first taken, or there are no
-            // more.
+            // Either the entries were written and evicted since the first lock, or there are no more.
             let more = state.last.is_some_and(|last| next <= last.index) && next < range.end;
             drop(state);
             if more {

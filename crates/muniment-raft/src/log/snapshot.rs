@@ -17,7 +17,6 @@ use crate::log::codec::{self, CodecError};
 use crate::log::type_config::{RaftLogId, RaftLogLeader, RaftStoredMembership};
 
 pub(crate) type RaftSnapshotMeta = openraft::storage::SnapshotMeta<RaftLogLeader, u64, EmptyNode>;
-/// A snapshot in openraft's sense.
 pub(crate) type RaftSnapshot = openraft::storage::Snapshot<RaftLogLeader, u64, EmptyNode, SnapshotData>;
 
 /// The files of a snapshot.
@@ -60,8 +59,7 @@ pub(crate) enum SnapshotMode {
     EveryRecoveryPoint,
 }
 
-/// Encodes the Raft state that is stored with a recovery point: its full log ID, and the membership at that
-/// entry.
+/// Encodes the Raft state stored with a recovery point: its full log ID, and the membership at that entry.
 pub(crate) fn encode_raft_state(log_id: &RaftLogId, membership: &RaftStoredMembership) -> Vec<u8> {
     let mut bytes = codec::encode_log_id(log_id);
     bytes.extend_from_slice(&codec::encode_stored_membership(membership));
@@ -77,8 +75,7 @@ pub(crate) fn decode_raft_state(
     Ok((Some(codec::decode_log_id(log_id)?), codec::decode_stored_membership(membership)?))
 }
 
-/// The snapshot as openraft sees it: the newest certified one. Others may install it, and the log up to it
-/// may be purged. Cheap to clone.
+/// openraft's snapshot: the newest certified one. Others may install it, and the log up to it may be purged.
 #[derive(Clone)]
 pub(crate) struct CurrentSnapshot {
     mode: SnapshotMode,
@@ -134,9 +131,8 @@ impl CurrentSnapshot {
         RaftSnapshot { meta: RaftSnapshotMeta::default(), snapshot }
     }
 
-    /// Ensures that a snapshot covers the log up to `purged`, because openraft does not start otherwise. If
-    /// the certified snapshot is lost, a placeholder at this node's own position is used. It has no files,
-    /// and cannot be offered.
+    /// Ensures that a snapshot covers the log up to `purged`, or openraft would not start. If the certified
+    /// one is lost, uses a placeholder at this node's position, which has no files and cannot be offered.
     pub(crate) fn ensure_covers(&self, purged: Option<RaftLogId>, own: RaftSnapshotMeta) {
         if self.snapshot().and_then(|point| point.meta.last_log_id) < purged {
             let placeholder = RaftSnapshot { meta: own, ..self.empty() };

@@ -22,9 +22,7 @@ pub(crate) type RaftLogLeader = CommittedLeaderId<u64>;
 pub(crate) type RaftVote = openraft::Vote<RaftLeader>;
 /// Position of an entry: Raft term and index.
 pub type RaftLogId = LogId<RaftLogLeader>;
-/// Voters and learners.
 pub(crate) type RaftMembership = Membership<u64, EmptyNode>;
-/// Membership with the log id that set it.
 pub(crate) type RaftStoredMembership = StoredMembership<RaftLogLeader, u64, EmptyNode>;
 pub(crate) type RaftPayload = EntryPayload<EntryData, u64, EmptyNode>;
 /// An entry of the log.

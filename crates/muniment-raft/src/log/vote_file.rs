@@ -27,11 +27,9 @@ use crate::log::type_config::RaftVote;
 /// The candidate of a vote for nobody. No member has this ID.
 pub(crate) const NOBODY: u64 = 0;
 
-/// The content of `VOTE`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct VoteFile {
     pub(crate) vote: RaftVote,
-    /// Set if the log was lost.
     pub(crate) loss: Option<Loss>,
 }
 
@@ -68,15 +66,13 @@ impl VoteFile {
         }
     }
 
-    /// The content after a loss of durable state. `term` is the newest Raft term in which this node may have
-    /// voted.
+    /// The content after losing durable state. `term` is the newest Raft term this node may have voted in.
     pub(crate) fn after_term(term: u64, lacks: Lacks) -> Self {
         let loss = Loss { last_vote: RaftVote::new(term, NOBODY), lacks };
         Self { vote: loss.first_vote(), loss: Some(loss) }
     }
 
-    /// The content from the moment when a lost log is noticed. Noticing it again after a crash gives the same
-    /// result.
+    /// The content once a lost log is noticed. Noticing it again after a crash gives the same result.
     pub(crate) fn after_loss(self) -> Self {
         // If the vote is still the one that began the last loss, no durable state has been added since.
         let known = self.loss.filter(|loss| loss.begins_with(&self.vote));
@@ -137,8 +133,7 @@ impl Loss {
         self.lacks != Lacks::Signatures && self.first_vote() == *vote
     }
 
-    /// Whether a log that ends with an entry of this Raft term may still lack entries acknowledged before the
-    /// loss.
+    /// Whether a log that ends in this Raft term may still lack entries acknowledged before the loss.
     pub(crate) fn lasts(&self, last_term: Option<u64>) -> bool {
         match self.lacks {
             Lacks::Votes => true,

@@ -15,10 +15,8 @@ use crate::log::codec::CodecError;
 
 const REPORT_LENGTH: usize = 16;
 
-/// How much more a node can accept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Capacity {
-    /// Bytes of entries that it has not applied yet.
     pub(crate) unapplied_bytes: u64,
     /// Free bytes on its disk above the reserve.
     pub(crate) spare_bytes: u64,
@@ -49,10 +47,9 @@ impl PeerCapacities {
         present.iter().filter(lacks).copied().collect()
     }
 
-    /// The capacity that a majority of `members` has at least, from `own` and the reports of the `present`
-    /// peers. Each of the two numbers is computed separately. A peer that has not reported yet counts as idle
-    /// and empty. If they are no majority the result sets no limit, because a lost majority is reported
-    /// elsewhere.
+    /// The capacity that a majority of `members` has at least, from `own` and the `present` peers' reports.
+    /// The two numbers are computed separately. A peer that has not reported yet counts as idle and empty.
+    /// Without a majority the result sets no limit, because a lost majority is reported elsewhere.
     pub(crate) fn of_quorum(&self, own: Capacity, present: &[NodeId], members: usize) -> Capacity {
         let reports = self.reports.lock();
         let worst_needed = |burden: fn(&Capacity) -> u64| {

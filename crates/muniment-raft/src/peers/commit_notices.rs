@@ -17,8 +17,7 @@ const HOLD: Duration = Duration::from_millis(2);
 
 type Request<Rt> = AppendEntriesRequest<TypeConfig<Rt>>;
 
-/// The requests of a stream, without those that a later one replaces. The first never waits: it may be a
-/// heartbeat.
+/// A stream's requests, except those that a later one replaces. The first never waits: it may be a heartbeat.
 pub(crate) fn merged<Rt: AsyncRuntime>(
     first: Request<Rt>,
     rest: impl Stream<Item = Request<Rt>> + Unpin + Send,
@@ -37,8 +36,7 @@ pub(crate) fn merged<Rt: AsyncRuntime>(
     futures::stream::iter([first]).chain(rest)
 }
 
-/// The last entry whose commit a follower must learn of at once: one with a seal mark, or one that is not a
-/// batch.
+/// The last entry whose commit a follower must learn of at once: one with a seal mark, or without a batch.
 fn last_urgent<Rt: AsyncRuntime>(request: &Request<Rt>) -> Option<RaftLogId> {
     let can_wait = |entry: &RaftEntry| {
         matches!(&entry.payload, RaftPayload::Normal(data)

@@ -1,7 +1,6 @@
-//! The votes, acknowledgements and signatures that this node has seen from each other member. A member whose
-//! disk was rolled back or wiped has lost this durable state. Its peers still know it, and report it before
-//! that member takes part again (`health/rollback_check.rs`, `docs/internals/recovery.md`, "Rollback
-//! detection").
+//! The votes, acknowledgements and signatures that this node has seen from each peer. A member whose disk was
+//! rolled back or wiped has lost this durable state. Its peers still know it, and report it before that
+//! member takes part again (`health/rollback_check.rs`, `docs/internals/recovery.md`, "Rollback detection").
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -41,7 +40,6 @@ pub(crate) struct Acknowledged {
 pub(crate) struct DurableState {
     /// The newest Raft term in which it requested or granted a vote; 0 if there is none.
     pub(crate) vote_term: u64,
-    /// The newest acknowledgement.
     pub(crate) acknowledged: Option<Acknowledged>,
     /// The checkpoint body of the largest size that it signed, with its signature.
     pub(crate) signed: Option<(TreeSize, SignedBody)>,
@@ -93,8 +91,7 @@ impl DurableStates {
         Self { known: Arc::new(Mutex::new(Known { peers, is_dirty: false })) }
     }
 
-    /// Records that `peer` requested or granted a vote in this Raft term. It had made that vote durable
-    /// first.
+    /// Records that `peer` requested or granted a vote in this Raft term, which it had first made durable.
     pub(crate) fn note_vote(&self, peer: NodeId, term: u64) {
         self.update(peer, |durable| {
             let is_newer = term > durable.vote_term;
@@ -134,7 +131,6 @@ impl DurableStates {
             .unwrap_or(TreeSize(0))
     }
 
-    /// All that is known of the durable state of `peer`.
     pub(crate) fn of(&self, peer: NodeId) -> DurableState {
         self.known.lock().peers.get(&peer).cloned().unwrap_or_default()
     }
@@ -219,8 +215,7 @@ impl RollbackResponse {
         vote.max(self.durable.vote_term).max(acknowledged)
     }
 
-    /// Encodes the version that the request names. Version 0 ends with the log positions, and version 1
-    /// before the epoch.
+    /// Encodes the requested version. Version 0 ends with the log positions, and version 1 before the epoch.
     pub(crate) fn encode(&self, version: u8) -> Bytes {
         let mut bytes = Vec::new();
         self.durable.put(&mut bytes);
@@ -265,8 +260,7 @@ impl OwnDurableState {
             ));
         }
         if let Some(Acknowledged { leader_term, log_id }) = durable.acknowledged
-            // A leader of a later Raft term may have truncated the log. That leader then has the relevant
-            // acknowledgement.
+            // A later Raft term's leader may have truncated the log, and then has the acknowledgement.
             && leader_term == self.vote_term
             && self.last < Some(log_id)
         {
@@ -297,7 +291,6 @@ pub(crate) struct RollbackCheck {
     pub(crate) is_intact: AtomicBool,
 }
 
-/// A summary of the members' responses so far.
 #[derive(Default)]
 pub(crate) struct Responses {
     /// The members that have responded, and whether the durable state of each is intact.
@@ -411,8 +404,7 @@ mod tests {
                 Some("log index 21 of Raft term 4, but its log ends at log index 20"),
             ),
             (durable(4, None, 61), Some("a tree of 61 leaves, but its disk has no signature beyond 60")),
-            // The leader of Raft term 4 truncated what was acknowledged to that of Raft term 3, so nothing is
-            // lost.
+            // The leader of Raft term 4 truncated what was acknowledged in Raft term 3, so nothing is lost.
             (durable(4, Some((3, log_id(3, 25))), 60), None),
         ];
         for (durable, expected) in cases {

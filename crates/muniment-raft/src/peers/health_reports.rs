@@ -1,6 +1,5 @@
-//! The other members' health reports, and when a write was last known to succeed. The reports use the
-//! connections for entries and forwarded writes. Clocks and signatures have their own connections, and either
-//! kind can fail alone.
+//! The peers' health reports, and when a write was last known to succeed. The reports use the connections for
+//! entries and forwarded writes. Clocks and signatures have their own, and either kind can fail alone.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,7 +25,6 @@ const NO_LEADER: u64 = u64::MAX;
 /// The other members' reports. A member that does not respond has none.
 pub(crate) type PeerReports = BTreeMap<NodeId, HealthReport>;
 
-/// The responses to one poll, and when it ended.
 #[derive(Default)]
 pub(crate) struct SharedPoll {
     pub(crate) at_ms: Option<u64>,
@@ -41,7 +39,6 @@ pub(crate) struct HealthReport {
     pub(crate) dispensable: Vec<NodeId>,
     /// If it leads, the milliseconds since a write was last known to succeed.
     pub(crate) written_ago_ms: Option<u64>,
-    /// The size of its tree.
     pub(crate) size: u64,
 }
 
@@ -67,12 +64,10 @@ struct Known {
 #[derive(Default)]
 struct Seen {
     responded_at_ms: u64,
-    /// Since when it has responded to every request.
     responds_since_ms: u64,
     /// `None` if it did not respond to the last request.
     report: Option<HealthReport>,
-    /// Its tree size in the previous report, which a follower has had time to reach. `None` until it has
-    /// responded twice.
+    /// Its tree size in the previous report, which a follower has had time to reach. Needs two responses.
     size_before: Option<u64>,
     /// Why it did not respond to the last request; empty if it did.
     fault: String,
@@ -117,7 +112,6 @@ impl HealthReports {
         seen.fault.clear();
     }
 
-    /// A peer's tree size in its previous report.
     pub(crate) fn size_before(&self, peer: NodeId) -> Option<u64> {
         self.known.lock().peers.get(&peer)?.size_before
     }
@@ -151,7 +145,6 @@ impl HealthReports {
         self.known.lock().called_at_ms.get(&peer).copied().unwrap_or_default()
     }
 
-    /// Since when a peer has responded to every request.
     pub(crate) fn responds_since_ms(&self, peer: NodeId) -> u64 {
         self.known.lock().peers.get(&peer).map_or(0, |seen| seen.responds_since_ms)
     }
@@ -174,7 +167,6 @@ impl HealthReports {
         fresh.filter_map(|(peer, seen)| Some((*peer, seen.report.clone()?))).collect()
     }
 
-    /// How long a peer has not responded.
     pub(crate) fn silence(&self, node: NodeId, now_ms: u64) -> Silence {
         let known = self.known.lock();
         let (responded_at_ms, fault) =

@@ -8,15 +8,13 @@ use muniment_core::{NodeId, UnixMillis};
 use crate::log::type_config::RaftLogId;
 use crate::peers::peer_clocks::ClockReading;
 
-/// A longer silence means that the leader or this node was cut off or paused. Heartbeats come ten times as
-/// often.
+/// A longer silence means that the leader or this node was cut off or paused. It spans ten heartbeats.
 const BREAK_MS: u64 = 1_000;
 /// How long after a break delayed entries may still arrive.
 const AFTER_BREAK_MS: u64 = 60_000;
 /// How far a correct leader's clock may be behind this node's.
 const CLOCK_SKEW_MS: u64 = 5_000;
 
-/// The arrival times of the leader's messages.
 #[derive(Debug)]
 pub(crate) struct LeaderContact {
     from: Option<NodeId>,

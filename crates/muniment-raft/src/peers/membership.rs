@@ -129,7 +129,6 @@ impl Membership {
         }
     }
 
-    /// This node, with its bureau and keys.
     pub(crate) const fn own(&self) -> &NodeEntry {
         &self.own
     }
@@ -176,10 +175,8 @@ impl Membership {
         roster.nodes().map(|node| node.node_id).filter(takes_part).collect()
     }
 
-    /// Adds the membership changes of an applied state. Call it before anything else sees that state.
-    ///
-    /// # Errors
-    /// If the state's handovers do not continue the proven ones.
+    /// Adds the membership changes of an applied state. Call it before anything else sees that state. Fails
+    /// if the state's handovers do not continue the proven ones.
     pub(crate) fn update_from(&self, state: &StateView) -> Result<(), RosterError> {
         let Some(changes) = state.get::<Changes>(&()) else { return Ok(()) };
         if self.sources.lock().applied.as_ref().is_some_and(|(seen, _)| seen == changes) {
@@ -194,19 +191,13 @@ impl Membership {
         })
     }
 
-    /// Adds a handover whose signatures this node has collected.
-    ///
-    /// # Errors
-    /// If it lacks a quorum of either list.
+    /// Adds a handover whose signatures this node collected. Fails if it lacks a quorum of either list.
     pub(crate) fn prove(&self, handover: Handover) -> Result<(), RosterError> {
         handover.verify(self.now().list())?;
         self.change(|sources| sources.extend([handover], self.own.node_id))
     }
 
-    /// Adds the later epochs of a peer's roster.
-    ///
-    /// # Errors
-    /// If they do not continue the proven ones.
+    /// Adds the later epochs of a peer's roster. Fails if they do not continue the proven ones.
     pub(crate) fn merge(&self, roster: &Roster) -> Result<(), RosterError> {
         self.change(|sources| sources.proven.merge(roster))
     }
@@ -266,7 +257,6 @@ impl Sources {
         roster
     }
 
-    /// Adds the handovers that are not known yet.
     fn extend(
         &mut self,
         handovers: impl IntoIterator<Item = Handover>,

@@ -1,5 +1,4 @@
-//! openraft's network over a [`Transport`], with encoded Raft messages, pipelined appends and its own
-//! timeouts.
+//! openraft's network over a [`Transport`], with encoded messages, pipelined appends and its own timeouts.
 
 use std::convert::Infallible;
 use std::marker::PhantomData;
@@ -120,7 +119,6 @@ impl<R: Environment> PeerClient<R> {
     }
 }
 
-/// The progress of one stream of appends.
 #[derive(Default)]
 struct Exchange {
     pending: AtomicUsize,
@@ -329,8 +327,7 @@ impl<R: Environment> RaftNetworkV2<Config<R>> for PeerClient<R> {
     }
 
     /// Asks a member to install a snapshot. openraft sends no files: the member fetches and checks them
-    /// outside Raft. Until then it does not respond, and openraft backs off. Then it installs the snapshot
-    /// and responds.
+    /// outside Raft, and responds only once it has installed the snapshot. Until then openraft backs off.
     async fn full_snapshot(
         &mut self,
         vote: RaftVote,
@@ -412,8 +409,7 @@ mod tests {
         }
     }
 
-    /// A client whose peer returns `responses`, and a channel that signals each request that its transport
-    /// takes.
+    /// A client whose peer returns `responses`, and a channel that signals each request its transport takes.
     async fn client(responses: Vec<Bytes>) -> (PeerClient<SystemEnvironment>, mpsc::UnboundedReceiver<()>) {
         let (taken, seen) = mpsc::unbounded_channel();
         let transport = Arc::new(Pumping { responses, taken });
@@ -469,8 +465,7 @@ mod tests {
         assert_eq!(ended.ok(), Some(None), "the pump has ended without another request");
     }
 
-    /// The cluster would also stop writing if a stream that openraft had finished were reported as closed by
-    /// the peer.
+    /// Writes would also stop if a stream that openraft had finished were reported as closed by the peer.
     #[tokio::test]
     async fn a_stream_that_openraft_ended_is_an_error_only_if_a_response_is_missing() {
         let matched = || response(&Ok(Some(log_id())));

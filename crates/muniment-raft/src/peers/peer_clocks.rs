@@ -55,7 +55,6 @@ pub(crate) struct ClockSample {
     pub(crate) at_start: i64,
     /// This node's uptime when it was sampled.
     pub(crate) at_ms: u64,
-    /// The round-trip time of the request.
     pub(crate) took: Duration,
 }
 
@@ -87,8 +86,7 @@ impl Clocks {
     /// How far this node's clock is ahead of the median of the recent samples and its own, in milliseconds.
     /// `None` if those are fewer than a quorum of `members`.
     ///
-    /// With an even number of clocks, the middle one that disagrees more counts, because it is unknown which
-    /// of the two is right.
+    /// Of two middle clocks, the one that disagrees more counts, because it is unknown which is right.
     pub(crate) fn ahead_ms(&self, members: usize, now: ClockReading) -> Option<i64> {
         let heard = self.heard.lock();
         let fresh = heard.values().filter(|heard| now.uptime_ms.saturating_sub(heard.at_ms) <= FRESH_MS);
@@ -103,8 +101,7 @@ impl Clocks {
         Some(median.saturating_neg())
     }
 
-    /// The time according to a quorum of `members`: this node's clock, corrected if it is off. `None` as in
-    /// [`Clocks::ahead_ms`].
+    /// This node's clock, corrected by a quorum of `members` if it is off. `None` as in [`Clocks::ahead_ms`].
     pub(crate) fn time(&self, members: usize, now: ClockReading) -> Option<UnixMillis> {
         let off = Some(self.ahead_ms(members, now)?).filter(is_off).unwrap_or_default();
         Some(UnixMillis(now.time.0.saturating_add_signed(off.saturating_neg())))
@@ -124,7 +121,6 @@ impl Clocks {
         took.get(&peer).and_then(|last| last.iter().min().copied())
     }
 
-    /// How long a peer has not responded.
     pub(crate) fn silence(&self, node: NodeId, uptime_ms: u64) -> Silence {
         let heard_at = self.heard.lock().get(&node).map_or(0, |heard| heard.at_ms);
         let lasting = Duration::from_millis(uptime_ms.saturating_sub(heard_at));

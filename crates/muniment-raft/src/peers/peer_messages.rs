@@ -1,5 +1,4 @@
-//! The encoding of the messages between nodes that are not Raft's, such as forwarded admissions and
-//! cosignatures.
+//! Encodes the messages between nodes that are not Raft's, such as forwarded admissions and cosignatures.
 
 use std::time::Duration;
 
@@ -13,8 +12,7 @@ use crate::bureau_rates::{OverRate, Rate};
 use crate::log::codec::{CodecError, put_block, put_count, read_bool, read_count};
 use crate::submission::{Refusal, SignedPart, SubmissionOutcome, SubmitError, Wait};
 
-/// The kind of a message, which is its first byte. `docs/internals/node-format.md` describes each under the
-/// same name.
+/// A message's kind, which is its first byte. `docs/internals/node-format.md` describes each by this name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum Kind {
@@ -66,7 +64,6 @@ const OUTCOMES_MAX: u32 = 2_048;
 /// The longest wait that a leader may ask for. A bucket refills in a second, and the largest batch at the
 /// lowest rate takes an hour.
 const RETRY_AFTER_MAX_MICROS: u64 = 3_600_000_000;
-/// Most signature lines of one message.
 const SIGNATURES_MAX: u32 = 32;
 
 impl Kind {
@@ -76,7 +73,6 @@ impl Kind {
         known.ok_or(CodecError::Unknown { what: "message kind", found })
     }
 
-    /// Starts a message of this kind.
     pub(crate) fn message(self) -> Vec<u8> {
         vec![self as u8]
     }

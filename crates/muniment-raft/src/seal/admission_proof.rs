@@ -55,9 +55,8 @@ pub(crate) fn admission_proof(
     Ok(Some(AdmissionProof { statement: statement.encode(), position, path }))
 }
 
-/// The digests of an admission's records at `positions`. `known` is one of its leaves with that leaf's
-/// position. Its leaves are adjacent, since it is an indivisible part of one entry. Records that became no
-/// leaf are in `absent`.
+/// The digests of an admission's records at `positions`. `known` is one of its leaves with its position. Its
+/// leaves are adjacent, as it is an indivisible part of one entry. `absent` has the records without a leaf.
 fn digests(
     files: &View,
     known: (LeafIndex, u32),

@@ -18,8 +18,7 @@ use crate::peers::membership::Membership;
 use crate::peers::peer_messages::SignedBody;
 use crate::wait::wait_until;
 
-/// The most sizes kept while they wait for signatures or for this node's tree. The smallest are dropped
-/// first.
+/// The most sizes kept while they await signatures or this node's tree. The smallest are dropped first.
 const SIZES_MAX: usize = 256;
 /// Messages kept for one size that this node has not reached.
 const WAITING_MAX: usize = 32;
@@ -75,7 +74,6 @@ struct Candidate {
     signatures: BTreeMap<(String, KeyId), Line>,
 }
 
-/// The result of receiving signatures.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Reaction {
     /// Nothing new, or nothing valid.
@@ -86,7 +84,6 @@ pub(crate) enum Reaction {
     Cosigned(Checkpoint),
     /// Other bureaus signed a body that differs from this node's own of that size.
     Contradicted {
-        /// The size.
         size: TreeSize,
         /// All bureaus that have signed the other body so far.
         by: Vec<BureauNumber>,
@@ -104,8 +101,7 @@ pub(crate) struct Board {
     cosigned: TreeSize,
     /// Records the largest size that each member signed, including late signatures.
     durable_states: DurableStates,
-    /// Avoids verifying a signature three times: when it arrives, when it is counted and when its checkpoint
-    /// is complete.
+    /// Avoids verifying a signature three times: on arrival, when counted and when its checkpoint completes.
     signatures: HeldSignatures,
 }
 

@@ -75,8 +75,7 @@ pub(crate) fn assemble(
     })
 }
 
-/// The record that bound the key which signed an admission, if that is a client's key. No trust file lists
-/// such keys.
+/// The record that bound an admission's signing key, if it is a client's. No trust file lists such keys.
 fn binding(
     suite: Suite,
     view: &LedgerView,

@@ -1,5 +1,4 @@
-//! The seal worker. It forms the checkpoint at exactly the size that the log marks, stores the intent, signs,
-//! and collects cosignatures.
+//! Forms the checkpoint at exactly the marked size, stores the intent, signs, and collects cosignatures.
 
 use std::sync::Arc;
 
@@ -23,8 +22,7 @@ use crate::peers::membership::Membership;
 use crate::peers::peer_messages::SignedBody;
 use crate::seal::board::{Board, Cosigned, Reaction};
 
-/// Forms and signs checkpoints on a worker of its own. Signing waits for a log flush, and apply must never
-/// wait for signing.
+/// Forms and signs checkpoints on its own worker, because signing waits for a log flush and apply must not.
 pub(crate) struct SealWorker<R: Environment> {
     pub(crate) tasks: mpsc::UnboundedReceiver<SealTask>,
     /// To every other member.
@@ -41,8 +39,7 @@ pub(crate) struct SealWorker<R: Environment> {
     pub(crate) published: Published,
     pub(crate) gauges: Gauges,
     pub(crate) lifecycle: Lifecycle,
-    /// The largest size ever signed, with its time and body digest. It is read from the log at startup and
-    /// kept up to date.
+    /// The largest size ever signed, with its time and body digest. It is read from the log and kept current.
     pub(crate) last_intent: Option<Intent>,
     /// The newest mark that could not be signed when it arrived.
     pub(crate) postponed: Option<SealMark>,
@@ -55,7 +52,6 @@ pub(crate) struct SealWorker<R: Environment> {
 }
 
 impl<R: Environment> SealWorker<R> {
-    /// Runs until the node stops.
     pub(crate) async fn run(mut self) {
         while let Some(task) = self.lifecycle.next(&mut self.tasks).await {
             let mut newest_mark = None;
@@ -125,8 +121,7 @@ impl<R: Environment> SealWorker<R> {
         let body = self.body(size)?;
         let digest = self.digest(&body);
         if !self.agrees_with_last_intent(size, digest)? {
-            // A mark that adds no leaf (after retries or refusals) is for a size already signed, so nothing
-            // waits for it.
+            // A mark that adds no leaf (after retries or refusals) is already signed, so nothing awaits it.
             if self.cosigned.signed_size() >= size {
                 self.gauges.clear_unsigned();
             }
@@ -219,8 +214,7 @@ impl<R: Environment> SealWorker<R> {
         }
     }
 
-    /// The newest checkpoint if it is at least as large as `signed`, and otherwise this node's signatures for
-    /// that size.
+    /// The newest checkpoint if it is as large as `signed`, or else this node's signatures for that size.
     fn response_to(&self, signed: &SignedBody) -> SignedBody {
         let size = CheckpointBody::parse(&signed.body).map_or(TreeSize(0), |body| body.size);
         let newest = self.cosigned.latest().filter(|checkpoint| checkpoint.body.size >= size);
@@ -251,8 +245,7 @@ impl<R: Environment> SealWorker<R> {
 
     fn store(&mut self, mut checkpoint: Checkpoint) {
         if let Some(key) = &self.keys.log {
-            // Only now that q cosignatures are verified does the log key vouch for the body to outside
-            // witnesses.
+            // The log key vouches for the body to outside witnesses only after q cosignatures are verified.
             checkpoint.lines.push(key.sign(&checkpoint.body));
             checkpoint.sort_lines();
         }

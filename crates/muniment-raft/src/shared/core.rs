@@ -27,7 +27,6 @@ use crate::shared::timekeeper::Timekeeper;
 use crate::shared::voting::Voting;
 use crate::shared::worker_queues::WorkerQueues;
 
-/// The state shared by all parts of one node.
 pub(crate) struct Core<R: Environment> {
     pub(crate) me: NodeId,
     pub(crate) membership: Arc<Membership>,
@@ -64,8 +63,7 @@ impl<R: Environment> Core<R> {
         drop(R::Runtime::spawn(self.lifecycle.clone().guard(name, work)));
     }
 
-    /// If this node leads, offers leadership to the next peer, preferring healthy voters. It is only a hint
-    /// to Raft.
+    /// If this node leads, offers leadership to the next peer, preferring healthy voters. Raft may ignore it.
     pub(crate) async fn transfer_leadership(&self) {
         if self.router.leader() != Some(self.me) || self.membership.peers().is_empty() {
             return;
@@ -94,7 +92,6 @@ impl<R: Environment> Core<R> {
         (lasting > SILENCE_MAX).then(|| QuorumLost { lasting, missing: missing(), leader })
     }
 
-    /// How much more this node can accept.
     pub(crate) fn capacity(&self) -> Capacity {
         Capacity {
             unapplied_bytes: self.gauges.unapplied_bytes(),

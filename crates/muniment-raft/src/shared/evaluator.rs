@@ -12,8 +12,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::apply::published::LedgerView;
 
-/// The most questions of one peer that are evaluated at a time. An honest peer sends four, and may have
-/// abandoned some.
+/// The most questions per peer evaluated at once. An honest peer sends four, and may have abandoned some.
 const PER_PEER_MAX: usize = 8;
 
 /// All leaves that match, from the start of a range up to `until`.

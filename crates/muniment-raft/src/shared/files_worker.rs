@@ -19,7 +19,6 @@ pub(crate) struct Files {
     lifecycle: Lifecycle,
 }
 
-/// Runs jobs in order.
 pub(crate) struct FilesWorker {
     jobs: mpsc::UnboundedReceiver<Job>,
     data_dir: DataDir,
@@ -52,7 +51,6 @@ impl Files {
 }
 
 impl FilesWorker {
-    /// Runs until the node stops.
     pub(crate) async fn run(mut self) {
         while let Some(job) = self.lifecycle.next(&mut self.jobs).await {
             job(&self.data_dir);

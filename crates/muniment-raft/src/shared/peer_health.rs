@@ -99,8 +99,7 @@ impl<R: Environment> PeerHealth<R> {
     }
 
     /// The other members that appear to be up: they respond on the replication connection, or have called
-    /// this one. Calls count because a request to a member that was away may still be pending when it
-    /// returns.
+    /// this one. Calls count because a request to an absent member may still be pending when it returns.
     pub(crate) fn present(&self) -> Vec<NodeId> {
         let now = self.clock.now_ms();
         let is_there = |peer: &NodeId| {

@@ -45,7 +45,6 @@ impl<R: Environment> Clone for Router<R> {
 }
 
 impl<R: Environment> Router<R> {
-    /// The leader, as far as this node knows.
     pub(crate) fn leader(&self) -> Option<NodeId> {
         // Clone at once: a borrowed watch blocks openraft's core.
         let leader = self.raft.server_metrics().borrow_watched().current_leader;
@@ -123,8 +122,7 @@ impl<R: Environment> Router<R> {
         result.await.map_err(unknown)?
     }
 
-    /// Requests from the leader the log index up to which a linearizable read must see. `None` if no leader
-    /// confirmed it.
+    /// Asks the leader for the log index that a linearizable read must see. `None` if no leader confirmed it.
     pub(crate) async fn read_log_index(&self) -> Option<Option<LogIndex>> {
         match self.leader() {
             Some(leader) if leader == self.me => self.read_log_index_as_leader().await,

@@ -1,5 +1,4 @@
-//! Shared state about snapshots and repairs: the leases on this node's snapshot, and the progress of fetching
-//! another's.
+//! Shared snapshot and repair state: the leases on this node's snapshot, and progress in fetching another's.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -23,12 +22,10 @@ pub(crate) struct Snapshots {
     pub(crate) leases: SnapshotLeases,
     pub(crate) catch_up: CatchUp,
     pub(crate) suspects: Suspects,
-    /// Set if the leader's log no longer reaches back to this node's, while this node's files wait for
-    /// repair.
+    /// Set if the leader's log no longer reaches back to this node's while this node's files await repair.
     pub(crate) log_is_gone: Arc<AtomicBool>,
     /// The name of an offered state dump that is damaged.
     damaged: Arc<Mutex<Option<String>>>,
-    /// The progress of repairing damaged files.
     repair: Arc<Mutex<Option<CatchUpProgress>>>,
 }
 
@@ -71,11 +68,9 @@ impl Snapshots {
     }
 }
 
-/// The most suspect files queued at once.
 const SUSPECTS_MAX: usize = 64;
 
-/// Files of which a peer fetched damaged bytes, perhaps from this node. They are checked next. Cheap to
-/// clone.
+/// Files to check next, because a peer fetched damaged bytes of them, perhaps from this node. Cheap to clone.
 #[derive(Clone, Default)]
 pub(crate) struct Suspects {
     files: Arc<Mutex<BTreeSet<LedgerFile>>>,
@@ -83,8 +78,7 @@ pub(crate) struct Suspects {
 }
 
 impl Suspects {
-    /// Queues a file. Names that are not replicated files are ignored. If the queue is full, the file waits
-    /// for its turn in the scrub.
+    /// Queues a file, unless it is not replicated. If the queue is full, the file waits for the scrub.
     pub(crate) fn add(&self, name: &str) {
         let mut files = self.files.lock();
         if let Some(file) = LedgerFile::parse(name).filter(|file| file.is_common())
@@ -95,7 +89,6 @@ impl Suspects {
         }
     }
 
-    /// Waits for the next one.
     pub(crate) async fn next(&self) -> LedgerFile {
         loop {
             let file = self.files.lock().pop_first();
@@ -118,11 +111,9 @@ pub struct CatchUpProgress {
     pub bytes: u64,
     /// Leaves checked so far.
     pub checked_leaves: u64,
-    /// Leaves to check in all; 0 while bytes are fetched, and for the short check of what a repair's copies
-    /// change.
+    /// Total leaves to check; 0 while fetching, and for the short check of what a repair's copies change.
     pub leaves: u64,
-    /// How long the rest of fetching, or of checking, takes at the pace so far; `None` at the beginning of
-    /// each.
+    /// The time left for fetching, or for checking, at the pace so far; `None` at the start of each.
     pub left: Option<Duration>,
 }
 
@@ -136,7 +127,6 @@ pub(crate) struct CatchUp {
     fetches: mpsc::UnboundedSender<FetchRequest>,
 }
 
-/// The state of the last fetch request.
 pub(crate) enum CatchUpState {
     /// Has the progress of the last attempt, if it failed.
     Idle(Option<CatchUpProgress>),
@@ -163,8 +153,7 @@ impl CatchUp {
         fault.filter(|(snapshot_id, _)| committed < Some(*snapshot_id)).map(|(_, why)| why)
     }
 
-    /// Takes the fetched and checked snapshot of `log_id`, if it is ready. Otherwise starts a fetch, unless
-    /// one is under way.
+    /// Takes the fetched and checked snapshot of `log_id` if ready, or starts a fetch if none is running.
     pub(crate) fn take_or_begin(&self, from: NodeId, log_id: RaftLogId) -> Option<RaftSnapshot> {
         let mut state = self.state.lock();
         match std::mem::replace(&mut *state, CatchUpState::Fetching(None)) {

@@ -1,5 +1,4 @@
-//! Checks leaves received from another member: by themselves, and against a state that says which bureau owns
-//! each key.
+//! Checks another member's leaves: by themselves, and against a state that says which bureau owns each key.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

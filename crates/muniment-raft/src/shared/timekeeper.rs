@@ -28,7 +28,6 @@ pub(crate) struct Timekeeper<R: Environment> {
 }
 
 impl<R: Environment> Timekeeper<R> {
-    /// Reads this node's wall clock and its uptime.
     pub(crate) fn read_clocks(&self) -> ClockReading {
         ClockReading { time: self.environment.now(), uptime_ms: self.uptime.now_ms() }
     }

@@ -42,9 +42,8 @@ pub(crate) struct Voting<R: Environment> {
     tail: LogTail,
     pub(crate) rollback_check: RollbackCheck,
     pub(crate) contact: Mutex<LeaderContact>,
-    /// The Raft term of a leader whose entries this node refuses, because a majority has a different tree.
-    /// The leader of a later Raft term is trusted until its entries show a different tree too, since it may
-    /// have been repaired.
+    /// The Raft term of a leader whose entries this node refuses, because a majority has a different tree. A
+    /// later term's leader may have been repaired, so it is trusted until its entries show a different tree.
     refused_term: Mutex<Option<RaftTerm>>,
     abstentions: Mutex<BTreeSet<Abstention>>,
     /// How often leadership was offered to a peer.
@@ -88,8 +87,7 @@ impl<R: Environment> Voting<R> {
             || self.membership.now().other_voters().len() == 1 && self.rollback_check.reaches_committed(last)
     }
 
-    /// Whether a log that ends at `last` certainly has all that was ever committed, as far as this node can
-    /// judge.
+    /// Whether this node can be certain that a log ending at `last` has all that was ever committed.
     pub(crate) fn may_lead(&self, last: Option<RaftLogId>) -> bool {
         self.rollback_check.reaches_committed(last)
             && (!self.tail.lacks_entries() || self.rollback_check.reaches_all(last, &self.membership.now()))

@@ -84,7 +84,6 @@ fn not_a_member() -> Refusal {
 }
 
 impl<R: Environment> Admitter<R> {
-    /// Runs until the node stops.
     pub(crate) async fn run(mut self) {
         let mut flights: FuturesUnordered<BoxFuture<'static, ()>> = FuturesUnordered::new();
         loop {
@@ -106,8 +105,7 @@ impl<R: Environment> Admitter<R> {
         }
     }
 
-    /// Takes all waiting submissions that fit into one part, if one may be sent now. While another part is in
-    /// flight, only a full one may.
+    /// Takes all waiting submissions that fit into one part. While another is in flight, it must be full.
     fn next_group(&mut self, in_flight: usize) -> Option<Vec<Waiting>> {
         let (mut count, mut bytes, mut records) = (0, BATCH_HEADER_LENGTH + PART_OVERHEAD, 0);
         for waiting in &self.queue {
@@ -131,8 +129,7 @@ impl<R: Environment> Admitter<R> {
                 Err(refusal) => Err(refusal.into()),
             };
             let result = match result {
-                // This node signed the admission, so an expired signature means that this node's clock is
-                // wrong.
+                // This node signed the admission, so an expired signature means that its clock is wrong.
                 Err(SubmitError::NotWritten(Refusal::Rejected(rejection)))
                     if rejection.reason == Reason::Expired =>
                 {

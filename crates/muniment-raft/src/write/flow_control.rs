@@ -20,9 +20,8 @@ use crate::shared::disk_space::is_stalled;
 use crate::submission::Refusal;
 use crate::write::voters;
 
-/// How far the timestamp of an entry not known to be committed may be from this node's clock. An entry
-/// further ahead is refused, unless the ledger's time has already reached it. One further behind raises an
-/// alarm.
+/// How far the timestamp of an entry not known to be committed may be from this node's clock. One further
+/// ahead is refused, unless the ledger's time has reached it. One further behind raises an alarm.
 const STAMP_OFF_MAX_MS: u64 = 10_000;
 
 /// How long an entry that changes the voters may wait for the roster that proves them.
@@ -127,8 +126,7 @@ fn check_load<R: Environment>(core: &Core<R>, own: Capacity, quorum: Capacity) -
         return Err(overloaded("too many submissions are waiting"));
     }
     let lag_max = u64::try_from(core.limits.seal_lag_max.as_millis()).unwrap_or(u64::MAX);
-    // Ignore the seal lag during a repair, when this node signs nothing. The others continue, and writes
-    // can be sent to them.
+    // Ignore the seal lag during a repair: this node signs nothing, and the others can still take writes.
     if !core.lifecycle.is_damaged() && core.gauges.seal_lag_ms(core.time.uptime.now_ms()) > lag_max {
         return Err(overloaded("sealing"));
     }
@@ -152,8 +150,7 @@ pub(crate) fn filter_append<R: Environment>(
         return None;
     }
     if request.vote.leader_id.term < own_term(core) {
-        // There is a later Raft term, so Raft will refuse this. The request may have been delayed, and
-        // says nothing about its sender.
+        // Raft will refuse this outdated term. It may just be delayed, so it says nothing about its sender.
         return Some(Accepted { request, is_complete: true });
     }
     if let Some(index) = would_undo(core, &request) {
@@ -194,15 +191,13 @@ pub(crate) fn filter_append<R: Environment>(
              node's clock; refusing them until they are committed"
             ),
         );
-        // Accept the earlier entries. Once they are applied, the ledger's time may have reached that
-        // timestamp.
+        // Accept the earlier entries. Applying them may bring the ledger's time up to that timestamp.
         request.entries.truncate(first);
         if request.entries.is_empty() {
             return None;
         }
     }
-    // Accept an entry with an old timestamp. It may have waited for a majority, and refusing it could
-    // stop the ledger.
+    // Accept an old timestamp: the entry may have waited for a majority, and refusal could stop the ledger.
     if stamps.contains(&Stamped::Behind) && !is_left_behind(core, from) {
         core.lifecycle.alarm(
             AlarmCode::LeaderClockBehind,
@@ -217,8 +212,7 @@ pub(crate) fn filter_append<R: Environment>(
     Some(Accepted { request, is_complete })
 }
 
-/// Whether a node may request votes or lead. One that is only invited may have become a member meanwhile,
-/// so the roster is refreshed.
+/// Whether a node may request votes or lead. Refreshes the roster for an invited one, which may have joined.
 pub(crate) fn accepts_raft_from<R: Environment>(core: &Core<R>, from: NodeId) -> bool {
     let state = core.membership.now().roster.standing(from);
     if matches!(state, None | Some(Standing::Invited)) {
@@ -236,8 +230,7 @@ fn first_unproven_voters<R: Environment>(core: &Core<R>, from: NodeId, request: 
         let stored = roster.lists().partition_point(|list| list.epoch <= core.membership.stored_epoch());
         // Clone at once: a borrowed watch blocks openraft's core.
         let current = core.raft.server_metrics().borrow_watched().membership_config.clone();
-        // Index 0 is the founders' configuration, or a placeholder for a lost one. Neither rules anything
-        // out.
+        // Index 0 is the founders' configuration, or a placeholder for a lost one, and rules nothing out.
         let is_later = current.log_id().is_some_and(|log_id| (1..entry.log_id.index).contains(&log_id.index));
         !voters::is_proven(&roster.lists()[..stored], is_later.then(|| current.membership()), proposed)
     };
@@ -272,8 +265,7 @@ fn would_undo<R: Environment>(core: &Core<R>, request: &Append<R>) -> Option<u64
     if theirs.last() == Some(&committed) {
         return None;
     }
-    // Entries that are purged or cannot be read now are not compared. A healthy leader resends hardly
-    // any.
+    // Purged or currently unreadable entries are not compared. A healthy leader resends hardly any.
     let own = core.tail.read(first..last + 1, usize::MAX).unwrap_or_default();
     let differs = |own: &&RaftEntry| {
         theirs.iter().any(|theirs| theirs.index == own.log_id.index && *theirs != own.log_id)
@@ -281,8 +273,7 @@ fn would_undo<R: Environment>(core: &Core<R>, request: &Append<R>) -> Option<u64
     own.iter().find(differs).map(|own| own.log_id.index)
 }
 
-/// The first uncommitted entry of this log that other members refuse for its timestamp, which was set
-/// when most clocks were ahead.
+/// The first uncommitted entry here that peers refuse for its timestamp, set when most clocks were ahead.
 pub(crate) fn first_future_entry<R: Environment>(core: &Core<R>, committed: Option<u64>) -> Option<u64> {
     let (first, last) = (committed.map_or(0, |index| index + 1), core.tail.last()?.index);
     let (now, ledger_time) = (core.time.environment.now().0, core.time.ledger_time().0);
@@ -296,9 +287,8 @@ pub(crate) fn first_future_entry<R: Environment>(core: &Core<R>, committed: Opti
     uncommitted.iter().find(is_ahead).map(|entry| entry.log_id.index)
 }
 
-/// Whether a Raft term from a member is plausible. Raft terms rise by one per election. A member that
-/// sent one far ahead would make the others count on from there, until none is left and no leader can be
-/// elected.
+/// Whether a member's Raft term is plausible. Raft terms rise by one per election. One far ahead would make
+/// the others count on from there, until none is left and no leader can be elected.
 pub(crate) fn is_plausible_term<R: Environment>(core: &Core<R>, from: NodeId, term: u64) -> bool {
     let own = own_term(core);
     let is_credible = is_credible_term(own, term);
@@ -348,8 +338,7 @@ fn stamps<R: Environment>(core: &Core<R>, request: &Append<R>) -> Vec<Stamped> {
     request.entries.iter().map(|entry| stamped(entry).unwrap_or(Stamped::Now)).collect()
 }
 
-/// Whether a log that ends at `last` already has an entry. One of a later Raft term is not in it, even if
-/// another entry has its index.
+/// Whether a log ending at `last` has an entry. It lacks one of a later Raft term, even if the index is used.
 fn is_in_log(entry: &RaftEntry, last: Option<RaftLogId>) -> bool {
     last.is_some_and(|last| {
         entry.log_id.index <= last.index && entry.log_id.leader_id.term <= last.leader_id.term

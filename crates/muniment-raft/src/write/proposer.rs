@@ -35,8 +35,7 @@ use crate::write::charge::charge;
 
 /// Entries in flight while the quorum is far away.
 const IN_FLIGHT_MAX: usize = 8;
-/// Above this latency a quorum counts as far away, and waiting for each entry before the next would waste the
-/// link.
+/// Above this latency a quorum counts as far away, and sending one entry at a time would waste the link.
 const FAR_LATENCY: Duration = Duration::from_millis(10);
 /// While a submitter waits for a checkpoint, the next seal begins when the last one is about to be cosigned.
 /// An earlier one would only take the members' time from it. This caps that wait for distant members.
@@ -87,8 +86,7 @@ pub(crate) struct SealPace {
     last_mark: Duration,
     /// The node's uptime at the last snapshot mark, and the size of the newest certified snapshot then.
     last_snapshot: Option<(Duration, TreeSize)>,
-    /// No empty entry is proposed before this time. The last one was refused, and retrying at once would
-    /// spin.
+    /// No empty entry is proposed before this time: the last was refused, and retrying at once would spin.
     quiet_until: Duration,
     /// Whether a submitter waits for `COSIGNED` in an entry that was not marked.
     cosigned_waits: bool,
@@ -175,7 +173,6 @@ impl<R: Environment> Proposer<R> {
         }
     }
 
-    /// Runs until the node stops.
     pub(crate) async fn run(mut self) {
         let mut flights = FuturesUnordered::new();
         loop {
@@ -238,8 +235,7 @@ impl<R: Environment> Proposer<R> {
         }
     }
 
-    /// The parts of the next entry, if one may be sent now. The list is empty for an entry that only carries
-    /// a mark.
+    /// The parts of the next entry, if one may be sent now. Empty if the entry only carries a mark.
     fn next_entry(&mut self, in_flight: usize) -> Option<Vec<Proposal>> {
         let may_overlap = self.queue.fills_an_entry() || self.pace.latency > FAR_LATENCY;
         let room = in_flight == 0 || (in_flight < IN_FLIGHT_MAX && may_overlap);
@@ -269,8 +265,7 @@ impl<R: Environment> Proposer<R> {
 
     /// Whether the members should make a snapshot at the end of the next entry.
     fn snapshot_is_due(&self) -> bool {
-        // Members compute the digest when they apply the entry. One that may not sign then sends nothing, and
-        // q must sign.
+        // Members compute the digest at apply. One that may not sign then sends nothing, and q must sign.
         if !self.may_mark() || !self.core.lifecycle.may_sign() {
             return false;
         }
@@ -313,8 +308,7 @@ impl<R: Environment> Proposer<R> {
     /// Completes when an empty entry is due to seal the end of a burst.
     fn until_seal_is_due(&self, idle: bool) -> BoxFuture<'static, ()> {
         if !idle || !self.tree_is_unsealed() {
-            // This is checked again after the next event. For a new leader, the blank entry of its Raft term
-            // is one.
+            // This is checked again after the next event, such as a new leader's blank entry.
             let again = R::Runtime::sleep(self.core.timings.seal_interval);
             return Box::pin(again);
         }
@@ -374,8 +368,7 @@ impl<R: Environment> Proposer<R> {
         })
     }
 
-    /// Refuses admissions that were signed too long before or after an entry's time: every member would drop
-    /// them whole.
+    /// Refuses admissions signed too long before or after an entry's time: all members would drop them whole.
     fn timely(&mut self, proposals: Vec<Proposal>, accepted_at: UnixMillis) -> Vec<Proposal> {
         let signed_at = |proposal: &Proposal| Part::signed_at(&proposal.part.bytes);
         let is_timely = |proposal: &Proposal| {
@@ -424,7 +417,6 @@ impl<R: Environment> Proposer<R> {
     }
 }
 
-/// The result of one part of an applied entry.
 fn part_result(outcome: &Arc<EntryOutcome>, part: usize) -> PartResult {
     let outcomes = match outcome.parts.get(part) {
         Some(PartOutcome::Admission(admission)) => match &admission.dropped {
@@ -484,8 +476,7 @@ mod tests {
             let pace = SealPace { cosigned_waits: before, ..SealPace::default() };
             assert_eq!(pace.interval(&timings, now, last_round), expected, "row {row}");
         }
-        // Columns: the entry latency; whether the entry had several records; the expected interval after a
-        // round of 6 ms.
+        // Columns: entry latency; whether it had several records; expected interval after a 6 ms round.
         let rows =
             [(4, false, millis(6)), (4, true, millis(20)), (1, true, millis(6)), (100, true, SEAL_ROUND_MAX)];
         for (latency, is_shared, expected) in rows {

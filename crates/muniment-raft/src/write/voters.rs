@@ -1,5 +1,4 @@
-//! Decides which changes to Raft's voters a follower accepts: only those to a member list that a handover
-//! proves.
+//! Lets a follower accept a change of Raft's voters only to a member list that a handover proves.
 
 use std::collections::BTreeSet;
 
@@ -7,9 +6,8 @@ use muniment_core::members::MemberList;
 
 use crate::log::type_config::RaftMembership;
 
-/// Whether every voter set of `proposed` is one of the `proven` member lists, and it does not lead back to a
-/// list from before `current`. Two epochs can have the same voters, so each doubt is settled in the leader's
-/// favour.
+/// Whether every voter set of `proposed` is a `proven` member list, and it does not lead back to a list from
+/// before `current`. Two epochs can have the same voters, so each doubt is settled in the leader's favour.
 pub(crate) fn is_proven(
     proven: &[MemberList],
     current: Option<&RaftMembership>,

@@ -8,8 +8,7 @@ use crate::refused::{ApiResult, Refused};
 use crate::request_validator::Call;
 use crate::service::Service;
 
-/// A bureau's state after all decisions that took effect. Its records alone do not show this, because most
-/// are proposals.
+/// A bureau's state after all effective decisions. Its records alone do not show this, as most are proposals.
 pub(crate) async fn get_bureau(
     service: &Service,
     call: &Call,

@@ -18,7 +18,6 @@ use crate::refused::{ApiResult, Refused};
 use crate::request_validator::Call;
 use crate::service::Service;
 
-/// Reads a record.
 #[instrument(name = "record.get", skip_all, fields(bureau = call.caller.bureau.0, leaf))]
 pub(crate) async fn get_record(
     service: &Arc<Service>,

@@ -13,11 +13,9 @@ use prost::Message as _;
 use super::secondary_index::SecondaryIndex;
 use crate::refused::{ApiResult, Refused};
 
-/// A correction can correct a correction. Read rights pass along this many, which bounds the cost of one
-/// read.
+/// A correction can correct a correction. Read rights pass along this many, which bounds a read's cost.
 const CORRECTIONS_FOLLOWED_MAX: usize = 4;
 
-/// Reads leaves out of one view for one caller.
 pub(crate) struct LeafReader<'a> {
     pub(crate) view: &'a LedgerView,
     pub(crate) index: &'a SecondaryIndex,
@@ -85,8 +83,7 @@ impl<'a> LeafReader<'a> {
         Ok(records::AnswerRecord { leaf_index: leaf.0, stub: stub.encode().to_vec(), content: Some(content) })
     }
 
-    /// The first leaf of a range that was accepted at or after `time`. Binary search works because these
-    /// times never decrease.
+    /// The first leaf of a range accepted at or after `time`, by binary search: these times never decrease.
     pub(crate) fn first_accepted(&self, leaves: Range<LeafIndex>, time: UnixMillis) -> ApiResult<LeafIndex> {
         let (mut low, mut high) = (leaves.start.0, leaves.end.0);
         while time.0 > 0 && low < high {
@@ -139,8 +136,7 @@ impl<'a> LeafReader<'a> {
         Ok((blind, bytes, record))
     }
 
-    /// Reads a leaf's body and verifies it against its stub, so that everything served matches the leaf's
-    /// hash.
+    /// Reads a leaf's body and verifies it against its stub, so that what is served matches the leaf hash.
     fn body(&self, leaf: LeafIndex, stub: &Stub) -> ApiResult<Body> {
         let (blind, bytes, record) = self.decoded(leaf, stub)?;
         let suite = self.view.state.suite();

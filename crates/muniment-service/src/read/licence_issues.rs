@@ -13,8 +13,7 @@ use super::search::search;
 use super::secondary_index::SecondaryIndex;
 use crate::refused::ApiResult;
 
-/// A cache of the licence issues below some leaf. Each is read once per process, when a caller first needs
-/// it.
+/// A cache of the licence issues below some leaf. Each is read once per process, when first needed.
 #[derive(Default)]
 pub(crate) struct LicenceIssues(Mutex<IssueCache>);
 

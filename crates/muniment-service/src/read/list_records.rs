@@ -19,7 +19,6 @@ use crate::refused::ApiResult;
 use crate::request_validator::Call;
 use crate::service::Service;
 
-/// The most leaves that one page scans.
 const SCANNED_LEAVES_MAX: u64 = 65_536;
 /// Bytes of records in one page, at most, unless its first record alone has more.
 const PAGE_BYTES_MAX: usize = 1024 * 1024;
@@ -27,7 +26,6 @@ const PAGE_BYTES_MAX: usize = 1024 * 1024;
 /// How long a page waits for a cosigned checkpoint that covers its records.
 const COSIGN_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The result of a scan.
 pub(crate) struct Scanned {
     /// The leaves that match the filter, ascending.
     pub(crate) records: Vec<v1::StoredRecord>,
@@ -35,14 +33,12 @@ pub(crate) struct Scanned {
     pub(crate) next: LeafIndex,
 }
 
-/// Limits on the result of a scan.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ScanLimits {
     pub(crate) records: usize,
     pub(crate) bytes: usize,
 }
 
-/// The parameters of a scan.
 #[derive(Clone)]
 pub(crate) struct Scan {
     pub(crate) index: SecondaryIndex,
@@ -51,7 +47,6 @@ pub(crate) struct Scan {
     pub(crate) decode: bool,
 }
 
-/// Returns one page.
 #[instrument(name = "record.list", skip_all, fields(bureau = call.caller.bureau.0))]
 pub(crate) async fn list_records(
     service: &Arc<Service>,
@@ -79,8 +74,7 @@ pub(crate) async fn list_records(
         if has_more { PageToken { pinned, next: page.next }.encode(&request) } else { String::new() };
     if let Some(last) = page.records.last() {
         let covering = TreeSize::after(LeafIndex(last.leaf_index));
-        // Return the page even without a checkpoint, so that the ledger stays readable while too few bureaus
-        // sign.
+        // Return the page even without a checkpoint, so that reads work while too few bureaus sign.
         service.wait_cosigned(covering, call.deadline.within(COSIGN_TIMEOUT)).await;
     }
     let proof = match service.node.cosigned() {

@@ -17,7 +17,6 @@ use crate::refused::{ApiResult, Refused};
 use crate::request_validator::Call;
 use crate::service::Service;
 
-/// The most names in one response.
 const UNOWNED_NAMES_MAX: usize = 1_024;
 
 /// Every bureau's own names and list. All bureaus may read the records that gave them.
@@ -52,8 +51,7 @@ fn listed(state: &StateView, bureau: BureauNumber) -> v1::BureauParties {
     }
 }
 
-/// Any bureau gets the counts. Only an administrator who may have to find the names a new owner gets the
-/// names.
+/// Any bureau gets the counts. Only an administrator who may have to find the names a new owner gets them.
 pub(crate) async fn count_holdings(
     service: &Service,
     call: &Call,

@@ -63,7 +63,6 @@ pub(crate) async fn make_receipt(service: &Service, leaf: LeafIndex) -> Result<P
     receipt
 }
 
-/// A leaf's path in the tree of some size.
 #[instrument(name = "proof.inclusion", skip_all, fields(leaf = request.leaf_index, size = request.tree_size))]
 pub(crate) async fn get_inclusion_proof(
     service: &Arc<Service>,
@@ -156,8 +155,7 @@ pub(crate) async fn page_proof(
     Ok(Some(PageProof { checkpoint: Checkpoint::clone(checkpoint), hashes }.into()))
 }
 
-/// A view that includes `leaf`, if it exists. Leaves never change, so the local view is enough if it has the
-/// leaf.
+/// A view that includes `leaf`, if it exists. Leaves never change, so a local view that has it is enough.
 async fn view_covering(service: &Service, leaf: LeafIndex, deadline: Deadline) -> ApiResult<Arc<LedgerView>> {
     let view = service.node.view()?;
     if view.size.0 > leaf.0 {

@@ -27,7 +27,6 @@ use crate::service::Service;
 /// Queries that one node works on at a time.
 pub(crate) const QUERIES_MAX: usize = 4;
 
-/// Returns a page.
 #[instrument(name = "record.query", skip_all, fields(bureau = call.caller.bureau.0))]
 pub(crate) async fn query(
     service: &Arc<Service>,
@@ -98,9 +97,8 @@ pub(crate) async fn query(
     })
 }
 
-/// Refuses a page with a record that cites one of the question's authorisations before the grant, and that
-/// the caller may not read. Conditions on its body play no part, or the refusal would reveal whether it meets
-/// them. It blocks.
+/// Refuses a page with an unreadable record that cites one of the question's authorisations before the grant.
+/// Conditions on its body play no part, or the refusal would reveal whether it meets them. It blocks.
 fn refuse_early_citations(
     reader: &LeafReader<'_>,
     question: &evidence::Question,

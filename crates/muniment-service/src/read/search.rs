@@ -1,5 +1,4 @@
-//! Evaluates a question on this node's own copy. The index only proposes candidates; each is checked against
-//! its record.
+//! Evaluates a question on this node's copy. Each candidate from the index is checked against its record.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -67,8 +66,7 @@ impl Evaluator for SecondaryIndex {
         range: Range<LeafIndex>,
         permit: OwnedSemaphorePermit,
     ) -> BoxFuture<'static, Option<Matches>> {
-        // The requesting member chose the range. One match more than a page holds is enough to show that it
-        // omitted one.
+        // The requesting member chose the range. One match beyond a full page shows that it omitted one.
         let (index, limits) = (self.clone(), ScanLimits { records: PAGE_RECORDS_MAX + 1, bytes: usize::MAX });
         let searched = tokio::task::spawn_blocking(move || {
             let _permit = permit;

@@ -49,16 +49,13 @@ const READ_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long shutdown waits for a block that is being written.
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// A key by which the index finds a leaf.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum IndexKey {
     /// The first leaf whose record has this digest.
     Digest(Hash),
     /// The leaf of a record of a submission.
     Submission {
-        /// Its submitter.
         submitter: BureauNumber,
-        /// Its id.
         request_id: RequestId,
         /// The record's position in it.
         position: u32,
@@ -71,7 +68,6 @@ pub(crate) struct SecondaryIndex {
     shared: Arc<Shared>,
 }
 
-/// Whether there is a database.
 enum State {
     Opening,
     Open(Arc<Rows>),
@@ -84,7 +80,6 @@ struct Shared {
     suite: Suite,
     ledger_id: LedgerId,
     dir: Option<PathBuf>,
-    /// Leaves per block.
     block_leaves: u64,
     /// The number of leaves processed: counted and, if there is a database, indexed.
     size: watch::Sender<TreeSize>,
@@ -137,8 +132,7 @@ impl SecondaryIndex {
         let task_shared = Arc::clone(&shared);
         let indexing = node.guard("secondary index", async move {
             if let Err(panic) = catch_unwind(AssertUnwindSafe(|| indexer.run())) {
-                // Mark the index for a rebuild first. Otherwise a damaged database would make every start
-                // fail in the same way.
+                // Mark the index for a rebuild first, or a damaged database would make every start fail.
                 task_shared.disable("its thread panicked");
                 resume_unwind(panic);
             }
@@ -159,9 +153,7 @@ impl SecondaryIndex {
         *self.shared.size.borrow()
     }
 
-    /// Finds a leaf. `None` means that there is none in a tree that includes all of `view`.
-    ///
-    /// # Errors
+    /// Finds a leaf. `None` means that there is none in a tree that includes all of `view`. Fails with
     /// MEMBER_NOT_CAUGHT_UP if the index is behind or unavailable.
     pub(crate) async fn find(
         &self,
@@ -186,8 +178,7 @@ impl SecondaryIndex {
         self.shared.terms.indexed()
     }
 
-    /// The leaves that may match a question, from the start of a range to somewhere in the same block. It
-    /// blocks.
+    /// The leaves that may match a question, from a range's start to somewhere in the same block. It blocks.
     pub(crate) fn candidates(&self, files: &View, filter: &TermFilter, range: Range<u64>) -> Candidates {
         self.shared.terms.candidates((files, &|first, row| self.term_row(first, row)), filter, range)
     }
@@ -207,10 +198,7 @@ impl SecondaryIndex {
         &self.shared.licence_issues
     }
 
-    /// Counts over all leaves of a tree of at least `size`.
-    ///
-    /// # Errors
-    /// MEMBER_NOT_CAUGHT_UP if they are not counted in time.
+    /// Counts over all leaves of a tree of at least `size`, or MEMBER_NOT_CAUGHT_UP if not ready in time.
     pub(crate) async fn counts(&self, size: TreeSize, deadline: Deadline) -> ApiResult<(TreeSize, Counts)> {
         self.wait(size, deadline).await?;
         Ok(lock(&self.shared.counts).clone())
@@ -260,8 +248,7 @@ impl SecondaryIndex {
 
     async fn wait(&self, size: TreeSize, deadline: Deadline) -> ApiResult<()> {
         let mut reached = self.shared.size.subscribe();
-        // Wake the indexer now instead of at its next poll. A full channel means that a wake-up is already
-        // pending.
+        // Wake the indexer before its next poll. A full channel means that a wake-up is already pending.
         self.shared.wake.try_send(()).ok();
         let wait =
             timeout(deadline.left().min(CATCH_UP_TIMEOUT), reached.wait_for(|reached| *reached >= size))
@@ -310,8 +297,7 @@ impl Shared {
     }
 }
 
-/// Runs a read of the database on another thread, because the database is known to hang and to panic. It
-/// blocks.
+/// Reads the database on another thread, because it is known to hang and to panic. This call blocks.
 fn with_timeout<T: Send + 'static>(
     limit: Duration,
     read: impl FnOnce() -> T + Send + 'static,

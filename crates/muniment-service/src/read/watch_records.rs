@@ -24,7 +24,6 @@ use crate::status_cache::CosignedView;
 
 /// Bytes of records in one message, at most, unless its first record alone has more.
 const MESSAGE_BYTES_MAX: usize = 256 * 1024;
-/// Records of one message, at most.
 const MESSAGE_RECORDS_MAX: usize = 2_048;
 /// How long a new watch waits for the node's newest checkpoint.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(200);
@@ -36,7 +35,6 @@ struct Watch {
     _slot: StreamSlot,
 }
 
-/// Starts a watch.
 #[instrument(name = "record.watch", skip_all, fields(bureau = call.caller.bureau.0, from = request.from_leaf))]
 pub(crate) async fn watch_records(
     service: &Arc<Service>,
@@ -92,8 +90,7 @@ impl Watch {
                 progress_at = Instant::now() + self.service.limits.watch_progress;
             }
             let (newest, cut_off) = (sealed.borrow_and_update().clone(), self.cut_off());
-            // A node that is cut off sends no progress message, which would wrongly claim that there are no
-            // new records.
+            // A cut-off node sends no progress message, which would wrongly claim that nothing is new.
             let progress = is_due && cut_off.is_none();
             let delivered = match newest {
                 Some(newest) => self.deliver_up_to(&newest, progress, outbox).await,
@@ -119,8 +116,7 @@ impl Watch {
         }
     }
 
-    /// The error to end the watch with, if this node cannot learn of new records. Its reason sends clients to
-    /// another member.
+    /// The error that ends the watch and sends clients elsewhere, if this node cannot learn of new records.
     fn cut_off(&self) -> Option<Refused> {
         let lost = self.service.status_cache.latest().cut_off()?;
         let message = format!("{lost}; resume the watch at another member");

@@ -19,12 +19,10 @@ use crate::request_validator;
 use crate::service::Service;
 
 /// The shortest wait between attempts for a message over its bureau's rate. The bureau's other calls wait
-/// too, and an attempt costs the node more than the wait costs the call: the bureau can use the unspent rate
-/// later.
+/// too, and an attempt costs the node more than the wait costs the call: unspent rate can be used later.
 const RATE_WAIT_MIN: Duration = Duration::from_millis(250);
 const RATE_WAIT_MAX: Duration = Duration::from_secs(1);
 
-/// Reads one call.
 pub(super) struct Reader {
     pub(super) service: Arc<Service>,
     pub(super) caller: Caller,
@@ -52,8 +50,7 @@ impl Reader {
             let refused = match message {
                 Ok(Some(message)) => self.message(message).await.err(),
                 Ok(None) => return,
-                // Any other transport error means that the client has disconnected, so there is nobody to
-                // report it to.
+                // Any other transport error means that the client has disconnected and cannot be told.
                 Err(status) => Some(match request_validator::explain(&status) {
                     Some(report) => at(self.next.unwrap_or(0), report),
                     None => return,
@@ -66,10 +63,8 @@ impl Reader {
         }
     }
 
-    /// Validates a message and passes its items to the writer, up to the first malformed one.
-    ///
-    /// # Errors
-    /// Why the call ends, and at which position.
+    /// Validates a message and passes its items to the writer, up to the first malformed one. An error ends
+    /// the call, and gives the position.
     async fn message(&mut self, message: v1::SubmitStreamRequest) -> Result<(), Refused> {
         let position = message.position;
         if let Some(next) = self.next
@@ -88,9 +83,7 @@ impl Reader {
     }
 
     /// Waits until the bureau's rate allows a message. This comes before decoding its records: otherwise a
-    /// bureau that opens call after call could make the node decode far more than it may write.
-    ///
-    /// # Errors
+    /// bureau that opens call after call could make the node decode far more than it may write. Fails with
     /// RATE_LIMITED if the call ends or the node stops first.
     async fn wait_for_rate(&self, message: &v1::SubmitStreamRequest) -> Result<(), Refused> {
         let (service, bureau) = (&self.service, self.caller.bureau);

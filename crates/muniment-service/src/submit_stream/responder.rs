@@ -1,5 +1,4 @@
-//! The responder of a submit stream. It sends results in order, at the requested level if that is reached in
-//! time.
+//! The responder of a submit stream. It sends results in order, at the requested level if reached in time.
 
 use std::sync::Arc;
 
@@ -15,7 +14,6 @@ use crate::refused::Refused;
 use crate::service::Service;
 use crate::submit;
 
-/// Sends the results of one call.
 pub(super) struct Responder {
     pub(super) service: Arc<Service>,
     pub(super) window: Window,
@@ -24,7 +22,6 @@ pub(super) struct Responder {
 }
 
 impl Responder {
-    /// Runs until the call ends.
     pub(super) async fn run(mut self, outbox: Outbox<v1::SubmitStreamResponse>) {
         let refused = loop {
             let written = tokio::select! {

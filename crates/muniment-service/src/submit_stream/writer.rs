@@ -1,5 +1,4 @@
-//! The writer of a submit stream. It has one group in flight at a time, and retries it until its outcome is
-//! known.
+//! The writer of a submit stream. It sends one group at a time, and retries it until its outcome is known.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -20,10 +19,8 @@ use crate::deadline::Deadline;
 use crate::refused::{ApiResult, Refused};
 use crate::service::Service;
 
-/// The minimum time between attempts.
 const RETRY_DELAY_MIN: Duration = Duration::from_millis(50);
 
-/// Writes one call.
 pub(super) struct Writer {
     pub(super) service: Arc<Service>,
     pub(super) caller: Caller,
@@ -118,8 +115,7 @@ impl Writer {
         }
     }
 
-    /// Writes a group and passes on its outcomes, up to the first item that is not appended. Returns false if
-    /// the call ends.
+    /// Writes a group and passes on its outcomes, up to the first item not appended. False if the call ends.
     async fn write(&mut self, group: Group) -> bool {
         let Group { mut items, admission } = group;
         let first = items.first().map_or(0, |item| item.position);
@@ -148,8 +144,7 @@ impl Writer {
         false
     }
 
-    /// Retries until the outcome is known. Retries are safe: the same bytes under the same IDs are appended
-    /// only once.
+    /// Retries until the outcome is known. This is safe: the same bytes and IDs are appended only once.
     async fn deliver(&self, items: &[Item], admission: Option<Admission>) -> ApiResult<SubmissionOutcome> {
         let service = &self.service;
         let budget = Deadline::after(service.limits.call);

@@ -60,7 +60,6 @@ pub(crate) struct Cluster {
     network: MemoryNetwork<SystemEnvironment>,
 }
 
-/// The time on this machine.
 pub(crate) fn now() -> UnixMillis {
     SystemEnvironment.now()
 }
@@ -222,14 +221,12 @@ impl Cluster {
         self.founding.ledger_id()
     }
 
-    /// The id of a member that does not lead.
     pub(crate) fn follower(&self) -> u64 {
         let leader = self.node(1).status().leader.expect("there is a leader");
         (1..=3).find(|number| *number != leader.0).expect("three members")
     }
 
-    /// Sends a plain HTTP/1.1 request to member 1's internal port. Returns the status code and the whole
-    /// response.
+    /// Sends a plain HTTP/1.1 request to member 1's internal port. Returns the status and the whole response.
     pub(crate) async fn get(&self, path: &str) -> (u16, String) {
         let address = self.members[&1].server.internal_address;
         let mut stream = TcpStream::connect(address).await.expect("it listens");
@@ -241,12 +238,10 @@ impl Cluster {
         (code, response)
     }
 
-    /// A client of a bureau, connected to a member.
     pub(crate) async fn client(&self, bureau: u32, member: u64) -> Ledger {
         self.ledger(bureau, member, Role::Client).await
     }
 
-    /// A client with a certificate of a role.
     pub(crate) async fn ledger(&self, bureau: u32, member: u64, role: Role) -> Ledger {
         let credentials = self.authorities[bureau as usize - 1].issue(role, "gateway");
         LedgerServiceClient::new(self.channel(credentials, member).await.expect("it connects"))

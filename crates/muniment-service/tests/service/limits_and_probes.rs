@@ -16,7 +16,6 @@ use tonic_reflection::pb::v1alpha;
 use crate::cluster::Cluster;
 use crate::synthetic::{access, batch, reason, refusal, request_id, submit};
 
-/// A request whose record cannot be decoded.
 fn malformed() -> v1::SubmitRequest {
     let record = Bytes::from_static(b"no record");
     let record = v1::NewRecord { blind: Bytes::from_static(&[7; 16]), record };
@@ -36,8 +35,7 @@ async fn a_flooding_bureau_is_rate_limited_and_the_others_are_not() {
     assert_eq!(report.violations[0].subject, "bureau 1");
     assert!(report.retry_after.is_some_and(|wait| wait > Duration::from_secs(2)), "{report:?}");
 
-    // It is refused before decoding, which is cheap for the node, and with a delay, so that immediate retries
-    // gain nothing.
+    // It is refused cheaply, before decoding, and with a delay, so that immediate retries gain nothing.
     let since = Instant::now();
     let name = reason(client.submit(malformed()).await);
     assert_eq!(name, "RATE_LIMITED");

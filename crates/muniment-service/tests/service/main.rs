@@ -1,5 +1,6 @@
-//! Tests the public interface of three real nodes, with real files and TLS sockets on loopback. The network
-//! between the nodes is in memory.
+//! Tests the public API of three real nodes, with real files, TLS on loopback and an in-memory peer network.
+
+#![cfg(test)]
 
 mod access;
 mod authorities;
@@ -8,11 +9,9 @@ mod connections;
 mod frames;
 mod limits_and_probes;
 mod lookups;
-#[cfg(test)]
 mod queries;
 mod rates;
 mod reads;
-#[cfg(test)]
 mod rights;
 mod scans;
 mod streams;

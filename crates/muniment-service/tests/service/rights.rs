@@ -108,8 +108,7 @@ async fn a_grant_at_a_leaf_that_a_record_cited_earlier_neither_opens_nor_probes_
     let mut client = cluster.client(WUHU, 3).await;
     assert_eq!(readable(&mut client).await, later);
 
-    // Verifiers reject an answer with a withheld match, so none is given. The refusal does not depend on its
-    // body.
+    // Verifiers reject an answer with a withheld match, so none is given, whatever the match's body.
     let by_grant = Question { authorisations: vec![2], ..Default::default() };
     for data_sets in [vec![], vec![data_set], vec!["catalogue:307009001/15".to_owned()]] {
         let query = request(Question { data_sets, ..by_grant.clone() });

@@ -247,8 +247,7 @@ async fn clients_of_another_bureau_bring_their_own_signature() {
     cluster.stop().await;
 }
 
-/// A record binds a self-signing service's key to its bureau. The service's receipts verify with only the
-/// trust file.
+/// A record binds a self-signing service's key to its bureau. Its receipts verify with only the trust file.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_record_that_a_client_signed_has_a_receipt() {
     let cluster = Cluster::start().await;
@@ -309,8 +308,7 @@ async fn a_deadline_never_turns_a_written_record_into_an_error() {
         request
     };
     assert_eq!(code(client.submit(within("nonsense")).await), Code::InvalidArgument);
-    // Either the client library or the server may notice the zero timeout first. Nothing is written in either
-    // case.
+    // The client library or the server may notice the zero timeout first. Nothing is written either way.
     let none = code(client.submit(within("0n")).await);
     assert!([Code::InvalidArgument, Code::Cancelled, Code::DeadlineExceeded].contains(&none), "{none:?}");
     assert_eq!(cluster.node(1).read_index().await.expect("a majority").size.0, 0, "nothing was written");

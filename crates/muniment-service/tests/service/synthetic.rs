@@ -21,7 +21,6 @@ pub(crate) fn serial() -> u64 {
     SERIAL.fetch_add(1, Ordering::Relaxed)
 }
 
-/// A record of a bureau.
 pub(crate) fn of(ledger_id: &LedgerId, bureau: u32, body: Body) -> records::Record {
     records::Record {
         schema_version: 1,
@@ -76,14 +75,12 @@ pub(crate) fn request_id() -> Bytes {
     request_id_at(now())
 }
 
-/// A request ID with the given time.
 pub(crate) fn request_id_at(time: UnixMillis) -> Bytes {
     let mut random = [0; 10];
     random[2..].copy_from_slice(&serial().to_be_bytes());
     Bytes::copy_from_slice(&RequestId::new(time, random).0)
 }
 
-/// A request to append a record.
 pub(crate) fn submit(record: &records::Record) -> v1::SubmitRequest {
     v1::SubmitRequest {
         request_id: request_id(),
@@ -92,7 +89,6 @@ pub(crate) fn submit(record: &records::Record) -> v1::SubmitRequest {
     }
 }
 
-/// A request to append several.
 pub(crate) fn batch(records: &[records::Record]) -> v1::SubmitBatchRequest {
     v1::SubmitBatchRequest {
         request_id: request_id(),
@@ -101,7 +97,6 @@ pub(crate) fn batch(records: &[records::Record]) -> v1::SubmitBatchRequest {
     }
 }
 
-/// Reason and report of a refused call.
 pub(crate) fn refusal<T: std::fmt::Debug>(result: Result<T, Status>) -> (String, ErrorReport) {
     let status = result.expect_err("it is refused");
     let report = ErrorReport::from_status(&status);
@@ -109,12 +104,10 @@ pub(crate) fn refusal<T: std::fmt::Debug>(result: Result<T, Status>) -> (String,
     (report.reason.name().to_owned(), report)
 }
 
-/// The reason of a refused call.
 pub(crate) fn reason<T: std::fmt::Debug>(result: Result<T, Status>) -> String {
     refusal(result).0
 }
 
-/// The code of a refused call.
 pub(crate) fn code<T: std::fmt::Debug>(result: Result<T, Status>) -> Code {
     result.expect_err("it is refused").code()
 }

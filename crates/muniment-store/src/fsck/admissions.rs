@@ -123,7 +123,6 @@ impl<'a> Admissions<'a> {
         }
     }
 
-    /// Closes the open admission and opens the next.
     fn advance(&mut self, report: &mut Report) -> Result<bool, StorageError> {
         self.close_current(report);
         let Some(item) = self.frames.next(report)? else {

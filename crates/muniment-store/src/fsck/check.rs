@@ -159,8 +159,7 @@ pub(crate) fn check_ledger(
     Ok(report)
 }
 
-/// Reads a file in the format of `CURRENT`, or its copy if it is damaged or missing. `None` if neither is
-/// valid.
+/// Reads a file in the format of `CURRENT`, or its copy if it is damaged or missing. `None` if both are.
 fn load_point(
     disk: &dyn Disk,
     dir: &Path,
@@ -262,8 +261,7 @@ pub(crate) fn check_current(
     check_state_dump(disk, dir, identity, current, report)
 }
 
-/// Calls `each` for every flushed checkpoint note, skipping damaged ones. Of notes of one size, the newest is
-/// last.
+/// Calls `each` for every flushed, undamaged checkpoint note. Of notes of one size, the newest is last.
 pub(crate) fn for_each_note(
     disk: &dyn Disk,
     dir: &Path,

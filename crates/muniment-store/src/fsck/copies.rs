@@ -191,8 +191,7 @@ impl CopyCheck<'_> {
         Ok(changed)
     }
 
-    /// The range from the first leaf of frame `first` to the last leaf of frame `last`; `None` if either has
-    /// no leaf.
+    /// The leaves from frame `first` through frame `last`; `None` if either has no leaf.
     fn leaves_of(
         &self,
         sequence: Sequence,
@@ -293,8 +292,7 @@ impl CopyCheck<'_> {
         Ok(count)
     }
 
-    /// For each segment sequence, the cursor at the first frame of these leaves, or at its end if they have
-    /// none.
+    /// For each segment sequence, the cursor at these leaves' first frame, or at its end if they have none.
     fn cursors(&self, leaves: Range<u64>, report: &mut Report) -> Result<Cursors, StorageError> {
         if leaves.start == 0 {
             return Ok(Cursors::default());

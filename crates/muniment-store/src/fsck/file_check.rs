@@ -1,5 +1,4 @@
-//! Checks one file against its related files. The cost is bounded, so this can run at every start and
-//! continuously in the scrub.
+//! Checks one file against related files. Its bounded cost suits every start and the continuous scrub.
 //!
 //! Tree rows are checked against their children, leaf hashes against their stubs, and frames and address rows
 //! against their checksums. Only a full check can tell which of two disagreeing files is damaged.

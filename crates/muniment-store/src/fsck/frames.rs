@@ -11,7 +11,6 @@ use crate::ledger::cursor::{Cursor, FrameLocation, Sequence};
 use crate::replace::{exists, read_up_to};
 use crate::segment::{SEGMENT_BYTES, SEGMENT_HEADER};
 
-/// A frame, or where one should be.
 #[derive(Debug)]
 pub(super) struct Item {
     pub(super) sequence: u64,
@@ -139,8 +138,7 @@ impl<'a> Frames<'a> {
             return Ok(false);
         };
         let length = *length;
-        // Checkpoint frames and segments may have been dropped, so take the first frame's number from the
-        // header.
+        // Checkpoint frames and segments may have been dropped, so the header gives the first frame number.
         self.lost |= matches!(self.sequence, Sequence::Checkpoints(_));
         self.segment = *segment;
         let file = self.sequence.file(self.segment);

@@ -13,9 +13,8 @@ pub trait CheckLeaf: Sync {
     fn records(&self, identity: &Identity, leaves: &[OpenLeaf<'_>]) -> Vec<Result<Hash, String>>;
 
     /// Checks that a key may sign the admission of a bureau's leaf. The tree proves the records but not their
-    /// signer, so a member that serves files could substitute another signature. An implementation without
-    /// the state cannot check this. Of consecutive leaves with the same admission and submitter, only the
-    /// first is checked.
+    /// signer, so a member that serves files could substitute another signature. This check needs the state.
+    /// Of consecutive leaves with the same admission and submitter, only the first is checked.
     ///
     /// # Errors
     /// A message that says whose key it is.

@@ -24,15 +24,13 @@ use crate::ledger::address::{ADDRESS_LENGTH, Address};
 use crate::ledger::current::{CURRENT_FILE, Current};
 use crate::ledger::cursor::{Cursor, Cursors, Sequence};
 
-/// The memory for leaves that are read ahead, small enough that they are still in the CPU cache when their
-/// records are checked.
+/// The memory for leaves read ahead, small enough that they stay in the CPU cache until they are checked.
 const AHEAD_BYTES: usize = 2 << 20;
 
 /// Checks the leaves of a ledger directory: all of them, or those after a recovery point.
 pub(super) struct Leaves<'a> {
     identity: &'a Identity,
     leaf_check: LeafCheck<'a>,
-    /// The next leaf that is read.
     next: u64,
     size: u64,
     stubs: Rows<'a, { Stub::LENGTH }>,
@@ -56,7 +54,6 @@ struct StoredLeaf {
     item: Option<Item>,
 }
 
-/// The result of checking a record against its stub.
 #[derive(Default)]
 struct RecordResult {
     digest: Option<Hash>,
@@ -127,8 +124,7 @@ impl<'a> Leaves<'a> {
         Ok(())
     }
 
-    /// Reads the files in order and cross-checks them. Meanwhile all CPUs check records against their stubs,
-    /// which takes most of the time.
+    /// Cross-checks the files in order, while all CPUs do the slowest part: checking records against stubs.
     fn check_each(&mut self, report: &mut Report) -> Result<(), StorageError> {
         let (identity, leaf_check) = (self.identity, self.leaf_check);
         let (mut before, mut leaves) = ((Vec::new(), Vec::new()), self.read_chunk(report)?);
@@ -178,8 +174,7 @@ impl<'a> Leaves<'a> {
         Ok(leaves)
     }
 
-    /// Checks that each sequence's frames end where the recovery point says, because a writer continues
-    /// there.
+    /// Checks that each sequence's frames end where the recovery point says, since a writer continues there.
     fn check_ends(&self, report: &mut Report) {
         if !report.findings.is_empty() {
             // After damage the end is uncertain.
@@ -298,7 +293,6 @@ impl StoredLeaf {
     }
 }
 
-/// Checks records against their stubs.
 fn check_records(leaves: &[StoredLeaf], identity: &Identity, leaf_check: LeafCheck<'_>) -> Vec<RecordResult> {
     let records: Vec<_> = leaves.iter().map(StoredLeaf::record).collect();
     let whole = leaves.iter().zip(&records).filter_map(|(found, record)| {

@@ -26,14 +26,11 @@ pub(super) struct TreeCheck<'a> {
 pub(super) enum StubState {
     /// Stub and leaf hash agree, or the leaf hash alone is damaged.
     Sound,
-    /// The stub is damaged.
     Damaged,
 }
 
 impl<'a> TreeCheck<'a> {
-    /// Prepares to check the leaves from the trusted `base` up to `point`.
-    ///
-    /// # Errors
+    /// Prepares to check the leaves from the trusted `base` up to `point`. Fails with
     /// [`StorageError::Corrupt`] if the stored hashes do not lead to the root of `base`.
     pub(super) fn new(
         disk: &'a dyn Disk,

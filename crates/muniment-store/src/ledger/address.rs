@@ -28,12 +28,10 @@ pub(crate) struct Address {
 }
 
 impl Address {
-    /// The file that holds the record's frame.
     pub(super) const fn records_file(&self) -> LedgerFile {
         LedgerFile::Records(self.class, self.record.segment)
     }
 
-    /// Bytes of the record's frame.
     pub(super) const fn frame_length(&self) -> usize {
         FRAME_HEADER + self.record.length as usize
     }

@@ -37,7 +37,6 @@ pub(super) struct Note {
     signed_at: Option<SignedAt>,
 }
 
-/// The result of thinning.
 #[derive(Debug)]
 pub(super) struct Thinned {
     /// The length of every remaining checkpoint segment.
@@ -100,8 +99,7 @@ impl CheckpointNotes {
             }
             state.notes.extend(notes);
         }
-        // A directory that was never thinned has no record of which notes belong to snapshots, so pin them
-        // all.
+        // A directory that was never thinned does not record which notes belong to snapshots, so pin all.
         let newest = state.notes.last_key_value().map_or(TreeSize(0), |(size, _)| *size);
         if state.pins.is_empty() {
             state.pin(TreeSize(0), newest);
@@ -111,8 +109,7 @@ impl CheckpointNotes {
         Ok(state)
     }
 
-    /// Keeps forever the covering note of each size from `first` to `last`: the smallest note of at least
-    /// that size.
+    /// Keeps forever, for each size from `first` to `last`, the smallest note of at least that size.
     fn pin(&mut self, first: TreeSize, last: TreeSize) {
         let before = self.pins.range(..=first).next_back();
         if before.is_none_or(|(_, covered)| *covered < first) {

@@ -13,7 +13,6 @@ use crate::error::{At, StorageError};
 use crate::frame::{FRAME_HEADER, FrameKind};
 use crate::segment::{FrameScanner, SEGMENT_BYTES, SEGMENT_HEADER, SegmentHeader};
 
-/// The content of a frame in a checkpoint segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CheckpointFrame<'a> {
     /// A checkpoint note, with its tree size and when it was signed.
@@ -132,8 +131,7 @@ impl Segments {
         let (handle, path) = (files.open(self.file(number))?, files.path(self.file(number)));
         let file_length = handle.len().at("measure", &path)?;
         let end = if self.tier == Tier::Recent { file_length } else { synced.unwrap_or(0) };
-        // Earlier frames may have been dropped, so a flushed segment's header supplies its first frame
-        // number.
+        // Earlier frames may have been dropped, so a flushed segment's header gives its first frame number.
         let known = synced.is_none().then_some(self.cursor.sequence);
         let SegmentHeader { kind, class, generation, .. } = self.sequence().header(number, 0);
         let header = match SegmentHeader::check(&handle, &path, kind, class, generation, known) {
@@ -206,8 +204,7 @@ impl Segments {
         Ok(location)
     }
 
-    /// The oldest segments whose notes are all older than `age_s` at `now_s`, excluding the one being
-    /// written.
+    /// The oldest segments whose notes are all older than `age_s` at `now_s`, except the active one.
     pub(super) fn expired(&self, age_s: u64, now_s: u64) -> Vec<u32> {
         let is_expired = |number: u32, segment: &Segment| {
             let old = |(_, newest): (u64, u64)| newest.saturating_add(age_s) < now_s;

@@ -25,8 +25,7 @@ pub struct ClosedLedger {
     pub point: RecoveryPoint,
 }
 
-/// Opens only the recovery point and the checkpoints, to wait for a repair. No evidence file is read or
-/// changed.
+/// Opens only the recovery point and the checkpoints, to await a repair. No evidence file is read or changed.
 ///
 /// # Errors
 /// [`StorageError::Corrupt`] if the recovery point is damaged too. No other member has it.

@@ -18,7 +18,6 @@ pub(crate) struct Cursor {
     pub(crate) offset: u32,
     /// CRC of the last frame; 0 if the segment is not started.
     pub(crate) previous: u32,
-    /// Sequence number of the next frame.
     pub(crate) sequence: u64,
 }
 
@@ -31,10 +30,8 @@ pub(crate) struct FrameLocation {
     pub(crate) seed: u32,
 }
 
-/// Segment and offset of a frame.
 pub(crate) type FramePosition = (u32, u32);
 
-/// A segment sequence of the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sequence {
     Records(RetentionClass),

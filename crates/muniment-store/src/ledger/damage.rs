@@ -76,8 +76,7 @@ impl fmt::Display for Finding {
 }
 
 impl Finding {
-    /// Whether the finding overlaps `length` bytes at `offset` of a file. A finding of length 0 extends to
-    /// the file's end.
+    /// Whether the finding overlaps `length` bytes at `offset`. A finding of length 0 runs to the file's end.
     #[must_use]
     pub fn overlaps(&self, file: &str, offset: u64, length: u64) -> bool {
         let end = offset.saturating_add(length);

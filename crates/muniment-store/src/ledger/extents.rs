@@ -16,8 +16,7 @@ pub(crate) struct Extents {
     pub(crate) list: Vec<Extent>,
     /// The index of the extent used last, so that consecutive additions to one file need no search.
     last: usize,
-    /// The previous batch's buffers, in reverse order. Batches are similar, and allocating new buffers costs
-    /// more than filling them.
+    /// The previous batch's buffers, reversed. Batches are similar, and allocating costs more than filling.
     spare: Vec<Vec<u8>>,
 }
 

@@ -77,8 +77,7 @@ impl Files {
     pub(crate) fn append(&self, file: LedgerFile, offset: u64, bytes: &[u8]) -> Result<(), StorageError> {
         let handle = if offset == 0 { self.create(file)? } else { self.open(file)? };
         handle.write_at(bytes, offset).map_err(|error| self.io_error("write", file, error))?;
-        // Mark the file dirty only after the write. Otherwise a concurrent flush could mark it clean without
-        // these bytes.
+        // Mark it dirty after the write, or a concurrent flush could mark it clean without these bytes.
         self.dirty.lock().files.insert(file);
         Ok(())
     }

@@ -1,10 +1,9 @@
 //! The encoding of all evidence files' lengths, in `CURRENT` and in a snapshot's manifest.
 //!
-//! A name and a length per file would take megabytes at 10^9 leaves. They would be written at each recovery
-//! point, and would eventually exceed the size limit of peer messages. So only the last file of each sequence
-//! is listed, with the count of the closed files before it. A closed file of rows has a fixed length. A
-//! closed segment ends with the frame that passed 64 MiB, so its length is stored, in four bytes. A start
-//! uses it to detect truncation.
+//! A name and a length per file would take megabytes at 10^9 leaves, be written at each recovery point, and
+//! eventually exceed the size limit of peer messages. So only the last file of each sequence is listed, with
+//! the count of closed files before it. A closed file of rows has a fixed length. A closed segment ends with
+//! the frame that passed 64 MiB, so its length is stored, in four bytes, for a start to detect truncation.
 
 use std::collections::BTreeMap;
 
@@ -26,8 +25,7 @@ struct Run {
 }
 
 impl Run {
-    /// Adds a file if it is the next in the sequence and the current last file has a valid length for a
-    /// closed file.
+    /// Adds a file if it is next in the sequence and the last one has a valid length for a closed file.
     fn try_extend(&mut self, file: LedgerFile, length: u64) -> bool {
         let follows =
             file.before(1) == Some(self.last) && full_bytes(file).is_none_or(|full| full == self.length);

@@ -158,9 +158,8 @@ fn load_valid_dump(
     Ok(older)
 }
 
-/// Truncates every file to its length in the recovery point. The most recent checkpoint segments are
-/// excepted: they are cut after their last valid frame when read. After a crash in here, the next open
-/// truncates again.
+/// Truncates every file to its length in the recovery point, except the newest checkpoint segments, which are
+/// cut after their last valid frame when read. After a crash in here, the next open truncates again.
 fn truncate_files(disk: &dyn Disk, dir: &Path, current: &Current) -> Result<(), StorageError> {
     let found = list(disk, dir)?;
     for (file, synced) in current.lengths.iter().filter(|(file, _)| file.is_common()) {

@@ -1,5 +1,4 @@
-//! Opens the checkpoint notes. No other member has these files, so a damaged segment is dropped from the
-//! damage on.
+//! Opens the checkpoint notes. No peer has these files, so a segment is dropped from any damage onwards.
 //!
 //! That loses no evidence. The other signers keep their own notes, a larger tree's note covers everything
 //! that a lost one did, and the next record leads to a new note.

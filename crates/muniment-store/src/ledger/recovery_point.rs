@@ -1,5 +1,4 @@
-//! Writes recovery points, to which the evidence files are truncated after a crash. This runs off the apply
-//! thread.
+//! Writes recovery points, off the apply thread. After a crash the evidence files are truncated to one.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -114,8 +113,7 @@ impl std::fmt::Debug for RecoveryPointJob {
     }
 }
 
-/// Stores a recovery point as the pending snapshot. Durable on return; an earlier crash leaves the previous
-/// one.
+/// Stores a recovery point as the pending snapshot. Durable on return; an earlier crash leaves the old one.
 fn store_pending(shared: &Shared, current: &Current) -> Result<(), StorageError> {
     let files = &shared.files;
     current.store_as(&*files.disk, &files.dir.join(DERIVING_FILE))?;
@@ -167,8 +165,7 @@ impl View {
     }
 }
 
-/// Flushes what the writer has written so far, so that dirty pages do not pile up until the next recovery
-/// point.
+/// Flushes the writer's output so far, so that dirty pages do not pile up until the next recovery point.
 #[derive(Debug)]
 #[must_use = "files are synced by running the job"]
 pub struct BackgroundSync {

@@ -31,8 +31,7 @@ pub struct SalvagedLeaf {
 }
 
 impl Writer {
-    /// Appends the leaves of one admission. `admission` is empty if it is lost, and `None` if the leaves need
-    /// none.
+    /// Appends one admission's leaves. `admission` is empty if it is lost, and `None` if they need none.
     ///
     /// # Errors
     /// If disk I/O fails. The failure is permanent.

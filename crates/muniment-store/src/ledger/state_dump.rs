@@ -17,7 +17,6 @@ use crate::segment::FORMAT_VERSION;
 
 const MAGIC: &[u8; 8] = b"MUNIWRLD";
 
-/// The length of the header that precedes the state.
 const HEADER: usize = 8 + 2 + 32 + 8 + 16 + Cursors::LENGTH;
 
 /// Bytes gathered before each write.
@@ -64,8 +63,7 @@ fn file_name(size: TreeSize, position: EntryPosition) -> String {
     format!("{:016x}-{:016x}", size.0, position.log_index.0)
 }
 
-/// Writes and hashes bytes in order. It stores the first error, because the state's encoder cannot return
-/// one.
+/// Writes and hashes bytes in order. It stores the first error, which the state's encoder cannot return.
 struct Sink<'a> {
     file: &'a FileHandle,
     path: &'a Path,
@@ -179,7 +177,6 @@ pub(crate) fn names(disk: &dyn Disk, ledger_dir: &Path) -> Result<BTreeSet<Strin
     Ok(files.map(|entry| entry.name).collect())
 }
 
-/// The log index in a dump's file name.
 pub(crate) fn log_index_of(name: &str) -> Option<LogIndex> {
     let (_, log_index) = name.split_once('-')?;
     u64::from_str_radix(log_index, 16).ok().map(LogIndex)

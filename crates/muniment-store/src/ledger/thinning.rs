@@ -75,8 +75,7 @@ impl CheckpointAges {
     ) -> Tier {
         let (Some(before), Some(this), Some(after)) = (before, this, after) else { return Tier::Forever };
         let ends = |span_s: u64| this.time_s / span_s.max(1) != after.time_s / span_s.max(1);
-        // Keep both sides of an epoch change: the handover, and the last note that the old members signed
-        // alone.
+        // Keep both sides of an epoch change: the handover, and the last note of the old members alone.
         let changes_epoch = before.epoch != this.epoch || this.epoch != after.epoch;
         if changes_epoch || ends(self.hour_s) {
             Tier::Forever
@@ -93,7 +92,6 @@ impl CheckpointAges {
 pub(super) struct SignedAt {
     /// The median of the cosignatures' times, which a lying minority cannot move out of the honest range.
     pub(super) time_s: u64,
-    /// Epoch of the members.
     pub(super) epoch: u64,
 }
 

@@ -124,8 +124,7 @@ impl View {
         self.shared.files.track_damage(self.read_admission(segment, offset))
     }
 
-    /// A leaf's admission; `None` for a leaf that no admission covers. The caller must check the signature
-    /// and the root.
+    /// A leaf's admission, if one covers it. The caller must check the signature and the root.
     ///
     /// # Errors
     /// As [`View::leaf_address`] and [`View::kept_admission`].

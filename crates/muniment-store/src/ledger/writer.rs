@@ -70,8 +70,7 @@ pub struct Writer {
     pub(super) cursors: Cursors,
     /// Bytes of each file so far.
     pub(super) lengths: BTreeMap<LedgerFile, u64>,
-    /// Each file's length at the recovery point. Bytes below it are compared, not written. Cleared after
-    /// replay.
+    /// Each file's length at the recovery point, until replay ends. Bytes below it are compared, not written.
     pub(super) replay_lengths: HashMap<LedgerFile, u64>,
     /// The size and root of the recovery point at which the files were opened.
     pub(super) replay_size: TreeSize,
@@ -89,8 +88,7 @@ impl Writer {
     ///
     /// # Errors
     /// [`StorageError::Refused`] if the batch is inconsistent; nothing is written then.
-    /// [`StorageError::Corrupt`] if the files hold different bytes here, or a disk error; these two are
-    /// permanent.
+    /// [`StorageError::Corrupt`] if the files hold different bytes here, or a disk error; both are permanent.
     pub fn append(&mut self, batch: &AppendBatch<'_>) -> Result<Appended, StorageError> {
         self.shared.files.health.check()?;
         validate_batch(batch)?;
@@ -134,12 +132,10 @@ impl Writer {
         &self.shared.files.health
     }
 
-    /// Prepares a recovery point for the current state, to be run off the apply thread. `dump` must encode
-    /// this same state.
+    /// Prepares a recovery point to run off the apply thread. `dump` must encode the current state.
     ///
     /// # Errors
-    /// [`StorageError::Refused`] during replay, because the files' recovery point is newer. The first
-    /// failure, if there was one.
+    /// [`StorageError::Refused`] during replay, as the files' recovery point is newer, or the first failure.
     pub fn prepare_recovery_point(
         &self,
         meta: RecoveryPointMeta,

@@ -37,8 +37,7 @@ pub enum Frame<'a> {
     },
 }
 
-/// A signing intent: durable before the signature is made, so that a node never signs two bodies for one
-/// size.
+/// A signing intent: durable before signing, so that a node never signs two bodies for one size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Intent {
     /// The checkpoint's size.

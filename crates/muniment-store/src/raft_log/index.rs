@@ -1,5 +1,4 @@
-//! The index that the writer and readers share: each entry's location, and the newest vote, hint, intent and
-//! purge.
+//! The index shared by writer and readers: entry locations, and the newest vote, hint, intent and purge.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
@@ -21,7 +20,6 @@ pub(super) struct Slot {
     pub(super) seed: u32,
 }
 
-/// A segment file in use.
 #[derive(Clone, Debug)]
 pub(super) struct Segment {
     pub(super) path: PathBuf,

@@ -38,8 +38,7 @@ pub struct Recovered {
 /// frame that was only in the page cache is never reported and then lost.
 ///
 /// # Errors
-/// [`StorageError::Corrupt`] for any damage that a torn write does not explain; nothing on disk is changed
-/// then. Otherwise a disk error.
+/// A disk error, or [`StorageError::Corrupt`] for damage that no torn write explains, which changes nothing.
 pub fn open(
     disk: Arc<dyn Disk>,
     dir: &Path,
@@ -137,8 +136,7 @@ fn begin(
     Ok((writer, reader, recovered))
 }
 
-/// Reads every frame of the Raft log in `dir`, as [`open`] does, and changes nothing. A missing log counts as
-/// empty.
+/// Reads every frame of the Raft log in `dir` like [`open`], but changes nothing. A missing log is empty.
 pub(crate) fn check(disk: &Arc<dyn Disk>, dir: &Path) -> Result<Recovered, StorageError> {
     inspect(disk, dir, Replay::recovered)
 }
@@ -235,7 +233,6 @@ impl Default for Replay {
 }
 
 impl Replay {
-    /// Reads all segments.
     fn over(found: &[(Segment, SegmentHeader)]) -> Result<Self, StorageError> {
         let mut replay = Self::default();
         for (position, (segment, header)) in found.iter().enumerate() {
@@ -302,8 +299,7 @@ impl Replay {
             self.frame(segment, key, before, &frame)?;
         }
         (self.chain, self.offset) = (scanner.chain(), scanner.offset());
-        // The log's first segment starts empty. Every later one gets its name only after its first group is
-        // durable.
+        // The first segment starts empty. A later one gets its name only after its first group is durable.
         if header.first_sequence > 0 && (self.groups.is_empty() || self.offset < self.first_group_end) {
             let what = format!("frame {} fails its checksum, which was durable", self.chain.sequence);
             return Err(StorageError::corrupt(&segment.path, self.offset, what));

@@ -23,7 +23,6 @@ impl Default for Options {
     }
 }
 
-/// The directory of a Raft log.
 #[derive(Debug)]
 pub(super) struct Segments {
     pub(super) disk: Arc<dyn Disk>,
@@ -34,7 +33,6 @@ pub(super) struct Segments {
     next_spare: u64,
 }
 
-/// A parsed file name of the log's directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Name {
     /// A segment in use, by generation.
@@ -77,8 +75,7 @@ impl Segments {
         }
         let spare = self.spares.pop().expect("one was just prepared");
         let file = self.disk.open(&spare).at("open", &spare)?;
-        // The spare may be too short, if it was created with other options or a crash interrupted its
-        // creation.
+        // The spare may be too short, if other options applied or a crash interrupted its creation.
         file.allocate(self.options.segment_bytes).at("allocate", &spare)?;
         file.write_at(start, 0).at("write the start of", &spare)?;
         file.sync_data().at("flush the start of", &spare)?;

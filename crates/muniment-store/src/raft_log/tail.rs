@@ -5,7 +5,6 @@ use super::index::Segment;
 use crate::error::{At, StorageError};
 use crate::frame::{Chain, FRAME_HEADER, FrameHeader, FrameKind, frame_crc};
 
-/// Bytes of a group frame.
 const GROUP_FRAME: usize = FRAME_HEADER + GROUP_PAYLOAD;
 
 /// The bytes scanned per read.
@@ -35,8 +34,7 @@ pub(super) fn check_torn_tail(segment: &Segment, chain: Chain, offset: u64) -> R
     Ok(())
 }
 
-/// If `bytes` are a group frame of this generation that proves the chain's next frame durable, returns its
-/// `durable`.
+/// The `durable` of `bytes`, if they are a group frame of this generation that proves the next frame durable.
 fn durable_before(chain: Chain, bytes: &[u8]) -> Option<u64> {
     // Do the cheapest test first: nearly all bytes after a tail are zero or from an earlier generation.
     if bytes[3] != 16 || bytes[4] != FrameKind::Group as u8 {

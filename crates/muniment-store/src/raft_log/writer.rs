@@ -12,7 +12,6 @@ use crate::error::{At, Health, StorageError};
 use crate::frame::{Chain, FRAME_HEADER};
 use crate::segment::{SEGMENT_HEADER, SegmentHeader, SegmentKind};
 
-/// Bytes of a group's first frame.
 const GROUP_FRAME: u64 = (FRAME_HEADER + GROUP_PAYLOAD) as u64;
 
 /// The size limit of a vote, a committed hint or a log ID, which are repeated at the start of each segment.
@@ -89,8 +88,7 @@ impl LogWriter {
         if self.durable == self.chain.sequence {
             return Ok(());
         }
-        // After this call all written frames are durable. An earlier crash may keep any part of the unflushed
-        // ones.
+        // This makes all written frames durable. An earlier crash may keep any part of the unflushed ones.
         self.active.file.sync_data().at("flush", &self.active.path)?;
         self.durable = self.chain.sequence;
         self.is_unsynced = false;
@@ -177,9 +175,8 @@ impl LogWriter {
     }
 
     /// Continues in a new segment. The old one is flushed first, so that damage in it is never mistaken for a
-    /// torn tail. The new segment starts with the newest purge, vote, hint and intent, which are durable
-    /// before it gets its name. From then on the segment that first held them may be recycled at any time,
-    /// even after a crash.
+    /// torn tail. The new one starts with the newest purge, vote, hint and intent, which are durable before
+    /// it gets its name. From then on the segment that first held them may be recycled, even after a crash.
     fn roll(&mut self) -> Result<(), StorageError> {
         self.flush()?;
         let generation = self.active.generation + 1;
@@ -237,7 +234,6 @@ impl LogWriter {
     }
 }
 
-/// A frame's position in the buffer of its group.
 struct BufferedFrame {
     offset: u32,
     length: u32,

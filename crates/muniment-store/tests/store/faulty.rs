@@ -21,14 +21,12 @@ struct Switches {
     syncs: AtomicU64,
     fail_writes: AtomicU64,
     available: AtomicU64,
-    /// Files with unflushed bytes.
     unsynced: Mutex<BTreeSet<PathBuf>>,
     /// Files that had unflushed bytes when a rename committed them.
     committed_unflushed: Mutex<BTreeSet<PathBuf>>,
     interrupt: Mutex<Option<Interrupt>>,
     /// The number of changes left before the simulated crash, if one is set.
     changes_left: Mutex<Option<u64>>,
-    /// Bytes read of each file.
     read: Mutex<BTreeMap<PathBuf, u64>>,
 }
 
@@ -45,7 +43,6 @@ impl Debug for Interrupt {
 struct FaultyFile(FileHandle, PathBuf, Arc<Switches>);
 
 impl FaultyDisk {
-    /// Fails the next `count` calls of `sync_data`.
     pub(crate) fn fail_syncs(&self, count: u64) {
         self.0.fail_syncs.store(count, Ordering::SeqCst);
     }
@@ -55,7 +52,6 @@ impl FaultyDisk {
         self.0.fail_writes.store(count, Ordering::SeqCst);
     }
 
-    /// Sets the result of `available_bytes`.
     pub(crate) fn set_available(&self, bytes: u64) {
         self.0.available.store(bytes, Ordering::SeqCst);
     }

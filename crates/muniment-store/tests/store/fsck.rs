@@ -118,8 +118,7 @@ fn any_byte_changed_in_an_evidence_file_is_found_in_its_file_and_row() {
     println!("{flips} of {flips} flips found");
 }
 
-/// A row with a valid checksum can still be wrong. The secondary index and receipts' paths rely on its
-/// digest.
+/// A row with a valid checksum can be wrong. The secondary index and receipts' paths rely on its digest.
 #[test]
 fn an_address_row_with_the_digest_of_another_record_is_found() {
     let dir = tempfile::tempdir().unwrap();

@@ -12,7 +12,6 @@ use crate::support::{
 };
 
 const SUITE: Suite = Suite::Blake3;
-/// Batches applied, with a checkpoint each.
 const BATCHES: u64 = 30;
 /// The batches with a state dump: the snapshot's and the newest.
 const DUMPS: [u64; 2] = [14, 20];
@@ -81,7 +80,6 @@ fn local_files(dir: &Path) -> Vec<String> {
     names
 }
 
-/// A description and a function that damages a file.
 type Damage = (&'static str, fn(&Path));
 
 const DAMAGES: [Damage; 4] = [

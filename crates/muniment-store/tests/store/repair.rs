@@ -133,8 +133,7 @@ impl Pair {
         }
     }
 
-    /// Runs [`Pair::repair_known`] for damage at these files and offsets, without putting the copies in
-    /// place.
+    /// Runs [`Pair::repair_known`] for damage at these files and offsets, without installing the copies.
     fn check_copies(
         &self,
         known: &[(&str, u64)],
@@ -451,8 +450,7 @@ fn a_crash_at_any_point_of_a_repair_leaves_files_that_the_next_start_repairs() {
     assert!(changes > 20, "{changes} changes are fewer than a repair makes");
 }
 
-/// If a member is killed after its last copy is in place, nothing is damaged, so no later repair would remove
-/// the other copies.
+/// After a kill with the last copy in place, nothing is damaged, so no later repair would remove the others.
 #[test]
 fn a_crash_at_the_end_of_a_repair_leaves_copies_behind_only_for_the_next_one() {
     let mut kept = 0;

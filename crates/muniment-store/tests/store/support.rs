@@ -21,8 +21,7 @@ use muniment_store::manifest::Manifest;
 use muniment_store::raft_log::{self, Frame, Options};
 use muniment_store::{DataDir, FileDisk, Identity, StorageError};
 
-/// Checks a data directory. If the test made no Raft log, creates one that is purged up to the recovery
-/// point.
+/// Checks a data directory. If the test made no Raft log, creates one purged up to the recovery point.
 pub(crate) fn check_all(dir: &Path) -> Report {
     let disk: Arc<dyn Disk> = Arc::new(FileDisk);
     if !dir.join("raft").exists() {
@@ -75,8 +74,7 @@ pub(crate) struct Batch {
     pub(crate) digests: Vec<Hash>,
 }
 
-/// Batch `number` with `count` leaves; a function of its arguments alone. Every fifth batch holds a
-/// duplicate.
+/// Batch `number` with `count` leaves; a pure function. Every fifth batch holds a duplicate.
 pub(crate) fn batch(suite: Suite, number: u64, count: u64) -> Batch {
     batch_of(suite, number, count, |seed| {
         let class = RetentionClass::ALL[usize::try_from(seed % 3).unwrap() + 1];

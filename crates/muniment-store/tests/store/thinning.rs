@@ -1,5 +1,4 @@
-//! Checkpoint notes are thinned as they age. Notes that should survive are never lost, and every size stays
-//! covered.
+//! Checkpoint notes are thinned with age. None that should survive is lost, and every size stays covered.
 
 use std::fs;
 use std::path::Path;
@@ -113,8 +112,7 @@ fn check_kept(opened: &OpenLedger, last: u64) {
         let (found, bytes) = opened.checkpoints.at_or_above(TreeSize(size)).unwrap().unwrap();
         assert_eq!((found.0, bytes), (size, note_of(size)));
     }
-    // A segment spans a sixth of its tier's retention time, and thinning may wait for one more recovery
-    // point.
+    // A segment spans a sixth of its tier's retention time, and thinning may wait one more recovery point.
     let all = AGES.all_s + 2 * AGES.all_s / 6 + NOTES_PER_POINT;
     let minutes = (AGES.minutes_s + 2 * AGES.minutes_s / 6) / AGES.minute_s + 2;
     let bound = all + minutes + last / AGES.hour_s + 8;

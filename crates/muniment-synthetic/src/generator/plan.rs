@@ -9,19 +9,15 @@ use super::cities::{CITIES, DEPARTMENTS, credit_code};
 use super::{Options, violation};
 use crate::random::{Random, running_sums};
 
-/// The number of consumers of each data set.
 const GRANTS_PER_SET: usize = 3;
-/// The number of items in each data set.
 const ITEMS: usize = 4;
 /// Grants are in force from 2020-01-01.
 const VALID_FROM_MS: u64 = 1_577_836_800_000;
 /// 30 days.
 const MONTH_MS: u64 = 30 * 24 * 60 * 60 * 1000;
 
-/// A department of a city.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Department {
-    /// Index of its city.
     pub(super) city: usize,
     /// Index among the city's departments.
     pub(super) number: usize,
@@ -70,7 +66,6 @@ impl Department {
 }
 
 impl DataSet {
-    /// Its catalogue entry.
     pub(super) fn entry(&self) -> CataloguePublished {
         let (city, department) = (CITIES[self.provider.city].name, DEPARTMENTS[self.provider.number].0);
         CataloguePublished {
@@ -141,7 +136,6 @@ impl Plan {
         Self { data_sets, grants, in_force }
     }
 
-    /// The application for a grant.
     pub(super) fn application(&self, grant: &Grant) -> SharingApplied {
         SharingApplied {
             applicant: grant.consumer.identifier(),

@@ -18,7 +18,6 @@ pub(super) enum Cited {
     Grant(usize),
     /// A leaf that does not exist.
     Unknown,
-    /// Nothing.
     None,
 }
 
@@ -32,8 +31,7 @@ pub(super) struct Report {
     pub(super) side: Side,
     pub(super) exchange: String,
     pub(super) occurred_at: UnixMillis,
-    /// Whether it is marked as imported from an older system, because it occurred before its grant was
-    /// recorded.
+    /// Whether it is marked as imported from an older system, because it predates its grant's record.
     pub(super) historic: bool,
     pub(super) cited: Cited,
     pub(super) data_set: usize,
@@ -92,7 +90,6 @@ pub(super) fn exchange(
     [request, response]
 }
 
-/// Draws a 128-bit exchange ID.
 pub(super) fn exchange_id(random: &mut Random) -> String {
     format!("{:016x}{:016x}", random.next(), random.next())
 }

@@ -1,8 +1,7 @@
 //! A month of traffic between the departments of a new ledger's bureaus.
 //!
-//! The ledger accepts all of it within seconds, so earlier records are marked `historic`, as in a migration
-//! from an older system. Only the last minutes' reports and a few late ones are not, and only they have a
-//! reporting delay.
+//! The ledger accepts all of it within seconds, so earlier records are marked `historic`, as in a migration.
+//! Only the last minutes' reports and a few late ones are not, and only they have a reporting delay.
 
 mod month;
 mod names;
@@ -154,8 +153,7 @@ impl Sample {
     }
 }
 
-/// A case's record and, if it is an access, the consumer's report of it. One bureau owns all names of the
-/// cases.
+/// A case's record and, for an access, the consumer's report of it. One bureau owns all names of the cases.
 fn with_consumer_side(provided: Submission) -> Vec<Submission> {
     let mut consumed = provided.clone();
     let Some(Body::AccessExecuted(access)) = &mut consumed.record.body else { return vec![provided] };

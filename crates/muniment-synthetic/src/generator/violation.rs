@@ -9,7 +9,6 @@ use super::reports::{Cited, Report, exchange_id};
 use super::{Options, stream_name};
 use crate::random::Random;
 
-/// The maximum number of expired grants to generate.
 pub(super) const LAPSED_MAX: u32 = 10_000;
 const HOUR_MS: u64 = 60 * 60 * 1000;
 
@@ -127,8 +126,7 @@ pub(super) fn inject(
     injected
 }
 
-/// Draws as many reports for each type of violation as the options ask. None is drawn twice or is the first
-/// of its stream.
+/// Draws the requested number of reports per violation type. None is drawn twice or is first in its stream.
 fn draw_targets(options: &Options, reports: &[Report], random: &mut Random) -> BTreeMap<usize, Violation> {
     let mut opened = [false; super::CITIES.len()];
     let mut later = Vec::new();
@@ -142,7 +140,6 @@ fn draw_targets(options: &Options, reports: &[Report], random: &mut Random) -> B
     later.into_iter().zip(wanted).collect()
 }
 
-/// Makes a report cite an expired grant.
 pub(super) fn cite_lapsed(plan: &Plan, grant: usize, report: &mut Report) {
     if let Some(lapsed) = plan.grants.get(grant) {
         report.cited = Cited::Grant(grant);
@@ -151,7 +148,6 @@ pub(super) fn cite_lapsed(plan: &Plan, grant: usize, report: &mut Report) {
     }
 }
 
-/// Changes a report so that it has this violation.
 pub(super) fn apply_violation(
     violation: Violation,
     options: &Options,

@@ -77,8 +77,7 @@ pub(crate) struct CheckArguments {
 }
 
 impl CheckArguments {
-    /// Builds the access. If an argument has several possible spellings, prefers the one in the cited
-    /// authorisation.
+    /// Builds the access. Of an argument's possible spellings, prefers the one in the cited authorisation.
     async fn access(&self, client: &Client) -> anyhow::Result<AccessExecuted> {
         let typed = [&self.provider, &self.consumer];
         let (bureaus, parties) = if typed.iter().all(|name| name.contains(':')) {

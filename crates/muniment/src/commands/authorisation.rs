@@ -93,7 +93,6 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
     Ok(Exit::Ok)
 }
 
-/// An authorisation's status at the time `now`.
 fn status_at(state: &AuthorisationState, now: u64) -> &'static str {
     let within = |from: u64, to: u64| from <= now && (to == 0 || now < to);
     let is_suspended = state

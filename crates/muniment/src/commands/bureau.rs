@@ -57,10 +57,8 @@ pub(crate) struct ListArguments {
     output: RowsFormat,
 }
 
-/// The ledger's bureaus by number.
 pub(crate) struct Bureaus(BTreeMap<u32, Bureau>);
 
-/// One bureau.
 struct Bureau {
     /// The member's code, as used in its key names. Empty for a bureau that never had a member.
     member: String,
@@ -81,8 +79,7 @@ impl Bureau {
 impl Bureaus {
     /// Reads the bureaus. Members' codes come from the trust file.
     pub(super) async fn read(client: &Client) -> anyhow::Result<Self> {
-        // Fetching a checkpoint discovers members that joined after the trust file was written. If there is
-        // no checkpoint, none has joined.
+        // A checkpoint reveals members that joined after the trust file was written. Without one, none has.
         drop(Box::pin(client.checkpoint(None)).await);
         let trust = client.current_trust();
         let members = trust.epochs.iter().flat_map(|epoch| &epoch.members);
@@ -171,10 +168,7 @@ impl Bureaus {
         }
     }
 
-    /// Finds a bureau by number, code or name.
-    ///
-    /// # Errors
-    /// [`UsageError`], listing all bureaus, if none matches.
+    /// Finds a bureau by number, code or name. If none matches, the error lists all bureaus.
     pub(super) fn find(&self, text: &str) -> Result<BureauNumber, UsageError> {
         // The ledger itself has number 0.
         if text == "0" {

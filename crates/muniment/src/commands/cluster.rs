@@ -159,8 +159,7 @@ async fn drain(client: &Client, arguments: &DrainArguments) -> anyhow::Result<Ex
                 console::note(format_args!("muniment: {code} must not be stopped now: {check}"))?;
                 return Ok(Exit::Conflict);
             }
-            // Keep waiting while it is unavailable: the context's only member may be the one that is about to
-            // rejoin.
+            // Keep waiting while it is unavailable: the context's only member may be the one rejoining.
             Err(error) if timed_out || !is_unavailable(&error) => return Err(error),
             Ok(_) | Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
         }
@@ -277,8 +276,7 @@ impl DrainCheck {
         Ok(())
     }
 
-    /// Whether the others keep a quorum and the target could rejoin after a restart. A target that is already
-    /// down need not confirm that.
+    /// Whether the others keep a quorum and the target, unless already down, confirms that it could rejoin.
     fn may_be_stopped(&self) -> bool {
         let can_rejoin = self.blockers.as_ref().map_or(!self.is_up, Vec::is_empty);
         self.keeps_quorum && can_rejoin && !self.is_cut_off()

@@ -18,7 +18,6 @@ const DAY_MS: u64 = 86_400_000;
 /// How long a command about one record waits for a quorum's answer, before it lists records instead.
 const QUERY_WAIT: Duration = Duration::from_secs(2);
 
-/// One correction that applies to a record.
 #[derive(Debug, Serialize)]
 pub(super) struct Corrected {
     pub(super) leaf: u64,
@@ -75,7 +74,6 @@ impl Corrected {
         Self::all(record, &Box::pin(Corrections::read(client, day_of(record), true)).await?)
     }
 
-    /// Formats all corrections as one cell.
     pub(super) fn cell(all: &[Self]) -> String {
         all.iter().map(Self::to_string).collect::<Vec<_>>().join("; ")
     }

@@ -17,7 +17,6 @@ use super::view::kind_name;
 /// The end of the times that a record can claim.
 const YEAR_10000_MS: i64 = 253_402_300_800_000;
 
-/// One `corrected` record.
 #[derive(Clone, Debug)]
 pub(crate) struct Correction {
     pub(crate) leaf: LeafIndex,

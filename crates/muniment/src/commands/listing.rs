@@ -56,9 +56,8 @@ impl Listing {
         added.context("buffer the results in a temporary file (see TMPDIR)")
     }
 
-    /// Reads at most `limit` records, in leaf order, or in order of occurrence if the period selects by it or
-    /// there is no limit. Prints where to continue, and which records no checkpoint covers yet, since only
-    /// one member vouches for those.
+    /// Reads at most `limit` records, in leaf order, or by occurrence if the period selects by it or there is
+    /// no limit. Prints where to continue, and which records lack a checkpoint and rest on one member's word.
     pub(super) async fn read(
         client: &Client,
         options: ListOptions,

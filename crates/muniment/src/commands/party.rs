@@ -218,8 +218,7 @@ async fn inherited(
     Ok(words)
 }
 
-/// The entries for a typed name. One with a `/` has two, because a mapping's template encodes that and other
-/// sources do not.
+/// The entries for a typed name. One with a `/` has two, because only a mapping's template encodes that.
 fn entries(name: &str, title: &str) -> Result<Vec<Word>, String> {
     let first = word(name, title)?;
     let encoded = Word { code: first.code.replace('/', "%2F"), label: first.label.clone() };

@@ -43,10 +43,7 @@ impl Period {
     }
 
     /// Returns the filters with which the ledger can preselect records, to be run in turn. No record passes
-    /// more than one.
-    ///
-    /// # Errors
-    /// [`UsageError`] for a period that ends before it begins.
+    /// more than one. Fails if the period ends before it begins.
     pub(super) fn filters(
         &self,
         filter: Option<RecordFilter>,

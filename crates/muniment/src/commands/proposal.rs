@@ -92,8 +92,7 @@ pub(crate) async fn run(client: &Client, command: ProposalCommand) -> anyhow::Re
 
 /// What a proposal does, for those who are asked to approve it.
 struct Summary {
-    /// The membership change, or else the record's kind. Invitations and cancellations have no kind of their
-    /// own.
+    /// The membership change, or else the record's kind. Invitations and cancellations have no separate kind.
     action: &'static str,
     what: String,
 }

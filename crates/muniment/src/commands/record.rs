@@ -268,7 +268,6 @@ pub(crate) async fn run(
     }
 }
 
-/// Reads bytes in hexadecimal.
 pub(super) fn hex<const N: usize>(text: &str) -> Option<[u8; N]> {
     let (pairs, rest) = text.as_bytes().as_chunks::<2>();
     if pairs.len() != N || !rest.is_empty() || !text.bytes().all(|byte| byte.is_ascii_hexdigit()) {

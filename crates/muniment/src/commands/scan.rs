@@ -10,7 +10,6 @@ use serde::Serialize;
 
 use super::{query, stale};
 
-/// What a result is based on.
 #[derive(Clone, Debug, Default, Serialize)]
 pub(crate) struct Basis {
     pub(crate) records: usize,
@@ -30,12 +29,10 @@ impl std::fmt::Display for Basis {
     }
 }
 
-/// Visits the matches in the order of their leaves; those that the caller may not read are withheld. The
-/// question may have kinds and periods, and `occurred` must be whole UTC days. The counts of the result are
-/// left to the caller.
+/// Visits the matches in leaf order; those that the caller may not read are withheld. The query may have
+/// kinds and periods, and `occurred` must be whole UTC days. The result's counts are left to the caller.
 ///
-/// An unproven scan only lists records, which works with every release and without a quorum, but uses no
-/// index.
+/// An unproven scan only lists records: it works with every release and without a quorum, but uses no index.
 pub(crate) async fn scan(
     client: &Client,
     question: Question,

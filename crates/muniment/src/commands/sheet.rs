@@ -29,8 +29,7 @@ pub(super) const COLUMNS: &[&str] = &[
 ];
 /// Record fields that already have a column, or are of no interest.
 const SKIPPED_FIELDS: &[&str] = &["schema_version", "ledger_id", "submitter", "occurred_at"];
-/// The characters that start a spreadsheet formula. They are escaped, because other bureaus may have written
-/// the text.
+/// These start a spreadsheet formula. They are escaped, because other bureaus may have written the text.
 const FORMULA: [char; 5] = ['=', '+', '-', '@', '\t'];
 
 /// A record's cells under [`COLUMNS`].

@@ -34,7 +34,6 @@ pub(crate) fn completions(arguments: &CompletionsArguments) -> anyhow::Result<Ex
     Ok(Exit::Ok)
 }
 
-/// Writes man pages.
 pub(crate) fn man(arguments: &ManArguments) -> anyhow::Result<Exit> {
     let dir = &arguments.dir;
     std::fs::create_dir_all(dir).with_context(|| format!("create {}", dir.display()))?;

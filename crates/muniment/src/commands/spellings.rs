@@ -12,7 +12,6 @@ use unicode_normalization::UnicodeNormalization as _;
 use super::bureau::Bureaus;
 use super::party::Parties;
 
-/// The longest exchange ID, in bytes.
 const EXCHANGE_BYTES_MAX: usize = 128;
 
 /// The spellings that a typed value may have in records. Never empty; the first is the likeliest.
@@ -38,7 +37,6 @@ impl Spellings {
         ))
     }
 
-    /// Returns the spellings of a purpose or an item.
     pub(super) fn of_text(text: &str) -> Self {
         let mut all = vec![spelling::text(text).into_owned(), text.to_owned()];
         all.dedup();

@@ -37,10 +37,7 @@ pub(super) const fn applies_to(command: &Command) -> bool {
     )
 }
 
-/// Allows stale reads, and labels the output.
-///
-/// # Errors
-/// For a command that also writes.
+/// Allows stale reads, and labels the output. Fails for a command that also writes.
 pub(super) fn allow(command: &Command) -> anyhow::Result<()> {
     if !applies_to(command) {
         return Err(UsageError("--stale is only for commands that read records".to_owned()).into());
@@ -49,7 +46,6 @@ pub(super) fn allow(command: &Command) -> anyhow::Result<()> {
     Ok(console::note("possibly stale: this is one node's copy, and the ledger may have later records")?)
 }
 
-/// Whether `--stale` was given.
 pub(super) fn is_allowed() -> bool {
     IS_ALLOWED.load(Ordering::Relaxed)
 }

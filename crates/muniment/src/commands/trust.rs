@@ -26,7 +26,6 @@ pub(crate) enum OnlineTrustCommand {
     },
 }
 
-/// Runs `muniment trust update`.
 pub(crate) async fn run(
     connection: &Connection,
     client: &Client,

@@ -6,10 +6,7 @@ use std::path::Path;
 const ZONE_DIRS: [&str; 4] =
     ["/usr/share/zoneinfo", "/share/zoneinfo", "/etc/zoneinfo", "/usr/share/lib/zoneinfo"];
 
-/// Checks that `TZ`, if set, is a known time zone.
-///
-/// # Errors
-/// If it is not. The message has the value and a remedy.
+/// Checks that `TZ`, if set, is a known time zone. The error has the value and a remedy.
 pub(crate) fn check_known() -> Result<(), String> {
     let zone = std::env::var_os("TZ").unwrap_or_default();
     if zone.to_str().is_some_and(is_known) {
@@ -31,8 +28,7 @@ fn is_known(zone: &str) -> bool {
     matches!(name, "" | "UTC" | "Etc/UTC" | "localtime") || ZONE_DIRS.iter().any(has_file) || is_rule(zone)
 }
 
-/// Whether `zone` has the form of a rule (POSIX.1 8.3): a name and an offset, optionally followed by the two
-/// dates of summer time.
+/// Whether `zone` is a rule (POSIX.1 8.3): a name, an offset, and optionally the two dates of summer time.
 fn is_rule(zone: &str) -> bool {
     let rest = match zone.strip_prefix('<').and_then(|quoted| quoted.split_once('>')) {
         Some((_, rest)) => rest,

@@ -8,11 +8,8 @@ use serde_json::Value;
 
 use crate::time_input::exact_time;
 
-/// Returns `text` with every time in milliseconds. If no time changes, the text is returned unchanged, so
-/// that later errors have the right position.
-///
-/// # Errors
-/// If a key is duplicated, or a time is missing or in another unit.
+/// Returns `text` with every time in milliseconds, or unchanged if no time changes, so that later errors have
+/// the right position. Fails if a key is duplicated, or a time is missing or in another unit.
 pub(super) fn normalised(text: &str) -> Result<String, String> {
     serde_json::from_str::<UniqueKeys>(text).map_err(|error| error.to_string())?;
     let given: Value = serde_json::from_str(text).map_err(|error| error.to_string())?;

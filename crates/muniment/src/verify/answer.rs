@@ -83,8 +83,7 @@ struct Report<'a> {
     basis: Option<Value>,
 }
 
-/// The names of bureaus for an answer of this size. Later epochs are left out, because the answer does not
-/// rest on them.
+/// The bureaus' names for an answer of this size, without later epochs, on which the answer does not rest.
 fn bureaus_at(trust: &TrustFile, later_lists: &[MemberList], size: TreeSize) -> Bureaus {
     let lists = trust.epochs.iter().chain(later_lists).filter(|list| list.from.0 <= size.0);
     Bureaus::of_lists(&lists.cloned().collect::<Vec<_>>())

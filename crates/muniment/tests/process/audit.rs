@@ -53,8 +53,7 @@ fn every_verdict_of_the_demo_is_recomputed_from_a_directory() {
     );
 }
 
-/// Rewrites a directory's evidence with one leaf's flags cleared, and every checksum and hash updated to
-/// match.
+/// Clears one leaf's flags in a directory's evidence, and updates every checksum and hash to match.
 fn clear_flags(data: &Path, changed: u64) {
     let identity = Identity::load(&FileDisk, data).unwrap().unwrap();
     let (suite, dir, honest) = (identity.suite, data.join("ledger"), data.join("honest"));

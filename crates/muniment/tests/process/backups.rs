@@ -83,8 +83,7 @@ fn an_unreadable_backup_is_reported_as_permission_denied() {
     let (backup, mode) = (dir.path().join("backup"), fs::Permissions::from_mode);
     fs::create_dir_all(backup.join("evidence")).unwrap();
     fs::set_permissions(&backup, mode(0o000)).unwrap();
-    // Root can read anything, so run as another user. That user may be unable to reach the program at its
-    // original path.
+    // Root can read anything, so run as another user, who may be unable to reach the program where it is.
     let program = munimentd();
     let mut verify = Command::new(&program);
     if rustix::process::geteuid().is_root() {
@@ -104,8 +103,7 @@ fn a_backup_is_incremental_and_an_interrupted_one_never_looks_complete() {
     let bureaus = Bureaus::bootstrap(&["hefei"], "");
     let create = "munimentd backup create backup --config hefei/munimentd.toml";
     let stubs = || fs::metadata(bureaus.at("backup/evidence/stubs/0000")).map_or(0, |file| file.len());
-    // A directory blocks the write of `BACKUP.tmp`, so the backup stops after copying and checking, as if
-    // killed.
+    // A directory blocks `BACKUP.tmp`, so the backup stops after copying and checking, as if killed.
     let interrupt = || {
         let before = stubs();
         fs::create_dir_all(bureaus.at("backup/evidence")).unwrap();

@@ -1,5 +1,4 @@
-//! Bureaus created by `munimentd setup`, their member processes, and a writer that records its
-//! acknowledgements.
+//! Bureaus created by `munimentd setup`, their members, and a writer that records its acknowledgements.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -159,8 +158,7 @@ impl Bureaus {
         self.run(code, &format!("{}\n{script}", block(MEMBERS, "context")))
     }
 
-    /// Like `admin`, but retries: a change is refused while a member that has just started counts as
-    /// unhealthy.
+    /// Like `admin`, but retries: a change is refused while a newly started member counts as unhealthy.
     pub(crate) fn decide(&self, code: &str, script: &str) -> Ended {
         let mut last = None;
         wait_until(script, || !last.insert(self.admin(code, script)).stderr.contains("are healthy"));
@@ -252,7 +250,6 @@ impl Bureaus {
         page.lines().find_map(|line| line.strip_prefix(metric)?.strip_prefix(' ')?.parse().ok())
     }
 
-    /// Stops a process by SIGTERM.
     pub(crate) fn stop(&mut self, name: &str) {
         let mut process = self.members.remove(name).unwrap();
         kill_process(Pid::from_child(&process), Signal::TERM).unwrap();
@@ -307,7 +304,6 @@ impl Bureaus {
         });
     }
 
-    /// The bureau whose member leads.
     pub(crate) fn leader(&self, caller: &str) -> String {
         let mut leader = None;
         wait_until("a leader", || {

@@ -1,5 +1,4 @@
-//! Callers whose time is not the ledger's. A wrong clock comes from libfaketime, which `cargo xtask test`
-//! installs.
+//! Callers whose time is not the ledger's. Wrong clocks use libfaketime, which `cargo xtask test` installs.
 
 use std::process::Command;
 

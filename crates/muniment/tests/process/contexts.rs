@@ -30,8 +30,7 @@ fn a_context_is_set_listed_used_shown_and_selected_by_the_environment() {
     assert_eq!(listed[0]["name"], "mine");
     assert_eq!((listed[0]["current"].clone(), listed[1]["current"].clone()), (true.into(), false.into()));
 
-    // A ledger has no checkpoint before it has a record. The bureau's own CA is enough to reach its own
-    // member.
+    // A ledger has no checkpoint before it has a record. A bureau's CA is enough to reach its own member.
     ledger.submit("hefei", &access("before-any-checkpoint"));
     muniment(["--config", config, "checkpoint", "show"]).expect_code(0);
     assert!(state.read_dir().unwrap().count() > 0, "what was verified is kept");

@@ -101,7 +101,6 @@ fn synthetic_traffic_is_in_the_ledger_and_every_violation_flagged() {
     }
 }
 
-/// All files below `folder`, sorted.
 fn files_below(folder: &Path) -> Vec<PathBuf> {
     let mut files = Vec::new();
     for entry in fs::read_dir(folder).unwrap() {

@@ -1,5 +1,4 @@
-//! `muniment record import`: another system's rows go through a mapping into a real ledger, all of them and
-//! each once.
+//! `muniment record import`: each row of another system goes through a mapping into a real ledger, once.
 
 use std::fs;
 use std::io::Write as _;
@@ -56,7 +55,6 @@ impl Logs {
         Self { dir, mapping, state, contexts }
     }
 
-    /// Removes the importer's cache of the ledger.
     pub(crate) fn remove_cache(&self) {
         fs::remove_file(self.state.join("import.cache")).unwrap();
     }
@@ -83,8 +81,7 @@ impl Logs {
         command
     }
 
-    /// Imports files that have no bad rows. Returns how many rows were appended and how many were already
-    /// present.
+    /// Imports files without bad rows. Returns how many rows were appended and how many were already there.
     pub(crate) fn import(&self, files: &[&Path]) -> (u64, u64) {
         let counts = json(&self.run(files, &[]).expect_code(0));
         assert_eq!(counts["flagged"], flags_of_missing_authorisation(&counts), "{counts}");
@@ -223,8 +220,7 @@ fn equal_rows_are_one_event_only_where_the_log_gives_it_an_id() {
     let named = Logs::new(MAPPING);
     assert_eq!(named.import(&[&named.write("log", row("twice", 0).repeat(2))]), (1, 1));
 
-    // The ledger refuses telephone numbers, and these IDs look like them. Their replacements differ whenever
-    // the IDs do.
+    // These IDs are refused as telephone numbers. Their replacements differ whenever the IDs do.
     let refusing = MAPPING.replace("historic = true", "historic = true\nrefused = \"text:withheld\"").leak();
     let refused = Logs::new(refusing);
     let first = row("13800138011", 0) + &row("13800138012", 0) + &row("13800138011", 0);

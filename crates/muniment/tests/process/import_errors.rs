@@ -1,5 +1,4 @@
-//! Bad input to `muniment demo --input`: each bad row is reported, no other row is lost, and the exit code
-//! shows the failure.
+//! Bad input to `muniment demo --input`: each bad row is reported, no other is lost, and the command fails.
 
 use std::ffi::OsStr;
 use std::fs;

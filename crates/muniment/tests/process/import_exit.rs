@@ -20,8 +20,7 @@ fn writer(pipe: &Path) -> File {
     file.recv_timeout(Duration::from_secs(120)).expect("the import opens it")
 }
 
-/// `muniment record import LOG 2>&1 | head` stops at the first message that is not read, and must not exit
-/// with code 0.
+/// `muniment record import LOG 2>&1 | head` stops at the first unread message, and must not exit with code 0.
 #[test]
 fn an_import_whose_stderr_is_closed_exits_with_141() {
     let logs = Logs::new(MAPPING);
@@ -116,8 +115,7 @@ fn a_log_that_is_rotated_before_its_turn_is_reported_and_one_that_grows_is_not()
     assert!(counts["bad_files"] == 2 && counts["appended"] == 14, "{counts}");
 }
 
-/// `zcat -f access.log*` puts the newest log first. Equal rows on both sides of the rotation must give two
-/// records, not three.
+/// `zcat -f access.log*` puts the newest log first. Equal rows across a rotation give two records, not three.
 #[test]
 fn logs_that_are_joined_newest_first_and_piped_are_imported_once() {
     let logs = Logs::new(MAPPING.replace("exchange = { field = \"id\" }", "").leak());
@@ -146,8 +144,7 @@ fn while_running(dir: &Path, work: impl FnOnce()) {
     ledger.wait().unwrap();
 }
 
-/// A ledger is restored from a backup, and may grow past what the importer has read. The rows that it lost
-/// must not count as present.
+/// A restored ledger may grow past what the importer has read. Rows that it lost must not count as present.
 #[test]
 fn rows_that_a_ledger_lost_in_a_restore_are_not_treated_as_present() {
     let logs = Logs::new(MAPPING);

@@ -1,5 +1,4 @@
-//! An import takes 64 MiB at most, however many rows a file has, however long they are, and however many are
-//! rejected.
+//! An import takes at most 64 MiB, however many or long a file's rows are, and however many are rejected.
 
 use std::fs;
 use std::path::Path;

@@ -112,8 +112,7 @@ fn equal_rows_other_for_a_new_log_does_not_import_a_compressed_one_again() {
     }
 }
 
-/// With a precision of one day, a new log's rows can equal the previous log's wherever it is rotated within
-/// that day.
+/// With a precision of one day, a new log's rows can equal the previous log's after any rotation that day.
 #[test]
 fn logs_of_one_day_that_begin_alike_are_ambiguous() {
     let logs = Logs::new(WITHOUT_IDS.replace("\"second\"", "\"day\"").leak());

@@ -34,8 +34,7 @@ consumer = { field = "consumer" }
 data_set = { constant = "dataset:archive" }
 "#;
 
-/// A writer's buffer can end anywhere. Half a consumer's name must not become a record about someone who is
-/// not in the log.
+/// A writer's buffer can end anywhere. Half a consumer's name must not become a record about someone else.
 #[test]
 fn a_row_that_is_still_being_written_waits() {
     let logs = Logs::new(CSV);
@@ -45,8 +44,7 @@ fn a_row_that_is_still_being_written_waits() {
     let begun = logs.run(&[&logs.write("log.csv", &whole[..whole.len() - 4])], &keep).expect_code(2);
     assert!(begun.stderr.contains("log.csv: line 3: the last row has no line ending"), "{}", begun.stderr);
     assert_eq!(json(&begun)["appended"], 1);
-    // The row is not saved as a reject: it will be imported whole from the log, and would then be written
-    // twice.
+    // The row is not saved as a reject: it will be imported whole from the log, and so be written twice.
     assert_eq!(rejected_rows(&rejects), "");
     assert_eq!(logs.import(&[&logs.write("log.csv", format!("{whole}\n"))]), (1, 1));
 
@@ -189,8 +187,7 @@ fn an_import_that_stops_early_leaves_the_rejects_unchanged() {
     assert_eq!(fs::read_to_string(&rejects).unwrap(), kept);
 }
 
-/// The rows that the other import wrote must be read in bulk. Fetching 10,000 of them one by one takes
-/// minutes.
+/// The other import's rows must be read in bulk. Fetching 10,000 of them one by one takes minutes.
 #[test]
 fn an_import_that_races_another_reads_back_the_outcome_of_its_rows() {
     let (logs, own) = (Logs::new(MAPPING), Ledger::start());
@@ -256,7 +253,6 @@ fn an_import_that_races_another_reads_back_the_outcome_of_its_rows() {
     assert_eq!((&again["appended"], &again["rows"]), (&lost, &600.into()), "{again}");
 }
 
-/// Reads a member's metrics.
 fn metrics(config: &Path) -> String {
     let config = fs::read_to_string(config).unwrap();
     let (_, internal) = config.split_once("[internal]\nlisten = \"").unwrap();
@@ -311,8 +307,7 @@ fn rows_that_a_container_wrote_to_stderr_are_written() {
     }
 }
 
-/// No correction can turn a program's remark into a record, so unless it is skipped every import would report
-/// it.
+/// No correction can turn a program's remark into a record, so every import would report it unless skipped.
 #[test]
 fn lines_that_the_mapping_calls_remarks_are_skipped() {
     let logs = Logs::new(format!("remark = 'gate: .*'\n{MAPPING}").leak());

@@ -1,5 +1,4 @@
-//! Seeded traffic under real catalogue entries and grants, in every format and with every spelling of its
-//! names.
+//! Seeded traffic under real catalogue entries and grants, in every format and every spelling of its names.
 //!
 //! `MUNIMENT_SEEDS` sets the number of seeds, and `MUNIMENT_SEED` selects one.
 

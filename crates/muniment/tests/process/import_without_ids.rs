@@ -1,5 +1,4 @@
-//! `muniment record import` of logs without exchange IDs: when equal rows are one access, and when they are
-//! two.
+//! `muniment record import` of logs without exchange IDs: whether equal rows are one access or two.
 
 use std::fs;
 use std::path::Path;
@@ -121,8 +120,7 @@ fn rows_that_look_like_a_copy_are_another_server_s_if_the_user_says_so() {
     );
 }
 
-/// Two servers' logs can have equal rows, and so can two exports of one log. Only the user can tell which it
-/// is.
+/// Two servers' logs can have equal rows, and so can two exports of one log. Only the user can tell which.
 #[test]
 fn a_row_that_may_or_may_not_be_known_is_ambiguous_until_the_user_decides() {
     for (choice, expected) in [("same", (0, 1)), ("other", (1, 0))] {
@@ -145,8 +143,7 @@ fn a_row_that_may_or_may_not_be_known_is_ambiguous_until_the_user_decides() {
     }
 }
 
-/// An ambiguous row must be saved as well as reported, because its log may be gone by the time the user
-/// decides.
+/// An ambiguous row must be saved as well as reported, because its log may be gone when the user decides.
 #[test]
 fn an_ambiguous_row_is_saved_and_known_when_its_log_comes_again() {
     for (choice, appended) in [("same", 0), ("other", 1)] {
@@ -310,8 +307,7 @@ fn a_row_that_equals_one_where_another_log_ends_is_written_and_counted() {
     assert_eq!(counts(&same), (2, 1, 0));
 }
 
-/// No log is rotated between two equal rows of one millisecond, so this may be the row in which two exports
-/// overlap.
+/// No log is rotated between two equal rows of one millisecond, so two exports may overlap in this row.
 #[test]
 fn a_row_of_the_same_millisecond_as_one_of_another_log_is_ambiguous() {
     let logs = Logs::new(WITHOUT_IDS.replace(", precision = \"second\"", "").leak());
@@ -323,8 +319,7 @@ fn a_row_of_the_same_millisecond_as_one_of_another_log_is_ambiguous() {
     assert_eq!(counts(&json(&ambiguous)), (0, 0, 1));
 }
 
-/// In a log without times of day, all rows have the same time. Its second export must not be mistaken for a
-/// rotated log.
+/// Without times of day, all rows have the same time. A second export must not be taken for a rotated log.
 #[test]
 fn a_day_that_was_exported_again_is_ambiguous() {
     let days: &'static str = WITHOUT_IDS.replace("precision = \"second\"", "precision = \"day\"").leak();
@@ -364,8 +359,7 @@ fn a_row_that_was_corrected_and_imported_is_known_when_its_log_comes_again() {
     }
 }
 
-/// Correcting one log's row must not count for the other log's, which would then silently be missing from the
-/// ledger.
+/// Correcting one log's row must not count for the other log's, which would then silently be lost.
 #[test]
 fn equal_bad_rows_at_the_start_of_two_logs_are_two_events() {
     let logs = Logs::new(WITHOUT_IDS);
@@ -389,8 +383,7 @@ fn equal_bad_rows_at_the_start_of_two_logs_are_two_events() {
     assert_eq!(logs.import(&[&files[0], &files[1]]), (0, 8));
 }
 
-/// The row is corrected once for each file. It must not be written twice, nor be reported by every later
-/// import of the export.
+/// The row is corrected once per file. It must not be written twice, nor be reported by every later import.
 #[test]
 fn a_bad_row_of_a_log_and_of_its_export_is_written_once() {
     let logs = Logs::new(WITHOUT_IDS);
@@ -409,8 +402,7 @@ fn a_bad_row_of_a_log_and_of_its_export_is_written_once() {
     assert_eq!(counts(&json(&import(&[]).expect_code(0))), (0, 9, 0));
 }
 
-/// The second copy must not be recorded as written while the first is ambiguous, or the row would never be
-/// reported again.
+/// If the second copy counted as written while the first is ambiguous, the row would never be reported again.
 #[test]
 fn a_corrected_row_that_is_twice_in_the_rejects_is_reported_until_the_user_decides() {
     let logs = Logs::new(WITHOUT_IDS);
@@ -471,8 +463,7 @@ fn a_corrected_row_of_a_log_that_had_no_other_is_known_when_it_has_grown() {
     assert_eq!(logs.import(&[&log]), (2, 1));
 }
 
-/// Nightly exports cover the last few days. The ledger has the corrected row by its ID, so later exports must
-/// not keep reporting it.
+/// Nightly exports overlap. The ledger has the corrected row by its ID, so later ones must not report it.
 #[test]
 fn a_corrected_row_that_a_later_export_has_elsewhere_is_known() {
     let logs = Logs::new(MAPPING);

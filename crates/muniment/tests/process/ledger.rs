@@ -9,8 +9,7 @@ use serde_json::Value;
 
 use crate::muniment::{Ended, ended};
 
-/// Runs the ledger until its stdin closes, then stops it and removes its files. That happens however this
-/// process exits.
+/// Runs the ledger until its stdin closes, then stops it and removes its files, however this process exits.
 const LEDGER_SCRIPT: &str = r#""$0" dev --data "$1" --nodes $2 & read -r gone; kill $!; wait; rm -rf "$1""#;
 
 /// A running `munimentd dev` ledger.
@@ -20,8 +19,7 @@ pub(crate) struct Ledger {
     process: Child,
 }
 
-/// The path of `munimentd`. Cargo builds it beside this binary when the whole workspace is tested; otherwise
-/// this builds it.
+/// The path of `munimentd`. Builds it, unless Cargo put it beside this binary to test the whole workspace.
 pub(crate) fn munimentd() -> PathBuf {
     static BUILT: OnceLock<PathBuf> = OnceLock::new();
     let built = BUILT.get_or_init(|| {
@@ -38,7 +36,6 @@ pub(crate) fn munimentd() -> PathBuf {
     built.clone()
 }
 
-/// The shared ledger.
 pub(crate) fn ledger() -> &'static Ledger {
     static LEDGER: OnceLock<Ledger> = OnceLock::new();
     LEDGER.get_or_init(Ledger::start)
@@ -76,12 +73,10 @@ impl Ledger {
         self.dir.join("contexts.toml")
     }
 
-    /// Runs `muniment` in a context.
     pub(crate) fn run(&self, context: &str, arguments: &[&str]) -> Ended {
         ended(self.command(context).args(arguments))
     }
 
-    /// Runs `muniment` in a context with an input.
     pub(crate) fn run_with(&self, context: &str, arguments: &[&str], input: &str) -> Ended {
         let mut file = tempfile::NamedTempFile::new().expect("a file");
         file.write_all(input.as_bytes()).expect("written");
@@ -107,12 +102,10 @@ impl Ledger {
     }
 }
 
-/// Parses stdout as JSON.
 pub(crate) fn json(ended: &Ended) -> Value {
     serde_json::from_str(&ended.stdout).unwrap_or_else(|error| panic!("{error}: {}", ended.stdout))
 }
 
-/// Milliseconds since 1970.
 pub(crate) fn now_ms() -> u64 {
     muniment_console::now().0
 }

@@ -24,7 +24,6 @@ fn has(signers: &[String], code: &str) -> bool {
     signers.iter().any(|signer| signer == code)
 }
 
-/// A context in a bureau's contexts file.
 fn context(bureaus: &Bureaus, code: &str, name: &str) -> Value {
     let shown = bureaus.admin(code, &format!("muniment context show {name} -o json")).expect_code(0);
     json(&shown)["context"].clone()
@@ -34,8 +33,7 @@ fn client_addresses(bureaus: &Bureaus, codes: &[&str]) -> Value {
     codes.iter().map(|code| format!("127.0.0.1:{}", bureaus.ports(code)[1])).collect()
 }
 
-/// Runs the manual's command, and checks that both of the bureau's contexts then have these members, in
-/// order.
+/// Runs the manual's command, and checks that both of the bureau's contexts have these members, in order.
 fn sync(bureaus: &Bureaus, codes: &[&str]) -> String {
     let output = bureaus.admin(codes[0], block(MEMBERS, "sync")).expect_code(0);
     for name in [codes[0].to_owned(), format!("{}-admin", codes[0])] {
@@ -96,8 +94,7 @@ fn one_command_updates_the_bureau(bureaus: &Bureaus) {
     }
 }
 
-/// Asserts that `proposal list` has a row with this action and text, and that its JSON has this action and
-/// kind.
+/// Asserts that `proposal list` has a row with this action and text, and its JSON this action and kind.
 fn assert_proposed(bureaus: &Bureaus, action: &str, kind: &str, what: &str) {
     let table = bureaus.admin("hefei", "muniment proposal list").expect_code(0).stdout;
     let row = table.lines().find(|row| row.contains(what)).unwrap_or_else(|| panic!("{what}: {table}"));
@@ -378,8 +375,7 @@ fn contexts_follow_moved_members(bureaus: &mut Bureaus) {
         sync(bureaus, &order);
     }
 
-    // Fuyang lists a replica first. Bozhou advertises that address and then moves again, in an attempt to
-    // take first position.
+    // Fuyang lists a replica first. Bozhou advertises that address and moves again, trying to come first.
     let (replica, honest) = (bureaus.replica_address(), client_addresses(bureaus, &orders[0]));
     let addresses = honest.as_array().unwrap().iter().map(|address| address.as_str().unwrap());
     let endpoints: Vec<&str> = [replica.as_str()].into_iter().chain(addresses).collect();
@@ -395,8 +391,7 @@ fn contexts_follow_moved_members(bureaus: &mut Bureaus) {
     bureaus.wait_healthy("hefei", &FOUR);
 }
 
-/// Lets a bureau join for each step, kills a node as soon as the leader has logged that step, and starts it
-/// again.
+/// For each step, lets a bureau join, kills a node as soon as the leader logs that step, and restarts it.
 fn kill_at_each_step(kills_leader: bool) {
     let mut bureaus = Bureaus::bootstrap(&FOUNDERS, "");
     let load = Load::start(bureaus.client("hefei"));

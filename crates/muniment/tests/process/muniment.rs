@@ -12,7 +12,6 @@ use tempfile::TempDir;
 
 use crate::ledger::munimentd;
 
-/// The exit code and output of a process.
 pub(crate) struct Ended {
     pub(crate) code: i32,
     pub(crate) stdout: String,
@@ -20,7 +19,6 @@ pub(crate) struct Ended {
 }
 
 impl Ended {
-    /// The last line of stdout.
     pub(crate) fn last_line(&self) -> &str {
         self.stdout.lines().last().unwrap_or_default()
     }
@@ -41,12 +39,10 @@ impl Ended {
     }
 }
 
-/// Runs `muniment` to completion.
 pub(crate) fn muniment<I: IntoIterator<Item = S>, S: AsRef<OsStr>>(arguments: I) -> Ended {
     ended(Command::new(env!("CARGO_BIN_EXE_muniment")).args(arguments))
 }
 
-/// Runs a command to completion.
 pub(crate) fn ended(command: &mut Command) -> Ended {
     let output = command.env_remove("RUST_LOG").output().expect("the program starts");
     let text = |bytes| String::from_utf8(bytes).expect("output is text");
@@ -57,8 +53,7 @@ pub(crate) fn ended(command: &mut Command) -> Ended {
     }
 }
 
-/// Runs `muniment demo` in `dir`. Only one runs at a time, because each has three members that elect leaders
-/// in real time.
+/// Runs `muniment demo` in `dir`, one at a time, because each has three members that elect in real time.
 pub(crate) fn demo(dir: &Path, arguments: &[&OsStr]) -> Ended {
     static TURN: Mutex<()> = Mutex::new(());
     let program = munimentd();
@@ -85,7 +80,6 @@ pub(crate) fn print_note(what: &str) {
     writeln!(std::io::stderr(), "{what}").expect("stderr is open");
 }
 
-/// Copies a directory recursively.
 pub(crate) fn copy_dir(from: &Path, to: &Path) {
     fs::create_dir_all(to).expect("made");
     for entry in fs::read_dir(from).expect("listed") {

@@ -23,8 +23,7 @@ fn verified(ledger: &Ledger, reader: &str, leaf: &str) -> String {
     muniment(["verify", &file, "--trust", &trust]).expect_code(0).stdout
 }
 
-/// A bureau can correct only its own records. Its corrections of others' records are shown, but have no
-/// effect.
+/// A bureau can correct only its own records. Its corrections of others' are shown, but have no effect.
 #[test]
 fn a_receipt_says_that_a_correction_may_count_for_nothing() {
     let ledger = ledger();

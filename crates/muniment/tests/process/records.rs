@@ -68,8 +68,7 @@ fn a_record_is_encoded_submitted_read_proven_and_verified_offline() {
     muniment(["verify", out, "--trust", trust.to_str().unwrap()]).expect_code(0);
 }
 
-/// An outbox may send a record minutes late, and a machine's clock may be off. Neither should need manual
-/// recovery.
+/// An outbox may send a record minutes late, and a clock may be off. Neither should need manual recovery.
 #[test]
 fn a_record_with_an_old_id_is_looked_up_and_submitted_if_it_is_not_there() {
     let ledger = ledger();
@@ -206,8 +205,7 @@ fn records_are_selected_by_local_occurrence_time_and_by_bureau_name() {
     }
 }
 
-/// A row has one offset, so a winter record that is listed in summer must not appear an hour later than it
-/// occurred.
+/// A row has one offset, so a winter record that is listed in summer must not appear an hour late.
 #[test]
 fn all_times_of_a_row_are_in_the_zone_that_it_names() {
     for (exchange, occurred_ms) in [("in-winter", 1_578_000_000_000_u64), ("in-summer", 1_593_700_000_000)] {
@@ -458,8 +456,7 @@ fn a_drain_refuses_where_no_majority_would_be_left() {
     ledger.stop();
 }
 
-/// An operator's context often lists only one member. `--wait` must keep waiting while that member is
-/// restarting.
+/// An operator's context often lists only one member. `--wait` must keep waiting while that member restarts.
 #[test]
 fn a_drain_waits_also_for_the_member_that_it_asks() {
     let ledger = ledger();

@@ -193,8 +193,7 @@ fn a_replica_recovers_from_a_kill_a_purged_log_damage_and_the_absence_of_its_mem
     let mut bytes = fs::read(&stubs).unwrap();
     bytes[70] ^= 1;
     fs::write(&stubs, bytes).unwrap();
-    // The replica responds with DAMAGED and stops. The client's last attempt may come before or after it has
-    // stopped.
+    // The replica responds with DAMAGED and stops. The client's last attempt may come before or after that.
     let refused = bureaus.run_at_replica("muniment --deadline 2 record get 1");
     let code = if refused.stderr.contains("DAMAGED: this node's copy") { 1 } else { 5 };
     assert_eq!(refused.expect_code(code).stdout, "");

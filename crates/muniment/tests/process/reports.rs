@@ -1,5 +1,4 @@
-//! Reports among real bureaus: which bureau is blamed, what a party can see, and which records a period
-//! reads.
+//! Reports among real bureaus: who is blamed, what a party can see, and which records a period reads.
 
 use std::fs;
 use std::io::Read as _;

@@ -57,8 +57,7 @@ fn member(bureaus: &Bureaus, code: &str) -> String {
     format!("127.0.0.1:{}", bureaus.ports(code)[1])
 }
 
-/// Starts a member and polls its own readiness, because the others may still report its health from before it
-/// stopped.
+/// Starts a member and polls its own readiness, because the others may still report its earlier health.
 fn start(bureaus: &mut Bureaus, code: &str) {
     bureaus.start(code);
     bureaus.wait_page(code, "/readyz", "200 OK");

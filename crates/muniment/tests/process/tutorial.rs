@@ -72,7 +72,6 @@ fn run(blocks: &[Block], root: &Path) -> BTreeMap<&'static str, Ended> {
     results
 }
 
-/// The flag codes that a text mentions.
 fn flag_codes(text: &str) -> BTreeSet<&str> {
     let words = text.split(|character: char| !character.is_ascii_alphanumeric());
     words.filter(|word| Flag::from_code(word).is_some()).collect()

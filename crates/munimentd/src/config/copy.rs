@@ -1,5 +1,4 @@
-//! The configuration of a read replica or a backup. It is the subset of a member's settings that needs no
-//! signing keys.
+//! The configuration of a read replica or a backup: those of a member's settings that need no signing keys.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -14,7 +13,6 @@ use super::{Layers, Listener, LogFormat, accept, address, collide, crls, listene
 #[derive(Clone, Debug)]
 pub(crate) struct LinkConfig {
     pub(crate) founding: PathBuf,
-    /// The member.
     pub(crate) node: NodeId,
     /// Its client port; empty for the address in the roster.
     pub(crate) address: String,
@@ -25,7 +23,6 @@ pub(crate) struct LinkConfig {
     pub(crate) data: Option<PathBuf>,
 }
 
-/// A replica's configuration, checked.
 #[derive(Clone, Debug)]
 pub(crate) struct ReplicaConfig {
     pub(crate) data: PathBuf,
@@ -62,7 +59,6 @@ impl LinkConfig {
 }
 
 impl ReplicaConfig {
-    /// Reads the configuration from the merged layers.
     pub(crate) fn read(layers: &Layers) -> anyhow::Result<Self> {
         let (listen, internal) = (layers.parse("client.listen")?, layers.parse("internal.listen")?);
         anyhow::ensure!(

@@ -1,6 +1,5 @@
 //! The table of configuration keys.
 
-/// The form of a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Form {
     /// A path; relative ones are taken from the working directory.
@@ -13,13 +12,11 @@ pub(crate) enum Form {
     Addresses,
     /// `host:port` at which a port is reached, or nothing.
     Address,
-    /// A number.
     Number,
     /// One of these words.
     Word(&'static [&'static str]),
 }
 
-/// One key of the configuration.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Key {
     /// Its name; a dot separates a table of the file from the key in it.
@@ -250,7 +247,6 @@ pub(crate) const KEYS: &[Key] = &[
 ];
 
 impl Key {
-    /// Finds a key by name.
     pub(crate) fn find(name: &str) -> Option<&'static Self> {
         KEYS.iter().find(|key| key.name == name)
     }

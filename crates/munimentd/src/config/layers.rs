@@ -10,7 +10,6 @@ use anyhow::{Context as _, bail};
 use super::keys::{Form, KEYS, Key};
 use crate::access;
 
-/// Where a value comes from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Origin {
     Default,
@@ -35,10 +34,8 @@ impl fmt::Display for Origin {
 pub(crate) struct Layers(BTreeMap<&'static str, (String, Origin)>, Option<PathBuf>);
 
 impl Layers {
-    /// Loads the defaults, then a file, then the environment, then flags (`name=value`).
-    ///
-    /// # Errors
-    /// An unknown key or a value of the wrong form, with its origin.
+    /// Loads the defaults, then a file, then the environment, then flags (`name=value`). Fails on an unknown
+    /// key or a value of the wrong form, and names its origin.
     pub(crate) fn load(
         file: Option<&Path>,
         variables: impl Iterator<Item = (String, String)>,
@@ -101,7 +98,6 @@ impl Layers {
         Ok(())
     }
 
-    /// The value of a required key.
     pub(crate) fn require(&self, name: &str) -> anyhow::Result<&str> {
         let value = self.0.get(name).map(|(value, _)| value.as_str());
         value.with_context(|| {
@@ -112,7 +108,6 @@ impl Layers {
         })
     }
 
-    /// The value of a key, parsed.
     pub(crate) fn parse<T: FromStr>(&self, name: &str) -> anyhow::Result<T>
     where
         T::Err: std::error::Error + Send + Sync + 'static,
@@ -187,8 +182,7 @@ fn to_toml(form: Form, value: &str) -> String {
 }
 
 /// Whether a variable is meant for others: `muniment`, the build and the tests, or one that Kubernetes sets
-/// in every pod beside a Service whose name begins with `muniment`. Cargo passes `MUNIMENT_BUILD_*` to the
-/// programs that it runs.
+/// in every pod beside a Service named `muniment*`. Cargo passes `MUNIMENT_BUILD_*` to programs that it runs.
 fn is_foreign(variable: &str) -> bool {
     let is_of_service =
         ["_SERVICE_HOST", "_SERVICE_PORT", "_PORT_"].iter().any(|part| variable.contains(part));

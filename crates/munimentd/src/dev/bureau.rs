@@ -23,7 +23,6 @@ const ORIGIN: &str = "dev.anhui.example/ledger/";
 const LOWEST_PORT: u16 = 10_240;
 const PORTS: u16 = 32_768 - LOWEST_PORT;
 
-/// One city's bureau.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct City {
     pub(super) name: &'static str,
@@ -54,7 +53,6 @@ impl City {
     }
 }
 
-/// A bureau with its directory.
 #[derive(Clone, Debug)]
 pub(super) struct Bureau {
     pub(super) city: City,

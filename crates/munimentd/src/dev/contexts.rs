@@ -9,7 +9,6 @@ use toml::{Table, Value};
 
 use crate::setup::contexts::{FILE, text};
 
-/// The path of the contexts file.
 pub(super) fn file(root: &Path) -> PathBuf {
     root.join(FILE)
 }
@@ -28,9 +27,6 @@ pub(super) fn write(root: &Path, founding: &Founding) -> anyhow::Result<()> {
 }
 
 /// Adds the context `auditor`: that of the bureau `code`, with a state directory of its own.
-///
-/// # Errors
-/// If the file cannot be read or written, or lacks that bureau.
 pub(super) fn add_auditor(root: &Path, code: &str) -> anyhow::Result<()> {
     let path = file(root);
     let add = || -> anyhow::Result<()> {

@@ -15,7 +15,6 @@ use super::missing_records::MissingRecords;
 use super::proofs::ProvenLeaf;
 use super::sources::Named;
 
-/// The record kinds that create a decision.
 const CREATING_KINDS: [Kind; 3] = [Kind::CataloguePublished, Kind::AuthorisationGranted, Kind::LicenceIssued];
 /// The reason if the state was rebuilt without an earlier record that a decision needs.
 const NOT_IN_STATE: &str = "its later changes are unknown, because an earlier leaf is damaged";
@@ -26,8 +25,7 @@ pub(super) struct Decision {
     pub(super) submitter: BureauNumber,
     /// `None` if it is lost.
     pub(super) record: Option<Record>,
-    /// Why it must not be submitted as it stands: that might allow more than the old ledger does, or disclose
-    /// more.
+    /// Why it must not be submitted as it stands: that might allow or disclose more than the old ledger does.
     pub(super) reasons: Vec<String>,
 }
 
@@ -36,8 +34,7 @@ pub(super) fn read(archive: &Archive, leaf: LeafIndex) -> Option<Record> {
     Record::decode(&archive.record(leaf)?[..]).ok()
 }
 
-/// Lists the decisions that have not ended, in leaf order. `proven` are the decisions of other sources, which
-/// the archive may lack.
+/// Lists decisions that have not ended, in leaf order. The archive may lack `proven`, those of other sources.
 pub(super) fn of(archive: &Archive, proven: &[Named<ProvenLeaf>], now: UnixMillis) -> Vec<Decision> {
     let is_creating = |stub: &Stub| CREATING_KINDS.iter().any(|kind| kind.number() == stub.kind);
     let (view, mut missing) = (archive.view(), MissingRecords::about(archive, proven));

@@ -43,7 +43,6 @@ impl History {
         self.checkpoint.as_ref().map_or(0, |checkpoint| checkpoint.body.size.0)
     }
 
-    /// How many leaves it has in common with another.
     fn shared_with(&self, other: &Self) -> u64 {
         let root = |history: &Self, size| history.archive.root_at(muniment_core::TreeSize(size));
         let (mut low, mut high) = (0, self.size().min(other.size()));
@@ -89,8 +88,7 @@ impl Survey {
         Self { histories, unmatched }
     }
 
-    /// The checkpoints of the histories that no earlier history contains. More than one means that the ledger
-    /// forked.
+    /// The checkpoints of the histories that no earlier one contains. More than one means a fork.
     fn branches(&self) -> impl Iterator<Item = &Checkpoint> {
         self.histories.iter().enumerate().filter_map(|(at, history)| {
             let is_new = |checkpoint: &&Checkpoint| {
@@ -158,8 +156,7 @@ impl Survey {
         lines.join("\n")
     }
 
-    /// The report's section on what is missing. `unused` are the sources and parts of them that could not be
-    /// used.
+    /// The report's section on what is missing. `unused` are the unusable sources and parts of sources.
     pub(super) fn missing(&self, unused: &[String]) -> String {
         let mut lines: Vec<String> = unused.iter().map(|line| format!("  {line}")).collect();
         for (number, History { archive, .. }) in (1..).zip(&self.histories) {

@@ -37,16 +37,13 @@ pub(super) struct Proof {
     pub(super) damage: Option<String>,
 }
 
-/// Whether a stub is a decision's.
 pub(super) fn is_decision(stub: &Stub) -> bool {
     Kind::from_number(stub.kind).is_some_and(|kind| kind.row().nature == Nature::Decision)
 }
 
 impl Proof {
-    /// Reads and verifies a file. `trust` gains the epochs that a receipt proves.
-    ///
-    /// # Errors
-    /// If it has no cosigned checkpoint of this ledger.
+    /// Reads and verifies a file. `trust` gains the epochs that a receipt proves. Fails if the file has no
+    /// cosigned checkpoint of this ledger.
     pub(super) fn read(path: &Path, trust: &mut TrustFile) -> anyhow::Result<Self> {
         // An answer may be larger than this, but its start tells what it is.
         let mut bytes = Vec::new();

@@ -52,14 +52,12 @@ pub(super) fn write_files(
     Ok(report)
 }
 
-/// Strips a record of the fields that tie it to the old ledger. The successor has other leaves, and may
-/// number the bureaus differently.
+/// Strips the fields tied to the old ledger. The successor has other leaves, and may renumber the bureaus.
 fn for_successor(Record { region, actor, occurred_at, visibility, supervisor, body, .. }: Record) -> Record {
     Record { region, actor, occurred_at, visibility, supervisor, body, historic: true, ..Record::default() }
 }
 
-/// The line for a decision of the bureau `code`. `muniment record submit` refuses one that has the field
-/// `review`.
+/// The line for a decision of the bureau `code`. `muniment record submit` refuses one with a `review` field.
 fn decision_line(Decision { leaf, record, reasons, .. }: Decision, code: &str) -> anyhow::Result<String> {
     let mut line = line(&record.map(for_successor).unwrap_or_default())?;
     line["recovered"]["bureau"] = code.into();
@@ -70,9 +68,6 @@ fn decision_line(Decision { leaf, record, reasons, .. }: Decision, code: &str) -
 }
 
 /// A record for `muniment record submit`, which takes one with the field `recovered` only once.
-///
-/// # Errors
-/// If this build's schema lacks records.
 pub(super) fn line(record: &Record) -> anyhow::Result<Value> {
     let mut line = to_json(record)?;
     line["recovered"] = json!({});

@@ -15,7 +15,6 @@ use crate::progress::with_progress;
 /// A value with the name of its source.
 pub(super) type Named<T> = (String, T);
 
-/// All sources, read.
 pub(super) struct Sources {
     /// The roster, including later epochs found in the directories.
     pub(super) roster: Roster,
@@ -31,10 +30,8 @@ pub(super) struct Sources {
 }
 
 impl Sources {
-    /// Copies the directories below `work`, and reads the files.
-    ///
-    /// # Errors
-    /// If a node still runs on a source, or `work` cannot be written: going on would report too little.
+    /// Copies the directories below `work`, and reads the files. Fails if a node still runs on a source, or
+    /// `work` cannot be written: going on would report too little.
     pub(super) fn read(paths: &[PathBuf], roster: Roster, work: &Path) -> anyhow::Result<Self> {
         let (archives, checkpoints, leaves, lines, unused) = Default::default();
         let mut sources = Self { roster, archives, checkpoints, leaves, lines, unused };

@@ -1,13 +1,11 @@
-//! The limit on file descriptors. Each connection uses one, and a port cannot accept anyone once they run
-//! out.
+//! The limit on file descriptors. Each connection uses one, and a port accepts nobody once they run out.
 
 use anyhow::bail;
 use muniment_peer::tls::AcceptOptions;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// The most descriptors that the node needs besides client connections: 512 open evidence files, 128 Raft log
-/// segments, 256 pending peer handshakes, and the rest for the secondary index, peers, probes and the
-/// runtime.
+/// The most descriptors needed besides client connections: 512 open evidence files, 128 Raft log segments,
+/// 256 pending peer handshakes, and the rest for the secondary index, peers, probes and the runtime.
 const NODE_FILES: usize = 1_024;
 
 /// Raises the process's soft limit to its hard one, as any process may.

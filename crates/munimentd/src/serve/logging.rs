@@ -29,13 +29,11 @@ const WAITING_MAX: usize = 4_096;
 
 static DROPPED: OnceLock<ErrorCounter> = OnceLock::new();
 
-/// How many lines were dropped.
 pub(crate) fn lines_dropped() -> u64 {
     DROPPED.get().map_or(0, |counter| counter.dropped_lines() as u64)
 }
 
-/// Starts logging errors only. It is for a terminal, where lines about members connecting to each other are
-/// noise.
+/// Starts logging errors only, for a terminal, where lines about members connecting to each other are noise.
 pub(crate) fn start_quietly() -> WorkerGuard {
     start_with(LogFormat::Text, LevelFilter::ERROR)
 }

@@ -53,7 +53,6 @@ fn peer_threads() -> usize {
     if cores <= 2 { 1 } else { 2 }
 }
 
-/// The settings for connecting to the other members.
 fn transport_options(config: &Config, files: &Files, runtime: Runtime) -> TransportOptions {
     TransportOptions {
         ledger_id: files.roster.founding().ledger_id(),
@@ -72,10 +71,7 @@ pub(crate) fn introductions(config: &Config, files: &Files, runtime: &Runtime) -
 }
 
 impl RunningMember {
-    /// Starts the Raft node, then the peer port, then the public ports.
-    ///
-    /// # Errors
-    /// The first part that does not start; nothing is left running.
+    /// Starts the Raft node, then the peer port, then the public ports. A failure leaves nothing running.
     pub(crate) async fn start(config: &Config, start_check: StartCheck) -> anyhow::Result<Self> {
         let files = Files::read(config)?;
         files.remarks(config).iter().for_each(|remark| tracing::warn!("{remark}"));
@@ -151,10 +147,8 @@ impl RunningMember {
         Ok(Self { handle, public, peer: server, runtime, trust, credentials, bootstrapping, _watch: watch })
     }
 
-    /// Waits until a leader has confirmed the node's log.
-    ///
-    /// # Errors
-    /// If the node stops, or no majority is reachable in time.
+    /// Waits until a leader has confirmed the node's log. Fails if the node stops, or no majority is
+    /// reachable in time.
     pub(crate) async fn wait_running(&self) -> anyhow::Result<()> {
         Ok(self.handle.wait_running().await?)
     }
@@ -194,8 +188,7 @@ impl Served for RunningMember {
         self.public.drain();
     }
 
-    /// Transfers leadership, then stops the parts in reverse order of starting. Stopping never removes the
-    /// member from the ledger.
+    /// Transfers leadership, then stops the parts in reverse order. The member stays in the ledger.
     async fn stop(self) {
         self.bootstrapping.abort();
         transfer_leadership(&self.handle).await;
@@ -212,8 +205,7 @@ impl Served for RunningMember {
     }
 }
 
-/// Bootstraps the ledger once an operator has run `init --first` and all founders are reachable. Returns when
-/// any member has bootstrapped it.
+/// Bootstraps the ledger after `init --first`, once all founders are reachable. Returns when any member has.
 async fn bootstrap(data: PathBuf, handle: Handle<SystemEnvironment>) {
     let mut has_tried = false;
     while handle.status().last_log_index.is_none() {

@@ -3,7 +3,6 @@
 use anyhow::Context as _;
 use tokio::signal::unix::{Signal as Stream, SignalKind, signal};
 
-/// What a signal means.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Signal {
     /// SIGHUP: read certificates and revocation lists again.
@@ -12,7 +11,6 @@ pub(crate) enum Signal {
     Stop,
 }
 
-/// The signals that a node listens to.
 pub(crate) struct Signals {
     hangup: Stream,
     terminate: Stream,
@@ -30,7 +28,6 @@ impl Signals {
         })
     }
 
-    /// Waits for the next signal.
     pub(crate) async fn next(&mut self) -> Signal {
         tokio::select! {
             _ = self.hangup.recv() => Signal::Reload,
@@ -39,7 +36,6 @@ impl Signals {
         }
     }
 
-    /// Waits for a stop signal.
     pub(crate) async fn stop(&mut self) {
         while self.next().await != Signal::Stop {}
     }

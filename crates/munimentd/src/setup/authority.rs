@@ -31,9 +31,7 @@ impl Authority {
     }
 
     /// Opens the CA that [`Self::create`] made with this name, given its key and its certificate in DER.
-    ///
-    /// # Errors
-    /// If the key is invalid, or another CA's.
+    /// Fails if the key is invalid, or another CA's.
     pub(crate) fn open(name: &str, key_pem: &str, certificate: &[u8]) -> anyhow::Result<Self> {
         let key = KeyPair::from_pem(key_pem).context("not a private key in PEM")?;
         let (_, certificate) = x509_parser::parse_x509_certificate(certificate)?;

@@ -5,7 +5,6 @@ use toml::{Table, Value};
 
 use crate::founding::TRUST_FILE;
 
-/// Name of the contexts file.
 pub(crate) const FILE: &str = "contexts.toml";
 
 /// A contexts file with `CODE` and `CODE-admin` for each of `bureaus`. Each lists all members, its own first.

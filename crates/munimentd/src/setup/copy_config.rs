@@ -1,5 +1,4 @@
-//! Creates the directories for a bureau's read replicas and backups. They contain everything needed, and no
-//! signing key.
+//! Creates directories for a bureau's read replicas and backups, with all that they need and no signing key.
 
 use std::path::{self, Path, PathBuf};
 
@@ -13,10 +12,7 @@ pub(super) const REPLICA: &str = "replica";
 /// The same for backups.
 pub(super) const BACKUP: &str = "backup";
 
-/// Writes the founding file and the configuration for a replica that is reached at `address`.
-///
-/// # Errors
-/// If `setup finish` has not run in `dir`, or a file cannot be written.
+/// Writes the founding file and configuration for a replica at `address`. Requires `setup finish` in `dir`.
 pub(super) fn for_replica(dir: &Path, address: &str) -> anyhow::Result<String> {
     let (file, message) = configure(dir, REPLICA, |config, own| {
         set(config, "data", path_value(&own.join("data")));

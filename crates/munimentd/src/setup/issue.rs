@@ -17,14 +17,10 @@ pub(super) enum Bearer<'a> {
     Service(&'a str),
     /// The replicas, by their address.
     Replica(&'a str),
-    /// The backups.
     Backup,
 }
 
 /// Issues certificates with new keys, and returns what to tell the operator.
-///
-/// # Errors
-/// If the CA's key is missing or wrong, or a file cannot be written.
 pub(super) fn issue(dir: &Path, bearer: Bearer<'_>, days: u16) -> anyhow::Result<String> {
     let own = own_founder(dir)?;
     let (authority, Founder { code, contact, .. }) = (open_authority(dir, &own)?, own);

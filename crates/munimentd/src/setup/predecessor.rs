@@ -11,8 +11,7 @@ use super::authority::Authority;
 use super::{CONFIG, DAYS, authority_name, own_founder, read_small, revoke, settings, write};
 use crate::founding::BureauArguments;
 
-/// The keys on which recognising earlier imports and stream records depends. Clients look for them beside
-/// their certificates.
+/// The keys needed to recognise earlier imports and stream records. Clients look beside their certificates.
 const RECORD_KEYS: [&str; 4] = ["import.key", "stream.key", "clients/import.key", "clients/stream.key"];
 /// The configuration keys that `setup finish` writes for each member, and that a replacement cannot share.
 const OWN_SETTINGS: [&str; 13] = [
@@ -40,10 +39,8 @@ pub(super) struct Predecessor {
 }
 
 impl Predecessor {
-    /// Opens the old member's directory.
-    ///
-    /// # Errors
-    /// If `dir` has nothing to take over, is another bureau's, or has a CA that cannot be used.
+    /// Opens the old member's directory. Fails if `dir` has nothing to take over, is another bureau's, or has
+    /// a CA that cannot be used.
     pub(super) fn open(dir: &Path, bureau: &BureauArguments, wants_new_ca: bool) -> anyhow::Result<Self> {
         let (name, code) = (dir.display(), &bureau.code);
         let found: Vec<bool> = ["ca.key"]

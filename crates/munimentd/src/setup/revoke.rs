@@ -1,5 +1,4 @@
-//! `munimentd setup revoke`. The previous list is the CA's database: each list has all entries of the one
-//! before.
+//! `munimentd setup revoke`. The previous list is the CA's database: each new list keeps all its entries.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -30,20 +29,16 @@ struct EarlierLists {
     number: Option<u64>,
     /// When each certificate was revoked, by its serial number.
     revoked: BTreeMap<Vec<u8>, ASN1Time>,
-    /// The unexpired lists of the bureau's previous CAs, in PEM. Members need them until a replacement is
-    /// complete.
+    /// The unexpired lists of the bureau's previous CAs, in PEM. Members need them until a replacement ends.
     of_other_cas: BTreeSet<String>,
 }
 
-/// The name of a bureau's list.
 pub(super) fn file_name(code: &str) -> String {
     format!("{code}.crl")
 }
 
-/// Issues a list, puts it in force in `dir`, and returns what to tell the operator.
-///
-/// # Errors
-/// If a certificate is not this CA's, or is the one that the member uses. Nothing is written then.
+/// Issues a list, puts it in force in `dir`, and returns what to tell the operator. Fails without writing if
+/// a certificate is not this CA's, or is the one that the member uses.
 pub(super) fn run(dir: &Path, revoked: &[PathBuf], days: u16) -> anyhow::Result<String> {
     let name = file_name(&own_founder(dir)?.code);
     let count = issue_list(dir, revoked, days)?;
@@ -61,10 +56,8 @@ pub(super) fn run(dir: &Path, revoked: &[PathBuf], days: u16) -> anyhow::Result<
     Ok(lines.join("\n"))
 }
 
-/// Writes the list into `dir` and into its [`DIR`], and returns how many certificates it revokes.
-///
-/// # Errors
-/// As [`run`], and if an earlier list cannot be read.
+/// Writes the list into `dir` and into its [`DIR`], and returns how many certificates it revokes. Fails as
+/// [`run`] does, and if an earlier list cannot be read.
 pub(super) fn issue_list(dir: &Path, revoked: &[PathBuf], days: u16) -> anyhow::Result<usize> {
     let own = own_founder(dir)?;
     let authority = open_authority(dir, &own)?;
@@ -121,8 +114,7 @@ fn serial_of(file: &Path, ca: &X509Certificate<'_>, dir: &Path) -> anyhow::Resul
     Ok(certificate.raw_serial().to_vec())
 }
 
-/// Makes a configuration read the lists of `dir`, unless it has a `crls` of its own. Returns a message for
-/// the operator.
+/// Makes a configuration without its own `crls` read the lists of `dir`. Returns a message for the operator.
 fn enable(config: &Path, dir: &Path, name: &str) -> anyhow::Result<Option<String>> {
     let Some(layers) = settings(config)? else { return Ok(None) };
     let lists = dir.join(DIR);

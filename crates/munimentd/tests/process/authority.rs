@@ -12,7 +12,6 @@ use rcgen::{
 
 use crate::ledger::{CODES, Ledger, now};
 
-/// The contents of a certificate that a test needs.
 #[derive(Clone)]
 pub(crate) struct CertificateSpec {
     pub(crate) uris: Vec<String>,

@@ -160,8 +160,7 @@ fn an_inaccessible_file_in_the_data_directory_is_reported_before_the_start() {
     }
 }
 
-/// Root can open every file, so a check with its rights would pass although the member's user cannot read its
-/// key.
+/// Root can open every file, so a check as root would pass although the member's user cannot read its key.
 #[test]
 fn a_check_by_root_reports_what_the_member_s_user_cannot_open_and_the_fix() {
     if !rustix::process::geteuid().is_root() {
@@ -410,8 +409,7 @@ fn a_peer_address_of_another_member_is_refused() {
     }
 }
 
-/// Otherwise the problem would show only after the next restart, when no connection with the list's bureau
-/// succeeds.
+/// Otherwise the problem would show only after a restart, when no connection with the list's bureau succeeds.
 #[test]
 fn expired_and_foreign_revocation_lists_are_reported() {
     let ledger = Ledger::create();
@@ -449,8 +447,7 @@ async fn a_member_with_an_expired_certificate_rejoins_with_a_valid_one_and_ignor
     let ready = ledger.get_internal(2, "/readyz?verbose").await.expect("it answers");
     assert!(ready.contains("[-]certificate failed: the client port's certificate has expired"), "{ready}");
 
-    // Try another bureau's certificate and one with the wrong name. The current one stays in use, although it
-    // has expired.
+    // Try another bureau's certificate and a misnamed one. The current one stays in use, although expired.
     let misnamed = CertificateSpec::named(&ledger.uri(2, "client"));
     let is_refused = async || ledger.metric(2, REFUSED).await == 1.0;
     for bad in [ledger.issue(1, "foreign", &spec), ledger.issue(2, "misnamed", &misnamed)] {
@@ -479,8 +476,7 @@ async fn a_member_with_an_expired_certificate_rejoins_with_a_valid_one_and_ignor
         "{printed}"
     );
 
-    // Members without this bureau's list keep accepting the revoked certificate, so the member must report it
-    // itself.
+    // Members without this bureau's list still accept the revoked certificate, so its holder must report it.
     fs::write(&list, ledger.revocation_list(2, 2, &[spec.serial])).expect("written");
     let ready = async || ledger.get_internal(2, "/readyz?verbose").await.expect("it answers");
     until(async || ready().await.contains("[+]certificate ok, but it is revoked").then_some(())).await;

@@ -84,8 +84,7 @@ async fn a_follower_with_a_damaged_newest_tree_file_signs_nothing_until_a_peer_h
     })
     .await;
     assert!(AlarmCode::EvidenceDamaged.text_of(&alarm).is_some(), "{alarm}");
-    // Its requests for copies have failed, but it still follows: it votes and stores the entries that it is
-    // sent.
+    // Its requests for copies have failed, but it still follows: it votes and stores entries.
     until(async || {
         let status = ledger.statuses().await[damaged].clone()?;
         let has_tried =
@@ -116,8 +115,7 @@ async fn a_follower_with_a_damaged_newest_tree_file_signs_nothing_until_a_peer_h
     assert!(fsck(&ledger.data_dir(damaged)) > RECORDS + RECORDS_WHILE_DAMAGED);
 }
 
-/// A repair fetches whole files, so each member must be able to use a file that is damaged elsewhere on its
-/// peer.
+/// A repair fetches whole files, so each member must be able to use a peer's file that is damaged elsewhere.
 #[tokio::test(flavor = "multi_thread")]
 async fn two_members_with_damage_at_different_places_of_a_file_repair_each_other() {
     let mut ledger = Ledger::bootstrap().await;

@@ -28,8 +28,7 @@ impl Ledger {
         Credentials::load(&file("pem"), &file("key")).expect("credentials")
     }
 
-    /// A dialler for a member's public port, with a bureau's client certificate. It verifies that member's
-    /// certificate.
+    /// Dials a member's public port with a bureau's client certificate, and verifies the member's.
     pub(crate) fn dialler(&self, bureau: usize, member: usize) -> Dialler {
         let address = self.founding.founders[member].contact.client_address.clone();
         self.dialler_to(&self.credentials(bureau, "client"), member, address)
@@ -59,7 +58,6 @@ impl Dialler {
         self.connector.connect(name, stream).await
     }
 
-    /// A connection for gRPC.
     pub(crate) async fn channel(&self) -> Result<Channel, tonic::transport::Error> {
         self.channel_by(Endpoint::from_static("http://node.example")).await
     }

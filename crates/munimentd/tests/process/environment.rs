@@ -1,5 +1,4 @@
-//! A member with ordinary problems in its environment: partitions, load balancers, a blocked log, and
-//! externally made CAs.
+//! Ordinary problems in a member's environment: partitions, load balancers, a blocked log, and external CAs.
 
 use std::fs;
 use std::io::Write as _;
@@ -82,8 +81,7 @@ fn the_configuration_check_names_a_port_that_listens_for_the_other_ip_version() 
     );
 }
 
-/// Runs OpenSSL commands and then `munimentd keys` with more options. Returns whether it succeeded, and its
-/// output.
+/// Runs OpenSSL commands, then `munimentd keys` with more options. Returns its success and its output.
 fn keys(dir: &Path, script: &str, options: &str) -> (bool, String) {
     let script = format!(
         "ec() {{ echo -newkey ec -pkeyopt ec_paramgen_curve:$1; }}

@@ -29,8 +29,7 @@ const CONNECTIONS: u64 = 8;
 const CALLS: u64 = 8;
 /// Records of one batch, and of one message of a stream.
 const RECORDS: u64 = 50;
-/// The length of one measurement of the others' throughput. `ROUNDS` of them alternate with and without the
-/// flood.
+/// The length of one measurement of the others' throughput. `ROUNDS` alternate with and without the flood.
 const WINDOW: Duration = Duration::from_secs(3);
 const ROUNDS: u32 = 5;
 /// The lowest scheduling priority, as a nice value.

@@ -80,8 +80,7 @@ async fn a_leader_without_room_makes_way_for_a_member_that_has_some() {
     let record = client.prepare(ledger.access(&client, 80)).expect("a valid record");
     until(async || client.submit(&record, Level::Cosigned).await.ok()).await;
     assert_ne!(ledger.leader().await, 0);
-    // The full member must still accept its bureau's writes: no other member signs for that bureau, and the
-    // ledger has space.
+    // The full member must accept its bureau's writes: no other signs for it, and the ledger has space.
     let client = ledger.client(0);
     let record = client.prepare(ledger.access(&client, 81)).expect("a valid record");
     client.submit(&record, Level::Committed).await.expect("the leader has room");

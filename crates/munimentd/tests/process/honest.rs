@@ -1,5 +1,4 @@
-//! Well-behaved services that keep calling while others misbehave, and the limits that members must meet
-//! meanwhile.
+//! Well-behaved services that keep calling while others misbehave, and the limits that members must meet.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -21,15 +20,13 @@ const CALL_MAX: Duration = Duration::from_secs(5);
 /// The limit on a member's peak memory, in KiB: 512 MiB.
 const RSS_MAX_KIB: u64 = 512 * 1024;
 
-/// Callers of some bureaus, each at its own member. They stop when this is dropped. A failed call fails the
-/// test.
+/// Callers of some bureaus, each at its own member. They stop on drop. A failed call fails the test.
 pub(crate) struct HonestLoad {
     calls: Arc<AtomicU64>,
     callers: JoinSet<()>,
 }
 
 impl HonestLoad {
-    /// Connects and starts calling.
     pub(crate) async fn start(ledger: &Ledger, bureaus: &[usize]) -> Self {
         Self::start_at(ledger, bureaus, PACE).await
     }
@@ -54,7 +51,6 @@ impl HonestLoad {
         honest
     }
 
-    /// The number of calls completed so far.
     pub(crate) fn calls(&self) -> u64 {
         self.calls.load(Ordering::SeqCst)
     }

@@ -23,11 +23,9 @@ const OPEN_MAX: usize = 2_500;
 const SPARE: usize = 500;
 /// Connections that are made at a time.
 const AT_A_TIME: usize = 64;
-/// A connection that is silent after its handshake is closed after the handshake timeout, so set that beyond
-/// the end of this test.
+/// The handshake timeout also closes a connection that is silent afterwards, so make it outlast this test.
 const SETTINGS: [&str; 2] = ["client.connections_per_bureau_max=2500", "client.handshake_timeout_ms=600000"];
-/// How long a new connection may wait behind the silent ones. It takes a second on a machine that is not
-/// busy.
+/// How long a new connection may wait behind the silent ones. It takes a second on an idle machine.
 const NEWCOMER_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long to wait for a refused connection to be closed.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -40,8 +38,7 @@ async fn still_open(mut stream: TlsStream<TcpStream>) -> Option<TlsStream<TcpStr
     }
 }
 
-/// Raises this process's limit on descriptors. Returns how many idle and silent connections to open to each
-/// member.
+/// Raises this process's descriptor limit. Returns how many idle and silent connections to open per member.
 fn connection_counts() -> (usize, usize) {
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
     if current < maximum {
@@ -72,8 +69,7 @@ async fn ten_thousand_idle_connections_cost_others_no_call_and_cause_no_election
     let terms = raft_terms(&ledger).await;
 
     let diallers = [0, 1, 2].map(|member| ledger.dialler(2, member));
-    // From here, a refusal appears after the handshake. A connection that finds no handshake slot fails
-    // during it.
+    // From here, a refusal appears after the handshake. A connection with no handshake slot fails during it.
     let connected: Vec<_> = futures::stream::iter((0..3 * idle).map(|number| diallers[number % 3].clone()))
         .map(|dialler| async move { dialler.dial().await.ok() })
         .buffer_unordered(AT_A_TIME)

@@ -109,8 +109,7 @@ fn check_leaves(tree: &[LedgerRecord], acknowledged: &[Acknowledged], others: &B
     assert_eq!(unexpected, [vec![LeafIndex(0)]], "leaves that nobody was told of");
 }
 
-/// Checks that every request ID leads to its leaf, and that every receipt verifies offline against the final
-/// checkpoint.
+/// Checks that each request ID leads to its leaf, and each receipt verifies offline at the final checkpoint.
 async fn check_receipts(ledger: &Ledger, acknowledged: &[Acknowledged], checkpoint: &CheckpointBody) {
     let (client, trust) = (ledger.client(1), ledger.trust());
     let distinct: BTreeSet<_> = acknowledged.iter().map(|one| one.prepared.request_id.0).collect();

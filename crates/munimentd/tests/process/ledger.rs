@@ -17,7 +17,6 @@ use muniment_raft::AlarmCode;
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::sync::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 
-/// The timeout for every wait.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 pub(crate) const CODES: [&str; 3] = ["hefei", "bozhou", "wuhu"];
 
@@ -30,8 +29,7 @@ enum MachineGuard {
     Alone { _held: RwLockWriteGuard<'static, ()> },
 }
 
-/// The members' processes, which are killed on drop. Each one's log is `munimentd.log` in its bureau's
-/// directory.
+/// The members' processes, which are killed on drop. Each logs to `munimentd.log` in its bureau's directory.
 pub(crate) struct Ledger {
     pub(crate) dir: tempfile::TempDir,
     pub(crate) founding: Founding,
@@ -112,7 +110,6 @@ impl Ledger {
         self.start_with_variables(member, settings, &[]);
     }
 
-    /// The same, with environment variables.
     pub(crate) fn start_with_variables(
         &mut self,
         member: usize,
@@ -141,7 +138,6 @@ impl Ledger {
         child.wait().expect("it ends");
     }
 
-    /// Sends a signal to a member that runs.
     pub(crate) fn signal(&self, member: usize, signal: Signal) {
         let pid = self.pid(member);
         kill_process(pid, signal).expect("it is ours");
@@ -288,7 +284,6 @@ impl Ledger {
     }
 }
 
-/// Polls until there is a result.
 pub(crate) async fn until<T>(mut poll: impl AsyncFnMut() -> Option<T>) -> T {
     let deadline = Instant::now() + TIMEOUT;
     loop {
@@ -314,7 +309,6 @@ pub(crate) fn leaf(submitted: &Submitted) -> LeafIndex {
     submitted.place.expect("it has a leaf").leaf
 }
 
-/// The evidence that an error shows.
 pub(crate) fn evidence(error: Error) -> String {
     match error {
         Error::Evidence { fault, .. } => fault.to_string(),
@@ -331,7 +325,6 @@ pub(crate) fn fsck(data: &Path) -> u64 {
     report["leaves"].as_u64().expect("a number")
 }
 
-/// Copies a directory with all that is in it.
 pub(crate) fn copy_dir(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).expect("made");
     for entry in std::fs::read_dir(from).expect("listed") {
@@ -345,7 +338,6 @@ pub(crate) fn copy_dir(from: &Path, to: &Path) {
     }
 }
 
-/// Whether a status lists an alarm with this code.
 pub(crate) fn has_alarm(status: &NodeStatus, code: AlarmCode) -> bool {
     status.alarms.iter().any(|alarm| code.text_of(alarm).is_some())
 }

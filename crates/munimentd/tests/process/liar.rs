@@ -1,5 +1,4 @@
-//! A member that lies. It has a real node's certificate, forwards calls to a real member, and alters the
-//! responses.
+//! A lying member. It has a real node's certificate, forwards calls to a real member, and alters responses.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -19,15 +19,13 @@ async fn deceived(ledger: &Ledger, lie: impl Fn(Intercepted<'_>) + Send + Sync +
     Client::new(&options).expect("the options hold")
 }
 
-/// Flips a bit of the byte at `at`.
 fn flip(text: &mut Bytes, at: usize) {
     let mut bytes = text.to_vec();
     bytes[at] ^= 1;
     *text = bytes.into();
 }
 
-/// Replaces the first character after `mark` with another base64 character, so that the text stays well
-/// formed.
+/// Replaces the character after `mark` with another base64 character, so that the text stays well formed.
 fn change_after(text: &mut Bytes, mark: &str) {
     let at = text.windows(mark.len()).position(|window| window == mark.as_bytes());
     change(text, at.expect("the mark is there") + mark.len());
@@ -188,8 +186,7 @@ async fn a_record_that_was_altered_moved_or_swapped_is_refused() {
                 let header = response.header.as_mut().expect("a header");
                 flip(&mut header.ledger_id, 0);
             },
-            // The wrong trust file would look the same, and this lie gains nothing, so it does not count as
-            // tampering.
+            // The wrong trust file would look the same, and this lie gains nothing, so it is not tampering.
             Class::Malformed,
             "the trust file is for",
         ),
@@ -242,8 +239,7 @@ async fn leaves_left_out_of_a_list_or_a_watch_or_sent_twice_are_noticed() {
     }
 }
 
-/// It is not enough that a listed or watched record matches its stub: it must be in the tree that q bureaus
-/// signed.
+/// A listed or watched record must not only match its stub, but also be in the tree that q bureaus signed.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_listed_or_watched_record_that_is_not_in_the_signed_tree_is_refused() {
     let ledger = Ledger::bootstrap().await;

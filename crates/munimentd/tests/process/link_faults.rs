@@ -15,8 +15,7 @@ use crate::proxy::{Link, addresses};
 
 /// Records of one call: about 150 KiB, far more than the clock and signature traffic meanwhile.
 const BATCH: u64 = 256;
-/// Records that are cosigned one by one: about 15 KiB of signatures, far more than the polling traffic
-/// meanwhile.
+/// Records cosigned one by one: about 15 KiB of signatures, far more than the polling traffic meanwhile.
 const SIGNED: u64 = 50;
 
 /// All links between three members.
@@ -41,9 +40,8 @@ impl Links {
         (ledger, Self(all))
     }
 
-    /// Blocks new outgoing connections of the members `of`, and closes their connections of one lane. Lanes
-    /// are identified by their traffic under load: entries dominate to and from the leader, and signatures
-    /// between the others.
+    /// Blocks new outgoing connections of the members `of`, and closes those of one lane. Traffic under load
+    /// identifies the lanes: entries dominate to and from the leader, and signatures between the others.
     async fn cut(&self, ledger: &Ledger, lane: Lane, leader: usize, of: &[usize]) {
         let before: Vec<_> = self.0.iter().map(Link::bytes).collect();
         for member in 0..3 {
@@ -76,7 +74,6 @@ impl Links {
         self.0.iter().filter(|link| link.to == member).for_each(Link::shut);
     }
 
-    /// Cuts the links between two members.
     fn partition(&self, members: [usize; 2]) {
         for link in self.0.iter().filter(|link| members.contains(&link.from) && members.contains(&link.to)) {
             link.shut();
@@ -162,8 +159,7 @@ async fn members_without_each_other_s_clocks_are_ready_only_if_they_write() {
     }
 }
 
-/// A firewall allows a member's outgoing connections and blocks incoming ones, so its own probes of the
-/// others succeed.
+/// A firewall allows a member's outgoing connections and blocks incoming ones, so its own probes succeed.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_whose_port_nobody_reaches_says_so() {
     let (ledger, links) = Links::bootstrap().await;
@@ -178,8 +174,7 @@ async fn a_member_whose_port_nobody_reaches_says_so() {
     until(async || ready(&ledger, 2).await.starts_with("HTTP/1.1 200").then_some(())).await;
 }
 
-/// It gets no entries from the leader and cannot serve linearizable reads, although everything else looks
-/// healthy.
+/// It gets no entries from the leader and cannot serve linearizable reads, although all else looks healthy.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_that_only_the_leader_does_not_reach_says_so() {
     let (ledger, links) = Links::bootstrap().await;

@@ -12,12 +12,10 @@ use tokio::task::JoinSet;
 
 use crate::ledger::{Ledger, until};
 
-/// The pause between one caller's calls.
 const CALL_INTERVAL: Duration = Duration::from_millis(10);
 /// Serial numbers that one caller may use up.
 const SERIALS: u64 = 1_000_000;
 
-/// A record that was acknowledged.
 pub(crate) struct Acknowledged {
     pub(crate) submitter: BureauNumber,
     pub(crate) prepared: Prepared,

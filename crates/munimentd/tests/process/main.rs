@@ -4,8 +4,9 @@
 //!
 //! Clippy allows `unwrap` outside test functions only in the modules that are marked `#[cfg(test)]`.
 
+#![cfg(test)]
+
 mod authority;
-#[cfg(test)]
 mod builds;
 mod certificates;
 mod damage;
@@ -22,7 +23,6 @@ mod json_output;
 mod kills;
 mod ledger;
 mod liar;
-#[cfg(test)]
 mod lies;
 mod link_faults;
 mod load;
@@ -35,7 +35,6 @@ mod reads;
 mod rejoin_kills;
 mod rollback;
 mod serve;
-#[cfg(test)]
 mod signed_writes;
 mod slow_disks;
 mod slow_link;

@@ -15,15 +15,13 @@ use tokio::time::{Instant, sleep_until};
 
 use crate::ledger::Ledger;
 
-/// A slow link sends this many bytes and then pauses. That is 63 kB/s, half the speed of the slowest links
-/// between bureaus.
+/// A slow link sends this many bytes, then pauses: 63 kB/s, half the speed of the bureaus' slowest links.
 const SLOW: (usize, Duration) = (1 << 13, Duration::from_millis(130));
 /// The bytes that a connection sends through a bottleneck before the next one has its turn.
 const TURN_BYTES: usize = 1 << 12;
 /// A bottleneck makes up for this much idle time. Otherwise every late timer would lower its rate.
 const TIMER_SLACK: Duration = Duration::from_millis(20);
 
-/// The proxied link from one member to another.
 pub(crate) struct Link {
     pub(crate) from: usize,
     pub(crate) to: usize,
@@ -45,7 +43,6 @@ pub(crate) struct Shaping {
     pub(crate) bottleneck: OnceLock<Arc<Bottleneck>>,
 }
 
-/// A connection that the proxy carries.
 pub(crate) struct Connection {
     bytes: Arc<AtomicU64>,
     pub(crate) task: AbortHandle,

@@ -88,8 +88,7 @@ async fn refusals_have_their_reason_and_the_body_of_others_is_withheld() {
         let refused = status.expect_err("a service is no operator");
         assert_eq!((refused.reason(), refused.class()), (Some(Reason::NotPermitted), Class::NotPermitted));
     }
-    // A record in another bureau's name. The client refuses it if it knows its own bureau number, and
-    // otherwise the member does.
+    // A record in another bureau's name. The member refuses it, or the client if it knows its own bureau.
     let foreign = hefei.prepare(ledger.access(&wuhu, 50)).expect("valid, but not ours");
     let foreign = hefei.submit(&foreign, Level::Committed).await.expect_err("the submitter is another");
     assert_eq!(foreign.reason(), Some(Reason::NotPermitted), "{foreign}");

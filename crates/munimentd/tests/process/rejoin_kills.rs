@@ -84,8 +84,7 @@ impl Bulk {
         let others = || (0..3).filter(|member| *member != absent);
         let before: Vec<BTreeSet<_>> = others().map(|member| segments(&ledger.data_dir(member))).collect();
         let client = ledger.client((absent + 1) % 3);
-        // A member keeps its log for a minute after the last request of a fetching member, even if that was
-        // killed since.
+        // A member keeps its log for a minute after a fetching peer's last request, even if that peer died.
         let deadline = Instant::now() + 3 * TIMEOUT;
         while others().zip(&before).any(|(member, old)| !old.is_disjoint(&segments(&ledger.data_dir(member))))
         {
@@ -97,7 +96,6 @@ impl Bulk {
     }
 }
 
-/// Names of the files of a member's Raft log.
 pub(crate) fn segments(data: &Path) -> BTreeSet<String> {
     let entries = fs::read_dir(data.join("raft")).expect("it has a log").flatten();
     entries
@@ -191,8 +189,7 @@ pub(crate) fn largest(ledger: &Path) -> (PathBuf, u64) {
     (path.strip_prefix(ledger).expect("it is below").to_owned(), length)
 }
 
-/// Members do not trust each other: one may alter a record in its own files, and then serve them to a member
-/// that was down.
+/// Members do not trust each other: one may alter a record in its files and serve them to one that was down.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_rejoining_member_accepts_no_altered_record_from_a_peer() {
     let mut ledger = Ledger::bootstrap_alone(&SETTINGS).await;

@@ -8,7 +8,6 @@ use muniment_proto::submission::Level;
 
 use crate::ledger::{CODES, Ledger, copy_dir, evidence, program, until};
 
-/// Restores every member's files from `saved`.
 fn restore_all(ledger: &Ledger, saved: &std::path::Path) {
     for (member, code) in CODES.iter().enumerate() {
         let data = ledger.bureau_dir(member).join("data");

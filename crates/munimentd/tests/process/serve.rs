@@ -262,8 +262,7 @@ async fn a_founder_that_was_restarted_while_it_waited_still_bootstraps_the_ledge
     ledger.submit(&ledger.client(0), 1, Level::Cosigned).await;
 }
 
-/// Otherwise a ledger could be bootstrapped with a mistyped address, after which the founding file cannot be
-/// corrected.
+/// Otherwise a ledger could be bootstrapped with a mistyped address, which cannot be corrected afterwards.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_ledger_is_not_bootstrapped_before_every_founder_reaches_every_other() {
     let mut ledger = Ledger::create();

@@ -21,8 +21,7 @@ const SETTINGS: [&str; 2] = ["disk.log_segment_bytes=2097152", "disk.log_keep_by
 /// The member behind the slow link, and the others.
 const AWAY: usize = 2;
 const OTHERS: [usize; 2] = [0, 1];
-/// The number of calls, and of records in each. Together they slightly exceed one log segment and the
-/// interval between snapshots.
+/// The number of calls, and of records in each. They just exceed one log segment and the snapshot interval.
 const CALLS: u64 = 32;
 const BATCH: u64 = 16;
 /// The minimum that the member must fetch, in bytes. Nearly all of it is one file.
@@ -40,14 +39,12 @@ fn start(ledger: &mut Ledger, links: &[Link], member: usize) {
     ledger.start_with(member, &[SETTINGS[0], SETTINGS[1], &addresses(links, member)]);
 }
 
-/// Stops a member, and writes just enough that the others' logs no longer reach back to it. Returns the last
-/// leaf.
+/// Stops a member, and writes just enough that the others' logs no longer reach it. Returns the last leaf.
 async fn leave_behind(ledger: &mut Ledger, links: &[Link]) -> LeafIndex {
     ledger.stop(&[AWAY]).await;
     let known = segments(&ledger.data_dir(AWAY));
     let mut last = leaf(&ledger.submit(&ledger.client(0), 2, Level::Cosigned).await);
-    // A log is purged only up to the second newest state dump. Stopping writes a dump, which saves writing
-    // another 2 MiB.
+    // A log is purged only up to the second newest state dump. Stopping writes one, saving 2 MiB of writes.
     ledger.stop(&OTHERS).await;
     for member in OTHERS {
         start(ledger, links, member);
@@ -66,8 +63,7 @@ async fn leave_behind(ledger: &mut Ledger, links: &[Link]) -> LeafIndex {
     last
 }
 
-/// Waits until the member runs and has the leaf `last`. Returns the catch-up progress that its status showed
-/// meanwhile.
+/// Waits until the member runs and has the leaf `last`. Returns the catch-up progress that its status showed.
 async fn watch(ledger: &Ledger, last: LeafIndex) -> Vec<CatchUp> {
     let deadline = Instant::now() + TIMEOUT;
     let mut samples = Vec::new();

@@ -16,8 +16,7 @@ const BAD: usize = 2;
 /// The connections to each member, and the watches on each connection.
 const CONNECTIONS: u32 = 2;
 const WATCHES: u32 = 64;
-/// The records to watch, about 1 KiB each. Together they exceed what is buffered for a client that does not
-/// read.
+/// The records to watch, about 1 KiB each. Together they exceed the buffers for a client that does not read.
 const RECORDS: u64 = 6_000;
 /// Records of one message or batch.
 const BATCH: u64 = 500;

@@ -59,8 +59,7 @@ async fn hello(config: ClientConfig, address: &str) -> io::Result<usize> {
     timeout(TIMEOUT, talk).await.expect("it is answered or refused")
 }
 
-/// Checks that a client that offers only TLS 1.2 gets a `protocol_version` alert (RFC 8446 4.2.1, 6.2: alert
-/// 70).
+/// Checks that offering only TLS 1.2 gets a `protocol_version` alert (RFC 8446 4.2.1, 6.2: alert 70).
 async fn check_tls_1_2(address: &str) {
     let hello = [&[3, 3][..], &[0x5a; 32], &[0, 0, 2, 0xc0, 0x2b, 1, 0], GROUPS_AND_SIGNATURES].concat();
     let length = u8::try_from(hello.len()).expect("a short hello");
@@ -155,8 +154,7 @@ async fn a_certificate_that_is_revoked_loses_its_open_watch_on_sighup_and_no_oth
     ledger.submit(&ledger.client(0), 3, muniment_proto::submission::Level::Cosigned).await;
     kept.message().await.expect("it goes on").expect("a message");
 
-    // Another bureau's list in this file must be refused. Using it would lock out every certificate of this
-    // bureau.
+    // Another bureau's list in this file must be refused: it would lock out all this bureau's certificates.
     fs::write(&list, ledger.revocation_list(1, 3, &[])).expect("written");
     let refused = async || ledger.metric(0, "muniment_revocation_lists_refused").await == 1.0;
     until(async || refused().await.then_some(())).await;

@@ -48,7 +48,6 @@ async fn submit(ledger: &Ledger, client: &Client, serial: u64, records: u64) {
     assert!(taken.iter().all(Result::is_ok));
 }
 
-/// The number of open watches at each member.
 async fn watches(ledger: &Ledger, members: &[usize]) -> Vec<u64> {
     let mut counts = Vec::new();
     for member in members {

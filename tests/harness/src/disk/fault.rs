@@ -18,14 +18,12 @@ pub enum Operation {
 /// A scheduled fault.
 #[derive(Clone, Copy, Debug)]
 pub enum Fault {
-    /// The machine stops during operation number `at`, counted from 1. That operation and all later ones
-    /// fail.
+    /// The machine stops during operation number `at`, counted from 1. It and all later ones fail.
     Crash {
         /// The operation's number.
         at: u64,
     },
-    /// The first operation of this kind from number `at` fails. A failed sync loses the pending data, as
-    /// `fdatasync` does.
+    /// The first such operation from number `at` fails. A failed sync loses pending data, like `fdatasync`.
     Fail {
         /// The lowest operation number that can fail.
         at: u64,

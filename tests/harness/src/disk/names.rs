@@ -93,13 +93,11 @@ impl Names {
             .collect())
     }
 
-    /// Numbers of all files that have a name.
     pub(super) fn files(&self) -> BTreeSet<u64> {
         let file = |node: &Node| if let Node::File(id) = node { Some(*id) } else { None };
         self.visible.values().filter_map(file).collect()
     }
 
-    /// Numbers of the files below `dir`.
     pub(super) fn files_below(&self, dir: &Path) -> BTreeSet<u64> {
         let below = self.visible.iter().filter(|(name, _)| name.starts_with(dir));
         below.filter_map(|(_, node)| if let Node::File(id) = node { Some(*id) } else { None }).collect()

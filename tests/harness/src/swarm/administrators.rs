@@ -21,7 +21,6 @@ use crate::swarm::workload::{SendMode, Sender, make};
 
 /// How long after the last fault a change may take.
 const FINISHED_WITHIN: Duration = Duration::from_secs(40);
-/// The time between checks on the nodes.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A membership change.

@@ -17,7 +17,6 @@ use crate::swarm::panics::Panics;
 const RUN_MAX: Duration = Duration::from_secs(180);
 /// How long a run may take to end after the runtime itself has panicked.
 const END_MAX: Duration = Duration::from_secs(2);
-/// The time between checks on a run.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The text that marks a panic of the runtime itself.
 const RUNTIME: &str = "rt-sim:";

@@ -55,8 +55,7 @@ impl Bureaus {
         self.nodes.lock()[&node].1.clone()
     }
 
-    /// The invitation for the next node ID. With `keeps_keys`, the node has the keys of the one that it
-    /// replaces.
+    /// The invitation for the next node ID. With `keeps_keys`, the node has the replaced node's keys.
     #[must_use]
     pub fn draft(&self, bureau: BureauNumber, replaces: Option<NodeId>, keeps_keys: bool) -> Invitation {
         let (suite, count) = (self.founding.suite, self.nodes.lock().len());

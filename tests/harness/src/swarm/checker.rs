@@ -39,8 +39,7 @@ impl Findings {
     }
 }
 
-/// Checks a finished run, and returns its violations. If no disk was readable, only recovery (I12) is
-/// checked.
+/// Returns the violations of a finished run. If no disk was readable, only recovery (I12) is checked.
 #[must_use]
 pub fn check(seed: u64, history: &History, end: &FinalState) -> Vec<Violation> {
     let mut findings = Findings { seed, violations: Vec::new() };

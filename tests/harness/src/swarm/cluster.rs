@@ -67,7 +67,6 @@ struct Slot {
     last_role: Option<Event>,
     is_reported: bool,
     catches_up: bool,
-    /// Its last alarm.
     alarm: Option<muniment_raft::Alarm>,
 }
 
@@ -412,8 +411,7 @@ impl SimCluster {
 }
 
 impl Slot {
-    /// The event for a node that exited by itself. That is a violation, unless the exit was allowed or the
-    /// node was removed.
+    /// The event for a node that exited by itself: a violation, unless that was allowed or it was removed.
     fn exit_event(&mut self, node: NodeId, reason: String) -> Event {
         if self.tenure == Tenure::MayLeave && reason.contains(AlarmCode::MemberRemoved.to_string().as_str()) {
             self.tenure = Tenure::Left;

@@ -80,8 +80,7 @@ pub enum Event {
     Receipt { via: NodeId, leaf: LeafIndex, text: Vec<u8> },
     /// A node failed to return a receipt that it should have had.
     NoReceipt { via: NodeId, leaf: LeafIndex, error: String },
-    /// A node sent its signature of a checkpoint to others, perhaps with more signatures. Recorded once for
-    /// each body.
+    /// A node sent its signature of a checkpoint, perhaps with more signatures. Recorded once for each body.
     Signed {
         by: NodeId,
         /// The body and its signatures.

@@ -1,5 +1,4 @@
-//! Tracks which faults landed in a run, meaning that they took effect. A fault that affected nothing tests
-//! nothing.
+//! Tracks which faults landed (took effect) in a run. A fault that affected nothing tests nothing.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -19,7 +19,6 @@ use crate::swarm::final_state::FinalState;
 use crate::swarm::machine::{now, sleep};
 use crate::swarm::setup::Setup;
 
-/// The time allowed for electing a leader.
 const ELECTION_WAIT: Duration = Duration::from_secs(2);
 /// A client's pause after a response.
 const PAUSE: Duration = Duration::from_millis(3);

@@ -19,11 +19,9 @@ use crate::swarm::landed::{FaultKind, Landed};
 /// The wall clock at the start of every run.
 pub const EPOCH: UnixMillis = UnixMillis(1_790_000_000_000);
 
-/// Name of the worker that applies entries.
 const APPLY: &str = "apply";
 /// Name of the workers that verify batches for it.
 const VERIFY: &str = "verify";
-/// Name of the worker that flushes the Raft log.
 const LOG: &str = "log";
 
 /// A machine from power-on to power-off. Everything that its node owns ends with it.
@@ -36,7 +34,6 @@ pub struct Machine {
     is_apply_stalled: AtomicBool,
     /// The next verify worker that is polled ends instead.
     loses_verify_worker: AtomicBool,
-    /// How far the wall clock is off, in milliseconds.
     clock_skew_ms: AtomicI64,
     /// How long a flush of the Raft log takes.
     flush: Duration,

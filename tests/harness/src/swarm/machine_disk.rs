@@ -1,5 +1,4 @@
-//! A machine's access to its disk. Every operation fails after a power cut, and chosen flushes can be
-//! skipped.
+//! A machine's access to its disk. Every operation fails after a power cut, and flushes can be skipped.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -12,15 +11,13 @@ use crate::disk::SimDisk;
 use crate::swarm::landed::FaultKind;
 use crate::swarm::machine::Machine;
 
-/// Which flushes of the Raft log reach the disk. All other flushes do, so that a planted bug breaks only one
-/// thing.
+/// Which flushes of the Raft log reach the disk. All others do, so that a planted bug breaks only one thing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Flushing {
     /// All.
     #[default]
     Honest,
-    /// Skips flushes that cover only entries. An acknowledged entry is not durable until something else is
-    /// flushed.
+    /// Skips flushes that cover only entries. An acknowledged entry is not durable until another flush.
     NotForEntries,
     /// Skips flushes that cover only votes.
     NotForVotes,
@@ -31,9 +28,7 @@ const FRAME_HEADER: usize = 17;
 const FRAME_KIND: usize = 4;
 /// Kind of the frame that opens a group.
 const GROUP: u8 = 1;
-/// Kind of an entry's frame.
 const ENTRY: u8 = 2;
-/// Kind of a vote's frame.
 const VOTE: u8 = 3;
 /// Kind of Raft's committed hint.
 const COMMITTED: u8 = 4;
@@ -130,8 +125,7 @@ impl Disk for MachineDisk {
 }
 
 impl MachineFile {
-    /// Whether to skip this flush. Segment headers, lengths and intents are always flushed, together with
-    /// everything written before them.
+    /// Segment headers, lengths and intents are always flushed, with everything written before them.
     fn skips_flush(&self) -> bool {
         let alone = match self.disk.flushing {
             Flushing::Honest => return false,

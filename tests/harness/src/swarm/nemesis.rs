@@ -159,7 +159,6 @@ impl Nemesis {
         }
     }
 
-    /// Fails one operation of the node's disk.
     async fn fail_disk(&mut self, victim: NodeId) {
         let operations = [Operation::Name, Operation::Write, Operation::SyncData, Operation::SyncDir];
         let Some(operation) = self.random.pick(&operations).copied() else { return };
@@ -206,8 +205,7 @@ impl Nemesis {
     }
 
     /// Damages the newest segment of the node's Raft log, or removes the log. This happens once in a run,
-    /// because the others can make up for only one log. Further faults may hit the member before it has
-    /// recovered.
+    /// because the others can make up for only one log. Further faults may hit the member before it recovers.
     async fn lose_log(&mut self, victim: NodeId) {
         let fault_lock = Arc::clone(&self.fault_lock);
         let mut has_lost_log = fault_lock.write().await;

@@ -15,8 +15,7 @@ thread_local! {
 }
 
 impl Panics {
-    /// Collects this thread's panics instead of printing them, so that they can be reported with the run's
-    /// seed.
+    /// Collects this thread's panics instead of printing them, to report them with the run's seed.
     pub fn watch(&self) {
         static HOOK: Once = Once::new();
         HOOK.call_once(|| {

@@ -27,7 +27,6 @@ use crate::swarm::timed_faults::TimedFaults;
 use crate::swarm::violation::{Invariant, Violation};
 use crate::swarm::workload::{Client, SendMode, Sender, submit_grants};
 
-/// How long healing may take.
 const HEALING: Duration = Duration::from_secs(10);
 
 /// How often the last write is tried, and the pause between.

@@ -61,8 +61,7 @@ impl Setup {
 }
 
 impl Setup {
-    /// Members that purge their logs as early as possible. One that is offline for a second or two needs a
-    /// snapshot.
+    /// Members that purge their logs as early as possible. A second or two offline requires a snapshot.
     #[must_use]
     pub fn purging(voters: u32) -> Self {
         let honest = Self::honest(voters);

@@ -23,8 +23,7 @@ pub enum Invariant {
     I7,
     /// One (`request_id`, content) is appended at most once.
     I8,
-    /// Raft's invariants: one leader in each Raft term, monotonic Raft terms, votes and commit indexes, and
-    /// matching logs.
+    /// Raft's invariants: one leader per Raft term; monotonic terms, votes and commit indexes; matching logs.
     I9,
     /// At the end all members' evidence files are byte-identical and equal to an independent re-derivation.
     I10,

@@ -58,8 +58,7 @@ impl Sender {
         cluster.history(|history| history.submission(submitted))
     }
 
-    /// Sends a submission to a node once. Returns its outcome if it was acknowledged, and cosigned if `wait`
-    /// requires that.
+    /// Sends a submission to a node once. Returns its outcome if acknowledged, and cosigned if `wait` asks.
     pub async fn send(
         &self,
         id: SubmissionId,

@@ -1,5 +1,4 @@
-//! A saved answer: a title, a head line, and a line for each page. It is read line by line, since it has no
-//! size limit.
+//! A saved answer: a title, a head line, and a line per page. It has no size limit, so it is read by line.
 
 use super::{AnswerFailure, AnswerLeaf, AnswerVerifier};
 use crate::canonical::{self, CanonicalError};

@@ -4,14 +4,12 @@ use super::leaves;
 use crate::tree::{MemoryTree, MissingNode, ProveError, TreeAt, root_of};
 use crate::{Hash, LeafIndex, Suite, Tree};
 
-/// The number of records in a group. Group roots are stored, so an inclusion path needs the digests of only
-/// one group.
+/// The number of records in a group. Group roots are stored, so an inclusion path needs one group's digests.
 pub const GROUP_RECORDS: u32 = 1 << GROUP_LEVEL;
 const GROUP_LEVEL: u8 = 5;
 
-/// The root of each group of [`GROUP_RECORDS`] records in an admission; the last group may be smaller. RFC
-/// 9162 2.1.1 splits at powers of two, so the tree over these roots is the upper part of the admission's
-/// tree.
+/// The root of each group of [`GROUP_RECORDS`] records in an admission; the last may be smaller. RFC 9162
+/// 2.1.1 splits at powers of two, so the tree over these roots is the upper part of the admission's tree.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupRoots(pub(super) Vec<Hash>);
 
@@ -36,8 +34,7 @@ impl GroupRoots {
         root_of(suite, Tree::Admission, self.0.iter().copied())
     }
 
-    /// Returns the inclusion path of the record at `position`, given the digests of its group's records in
-    /// order.
+    /// Returns the inclusion path of the record at `position`, given its group's record digests in order.
     ///
     /// # Errors
     /// [`ProveError`] if the record is not among them.

@@ -20,7 +20,6 @@ pub(crate) struct Fields<'a> {
     rest: &'a [u8],
 }
 
-/// The type of a field.
 pub(crate) trait Value: Default {
     const WIRE_TYPE: u64;
 

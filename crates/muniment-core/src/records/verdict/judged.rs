@@ -1,5 +1,4 @@
-//! Which flags a record could have received. Without this, an empty verdict would suggest that the record
-//! passed every rule.
+//! Which flags a record could have received. An empty verdict alone would suggest that it passed every rule.
 
 use crate::record::{is_confidential, is_import_stream};
 use crate::v1::Record;
@@ -12,8 +11,7 @@ use crate::{Flag, Kind, Nature, RulesVersion, Stub, Verdict};
 pub struct Judged {
     /// The flags that were judged, whether raised or not.
     pub flags: Verdict,
-    /// For a withheld record, the flags that were judged only if the record has the field that the rule
-    /// checks.
+    /// For a withheld record, the flags that were judged only if it has the field that the rule checks.
     pub if_stated: Verdict,
 }
 
@@ -136,8 +134,7 @@ fn judged(kind: Kind, historic: bool, verdict: Verdict, stated: Stated) -> Verdi
     }
     let judged = Verdict::NONE.with(Flag::X01);
     let judged = if stated.stream { judged.with(Flag::S01).with(Flag::S02) } else { judged.with(Flag::I01) };
-    // A decision that breaks another rule is refused, not flagged. If a rule failed (X01), the others leave
-    // no flags.
+    // A decision that breaks another rule is refused, not flagged. A failed rule (X01) leaves no other flag.
     if nature != Nature::Fact || verdict.has(Flag::X01) {
         return judged;
     }

@@ -81,8 +81,7 @@ fn hash_chains<const HEAD: usize>(platform: Platform, inputs: &[(usize, &[u8])],
     }
 }
 
-/// Compresses up to [`LANES`] inputs, starting at their first block. The outputs of unused lanes are
-/// meaningless.
+/// Compresses up to [`LANES`] inputs, starting at their first block. Unused lanes' outputs are meaningless.
 fn compress_lanes<'a, const LENGTH: usize>(
     platform: Platform,
     inputs: impl Iterator<Item = &'a [u8; LENGTH]>,

@@ -178,8 +178,7 @@ impl TreeAt {
         Ok(())
     }
 
-    /// The hash over the leaves `[a, b)`. The range must result from splitting the tree, so only its right
-    /// edge may be incomplete.
+    /// The hash over leaves `[a, b)`, a range from splitting the tree: only its right edge may be incomplete.
     fn range<R: HashReader>(&self, reader: &R, a: u64, b: u64) -> Result<Hash, ProveError<R::Error>> {
         let count = b - a;
         if count == 0 {

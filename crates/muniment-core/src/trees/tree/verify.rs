@@ -43,7 +43,6 @@ pub enum ProofError {
     Root,
 }
 
-/// The side of a sibling hash in a path.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Sibling {
     Left,
@@ -65,8 +64,7 @@ impl TreeAt {
         self.verify_subtree(0, index.0, leaf, path, root)
     }
 
-    /// Verifies that the complete subtree of 2^`level` leaves at position `index` of that level has this hash
-    /// under `root`.
+    /// Verifies that the complete subtree of 2^`level` leaves at position `index` has this hash under `root`.
     ///
     /// # Errors
     /// [`ProofError`].
@@ -102,8 +100,7 @@ impl TreeAt {
         leads_to(hash, root)
     }
 
-    /// Verifies that the tree of `from` leaves under `old_root` is a prefix of this one under `root` (RFC
-    /// 9162 2.1.4.2).
+    /// Verifies that the tree of `from` leaves under `old_root` is a prefix of `root`'s (RFC 9162 2.1.4.2).
     ///
     /// # Errors
     /// [`ProofError`].
@@ -134,8 +131,7 @@ impl TreeAt {
                 a = middle;
             }
         }
-        // The subtree [a, b) that ends where the older tree ends: the older tree itself, or the path's first
-        // hash.
+        // The subtree [a, b) that ends where the older tree ends: that tree, or the path's first hash.
         exact_length(path, siblings.len() + usize::from(a > 0))?;
         let (seed, path) = match path.split_first() {
             Some((first, rest)) if a > 0 => (*first, rest),

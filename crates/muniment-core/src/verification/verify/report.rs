@@ -66,8 +66,7 @@ pub enum Step {
     Members,
     /// q bureaus of that epoch cosigned the checkpoint, and no known key's signature is invalid.
     Cosignatures,
-    /// The submitter signed the record's admission, with its member's key or a key that an earlier record
-    /// bound to it.
+    /// The submitter signed the record's admission, with its member's key or one bound by an earlier record.
     Admission,
     /// A conflict file: one key signed both statements.
     Conflict,
@@ -115,15 +114,13 @@ pub struct Existed {
 }
 
 impl Existed {
-    /// The latest instant by which the record existed. It is rounded up, because cosignatures have whole
-    /// seconds.
+    /// The latest instant by which the record existed, rounded up because cosignatures have whole seconds.
     #[must_use]
     pub const fn no_later_than(&self) -> UnixMillis {
         UnixMillis(self.no_later_than_s.saturating_mul(1_000).saturating_add(999))
     }
 
-    /// Whether the cosignatures say that the record existed before it was accepted. Clocks differ, so the
-    /// receipt is still valid.
+    /// Whether the cosignatures predate the record's acceptance. Clocks differ, so the receipt stays valid.
     #[must_use]
     pub const fn contradicts_itself(&self) -> bool {
         self.no_later_than().0 < self.accepted_at.0

@@ -158,8 +158,7 @@ fn edges(ledger: &Ledger) -> Vec<Case> {
     ]
 }
 
-/// A case's `lines` are indexes into the suite's `lines`. Its text is those lines, each followed by a
-/// newline.
+/// A case's `lines` are indexes into the suite's `lines`. Its text is those lines, each with a newline.
 pub(super) fn answer() -> Value {
     let of_suite = |suite: Suite| {
         let (ledger, mut lines) = (Ledger::sample(suite), Vec::<String>::new());

@@ -154,8 +154,7 @@ const NOT_CANONICAL: [&str; 4] = [
 const MIXED_ORDER_R: &str = "7d2d9059c72bed0cd6b4437331e082739d7feb6a02ec7c516f1b9b54ebf936bb\
                              45027cbcb43b67bbcde97f3d4f7bd9accf2fc3e248a4a574e7ae6f384d666005";
 
-/// Made with the secret scalar: R is the identity and s = h * a, so that the group equation is still
-/// satisfied.
+/// Made with the secret scalar: R is the identity and s = h * a, so the group equation is still satisfied.
 const SMALL_ORDER_R: [(&str, &str); 2] = [
     (
         "R of small order, equation holds",
@@ -226,7 +225,6 @@ fn plus_order(signature: &[u8; 64]) -> Vec<u8> {
     bytes
 }
 
-/// A checkpoint's note, for the other vectors.
 pub(super) fn note(checkpoint: &Checkpoint) -> Value {
     json!(checkpoint.to_note())
 }

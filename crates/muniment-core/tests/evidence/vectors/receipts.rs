@@ -122,7 +122,6 @@ pub(super) fn admission() -> Value {
     })
 }
 
-/// A handover from one epoch to the next.
 pub(super) fn handover() -> Value {
     by_suite(|ledger| {
         let handover = &ledger.handovers[0];
@@ -139,8 +138,7 @@ pub(super) fn handover() -> Value {
 /// The receipt that the tampered ones were made from.
 const BASE: &str = "record after a handover";
 
-/// The most bytes that one tampering may insert. Larger changes are only in the tests, to keep the vectors
-/// reviewable.
+/// The most bytes that a tampering may insert, to keep the vectors reviewable. Only the tests go beyond it.
 const fn inserted_max(suite: Suite) -> usize {
     match suite {
         Suite::Blake3 => 3_200,
@@ -203,8 +201,7 @@ pub(super) fn receipt() -> Value {
     })
 }
 
-/// A trust file and changes of it, each with the exit code expected for any receipt. 0 means that the file is
-/// accepted.
+/// A trust file and changes of it, each with the exit code expected for any receipt; 0 if it is accepted.
 pub(super) fn trust() -> Value {
     let text = Ledger::sample(Suite::Sha256).trust().to_json();
     let later = |more: &str| {

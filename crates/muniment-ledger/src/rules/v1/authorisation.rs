@@ -158,7 +158,6 @@ pub(super) fn suspended(
     Ok(Effects::of(&leaf, authorisation))
 }
 
-/// The grantor resumes a suspended authorisation.
 pub(super) fn resumed(
     state: &LedgerState,
     candidate: &Candidate<'_>,
@@ -194,9 +193,8 @@ pub(super) fn revoked(
     Ok(Effects::of(&leaf, Authorisation { revoked_from: Some(from), ..authorisation.clone() }))
 }
 
-/// The time at which a suspension, resumption or revocation takes effect, which is never before it is
-/// recorded. Otherwise its submitter could turn permitted past uses into violations, or excuse past
-/// violations.
+/// When a suspension, resumption or revocation takes effect, which is never before it is recorded. Otherwise
+/// its submitter could turn permitted past uses into violations, or excuse past violations.
 pub(super) fn not_before_acceptance(candidate: &Candidate<'_>, effective_ms: u64) -> UnixMillis {
     UnixMillis(effective_ms).max(candidate.accepted_at)
 }

@@ -67,7 +67,6 @@ pub(super) fn withdrawn(
     Ok(Effects::of(&body.data_set, CatalogueEntry { withdrawn: Some(candidate.leaf), ..entry.clone() }))
 }
 
-/// An entry that is in the catalogue.
 pub(super) fn entry<'a>(
     state: &'a LedgerState,
     data_set: &String,
@@ -77,7 +76,6 @@ pub(super) fn entry<'a>(
     entry.ok_or_else(|| refuse(field, "is not in the catalogue: publish it first"))
 }
 
-/// An entry that the submitter controls.
 fn own_entry<'a>(
     state: &'a LedgerState,
     candidate: &Candidate<'_>,

@@ -1,5 +1,4 @@
-//! Decisions about the ledger itself: bureaus, documents, rules and members. A majority of the member bureaus
-//! takes them.
+//! Decisions by a majority of member bureaus about the ledger itself: bureaus, documents, rules and members.
 
 use muniment_core::founding::FOUNDERS_SCHEME;
 use muniment_core::members::Member;
@@ -125,7 +124,6 @@ fn roles(roles: &[i32]) -> Vec<u32> {
     roles.iter().filter_map(|role| u32::try_from(*role).ok()).collect()
 }
 
-/// The next version of a document.
 fn adopted(candidate: &Candidate<'_>, known: Option<&Adopted>, version: u32) -> Result<Adopted, Rejection> {
     if version != known.map_or(0, |known| known.version).saturating_add(1) {
         let field = format!("{}.version", candidate.kind.row().name);

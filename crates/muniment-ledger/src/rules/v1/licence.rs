@@ -14,7 +14,6 @@ use crate::state::read_state::ReadState as _;
 
 const SUSPENSIONS_MAX: usize = 1_000;
 
-/// A licence is issued under a new number.
 pub(super) fn issued(
     state: &LedgerState,
     candidate: &Candidate<'_>,
@@ -47,7 +46,6 @@ pub(super) fn changed(
     Ok(Effects::of(&state.licence_key(&body.issuer, &body.licence), changed))
 }
 
-/// A licence is suspended for a period.
 pub(super) fn suspended(
     state: &LedgerState,
     candidate: &Candidate<'_>,
@@ -81,8 +79,7 @@ pub(super) fn revoked(
     ))
 }
 
-/// An unrevoked licence that the submitter controls. Another bureau's licence gets the same rejection as an
-/// unknown one.
+/// An unrevoked licence that the submitter controls. Another bureau's licence is rejected as unknown.
 fn controlled<'a>(
     state: &'a LedgerState,
     candidate: &Candidate<'_>,

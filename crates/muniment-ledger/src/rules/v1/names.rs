@@ -1,10 +1,9 @@
 //! Decides which bureau may act in a name.
 //!
 //! Providers, applicants and issuers need not be bureaus of the ledger: a clinic has a code, and its data
-//! bureau acts for it. So an object in a name without an owner is controlled by the bureau that recorded it.
-//! But a bureau's own name, which the founding file or a majority of the member bureaus confirms, belongs to
-//! that bureau, whatever others recorded before. So does a name on its party list, which exists from rules
-//! version 3.
+//! bureau acts for it. So an object in an unowned name is controlled by the bureau that recorded it. But a
+//! bureau's own name, confirmed by the founding file or a majority of the member bureaus, belongs to that
+//! bureau, whatever others recorded before. From rules version 3, so does a name on its party list.
 
 use muniment_core::BureauNumber;
 use muniment_core::founding::FOUNDERS_SCHEME;

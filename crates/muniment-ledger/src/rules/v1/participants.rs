@@ -13,8 +13,7 @@ use crate::state::LedgerState;
 use crate::state::entities::{AdmissionKey, Bureau, Certificate};
 use crate::state::period::Period;
 
-/// Binds a certificate, and optionally a key, to a bureau. It is bound only once, so its validity period
-/// never changes.
+/// Binds a certificate, and optionally a key, to a bureau, only once, so its validity period never changes.
 pub(super) fn certificate_bound(
     state: &LedgerState,
     candidate: &Candidate<'_>,
@@ -82,8 +81,7 @@ pub(super) fn certificate_revoked(
     for_bureau(state, candidate, bureau, Effects::of(&(bureau, fingerprint), revoked))
 }
 
-/// A bureau decides about its own certificates. For a bureau without a member, a majority of the member
-/// bureaus decides.
+/// A bureau decides about its own certificates. If it has no member, a majority of member bureaus decides.
 fn for_bureau(
     state: &LedgerState,
     candidate: &Candidate<'_>,
@@ -104,7 +102,6 @@ fn for_bureau(
     proposal::count(state, candidate, effects)
 }
 
-/// The bytes of a field that has a fixed length.
 fn array<const N: usize>(bytes: &[u8], field: &str) -> Result<[u8; N], Rejection> {
     bytes.try_into().map_err(|_| refuse(field, &format!("has not {N} bytes")))
 }

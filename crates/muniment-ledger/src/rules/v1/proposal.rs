@@ -1,5 +1,4 @@
-//! Decisions about the ledger itself take effect when a majority of the member bureaus has submitted the same
-//! body.
+//! Decisions about the ledger itself take effect once a majority of member bureaus submits the same body.
 //!
 //! One bureau must not decide alone: it could make itself auditor or suspend the others. A separate ballot
 //! would need a second kind of record that refers to the first. So the decision itself is the vote: each
@@ -17,13 +16,11 @@ use crate::state::LedgerState;
 use crate::state::entities::{Approval, Bureau, Proposal};
 use crate::state::object::Proposals;
 
-/// The domain separator of a proposal's digest.
 const LABEL: &[u8] = b"muniment/v1/proposal\0";
 /// The most pending proposals of one bureau. The state has room for this many from every member.
 const OPEN_MAX: usize = 16;
 
-/// Counts the submitter's approval of the candidate's body. `adopted` takes effect if this completes the
-/// majority.
+/// Counts the submitter's approval of the candidate's body. `adopted` takes effect if it makes a majority.
 pub(in crate::rules) fn count(
     state: &LedgerState,
     candidate: &Candidate<'_>,
@@ -34,8 +31,7 @@ pub(in crate::rules) fn count(
     let find = |is_match: &dyn Fn(&Proposal) -> bool| {
         proposals.iter().position(|proposal| proposal.digest == digest && is_match(proposal))
     };
-    // After a proposal took effect, a bureau's first approval is merely late and starts nothing. A repeated
-    // one starts a new proposal.
+    // After adoption, a bureau's first approval is merely late. Only a repeated one starts a new proposal.
     let known = find(&|proposal| proposal.adopted.is_none())
         .or_else(|| find(&|proposal| approval_of(proposal, candidate.submitter).is_none()));
     let position = known.unwrap_or(proposals.len());
@@ -71,7 +67,6 @@ pub(crate) fn digest(suite: Suite, record: &[u8]) -> [u8; 32] {
     suite.hash(&[LABEL, body_bytes(record)]).0
 }
 
-/// A bureau's approval of a proposal, if any.
 fn approval_of(proposal: &Proposal, bureau: BureauNumber) -> Option<&Approval> {
     proposal.approvals.iter().find(|approval| approval.bureau == bureau)
 }

@@ -1,5 +1,4 @@
-//! T01 late report, T02 dated in the future. An imprecise time is judged by overlap: in its submitter's
-//! favour.
+//! T01 late report, T02 dated in the future. Imprecise times are judged by overlap, favouring the submitter.
 
 use muniment_core::limits::{FUTURE_MS, LATE_REPORT_MS};
 use muniment_core::{Flag, Nature, Reason, Verdict};

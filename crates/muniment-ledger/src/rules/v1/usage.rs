@@ -1,5 +1,4 @@
-//! A01 to A08: whether a use of data was covered by the authorisation that it cites, as recorded before the
-//! use.
+//! A01 to A08: whether a use of data was covered by the cited authorisation, as recorded before the use.
 
 use muniment_core::limits::FUTURE_MS;
 use muniment_core::v1::record::Body;
@@ -11,7 +10,6 @@ use crate::state::entities::{Authorisation, AuthorisationVersion};
 use crate::state::period::Period;
 use crate::state::read_state::ReadState;
 
-/// The use of data that a fact reports.
 pub(in crate::rules) struct DataUse<'a> {
     pub(in crate::rules) data_set: &'a str,
     pub(in crate::rules) consumer: &'a str,
@@ -70,8 +68,7 @@ fn instants(authorisation: &Authorisation, position: usize, occurred: &Period) -
 
 /// Judges a use at some instant of the time that it claims, by the version then in force.
 ///
-/// An imprecise time is judged by overlap: of the versions in force at some of its instants, the one that
-/// covers the use best counts.
+/// For an imprecise time, the overlapping version that covers the use best counts.
 pub(in crate::rules) fn covered(
     authorisation: &Authorisation,
     candidate: &Candidate<'_>,
@@ -98,8 +95,7 @@ pub(in crate::rules) fn covered(
     })
 }
 
-/// Orders verdicts, best first. Authorisation terms that cover a use but came late are better than ones that
-/// do not cover it.
+/// Orders verdicts, best first. Late authorisation terms that cover a use rank above ones that do not.
 const fn severity(verdict: Verdict) -> (u32, bool) {
     let late = Verdict::NONE.with(Flag::A04);
     ((verdict.0 & !late.0).count_ones(), verdict.has(Flag::A04))

@@ -13,7 +13,6 @@ use crate::state::read_state::ReadState;
 
 const TERMS_MAX: usize = 1_000;
 
-/// Starts a new licence's history.
 pub(super) fn issued(body: &v1::LicenceIssued, effects: &mut Effects) {
     let (valid, consent_required) = (Period::of(body.valid.as_ref()), body.consent_required);
     let terms = vec![LicenceTerms { from: UnixMillis(0), valid, consent_required }];
@@ -38,8 +37,7 @@ pub(super) fn changed(
     Ok(())
 }
 
-/// A licence's terms over time. For one issued under version 1, only those since the history's start are
-/// known.
+/// A licence's terms over time. For one issued under version 1, they are known only from the history's start.
 fn history(state: &impl ReadState, candidate: &Candidate<'_>, key: &(String, String)) -> Vec<LicenceTerms> {
     if let Some(history) = state.object::<LicenceHistory>(key) {
         return history.terms.clone();

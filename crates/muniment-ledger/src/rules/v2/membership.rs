@@ -14,8 +14,7 @@ use crate::state::entities::{AdmissionKey, Bureau, Node};
 use crate::state::object::BureauCode;
 use crate::state::{LedgerState, StateView};
 
-/// No node is invited once the stored changes have this many bytes, because receipts and rosters must carry
-/// them in 4 MiB.
+/// No node is invited once the stored changes reach this size: receipts and rosters must carry them in 4 MiB.
 const CHANGES_BYTES_MAX: usize = 2 * 1024 * 1024;
 /// The field that has an invitation or a completion.
 const DOCUMENT: &str = "policy_adopted.document";

@@ -109,8 +109,7 @@ fn without(verdict: Verdict, flags: &[Flag]) -> Verdict {
     Verdict(flags.iter().fold(verdict.0, |bits, flag| bits & !(1 << flag.bit())))
 }
 
-/// The total rows of the record's side, including its own. Only a party's report is stored, or any bureau
-/// could use up a quota.
+/// The side's total rows, with this record's. Only a party's report is stored, or anyone could drain a quota.
 fn count(
     state: &impl ReadState,
     candidate: &Candidate<'_>,
@@ -125,8 +124,7 @@ fn count(
     let (total, submitter) = (*side, candidate.submitter);
     let is_submitters =
         |name: &str, recorded_by| state.names().owner(name).or(recorded_by) == Some(submitter);
-    // Before version 3, a bureau that recorded the grant or its application counts even after it has lost the
-    // name.
+    // Before version 3, a bureau that recorded the grant or its application counts after losing the name.
     let has_recorded = known.submitter == submitter || known.applicant == Some(submitter);
     if has_recorded && state.rules() < RulesVersion::PARTIES
         || is_submitters(&known.grantor, Some(known.submitter))

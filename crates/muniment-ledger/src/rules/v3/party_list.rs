@@ -24,8 +24,7 @@ pub(super) fn adopted(
     })?;
     let mut effects = governance::effects_of(state, candidate)?;
     let listed = state.names().list(bureau).map_or(&[][..], |list| &list.parties);
-    // Check only new entries. Otherwise a bureau that was later registered under a listed prefix would freeze
-    // the list.
+    // Check only new entries, or a bureau registered later under a listed prefix would freeze the list.
     for (position, v1::Word { code, .. }) in vocabulary.words.iter().enumerate() {
         if listed.binary_search_by(|party| party.code.cmp(code)).is_err() {
             check_new(state, bureau, Entry(code)).map_err(|detail| {

@@ -1,5 +1,4 @@
-//! Gives each CA of a [`Trust`] its revocation lists: at startup, when a roster adds a CA, and when files
-//! change.
+//! Gives each CA of a [`Trust`] its revocation lists: at startup, when it is added, and when files change.
 //!
 //! A process may start from a roster that is older than its lists: a backup and a member with an empty disk
 //! have only the founding file. So a list is unused until its CA is known, and a CA without a list has its
@@ -29,7 +28,6 @@ use crate::tls::revocation::{
 pub(super) struct ListState {
     files: ArcSwap<ListFiles>,
     remarks: ArcSwap<BTreeSet<String>>,
-    /// Whether the last reload failed.
     was_refused: AtomicBool,
     /// Whether the CAs have changed since the last reload.
     is_stale: AtomicBool,
@@ -84,9 +82,8 @@ impl Trust {
     /// valid, and returns how many. Takes about 0.2 ms per connection, so call it where blocking is allowed.
     ///
     /// # Errors
-    /// [`RevocationErrors`] names each list that is not used, and certificates that no list in the files
-    /// covers. The previous lists stay in use for those. All other lists take effect, and have cut
-    /// connections.
+    /// [`RevocationErrors`] names each unused list, and certificates that no list in the files covers. The
+    /// previous lists stay in use for those. All other lists take effect, and have cut connections.
     pub fn reload_revocations(&self) -> Result<usize, RevocationErrors> {
         let _guard = self.reloading.lock();
         self.lists.is_stale.store(false, Ordering::Relaxed);
@@ -164,8 +161,7 @@ impl Trust {
         None
     }
 
-    /// Whether the last [`Trust::reload_revocations`] failed. A restart would then fail, or accept a
-    /// different set of certificates.
+    /// Whether [`Trust::reload_revocations`] last failed. A restart would fail or accept other certificates.
     #[must_use]
     pub fn refused_revocations(&self) -> bool {
         self.lists.was_refused.load(Ordering::Relaxed)
@@ -188,9 +184,8 @@ impl Trust {
         self.bureaus.load().iter().flat_map(validities).collect()
     }
 
-    /// The validity period of the revocation list that expires first, preferring those with less than a
-    /// quarter of their period left. Otherwise an hourly list could always hide one that has been neglected
-    /// for weeks.
+    /// The validity period of the revocation list that expires first, preferring those in the last quarter of
+    /// their period. Otherwise an hourly list could always hide one that has been neglected for weeks.
     #[must_use]
     pub fn oldest_revocation_list(&self) -> Option<ListValidity> {
         let now = ASN1Time::now().timestamp();
@@ -201,7 +196,6 @@ impl Trust {
         validities.min_by_key(|validity| (is_fresh(validity), validity.end))
     }
 
-    /// All files on which the lists depend.
     pub(in crate::tls) fn revocation_files(&self) -> Vec<PathBuf> {
         let files = self.lists.files.load();
         let Listed { files: found, misnamed, .. } = files.list();

@@ -9,7 +9,6 @@ pub(crate) const DAY_MS: u64 = 86_400_000;
 /// Days that are counted. Without a limit, a submitter could make the table as large as it likes.
 const DAYS: u64 = 366;
 
-/// Counts of leaves.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Counts {
     pub(crate) kinds: BTreeMap<u8, u64>,
@@ -23,7 +22,6 @@ pub(crate) struct Counts {
 }
 
 impl Counts {
-    /// Counts one leaf.
     pub(crate) fn add(&mut self, stub: &Stub) {
         *self.kinds.entry(stub.kind).or_default() += 1;
         *self.submitters.entry(stub.submitter).or_default() += 1;
@@ -41,7 +39,6 @@ impl Counts {
         }
     }
 
-    /// Leaves counted.
     pub(crate) fn total(&self) -> u64 {
         self.kinds.values().sum()
     }
@@ -65,7 +62,6 @@ impl Counts {
         out.extend([self.flagged, self.days.len() as u64].into_iter().chain(days).flat_map(u64::to_be_bytes));
     }
 
-    /// Reads what [`Counts::encode`] wrote.
     pub(crate) fn read(reader: &mut Reader<'_>) -> Result<Self, ShapeError> {
         let mut counts = Self::default();
         for _ in 0..reader.u32()? {

@@ -28,7 +28,6 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 /// The most leaves that are indexed before progress is published to waiting readers.
 const PROGRESS_LEAVES: u64 = 2_048;
 
-/// The state of the indexing thread.
 pub(super) struct Indexer {
     shared: Arc<Shared>,
     node: Node,
@@ -106,8 +105,7 @@ impl Indexer {
         }
     }
 
-    /// Does one unit of work, and returns whether more may be left. New leaves take priority over rebuilding
-    /// old blocks.
+    /// Does one unit of work, and returns whether more may be left. New leaves precede rebuilding old blocks.
     fn step(&mut self) -> ApiResult<bool> {
         let is_behind = self.index_new_leaves()?;
         let shared = Arc::clone(&self.shared);
@@ -212,8 +210,7 @@ fn submission_starts(
     Ok(starts)
 }
 
-/// For each submission of an admission, ascending: the position of its first record that became a leaf, if
-/// any did.
+/// For each submission of an admission, ascending: the position of its first record to become a leaf, if any.
 fn first_positions(kept: &KeptAdmission) -> Vec<(u32, RequestId)> {
     let KeptAdmission::Admission { admission, absent, .. } = kept else { return Vec::new() };
     let is_leaf = |position: &u32| absent.binary_search_by_key(position, |(at, _)| *at).is_err();

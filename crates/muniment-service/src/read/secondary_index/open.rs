@@ -22,9 +22,6 @@ fn beside(dir: &Path, suffix: &str) -> PathBuf {
 }
 
 /// Opens the index and checks it against the ledger. If there is any doubt, starts an empty one.
-///
-/// # Errors
-/// If even an empty index cannot be opened.
 pub(super) fn open(
     dir: &Path,
     suite: Suite,
@@ -68,8 +65,7 @@ fn try_open(
     }
 }
 
-/// Removes sled's unfinished snapshots. One left by a kill during startup can make the directory permanently
-/// unopenable.
+/// Removes sled's unfinished snapshots. One left by a kill at startup can break the directory permanently.
 fn remove_partial_snapshots(dir: &Path) -> io::Result<()> {
     let entries = match std::fs::read_dir(dir) {
         Ok(entries) => entries,

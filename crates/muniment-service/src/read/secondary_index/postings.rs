@@ -1,8 +1,6 @@
-//! The term index of one block of leaves: for each key, the leaves that have it
-//! (`docs/internals/storage.md`).
+//! The term index of one block: for each key, the leaves that have it (`docs/internals/storage.md`).
 //!
-//! Keys are 32-bit checksums of terms. A collision only adds a candidate, which is then checked against its
-//! record.
+//! Keys are 32-bit checksums of terms. A collision only adds a candidate to check against its record.
 
 use std::ops::Range;
 
@@ -30,7 +28,6 @@ fn row_of(key: u32) -> u16 {
     key.to_be_bytes()[0].into()
 }
 
-/// A question translated into index keys.
 #[derive(Clone, Debug)]
 pub(crate) struct TermFilter {
     /// A matching leaf has at least one key from each list.
@@ -124,7 +121,6 @@ impl Block {
         Self { first, leaves: 0, buckets: vec![Vec::new(); BUCKETS.into()], times: [u64::MAX, 0] }
     }
 
-    /// The leaf that is added next.
     pub(super) fn next(&self) -> u64 {
         self.first + u64::from(self.leaves)
     }
@@ -163,8 +159,7 @@ impl Block {
     }
 }
 
-/// Records that the newest leaf has a key. Neighbours share most of their keys, so this usually extends a
-/// run.
+/// Records that the newest leaf has a key. Neighbours share most keys, so this usually extends a run.
 fn push(bucket: &mut Vec<Run>, key: u32, offset: u16) {
     match bucket.last_mut() {
         Some(run) if run.key == key && offset - run.last <= 1 => run.last = offset,
@@ -172,8 +167,7 @@ fn push(bucket: &mut Vec<Run>, key: u32, offset: u16) {
     }
 }
 
-/// For each key: its four bytes, the length of its list, and the list. A list has runs of consecutive
-/// offsets.
+/// For each key: its four bytes, the length of its list, and the list, as runs of consecutive offsets.
 fn encode(mut bucket: Vec<Run>) -> Vec<u8> {
     bucket.sort_unstable();
     let (mut row, mut list) = (Vec::new(), Vec::new());

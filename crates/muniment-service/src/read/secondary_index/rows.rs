@@ -45,10 +45,8 @@ const FORMAT: &[u8] = b"muniment/lookup/3";
 /// Why the database is unusable. It is then moved aside and rebuilt.
 #[derive(Debug, Error)]
 pub(super) enum RowsError {
-    /// sled returned an error.
     #[error("the database: {0}")]
     Sled(#[from] sled::Error),
-    /// The database file could not be synced.
     #[error("cannot sync the database file: {0}")]
     Sync(std::io::Error),
     /// The contents are damaged or do not belong to this ledger.
@@ -65,7 +63,6 @@ pub(super) struct Watermark {
     pub(super) counts: Counts,
 }
 
-/// The sled database that holds the rows.
 pub(super) struct Rows {
     db: Db,
     file: PathBuf,
@@ -178,8 +175,7 @@ impl Rows {
         Ok(())
     }
 
-    /// Inserts the rows of the block that starts at leaf `first`. A batch has at most 256 keys, because 1,500
-    /// keys take 1.1 GB.
+    /// Inserts the rows of the block at leaf `first`, at most 256 keys per batch: 1,500 keys take 1.1 GB.
     pub(super) fn insert(&self, first: LeafIndex, rows: &NewRows) -> Result<(), RowsError> {
         self.insert_buckets(first, &rows.digests)?;
         self.insert_buckets(first, &rows.requests)

@@ -18,7 +18,6 @@ pub(super) const REQUEST_KEY_BYTES: usize = 20;
 #[derive(Clone, Debug)]
 pub(super) struct Buckets<N>(Vec<Vec<(N, LeafIndex)>>);
 
-/// Rows with their leaves.
 #[derive(Clone, Debug, Default)]
 pub(super) struct NewRows {
     pub(super) digests: Buckets<[u8; DIGEST_KEY_BYTES]>,
@@ -53,7 +52,6 @@ impl<N: RowKey> Buckets<N> {
         bucket.filter(move |(found, _)| found == key).map(|(_, leaf)| *leaf)
     }
 
-    /// The buckets with their numbers.
     pub(super) fn iter(&self) -> impl Iterator<Item = (u8, &[(N, LeafIndex)])> {
         (0..=u8::MAX).zip(self.0.iter().map(Vec::as_slice))
     }

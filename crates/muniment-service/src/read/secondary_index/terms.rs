@@ -32,8 +32,7 @@ pub(super) struct TermIndex {
     to_rebuild: Mutex<BTreeSet<u64>>,
 }
 
-/// A complete block. The hash of its last leaf seeds each row's checksum, so that rows from a different
-/// ledger history are rejected.
+/// A complete block. Its last leaf hash seeds each row's checksum, to reject rows of another ledger history.
 struct StoredBlock {
     first: u64,
     seed: u32,
@@ -129,14 +128,12 @@ impl TermIndex {
         *self.tail.write() = Block::at(newest);
     }
 
-    /// The number of indexed leaves.
     pub(super) fn indexed(&self) -> u64 {
         let missing = lock(&self.to_rebuild).len() as u64 * u64::from(self.block_leaves);
         self.tail.read().next().saturating_sub(missing)
     }
 
-    /// Indexes some new leaves, and stores the newest block if it is then full. Returns whether more are
-    /// left.
+    /// Indexes some new leaves, and stores the newest block once full. Returns whether more are left.
     pub(super) fn advance(&self, files: &View, size: u64, store: &mut Store<'_>) -> ApiResult<bool> {
         // The block may be full already, if storing it failed.
         let block = self.block_of(self.tail.read().first);

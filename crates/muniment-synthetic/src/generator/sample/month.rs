@@ -1,7 +1,6 @@
 //! The sample's exchanges and their faults.
 //!
-//! Both sides report a misuse alike, so it gets flags and still reconciles. An exchange has at most one
-//! fault.
+//! Both sides report a misuse alike, so it gets flags and still reconciles. No exchange has two faults.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,8 +19,7 @@ const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
 /// The number of people whom the accesses concern.
 const PEOPLE: u64 = 900;
-/// Reports omitted per thousand: by the careless bureau at the start and at the end of the month, and by the
-/// others.
+/// Reports omitted per thousand: by the careless bureau at the month's start and end, and by the others.
 const OMITTED_AT_START: u64 = 200;
 const OMITTED_AT_END: u64 = 10;
 const OMITTED_BY_OTHERS: u64 = 6;
@@ -32,7 +30,6 @@ const CURRENT_SPAN_MS: u64 = MINUTE_MS;
 /// Exchanges that the careless bureau reports more than a day late.
 const LATE: u64 = 3;
 
-/// What goes wrong in one exchange.
 #[derive(Clone, Copy, Debug)]
 enum Fault {
     Misuse(Violation),
@@ -92,7 +89,6 @@ pub(super) fn subject_tag(person: u64) -> Vec<u8> {
 /// The consumer's report and the provider's.
 type Sides = [(Report, Detail); 2];
 
-/// The state of the month that is being generated.
 pub(super) struct Month<'a> {
     traffic: &'a Traffic,
     /// The city whose bureau omits the most reports.
@@ -196,8 +192,7 @@ impl<'a> Month<'a> {
         reports.map(|report| (report, detail.clone()))
     }
 
-    /// Adds an exchange without its side `omitted`. Every tenth omitted report was numbered before it was
-    /// lost.
+    /// Adds an exchange without its side `omitted`. Every tenth omitted report was numbered and then lost.
     fn add(&mut self, sides: Sides, omitted: Option<usize>) {
         for (side, (report, detail)) in sides.into_iter().enumerate() {
             let is_lost = omitted == Some(side);

@@ -208,7 +208,6 @@ impl Auditor {
         }
     }
 
-    /// Prints the report.
     pub(super) fn finish(mut self, output: OutputFormat) -> anyhow::Result<Exit> {
         self.bar.finish_and_clear();
         let leaves = self.tree.size().0;

@@ -40,8 +40,7 @@ pub(super) async fn run(client: &Client, arguments: &UpgradeArguments) -> anyhow
     }
 }
 
-/// Submits whatever this bureau can submit now. Returns whether the newest version is in force, and the
-/// state.
+/// Submits what this bureau can submit now. Returns whether the newest version is in force, and the state.
 async fn advance(client: &Client) -> anyhow::Result<(bool, String)> {
     loop {
         let (node_id, own) = own_member(client).await?;
@@ -80,8 +79,7 @@ async fn advance(client: &Client) -> anyhow::Result<(bool, String)> {
     }
 }
 
-/// The node ID and the current response of this bureau's own member. Only that node can tell what its build
-/// knows.
+/// The node ID and current response of this bureau's own member. Only it can tell what its build knows.
 async fn own_member(client: &Client) -> anyhow::Result<(u64, ListMembersResponse)> {
     let bureau = client.bureau().context(UsageError("the context needs --bureau".to_owned()))?;
     let size = client.statistics(Freshness::Linearizable).await?.header.map_or(0, |header| header.tree_size);

@@ -19,8 +19,7 @@ use crate::contexts::{Context, ContextAuthority, resolve};
 
 /// Adds the members that a context lacks, and drops those that have left. `file` is the contexts file.
 ///
-/// Existing endpoints are kept and assumed to be those of the bureau's own member, which services often reach
-/// by an internal address.
+/// Existing endpoints are kept and assumed to be the bureau's own member's, often at an internal address.
 pub(super) fn add(context: &mut Context, file: &Path, roster_file: &Path) -> anyhow::Result<()> {
     let roster = read_roster(roster_file)?;
     check_trust_domains(&roster)?;
@@ -99,9 +98,8 @@ pub(in crate::commands) fn save_authority(
     Ok(ContextAuthority { trust_domain: Some(contact.trust_domain.clone()), ca })
 }
 
-/// Refuses a roster that gives two bureaus one trust domain. The rules allow no such invitation, but a bureau
-/// that joined can sign another join request and put it into a roster, so that its CA would be trusted for
-/// the other bureau.
+/// Refuses a roster that gives two bureaus one trust domain. The rules allow no such invitation, but a joined
+/// bureau can put another signed join request into a roster, to get its CA trusted for the other bureau.
 pub(in crate::commands) fn check_trust_domains(roster: &Roster) -> Result<(), UsageError> {
     let mut owners = BTreeMap::new();
     for node in roster.nodes() {
@@ -117,12 +115,10 @@ pub(in crate::commands) fn check_trust_domains(roster: &Roster) -> Result<(), Us
     Ok(())
 }
 
-/// Reads a roster or a founding file.
 pub(in crate::commands) fn read_roster(file: &Path) -> Result<Roster, UsageError> {
     read(file, Roster::decode)
 }
 
-/// Reads a trust file.
 pub(in crate::commands) fn read_trust(file: &Path) -> Result<TrustFile, UsageError> {
     read(file, TrustFile::from_json)
 }

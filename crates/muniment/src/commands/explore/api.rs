@@ -1,5 +1,4 @@
-//! The API that the page calls. Ledger methods pass through as protobuf, unverified; the other calls use
-//! JSON.
+//! The API that the page calls. Ledger methods pass through as protobuf, unverified; the rest use JSON.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -124,7 +123,6 @@ fn respond(value: &Value) -> Response {
     ([(header::CONTENT_TYPE, "application/json")], value.to_string()).into_response()
 }
 
-/// Why a call failed.
 struct Failure(anyhow::Error);
 
 impl<E: Into<anyhow::Error>> From<E> for Failure {

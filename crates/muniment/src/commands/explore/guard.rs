@@ -1,5 +1,4 @@
-//! Access control for the explorer. Other users of this machine, and every web page in the browser, can reach
-//! its port.
+//! Access control for the explorer, whose port every local user and every page in the browser can reach.
 
 use std::sync::Arc;
 

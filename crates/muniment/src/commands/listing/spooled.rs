@@ -5,7 +5,6 @@ use muniment_core::leaf::Content;
 use muniment_core::{Blind, Hash, LeafIndex, Stub, TreeSize, v1};
 use prost::Message;
 
-/// The fields of a [`LedgerRecord`].
 #[derive(Message)]
 struct Spooled {
     #[prost(uint64, tag = "1")]

@@ -32,10 +32,8 @@ pub(crate) struct ListArguments {
     output: RowsFormat,
 }
 
-/// Returns the member list of each endpoint that responds, the most advanced node's first.
-///
-/// # Errors
-/// The first endpoint's error, if none responds.
+/// Returns the member list of each endpoint that responds, the most advanced node's first. If none responds,
+/// returns the first endpoint's error.
 pub(in crate::commands) async fn member_lists(client: &Client) -> anyhow::Result<Vec<ListMembersResponse>> {
     let (mut member_lists, mut first_error) = (Vec::new(), None);
     for (_, response) in client.list_members().await {
@@ -86,8 +84,7 @@ fn is_unavailable(error: &anyhow::Error) -> bool {
     error.downcast_ref::<muniment_client::Error>().is_some_and(|error| error.class() == Class::Unavailable)
 }
 
-/// The proposed changes, or why they cannot be read. That must not hide the nodes, which operators list when
-/// something is wrong.
+/// The proposed changes, or why they cannot be read. That must not hide the nodes, which operators need then.
 async fn pending(client: &Client, response: &ListMembersResponse) -> (Vec<Pending>, Option<String>) {
     let why = match tokio::time::timeout(PROPOSALS_TIMEOUT, Box::pin(Pending::read(client, response))).await {
         Ok(Ok(pending)) => return (pending, None),
@@ -97,7 +94,6 @@ async fn pending(client: &Client, response: &ListMembersResponse) -> (Vec<Pendin
     (Vec::new(), Some(format!("cannot read the proposed changes: {why}")))
 }
 
-/// A node that is listed or proposed.
 struct Row<'a> {
     node: ListedNode,
     state: &'static str,

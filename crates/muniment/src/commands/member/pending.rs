@@ -10,7 +10,6 @@ use muniment_proto::record_filter::RecordName;
 use muniment_proto::v1::Proposal;
 use serde_json::{Value, json};
 
-/// One proposed change.
 pub(super) struct Pending {
     /// The node that would join or leave.
     pub(super) node_id: u64,

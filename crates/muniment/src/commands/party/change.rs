@@ -15,7 +15,6 @@ use crate::commands::bureau::Bureaus;
 pub(in crate::commands) struct Change {
     /// The difference as labelled lines of text.
     pub(in crate::commands) lines: Vec<(&'static str, String)>,
-    /// The difference as JSON.
     pub(in crate::commands) json: Value,
 }
 

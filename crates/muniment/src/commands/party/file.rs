@@ -70,8 +70,7 @@ fn parse(bytes: &[u8]) -> Result<Vec<Word>, String> {
     Ok(titles.into_iter().map(|(code, label)| Word { code, label }).collect())
 }
 
-/// The rows that are not blank, each with its first line's number. Unlike in RFC 4180, space may precede a
-/// quote.
+/// The non-blank rows, each with its first line's number. Unlike in RFC 4180, space may precede a quote.
 fn rows(text: &str, delimiter: char) -> Result<Vec<(usize, Vec<String>)>, String> {
     let (mut rows, mut cells, mut cell) = (Vec::new(), Vec::new(), String::new());
     let (mut line, mut first_line, mut is_quoted) = (1, 1, false);

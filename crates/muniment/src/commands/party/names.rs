@@ -17,7 +17,6 @@ pub(crate) struct Parties {
 }
 
 impl Parties {
-    /// Reads the names and party lists from the ledger.
     pub(crate) async fn read(client: &Client) -> anyhow::Result<Self> {
         match Box::pin(client.parties(stale::freshness())).await {
             Ok(found) => Ok(Self::new(found.rules >= RulesVersion::PARTIES.0.into(), found.bureaus)),

@@ -10,7 +10,6 @@ use muniment_proto::v1::RecordFilter;
 use crate::commands::party::Parties;
 use crate::commands::stale;
 
-/// The most catalogue entries that are searched.
 const ENTRIES_MAX: usize = 10_000;
 /// The most names that are offered for one option.
 const OFFERED_MAX: usize = 3;
@@ -51,8 +50,7 @@ pub(super) async fn lines(client: &Client, parties: &Parties, question: &Questio
     offered.map(|(option, closest)| format!("did you mean the {option} {}?", closest.join(" or "))).collect()
 }
 
-/// The known names whose code or title is most like a queried name. Empty if any queried name is itself
-/// known.
+/// The known names whose code or title is most like a queried name. Empty if any queried name is known.
 fn closest(queried: &[String], known: &[Word]) -> Vec<String> {
     if known.iter().any(|word| queried.contains(&word.code)) {
         return Vec::new();

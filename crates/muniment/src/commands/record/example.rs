@@ -47,8 +47,7 @@ pub(crate) fn example(arguments: &ExampleArguments) -> anyhow::Result<Exit> {
     Ok(Exit::Ok)
 }
 
-/// A placeholder for 32 bytes that the user's system computes: a person's keyed hash or a document's salted
-/// hash.
+/// A placeholder for 32 bytes from the user's system: a person's keyed hash or a document's salted hash.
 fn bytes(byte: u8) -> String {
     STANDARD.encode([byte; 32])
 }

@@ -72,8 +72,7 @@ pub(super) async fn import(
     Ok(if report.is_whole() { Exit::Ok } else { Exit::Malformed })
 }
 
-/// Asks the ledger what the mapping needs: the rules version, and for some mappings the names and the
-/// authorisations.
+/// Asks the ledger what the mapping needs: the rules version, and sometimes the names and authorisations.
 async fn read_ledger_inputs(
     client: &Client,
     mapping: &Mapping,

@@ -47,7 +47,6 @@ fn none_or(text: String) -> String {
     if text.is_empty() { "none".to_owned() } else { text }
 }
 
-/// Prints records up to a limit.
 pub(super) async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit> {
     let bureaus = Bureaus::read(client).await?;
     let filter = arguments.filter.filter(&bureaus)?;
@@ -57,7 +56,6 @@ pub(super) async fn list(client: &Client, arguments: &ListArguments) -> anyhow::
     Ok(Exit::Ok)
 }
 
-/// Prints records as they come.
 pub(super) async fn watch(client: &Client, arguments: &WatchArguments) -> anyhow::Result<Exit> {
     let bureaus = Bureaus::read(client).await?;
     let filter = arguments.filter.filter(&bureaus)?;

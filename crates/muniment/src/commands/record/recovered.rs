@@ -1,5 +1,4 @@
-//! The lines that `munimentd recover` writes for a successor ledger: records with a further field,
-//! `recovered`.
+//! The lines that `munimentd recover` writes for a successor ledger: records with an extra `recovered` field.
 
 use muniment_client::{Client, Prepared};
 use muniment_console::UsageError;
@@ -35,8 +34,7 @@ pub(super) fn prepare(
     let record = proto_json::from_json("muniment.v1.Record", &Value::Object(line).to_string())?;
     let prepared = stream_blind::repeatable(connection, client, record)?;
     // For an expired request ID, the client looks for the record by its digest, and submits it only if it is
-    // missing. The refused attempt is ordered after any request of an interrupted run that is still in
-    // flight.
+    // missing. The refused attempt is ordered after any request still in flight from an interrupted run.
     let random = std::array::from_fn(|at| prepared.digest.0[at]);
     Ok(Prepared { request_id: RequestId::new(UnixMillis(1), random), ..prepared })
 }

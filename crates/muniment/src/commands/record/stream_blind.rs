@@ -13,7 +13,6 @@ use ring::hmac;
 use crate::cli::Connection;
 use crate::contexts::{self, Contexts};
 
-/// The length of a stream key.
 const KEY_BYTES: usize = 32;
 
 /// Prepares a record. If it has a stream, its blind is derived from the context's stream key.

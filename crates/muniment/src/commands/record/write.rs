@@ -144,7 +144,6 @@ pub(in crate::commands) fn read(path: &Path) -> anyhow::Result<String> {
     Ok(text.trim_start_matches('\u{feff}').to_owned())
 }
 
-/// Encodes a record that is given in JSON.
 fn prepare_new(connection: &Connection, client: &Client, text: &str) -> anyhow::Result<Prepared> {
     match serde_json::from_str(text) {
         Ok(Value::Object(line)) if line.contains_key(recovered::FIELD) => {

@@ -59,7 +59,6 @@ fn period(text: &str) -> Result<Range<UnixMillis>, String> {
     }
 }
 
-/// The statistics of one period's records.
 #[derive(Default)]
 struct Tally {
     records: usize,
@@ -67,8 +66,7 @@ struct Tally {
     flagged: usize,
     /// How often each flag was raised, and in how many records it was judged.
     flags: BTreeMap<Flag, [usize; 2]>,
-    /// For each fact, the delay from the end of its stated time to its acceptance. Sorted once the period has
-    /// been read.
+    /// Each fact's delay from the end of its stated time to its acceptance. Sorted once the period is read.
     delays_ms: Vec<u64>,
     cases: BTreeMap<v1::Result, usize>,
     /// For each certificate, its terminals with the first leaf from each.

@@ -51,7 +51,6 @@ impl Status {
     }
 }
 
-/// An exchange.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct Exchange {
     #[prost(enumeration = "Status", tag = "1")]
@@ -65,8 +64,7 @@ pub(super) struct Exchange {
     /// For a single report, the bureau that owes the other half, if known.
     #[prost(uint32, optional, tag = "4")]
     pub(super) awaited: Option<u32>,
-    /// Whether only the first report belongs to this exchange. The second contradicts it, but has a line of
-    /// its own.
+    /// Whether only the first report belongs here. The second contradicts it, but has a line of its own.
     #[prost(bool, tag = "5")]
     pub(super) is_claim: bool,
     /// Whether the other side has a report that may be the missing half, under another ID.

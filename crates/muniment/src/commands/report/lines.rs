@@ -10,7 +10,6 @@ use super::totals::name;
 use crate::commands::bureau::Bureaus;
 use crate::commands::period::local;
 
-/// The CSV columns.
 pub(super) const COLUMNS: &[&str] = &[
     "status",
     "occurred_at",
@@ -28,7 +27,6 @@ pub(super) const COLUMNS: &[&str] = &[
     "notes",
 ];
 
-/// The columns of a table.
 pub(super) const TABLE_COLUMNS: &[&str] = &[
     "status",
     "occurred_at",
@@ -40,7 +38,6 @@ pub(super) const TABLE_COLUMNS: &[&str] = &[
     "findings",
 ];
 
-/// An exchange, and the names of bureaus.
 pub(super) struct Line<'a> {
     pub(super) exchange: &'a Exchange,
     pub(super) bureaus: &'a Bureaus,

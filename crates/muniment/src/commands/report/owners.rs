@@ -1,6 +1,5 @@
-//! Who may report for a name: its owner at the claimed time, when the report was recorded, and today. A
-//! bureau's reports therefore still count, and it can still supply late ones, after its names have gone to a
-//! successor.
+//! Who may report for a name: its owner at the claimed time, when the report was recorded, and today. So
+//! after its names go to a successor, a bureau's reports still count, and it can still supply late ones.
 
 use std::collections::BTreeMap;
 
@@ -32,8 +31,7 @@ pub(super) struct Owners {
 impl Owners {
     pub(super) async fn read(client: &Client, unproven: bool) -> anyhow::Result<Self> {
         let today = Parties::read(client).await?;
-        // No proposal of a version is accepted after its adoption, so the last record of a version is the one
-        // that adopted it.
+        // No proposal of a version is accepted after its adoption, so its last record adopted it.
         let mut last = BTreeMap::new();
         let visit = |found: &LedgerRecord| {
             if let Some(Body::VocabularyAdopted(it)) = found.record.as_ref().and_then(|it| it.body.as_ref())

@@ -22,8 +22,7 @@ pub(super) const GROUP_MAX: usize = 1_000;
 /// A pair's neighbours in time must be at least this far away.
 const SEPARATION_MS: u64 = 1_000;
 
-/// The largest time difference between the two reports of one exchange that is searched. Clocks differ, and a
-/// delivery is acknowledged later.
+/// The largest time difference searched between two reports. Clocks differ; a delivery is acknowledged later.
 pub(super) const fn margin_ms(is_delivery: bool) -> u64 {
     if is_delivery { CLAIMED_TIME_MS } else { DAY_MS }
 }
@@ -140,8 +139,7 @@ fn without_superseded(reports: Vec<Report>) -> (Vec<Report>, Vec<Exchange>) {
     (kept, third_party)
 }
 
-/// Keeps the first of equal reports, and notes the other bureaus that submitted it. `reports` must be sorted
-/// by time.
+/// Keeps the first of equal reports, and notes its other submitters. `reports` must be sorted by time.
 fn without_repeats(reports: Vec<Report>) -> Vec<Report> {
     let mut distinct: Vec<Report> = Vec::with_capacity(reports.len());
     for report in reports {
@@ -158,8 +156,7 @@ fn without_repeats(reports: Vec<Report>) -> Vec<Report> {
     distinct
 }
 
-/// Whether two reports can be the halves of one exchange. A former owner cannot reach a later exchange by
-/// claiming an early time.
+/// Whether two reports can form one exchange. A former owner cannot reach a later one by backdating a report.
 pub(super) fn may_pair(one: &Report, other: &Report) -> bool {
     let is_near = one.distance_ms(other) <= margin_ms(one.is_delivery);
     let is_counterpart = |report: &Report, to: &Report| {
@@ -227,8 +224,7 @@ fn pair_by_time(reports: Vec<Report>) -> Vec<Exchange> {
 }
 
 /// A clock that is off by about the time between two exchanges pairs each report with a neighbour's. So a
-/// pair that differs is ambiguous, if one of its reports agrees with a report of the other side that has no
-/// match.
+/// pair that differs is ambiguous if one of its reports agrees with an unmatched report of the other side.
 fn mark_ambiguous_mismatches(exchanges: &mut [Exchange]) {
     let unmatched =
         || exchanges.iter().filter(|it| it.status() != Status::Matched).flat_map(|it| &it.reports);
@@ -241,9 +237,8 @@ fn mark_ambiguous_mismatches(exchanges: &mut [Exchange]) {
 
 /// Compares single reports of one ID that name different parties.
 ///
-/// Each is judged from its own point of view: only a bureau that may report for its other side can contradict
-/// it. Two reports that contradict each other are one exchange. Otherwise the mismatch counts against the
-/// contradicted one alone.
+/// Each can be contradicted only by a bureau that may report for its other side. Two reports that contradict
+/// each other are one exchange. Otherwise the mismatch counts against the contradicted one alone.
 fn pair_other_parties(singles: &[Report], single: impl Fn(Report) -> Exchange) -> Vec<Exchange> {
     let contradicts = |report: &Report, other: &Report| {
         let ([provider, consumer], named) = (report.party_keys(), other.party_keys());

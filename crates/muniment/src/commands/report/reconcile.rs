@@ -85,8 +85,7 @@ pub(crate) struct Reconciliation {
 }
 
 impl Reconciliation {
-    /// The report with the latest `count` exchanges of each status, of one bureau or all. The totals cover
-    /// all.
+    /// Reports the latest `count` exchanges of each status, of one bureau or all. The totals cover all.
     pub(crate) async fn latest(
         client: &Client,
         period: Range<UnixMillis>,

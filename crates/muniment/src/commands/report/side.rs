@@ -1,5 +1,4 @@
-//! One side's report of an exchange, as reconciliation compares it: corrected, and with the owners of its
-//! names.
+//! One side's report of an exchange as reconciliation compares it: corrected, and with its names' owners.
 
 use muniment_client::LedgerRecord;
 use muniment_console::utc;
@@ -30,7 +29,6 @@ pub(super) const FIELDS: [&str; 13] = [
     "digest",
 ];
 
-/// A provider or a consumer.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct Party {
     #[prost(string, tag = "1")]
@@ -66,7 +64,6 @@ impl Party {
     }
 }
 
-/// A correction of a report.
 #[derive(Clone, PartialEq, prost::Message, serde::Serialize)]
 pub(super) struct Corrected {
     #[prost(uint64, tag = "1")]
@@ -114,8 +111,7 @@ pub(super) struct Report {
 }
 
 impl Report {
-    /// `None` unless the record is readable and reports a side. An exact repetition (S04) is ignored, unless
-    /// it was corrected.
+    /// `None` unless the record is readable and reports a side. Ignores uncorrected exact repetitions (S04).
     pub(super) fn of(found: &LedgerRecord, corrections: &Corrections, owners: &mut Owners) -> Option<Self> {
         let is_new = !found.stub.verdict.has(Flag::S04) || corrections.of(found).next().is_some();
         let record = found.record.as_ref().filter(|_| is_new)?;
@@ -142,8 +138,7 @@ impl Report {
         Some(Self { exchange, parties, ..report })
     }
 
-    /// Applies a correction, and returns the previous value. `None` if reconciliation cannot use the
-    /// correction.
+    /// Applies a correction, and returns the previous value. `None` if reconciliation cannot use it.
     fn correct(&mut self, names: &mut [String; 3], field: &str, correction: &Correction) -> Option<String> {
         if let Some(UnixMillis(from_ms)) = correction.new_start() {
             self.last_ms = from_ms + self.last_ms.saturating_sub(self.from_ms);
@@ -161,7 +156,6 @@ impl Report {
         Some(std::mem::replace(slot, value))
     }
 
-    /// The index of its side.
     pub(super) const fn side(&self) -> usize {
         self.is_consumer as usize
     }

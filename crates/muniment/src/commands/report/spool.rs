@@ -1,5 +1,4 @@
-//! Buffers messages in a temporary file, to be read back in key order. Only the keys and positions stay in
-//! memory.
+//! Buffers messages in a temporary file, to be read in key order. Only keys and positions stay in memory.
 
 use std::io::{self, BufWriter, Read as _, Seek as _, SeekFrom, Write as _};
 use std::marker::PhantomData;
@@ -12,7 +11,6 @@ use tempfile::SpooledTempFile;
 const IN_MEMORY_BYTES: usize = 4 * 1024 * 1024;
 const FAILURE: &str = "buffer the report in a temporary file (see TMPDIR)";
 
-/// The buffered messages.
 pub(super) struct Spool<K, M> {
     file: BufWriter<SpooledTempFile>,
     /// Key, offset and length.

@@ -13,7 +13,6 @@ use super::side::Report;
 use crate::commands::bureau::Bureaus;
 use crate::commands::period::local;
 
-/// The names of a [`Total`]'s counts.
 pub(super) const COUNTS: [&str; 13] = [
     "exchanges",
     "records",
@@ -109,7 +108,6 @@ pub(super) struct Totals {
 }
 
 impl Totals {
-    /// Counts a report that begins in the period.
     pub(super) fn add_report(&mut self, report: &Report) {
         if report.own().accepts(report.submitter) {
             let (at, bureaus) = (UnixMillis(report.from_ms), [Some(report.submitter)]);
@@ -139,8 +137,7 @@ impl Totals {
         });
     }
 
-    /// Applies `change` to each total that an item belongs to. For a bureau's total, `change` also receives
-    /// the bureau.
+    /// Applies `change` to each total that an item belongs to, passing the bureau for a bureau's total.
     fn change(
         &mut self,
         at: UnixMillis,
@@ -191,7 +188,6 @@ impl Totals {
     }
 }
 
-/// The display name of a bureau that may be unknown.
 pub(super) fn name(bureau: Option<u32>, bureaus: &Bureaus) -> String {
     bureau.map_or_else(|| "(unknown)".to_owned(), |number| bureaus.name(BureauNumber(number)))
 }

@@ -74,8 +74,7 @@ fn find(part: &[u8], bytes: &[u8]) -> Option<Range<usize>> {
     bytes.windows(part.len()).position(|it| it == part).map(|at| at..at + part.len())
 }
 
-/// The leaves, without the parts that the damage to a file has destroyed. Without its stub, a record is not
-/// proven.
+/// The leaves, without the parts that a file's damage destroyed. Without its stub, a record is not proven.
 fn provable(all: &[Parts], whole: &[u8], damaged: &[u8]) -> Vec<Parts> {
     let is_left = |part: &Vec<u8>| find(part, whole).is_none_or(|at| damaged.get(at) == Some(part));
     let left = all.iter().map(|parts| parts.clone().map(|part| part.filter(is_left)));
@@ -214,8 +213,7 @@ fn damaged_sources_are_rebuilt_and_complete_each_other() {
     assert_served(&mut old);
 }
 
-/// Serves what was recovered from the backup `one`, whose state dump is damaged. Then repeats that with a
-/// lost stub.
+/// Serves what was recovered from the backup `one`, whose state dump is damaged, then again with a lost stub.
 fn assert_served(old: &mut Bureaus) {
     old.set_up_replica();
     old.start_replica(block(RECOVERY, "archive"));
@@ -223,8 +221,7 @@ fn assert_served(old: &mut Bureaus) {
     old.run_at_replica(&format!("for leaf in 0 2 10 50 80; do {each}; done")).expect_code(0);
     old.kill("replica");
 
-    // The neighbours of a lost leaf keep their receipts. The rebuilt state lacks that leaf, so nothing is
-    // resubmitted.
+    // A lost leaf's neighbours keep their receipts. The rebuilt state lacks it, so nothing is resubmitted.
     flip(&old.at("one").join(STUBS), |_| 50 * 64 + 12);
     let report = recover_again(old, "one").expect_code(3).stdout;
     assert!(report.contains("leaf 2: leaf 50 is damaged, and may change it"), "{report}");

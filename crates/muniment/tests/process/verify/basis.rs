@@ -1,5 +1,4 @@
-//! A forged trust file makes anything verify. `muniment verify` must then print values that differ from the
-//! real ledger's.
+//! A forged trust file verifies anything. `muniment verify` must then print values unlike the real ledger's.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -2,8 +2,7 @@
 //!
 //! The ledger only grows, and an acknowledgement gives the size after its entry. So a run is linearizable if
 //! each read shows a prefix of the final ledger that is at least as long as any size reported before the read
-//! began, and contains no leaf that had not been sent yet. That takes one scan of the history instead of a
-//! search.
+//! began, and contains no leaf not yet sent. That takes one scan of the history instead of a search.
 
 use std::collections::BTreeMap;
 

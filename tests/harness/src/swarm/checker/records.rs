@@ -42,8 +42,7 @@ const fn leaf_of(reported: &RecordOutcome) -> Option<LeafIndex> {
     }
 }
 
-/// I2 and I8: every leaf is a valid record that its submitter's client made and sent, and no record appears
-/// twice.
+/// I2 and I8: every leaf is a valid record that its submitter's client made and sent, and none appears twice.
 fn no_phantom(findings: &mut Findings, history: &History, leaves: &[FinalLeaf], origins: &Origins) {
     let mut leaf_of: BTreeMap<Hash, usize> = BTreeMap::new();
     for (index, (leaf, origin)) in leaves.iter().zip(&origins.of_leaf).enumerate() {

@@ -6,7 +6,6 @@ use super::Findings;
 use crate::swarm::history::{Event, History};
 use crate::swarm::violation::Invariant;
 
-/// How long healing may take.
 pub(super) const HEALING_MAX: Duration = Duration::from_secs(10);
 
 pub(super) fn check(findings: &mut Findings, history: &History) {

@@ -166,8 +166,7 @@ fn a_receipt_of_another_leaf_than_was_asked_for_is_i6() {
 #[test]
 fn a_receipt_under_a_tree_that_is_not_the_final_one_is_i6() {
     expect_broken(&[Invariant::I6], |run| {
-        // The receipt verifies and q bureaus signed it. Only the final ledger shows that it is from another
-        // tree.
+        // The receipt verifies, signed by q bureaus. Only the final ledger shows that its tree differs.
         let mut other = Run::sound();
         other.end.members.values_mut().for_each(|member| member.leaves[0] = leaf(8));
         let text = other.receipt(1, 3).encode();

@@ -22,7 +22,6 @@ use super::members;
 /// Each line has a node ID and an address. A node's last line is its current address.
 const FILE: &str = "addresses";
 
-/// The addresses, as one bureau knows them.
 pub(super) struct Addresses<'a> {
     file: PathBuf,
     roster: &'a Roster,
@@ -68,8 +67,7 @@ impl<'a> Addresses<'a> {
         }
     }
 
-    /// Where the bureau's own member may be reached: its last known address, and the endpoints of no other
-    /// bureau.
+    /// Where the bureau's member may be reached: its last known address, and endpoints of no other bureau.
     pub(super) fn own_endpoints(&self, endpoints: &[String]) -> Vec<String> {
         let own = endpoints.iter().map(String::as_str).filter(|endpoint| !self.is_foreign(endpoint));
         distinct(own.chain([self.current(self.own)]))

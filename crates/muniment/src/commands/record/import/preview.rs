@@ -14,13 +14,11 @@ use muniment_intake::{Import, IntakeError, Mapping, Row, RowError, Rows};
 
 use crate::proto_json;
 
-/// The number of records that are printed.
 const PRINTED: u64 = 3;
 /// How long a dry run waits for the rules version.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Reads from the ledger what a real import would. A mapping without `granted_to` can be tried without a
-/// ledger.
+/// Reads from the ledger what a real import would. A mapping without `granted_to` needs no ledger.
 pub(super) async fn read_ledger_inputs(
     client: &Client,
     mapping: &Mapping,

@@ -22,8 +22,7 @@ const BETWEEN: [&str; 2] = [NAMES[0], NAMES[1]];
 const UNOWNED: [&str; 2] = ["org:port", "org:shop"];
 const START: u64 = 100 * DAY_MS;
 const HOUR: u64 = 3_600_000;
-/// The leaf from which `org:clinic` is Hefei's. It was Bozhou's before. `org:school` gets its first owner,
-/// Hefei, too.
+/// From this leaf, Hefei owns `org:clinic`, which was Bozhou's, and `org:school`, which had no owner.
 const MOVED: u64 = 100;
 /// The time of that leaf.
 const MOVED_MS: u64 = START - HOUR;
