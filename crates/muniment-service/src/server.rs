@@ -37,7 +37,7 @@ use crate::readiness::{all_pass, readiness};
 use crate::request_validator::{self, MESSAGE_BYTES_MAX, RequestValidator};
 use crate::restart_check::RestartCheck;
 use crate::service::{Service, ServiceParts};
-use crate::status_cache::{StatusCache, follow_checkpoints};
+use crate::status_cache::{StatusCache, StatusSample, follow_checkpoints};
 
 const HEADER_LIST_BYTES_MAX: u32 = 16 * 1024;
 /// The most calls that a client may reset before they are accepted. More close its connection
@@ -108,9 +108,8 @@ impl Server {
         let (sealed, sealed_seen) = watch::channel(None);
         let (status_cache, metrics) = (StatusCache::of(&node), Metrics::new(node.member().is_ok()));
         let founding = node.roster().founding().clone();
-        let block = limits.index_block_leaves.max(1);
-        let index =
-            SecondaryIndex::start(lookup_dir, block, founding.suite, founding.ledger_id(), node.clone());
+        let (block, suite) = (limits.index_block_leaves.max(1), founding.suite);
+        let index = SecondaryIndex::start(lookup_dir, block, suite, founding.ledger_id(), node.clone());
         let parts = ServiceParts {
             index: index.clone(),
             metrics: metrics.clone(),
@@ -126,10 +125,9 @@ impl Server {
         let (reporter, health) = tonic_health::server::health_reporter();
         let validator = RequestValidator::of::<ConnectionInfo>(limits.clone(), metrics, replicas);
         let routes = public_routes(&service, health.clone(), validator)?;
-        let age_max =
-            Some(connection_age::max_age(limits.connection_age).saturating_add(limits.connection_grace));
-        let incoming =
-            accept(public_listener, config, tls.trust, AcceptOptions { age_max, ..tls.accept }, &node);
+        let age_max = connection_age::max_age(limits.connection_age).saturating_add(limits.connection_grace);
+        let accepting = AcceptOptions { age_max: Some(age_max), ..tls.accept };
+        let incoming = accept(public_listener, config, tls.trust, accepting, &node);
         let closed = incoming.closed();
         let serving = serve_public(incoming, routes, limits.clone(), stopping_seen.clone());
         let public = spawn(&node, "the client port", serving);
@@ -142,20 +140,14 @@ impl Server {
             log_lines_dropped: options.log_lines_dropped,
         };
         let plain = Routes::from(internal::routes(internal_state)).add_service(health);
-        let incoming = TcpIncoming::from(internal_listener).with_nodelay(Some(true));
-        let end = stop_requested(stopping_seen.clone());
-        let serving = transport(&limits).add_routes(plain).serve_with_incoming_shutdown(incoming, end);
-        let internal = spawn(&node, "the internal port", log_failure("internal", serving));
+        let serving = serve_internal(internal_listener, plain, limits.clone(), stopping_seen.clone());
+        let internal = spawn(&node, "the internal port", serving);
 
         let (ready, ready_seen) = watch::channel(false);
-        let watched_index = service.index.clone();
-        let on_sample = move |sample: &crate::status_cache::StatusSample| {
-            ready.send_replace(all_pass(&readiness(
-                sample,
-                &limits,
-                &tls.credentials,
-                *draining_seen.borrow(),
-            )));
+        let (watched_index, drain) = (index.clone(), limits.drain);
+        let on_sample = move |sample: &StatusSample| {
+            let is_draining = *draining_seen.borrow();
+            ready.send_replace(all_pass(&readiness(sample, &limits, &tls.credentials, is_draining)));
             watched_index.check_stuck();
         };
         let tasks = vec![
@@ -168,13 +160,24 @@ impl Server {
             internal_address,
             draining,
             stopping,
-            drain: service.limits.drain,
+            drain,
             public,
             internal,
             tasks,
             index,
         })
     }
+}
+
+async fn serve_internal(
+    listener: TcpListener,
+    routes: Routes,
+    limits: ServiceLimits,
+    stopping: watch::Receiver<bool>,
+) {
+    let incoming = TcpIncoming::from(listener).with_nodelay(Some(true));
+    let server = transport(&limits).add_routes(routes);
+    log_failure("internal", server.serve_with_incoming_shutdown(incoming, stop_requested(stopping))).await;
 }
 
 impl RunningServer {

@@ -469,10 +469,8 @@ mod tests {
         let (may_stop, report) = check(&[1, 2], &[], &[3]);
         assert!(!may_stop && report.contains("; bureau-3 responded as unhealthy (lagging"), "{report}");
         let (may_stop, report) = check(&[1, 2], &[3], &[1]);
-        assert!(
-            may_stop && report.starts_with("the others would keep a quorum, according to a peer"),
-            "{report}"
-        );
+        let expected = "the others would keep a quorum, according to a peer";
+        assert!(may_stop && report.starts_with(expected), "{report}");
         let (may_stop, report) = check(&[1], &[2, 3], &[]);
         assert!(
             !may_stop
@@ -481,10 +479,8 @@ mod tests {
             "{report}"
         );
         let (may_stop, report) = check(&[1, 2, 3], &[], &[2]);
-        assert!(
-            !may_stop && report == "bureau-2, bureau-3 would remain, but cannot all reach each other",
-            "{report}"
-        );
+        let expected = "bureau-2, bureau-3 would remain, but cannot all reach each other";
+        assert!(!may_stop && report == expected, "{report}");
         let mut lost = status(&[1, 2, 3], &[], &[]);
         let node = lost.node.as_mut().expect("it has one");
         node.quorum_lost = Some(QuorumLost { seconds: 12, missing_node_ids: vec![] });

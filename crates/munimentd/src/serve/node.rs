@@ -97,11 +97,8 @@ impl RunningMember {
             limits: config.limits.clone(),
         };
         // Run Raft on the peer runtime, so that a flood of clients cannot cause an election.
-        let handle = runtime
-            .handle()
-            .spawn(Node::start_on_system(options))
-            .await
-            .context("cannot start the node")??;
+        let starting = runtime.handle().spawn(Node::start_on_system(options));
+        let handle = starting.await.context("cannot start the node")??;
         init::record_ports(config);
         let saving = addresses::save_changes(config.data.clone(), Arc::clone(&peers));
         runtime.handle().spawn(handle.guard("addresses", saving));

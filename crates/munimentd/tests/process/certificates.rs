@@ -348,18 +348,8 @@ fn an_expired_ca_is_reported_with_its_expiry_and_the_current_time() {
     table.insert("ca_certificate".to_owned(), STANDARD.encode(&der).into());
     fs::write(&founder, table.to_string()).expect("written");
     let (founder, file) = (founder.display().to_string(), out.join("founding").display().to_string());
-    let assemble = || {
-        run_munimentd(&[
-            "founding",
-            "--origin",
-            "example/ledger",
-            "--suite",
-            "blake3",
-            "--out",
-            &file,
-            &founder,
-        ])
-    };
+    let founding = ["founding", "--origin", "example/ledger", "--suite", "blake3", "--out", &file, &founder];
+    let assemble = || run_munimentd(&founding);
     let (printed, success) = assemble();
     assert!(!success && expired(&printed) && printed.contains(&founder), "{printed}");
     // An unreachable address is refused too, and so is a region that no record may name.
