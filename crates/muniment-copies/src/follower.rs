@@ -107,7 +107,7 @@ fn start(mut options: ReplicaOptions) -> Result<Arc<Shared>, CopyError> {
     thread::spawn(move || {
         let _running = running;
         let Some(feed) = feed else {
-            // The directory stays locked meanwhile.
+            // An offline replica only keeps its directory locked until it stops.
             block_on(lifecycle.stopped());
             return drop(data_dir);
         };
@@ -262,7 +262,7 @@ impl Follower {
                 Err(ApplyError::Storage(error)) => return Err(error.into()),
                 Err(halt) => self.shared.lifecycle.halt(AlarmCode::ApplyHalted, halt.to_string()),
             }
-            // Keep the target until it is reached: a lagging replica would never reach the latest one.
+            // Keep the target until it is reached: a slow replica would never catch a moving one.
             let target = self.target.take().unwrap_or_else(|| latest.clone());
             if self.copy.machine.size() < target.body.size {
                 self.target = Some(target);
@@ -308,7 +308,7 @@ impl Follower {
         self.sync_if_due()
     }
 
-    /// The checkpoint that is served, unless later entries were applied.
+    /// The checkpoint that is served, or `None` if the state has moved past it.
     fn served(&self) -> Option<Arc<Checkpoint>> {
         self.shared.cosigned.latest().filter(|checkpoint| self.is_at(checkpoint))
     }

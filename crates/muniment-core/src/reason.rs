@@ -77,13 +77,13 @@ reasons! {
     22 LedgerIdMismatch "LEDGER_ID_MISMATCH",
     /// The position to resume from is beyond the end of the tree.
     23 ResumePointUnavailable "RESUME_POINT_UNAVAILABLE",
-    /// A client of another bureau must sign its own records.
+    /// A client that writes through another bureau's node must sign its records.
     24 AttributionRequired "ATTRIBUTION_REQUIRED",
     /// The record breaks the schema's bounds.
     25 InvalidRecord "INVALID_RECORD",
     /// An identifier does not pass its scheme's check.
     26 InvalidIdentifier "INVALID_IDENTIFIER",
-    /// The decision is impossible in the ledger's state.
+    /// The ledger's state does not allow the decision, such as a grant of an unknown data set.
     27 DecisionRefused "DECISION_REFUSED",
     /// The caller's role does not allow it.
     28 NotPermitted "NOT_PERMITTED",

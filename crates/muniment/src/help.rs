@@ -31,7 +31,7 @@ const EXAMPLES: [(&str, &str); 15] = [
     ("record list", "muniment record list --kind access_executed --since 2026-12 --limit 20"),
     (
         "query",
-        "muniment query --consumer bureau:bozhou --since 2026-12 -o csv\n\
+        "muniment query --provider bureau:hefei --since 2026-12 -o csv\n\
          muniment query --authorisation 3 --save uses.answer",
     ),
     ("receipt", "muniment receipt get 3 --out receipt.txt"),

@@ -23,7 +23,7 @@ struct Field {
     value: u64,
     /// The content, if it is a length-delimited field.
     content: Vec<u8>,
-    /// Whether the tag, and the value or length, have a needless byte.
+    /// Whether the tag, and the value or length, are encoded as overlong varints.
     padded: [bool; 2],
 }
 

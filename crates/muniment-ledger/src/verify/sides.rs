@@ -1,4 +1,4 @@
-//! The sides of exchanges that records report, hashed many at a time.
+//! Hashes, in batches, the side of an exchange (provider or consumer) that each record reports.
 
 use muniment_core::{HashInputs, Suite};
 

@@ -125,7 +125,7 @@ impl Source {
         }
     }
 
-    /// The number of files at the start of its list that belong to the source itself.
+    /// How many of the watched files, from the first, are the source's own. Revocation lists follow.
     const fn own_files(&self) -> usize {
         match self {
             Self::Credentials(_) => 2,
@@ -166,7 +166,7 @@ fn stat(file: &Path) -> FileStamp {
 mod tests {
     use super::*;
 
-    /// Otherwise revocation lists would stop being reloaded, with only one log line to show it.
+    /// If the panic were swallowed, revocation lists would stop being reloaded almost silently.
     #[tokio::test]
     async fn a_panic_while_reading_files_propagates_to_the_supervised_task() {
         let ended = tokio::spawn(FileWatch::run(|| panic!("no such list"))).await;

@@ -97,8 +97,8 @@ async fn repair<R: Environment>(core: &Core<R>, founding: &Founding, missing: Mi
     loop {
         let attempt = match missing {
             Missing::Bytes => attempt(core).await,
-            // Require the snapshot position that openraft knows. The log continues from there, and this
-            // node's own files may reach that far.
+            // The snapshot must be no older than openraft's current one. The log continues from there, and
+            // this node's own files may reach that far.
             Missing::State => {
                 let from_entry = core.current.index().unwrap_or_default();
                 install_snapshot(core, founding, from_entry).await.map(|()| false)
@@ -126,7 +126,7 @@ async fn repair<R: Environment>(core: &Core<R>, founding: &Founding, missing: Mi
     }
 }
 
-/// Replaces a lost state with another member's snapshot, fetching what that has beyond this node's files.
+/// Replaces a lost state with another member's snapshot, fetching only what this node's files lack.
 /// This node's log must continue from the snapshot, so it must be at `from_entry` or later.
 async fn install_snapshot<R: Environment>(
     core: &Core<R>,

@@ -136,7 +136,7 @@ async fn wait_failed(cluster: &Cluster) -> String {
     }
 }
 
-/// Otherwise the thread would exit and indexed reads would be refused permanently, while `/livez` passed.
+/// If the panic only ended its thread, indexed reads would be refused permanently while `/livez` passed.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_panic_on_a_damaged_index_fails_the_node_and_the_next_start_rebuilds_it() {
     let mut cluster = cluster().await;

@@ -11,7 +11,7 @@ use tonic::{Code, Status};
 
 use crate::cluster::now;
 
-/// A valid credit code of nobody in particular.
+/// A fictitious Unified Social Credit Code with a valid check digit.
 pub(crate) const COMPANY: &str = "uscc:91350100M000100Y43";
 
 static SERIAL: AtomicU64 = AtomicU64::new(1);

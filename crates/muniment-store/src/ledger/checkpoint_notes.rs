@@ -1,4 +1,4 @@
-//! The in-memory index of checkpoint notes, and their thinning during a recovery point.
+//! The in-memory index of checkpoint notes, and the removal of old notes at each recovery point.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -25,7 +25,7 @@ pub(super) struct CheckpointNotes {
     now_s: Option<u64>,
     /// Disjoint, inclusive ranges of sizes whose covering notes are kept forever.
     pins: BTreeMap<TreeSize, TreeSize>,
-    /// The first sizes of the pins that are not written yet.
+    /// The keys of the entries in `pins` that are not on disk yet.
     unwritten: BTreeSet<TreeSize>,
 }
 
@@ -37,6 +37,7 @@ pub(super) struct Note {
     signed_at: Option<SignedAt>,
 }
 
+/// The result of removing old notes.
 #[derive(Debug)]
 pub(super) struct Thinned {
     /// The length of every remaining checkpoint segment.

@@ -78,13 +78,13 @@ impl LogReader {
         self.index.read().vote.clone()
     }
 
-    /// The newest committed hint.
+    /// The last saved commit position, which may lag behind the real one.
     #[must_use]
     pub fn committed(&self) -> Option<Vec<u8>> {
         self.index.read().committed.clone()
     }
 
-    /// The newest signing intent.
+    /// The last checkpoint that this node recorded it was about to sign.
     #[must_use]
     pub fn last_intent(&self) -> Option<Intent> {
         self.index.read().intent

@@ -57,6 +57,7 @@ pub(crate) struct ListArguments {
 /// Arguments of `muniment party add`.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("source").required(true).multiple(true)))]
+#[command(override_usage = "muniment party add [OPTIONS] <BUREAU> [NAME]...")]
 pub(crate) struct AddArguments {
     /// The bureau that is to own the names, by name or number.
     #[arg(value_name = "BUREAU")]

@@ -192,8 +192,8 @@ pub(crate) struct ImportArguments {
     rejects: Option<PathBuf>,
     /// Go on although the import key is missing, or is not that of the bureau's earlier imports.
     ///
-    /// Needed once on a further machine that imports other logs, or after the key was lost. Rows without IDs
-    /// that another key imported can be written again.
+    /// Use it for the first import on another machine that imports other logs, or after losing the key. Rows
+    /// without IDs that were imported with another key can be written again.
     #[arg(long)]
     new_key: bool,
     /// Print the first records and report bad rows. It writes nothing, and reads only grants that the mapping
@@ -218,7 +218,7 @@ pub(crate) enum EqualRows {
     Other,
 }
 
-/// Levels by name.
+/// How far a submission must get before the command returns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum LevelName {
     /// Durable on a majority of members; returns an acknowledgement.

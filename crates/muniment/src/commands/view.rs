@@ -126,8 +126,8 @@ pub(crate) fn summary(record: Option<&Record>, bureaus: &Bureaus) -> String {
     if record.is_some_and(is_proposal) { format!("proposed: {about}") } else { about }
 }
 
-/// Whether a record decides about the ledger or for another bureau, and so has no effect until a majority of
-/// the members' bureaus submit the same body.
+/// Whether a record is a proposal: a change to the ledger's governance, or one made on another bureau's
+/// behalf. It has no effect until a majority of the members' bureaus submit the same body.
 pub(crate) fn is_proposal(record: &Record) -> bool {
     match &record.body {
         Some(Body::CertificateBound(bound)) => bound.bureau != record.submitter,

@@ -11,7 +11,8 @@ use super::authority::Authority;
 use super::{CONFIG, DAYS, authority_name, own_founder, read_small, revoke, settings, write};
 use crate::founding::BureauArguments;
 
-/// The keys needed to recognise earlier imports and stream records. Clients look beside their certificates.
+/// The keys needed to recognise earlier imports and stream records. Clients look for them in their
+/// certificate's directory, so both places are listed.
 const RECORD_KEYS: [&str; 4] = ["import.key", "stream.key", "clients/import.key", "clients/stream.key"];
 /// The configuration keys that `setup finish` writes for each member, and that a replacement cannot share.
 const OWN_SETTINGS: [&str; 13] = [
@@ -123,7 +124,7 @@ impl Predecessor {
         Ok(lines.iter().flat_map(|line| ["\n", line]).collect())
     }
 
-    /// The keys of the old configuration that the new one will lack.
+    /// The settings of the old configuration that the new one will lack.
     fn other_settings(&self) -> Vec<&'static str> {
         let Ok(Some(old)) = settings(&self.dir.join(CONFIG)) else { return Vec::new() };
         // The directory may have been moved since its configuration was written.
