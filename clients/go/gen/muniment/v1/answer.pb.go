@@ -24,21 +24,22 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Selects the leaves that meet every condition that is set. A list is met by any one of its values. It has at most 64
-// values of 1 to 256 bytes.
+// Selects the leaves that meet every condition that is set. A list matches if any one of its values does.
+// Each list has at most 64 values of 1 to 256 bytes.
 type Question struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Provider of data, grantor, or issuer of a licence; scheme-qualified.
 	Providers []string `protobuf:"bytes,1,rep,name=providers,proto3" json:"providers,omitempty"`
-	// Consumer of data, applicant, grantee, recipient, or the bureau that relies on a licence; scheme-qualified.
+	// Consumer of data, applicant, grantee, recipient, or the bureau that relies on a licence;
+	// scheme-qualified.
 	Consumers []string `protobuf:"bytes,2,rep,name=consumers,proto3" json:"consumers,omitempty"`
 	// Data set, scheme-qualified.
 	DataSets []string `protobuf:"bytes,3,rep,name=data_sets,json=dataSets,proto3" json:"data_sets,omitempty"`
-	// Leaf of the grant that a record cites or changes. The grant itself does not match.
+	// Leaf index of the grant that a record cites or changes. The grant itself does not match.
 	Authorisations []uint64 `protobuf:"varint,4,rep,packed,name=authorisations,proto3" json:"authorisations,omitempty"`
 	// Licence, scheme-qualified. Confidential records never match.
 	Licences []string `protobuf:"bytes,5,rep,name=licences,proto3" json:"licences,omitempty"`
-	// Tag of a person concerned, 32 bytes. Confidential records never match.
+	// Subject tag of a person concerned, 32 bytes. Confidential records never match.
 	SubjectTags [][]byte `protobuf:"bytes,6,rep,name=subject_tags,json=subjectTags,proto3" json:"subject_tags,omitempty"`
 	// Tag of a licence's holder, 32 bytes. Confidential records never match.
 	HolderTags [][]byte `protobuf:"bytes,7,rep,name=holder_tags,json=holderTags,proto3" json:"holder_tags,omitempty"`
@@ -46,11 +47,11 @@ type Question struct {
 	Exchanges []string `protobuf:"bytes,8,rep,name=exchanges,proto3" json:"exchanges,omitempty"`
 	// SHA-256 of a certificate that was used, bound or revoked, 32 bytes.
 	Certificates [][]byte `protobuf:"bytes,9,rep,name=certificates,proto3" json:"certificates,omitempty"`
-	// Bits of the verdict, of which at least one is raised (`Verdict.bits`). 0 = any verdict.
+	// Matches if the verdict has at least one of these bits (`Verdict.bits`). 0 matches any verdict.
 	FlagsAny uint64 `protobuf:"varint,10,opt,name=flags_any,json=flagsAny,proto3" json:"flags_any,omitempty"`
 	// Number of the record's kind (`Kind`).
 	Kinds []uint32 `protobuf:"varint,11,rep,packed,name=kinds,proto3" json:"kinds,omitempty"`
-	// Number of the submitting bureau; 0 = the ledger itself.
+	// Number of the submitting bureau, or 0 for the ledger itself.
 	Submitters []uint32 `protobuf:"varint,12,rep,packed,name=submitters,proto3" json:"submitters,omitempty"`
 	// A period that overlaps the time that the record claims. It must not be empty.
 	Occurred *Period `protobuf:"bytes,13,opt,name=occurred,proto3" json:"occurred,omitempty"`
@@ -188,10 +189,10 @@ func (x *Question) GetAccepted() *Period {
 	return nil
 }
 
-// What all pages of an answer share.
+// The data that all pages of an answer share.
 type AnswerHead struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The question. Absent = all leaves.
+	// The question. If absent, all leaves match.
 	Question *Question `protobuf:"bytes,1,opt,name=question,proto3" json:"question,omitempty"`
 	// The cosigned checkpoint note up to which the answer is complete.
 	Checkpoint []byte `protobuf:"bytes,2,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`
@@ -255,13 +256,15 @@ func (x *AnswerHead) GetHandovers() []*Handover {
 // All matches in one range of leaves.
 type AnswerPage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The statement, 161 bytes: the checkpoint, the question's digest, the range, and the digest of the matching leaves.
+	// The statement, 161 bytes: the checkpoint, the question's digest, the range, and the digest of the
+	// matching leaves.
 	Statement []byte `protobuf:"bytes,1,opt,name=statement,proto3" json:"statement,omitempty"`
 	// Signatures of the statement, ascending by bureau.
 	Signatures []*AnswerSignature `protobuf:"bytes,2,rep,name=signatures,proto3" json:"signatures,omitempty"`
 	// The matches, ascending by leaf, at most 1,000.
 	Records []*AnswerRecord `protobuf:"bytes,3,rep,name=records,proto3" json:"records,omitempty"`
-	// The multiproof of those leaves in the checkpoint's tree, 32 bytes each. None if there are no records.
+	// The multiproof of those leaves in the checkpoint's tree, 32 bytes per hash. Empty if there are no
+	// records.
 	Hashes        [][]byte `protobuf:"bytes,4,rep,name=hashes,proto3" json:"hashes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -383,9 +386,9 @@ func (x *AnswerSignature) GetSignature() []byte {
 // One matching leaf.
 type AnswerRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Its index.
+	// The leaf index.
 	LeafIndex uint64 `protobuf:"varint,1,opt,name=leaf_index,json=leafIndex,proto3" json:"leaf_index,omitempty"`
-	// Its stub, 64 bytes.
+	// The leaf's stub, 64 bytes.
 	Stub []byte `protobuf:"bytes,2,opt,name=stub,proto3" json:"stub,omitempty"`
 	// The record, or its digests if the caller may not read it.
 	//
@@ -477,7 +480,7 @@ type AnswerRecord_Open struct {
 }
 
 type AnswerRecord_Withheld struct {
-	// Its digests.
+	// The record's digests.
 	Withheld *WithheldRecord `protobuf:"bytes,4,opt,name=withheld,proto3,oneof"`
 }
 

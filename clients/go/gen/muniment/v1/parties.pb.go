@@ -23,10 +23,10 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Asks for every bureau's names.
+// Requests every bureau's names.
 type ListPartiesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Absent = linearizable.
+	// Allows a stale read. If absent, the read is linearizable.
 	StaleOk       *StaleOk `protobuf:"bytes,1,opt,name=stale_ok,json=staleOk,proto3" json:"stale_ok,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -69,10 +69,10 @@ func (x *ListPartiesRequest) GetStaleOk() *StaleOk {
 	return nil
 }
 
-// The names as they stand at the header's tree size. One member's word.
+// The names at the header's tree size. They come from one member, without proof.
 type ListPartiesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Who answered, and at which tree size.
+	// The responding node and its tree size.
 	Header *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
 	// The rules version in force. Party lists need version 3.
 	Rules uint32 `protobuf:"varint,2,opt,name=rules,proto3" json:"rules,omitempty"`
@@ -133,10 +133,10 @@ func (x *ListPartiesResponse) GetBureaus() []*BureauParties {
 	return nil
 }
 
-// The names that a bureau has, and those that a majority has assigned to it.
+// A bureau's own names, and the names that a majority has assigned to it.
 type BureauParties struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Its number.
+	// Number of the bureau.
 	Bureau uint32 `protobuf:"varint,1,opt,name=bureau,proto3" json:"bureau,omitempty"`
 	// Its own names, ascending: `bureau:<code>` and its official code. They are one party.
 	OwnNames []string `protobuf:"bytes,2,rep,name=own_names,json=ownNames,proto3" json:"own_names,omitempty"`
@@ -146,7 +146,7 @@ type BureauParties struct {
 	Parties []*Word `protobuf:"bytes,4,rep,name=parties,proto3" json:"parties,omitempty"`
 	// Version of the vocabulary `parties/<number>`, or 0. The next list needs the next version.
 	Version uint32 `protobuf:"varint,5,opt,name=version,proto3" json:"version,omitempty"`
-	// The leaf that adopted the list. Absent = it has none.
+	// The leaf that adopted the list. Absent if the bureau has no list.
 	LeafIndex     *uint64 `protobuf:"varint,6,opt,name=leaf_index,json=leafIndex,proto3,oneof" json:"leaf_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -224,17 +224,17 @@ func (x *BureauParties) GetLeafIndex() uint64 {
 	return 0
 }
 
-// Asks for counts of the objects that are in force.
+// Requests counts of the objects that are in force.
 type CountHoldingsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Which objects. Required.
+	// The objects to count. Required.
 	//
 	// Types that are valid to be assigned to Of:
 	//
 	//	*CountHoldingsRequest_Bureau
 	//	*CountHoldingsRequest_Proposed
 	Of isCountHoldingsRequest_Of `protobuf_oneof:"of"`
-	// Absent = linearizable.
+	// Allows a stale read. If absent, the read is linearizable.
 	StaleOk       *StaleOk `protobuf:"bytes,3,opt,name=stale_ok,json=staleOk,proto3" json:"stale_ok,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -307,12 +307,13 @@ type isCountHoldingsRequest_Of interface {
 }
 
 type CountHoldingsRequest_Bureau struct {
-	// Those about which this bureau decides.
+	// Count the objects that this bureau controls, meaning that it makes the decisions about them.
 	Bureau uint32 `protobuf:"varint,1,opt,name=bureau,proto3,oneof"`
 }
 
 type CountHoldingsRequest_Proposed struct {
-	// Those that would change hands by this party list. It must be a proposal that waits for a majority.
+	// Count the objects that this party list would move to another bureau. The list must be a pending
+	// proposal.
 	Proposed *VocabularyAdopted `protobuf:"bytes,2,opt,name=proposed,proto3,oneof"`
 }
 
@@ -320,15 +321,15 @@ func (*CountHoldingsRequest_Bureau) isCountHoldingsRequest_Of() {}
 
 func (*CountHoldingsRequest_Proposed) isCountHoldingsRequest_Of() {}
 
-// The counts at the header's tree size. One member's word.
+// The counts at the header's tree size. They come from one member, without proof.
 type CountHoldingsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Who answered, and at which tree size.
+	// The responding node and its tree size.
 	Header *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
-	// Ascending by `bureau` and `new_bureau`, without empty ones.
+	// The counts, ascending by `bureau` and `new_bureau`. Empty holdings are omitted.
 	Holdings []*Holding `protobuf:"bytes,2,rep,name=holdings,proto3" json:"holdings,omitempty"`
-	// For a request by `bureau`: the first 1,024 names, ascending, in which it holds objects and that have no owner. Only an
-	// administrator gets them, and only of its own bureau or a suspended one.
+	// For a request by `bureau`: the first 1,024 names, ascending, that have no owner and under which the
+	// bureau holds objects. Only an administrator gets them, and only for its own bureau or a suspended one.
 	UnownedNames  []string `protobuf:"bytes,3,rep,name=unowned_names,json=unownedNames,proto3" json:"unowned_names,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -385,12 +386,12 @@ func (x *CountHoldingsResponse) GetUnownedNames() []string {
 	return nil
 }
 
-// Objects in force about which one bureau decides.
+// Counts of the objects in force that one bureau controls.
 type Holding struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The bureau that decides now.
+	// The bureau that controls the objects now.
 	Bureau uint32 `protobuf:"varint,1,opt,name=bureau,proto3" json:"bureau,omitempty"`
-	// The bureau that would decide under the proposed list. 0 for a request by `bureau`.
+	// The bureau that would control them under the proposed list. 0 for a request by `bureau`.
 	NewBureau uint32 `protobuf:"varint,2,opt,name=new_bureau,json=newBureau,proto3" json:"new_bureau,omitempty"`
 	// Catalogue entries that are not withdrawn.
 	DataSets uint64 `protobuf:"varint,3,opt,name=data_sets,json=dataSets,proto3" json:"data_sets,omitempty"`

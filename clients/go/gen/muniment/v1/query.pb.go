@@ -23,33 +23,35 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Asks for one page of an answer.
+// Requests one page of an answer.
 //
-// Auditors and supervisors may ask anything. Any bureau may ask by flag, kind, submitter and acceptance time, and gets
-// records that it may not read as withheld. For other conditions it must restrict the question to itself as provider,
-// consumer or submitter, or to authorisations that it is a party to; else NOT_PERMITTED.
+// Auditors and supervisors may ask any question. Any bureau may ask by flag, kind, submitter and acceptance
+// time, and records that it may not read are returned as withheld. To use other conditions, it must restrict
+// the question to itself as provider, consumer or submitter, or to authorisations that it is a party to.
+// Otherwise the call fails with NOT_PERMITTED.
 type QueryRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The question. Absent = all leaves.
+	// The question. If absent, all leaves match.
 	Question *Question `protobuf:"bytes,1,opt,name=question,proto3" json:"question,omitempty"`
-	// The question's digest, 32 bytes. Optional. With it, a member that does not know a field of the question refuses with
-	// INVALID_REQUEST, instead of answering a wider question.
+	// The question's digest, 32 bytes. Optional. With it, a member that does not know a field of the question
+	// refuses with INVALID_REQUEST, instead of answering a wider question.
 	QuestionDigest []byte `protobuf:"bytes,2,opt,name=question_digest,json=questionDigest,proto3" json:"question_digest,omitempty"`
-	// 0 for the first page; then the `next_leaf` of the previous page.
+	// 0 for the first page, and then the `next_leaf` of the previous page.
 	FromLeaf uint64 `protobuf:"varint,3,opt,name=from_leaf,json=fromLeaf,proto3" json:"from_leaf,omitempty"`
-	// 0 for the first page; then its `tree_size`.
+	// 0 for the first page, and then the `tree_size` that the first page returned.
 	TreeSize uint64 `protobuf:"varint,4,opt,name=tree_size,json=treeSize,proto3" json:"tree_size,omitempty"`
-	// The most records of the page; 0 or over 1,000 = 1,000. A page also ends after 1 MiB, or after 65,536 leaves were
-	// examined, so it may be empty without being the last.
+	// The maximum number of records in the page. 0 or more than 1,000 means 1,000. A page also ends after 1
+	// MiB, or after 65,536 leaves were examined, so it may be empty without being the last.
 	PageSize uint32 `protobuf:"varint,5,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	// For the first page. Absent = the answer covers every record that was acknowledged before the call.
+	// Allows a stale read for the first page. If absent, the answer covers every record that was acknowledged
+	// before the call.
 	StaleOk *StaleOk `protobuf:"bytes,6,opt,name=stale_ok,json=staleOk,proto3" json:"stale_ok,omitempty"`
-	// Asks only this node, and returns no signatures. The records are still proven, but nothing shows that none is
-	// missing. No other bureau sees the question, and a read replica does not pass it to its member.
+	// Asks only this node, and returns no signatures. The records are still proven, but nothing shows that none
+	// is missing. No other bureau sees the question, and a read replica does not pass it to its member.
 	Unproven bool `protobuf:"varint,7,opt,name=unproven,proto3" json:"unproven,omitempty"`
-	// Lets any bureau also ask by `occurred`, if that is in whole UTC days and the question has no index terms. Matches that
-	// it may not read are withheld. Verifiers of saved answers reject those, so the answer must not be saved. Members
-	// before 0.3.0 ignore this field.
+	// Lets any bureau also ask by `occurred`, if that is in whole UTC days and the question has no index terms.
+	// Matches that it may not read are withheld. Verifiers of saved answers reject those, so the answer must
+	// not be saved. Members before 0.3.0 ignore this field.
 	ByDays        bool `protobuf:"varint,8,opt,name=by_days,json=byDays,proto3" json:"by_days,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -144,7 +146,7 @@ func (x *QueryRequest) GetByDays() bool {
 // One page of an answer.
 type QueryResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Who answered.
+	// The responding node.
 	Header *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
 	// On the first page: the cosigned checkpoint note for all pages.
 	Checkpoint []byte `protobuf:"bytes,2,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`
