@@ -333,7 +333,9 @@ impl Attempts {
         let endpoint = &member.address;
         let is_foreign =
             matches!(&fault, Fault::Refused(report) if report.reason == Reason::AttributionRequired);
-        if !is_foreign || self.last.is_empty() {
+        // The deadline cuts the last attempt short, and that timeout must not hide why the others failed.
+        let hides_cause = self.others_failed && matches!(fault, Fault::Dial(DialError::TimedOut(_)));
+        if !(is_foreign || hides_cause) || self.last.is_empty() {
             self.last = format!("{endpoint}: {fault}");
         }
         self.others_failed |= !is_foreign;
@@ -421,6 +423,22 @@ impl std::fmt::Display for Fault {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_attempt_that_the_deadline_cuts_short_does_not_hide_the_cause() {
+        let member = Member::new("own".to_owned());
+        let error_after = |faults: &[DialError]| {
+            let mut tried = Attempts::default();
+            for fault in faults {
+                assert!(tried.note(Purpose::Read, &member, Fault::Dial(fault.clone()), "Get", false).is_ok());
+            }
+            tried.into_error("Get", Purpose::Read, Duration::ZERO).to_string()
+        };
+        let late = DialError::TimedOut(Duration::from_millis(3));
+        assert!(error_after(&[DialError::Closed, late.clone()]).contains("at its connection limit"));
+        assert!(error_after(&[late.clone(), DialError::Closed]).contains("at its connection limit"));
+        assert!(error_after(&[late]).contains("not connected within 3 ms"));
+    }
 
     /// While the own bureau's member restarts, other members would refuse writes until the deadline.
     #[test]
