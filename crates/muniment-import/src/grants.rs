@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use futures::{StreamExt as _, TryStreamExt as _, stream};
-use muniment_client::{Client, Error, ListOptions};
+use futures::{Stream, StreamExt as _, TryStreamExt as _, stream};
+use muniment_client::{Client, Error, LedgerRecord, ListOptions, QueryError, QueryOptions};
+use muniment_core::v1::Question;
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, LeafIndex, Reason, RulesVersion};
 use muniment_intake::{Foreign, Grant, Import};
@@ -12,6 +13,15 @@ use muniment_proto::v1::RecordFilter;
 
 use crate::cache::PAGE_SIZE;
 use crate::{Owners, Unusable};
+
+/// The kinds of record that grant or change an authorisation.
+pub const GRANT_KINDS: [Kind; 5] = [
+    Kind::AuthorisationGranted,
+    Kind::AuthorisationAmended,
+    Kind::AuthorisationSuspended,
+    Kind::AuthorisationResumed,
+    Kind::AuthorisationRevoked,
+];
 
 /// The most concurrent requests for the state of authorisations.
 const CONCURRENT_REQUESTS: usize = 8;
@@ -42,9 +52,45 @@ pub async fn read_rules(client: &Client, import: &mut Import) -> Result<(), Erro
 ///
 /// # Errors
 /// A [`muniment_client::Error`], or [`Unusable`] if there are none: every row would be flagged permanently.
-pub async fn read_grants(client: &Client, owners: &dyn Owners, import: &mut Import) -> anyhow::Result<()> {
+pub async fn read_grants(client: &Client, owners: &Owners, import: &mut Import) -> anyhow::Result<()> {
+    let filter = Some(RecordFilter { kinds: kind_numbers(), ..RecordFilter::default() });
+    let records = client.list(ListOptions { filter, page_size: Some(PAGE_SIZE), ..ListOptions::default() });
+    admit(client, owners, Box::pin(collect(records)).await?, import).await?;
+    if import.grants.is_empty() {
+        let what = "the mapping cites authorisations by `granted_to`, but this bureau holds none, and can read \
+             none whose grantor has an owner";
+        return Err(Unusable(format!("{what}: import them first")).into());
+    }
+    Ok(())
+}
+
+/// As [`read_grants`], but from the index of the first endpoint, so that the time does not grow with the
+/// ledger. There may be none. The ledger must not be empty.
+///
+/// # Errors
+/// If a call fails.
+pub async fn query_grants(client: &Client, owners: &Owners, import: &mut Import) -> Result<(), QueryError> {
+    let question = Question { kinds: kind_numbers(), ..Question::default() };
+    let answer = client.query(QueryOptions { question, unproven: true, ..QueryOptions::default() }).await?;
+    let pages = stream::try_unfold(answer, |mut answer| async move {
+        let page = answer.next_page().await?;
+        Ok::<_, QueryError>(page.map(|page| (stream::iter(page.records).map(Ok::<_, QueryError>), answer)))
+    });
+    Ok(admit(client, owners, Box::pin(collect(pages.try_flatten())).await?, import).await?)
+}
+
+fn kind_numbers<T: From<u8>>() -> Vec<T> {
+    GRANT_KINDS.map(|kind| kind.number().into()).into()
+}
+
+/// Adds the authorisations that the bureau's rows may cite.
+async fn admit(
+    client: &Client,
+    owners: &Owners,
+    (listed, is_complete): (Vec<Listed>, bool),
+    import: &mut Import,
+) -> Result<(), Error> {
     let bureau = import.submitter;
-    let (listed, is_complete) = list(client).await?;
     let admit = |listed: Listed| async move {
         let Listed { leaf, submitter, grantor, grantee, grant } = listed;
         let owner = owners.owner(&grantor);
@@ -60,22 +106,20 @@ pub async fn read_grants(client: &Client, owners: &dyn Owners, import: &mut Impo
         let is_readable = owners.owner(&grantee) == Some(bureau)
             || is_complete && !has_changed_hands
             || can_read_state(client, leaf).await?;
-        let foreign = Foreign { grantor: owners.names_of(&grantor), has_changed_hands, is_readable };
+        let foreign = Foreign { grantor: owners.names_of(&grantor).to_vec(), has_changed_hands, is_readable };
         Ok::<_, Error>(Some((grantee, grant.foreign(foreign))))
     };
     let mut admitted = std::pin::pin!(stream::iter(listed).map(admit).buffered(CONCURRENT_REQUESTS));
     while let Some(found) = admitted.try_next().await? {
         let Some((grantee, grant)) = found else { continue };
-        let names =
-            if import.rules >= RulesVersion::PARTIES { owners.names_of(&grantee) } else { vec![grantee] };
+        let names = if import.rules >= RulesVersion::PARTIES {
+            owners.names_of(&grantee).to_vec()
+        } else {
+            vec![grantee]
+        };
         for name in names {
             import.grants.entry(name).or_default().push(grant.clone());
         }
-    }
-    if import.grants.is_empty() {
-        let what = "the mapping cites authorisations by `granted_to`, but this bureau holds none, and can read \
-             none whose grantor has an owner";
-        return Err(Unusable(format!("{what}: import them first")).into());
     }
     Ok(())
 }
@@ -90,18 +134,8 @@ async fn can_read_state(client: &Client, leaf: LeafIndex) -> Result<bool, Error>
 }
 
 /// All bureaus' authorisations that the caller can read, and whether it could read every change.
-async fn list(client: &Client) -> Result<(Vec<Listed>, bool), Error> {
-    let kinds = [
-        Kind::AuthorisationGranted,
-        Kind::AuthorisationAmended,
-        Kind::AuthorisationSuspended,
-        Kind::AuthorisationResumed,
-        Kind::AuthorisationRevoked,
-    ];
-    let kinds = kinds.map(|kind| kind.number().into()).to_vec();
-    let filter = Some(RecordFilter { kinds, ..RecordFilter::default() });
-    let options = ListOptions { filter, page_size: Some(PAGE_SIZE), ..ListOptions::default() };
-    let mut records = std::pin::pin!(client.list(options));
+async fn collect<E>(records: impl Stream<Item = Result<LedgerRecord, E>>) -> Result<(Vec<Listed>, bool), E> {
+    let mut records = std::pin::pin!(records);
     let (mut grants, mut is_complete) = (BTreeMap::new(), true);
     while let Some(found) = records.try_next().await? {
         let (leaf, stub) = (found.leaf, found.stub);

@@ -23,7 +23,7 @@ pub(crate) type Name = [u8; 16];
 
 /// A bureau's secret that can confirm guesses about withheld records. Protect it like the certificate's key.
 #[derive(Clone)]
-pub(crate) struct ImportKey(pub(crate) [u8; 32]);
+pub struct ImportKey(pub(crate) [u8; 32]);
 
 impl ImportKey {
     pub(crate) fn read(file: &Path) -> anyhow::Result<Self> {

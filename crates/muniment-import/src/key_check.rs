@@ -6,14 +6,14 @@
 use std::collections::HashSet;
 use std::path::Path;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, anyhow};
 use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
 use muniment_core::record::is_import_stream;
 use muniment_core::v1::Record;
 use muniment_core::{BureauNumber, LeafIndex};
 use muniment_intake::event::{self, WITHHELD};
-use muniment_io::draft::write_public;
+use muniment_io::draft::{write_new, write_public};
 use muniment_io::read_small;
 use muniment_proto::v1::RecordFilter;
 
@@ -27,18 +27,49 @@ const ACCEPTED: &str = "import.accepted";
 const NEW_KEY: &str = "If it is lost, or this machine imports other logs, pass --new-key once, and do not \
      import the earlier logs with the new key";
 
-/// Refuses a key, or the lack of one, under which rows of earlier imports would be written again. A key that
-/// has written records of this bureau passes, so several machines can each have their own.
+/// Reads the import key, or creates it. Unless `is_new`, it first checks that earlier imports had no other.
 ///
 /// # Errors
-/// [`Unusable`] with the remedy, or a [`muniment_client::Error`].
-pub async fn check_key(
+/// [`Unusable`] with the remedy, a [`muniment_client::Error`], or if a file cannot be written.
+pub async fn open_key(
     client: &Client,
     bureau: BureauNumber,
     key_file: &Path,
+    is_new: bool,
+    observer: &dyn Observer,
+) -> anyhow::Result<ImportKey> {
+    let (dir, shown) = (client.state_dir().context("the client has no state directory")?, key_file.display());
+    if !is_new {
+        Box::pin(check_key(client, bureau, (dir, key_file), observer)).await?;
+    }
+    if !key_file.exists() {
+        let mut key = [0; 32];
+        getrandom::fill(&mut key).map_err(|error| anyhow!("cannot generate random numbers: {error}"))?;
+        let advice = "choose another path with `muniment context set NAME --import-key FILE`";
+        let failed = |error| anyhow!("cannot create the import key {shown}: {error}; {advice}");
+        if write_new(key_file, &key).map_err(failed)? {
+            observer
+                .note(&format!("created the import key {shown}: back it up with the bureau's other keys"))?;
+        }
+    }
+    let key = ImportKey::read(key_file)?;
+    let mark = mark(client, bureau, &key);
+    if !is_accepted(dir, &mark) {
+        std::fs::create_dir_all(dir).with_context(|| format!("create {}", dir.display()))?;
+        write_public(&dir.join(ACCEPTED), &mark)?;
+    }
+    Ok(key)
+}
+
+/// Refuses a key, or the lack of one, under which rows of earlier imports would be written again. A key that
+/// has written records of this bureau passes, so several machines can each have their own.
+async fn check_key(
+    client: &Client,
+    bureau: BureauNumber,
+    (dir, key_file): (&Path, &Path),
     observer: &dyn Observer,
 ) -> anyhow::Result<()> {
-    let (dir, shown) = (client.state_dir().context("the client has no state directory")?, key_file.display());
+    let shown = key_file.display();
     // Check the cache first, because a concurrent import creates it after the key.
     if dir.join(CACHE).exists() && !key_file.exists() {
         let what = "is missing, but earlier imports used one: restore it";
@@ -54,20 +85,6 @@ pub async fn check_key(
          rows could be written again: copy their key to that path. {NEW_KEY}"
     ))
     .into())
-}
-
-/// Records that an import uses this key.
-pub(crate) fn accept(
-    dir: &Path,
-    client: &Client,
-    bureau: BureauNumber,
-    key: &ImportKey,
-) -> anyhow::Result<()> {
-    let mark = mark(client, bureau, key);
-    if !is_accepted(dir, &mark) {
-        write_public(&dir.join(ACCEPTED), &mark)?;
-    }
-    Ok(())
 }
 
 fn is_accepted(dir: &Path, mark: &Name) -> bool {

@@ -6,6 +6,7 @@
 //! The engine prints nothing, and `muniment-intake` does all parsing.
 
 mod cache;
+mod event;
 mod grants;
 mod input_file;
 mod key;
@@ -29,8 +30,10 @@ use std::path::PathBuf;
 use muniment_intake::{Import, Mapping};
 use thiserror::Error;
 
-pub use self::grants::{read_grants, read_rules};
-pub use self::key_check::check_key;
+pub use self::event::{Event, Identity, Reading};
+pub use self::grants::{GRANT_KINDS, query_grants, read_grants, read_rules};
+pub use self::key::ImportKey;
+pub use self::key_check::open_key;
 pub use self::owners::Owners;
 pub use self::problems::check_rejects;
 pub use self::reader::{Counts, no_rows_message};

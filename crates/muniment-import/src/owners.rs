@@ -1,14 +1,42 @@
-//! The owners of names, as an import needs them.
+//! Who owns a name, and which names are one party (`docs/reference/names.md`).
 
-use muniment_core::BureauNumber;
+use std::collections::BTreeMap;
 
-/// Resolves who owns a name, and which names are one party (`docs/reference/names.md`).
-///
-/// It is used only for mappings that cite by `granted_to`, or that give catalogue entries or authorisations.
-pub trait Owners: Sync {
-    /// The bureau that acts and reads in a name.
-    fn owner(&self, name: &str) -> Option<BureauNumber>;
+use muniment_core::{BureauNumber, LeafIndex};
+use muniment_ledger::state::names::{Names, PartyList};
+use muniment_proto::v1::BureauParties;
+
+/// The ledger's names, as one member reported them.
+#[derive(Debug, Default)]
+pub struct Owners {
+    names: Names,
+    own_names: BTreeMap<BureauNumber, Vec<String>>,
+}
+
+impl Owners {
+    /// Takes the response of `ListParties`.
+    #[must_use]
+    pub fn new(bureaus: &[BureauParties]) -> Self {
+        let mut owners = Self::default();
+        for it in bureaus {
+            let list = it.leaf_index.map(|leaf| PartyList::of(&it.parties, LeafIndex(leaf)));
+            let bureau = BureauNumber(it.bureau);
+            owners.names.add_bureau(bureau, it.own_names.iter().cloned(), it.is_suspended, list);
+            owners.own_names.insert(bureau, it.own_names.clone());
+        }
+        owners
+    }
+
+    /// The bureau that owns a name, and so may act and read under it.
+    #[must_use]
+    pub fn owner(&self, name: &str) -> Option<BureauNumber> {
+        self.names.owner(name)
+    }
 
     /// All names of the party that has this name.
-    fn names_of(&self, name: &str) -> Vec<String>;
+    #[must_use]
+    pub fn names_of<'a>(&'a self, name: &'a String) -> &'a [String] {
+        let own_names = self.names.bureau(name).and_then(|bureau| self.own_names.get(&bureau));
+        own_names.map_or(std::slice::from_ref(name), Vec::as_slice)
+    }
 }

@@ -13,7 +13,7 @@ use std::io;
 use std::path::Path;
 
 use muniment_core::v1::{Record, Stream};
-use muniment_core::{Blind, Hash, RulesVersion};
+use muniment_core::{Blind, Hash};
 use muniment_intake::event::{self, GENERATED};
 use muniment_intake::{Position, Row, RowError};
 
@@ -118,7 +118,6 @@ impl Recogniser {
         job: &Job,
         dir: &Path,
     ) -> io::Result<Self> {
-        let takes_serials = job.import.rules >= RulesVersion::PARTIES;
         Ok(Self {
             events,
             taken_over,
@@ -128,8 +127,7 @@ impl Recogniser {
             next: HashMap::new(),
             same_rows: SameRows::open(dir)?,
             server: key.name(b"server", &server_name::encode(&job.mapping.constants())),
-            reading: key
-                .fingerprint(&key.name(b"reading", &[u8::from(takes_serials)]), &job.mapping.digest()),
+            reading: key.reading(&job.mapping, job.import.rules).0,
             key,
             file: 0,
             rejects_seen: Tally::temporary(dir)?,

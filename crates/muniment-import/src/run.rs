@@ -18,7 +18,7 @@ use crate::problems::Problems;
 use crate::reader::{BATCH_RECORDS, Counts, Reader, Sent};
 use crate::recognise::{ReadBack, Recogniser};
 use crate::spool::Spool;
-use crate::{Job, Observer, Owners, Progress, Report, key_check, taken_over};
+use crate::{Job, Observer, Owners, Progress, Report, taken_over};
 
 const READ_AHEAD_ROWS: usize = 1_024;
 
@@ -36,8 +36,7 @@ struct Written {
     last_leaf: Option<u64>,
 }
 
-/// Imports files one after another. The client needs a state directory. Call [`crate::check_key`] first,
-/// unless the user wants a new key.
+/// Imports files one after another. The client needs a state directory. Call [`crate::open_key`] first.
 ///
 /// # Errors
 /// What ended the import early: [`crate::Unusable`], a [`muniment_intake::FileError`], a
@@ -45,14 +44,13 @@ struct Written {
 pub async fn run(
     client: &Client,
     job: Job,
-    owners: &dyn Owners,
+    owners: &Owners,
     observer: Arc<dyn Observer>,
 ) -> anyhow::Result<Report> {
     let dir = client.state_dir().context("the client has no state directory")?;
     let files: Vec<InputFile> = job.files.iter().map(|file| InputFile::new(file)).collect();
     let key = ImportKey::read(&job.key_file)?;
     let cache = Cache::open(dir, client, job.import.submitter, key.clone(), &*observer).await?;
-    key_check::accept(dir, client, job.import.submitter, &key)?;
     observer.progress(Progress::Reading(0));
     let events = cache.read(client, |records| observer.progress(Progress::Reading(records))).await?;
     let taken_over = taken_over::read(client, &job, owners, &key).await?;

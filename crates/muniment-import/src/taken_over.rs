@@ -18,7 +18,7 @@ use crate::{Job, Owners};
 pub(crate) async fn read(
     client: &Client,
     job: &Job,
-    owners: &dyn Owners,
+    owners: &Owners,
     key: &ImportKey,
 ) -> Result<HashSet<Name>, Error> {
     let (mut events, bureau) = (HashSet::new(), job.import.submitter);

@@ -6,13 +6,17 @@ macro_rules! built_in {
 
 /// Name and text of every file in `mappings/`.
 pub const BUILT_IN: &[(&str, &str)] = built_in!(
+    "apisix",
     "cloudevents",
     "fhir-audit-event",
+    "kong",
     "kubernetes-audit",
     "nginx",
+    "nginx-json",
     "nhs-agreements",
     "nhs-catalogue",
     "nhs-register",
     "nhs-releases",
+    "traefik",
     "xroad-opmon"
 );

@@ -65,7 +65,8 @@ impl Envelope {
 
 /// The rows at a path that leads to or through a list. An item that lacks the rest of the path is a row
 /// itself, so that it is reported or counted.
-fn rows_at<'a>(json: &'a str, path: &str) -> Option<Vec<&'a str>> {
+#[must_use]
+pub fn rows_at<'a>(json: &'a str, path: &str) -> Option<Vec<&'a str>> {
     if !json.starts_with('[') {
         let (value, rest) = member(json, path)?;
         return rows_at(value, rest);

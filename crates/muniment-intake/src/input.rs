@@ -201,6 +201,17 @@ pub(crate) fn open(path: &Path, mapping: &Mapping, bytes_read: &Arc<AtomicU64>) 
     Ok(Opened::new(Box::new(Cursor::new(head).chain(text)), said, survey))
 }
 
+/// Opens a text that is in memory. It is a container's log only if the mapping says so, because a guess would
+/// depend on how a log was split into texts.
+pub(crate) fn of_bytes(bytes: bytes::Bytes, mapping: &Mapping) -> io::Result<Opened> {
+    let text = || Box::new(Cursor::new(bytes.clone()).chain(&b"\n"[..]));
+    let mut survey = survey(text(), mapping)?;
+    if mapping.container.is_none() {
+        survey.layout.container = Share::None;
+    }
+    Ok(Opened::new(text(), mapping.encoding, survey))
+}
+
 /// Takes the beginning from a text that can be read only once: what is there, since its writer may take hours for more. Where a log was emptied while
 /// it was written, any number of zeros may stand before it: two are left, which are enough to tell of them.
 fn beginning(text: &mut (dyn BufRead + Send)) -> Vec<u8> {

@@ -34,6 +34,7 @@ mod target;
 mod texts;
 
 pub use built_in::BUILT_IN;
+pub use envelope::rows_at;
 pub use error::{FileError, IntakeError, Position, RowError, RowFault};
 pub use grant::{Foreign, Grant};
 pub use input::{KEPT, KEPT_AS_IS, KEPT_OF_CONTAINER, Writing};

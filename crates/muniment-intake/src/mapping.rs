@@ -4,6 +4,7 @@
 //! sources that applies. Stream and sequence number are never mapped: the importer assigns them.
 
 mod error;
+mod planned;
 mod reader;
 mod source;
 mod template;
@@ -92,6 +93,8 @@ pub struct Mapping {
     pub(crate) formers: Vec<Self>,
     /// In a former mapping, the fields whose sources differ from those of the next newer one.
     changed: Vec<&'static str>,
+    /// Whether it describes an access before it happens ([`Self::for_planned`]).
+    is_planned: bool,
 }
 
 impl Mapping {
@@ -206,6 +209,28 @@ impl Mapping {
         sources.any(|source| matches!(source.origin, Origin::GrantedTo(_)))
     }
 
+    /// Whether it reads CSV.
+    #[must_use]
+    pub const fn reads_csv(&self) -> bool {
+        matches!(self.format, Format::Csv)
+    }
+
+    /// Whether its rows are JSON objects.
+    #[must_use]
+    pub const fn reads_json(&self) -> bool {
+        matches!(self.format, Format::JsonLines | Format::Json)
+    }
+
+    /// Whether it takes exchange IDs from rows.
+    #[must_use]
+    pub fn reads_exchange_ids(&self) -> bool {
+        let rules = self.rules.iter().filter(|rule| rule.target.path == EXCHANGE);
+        rules.flat_map(|rule| &rule.sources).any(|source| match &source.origin {
+            Origin::Template(template) => template.has_field(),
+            origin => matches!(origin, Origin::Field(_)),
+        })
+    }
+
     /// Whether its records are catalogue entries or authorisations.
     #[must_use]
     pub const fn is_register(&self) -> bool {
@@ -231,7 +256,7 @@ impl Mapping {
     }
 
     /// The citations that must be given before a file can be read.
-    pub(crate) fn required_citations(&self) -> impl Iterator<Item = &str> {
+    pub fn required_citations(&self) -> impl Iterator<Item = &str> {
         let sources = self.rules.iter().flat_map(|rule| &rule.sources).filter(|source| !source.optional);
         sources.filter_map(
             |source| if let Origin::Citation(name) = &source.origin { Some(&**name) } else { None },
@@ -361,6 +386,9 @@ impl Mapping {
             body: empty_body(self.kind),
             ..Record::default()
         };
+        if self.is_planned {
+            planned::complete(&mut record, (import.now)());
+        }
         // In JSON, a caller can send a value that is not a string, or half a character. Such values get the
         // same substitute as refused texts.
         let is_sent = is_garbled || matches!(self.format, Format::JsonLines | Format::Json);

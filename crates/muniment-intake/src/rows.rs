@@ -12,6 +12,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use bytes::Bytes;
 use encoding_rs::Encoding;
 use muniment_core::v1::Record;
 use muniment_core::{BureauNumber, Hash, LeafIndex, LedgerId, RulesVersion, UnixMillis};
@@ -100,8 +101,8 @@ pub struct Former {
 /// After an [`IntakeError::Row`] the next rows follow; after an [`IntakeError::File`] the iterator ends.
 pub struct Rows {
     file: String,
-    import: Import,
-    mapping: Mapping,
+    import: Arc<Import>,
+    mapping: Arc<Mapping>,
     texts: RowReader,
     /// Whether the escaping of CSV quotes is only a guess.
     quotes_are_guessed: bool,
@@ -147,32 +148,57 @@ impl Rows {
     /// # Errors
     /// [`FileError::Open`], [`FileError::Citation`], and for CSV any error in the header.
     pub fn open(path: &Path, mapping: &Mapping, import: Import) -> Result<Self, FileError> {
-        let file = path.display().to_string();
+        let bytes_read = Arc::new(AtomicU64::new(0));
+        let open = || {
+            let mut opened = input::open(path, mapping, &bytes_read)?;
+            match mapping.format {
+                // A text pattern may be meant to match lines of markup.
+                Format::Text(_) => Ok(opened),
+                _ => opened.refuse_markup().map(|()| opened),
+            }
+        };
+        let rows = Self::new(path.display().to_string(), open, Arc::new(mapping.clone()), Arc::new(import))?;
+        Ok(Self { bytes_read, ..rows })
+    }
+
+    /// Reads uncompressed rows from memory. The last one needs no line ending. `name` stands for a file's
+    /// name in errors.
+    ///
+    /// # Errors
+    /// As [`Self::open`].
+    pub fn of_bytes(
+        name: &str,
+        text: Bytes,
+        mapping: &Arc<Mapping>,
+        import: Arc<Import>,
+    ) -> Result<Self, FileError> {
+        Self::new(name.to_owned(), || input::of_bytes(text, mapping), Arc::clone(mapping), import)
+    }
+
+    fn new(
+        file: String,
+        open: impl FnOnce() -> io::Result<Opened>,
+        mapping: Arc<Mapping>,
+        import: Arc<Import>,
+    ) -> Result<Self, FileError> {
         if let Some(name) = mapping.required_citations().find(|name| !import.citations.contains_key(*name)) {
             return Err(FileError::Citation { file, name: name.to_owned() });
         }
-        let bytes_read = Arc::new(AtomicU64::new(0));
-        let opened = input::open(path, mapping, &bytes_read).and_then(|mut opened| match mapping.format {
-            // A text pattern may be meant to match lines of markup.
-            Format::Text(_) => Ok(opened),
-            _ => opened.refuse_markup().map(|()| opened),
-        });
         let Opened { was_utf16, has_others, other, is_settled, layout, text, encoding, writing, kept } =
-            opened.map_err(|source| match source.kind() {
+            open().map_err(|source| match source.kind() {
                 io::ErrorKind::InvalidInput => FileError::Corrupt { file: file.clone(), source },
                 _ => FileError::Open { file: file.clone(), source },
             })?;
-        let texts = RowReader::new(text, u64::from(kept.is_some()), (encoding, layout), mapping);
+        let texts = RowReader::new(text, u64::from(kept.is_some()), (encoding, layout), &mapping);
         let mut texts = texts.map_err(|source| read_error(file.clone(), 0, source))?;
         let header = match &mapping.format {
             Format::Csv if layout.quotes.is_none() => {
                 return Err(ambiguous_quotes(file));
             }
-            Format::Csv => Header::read(&file, &mut texts, mapping, &import)?,
+            Format::Csv => Header::read(&file, &mut texts, &mapping, &import)?,
             Format::JsonLines | Format::Json | Format::Text(_) => Header::default(),
         };
         let quotes_are_guessed = layout.is_guess && matches!(mapping.format, Format::Csv);
-        let mapping = mapping.clone();
         Ok(Self {
             file,
             import,
@@ -181,7 +207,7 @@ impl Rows {
             quotes_are_guessed,
             header,
             digests: Digests::new(),
-            bytes_read,
+            bytes_read: Arc::default(),
             was_utf16,
             has_invalid_utf8: has_others,
             likely_encoding: other,

@@ -11,6 +11,9 @@ use std::path::{Path, PathBuf};
 
 use tempfile::{Builder, NamedTempFile};
 
+/// The start of a temporary file's name.
+const UNFINISHED: &str = "unfinished-";
+
 /// Who may read a new file, before the umask applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Readers {
@@ -42,7 +45,7 @@ impl Draft {
         };
         // The name is not hidden, because after a kill the file may hold the only copy of rejected rows.
         let draft = Builder::new()
-            .prefix("unfinished-")
+            .prefix(UNFINISHED)
             .permissions(Permissions::from_mode(readers as u32))
             .tempfile_in(directory_of(&target))?;
         Ok(Self::Temporary(draft, target))
@@ -60,6 +63,38 @@ impl Draft {
             sync_directory(directory_of(&target))?;
         }
         Ok(())
+    }
+
+    /// Removes the temporary files that killed processes left in a directory. No draft may be open there.
+    ///
+    /// # Errors
+    /// If the directory cannot be listed, or a file cannot be removed.
+    pub fn remove_unfinished(dir: &Path) -> io::Result<()> {
+        for entry in fs::read_dir(dir)? {
+            let entry = entry?;
+            if entry.file_name().as_encoded_bytes().starts_with(UNFINISHED.as_bytes()) {
+                fs::remove_file(entry.path())?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Writes a file that only its owner can read, atomically and durably. If the file exists, perhaps because
+/// another process was faster, it is kept and the result is false.
+///
+/// # Errors
+/// If the file or its directory cannot be created.
+pub fn write_new(file: &Path, content: &[u8]) -> io::Result<bool> {
+    let dir = directory_of(file);
+    fs::create_dir_all(dir)?;
+    let mut draft = NamedTempFile::new_in(dir)?;
+    draft.write_all(content)?;
+    draft.as_file().sync_all()?;
+    match draft.persist_noclobber(file) {
+        Ok(_) => sync_directory(dir).map(|()| true),
+        Err(error) if error.error.kind() == io::ErrorKind::AlreadyExists => Ok(false),
+        Err(error) => Err(error.error),
     }
 }
 

@@ -10,6 +10,7 @@ use muniment_demo::DemoArguments;
 use crate::commands::access::AccessCommand;
 use crate::commands::audit::AuditCommand;
 use crate::commands::authorisation::AuthorisationCommand;
+use crate::commands::bridge::BridgeArguments;
 use crate::commands::bureau::BureauCommand;
 use crate::commands::checkpoint::CheckpointCommand;
 use crate::commands::cluster::ClusterCommand;
@@ -90,6 +91,12 @@ pub(crate) enum Command {
     /// with this context's certificate, and cannot write. Anyone who has the address can read what the
     /// context may read.
     Explore(ExploreArguments),
+    /// Record a gateway's log rows as they arrive, and check its requests.
+    ///
+    /// Log shippers post rows to the intake, which records each once. Gateways call the check before a
+    /// request, and can refuse what the ledger would flag. Prints the address of each listener, and runs
+    /// until it is terminated. The context's first endpoint must be your own bureau's member.
+    Bridge(BridgeArguments),
     /// Reconcile both sides of each exchange, or compare two periods.
     #[command(subcommand)]
     Report(ReportCommand),

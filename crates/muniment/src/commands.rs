@@ -3,6 +3,7 @@
 pub(crate) mod access;
 pub(crate) mod audit;
 pub(crate) mod authorisation;
+pub(crate) mod bridge;
 pub(crate) mod bureau;
 pub(crate) mod checkpoint;
 pub(crate) mod cluster;
@@ -100,6 +101,7 @@ async fn subcommand(
 ) -> anyhow::Result<Exit> {
     match command {
         Command::Record(subcommand) => record::run(connection, client, import_key, subcommand).await,
+        Command::Bridge(arguments) => Box::pin(bridge::run(client, import_key, arguments)).await,
         Command::Query(arguments) => Box::pin(query::run(client, &arguments)).await,
         Command::Explore(arguments) => explore::run(connection, client, &arguments).await,
         Command::Report(subcommand) => Box::pin(report::run(client, subcommand)).await,

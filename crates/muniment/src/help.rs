@@ -13,14 +13,14 @@ const GROUPS: [(&str, &[&str]); 7] = [
     ("Everyday commands", &["record", "query", "receipt", "verify", "access", "explore"]),
     ("Audit commands", &["report", "flag", "authorisation", "licence", "audit", "checkpoint"]),
     ("Governance commands", &["proposal", "bureau", "party"]),
-    ("Operator commands", &["cluster", "member", "key"]),
+    ("Operator commands", &["cluster", "member", "key", "bridge"]),
     ("Setup commands", &["context", "trust", "mapping"]),
     ("Demo and test commands", &["demo", "bench", "generate"]),
     ("Shell commands", &["completions", "man"]),
 ];
 
 /// Examples, each with its command. Lines have at most 78 columns, so a terminal of 80 does not wrap them.
-const EXAMPLES: [(&str, &str); 15] = [
+const EXAMPLES: [(&str, &str); 16] = [
     ("record submit", "muniment record submit access.json --receipt receipt.txt"),
     (
         "record import",
@@ -55,6 +55,7 @@ const EXAMPLES: [(&str, &str); 15] = [
     ),
     ("explore", "muniment --context auditor explore"),
     ("audit run", "muniment audit run\nmuniment audit run --dir wuhu/data --founding founding"),
+    ("bridge", "muniment --context hefei bridge bridge.toml"),
     ("cluster status", "muniment --context hefei-admin cluster status"),
 ];
 

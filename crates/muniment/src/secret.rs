@@ -1,11 +1,11 @@
 //! Creating files that hold secrets.
 
-use std::fs::{self, File};
-use std::io::{self, Write as _};
+use std::io;
 use std::path::Path;
 
 use anyhow::anyhow;
 use muniment_console::console;
+use muniment_io::draft::write_new;
 
 pub(crate) fn random() -> anyhow::Result<[u8; 32]> {
     let mut bytes = [0; 32];
@@ -20,19 +20,4 @@ pub(crate) fn create(file: &Path, what: &str, content: &[u8]) -> io::Result<()> 
         console::note(format_args!("created the {what} {}: {advice}", file.display()))?;
     }
     Ok(())
-}
-
-/// Writes a file that only its owner can read, atomically and durably. If the file exists, perhaps because
-/// another process was faster, it is kept and the result is false.
-pub(crate) fn write_new(file: &Path, content: &[u8]) -> io::Result<bool> {
-    let dir = file.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    fs::create_dir_all(dir)?;
-    let mut draft = tempfile::NamedTempFile::new_in(dir)?;
-    draft.write_all(content)?;
-    draft.as_file().sync_all()?;
-    match draft.persist_noclobber(file) {
-        Ok(_) => File::open(dir)?.sync_all().map(|()| true),
-        Err(error) if error.error.kind() == io::ErrorKind::AlreadyExists => Ok(false),
-        Err(error) => Err(error.error),
-    }
 }

@@ -133,6 +133,7 @@ fn mapping(table: &DeTable<'_>, text: &str) -> Located<Mapping> {
         compares_plain_texts: false,
         formers: Vec::new(),
         changed: Vec::new(),
+        is_planned: false,
     };
     Ok(with_formers(mapping, formers))
 }

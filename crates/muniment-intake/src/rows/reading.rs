@@ -80,7 +80,7 @@ impl Rows {
                 reading.add_former(earlier);
             }
         }
-        let newer = std::iter::once(&self.mapping).chain(&self.mapping.formers);
+        let newer = std::iter::once(&*self.mapping).chain(&self.mapping.formers);
         for (mapping, newer) in self.mapping.formers.iter().zip(newer).filter(|_| self.has_formers) {
             if is_plain && mapping.compares_plain_texts && mapping.agrees_with(newer, fields, &self.import) {
                 continue;

@@ -189,7 +189,7 @@ fn locate(
 
 /// The key that an interrupted command left, or else a new one.
 fn pending_key(file: &Path) -> anyhow::Result<SigningKey> {
-    let text = secret::write_new(file, key_file::encode(&secret::random()?).as_bytes())
+    let text = muniment_io::draft::write_new(file, key_file::encode(&secret::random()?).as_bytes())
         .and_then(|_| muniment_io::read_small_text(file))
         .map_err(|error| UsageError(format!("cannot create {}: {error}; use --out", file.display())))?;
     let seed = key_file::decode(&text)

@@ -1,8 +1,8 @@
 //! The ledger's names, as one member reports them: which belong to one party, and who owns them.
 
 use muniment_client::{Client, Error};
-use muniment_core::{BureauNumber, LeafIndex, RulesVersion};
-use muniment_ledger::state::names::{Names, PartyList};
+use muniment_core::{BureauNumber, RulesVersion};
+use muniment_import::Owners;
 use muniment_proto::v1::BureauParties;
 
 use crate::commands::bureau::Bureaus;
@@ -13,7 +13,7 @@ use crate::commands::stale;
 pub(crate) struct Parties {
     has_lists: bool,
     bureaus: Vec<BureauParties>,
-    names: Names,
+    pub(crate) owners: Owners,
 }
 
 impl Parties {
@@ -29,12 +29,7 @@ impl Parties {
     }
 
     pub(crate) fn new(has_lists: bool, bureaus: Vec<BureauParties>) -> Self {
-        let mut names = Names::default();
-        for it in &bureaus {
-            let list = it.leaf_index.map(|leaf| PartyList::of(&it.parties, LeafIndex(leaf)));
-            names.add_bureau(BureauNumber(it.bureau), it.own_names.iter().cloned(), it.is_suspended, list);
-        }
-        Self { has_lists, bureaus, names }
+        Self { has_lists, owners: Owners::new(&bureaus), bureaus }
     }
 
     /// Whether the rules in force know party lists.
@@ -58,12 +53,11 @@ impl Parties {
 
     /// The bureau that owns a name, and so may act and read under it.
     pub(crate) fn owner(&self, name: &str) -> Option<BureauNumber> {
-        self.names.owner(name)
+        self.owners.owner(name)
     }
 
     /// All names of the party that has this name.
     pub(crate) fn names_of<'a>(&'a self, name: &'a String) -> &'a [String] {
-        let bureau = self.names.bureau(name).and_then(|bureau| self.of(bureau));
-        bureau.map_or(std::slice::from_ref(name), |it| &it.own_names)
+        self.owners.names_of(name)
     }
 }

@@ -6,10 +6,9 @@ mod progress;
 use std::path::Path;
 use std::sync::Arc;
 
-use anyhow::anyhow;
 use muniment_client::{Class, Client, Error};
 use muniment_console::{Exit, OutputFormat, UsageError, console, mappings, now};
-use muniment_core::{BureauNumber, Reason};
+use muniment_core::Reason;
 use muniment_import::{Counts, Job, Owners, Report};
 use muniment_intake::{Import, Mapping};
 use serde_json::json;
@@ -18,7 +17,6 @@ use self::progress::Bar;
 use super::{EqualRows, ImportArguments};
 use crate::commands::party::Parties;
 use crate::rows::print_one;
-use crate::secret;
 
 /// Imports files one after another.
 pub(super) async fn import(
@@ -39,16 +37,8 @@ pub(super) async fn import(
         Box::pin(preview::read_ledger_inputs(client, &mapping, &mut import)).await?;
         return preview::preview(&arguments.files, arguments.complete, &mapping, &import);
     }
-    let parties = Box::pin(read_ledger_inputs(client, &mapping, &mut import)).await?;
-    if !arguments.new_key {
-        Box::pin(muniment_import::check_key(client, submitter, key_file, &Bar::new())).await?;
-    }
-    if !key_file.exists() {
-        secret::create(key_file, "import key", &secret::random()?).map_err(|error| {
-            let advice = "choose another path with `muniment context set NAME --import-key FILE`";
-            anyhow!("cannot create the import key {}: {error:#}; {advice}", key_file.display())
-        })?;
-    }
+    let owners = Box::pin(read_ledger_inputs(client, &mapping, &mut import)).await?;
+    Box::pin(muniment_import::open_key(client, submitter, key_file, arguments.new_key, &Bar::new())).await?;
     let ImportArguments { files, complete, strict, equal_rows, rejects, output, .. } = arguments;
     let equal_rows = equal_rows.map(|choice| match choice {
         EqualRows::Same => muniment_import::EqualRows::Same,
@@ -56,7 +46,7 @@ pub(super) async fn import(
     });
     let (count, key_file) = (files.len(), key_file.to_owned());
     let job = Job { files, mapping, import, key_file, complete, strict, equal_rows, rejects };
-    let report = Box::pin(muniment_import::run(client, job, &parties, Arc::new(Bar::new()))).await?;
+    let report = Box::pin(muniment_import::run(client, job, &owners, Arc::new(Bar::new()))).await?;
     let Report { counts, doubled, .. } = report;
     print(&report, count, output)?;
     note_replaced(counts)?;
@@ -77,26 +67,16 @@ async fn read_ledger_inputs(
     client: &Client,
     mapping: &Mapping,
     import: &mut Import,
-) -> anyhow::Result<Parties> {
+) -> anyhow::Result<Owners> {
     muniment_import::read_rules(client, import).await?;
     if !mapping.needs_grants() && !mapping.is_register() {
-        return Ok(Parties::default());
+        return Ok(Owners::default());
     }
-    let parties = Parties::read(client).await?;
+    let owners = Parties::read(client).await?.owners;
     if mapping.needs_grants() {
-        muniment_import::read_grants(client, &parties, import).await?;
+        muniment_import::read_grants(client, &owners, import).await?;
     }
-    Ok(parties)
-}
-
-impl Owners for Parties {
-    fn owner(&self, name: &str) -> Option<BureauNumber> {
-        Self::owner(self, name)
-    }
-
-    fn names_of(&self, name: &str) -> Vec<String> {
-        Self::names_of(self, &name.to_owned()).to_vec()
-    }
+    Ok(owners)
 }
 
 /// Returns the advice for a failed call that stopped an import.

@@ -1,0 +1,164 @@
+//! Opens the bridge's files and ports, and runs its tasks.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::bail;
+use muniment_client::Client;
+use muniment_core::{BureauNumber, UnixMillis};
+use muniment_import::{ImportKey, Observer, Progress};
+use muniment_intake::{Import, Mapping};
+use muniment_proto::header::Freshness;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use tokio::net::TcpListener;
+use tokio::sync::mpsc;
+use tokio::task::JoinSet;
+
+use crate::check::Check;
+use crate::config::{Config, ConfigError, IntakeConfig};
+use crate::grants::Grants;
+use crate::intake::Intake;
+use crate::listener::serve;
+use crate::metrics::Metrics;
+use crate::pending::Pending;
+use crate::rejects::Rejects;
+use crate::secrets::TlsIdentity;
+use crate::source::Source;
+use crate::writer::{RETRY_INTERVAL, Writer};
+
+/// The bureau's import key, which the intake shares with `record import`.
+pub struct KeyFile {
+    /// Its path. The key is created if it is missing and the bureau has imported nothing that needs one.
+    pub path: PathBuf,
+    /// Whether to use it although the bureau's earlier imports had another one.
+    pub is_new: bool,
+}
+
+/// A running bridge. Dropping it stops it, which is safe at any time.
+pub struct Bridge {
+    tasks: JoinSet<anyhow::Result<()>>,
+    addresses: Vec<(&'static str, SocketAddr)>,
+}
+
+struct Log;
+
+impl Observer for Log {
+    fn note(&self, line: &str) -> std::io::Result<()> {
+        tracing::info!("{line}");
+        Ok(())
+    }
+
+    fn progress(&self, _: Progress) {}
+}
+
+fn now() -> UnixMillis {
+    UnixMillis(chrono::Utc::now().timestamp_millis().try_into().unwrap_or_default())
+}
+
+impl Bridge {
+    /// Starts listening, whether or not the ledger answers. It needs a multi-threaded runtime. `read_mapping`
+    /// gets the configuration's directory and a source's `mapping`.
+    ///
+    /// # Errors
+    /// [`ConfigError`], or if the file `pending` cannot be read.
+    pub async fn start(
+        config: &Config,
+        (client, bureau): (&Client, BureauNumber),
+        key: KeyFile,
+        read_mapping: &dyn Fn(&Path, &Path) -> anyhow::Result<Mapping>,
+    ) -> anyhow::Result<Self> {
+        let sources = Source::load_all(config, read_mapping)?;
+        // The usual soft limit of 1,024 files is less than one listener's connections.
+        let maximum = getrlimit(Resource::Nofile).maximum;
+        if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }) {
+            tracing::warn!("cannot raise the limit of open files: {error}");
+        }
+        let base = Import::new(client.trust().ledger_id, bureau, BTreeMap::new(), now);
+        let needs_grants = sources.values().any(|source| source.mapping.needs_grants());
+        let (grants, refresh) = Grants::new(client.clone(), base, needs_grants);
+        let mut bridge = Self { tasks: JoinSet::new(), addresses: Vec::new() };
+        let mut stored = None;
+        if let Some(state) = config.state.as_ref().filter(|_| config.intake.is_some()) {
+            let state = config.dir.join(state);
+            let unusable = |error| ConfigError::at(format!("state {}", state.display()), error);
+            let pending = Pending::open(&state).map_err(unusable)?;
+            stored = Some((pending, Arc::new(Rejects::open(&state, sources.keys()).map_err(unusable)?)));
+        }
+        let metrics = Arc::new(Metrics::new(&sources, stored.as_ref().map(|(_, it)| Arc::clone(it))));
+        if let Some((intake, (pending, rejects))) = config.intake.as_ref().zip(stored) {
+            let (tls, left) = (tls(config, intake)?, pending.read(client)?);
+            let listener = bridge.bind("intake", intake.listen).await?;
+            let ((work, queue), client) = (mpsc::unbounded_channel(), client.clone());
+            let shared = (grants.clone(), Arc::clone(&metrics));
+            let intake = Arc::new(Intake::new((client.clone(), sources.clone()), shared, rejects, work));
+            bridge.spawn(serve(listener, tls, Arc::clone(&intake)));
+            bridge.tasks.spawn(async move {
+                let key = Box::pin(open_key(&client, bureau, &key)).await?;
+                intake.key.send_replace(Some(key.clone()));
+                Box::pin(Writer::new(client, key, pending).run(left, queue)).await;
+                Ok(())
+            });
+        }
+        if let Some(check) = &config.check {
+            let max_lag = check.max_lag_ms.map(|ms| Duration::from_millis(ms.get()));
+            let freshness = max_lag.map_or(Freshness::Linearizable, |_| Freshness::StaleOk { max_lag });
+            let handler =
+                Check { client: client.clone(), sources, grants, metrics: Arc::clone(&metrics), freshness };
+            let listener = bridge.bind("check", check.listen).await?;
+            bridge.spawn(serve(listener, None, Arc::new(handler)));
+        }
+        if let Some(internal) = &config.internal {
+            let listener = bridge.bind("internal", internal.listen).await?;
+            bridge.spawn(serve(listener, None, metrics));
+        }
+        bridge.spawn(refresh);
+        Ok(bridge)
+    }
+
+    /// The name and address of each listener.
+    #[must_use]
+    pub fn addresses(&self) -> &[(&'static str, SocketAddr)] {
+        &self.addresses
+    }
+
+    /// Waits until a task fails.
+    ///
+    /// # Errors
+    /// Always. [`muniment_import::Unusable`] if the import key is not the bureau's.
+    pub async fn wait(mut self) -> anyhow::Result<()> {
+        self.tasks.join_next().await.transpose()?.transpose()?;
+        bail!("a task of the bridge has stopped")
+    }
+
+    async fn bind(&mut self, name: &'static str, address: SocketAddr) -> Result<TcpListener, ConfigError> {
+        let failed =
+            |error| ConfigError::at(format!("{name}.listen"), format!("cannot listen on {address}: {error}"));
+        let listener = TcpListener::bind(address).await.map_err(failed)?;
+        self.addresses.push((name, listener.local_addr().map_err(failed)?));
+        Ok(listener)
+    }
+
+    fn spawn(&mut self, task: impl Future<Output = ()> + Send + 'static) {
+        self.tasks.spawn(futures::FutureExt::map(task, Ok));
+    }
+}
+
+fn tls(config: &Config, intake: &IntakeConfig) -> Result<Option<TlsIdentity>, ConfigError> {
+    let files = intake.certificate.as_ref().zip(intake.key.as_ref());
+    let opened =
+        files.map(|(certificate, key)| TlsIdentity::open(config.dir.join(certificate), config.dir.join(key)));
+    opened.transpose().map_err(|what| ConfigError::at("intake", what))
+}
+
+/// Waits for the ledger, which shows whether the key is that of the bureau's earlier imports.
+async fn open_key(client: &Client, bureau: BureauNumber, key: &KeyFile) -> anyhow::Result<ImportKey> {
+    loop {
+        match muniment_import::open_key(client, bureau, &key.path, key.is_new, &Log).await {
+            Err(error) if error.is::<muniment_client::Error>() => tokio::time::sleep(RETRY_INTERVAL).await,
+            opened => return opened,
+        }
+    }
+}

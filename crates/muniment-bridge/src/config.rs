@@ -1,0 +1,175 @@
+//! The bridge's configuration file.
+
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::net::SocketAddr;
+use std::num::NonZeroU64;
+use std::path::{Path, PathBuf};
+
+use serde::Deserialize;
+use thiserror::Error;
+
+use crate::envelope::Envelope;
+
+/// The configuration, or a file or address that it names, cannot be used.
+#[derive(Debug, Error)]
+#[error("{0}")]
+pub struct ConfigError(String);
+
+impl ConfigError {
+    pub(crate) fn at(key: impl Display, what: impl Display) -> Self {
+        Self(format!("{key}: {what}"))
+    }
+}
+
+/// A parsed configuration.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Config {
+    /// The directory that relative paths start from.
+    #[serde(skip)]
+    pub(crate) dir: PathBuf,
+    pub(crate) state: Option<PathBuf>,
+    pub(crate) intake: Option<IntakeConfig>,
+    pub(crate) check: Option<CheckConfig>,
+    pub(crate) internal: Option<InternalConfig>,
+    #[serde(default)]
+    pub(crate) sources: BTreeMap<String, SourceConfig>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct IntakeConfig {
+    pub(crate) listen: SocketAddr,
+    pub(crate) certificate: Option<PathBuf>,
+    pub(crate) key: Option<PathBuf>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct CheckConfig {
+    pub(crate) listen: SocketAddr,
+    pub(crate) max_lag_ms: Option<NonZeroU64>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct InternalConfig {
+    pub(crate) listen: SocketAddr,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct SourceConfig {
+    pub(crate) mapping: PathBuf,
+    pub(crate) terminal: Option<String>,
+    pub(crate) token_file: Option<PathBuf>,
+    #[serde(default)]
+    pub(crate) envelope: Envelope,
+    /// The leaves for the mapping's `cite` sources.
+    #[serde(default)]
+    pub(crate) cite: BTreeMap<String, u64>,
+    pub(crate) check: Option<SourceCheckConfig>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct SourceCheckConfig {
+    #[serde(default)]
+    pub(crate) mode: Mode,
+    /// The row's field that takes the route.
+    pub(crate) route: String,
+    /// The header that fills each further field.
+    #[serde(default)]
+    pub(crate) headers: BTreeMap<String, String>,
+}
+
+/// Whether a check's decision affects the request.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Mode {
+    #[default]
+    Observe,
+    Enforce,
+}
+
+impl Config {
+    /// Reads a configuration file.
+    ///
+    /// # Errors
+    /// If the file is unreadable or invalid.
+    pub fn read(file: &Path) -> Result<Self, ConfigError> {
+        let text =
+            muniment_io::read_small_text(file).map_err(|error| ConfigError::at(file.display(), error))?;
+        let config = Self::parse(&text).map_err(|error| ConfigError::at(file.display(), error))?;
+        Ok(Self { dir: file.parent().unwrap_or(Path::new(".")).to_owned(), ..config })
+    }
+
+    fn parse(text: &str) -> Result<Self, ConfigError> {
+        let config: Self = toml::from_str(text).map_err(|error| ConfigError(error.to_string()))?;
+        let refuse = |key: &str, what: &str| Err(ConfigError::at(key, what));
+        if let Some(IntakeConfig { listen, certificate, key }) = &config.intake {
+            if certificate.is_some() != key.is_some() {
+                return refuse("intake", "set both `certificate` and `key`, or neither");
+            }
+            if key.is_none() && !listen.ip().is_loopback() {
+                let what = "tokens would cross the network in plain text: set `intake.certificate` and \
+                            `intake.key`, or listen on 127.0.0.1";
+                return refuse("intake.listen", what);
+            }
+            if config.state.is_none() {
+                return refuse("state", "the intake needs a directory of its own: set one");
+            }
+        }
+        match &config.check {
+            None if config.intake.is_none() => {
+                return refuse("intake", "set `intake.listen` or `check.listen`");
+            }
+            Some(check) if !check.listen.ip().is_loopback() => {
+                let what = "the check has no authentication: listen on 127.0.0.1, beside the gateway";
+                return refuse("check.listen", what);
+            }
+            Some(_) if config.sources.values().all(|source| source.check.is_none()) => {
+                return refuse("check.listen", "no source has a `check`: add one, or remove this listener");
+            }
+            _ => {}
+        }
+        if config.sources.is_empty() {
+            return refuse("sources", "add a table [sources.NAME] with a `mapping`");
+        }
+        let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
+        let is_valid = |name: &String| (1..=64).contains(&name.len()) && name.bytes().all(is_plain);
+        match config.sources.keys().find(|name| !is_valid(name)) {
+            Some(name) => {
+                refuse(&format!("sources.{name:?}"), "use 1 to 64 ASCII letters, digits, `-` or `_`")
+            }
+            None => Ok(config),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const VALID: &str = "state = 's'\nintake.listen = '127.0.0.1:1'\ncheck.listen = '[::1]:2'\n\
+                         [sources.api]\nmapping = 'm'\ncheck.route = 'r'";
+
+    #[test]
+    fn a_configuration_that_is_unsafe_or_mistyped_is_refused_with_its_key() {
+        Config::parse(VALID).unwrap();
+        for (from, to, expected) in [
+            ("127.0.0.1", "0.0.0.0", "intake.listen: tokens would"),
+            ("[::1]", "[::]", "check.listen: the check has no authentication"),
+            ("state = 's'", "", "state: the intake needs"),
+            ("state = 's'", "intake.key = 'k'", "intake: set both"),
+            ("check.route = 'r'", "", "check.listen: no source has"),
+            ("sources.api", "sources.'../a'", "sources.\"../a\": use 1 to 64"),
+            ("route = 'r'", "rout = 'r'", "unknown field `rout`"),
+            ("route = 'r'", "mode = 'enforcing'", "unknown variant `enforcing`"),
+        ] {
+            let error = Config::parse(&VALID.replace(from, to)).unwrap_err().to_string();
+            assert!(error.contains(expected), "{error}");
+        }
+    }
+}

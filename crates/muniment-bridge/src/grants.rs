@@ -1,0 +1,105 @@
+//! Keeps what mappings need from the ledger current: the rules version, and the grants that rows may cite.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use muniment_client::Client;
+use muniment_core::{Kind, Nature};
+use muniment_import::{GRANT_KINDS, Owners, query_grants, read_rules};
+use muniment_intake::Import;
+use muniment_proto::header::Freshness;
+use tokio::sync::{mpsc, oneshot, watch};
+
+use crate::refusal::Refusal;
+
+const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
+
+type Reply = oneshot::Sender<Result<Arc<Import>, Refusal>>;
+
+/// A handle to the task that refreshes the parameters.
+#[derive(Clone)]
+pub(crate) struct Grants {
+    latest: watch::Receiver<Option<Arc<Import>>>,
+    requests: mpsc::UnboundedSender<Reply>,
+}
+
+struct Refresher {
+    client: Client,
+    /// The parameters without rules version and grants.
+    base: Import,
+    needs_grants: bool,
+    /// The latest parameters, and how many leaves that can change them the ledger had before they were read.
+    loaded: Option<(u64, Arc<Import>)>,
+}
+
+impl Grants {
+    /// Returns the handle, and the task to run.
+    pub(crate) fn new(client: Client, base: Import, needs_grants: bool) -> (Self, impl Future<Output = ()>) {
+        let ((publish, latest), (requests, queue)) = (watch::channel(None), mpsc::unbounded_channel());
+        (
+            Self { latest, requests },
+            Refresher { client, base, needs_grants, loaded: None }.run(publish, queue),
+        )
+    }
+
+    /// The parameters as last read. Waits until they have been read once.
+    pub(crate) async fn latest(&self) -> Option<Arc<Import>> {
+        self.latest.clone().wait_for(Option::is_some).await.ok()?.clone()
+    }
+
+    /// Parameters that reflect every record that was acknowledged before this call. A row that cited an older
+    /// state would be flagged permanently.
+    pub(crate) async fn current(&self) -> Result<Arc<Import>, Refusal> {
+        let (reply, response) = oneshot::channel();
+        drop(self.requests.send(reply));
+        response.await.unwrap_or_else(|_| Err(Refusal::new("ledger", "the bridge is stopping")))
+    }
+}
+
+impl Refresher {
+    async fn run(
+        mut self,
+        publish: watch::Sender<Option<Arc<Import>>>,
+        mut queue: mpsc::UnboundedReceiver<Reply>,
+    ) {
+        let (mut waiting, mut has_failed) = (Vec::<Reply>::new(), false);
+        loop {
+            let refreshed = Box::pin(self.refresh()).await.map_err(|error| Refusal::ledger(&error));
+            match &refreshed {
+                Ok(import) => drop(publish.send_replace(Some(Arc::clone(import)))),
+                Err(refusal) if !has_failed => tracing::warn!("cannot read the ledger: {}", refusal.message),
+                Err(_) => {}
+            }
+            if std::mem::replace(&mut has_failed, refreshed.is_err()) && !has_failed {
+                tracing::info!("the ledger answers again");
+            }
+            waiting.drain(..).for_each(|reply| drop(reply.send(refreshed.clone())));
+            // All requests that are waiting share the next refresh, which starts after they arrived.
+            if tokio::time::timeout(REFRESH_INTERVAL, queue.recv_many(&mut waiting, usize::MAX)).await
+                == Ok(0)
+            {
+                return;
+            }
+        }
+    }
+
+    /// Usually one call: the ledger's counts by kind show whether anything has changed.
+    async fn refresh(&mut self) -> anyhow::Result<Arc<Import>> {
+        let matters = |kind: Kind| GRANT_KINDS.contains(&kind) || kind.row().nature == Nature::Governance;
+        let counts = self.client.statistics(Freshness::Linearizable).await?.by_kind;
+        let counted = counts
+            .iter()
+            .filter(|it| u8::try_from(it.kind).ok().and_then(Kind::from_number).is_some_and(matters));
+        let leaves = counted.map(|it| it.count).sum();
+        if let Some((_, import)) = self.loaded.as_ref().filter(|(before, _)| *before == leaves) {
+            return Ok(Arc::clone(import));
+        }
+        let mut import = self.base.clone();
+        read_rules(&self.client, &mut import).await?;
+        if self.needs_grants && leaves > 0 {
+            let owners = Owners::new(&self.client.parties(Freshness::Linearizable).await?.bureaus);
+            query_grants(&self.client, &owners, &mut import).await?;
+        }
+        Ok(Arc::clone(&self.loaded.insert((leaves, Arc::new(import))).1))
+    }
+}

@@ -1,0 +1,251 @@
+//! The one task that writes. It looks up the waiting rows, and submits those that the ledger lacks.
+//!
+//! Only one submission is in flight, and it is never abandoned. Every lookup therefore sees all rows that this
+//! bridge has written, and the bridge needs no memory of them.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use muniment_client::{Batch, Client, Error, Prepared, Submitted};
+use muniment_core::{Reason, TreeSize, record};
+use muniment_import::{Identity, ImportKey, Reading};
+use muniment_proto::header::Freshness;
+use muniment_proto::submission::Level;
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::block_in_place;
+
+use crate::lookup::lookup;
+use crate::pending::Pending;
+use crate::refusal::Refusal;
+
+/// The most records of one `SubmitBatch`.
+pub(crate) const BATCH_RECORDS_MAX: usize = 2_048;
+/// The most record bytes of one `SubmitBatch`, which leaves room for its framing.
+pub(crate) const BATCH_BYTES_MAX: usize = 900 * 1024;
+pub(crate) const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+
+/// A row's record.
+pub(crate) struct Entry {
+    pub(crate) prepared: Prepared,
+    pub(crate) identity: Identity,
+    /// What earlier mappings or releases made of the row.
+    pub(crate) formers: Vec<Identity>,
+    pub(crate) reading: Reading,
+}
+
+/// What became of an entry.
+#[derive(Clone, Debug)]
+pub(crate) enum Outcome {
+    Written,
+    Present,
+    /// The ledger refuses this record, with that error.
+    Rejected(Arc<str>),
+}
+
+/// Entries of one request, which fit in a batch.
+pub(crate) struct Work {
+    pub(crate) entries: Vec<Entry>,
+    pub(crate) reply: oneshot::Sender<Result<Vec<Outcome>, Refusal>>,
+}
+
+pub(crate) struct Writer {
+    client: Client,
+    key: ImportKey,
+    pending: Pending,
+    /// A tree size that includes all that this bridge has written. `None` after a start or an error.
+    size: Option<TreeSize>,
+}
+
+fn bytes(entries: &[Entry]) -> usize {
+    entries.iter().map(|entry| entry.prepared.record.bytes.len()).sum()
+}
+
+/// Whether an error is the fault of a record, and not of the bureau, the bridge or the ledger.
+fn is_bad_record(error: &Error) -> bool {
+    use Reason::{DecisionRefused, InvalidIdentifier, InvalidRecord, PersonalData, RecordTooLarge};
+    matches!(
+        error.reason(),
+        Some(InvalidRecord | InvalidIdentifier | PersonalData | RecordTooLarge | DecisionRefused)
+    )
+}
+
+fn is_expired(error: &Error) -> bool {
+    matches!(error.reason(), Some(Reason::Expired | Reason::ClientClock))
+}
+
+impl Writer {
+    pub(crate) const fn new(client: Client, key: ImportKey, pending: Pending) -> Self {
+        Self { client, key, pending, size: None }
+    }
+
+    /// Settles the submission that an earlier run left, and then writes until the queue closes.
+    pub(crate) async fn run(mut self, left: Option<Batch>, mut queue: mpsc::UnboundedReceiver<Work>) {
+        if let Some(batch) = left {
+            self.resume(batch).await;
+        }
+        let mut next = queue.recv().await;
+        while let Some(first) = next.take() {
+            let (mut entries, mut replies, mut total) = (Vec::new(), Vec::new(), 0);
+            let waiting = std::iter::once(first).chain(std::iter::from_fn(|| queue.try_recv().ok()));
+            // A sender that gave up before its rows were submitted delivers them again.
+            for work in waiting.filter(|work| !work.reply.is_closed()) {
+                total += bytes(&work.entries);
+                if entries.len() + work.entries.len() > BATCH_RECORDS_MAX || total > BATCH_BYTES_MAX {
+                    next = Some(work);
+                    break;
+                }
+                replies.push((work.entries.len(), work.reply));
+                entries.extend(work.entries);
+            }
+            let mut outcomes = self.write(&entries).await;
+            for (count, reply) in replies {
+                let own = outcomes.as_mut().map(|all| all.drain(..count).collect());
+                drop(reply.send(own.map_err(|refusal| refusal.clone())));
+            }
+            if next.is_none() {
+                next = queue.recv().await;
+            }
+        }
+    }
+
+    async fn resume(&mut self, batch: Batch) {
+        tracing::info!(records = batch.records.len(), "resending the pending submission");
+        if self.settle(&batch).await.is_err_and(|error| is_expired(&error)) {
+            let entry = |(record, digest): (&record::NewRecord, _)| {
+                let decoded = record::decode(&record.bytes, None).ok()?;
+                let (identity, reading) = self.key.identify(decoded, &record.blind);
+                let prepared = Prepared { request_id: batch.request_id, record: record.clone(), digest };
+                Some(Entry { prepared, identity, formers: Vec::new(), reading })
+            };
+            let entries: Vec<Entry> =
+                batch.records.iter().zip(batch.digests.clone()).filter_map(entry).collect();
+            // These rows were never acknowledged, so their sender still has them.
+            if let Err(refusal) = self.write(&entries).await {
+                tracing::warn!("the pending rows must be delivered again: {}", refusal.message);
+            }
+        }
+        self.pending.remove();
+    }
+
+    /// Returns an outcome for each entry.
+    async fn write(&mut self, entries: &[Entry]) -> Result<Vec<Outcome>, Refusal> {
+        let mut first_of = HashMap::new();
+        let firsts: Vec<usize> = entries
+            .iter()
+            .enumerate()
+            .map(|(at, entry)| *first_of.entry(&entry.identity).or_insert(at))
+            .collect();
+        let mut outcomes = vec![Outcome::Present; entries.len()];
+        let mut groups = vec![(0..entries.len()).filter(|at| firsts[*at] == *at).collect::<Vec<_>>()];
+        while let Some(group) = groups.pop() {
+            let written = Box::pin(self.write_group(entries, group, &mut outcomes)).await;
+            groups.extend(written.inspect_err(|_| self.size = None)?);
+        }
+        for (at, first) in firsts.into_iter().enumerate() {
+            if matches!(outcomes[first], Outcome::Rejected(_)) {
+                outcomes[at] = outcomes[first].clone();
+            }
+        }
+        Ok(outcomes)
+    }
+
+    /// Looks up and submits the entries at these positions. Returns the groups that need another attempt.
+    async fn write_group(
+        &mut self,
+        entries: &[Entry],
+        group: Vec<usize>,
+        outcomes: &mut [Outcome],
+    ) -> Result<Vec<Vec<usize>>, Refusal> {
+        let ledger = |error: Error| Refusal::ledger(&error.into());
+        let mut missing = self.missing(entries, group).await.map_err(|error| Refusal::ledger(&error))?;
+        if missing.is_empty() {
+            return Ok(Vec::new());
+        }
+        let mut batch = self.client.prepare_batch([]).map_err(ledger)?;
+        let prepared = missing.iter().map(|at| &entries[*at].prepared);
+        (batch.records, batch.digests) = prepared.map(|it| (it.record.clone(), it.digest)).unzip();
+        block_in_place(|| self.pending.write(&batch)).map_err(|error| {
+            Refusal::new("state", format_args!("cannot write to the state directory: {error}"))
+        })?;
+        let settled = self.settle(&batch).await;
+        self.pending.remove();
+        let results = match settled {
+            Ok(results) => results,
+            // An earlier attempt may have been written, which the next lookup shows.
+            Err(error) if is_expired(&error) => return Ok(vec![missing]),
+            // One invalid record makes the ledger refuse its whole batch.
+            Err(_) if missing.len() > 1 => return Ok(vec![missing.split_off(missing.len() / 2), missing]),
+            Err(error) => vec![Err(error)],
+        };
+        for (at, result) in missing.into_iter().zip(results) {
+            outcomes[at] = match result {
+                Ok(_) => Outcome::Written,
+                Err(error) if is_bad_record(&error) => Outcome::Rejected(error.to_string().into()),
+                Err(error) => return Err(ledger(error)),
+            };
+        }
+        Ok(Vec::new())
+    }
+
+    /// The positions of those entries that the ledger does not have.
+    async fn missing(&mut self, entries: &[Entry], mut group: Vec<usize>) -> anyhow::Result<Vec<usize>> {
+        if group.is_empty() {
+            return Ok(group);
+        }
+        let size = match self.size {
+            Some(size) => size,
+            None => {
+                let header = self.client.statistics(Freshness::Linearizable).await?.header;
+                TreeSize(header.map_or(0, |header| header.tree_size))
+            }
+        };
+        // An empty ledger answers no query.
+        self.size = Some(size).filter(|size| size.0 > 0);
+        if self.size.is_none() {
+            return Ok(group);
+        }
+        let wanted = group.iter().flat_map(|at| entries[*at].formers.iter().chain([&entries[*at].identity]));
+        let found = lookup(&self.client, &self.key, wanted.collect(), size).await?;
+        // A record of an earlier mapping stands for one row only: rows that differ now are different accesses.
+        let mut taken: HashSet<&Identity> = group.iter().map(|at| &entries[*at].identity).collect();
+        group.retain(|at| {
+            let Entry { identity, formers, reading, .. } = &entries[*at];
+            let mut earlier = formers.iter().filter(|it| found.get(*it).is_some_and(|by| by != reading));
+            !found.contains_key(identity) && !earlier.any(|former| taken.insert(former))
+        });
+        Ok(group)
+    }
+
+    /// Submits a batch until it is cosigned, has expired or has an invalid record. After any other error, an
+    /// attempt may still be written.
+    async fn settle(&mut self, batch: &Batch) -> Result<Vec<Result<Submitted, Error>>, Error> {
+        loop {
+            match Box::pin(self.submit(batch)).await {
+                Ok(results) => return Ok(results),
+                Err(error) => {
+                    self.size = None;
+                    tracing::warn!("{error}; {}", error.advice());
+                    if is_bad_record(&error) {
+                        return Err(error);
+                    }
+                    tokio::time::sleep(RETRY_INTERVAL).await;
+                    if is_expired(&error) {
+                        return Err(error);
+                    }
+                }
+            }
+        }
+    }
+
+    async fn submit(&mut self, batch: &Batch) -> Result<Vec<Result<Submitted, Error>>, Error> {
+        let results = self.client.submit_batch(batch, Level::Cosigned).await?;
+        let written = || results.iter().flatten();
+        let end = written().filter_map(|it| it.place).map(|place| TreeSize(place.leaf.0 + 1)).max();
+        if written().any(|it| it.level != Level::Cosigned) {
+            self.client.checkpoint(end).await?;
+        }
+        self.size = self.size.map(|size| size.max(end.unwrap_or(size)));
+        Ok(results)
+    }
+}

@@ -1,0 +1,91 @@
+//! Rows that arrive without a file. They get the names and blinds that an import would give them, so that
+//! neither writes a row again that the other has written.
+
+use std::ops::Range;
+
+use anyhow::anyhow;
+use muniment_core::v1::Record;
+use muniment_core::{Blind, RulesVersion};
+use muniment_intake::event::{self, GENERATED};
+use muniment_intake::{Former, Mapping, Row};
+
+use crate::key::{ImportKey, Name, letters};
+use crate::origin::{Fingerprint, Origin};
+
+/// What the records of one event have in common. Their citations may differ.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Identity {
+    /// The exchange ID in the record.
+    pub exchange: String,
+    /// The claimed time, in milliseconds since 1970.
+    pub time: Range<u64>,
+    name: Name,
+}
+
+/// Identifies how records are made of rows: the mapping, and whether the rules accept serial numbers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Reading(pub(crate) Fingerprint);
+
+/// A row, ready to be looked up and submitted.
+#[derive(Debug)]
+pub struct Event {
+    /// The record, which has no stream.
+    pub record: Record,
+    /// The record's blind.
+    pub blind: Blind,
+    /// The record's identity.
+    pub identity: Identity,
+    /// The identities that earlier mappings, releases or rules gave the row.
+    pub formers: Vec<Identity>,
+    /// Whether the ID is the log's. Otherwise it is random, and the row is never recognised.
+    pub has_id: bool,
+}
+
+impl ImportKey {
+    /// The reading of a mapping under a rules version.
+    #[must_use]
+    pub fn reading(&self, mapping: &Mapping, rules: RulesVersion) -> Reading {
+        let takes_serials = rules >= RulesVersion::PARTIES;
+        Reading(self.fingerprint(&self.name(b"reading", &[u8::from(takes_serials)]), &mapping.digest()))
+    }
+
+    /// Names a row of a mapping for accesses or deliveries.
+    ///
+    /// # Errors
+    /// If the row needs a random ID, and the system has no random numbers.
+    pub fn event_of(&self, row: Row, reading: Reading) -> anyhow::Result<Event> {
+        let Row { mut record, refused_id, formers, .. } = row;
+        refused_id.iter().for_each(|id| self.withhold_exchange(&mut record, id));
+        let has_id = event::has_id(&mut record);
+        if let Some(exchange) = event::exchange(&mut record).filter(|_| !has_id) {
+            let mut random = [0; 16];
+            getrandom::fill(&mut random).map_err(|error| anyhow!("generate an ID: {error}"))?;
+            *exchange = format!("{GENERATED}{}", letters(&random));
+        }
+        let former = |Former { mut record, refused_id }| {
+            refused_id.iter().for_each(|id| self.withhold_exchange(&mut record, id));
+            event::has_id(&mut record).then(|| self.identity(&mut record).0)
+        };
+        let (identity, cited) = self.identity(&mut record);
+        let formers = formers.into_iter().filter_map(former).filter(|it| *it != identity).collect();
+        Ok(Event { record, blind: Origin::with_id(reading.0).blind(self, &cited), identity, formers, has_id })
+    }
+
+    /// The identity of a record in the ledger, and the reading that wrote it. The reading is arbitrary if the
+    /// record was not written with this key.
+    #[must_use]
+    pub fn identify(&self, mut record: Record, blind: &Blind) -> (Identity, Reading) {
+        let (identity, cited) = self.identity(&mut record);
+        (identity, Reading(Origin::read(blind, self, &cited).row))
+    }
+
+    /// Also returns the name that includes the citation.
+    fn identity(&self, record: &mut Record) -> (Identity, Name) {
+        let exchange = event::exchange(record).cloned().unwrap_or_default();
+        let (name, cited) = self.event(record);
+        // Naming has truncated a generated ID.
+        event::exchange(record).into_iter().for_each(|id| id.clone_from(&exchange));
+        let time = record.occurred_at.unwrap_or_default();
+        (Identity { exchange, time: time.from_ms..time.end().0, name }, cited)
+    }
+}

@@ -1,0 +1,59 @@
+//! `muniment bridge`: arguments and output. `muniment-bridge` does the work.
+
+use std::io::IsTerminal as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::anyhow;
+use clap::Args;
+use muniment_bridge::{Bridge, Config, ConfigError, KeyFile};
+use muniment_client::Client;
+use muniment_console::{Exit, UsageError, console, mappings};
+use muniment_intake::Mapping;
+use tokio::signal::unix::{SignalKind, signal};
+
+/// Arguments of `muniment bridge`.
+#[derive(Debug, Args)]
+pub(crate) struct BridgeArguments {
+    /// The bridge's configuration, in TOML.
+    #[arg(value_name = "FILE")]
+    file: PathBuf,
+    /// Use the context's import key, or create it, although this bureau's earlier imports had another one.
+    #[arg(long)]
+    new_key: bool,
+}
+
+/// Runs the bridge until it fails or gets SIGTERM.
+pub(super) async fn run(
+    client: &Client,
+    key_file: &Path,
+    arguments: BridgeArguments,
+) -> anyhow::Result<Exit> {
+    let log = tracing_subscriber::fmt().with_target(false).with_ansi(std::io::stderr().is_terminal());
+    log.with_writer(std::io::stderr).try_init().map_err(|error| anyhow!("start logging: {error}"))?;
+    let mut terminated = signal(SignalKind::terminate())?;
+    let config = Config::read(&arguments.file).map_err(|error| UsageError(error.to_string()))?;
+    let bureau = client.bureau().ok_or_else(|| {
+        UsageError("the context has no bureau: run `muniment context set NAME --bureau NUMBER`".to_owned())
+    })?;
+    let key = KeyFile { path: key_file.to_owned(), is_new: arguments.new_key };
+    let bridge = Bridge::start(&config, (client, bureau), key, &read_mapping).await.map_err(|error| {
+        let usage = |error: ConfigError| UsageError(format!("{}: {error}", arguments.file.display())).into();
+        error.downcast().map_or_else(|other| other, usage)
+    })?;
+    for (name, address) in bridge.addresses() {
+        console::result(format_args!("{name} {address}"))?;
+    }
+    tokio::select! {
+        failed = bridge.wait() => failed.map(|()| Exit::Ok),
+        _ = terminated.recv() => Ok(Exit::Ok),
+    }
+}
+
+/// A file beside the configuration wins over a built-in mapping of that name.
+fn read_mapping(dir: &Path, given: &Path) -> anyhow::Result<Mapping> {
+    if dir.join(given).is_file() || mappings::text_of(given).is_err() {
+        return Ok(Mapping::read(&dir.join(given))?);
+    }
+    mappings::warn_of_placeholder(given)?;
+    mappings::built_in(given)
+}
