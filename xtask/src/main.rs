@@ -17,6 +17,7 @@ mod example;
 mod explorer;
 mod files;
 mod format_8001;
+mod gateway;
 mod image;
 mod kubernetes;
 mod lints;
@@ -40,12 +41,14 @@ const USAGE: &str = "usage: cargo xtask <command>
 
   demo [OPTIONS]   build and run all scenes of `muniment demo` (options are passed on; try --help)
   dev [OPTIONS]    build and run `munimentd dev`, a local ledger of three bureaus (try --help)
+  gateway          show a real nginx that serves a consumer until its grant is revoked (needs Python)
   test [PART...]   install what the checks need, and run them all or the parts named (try --help)
   example go|java  build a library's example outside the checkout, and run it against a new ledger
   scenarios ...    play some retry scenarios against the client libraries (try --help)
   bench            compare Muniment with etcd, with release programs, and draw docs/etcd.svg (needs Go)
   bench-clients    compare the Rust, Go and Java libraries, with release programs
   bench-links ...  measure the libraries at a distance and in a failover, with release programs (try --help)
+  bench-gateway    measure the bridge's intake and check, with release programs (try --help)
   bench-explorer   measure the explorer's first view of a ledger with a million records
   dist             build an archive with the programs, client libraries, man pages, mappings and manifests
   image [--debug]  build the container image, with release or unoptimised programs
@@ -64,6 +67,7 @@ fn main() -> ExitCode {
         }
         ["demo", ..] => run(own("muniment"), &arguments),
         ["dev", ..] => run(own("munimentd"), &arguments),
+        ["gateway"] => run(gateway::demo(&tools::root()), &[]),
         ["test", "--help" | "-h"] => help(&suite::usage()),
         ["test", ref parts @ ..] => suite::run(parts),
         ["example", "go"] => example::run(Language::Go).map(|()| ExitCode::SUCCESS),
@@ -72,6 +76,7 @@ fn main() -> ExitCode {
         ["bench"] => bench::run().map(|()| ExitCode::SUCCESS),
         ["bench-clients"] => client_bench::run().map(|()| ExitCode::SUCCESS),
         ["bench-links", ref options @ ..] => run(scenarios::measure(&tools::root()), options),
+        ["bench-gateway", ref options @ ..] => run(gateway::measure(&tools::root()), options),
         ["bench-explorer"] => explorer::bench(&tools::root()).map(|()| ExitCode::SUCCESS),
         ["explorer"] => explorer::rebuild(&tools::root()).map(|()| ExitCode::SUCCESS),
         ["dist"] => print(dist::build()),

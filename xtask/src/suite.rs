@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 
 use crate::part::Outcome;
 use crate::{
-    advisories, applications, clients, compat, explorer, files, kubernetes, lints, outbox, rust, scenarios,
-    tools, verifier, version,
+    advisories, applications, clients, compat, explorer, files, gateway, kubernetes, lints, outbox, rust,
+    scenarios, tools, verifier, version,
 };
 
 /// A part that can be run by its name.
@@ -52,6 +52,7 @@ const PARTS: &[Part] = &[
     part("java", clients::java, "the Java library against real members, and javac -Xlint"),
     part("scenarios", scenarios::test, "the retry policy's scenarios against all three libraries"),
     part("outbox", outbox::test, "the Go and Java outboxes against PostgreSQL and real members"),
+    part("gateway", gateway::test, "the bridge, alone and with nginx, Traefik and syslog-ng"),
     part("compat-clients", compat::libraries, "releases' Go and Java programs with the current libraries"),
     part(
         "web-sources",
@@ -89,7 +90,7 @@ const STAGES: &[&[Lane]] = &[
     ],
     &[(0, &["rust-alone"]), (19, &["doctests", "lints", "web"])],
     &[(0, &["go", "archive"]), (0, &["java", "compat-clients"])],
-    &[(0, &["scenarios", "outbox"])],
+    &[(0, &["scenarios", "outbox", "gateway"])],
 ];
 
 fn full_run() -> impl Iterator<Item = &'static str> {

@@ -81,7 +81,9 @@ pub(crate) fn install_all(root: &Path) -> Outcome {
     // Parts that need these fail or say SKIPPED by themselves.
     let basics = debian_packages(&[("faketime", "faketime"), ("strip", "binutils")], "faketime and binutils");
     let (haproxy, postgres) = (crate::scenarios::haproxy(), crate::outbox::postgres().map(drop));
-    for installed in [basics, java(), crate::explorer::chromium(), haproxy, postgres] {
+    for installed in
+        [basics, java(), crate::explorer::chromium(), haproxy, postgres, crate::gateway::servers()]
+    {
         installed.unwrap_or_else(|error| println!("{error}"));
     }
     let packages = [&PYTHON_TOOLS.map(|(_, package)| package)[..], &[third_party::CYCLONEDX.0]].concat();
@@ -191,7 +193,7 @@ pub(crate) fn maven() -> Command {
 }
 
 /// A command that runs as root, through non-interactive sudo if necessary.
-fn as_root(program: &str) -> Command {
+pub(crate) fn as_root(program: &str) -> Command {
     let id = Command::new("id").arg("-u").output();
     if id.is_ok_and(|output| output.stdout.trim_ascii() == b"0") {
         return Command::new(program);

@@ -1,0 +1,70 @@
+"""`cargo xtask gateway`: a real nginx serves a consumer until its grant is revoked. Each step is checked."""
+
+import sys
+import time
+from contextlib import ExitStack
+
+from gateways import Nginx, credentials
+from harness import Defer, Json, Ledger
+
+PATH = "/vaccinations/2026"
+
+
+def expect(what: str, found: Json, expected: Json) -> None:
+    if found != expected:
+        raise AssertionError(f"{what}: {found}, not {expected}")
+
+
+def play(defer: Defer) -> None:
+    began = time.monotonic()
+
+    def say(text: str) -> None:
+        print(f"{time.monotonic() - began:5.1f} s  {text}", flush=True)
+
+    def show(access: Json) -> None:
+        outcome = access["outcome"].removeprefix("OUTCOME_").lower()
+        cited, flags = access["authorisation"].get("index", 0), ", ".join(access["flags"])
+        verdict = f"flagged {flags}" if flags else "no flags"
+        what = f"{access['consumer']} on {access['data_set']} under leaf {cited}"
+        say(f"   leaf {access['leaf']}: {what}, {outcome}, {verdict}")
+
+    say("1  Start a ledger of three bureaus, and Hefei's bridge, nginx and syslog-ng")
+    ledger = Ledger(defer)
+    nginx = Nginx(defer, ledger, ["bozhou"])
+    say(f"   nginx listens on {nginx.address}, configured by examples/gateway/nginx.conf")
+
+    say("2  Grant access, and use it")
+    ledger.publish("http:vaccinations")
+    grant = ledger.grant("user:bozhou", "http:vaccinations")
+    say(f"   leaf {grant}: Hefei grants http:vaccinations to user:bozhou")
+    response = nginx.get(PATH, credentials("bozhou"))
+    expect("the response", (response.status, response.text), (200, "data\n"))
+    say(f"   GET {PATH}: {response.status}")
+    [served] = nginx.recorded(grant, 1)
+    expect("its record", (served["outcome"], served["flags"]), ("OUTCOME_SUCCEEDED", []))
+    show(served)
+
+    say("3  Revoke the grant, and try again")
+    revocation = ledger.revoke(grant)
+    say(f"   leaf {revocation}: Hefei revokes the grant")
+    response = nginx.get(PATH, credentials("bozhou"))
+    expect("the status", response.status, 403)
+    expect("the backend's requests", nginx.backend.served, [(PATH, "bozhou")])
+    say(f"   GET {PATH}: {response.status}; the request did not reach the backend")
+    [refused] = nginx.recorded(revocation, 1)
+    expect("its record", (refused["outcome"], refused["flags"]), ("OUTCOME_REFUSED", ["A03"]))
+    show(refused)
+
+
+def main() -> int:
+    try:
+        with ExitStack() as stack:
+            play(stack.callback)
+    except AssertionError as error:
+        print(f"FAILED: {error}", file=sys.stderr)
+        return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

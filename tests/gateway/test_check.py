@@ -1,0 +1,143 @@
+"""The bridge's check, called directly as a gateway would call it."""
+
+import unittest
+import uuid
+
+from harness import Bridge, Ledger, lines, now_ms, wait_until
+
+SOURCES = "".join(
+    f"""
+[sources.{mode}]
+mapping = "nginx-json"
+terminal = "gw-1"
+token_file = "token"
+check = {{ {setting} route = "route", headers = {{ user = "X-User", purpose = "X-Purpose" }} }}
+"""
+    for mode, setting in [("enforce", 'mode = "enforce",'), ("observe", "")]
+)
+STATUSES = {"allow": 200, "deny": 403, "undecided": 503}
+
+
+def headers(user, uri="/a/1"):
+    return [("X-User", user), ("X-Forwarded-Uri", uri)]
+
+
+class Case(unittest.TestCase):
+    def decision(self, user, route="a", bridge=None):
+        return (bridge or self.bridge).check("enforce", route, headers(user)).headers["Muniment-Decision"]
+
+    def grant(self, *routes, user=None, **terms):
+        """Returns a user and the leaf of its new grant, once the bridge has loaded that."""
+        user = user or f"u-{uuid.uuid4().hex[:6]}"
+        leaf = self.ledger.grant(f"user:{user}", *(f"http:{route}" for route in routes), **terms)
+        sent = headers(user) + [("X-Purpose", purpose) for purpose in terms.get("purposes", [])]
+        wait_until("the grant applies", lambda: self.bridge.check("enforce", routes[0], sent).status == 200)
+        return user, leaf
+
+    def assert_decides(self, expected, flags, sent, route="a", method="GET"):
+        """Checks both modes. A loaded machine can miss the time limit, so `undecided` is asked again."""
+        for mode, status in [("enforce", STATUSES[expected]), ("observe", 200)]:
+            found = []
+
+            def is_final(mode=mode, found=found):
+                response = self.bridge.check(mode, route, sent, method)
+                found[:] = response.status, response.headers["Muniment-Decision"], response.headers["Muniment-Flags"]
+                return expected == "undecided" or found[1] != "undecided"
+
+            wait_until("the check decides", is_final)
+            self.assertEqual(found, [status, expected, flags], mode)
+
+
+class Decisions(Case):
+    @classmethod
+    def setUpClass(cls):
+        cls.ledger = Ledger(cls.addClassCleanup)
+        for route in "ab":
+            cls.ledger.publish(f"http:{route}")
+        cls.bridge = Bridge(cls.addClassCleanup, cls.ledger, SOURCES, listeners={"intake": {}, "check": {}}).start()
+
+    def test_a_grant_covers_only_its_consumer_and_routes_and_checks_write_nothing(self):
+        user, _ = self.grant("a")
+        size, denied = self.ledger.size(), self.bridge.metric("checks_total", source="observe", decision="deny")
+        for method in ("GET", "HEAD", "POST", "DELETE"):
+            self.assert_decides("allow", "", headers(user, "/a/1?next=//b/../c"), "a?route=b", method)
+        self.assert_decides("deny", "A05", headers(user), "b")
+        self.assert_decides("deny", "A01", headers("stranger"))
+        self.assertEqual(self.bridge.metric("checks_total", source="observe", decision="deny"), denied + 2)
+        self.assertEqual(self.ledger.size(), size)
+
+    def test_two_grants_cover_both_routes(self):
+        user, _ = self.grant("a")
+        self.grant("b", user=user)
+        for route in "ab":
+            self.assert_decides("allow", "", headers(user), route)
+
+    def test_a_revocation_applies_to_the_next_request(self):
+        user, leaf = self.grant("a")
+        self.ledger.revoke(leaf)
+        self.assert_decides("deny", "A03", headers(user))
+
+    def test_an_absent_purpose_does_not_pass_a_grant_that_names_one(self):
+        user, _ = self.grant("a", purposes=["care"])
+        self.assert_decides("deny", "A08", headers(user))
+        self.assert_decides("deny", "A08", [*headers(user), ("X-Purpose", "")])
+        self.assert_decides("deny", "A08", [*headers(user), ("X-Purpose", "marketing")])
+
+    def test_a_spent_quota_denies(self):
+        user, _ = self.grant("a", quota_rows=2)
+        for _ in range(2):
+            self.assert_decides("allow", "", headers(user))
+            served = {"id": f"r-{uuid.uuid4().hex}", "started": f"{now_ms() / 1000:.3f}", "status": 200}
+            self.bridge.deliver("enforce", lines([served | {"user": user, "route": "a", "address": "192.0.2.7"}]))
+        self.assert_decides("deny", "A09", headers(user))
+
+    def test_an_unmappable_request_or_a_repeated_header_denies(self):
+        user, _ = self.grant("a")
+        for sent in [headers(user)[1:], headers("\xff"), *([*headers(user), again] for again in headers(user))]:
+            with self.subTest(sent):
+                self.assert_decides("deny", "", sent)
+
+    def test_an_ambiguous_path_denies(self):
+        user, _ = self.grant("a")
+        self.assert_decides("deny", "", headers(user)[:1])
+        for part in ["..", ".", "%2e%2E", ".%2e", "", "x;y", "x\\y", "x#y", "x%2Fy", "x%5cy", "%252e", "%00"]:
+            with self.subTest(part):
+                self.assert_decides("deny", "", headers(user, f"/a/{part}/b"))
+
+    def test_an_unknown_source_never_allows(self):
+        self.assertEqual(self.bridge.check("unknown", "a", headers("ann")).status, 503)
+
+    def test_another_bureaus_grant_gives_no_access(self):
+        self.ledger.publish("http:c", "bozhou", provider="org:other")
+        self.ledger.grant("user:guest", "http:c", context="bozhou", grantor="org:other")
+        # Once a later grant applies, the bridge has seen the other bureau's too.
+        self.grant("a")
+        for route in "ac":
+            self.assert_decides("deny", "A01", headers("guest"), route)
+
+
+class Freshness(Case):
+    def test_without_quorum_only_a_check_with_a_lag_decides_and_only_for_that_long(self):
+        self.ledger = Ledger(self.addCleanup)
+        self.ledger.publish("http:a")
+        self.bridge, patient, brief, late = (
+            Bridge(self.addCleanup, self.ledger, SOURCES, listeners={"check": check})
+            for check in ({}, {"max_lag_ms": 600_000}, {"max_lag_ms": 1000}, {})
+        )
+        self.bridge.start()
+        user, _ = self.grant("a")
+        for bridge in (patient.start(), brief.start()):
+            wait_until("the grant applies", lambda bridge=bridge: self.decision(user, bridge=bridge) == "allow")
+
+        self.ledger.lose_quorum()
+        self.assert_decides("undecided", "", headers(user))
+        wait_until("the lag is exceeded", lambda: self.decision(user, bridge=brief) == "undecided")
+        wait_until("the member's copy allows", lambda: self.decision(user, bridge=patient) == "allow")
+        wait_until("the member's copy denies", lambda: self.decision("stranger", bridge=patient) == "deny")
+        self.assertEqual(self.decision(user, bridge=late.start()), "undecided")
+        for bridge in (self.bridge, late):
+            self.assertEqual([bridge.probe(path).status for path in ("/livez", "/readyz")], [200, 200])
+
+        self.ledger.restore()
+        for bridge in (self.bridge, brief, late):
+            wait_until("the check recovers", lambda bridge=bridge: self.decision(user, bridge=bridge) == "allow")
