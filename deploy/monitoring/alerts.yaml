@@ -1,8 +1,8 @@
-# Alerts for a member and its read replicas. Severity `page` needs a response now; `ticket` can wait for the next
-# working day.
+# Alerts for a member, its read replicas and its bridges. Severity `page` needs a response now; `ticket` can wait
+# for the next working day.
 #
-# This is the only copy of the rules. Without the Prometheus operator, name the members' job `muniment` and the
-# replicas' job `muniment-replica`, and extract `spec`:
+# This is the only copy of the rules. Without the Prometheus operator, name the members' job `muniment`, the
+# replicas' job `muniment-replica` and the bridges' job `muniment-bridge`, and extract `spec`:
 #     sed -e '1,/^spec:/d' -e 's/^  //' alerts.yaml > rules.yaml
 #
 # The runbook links lead to the pages that the release archive installs. If you serve them on the web, replace the
@@ -298,3 +298,64 @@ spec:
           annotations:
             summary: No backup from {{ $labels.instance }} has completed for 36 hours.
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentBackupOld.md
+
+        # The other alerts about a bridge need its metrics. A bureau without a bridge has no such target.
+        - alert: MunimentBridgeDown
+          expr: up{job="muniment-bridge"} == 0
+          for: 5m
+          labels:
+            severity: page
+          annotations:
+            summary: The bridge {{ $labels.instance }} is down. It records no rows and answers no checks.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentBridgeDown.md
+
+        # The size of the files, not a counter: the alert outlasts a restart, and ends when the files are removed.
+        - alert: MunimentBridgeRejects
+          expr: muniment_bridge_rejects_bytes > 0
+          labels:
+            severity: ticket
+          annotations:
+            summary: The bridge {{ $labels.instance }} holds {{ $value | humanize1024 }}B of rejected rows of the source {{ $labels.source }}. They are not in the ledger.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentBridgeRejects.md
+
+        # One outage can alternate between reasons. The window covers a shipper's pause between retries.
+        - alert: MunimentBridgeRefuses
+          expr: sum without (reason) (rate(muniment_bridge_requests_refused_total[5m])) > 0
+          for: 30m
+          labels:
+            severity: ticket
+          annotations:
+            summary: The bridge {{ $labels.instance }} keeps answering 503 for the source {{ or $labels.source "(unknown)" }}. A shipper may be stuck.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentBridgeRefuses.md
+        # A page only if the source makes no progress, because any caller with a wrong token causes refusals.
+        - alert: MunimentBridgeRefuses
+          expr: |-
+            sum without (reason) (rate(muniment_bridge_requests_refused_total[5m])) > 0
+            and sum without (result) (rate(muniment_bridge_rows_total[5m])) == 0
+          for: 15m
+          labels:
+            severity: page
+          annotations:
+            summary: The bridge {{ $labels.instance }} answers only 503 for the source {{ $labels.source }}. Its shippers lose rows once their buffers are full.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentBridgeRefuses.md
+
+        # An election leaves checks undecided for seconds, which leave the window before `for` has passed.
+        - alert: MunimentBridgeUndecided
+          expr: |-
+            sum without (decision) (rate(muniment_bridge_checks_total{decision="undecided"}[2m]))
+            / sum without (decision) (rate(muniment_bridge_checks_total[2m])) > 0.01
+          for: 5m
+          labels:
+            severity: page
+          annotations:
+            summary: The bridge {{ $labels.instance }} gets no verdict for {{ $value | humanizePercentage }} of the checks of the source {{ or $labels.source "(unknown)" }}. The gateway fails those requests or serves them unchecked.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentBridgeUndecided.md
+
+        # A day allows for quiet nights. Shorten it for sources that are always busy.
+        - alert: MunimentBridgeSourceSilent
+          expr: time() - muniment_bridge_last_row_timestamp_seconds > 86400
+          labels:
+            severity: ticket
+          annotations:
+            summary: The bridge {{ $labels.instance }} has taken no row of the source {{ $labels.source }} for {{ $value | humanizeDuration }}. Accesses may be going unrecorded.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentBridgeSourceSilent.md

@@ -251,3 +251,75 @@ tests:
       - expr: group by (alertname, instance) (ALERTS{alertname!="MunimentOtherMemberSilent", alertstate="firing"})
         eval_time: 48h
         exp_samples: *overdue
+
+  - name: a bridge that restarts, waits out a short outage and has a quiet night is silent
+    interval: 1m
+    input_series:
+      - series: up{job="muniment", instance="member"}
+        values: 1x900
+      - series: up{job="muniment-bridge", instance="bridge"}
+        values: 1x100 0x3 1x796
+      - series: muniment_bridge_rejects_bytes{instance="bridge", source="api"}
+        values: 0x100 _x4 0x795
+      - series: muniment_bridge_requests_refused_total{instance="bridge", source="api", reason="ledger"}
+        values: 0x30 60+60x7 480x61 _x4 0x795
+      - series: muniment_bridge_rows_total{instance="bridge", source="api", result="written"}
+        values: 0+600x30 18000x7 23400+600x61 _x4 0x795
+      - series: muniment_bridge_last_row_timestamp_seconds{instance="bridge", source="api"}
+        values: 0+60x30 1800x7 2340+60x61 _x4 6300x795
+      # An election, and one slow verdict a minute.
+      - series: muniment_bridge_checks_total{instance="bridge", source="api", decision="undecided"}
+        values: 0+1x50 500+1x49 _x4 0x795
+      - series: muniment_bridge_checks_total{instance="bridge", source="api", decision="allow"}
+        values: 0+600x100 _x4 0x795
+      - series: muniment_bridge_checks_total{instance="bridge", source="api", decision="deny"}
+        values: 0+60x100 _x4 0x795
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[15h])
+        eval_time: 15h
+        exp_samples: []
+
+  - name: each fault of a bridge is reported for its source
+    interval: 1m
+    input_series:
+      - series: up{job="muniment", instance="member"}
+        values: 1x1500
+      - series: up{job="muniment-bridge", instance="down"}
+        values: 1x10 0x1490
+      - series: muniment_bridge_rejects_bytes{source="bad rows"}
+        values: 0x10 300x1490
+      - series: muniment_bridge_rejects_bytes{source="corrected"}
+        values: 0x10 300x60 0x1430
+      # The reason changes every ten minutes.
+      - series: muniment_bridge_requests_refused_total{source="stuck", reason="ledger"}
+        values: 0x1460 1+1x9 10x9 11+1x9 20x9
+      - series: muniment_bridge_requests_refused_total{source="stuck", reason="timeout"}
+        values: 0x1470 1+1x9 10x9 11+1x9
+      - series: muniment_bridge_rows_total{source="stuck", result="written"}
+        values: 0+60x1460 87600x39
+      - series: muniment_bridge_requests_refused_total{source="one wrong token", reason="token"}
+        values: 0+1x1500
+      - series: muniment_bridge_rows_total{source="one wrong token", result="written"}
+        values: 0+60x1500
+      - series: muniment_bridge_rows_total{source="one wrong token", result="rejected"}
+        values: 0x1500
+      - series: muniment_bridge_requests_refused_total{reason="unknown_source"}
+        values: _x1400 1+1x100
+      - series: muniment_bridge_checks_total{source="no verdicts", decision="undecided"}
+        values: 0x1490 30+30x9
+      - series: muniment_bridge_checks_total{source="no verdicts", decision="allow"}
+        values: 0+600x1500
+      - series: muniment_bridge_last_row_timestamp_seconds{source="silent"}
+        values: 0+60x30 1800x1470
+    promql_expr_test:
+      - expr: group by (alertname, severity, instance, source) (ALERTS{alertstate="firing"})
+        eval_time: 25h
+        exp_samples:
+          - {labels: '{alertname="MunimentBridgeDown", severity="page", instance="down"}', value: 1}
+          - {labels: '{alertname="MunimentBridgeRejects", severity="ticket", source="bad rows"}', value: 1}
+          - {labels: '{alertname="MunimentBridgeRefuses", severity="ticket", source="stuck"}', value: 1}
+          - {labels: '{alertname="MunimentBridgeRefuses", severity="page", source="stuck"}', value: 1}
+          - {labels: '{alertname="MunimentBridgeRefuses", severity="ticket", source="one wrong token"}', value: 1}
+          - {labels: '{alertname="MunimentBridgeRefuses", severity="ticket"}', value: 1}
+          - {labels: '{alertname="MunimentBridgeUndecided", severity="page", source="no verdicts"}', value: 1}
+          - {labels: '{alertname="MunimentBridgeSourceSilent", severity="ticket", source="silent"}', value: 1}

@@ -39,8 +39,8 @@ print(json.dumps({"groups": [{"name": "dashboard", "rules": rules}]}, indent=1))
 PYTHON
 }
 
-# A counter by bureau is not there before the first refusal.
-there_later='^muniment_rate_limited_total$'
+# A counter by bureau is not there before the first refusal. No node has the bridge's metrics.
+there_later='^muniment_rate_limited_total$|^muniment_bridge_'
 metrics_exist() {
     grep -ohE '\b(muniment|grpc_server)_[a-z_]+' "$work"/*.yaml | sort -u >"$work/used"
     grep -oE '^[a-z_]+' "$metrics" | sort -u >"$work/there"

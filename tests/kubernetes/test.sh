@@ -401,9 +401,12 @@ prometheus() {
   kubectl --namespace monitoring wait --for=condition=Ready pod/prometheus --timeout=60s
   eventually 60 holds 'count(up{job="muniment"} == 1) == 3'
   eventually 60 holds 'up{job="muniment-replica"} == 1'
-  local query
-  query=$(awk '/^```promql/ { on = 1; next } /^```/ { on = 0 } on' "$root"/docs/operate/runbooks/*.md)
-  get monitoring prometheus 9090 /api/v1/query --get --data-urlencode "query=${query:?}" | grep '"status":"success"'
+  local pages page query
+  pages=$(grep --files-with-matches '^```promql' "$root"/docs/operate/runbooks/*.md)
+  while read -r page; do
+    query=$(awk '/^```promql/ { on = 1; next } /^```/ { on = 0 } on' "$page")
+    get monitoring prometheus 9090 /api/v1/query --get --data-urlencode "query=${query:?}" </dev/null | grep '"status":"success"'
+  done <<<"$pages"
 }
 holds() { # EXPRESSION: Prometheus has something to answer
   get monitoring prometheus 9090 /api/v1/query --get --data-urlencode "query=$1" | grep --quiet '"value"'
