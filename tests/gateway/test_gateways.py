@@ -11,6 +11,7 @@ import unittest
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
+from datetime import UTC, datetime, timedelta
 
 from gateways import ROUTES, Nginx, Traefik, credentials
 from harness import PATIENCE_S, ROOT, Bridge, Ledger, run, wait_until
@@ -38,6 +39,13 @@ def summary(access):
 
 def cited(access):
     return int(access["authorisation"]["index"]) if "authorisation" in access else None
+
+
+def flagged_today():
+    days = [datetime.now(UTC).date() + timedelta(days) for days in (-3, -2, 3)]
+    periods = ["--before", f"{days[0]}..{days[1]}", "--after", f"{days[1]}..{days[2]}"]
+    figures = ledger.json("hefei", "report", "effectiveness", *periods)["after"]["figures"]
+    return Counter({name: figures[name] for name in ("flagged_served", "flagged_refused")})
 
 
 class Behaviour:
@@ -104,6 +112,17 @@ class Behaviour:
         self.assertEqual(observer.get(PATH, credentials(user)).status, 200)
         [access] = observer.recorded(revocation, 1)
         self.assertEqual(summary(access), (f"user:{user}", SERVED, ["A03"]))
+
+    def test_the_effectiveness_report_tells_refused_from_served(self):
+        user, grant = self.consumer()
+        observer = self.kind(self.addCleanup, ledger, [user], {'mode = "enforce"': 'mode = "observe"'})
+        revocation, before = ledger.revoke(grant), flagged_today()
+        self.assertEqual([observer.get(PATH, credentials(user)).status for _ in range(2)], [200, 200])
+        observer.recorded(revocation, 2)
+        self.start = ledger.size()
+        self.assertEqual(self.get(PATH, credentials(user)), 403)
+        self.recorded(1)
+        self.assertEqual(flagged_today() - before, Counter(flagged_served=2, flagged_refused=1))
 
     def test_forged_headers_gain_nothing(self):
         (holder, _), (forger, own) = self.consumer("vaccinations"), self.consumer("lawyers")

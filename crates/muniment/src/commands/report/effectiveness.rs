@@ -146,6 +146,8 @@ impl Tally {
             ("flagged", json!(self.flagged), "records with a flag"),
             ("flagged_percent", percent(self.flagged, self.records), "records with a flag"),
             ("flagged_exchanges", json!(all.flagged_exchanges), "exchanges with a flag on either side"),
+            ("flagged_refused", json!(self.totals.flagged_refused), "flagged accesses that were refused"),
+            ("flagged_served", json!(self.totals.flagged_served), "flagged accesses that were served"),
         ];
         let of_flag = |flag: &Flag| {
             let ([raised, judged], code) = (self.flags.get(flag).copied().unwrap_or_default(), flag.code());

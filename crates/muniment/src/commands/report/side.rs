@@ -192,6 +192,10 @@ impl Report {
         &self.values[0]
     }
 
+    pub(super) fn outcome(&self) -> &str {
+        &self.values[4]
+    }
+
     pub(super) const fn is_late(&self) -> bool {
         Verdict(self.verdict).has(Flag::T01)
     }

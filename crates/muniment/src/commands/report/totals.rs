@@ -99,6 +99,10 @@ pub(super) struct Totals {
     pub(super) independent: usize,
     /// Pairs of which one bureau submitted both sides.
     pub(super) dependent: usize,
+    /// Flagged accesses whose stated outcomes are all `refused`.
+    pub(super) flagged_refused: usize,
+    /// Flagged accesses that a report calls successful, so that one side cannot hide them.
+    pub(super) flagged_served: usize,
     /// Exchanges with each flag.
     pub(super) flags: BTreeMap<Flag, usize>,
     bureaus: ByBureau,
@@ -125,6 +129,12 @@ impl Totals {
         let counted = exchange.own_reports().iter().filter(|_| status != Status::ThirdParty);
         let verdict = Verdict(counted.fold(0, |bits, report| bits | report.verdict));
         verdict.flags().for_each(|flag| *self.flags.entry(flag).or_default() += 1);
+        if verdict.0 != 0 {
+            let outcomes = || exchange.own_reports().iter().map(Report::outcome).filter(|it| !it.is_empty());
+            self.flagged_served += usize::from(outcomes().any(|it| it == "succeeded"));
+            let is_refused = outcomes().next().is_some() && outcomes().all(|it| it == "refused");
+            self.flagged_refused += usize::from(is_refused);
+        }
         if matches!(status, Status::Matched | Status::Mismatched) && !exchange.is_claim {
             *(if exchange.is_independent() { &mut self.independent } else { &mut self.dependent }) += 1;
         }
