@@ -11,6 +11,8 @@ import time
 import unittest
 import uuid
 from concurrent.futures import ThreadPoolExecutor
+from datetime import UTC, datetime, timedelta
+from functools import partial
 
 from harness import PATIENCE_S, ROOT, TOKEN, Bridge, Ledger, lines, now_ms, request, run, wait_until
 
@@ -248,6 +250,9 @@ class Outages(Case):
     def test_the_bridge_keeps_writing_after_a_bureau_joins(self):
         bridge, sent = self.bridge().start(), rows(6)
         bridge.deliver("api", lines(sent[:3]))
+        # A member that has just started refuses invitations until the others have reported their health.
+        drain = partial(self.ledger.muniment, "hefei-admin", "cluster", "drain", "hefei", code=None)
+        wait_until("the other members are healthy", lambda: drain().returncode == 0)
         self.ledger.admit("fuyang")
         bridge.deliver("api", lines(sent))
         self.ledger.muniment("hefei-admin", "trust", "update")
@@ -297,6 +302,29 @@ class Rejects(Case):
         bridge.deliver("api", mixed)
         self.assertEqual([it.read_bytes() for it in bridge.rejects("api")], [b"bad\n"])
         self.assert_written(good)
+
+    def test_a_full_disk_gives_503_until_the_bad_rows_are_saved(self):
+        bridge, good = self.bridge().start(), rows(1)
+        days = [datetime.now(UTC).date() + timedelta(days) for days in (0, 1)]
+        full = [bridge.state / f"rejects/api/{day}.log" for day in days]
+        for file in full:
+            file.symlink_to("/dev/full")
+        response = bridge.post("api", lines(good) + b"bad\n")
+        self.assert_refused(bridge, response, "rejects")
+        self.assertIn("No space left on device", response.text)
+        for file in full:
+            file.unlink()
+        bridge.deliver("api", lines(good) + b"bad\n")
+        self.assertEqual([it.read_bytes() for it in bridge.rejects("api")], [b"bad\n"])
+        self.assert_written(good)
+
+    def test_rows_wait_until_the_bureau_has_a_grant_to_cite(self):
+        cited = MAPPING + 'authorisation = { granted_to = "user:{user}", optional = true }\n'
+        bridge, sent = self.bridge(mapping=cited).start(), rows(2)
+        self.assert_refused(bridge, bridge.post("api", lines(sent)), "no_grants")
+        self.ledger.grant("user:bob", "http:a")
+        bridge.deliver("api", lines(sent))
+        self.assert_written(sent)
 
     def test_an_unwritable_state_directory_gives_503(self):
         bridge, sent = self.bridge().start(), rows(2)
