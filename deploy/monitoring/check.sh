@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks alerts and dashboard, against a member's and a replica's /metrics in one file: check.sh METRICS_FILE
+# Checks alerts and dashboard, against a member's, a replica's and a bridge's /metrics in one file: check.sh METRICS_FILE
 set -uo pipefail
 
 metrics=$(realpath -e "${1:?the text of a /metrics}") || exit 2
@@ -39,8 +39,8 @@ print(json.dumps({"groups": [{"name": "dashboard", "rules": rules}]}, indent=1))
 PYTHON
 }
 
-# A counter by bureau is not there before the first refusal. No node has the bridge's metrics.
-there_later='^muniment_rate_limited_total$|^muniment_bridge_'
+# A counter by bureau is not there before the first refusal.
+there_later='^muniment_rate_limited_total$'
 metrics_exist() {
     grep -ohE '\b(muniment|grpc_server)_[a-z_]+' "$work"/*.yaml | sort -u >"$work/used"
     grep -oE '^[a-z_]+' "$metrics" | sort -u >"$work/there"

@@ -116,6 +116,7 @@ pods = {
     "member": specs["StatefulSet", "muniment"]["template"],
     "replica": specs["StatefulSet", "muniment-replica"]["template"],
     "backup": specs["CronJob", "muniment-backup"]["jobTemplate"]["spec"]["template"],
+    "bridge": specs["StatefulSet", "muniment-bridge"]["template"],
 }
 
 def selected(selector):
@@ -133,7 +134,9 @@ for selector, expected in [
     (specs["PodDisruptionBudget", "muniment-replica"]["selector"], {"replica"}),
     (specs["NetworkPolicy", "muniment"]["podSelector"], {"member"}),
     (specs["NetworkPolicy", "muniment-replica"]["podSelector"], {"replica", "backup"}),
-    (specs["PodMonitor", "muniment"]["selector"], {"member", "replica"}),
+    ({"matchLabels": specs["Service", "muniment-bridge"]["selector"]}, {"bridge"}),
+    (specs["NetworkPolicy", "muniment-bridge"]["podSelector"], {"bridge"}),
+    (specs["PodMonitor", "muniment"]["selector"], {"member", "replica", "bridge"}),
 ]:
     assert selected(selector) == expected, f"{selector} selects {selected(selector)}, not {expected}"
 
@@ -179,7 +182,7 @@ check "a joining bureau renders" render "$root"/deploy/kustomize/overlays/fourth
 check "alerts and dashboard render" render "$root"/deploy/monitoring
 check "the oldest supported and the three newest versions of Kubernetes know every field" valid
 check "a member gets no variables of Services, calls no strangers, and its node can be emptied" settled
-check "replicas and backups are not mistaken for the member, and get none of its keys" kept_apart
+check "replicas, backups and the bridge are not mistaken for the member, and get none of its keys" kept_apart
 check "a service mesh and stock gRPC clients are told the truth about the client port" suits_other_software
 # Alerts and dashboard are in the bureau's cluster, too, and in its namespace.
 check "checkov finds nothing" secure "$work"/{three-bureaus,fourth-bureau,bureau-example,full-example}.yaml

@@ -386,6 +386,7 @@ monitoring=$root/deploy/monitoring tools=$root/target/tools/bin
 monitoring_fits() {
   get hefei muniment-0 7445 /metrics >"$work/metrics"
   get hefei muniment-replica-0 7445 /metrics >>"$work/metrics"
+  cat "$work/bridge.metrics" >>"$work/metrics"
   "$monitoring/check.sh" "$work/metrics"
 }
 prometheus() {
@@ -431,6 +432,7 @@ lose_majority() {
 
 . "$here/replicas.sh"
 . "$here/backups.sh"
+. "$here/bridge.sh"
 . "$here/joining.sh"
 
 "$here/lab/up.sh" || {
@@ -462,6 +464,11 @@ check "  replicas scale to 0, 3 and 1, and no read fails" scale_under_reads
 check "  a service writes through the read Service" write_through_replica
 check "the bureau issues the backups' certificate" typed kubernetes.md backup-certificate hefei
 check "the CronJob makes a backup that verifies" back_up
+check "the bureau adds the bridge, and its member is not restarted" start_bridge
+check "  an API server's audit webhook delivers events to the ledger" deliver_audit_events
+check "  after a restart, neither a redelivery nor an import writes them again" redeliver_audit_events
+check "  a gateway's pod gets a verdict from its sidecar" check_in_gateway
+check "  both are removed" remove_bridge
 check "alerts, dashboard and runbooks fit the members' metrics" monitoring_fits
 check "a Prometheus finds and scrapes the members" prometheus
 check "a lost majority is told everywhere, and ends without a hand" lose_majority

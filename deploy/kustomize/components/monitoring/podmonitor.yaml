@@ -5,8 +5,8 @@ metadata:
 spec:
   selector:
     matchExpressions:
-      - { key: app.kubernetes.io/name, operator: In, values: [muniment, muniment-replica] }
-  # The alerts tell members from replicas by the jobs `muniment` and `muniment-replica`.
+      - { key: app.kubernetes.io/name, operator: In, values: [muniment, muniment-replica, muniment-bridge] }
+  # The alerts tell these apart by their jobs, which have the same names.
   jobLabel: app.kubernetes.io/name
   podMetricsEndpoints:
     # Plain HTTP: `internal.listen` must be 0.0.0.0:7445, by default it is loopback.

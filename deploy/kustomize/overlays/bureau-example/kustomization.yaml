@@ -18,6 +18,7 @@ components:
   # - ../../components/backup-secret # always with `backup`
   # - ../../components/backup-certificate # for `backup-secret`, with cert-manager
   # - ../../components/restore # only during a restore
+  # - ../../components/bridge # see docs/operate/bridge.md
 images:
   - name: muniment
     newName: registry.example/muniment # your registry
