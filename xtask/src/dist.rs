@@ -8,7 +8,7 @@ use crate::version::VERSION;
 use crate::{explorer, files, part, third_party, tools};
 
 /// Files and directories of the repository that the archive holds at the same paths.
-const SHIPPED: [&str; 9] = [
+const SHIPPED: [&str; 10] = [
     "CHANGELOG.md",
     "CONTRIBUTING.md",
     "LICENSE",
@@ -16,6 +16,7 @@ const SHIPPED: [&str; 9] = [
     "SECURITY.md",
     "deploy",
     "docs",
+    "examples/gateway",
     "mappings",
     "proto",
 ];
