@@ -193,6 +193,39 @@ fn an_owner_alone_acts_in_a_name_takes_over_its_objects_and_reads_its_records() 
 }
 
 #[test]
+fn a_party_uses_up_only_its_own_side_of_a_quota_from_version_3() {
+    use v1::Side::{Consumer, Provider};
+    for (rules, expected) in [(2, "A09"), (3, "")] {
+        for (side, rival, honest) in [(Provider, WUHU, HEFEI), (Consumer, HEFEI, WUHU)] {
+            let mut scene = scene(rules);
+            let [grantor, grantee] = ["bureau:hefei", "bureau:wuhu"];
+            scene.append(HEFEI, entry(DATA_SET, grantor));
+            let leaf =
+                scene.append(HEFEI, v1::AuthorisationGranted { quota_rows: 3, ..terms(grantor, grantee) });
+            let report =
+                |rows| v1::AccessExecuted { side: side.into(), rows, ..read(leaf, grantor, grantee) };
+            assert_eq!(flags(&mut scene, rival, report(1_000)), "A09");
+            assert_eq!(flags(&mut scene, honest, report(3)), expected, "version {rules}, {side:?}");
+            assert_eq!(flags(&mut scene, honest, report(1)), "A09");
+        }
+    }
+}
+
+#[test]
+fn only_its_owner_publishes_a_data_set_whose_code_is_on_a_list() {
+    let mut scene = scene(3);
+    for bureau in [HEFEI, BOZHOU] {
+        scene.append(bureau, list(HEFEI, 1, &["http:hefei-*"]));
+    }
+    let squatted = scene.record(WUHU, entry("http:hefei-deaths", "bureau:wuhu"));
+    assert_eq!(
+        describe(&scene.submit(WUHU, &[squatted])[0]),
+        "DECISION_REFUSED catalogue_published.data_set"
+    );
+    scene.append(HEFEI, entry("http:hefei-deaths", "bureau:hefei"));
+}
+
+#[test]
 fn a_list_that_is_invalid_or_overlaps_is_refused_with_the_value_and_a_remedy() {
     let mut scene = scene(3);
     scene.agree(list(HEFEI, 1, &[CLINIC, "org:hefei-*", "org:hefei-water"]));

@@ -1,6 +1,6 @@
 //! The catalogue: published, updated version by version, withdrawn.
 
-use muniment_core::v1;
+use muniment_core::{RulesVersion, v1};
 
 use super::names::{check_acts_for, controls};
 use super::refuse;
@@ -23,6 +23,9 @@ pub(super) fn published(
         return Err(refuse("catalogue_published.data_set", detail));
     }
     check_acts_for(state, candidate, &body.provider, "catalogue_published.provider")?;
+    if state.rules() >= RulesVersion::PARTIES {
+        check_acts_for(state, candidate, &body.data_set, "catalogue_published.data_set")?;
+    }
     if body.version != 1 {
         return Err(refuse("catalogue_published.version", "must be 1 for a new entry"));
     }
@@ -72,8 +75,13 @@ pub(super) fn entry<'a>(
     data_set: &String,
     field: &str,
 ) -> Result<&'a CatalogueEntry, Rejection> {
-    let entry = state.get::<CatalogueEntry>(data_set).filter(|entry| entry.withdrawn.is_none());
-    entry.ok_or_else(|| refuse(field, "is not in the catalogue: publish it first"))
+    match state.get::<CatalogueEntry>(data_set) {
+        Some(entry) if entry.withdrawn.is_none() => Ok(entry),
+        Some(_) if state.rules() >= RulesVersion::PARTIES => {
+            Err(refuse(field, "was withdrawn from the catalogue: publish it under a new code"))
+        }
+        _ => Err(refuse(field, "is not in the catalogue: publish it first")),
+    }
 }
 
 fn own_entry<'a>(

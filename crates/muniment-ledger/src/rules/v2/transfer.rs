@@ -110,6 +110,7 @@ fn without(verdict: Verdict, flags: &[Flag]) -> Verdict {
 }
 
 /// The side's total rows, with this record's. Only a party's report is stored, or anyone could drain a quota.
+/// From version 3, a party cannot drain the other's side either.
 fn count(
     state: &impl ReadState,
     candidate: &Candidate<'_>,
@@ -124,13 +125,18 @@ fn count(
     let (total, submitter) = (*side, candidate.submitter);
     let is_submitters =
         |name: &str, recorded_by| state.names().owner(name).or(recorded_by) == Some(submitter);
-    // Before version 3, a bureau that recorded the grant or its application counts after losing the name.
-    let has_recorded = known.submitter == submitter || known.applicant == Some(submitter);
-    if has_recorded && state.rules() < RulesVersion::PARTIES
-        || is_submitters(&known.grantor, Some(known.submitter))
-        || is_submitters(&known.grantee, known.applicant)
-        || known.versions.iter().any(|version| is_submitters(&version.processor, None))
-    {
+    let is_grantor = is_submitters(&known.grantor, Some(known.submitter));
+    let is_grantee = is_submitters(&known.grantee, known.applicant)
+        || known.versions.iter().any(|version| is_submitters(&version.processor, None));
+    let counts = if state.rules() < RulesVersion::PARTIES {
+        // A bureau that recorded the grant or its application counts after losing the name.
+        is_grantor || is_grantee || known.submitter == submitter || known.applicant == Some(submitter)
+    } else if transfer.side == v1::Side::Consumer {
+        is_grantee || is_grantor && state.names().owner(&known.grantee).is_none()
+    } else {
+        is_grantor
+    };
+    if counts {
         effects.put(&leaf, used);
     }
     total
