@@ -8,7 +8,8 @@ use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use muniment_client::Client;
 use muniment_core::Verdict;
 use muniment_core::v1::record::Body;
-use muniment_intake::{Import, IntakeError, Rows};
+use muniment_import::Quotas;
+use muniment_intake::{Import, IntakeError, Row, Rows};
 use muniment_proto::header::Freshness;
 use muniment_proto::v1::CheckAccessRequest;
 use muniment_proto::v1::check_access_request::Access;
@@ -83,11 +84,26 @@ impl Check {
     }
 
     async fn judge(&self, check: &SourceCheck, row: Bytes, import: Arc<Import>) -> Decision {
-        let request = match planned(check, row, import) {
-            Ok(request) => CheckAccessRequest { stale_ok: self.freshness.into(), ..request },
+        let Row { mut record, allowances, .. } = match planned(check, row, import) {
+            Ok(row) => row,
             Err(why) => return Decision::Invalid(why),
         };
-        match self.client.check_access(request).await.map(|response| response.verdict) {
+        let ask = async {
+            if allowances.len() > 1 {
+                let mut quotas = Quotas::default();
+                quotas.load(&self.client, &allowances, self.freshness).await?;
+                quotas.charge(&mut record, &allowances);
+            }
+            let access = match record.body {
+                Some(Body::AccessExecuted(access)) => Some(Access::AccessExecuted(access)),
+                _ => None,
+            };
+            let (visibility, stale_ok) = (record.visibility, self.freshness.into());
+            let request =
+                CheckAccessRequest { access, visibility, stale_ok, ..CheckAccessRequest::default() };
+            self.client.check_access(request).await
+        };
+        match ask.await.map(|response| response.verdict) {
             Ok(None) => Decision::Undecided("the member's response has no verdict".to_owned()),
             Ok(Some(verdict)) if verdict.bits == 0 => Decision::Allow,
             Ok(Some(verdict)) => Decision::Flagged(Verdict(verdict.bits)),
@@ -151,18 +167,11 @@ fn is_ambiguous(uri: &[u8]) -> bool {
 }
 
 /// Maps the row as the log's rows are mapped.
-fn planned(check: &SourceCheck, row: Bytes, import: Arc<Import>) -> Result<CheckAccessRequest, String> {
+fn planned(check: &SourceCheck, row: Bytes, import: Arc<Import>) -> Result<Row, String> {
     let rows = Rows::of_bytes("request", row, &check.mapping, import).map_err(IntakeError::from);
     let row = rows.and_then(|mut rows| rows.next().transpose()).map_err(|error| error.to_string())?;
     let row = row.ok_or("the mapping makes no record of the request")?;
-    match (row.unwritable, row.record.body) {
-        (None, Some(Body::AccessExecuted(access))) => Ok(CheckAccessRequest {
-            access: Some(Access::AccessExecuted(access)),
-            visibility: row.record.visibility,
-            ..CheckAccessRequest::default()
-        }),
-        (error, _) => Err(error.map(|error| error.to_string()).unwrap_or_default()),
-    }
+    row.unwritable.as_ref().map(ToString::to_string).map_or(Ok(row), Err)
 }
 
 #[cfg(test)]

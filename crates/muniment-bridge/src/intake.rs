@@ -222,11 +222,12 @@ impl Intake {
         for _ in 0..CHUNK_ROWS {
             match rows.next() {
                 None => return Ok(Chunk { is_last: true, ..chunk }),
-                Some(Ok(row)) => {
+                Some(Ok(mut row)) => {
                     if let Some(error) = row.unwritable {
                         delivery.reject_row(rows.raw(), error);
                         continue;
                     }
+                    let allowances = std::mem::take(&mut row.allowances);
                     let event = key.event_of(row, reading).map_err(|error| Refusal::ledger(&error))?;
                     let prepared = self.client.prepare_with(event.record, event.blind);
                     let prepared = prepared.map_err(|error| Refusal::ledger(&error.into()))?;
@@ -237,6 +238,7 @@ impl Intake {
                         identity: event.identity,
                         formers: event.formers,
                         reading,
+                        allowances,
                     });
                     chunk.texts.push(rows.raw().to_vec());
                 }

@@ -1,7 +1,7 @@
 //! The file `pending`: the one submission whose outcome may be unknown.
 //!
-//! A submission can commit long after its sender gave up, and so after a lookup has missed its rows. The writer
-//! therefore settles this one before any further lookup, also after a restart.
+//! A submission can commit long after its sender gave up, and so after a lookup has missed its rows. The
+//! writer therefore settles this one before any further lookup, also after a restart.
 
 use std::fs::{self, DirBuilder, File, TryLockError};
 use std::io::{self, Write as _};

@@ -1,4 +1,5 @@
-//! Tokens and the TLS identity. Their files are read again while the bridge runs, so that they can be rotated.
+//! Tokens and the TLS identity. Their files are read again while the bridge runs, so that they can be
+//! rotated.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

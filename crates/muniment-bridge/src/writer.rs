@@ -1,7 +1,7 @@
 //! The one task that writes. It looks up the waiting rows, and submits those that the ledger lacks.
 //!
-//! Only one submission is in flight, and it is never abandoned. Every lookup therefore sees all rows that this
-//! bridge has written, and the bridge needs no memory of them.
+//! Only one submission is in flight, and it is never abandoned. Every lookup therefore sees all rows that
+//! this bridge has written, and the bridge needs no memory of them.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use muniment_client::{Batch, Client, Error, Prepared, Submitted};
 use muniment_core::{Reason, TreeSize, record};
-use muniment_import::{Identity, ImportKey, Reading};
+use muniment_import::{Identity, ImportKey, Quotas, Reading};
+use muniment_intake::Allowance;
 use muniment_proto::header::Freshness;
 use muniment_proto::submission::Level;
 use tokio::sync::{mpsc, oneshot};
@@ -32,6 +33,8 @@ pub(crate) struct Entry {
     /// What earlier mappings or releases made of the row.
     pub(crate) formers: Vec<Identity>,
     pub(crate) reading: Reading,
+    /// The authorisations among which quotas decide.
+    pub(crate) allowances: Vec<Allowance>,
 }
 
 /// What became of an entry.
@@ -116,7 +119,7 @@ impl Writer {
                 let decoded = record::decode(&record.bytes, None).ok()?;
                 let (identity, reading) = self.key.identify(decoded, &record.blind);
                 let prepared = Prepared { request_id: batch.request_id, record: record.clone(), digest };
-                Some(Entry { prepared, identity, formers: Vec::new(), reading })
+                Some(Entry { prepared, identity, formers: Vec::new(), reading, allowances: Vec::new() })
             };
             let entries: Vec<Entry> =
                 batch.records.iter().zip(batch.digests.clone()).filter_map(entry).collect();
@@ -162,9 +165,8 @@ impl Writer {
         if missing.is_empty() {
             return Ok(Vec::new());
         }
-        let mut batch = self.client.prepare_batch([]).map_err(ledger)?;
-        let prepared = missing.iter().map(|at| &entries[*at].prepared);
-        (batch.records, batch.digests) = prepared.map(|it| (it.record.clone(), it.digest)).unzip();
+        let new: Vec<&Entry> = missing.iter().map(|at| &entries[*at]).collect();
+        let batch = self.batch(&new).await.map_err(|error| Refusal::ledger(&error))?;
         block_in_place(|| self.pending.write(&batch)).map_err(|error| {
             Refusal::new("state", format_args!("cannot write to the state directory: {error}"))
         })?;
@@ -188,6 +190,27 @@ impl Writer {
         Ok(Vec::new())
     }
 
+    /// The batch of new entries. Only now is it known which rows will use up quotas, and in which order.
+    async fn batch(&self, entries: &[&Entry]) -> anyhow::Result<Batch> {
+        let allowances: Vec<Allowance> = entries.iter().flat_map(|it| it.allowances.clone()).collect();
+        let mut quotas = Quotas::default();
+        quotas.load(&self.client, &allowances, Freshness::Linearizable).await?;
+        let mut batch = self.client.prepare_batch([])?;
+        for entry in entries {
+            let mut prepared = entry.prepared.clone();
+            if !entry.allowances.is_empty() {
+                let mut record = record::decode(&prepared.record.bytes, None)?;
+                if quotas.charge(&mut record, &entry.allowances) {
+                    let blind = self.key.blind_of(&mut record, entry.reading);
+                    prepared = self.client.prepare_with(record, blind)?;
+                }
+            }
+            batch.records.push(prepared.record);
+            batch.digests.push(prepared.digest);
+        }
+        Ok(batch)
+    }
+
     /// The positions of those entries that the ledger does not have.
     async fn missing(&mut self, entries: &[Entry], mut group: Vec<usize>) -> anyhow::Result<Vec<usize>> {
         if group.is_empty() {
@@ -207,7 +230,8 @@ impl Writer {
         }
         let wanted = group.iter().flat_map(|at| entries[*at].formers.iter().chain([&entries[*at].identity]));
         let found = lookup(&self.client, &self.key, wanted.collect(), size).await?;
-        // A record of an earlier mapping stands for one row only: rows that differ now are different accesses.
+        // A record of an earlier mapping stands for one row only: rows that differ now are different
+        // accesses.
         let mut taken: HashSet<&Identity> = group.iter().map(|at| &entries[*at].identity).collect();
         group.retain(|at| {
             let Entry { identity, formers, reading, .. } = &entries[*at];

@@ -71,6 +71,12 @@ impl ImportKey {
         Ok(Event { record, blind: Origin::with_id(reading.0).blind(self, &cited), identity, formers, has_id })
     }
 
+    /// The blind of an event whose citation has changed.
+    #[must_use]
+    pub fn blind_of(&self, record: &mut Record, reading: Reading) -> Blind {
+        Origin::with_id(reading.0).blind(self, &self.identity(record).1)
+    }
+
     /// The identity of a record in the ledger, and the reading that wrote it. The reading is arbitrary if the
     /// record was not written with this key.
     #[must_use]

@@ -24,7 +24,7 @@ pub const GRANT_KINDS: [Kind; 5] = [
 ];
 
 /// The most concurrent requests for the state of authorisations.
-const CONCURRENT_REQUESTS: usize = 8;
+pub(crate) const CONCURRENT_REQUESTS: usize = 8;
 
 /// An authorisation whose grant the bureau can read, with the changes that it can read.
 struct Listed {

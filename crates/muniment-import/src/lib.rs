@@ -15,6 +15,7 @@ mod neighbours;
 mod origin;
 mod owners;
 mod problems;
+mod quotas;
 mod reader;
 mod recognise;
 mod run;
@@ -36,6 +37,7 @@ pub use self::key::ImportKey;
 pub use self::key_check::open_key;
 pub use self::owners::Owners;
 pub use self::problems::check_rejects;
+pub use self::quotas::Quotas;
 pub use self::reader::{Counts, no_rows_message};
 pub use self::run::run;
 

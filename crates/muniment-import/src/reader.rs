@@ -12,12 +12,14 @@ use futures::executor::block_on;
 use muniment_client::{Client, Prepared};
 use muniment_core::Hash;
 use muniment_intake::{FileError, Former, IntakeError, Position, RowError, RowFault, Rows};
+use muniment_proto::header::Freshness;
 use parking_lot::Mutex;
 
 use crate::input_file::InputFile;
 use crate::neighbours::Presence;
 use crate::origin::Origin;
 use crate::problems::{Problems, RowText, identity};
+use crate::quotas::Quotas;
 use crate::recognise::{Found, Recogniser};
 use crate::spool::Spool;
 use crate::{EqualRows, Job, Observer, Progress, Unusable};
@@ -38,6 +40,7 @@ pub(crate) struct Reader {
     pub(crate) batch: Vec<Prepared>,
     pub(crate) sent: Sender<Sent>,
     pub(crate) spool: Spool,
+    pub(crate) quotas: Quotas,
     pub(crate) counts: Counts,
 }
 
@@ -387,6 +390,12 @@ impl Reader {
             if let Some(error) = &found.unwritable {
                 self.unwritable(error, &found, source)?;
                 continue;
+            }
+            if !found.allowances.is_empty() {
+                block_on(self.quotas.load(&self.client, &found.allowances, Freshness::Linearizable))?;
+                if self.quotas.charge(&mut found.record, &found.allowances) {
+                    self.recogniser.rename(&mut found);
+                }
             }
             let blind = self.recogniser.assign_position(&mut found)?;
             let Found { record, at, text, origin, .. } = found;

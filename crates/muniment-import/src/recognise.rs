@@ -15,7 +15,7 @@ use std::path::Path;
 use muniment_core::v1::{Record, Stream};
 use muniment_core::{Blind, Hash};
 use muniment_intake::event::{self, GENERATED};
-use muniment_intake::{Position, Row, RowError};
+use muniment_intake::{Allowance, Position, Row, RowError};
 
 use crate::Job;
 use crate::cache::Events;
@@ -87,6 +87,8 @@ pub(crate) struct Found {
     pub(crate) is_unfinished: bool,
     /// Why it must not be written.
     pub(crate) unwritable: Option<Box<RowError>>,
+    /// As [`Row::allowances`].
+    pub(crate) allowances: Vec<Allowance>,
     pub(crate) presence: Presence,
     /// Whether the row has no ID and this import wrote it from another file.
     pub(crate) is_from_other_file: bool,
@@ -215,7 +217,7 @@ impl Recogniser {
         position_line: &[u8],
     ) -> io::Result<()> {
         let origin = Origin::from_position_line(position_line, &self.server);
-        let Row { record, at, is_unfinished, formers: earlier, unwritable, .. } = row;
+        let Row { record, at, is_unfinished, formers: earlier, unwritable, allowances, .. } = row;
         let mut record = Box::new(record);
         let (event, cited) = self.key.event(&mut record);
         if self.stream.is_empty() {
@@ -248,6 +250,7 @@ impl Recogniser {
             text,
             is_unfinished,
             unwritable,
+            allowances,
             presence,
             is_from_other_file,
             event,
@@ -408,6 +411,11 @@ impl Recogniser {
         } else {
             Presence::Absent
         })
+    }
+
+    /// Names a row's event again after its citation has changed.
+    pub(crate) fn rename(&self, found: &mut Found) {
+        found.cited = self.key.event(&mut found.record).1;
     }
 
     /// Gives a new event its stream position, an exchange ID if it has none, and a blind.

@@ -18,7 +18,7 @@ use crate::problems::Problems;
 use crate::reader::{BATCH_RECORDS, Counts, Reader, Sent};
 use crate::recognise::{ReadBack, Recogniser};
 use crate::spool::Spool;
-use crate::{Job, Observer, Owners, Progress, Report, taken_over};
+use crate::{Job, Observer, Owners, Progress, Quotas, Report, taken_over};
 
 const READ_AHEAD_ROWS: usize = 1_024;
 
@@ -72,6 +72,7 @@ pub async fn run(
         batch: Vec::new(),
         sent,
         spool: Spool::new(dir),
+        quotas: Quotas::default(),
         counts: Counts::default(),
     };
     let reading = tokio::task::spawn_blocking(move || reader.read(&files));

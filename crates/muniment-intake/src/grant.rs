@@ -1,5 +1,6 @@
 //! Chooses which of a grantee's authorisations a row cites.
 
+use std::cmp::Reverse;
 use std::ops::Range;
 
 use muniment_core::limits::FUTURE_MS;
@@ -43,6 +44,16 @@ struct Terms {
     valid: Range<u64>,
     data_sets: Vec<String>,
     purposes: Vec<String>,
+    quota_rows: u64,
+}
+
+/// An authorisation that covers a row, unless its quota is spent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Allowance {
+    /// The leaf of the grant.
+    pub leaf: LeafIndex,
+    /// Its quota at the row's time, or `u64::MAX` if it has none.
+    pub rows: u64,
 }
 
 /// How well an authorisation fits a row, from worst to best.
@@ -67,6 +78,7 @@ impl Terms {
             valid: valid.from_ms.max(effective)..if valid.to_ms == 0 { u64::MAX } else { valid.to_ms },
             data_sets: terms.data_sets.clone(),
             purposes: terms.purposes.clone(),
+            quota_rows: if terms.quota_rows == 0 { u64::MAX } else { terms.quota_rows },
         }
     }
 
@@ -119,14 +131,34 @@ impl Grant {
     /// one whose state is unknown might fit better.
     pub(crate) fn cited_by(grants: &[Self], record: &Record) -> Result<(Fit, LeafIndex), RowFault> {
         let citable = grants.iter().filter(|grant| grant.is_citable_by(record));
-        let is_readable = |grant: &&Self| grant.foreign.as_ref().is_none_or(|foreign| foreign.is_readable);
         let ranked = |grant: &Self| (grant.fit(record), grant.leaf);
-        let best = citable.clone().filter(is_readable).map(ranked).max();
-        match (best, citable.filter(|grant| !is_readable(grant)).map(ranked).max()) {
+        let best = citable.clone().filter(|grant| grant.is_readable()).map(ranked).max();
+        match (best, citable.filter(|grant| !grant.is_readable()).map(ranked).max()) {
             (Some(best @ (Fit::Covered, _)), _) | (Some(best), None) => Ok(best),
             (_, Some((_, leaf))) => Err(RowFault::ChangedHands { leaf }),
             (None, None) => Err(RowFault::NoGrant),
         }
+    }
+
+    /// The grants that cover a record, newest first. Empty if quotas cannot affect what a grantee's rows
+    /// cite.
+    pub(crate) fn allowances(grants: &[Self], record: &Record) -> Vec<Allowance> {
+        let has_quota = |grant: &Self| grant.versions.iter().any(|terms| terms.quota_rows < u64::MAX);
+        if grants.len() < 2 || !grants.iter().any(has_quota) {
+            return Vec::new();
+        }
+        let allowance = |grant: &Self| {
+            let covering = grant.fits(record).filter(|(fit, _)| *fit == Fit::Covered);
+            Some(Allowance { leaf: grant.leaf, rows: covering.map(|(_, terms)| terms.quota_rows).max()? })
+        };
+        let citable = grants.iter().filter(|grant| grant.is_readable() && grant.is_citable_by(record));
+        let mut allowances: Vec<Allowance> = citable.filter_map(allowance).collect();
+        allowances.sort_unstable_by_key(|it| Reverse(it.leaf));
+        allowances
+    }
+
+    fn is_readable(&self) -> bool {
+        self.foreign.as_ref().is_none_or(|foreign| foreign.is_readable)
     }
 
     fn is_citable_by(&self, record: &Record) -> bool {
@@ -143,6 +175,11 @@ impl Grant {
     }
 
     fn fit(&self, record: &Record) -> Fit {
+        self.fits(record).map(|(fit, _)| fit).max().unwrap_or(Fit::Unrelated)
+    }
+
+    /// How well each version of the terms fits a record.
+    fn fits(&self, record: &Record) -> impl Iterator<Item = (Fit, &Terms)> {
         let (data_set, purpose) = match &record.body {
             Some(Body::AccessExecuted(access)) => (Some(&access.data_set), Some(&access.purpose)),
             Some(Body::DataDelivered(delivery)) => (Some(&delivery.data_set), None),
@@ -150,7 +187,7 @@ impl Grant {
         };
         let time = record.occurred_at.unwrap_or_default();
         let time = time.from_ms..time.end().0;
-        let fit = |terms: &Terms| {
+        let fit = move |terms: &Terms| {
             let is_listed = data_set.is_none_or(|data_set| terms.data_sets.contains(data_set));
             let is_allowed = terms.purposes.is_empty()
                 || purpose.is_none_or(|purpose| purpose.is_empty() || terms.purposes.contains(purpose));
@@ -167,7 +204,7 @@ impl Grant {
                 Fit::Period
             }
         };
-        self.versions.iter().map(fit).max().unwrap_or(Fit::Unrelated)
+        self.versions.iter().map(move |terms| (fit(terms), terms))
     }
 
     /// Whether it is neither suspended nor revoked at some instant of a period.

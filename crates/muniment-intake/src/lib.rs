@@ -36,7 +36,7 @@ mod texts;
 pub use built_in::BUILT_IN;
 pub use envelope::rows_at;
 pub use error::{FileError, IntakeError, Position, RowError, RowFault};
-pub use grant::{Foreign, Grant};
+pub use grant::{Allowance, Foreign, Grant};
 pub use input::{KEPT, KEPT_AS_IS, KEPT_OF_CONTAINER, Writing};
 pub use mapping::{Mapping, MappingError, MappingFault};
 pub use rows::{Former, Import, POSITION_PREFIX, Row, Rows};

@@ -84,6 +84,8 @@ pub struct Row {
     pub formers: Vec<Former>,
     /// Why it must not be written, if its citation is unknown. It can still be recognised in the ledger.
     pub unwritable: Option<Box<RowError>>,
+    /// The authorisations that cover it, if quotas decide which to cite. The record cites the first.
+    pub allowances: Vec<crate::Allowance>,
 }
 
 /// A row as read with an earlier release's spelling, an earlier rules version or the mapping's `former`

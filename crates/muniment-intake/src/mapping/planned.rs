@@ -13,9 +13,9 @@ const DECISIVE: [&str; 5] = ["provider", "consumer", "data_set", "purpose", "aut
 const KNOWN: [&str; 2] = ["side", "visibility"];
 
 impl Mapping {
-    /// Returns the mapping for a planned access, whose row is a JSON object with only these fields. It derives
-    /// the parties, data set, purpose and citation as this one does. The record states the present time and
-    /// one row, so that a spent quota shows.
+    /// Returns the mapping for a planned access, whose row is a JSON object with only these fields. It
+    /// derives the parties, data set, purpose and citation as this one does. The record states the present
+    /// time and one row, so that a spent quota shows.
     ///
     /// # Errors
     /// If such a row could be judged otherwise than the log's, with the remedy.

@@ -11,7 +11,7 @@ use super::template::{EMPTY, Template, Unfilled};
 use super::time::TimeRule;
 use crate::error::RowFault;
 use crate::fields::{Fields, items, scalar_text};
-use crate::grant::{Fit, Grant};
+use crate::grant::{Allowance, Fit, Grant};
 use crate::rows::Import;
 use crate::spelling::Spelling;
 use crate::target::{EXCHANGE, Slot, Target};
@@ -64,7 +64,7 @@ pub(super) enum Conversion {
 }
 
 /// What applying rules showed about a row, besides its record.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Notes {
     /// Whether a field took a constant because the row lacks its optional source.
     pub(crate) is_fallback: bool,
@@ -72,6 +72,8 @@ pub(crate) struct Notes {
     pub(crate) is_respelled: bool,
     /// Whether `granted_to` found an authorisation that covers the row.
     pub(crate) is_covered: bool,
+    /// As [`crate::Row::allowances`].
+    pub(crate) allowances: Vec<Allowance>,
 }
 
 /// Test values for a template's fields. If the ledger accepts any value there, it accepts one of these: one
@@ -315,10 +317,12 @@ impl Source {
             Slot::Number(set) => set(record, number(value)?),
             Slot::Leaf(set) if matches!(self.origin, Origin::GrantedTo(_)) => {
                 let grants = items(value)?.iter().filter_map(|name| import.grants.get(name.as_str()?));
-                let mut cited = grants.map(|grants| Grant::cited_by(grants, record));
-                let found = cited.find(|cited| *cited != Err(RowFault::NoGrant));
-                let (fit, leaf) = found.ok_or(RowFault::NoGrant)??;
+                let mut cited = grants.map(|grants| (grants, Grant::cited_by(grants, record)));
+                let found = cited.find(|(_, cited)| *cited != Err(RowFault::NoGrant));
+                let (grants, cited) = found.ok_or(RowFault::NoGrant)?;
+                let (fit, leaf) = cited?;
                 notes.is_covered = fit >= Fit::Backdated;
+                notes.allowances = Grant::allowances(grants, record);
                 set(record, leaf);
             }
             Slot::Leaf(set) => set(record, LeafIndex(number(value)?)),

@@ -56,10 +56,19 @@ fn reads_alike(mapping: &Mapping, fields: &Fields, current: &[Reading]) -> bool 
 impl Rows {
     /// Builds the `Row` for one record of the current row.
     pub(super) fn row(&self, reading: Reading, number: u64, is_unfinished: bool) -> Row {
-        let (Reading { record, refused_id, formers, uncited, .. }, at) = (reading, self.texts.at);
+        let (Reading { record, refused_id, formers, uncited, notes, .. }, at) = (reading, self.texts.at);
         let unwritable =
             uncited.map(|(field, fault)| Box::new(RowError { file: self.file.clone(), at, field, fault }));
-        Row { number, at, is_unfinished, record, refused_id, formers, unwritable }
+        Row {
+            number,
+            at,
+            is_unfinished,
+            record,
+            refused_id,
+            formers,
+            unwritable,
+            allowances: notes.allowances,
+        }
     }
 
     /// Returns the current row's records: one, or one for each item if the mapping has `each`.

@@ -3,6 +3,7 @@
 use muniment_core::{LeafIndex, Reason, UnixMillis, v1 as records};
 use muniment_ledger::may_read_authorisation;
 use muniment_ledger::state::entities::{Authorisation, AuthorisationVersion, Suspension};
+use muniment_ledger::state::history::RowsUsed;
 use muniment_ledger::state::period::Period;
 use muniment_proto::v1;
 
@@ -28,6 +29,7 @@ pub(crate) async fn get_authorisation(
     let (all, first) = (&authorisation.versions, request.first_version as usize);
     let count = if request.page_size == 0 { all.len() } else { request.page_size as usize };
     let next_version = if first + count < all.len() { request.first_version + request.page_size } else { 0 };
+    let used = view.state.get::<RowsUsed>(&leaf).cloned().unwrap_or_default();
     let state = v1::AuthorisationState {
         leaf_index: leaf.0,
         submitter: authorisation.submitter.0,
@@ -36,6 +38,8 @@ pub(crate) async fn get_authorisation(
         versions: all.iter().skip(first).take(count).map(|known| version(known)).collect(),
         suspensions: authorisation.suspensions.iter().map(suspension).collect(),
         revoked_from_ms: authorisation.revoked_from.map(|from| from.0),
+        provider_rows: used.by_provider,
+        consumer_rows: used.by_consumer,
     };
     let header = Some(service.header_at(view.size));
     Ok(v1::GetAuthorisationResponse { header, authorisation: Some(state), next_version })

@@ -1404,6 +1404,10 @@ type AuthorisationState struct {
 	Suspensions []*Suspension `protobuf:"bytes,6,rep,name=suspensions,proto3" json:"suspensions,omitempty"`
 	// When the revocation takes effect, in milliseconds since 1970 UTC. Absent if it is not revoked.
 	RevokedFromMs *uint64 `protobuf:"varint,7,opt,name=revoked_from_ms,json=revokedFromMs,proto3,oneof" json:"revoked_from_ms,omitempty"`
+	// The rows in providers' reports and deliveries that count against its quota.
+	ProviderRows uint64 `protobuf:"varint,8,opt,name=provider_rows,json=providerRows,proto3" json:"provider_rows,omitempty"`
+	// The rows in consumers' reports that count against its quota.
+	ConsumerRows  uint64 `protobuf:"varint,9,opt,name=consumer_rows,json=consumerRows,proto3" json:"consumer_rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1483,6 +1487,20 @@ func (x *AuthorisationState) GetSuspensions() []*Suspension {
 func (x *AuthorisationState) GetRevokedFromMs() uint64 {
 	if x != nil && x.RevokedFromMs != nil {
 		return *x.RevokedFromMs
+	}
+	return 0
+}
+
+func (x *AuthorisationState) GetProviderRows() uint64 {
+	if x != nil {
+		return x.ProviderRows
+	}
+	return 0
+}
+
+func (x *AuthorisationState) GetConsumerRows() uint64 {
+	if x != nil {
+		return x.ConsumerRows
 	}
 	return 0
 }
@@ -2154,7 +2172,7 @@ const file_muniment_v1_read_proto_rawDesc = "" +
 	"\x18GetAuthorisationResponse\x123\n" +
 	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x12E\n" +
 	"\rauthorisation\x18\x02 \x01(\v2\x1f.muniment.v1.AuthorisationStateR\rauthorisation\x12!\n" +
-	"\fnext_version\x18\x03 \x01(\rR\vnextVersion\"\xc0\x02\n" +
+	"\fnext_version\x18\x03 \x01(\rR\vnextVersion\"\x8a\x03\n" +
 	"\x12AuthorisationState\x12\x1d\n" +
 	"\n" +
 	"leaf_index\x18\x01 \x01(\x04R\tleafIndex\x12\x1c\n" +
@@ -2163,7 +2181,9 @@ const file_muniment_v1_read_proto_rawDesc = "" +
 	"\agrantee\x18\x04 \x01(\tR\agrantee\x12=\n" +
 	"\bversions\x18\x05 \x03(\v2!.muniment.v1.AuthorisationVersionR\bversions\x129\n" +
 	"\vsuspensions\x18\x06 \x03(\v2\x17.muniment.v1.SuspensionR\vsuspensions\x12+\n" +
-	"\x0frevoked_from_ms\x18\a \x01(\x04H\x00R\rrevokedFromMs\x88\x01\x01B\x12\n" +
+	"\x0frevoked_from_ms\x18\a \x01(\x04H\x00R\rrevokedFromMs\x88\x01\x01\x12#\n" +
+	"\rprovider_rows\x18\b \x01(\x04R\fproviderRows\x12#\n" +
+	"\rconsumer_rows\x18\t \x01(\x04R\fconsumerRowsB\x12\n" +
 	"\x10_revoked_from_ms\"\xb6\x02\n" +
 	"\x14AuthorisationVersion\x12\x1d\n" +
 	"\n" +

@@ -1,0 +1,68 @@
+//! Lets a row cite an older authorisation when the quota of a newer one is spent.
+
+use std::collections::{BTreeSet, HashMap};
+
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use muniment_client::{Client, Error};
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{Leaf, Record, Side};
+use muniment_core::{LeafIndex, Reason};
+use muniment_intake::{Allowance, event};
+use muniment_proto::header::Freshness;
+
+use crate::grants::CONCURRENT_REQUESTS;
+
+/// The rows used under authorisations: those that the ledger had counted, and those charged since.
+#[derive(Debug, Default)]
+pub struct Quotas {
+    /// By providers, and by consumers.
+    used: HashMap<LeafIndex, [u64; 2]>,
+}
+
+impl Quotas {
+    /// Reads the ledger's counts for the authorisations that are not known yet.
+    ///
+    /// # Errors
+    /// If a call fails.
+    pub async fn load(
+        &mut self,
+        client: &Client,
+        allowances: &[Allowance],
+        freshness: Freshness,
+    ) -> Result<(), Error> {
+        let leaves = allowances.iter().map(|it| it.leaf);
+        let unknown: BTreeSet<LeafIndex> = leaves.filter(|leaf| !self.used.contains_key(leaf)).collect();
+        let read = |leaf| async move {
+            match client.authorisation(leaf, freshness).await {
+                Ok(state) => Ok((leaf, [state.provider_rows, state.consumer_rows])),
+                // The reports of a bureau that is not a party do not add up.
+                Err(error) if error.reason() == Some(Reason::NotPermitted) => Ok((leaf, [0, 0])),
+                Err(error) => Err(error),
+            }
+        };
+        let counts: Vec<_> =
+            stream::iter(unknown).map(read).buffered(CONCURRENT_REQUESTS).try_collect().await?;
+        self.used.extend(counts);
+        Ok(())
+    }
+
+    /// Makes a record cite the first of its loaded allowances that has room for its rows, and counts them
+    /// there. If none has, it keeps the first. Returns whether the citation changed.
+    pub fn charge(&mut self, record: &mut Record, allowances: &[Allowance]) -> bool {
+        let (side, rows) = match &record.body {
+            Some(Body::AccessExecuted(access)) => (usize::from(access.side() == Side::Consumer), access.rows),
+            Some(Body::DataDelivered(delivery)) => (0, delivery.rows),
+            _ => return false,
+        };
+        let total =
+            |it: &Allowance| self.used.get(&it.leaf).map_or(0, |used| used[side]).saturating_add(rows);
+        let position = allowances.iter().position(|it| total(it) <= it.rows).unwrap_or(0);
+        let (Some(chosen), Some(citation)) = (allowances.get(position), event::citation(record)) else {
+            return false;
+        };
+        let total = total(chosen);
+        self.used.entry(chosen.leaf).or_default()[side] = total;
+        *citation = Some(Leaf { index: chosen.leaf.0 });
+        position > 0
+    }
+}
