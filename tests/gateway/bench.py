@@ -27,8 +27,8 @@ CONSTANT = {
 
 def granted_ledger(stack: ExitStack) -> Ledger:
     ledger = Ledger(stack.callback)
-    ledger.publish(f"http:{ROUTE}")
-    ledger.grant(f"user:{USER}", f"http:{ROUTE}")
+    ledger.publish(f"http:example-{ROUTE}")
+    ledger.grant(f"user:{USER}", f"http:example-{ROUTE}")
     return ledger
 
 

@@ -34,9 +34,9 @@ def play(defer: Defer) -> None:
     say(f"   nginx listens on {nginx.address}, configured by examples/gateway/nginx.conf")
 
     say("2  Grant access, and use it")
-    ledger.publish("http:vaccinations")
-    grant = ledger.grant("user:bozhou", "http:vaccinations")
-    say(f"   leaf {grant}: Hefei grants http:vaccinations to user:bozhou")
+    ledger.publish("http:example-vaccinations")
+    grant = ledger.grant("user:bozhou", "http:example-vaccinations")
+    say(f"   leaf {grant}: Hefei grants http:example-vaccinations to user:bozhou")
     response = nginx.get(PATH, credentials("bozhou"))
     expect("the response", (response.status, response.text), (200, "data\n"))
     say(f"   GET {PATH}: {response.status}")

@@ -176,7 +176,7 @@ class Nginx(Gateway):
         return [program("nginx"), "-p", self.home, "-e", "stderr", "-c", "nginx-main.conf"]
 
     def data_set(self, route: str) -> str:
-        return f"http:{route}"
+        return f"http:example-{route}"
 
 
 class Traefik(Gateway):
@@ -187,7 +187,7 @@ class Traefik(Gateway):
         return [os.environ["MUNIMENT_TRAEFIK"], f"--configFile={self.install('traefik.yaml')}"]
 
     def data_set(self, route: str) -> str:
-        return f"http:{route}@file"
+        return f"http:example-{route}@file"
 
     def is_ready(self) -> bool:
         """Traefik listens before it has read its routes. The probe that finds them is recorded."""

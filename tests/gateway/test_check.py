@@ -29,7 +29,7 @@ class Case(unittest.TestCase):
     def grant(self, *routes, user=None, **terms):
         """Returns a user and the leaf of its new grant, once the bridge has loaded that."""
         user = user or f"u-{uuid.uuid4().hex[:6]}"
-        leaf = self.ledger.grant(f"user:{user}", *(f"http:{route}" for route in routes), **terms)
+        leaf = self.ledger.grant(f"user:{user}", *(f"http:example-{route}" for route in routes), **terms)
         sent = headers(user) + [("X-Purpose", purpose) for purpose in terms.get("purposes", [])]
         wait_until("the grant applies", lambda: self.bridge.check("enforce", routes[0], sent).status == 200)
         return user, leaf
@@ -53,7 +53,7 @@ class Decisions(Case):
     def setUpClass(cls):
         cls.ledger = Ledger(cls.addClassCleanup)
         for route in "ab":
-            cls.ledger.publish(f"http:{route}")
+            cls.ledger.publish(f"http:example-{route}")
         cls.bridge = Bridge(cls.addClassCleanup, cls.ledger, SOURCES, listeners={"intake": {}, "check": {}}).start()
 
     def test_a_grant_covers_only_its_consumer_and_routes_and_checks_write_nothing(self):
@@ -108,8 +108,8 @@ class Decisions(Case):
         self.assertEqual(self.bridge.check("unknown", "a", headers("ann")).status, 503)
 
     def test_another_bureaus_grant_gives_no_access(self):
-        self.ledger.publish("http:c", "bozhou", provider="org:other")
-        self.ledger.grant("user:guest", "http:c", context="bozhou", grantor="org:other")
+        self.ledger.publish("http:example-c", "bozhou", provider="org:other")
+        self.ledger.grant("user:guest", "http:example-c", context="bozhou", grantor="org:other")
         # Once a later grant applies, the bridge has seen the other bureau's too.
         self.grant("a")
         for route in "ac":
@@ -119,7 +119,7 @@ class Decisions(Case):
 class Freshness(Case):
     def test_without_quorum_only_a_check_with_a_lag_decides_and_only_for_that_long(self):
         self.ledger = Ledger(self.addCleanup)
-        self.ledger.publish("http:a")
+        self.ledger.publish("http:example-a")
         self.bridge, patient, brief, late = (
             Bridge(self.addCleanup, self.ledger, SOURCES, listeners={"check": check})
             for check in ({}, {"max_lag_ms": 600_000}, {"max_lag_ms": 1000}, {})

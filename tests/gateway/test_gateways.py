@@ -27,10 +27,10 @@ def setUpModule():
     global ledger
     ledger = Ledger(unittest.addModuleCleanup)
     for route in ROUTES:
-        ledger.publish(f"http:{route}")
-        ledger.publish(f"http:{route}@file")
+        ledger.publish(f"http:example-{route}")
+        ledger.publish(f"http:example-{route}@file")
     # The intake waits until the bureau has an authorisation.
-    ledger.grant("user:other", "http:lawyers")
+    ledger.grant("user:other", "http:example-lawyers")
 
 
 def summary(access):
@@ -53,7 +53,7 @@ class Behaviour:
 
     @classmethod
     def setUpClass(cls):
-        cls.users = [f"consumer-{next(numbers)}" for _ in range(20)]
+        cls.users = [f"consumer-{next(numbers)}" for _ in range(24)]
         cls.gateway = cls.kind(cls.addClassCleanup, ledger, cls.users)
 
     def consumer(self, route="vaccinations", **terms):
@@ -189,6 +189,17 @@ class Behaviour:
         self.assertEqual(self.recorded(3)[-1]["outcome"], REFUSED)
         self.assertEqual(len(self.gateway.backend.served), 2)
 
+    def test_the_quotas_of_two_grants_add_up(self):
+        user, older = self.consumer(quota_rows=3)
+        newer = ledger.grant(f"user:{user}", self.gateway.data_set("vaccinations"), quota_rows=1)
+        self.assertEqual([self.get(PATH, credentials(user)) for _ in range(3)], [200, 200, 200])
+        self.recorded(3)
+        self.assertEqual(self.get(PATH, credentials(user)), 200)
+        found = [(cited(access), access["flags"]) for access in self.recorded(4)]
+        self.assertCountEqual(found, [(newer, []), *3 * [(older, [])]])
+        self.assertEqual(self.get(PATH, credentials(user)), 403)
+        self.recorded(5)
+
     def test_without_quorum_the_gateway_responds_503(self):
         user, _ = self.consumer()
         with ExitStack() as stack:
@@ -222,7 +233,7 @@ class ThroughTraefik(Behaviour, unittest.TestCase):
 class Kills(unittest.TestCase):
     def test_each_request_gives_one_leaf_while_bridge_and_shipper_are_killed(self):
         requests, kills = (100_000, 20) if os.environ.get("MUNIMENT_GATEWAY_FULL") else (2_400, 3)
-        start = ledger.grant("user:busy", "http:vaccinations") + 1
+        start = ledger.grant("user:busy", "http:example-vaccinations") + 1
         nginx, callers = Nginx(self.addCleanup, ledger, ["busy"]), 4
 
         def call(count):
@@ -288,16 +299,16 @@ class Samples(unittest.TestCase):
         self.assertEqual(int(accesses[0]["record"]["occurred_at"]["from_ms"]), 1_790_000_000_123)
 
     def test_nginx_json(self):
-        self.check("nginx-json", "http:vaccinations")
+        self.check("nginx-json", "http:example-vaccinations")
 
     def test_traefik(self):
-        self.check("traefik", "http:vaccinations@file")
+        self.check("traefik", "http:example-vaccinations@file")
 
     def test_apisix(self):
-        self.check("apisix", "http:vaccinations", as_list=True)
+        self.check("apisix", "http:example-vaccinations", as_list=True)
 
     def test_kong(self):
-        self.check("kong", "http:vaccinations")
+        self.check("kong", "http:example-vaccinations")
 
 
 class Demo(unittest.TestCase):

@@ -154,6 +154,25 @@ class ExactlyOnce(Case):
         self.assertEqual([it["data_set"] for it in self.written()], [*3 * ["http:a"], "api:a"])
 
 
+class Quotas(unittest.TestCase):
+    def test_only_new_rows_use_up_quotas_and_each_cites_a_grant_with_room(self):
+        ledger = Ledger(self.addCleanup)
+        ledger.publish("http:a")
+        older, newer = (ledger.grant("user:ann", "http:a", quota_rows=quota) for quota in (4, 2))
+        mapping = MAPPING + 'authorisation = { granted_to = "user:{user}" }\nrows = { constant = 1 }\n'
+        bridge, sent = Bridge(self.addCleanup, ledger, source(), {"api.toml": mapping}).start(), rows(7)
+        log = bridge.home / "access.log"
+        bridge.deliver("api", lines(sent[:1]))
+        log.write_bytes(lines(sent[:4]))
+        for _ in range(2):
+            ledger.import_log(log, bridge.home / "api.toml")
+        bridge.deliver("api", lines(sent))
+        log.write_bytes(lines(sent))
+        ledger.import_log(log, bridge.home / "api.toml")
+        found = [(int(it["authorisation"]["index"]), it["flags"]) for it in ledger.accesses()]
+        self.assertEqual(found, [*2 * [(newer, [])], *4 * [(older, [])], (newer, ["A09"])])
+
+
 class Outages(Case):
     def setUp(self):
         self.ledger, self.first_leaf = Ledger(self.addCleanup), 0
