@@ -4,7 +4,7 @@
 //! objects that it refers to, and auditors and supervisors. Decisions about the ledger itself concern every
 //! bureau, and handovers show them to every verifier anyway. All others get the stub and the proof, which
 //! still verify. A bureau's correction of its own earlier record also has that record's readers, unless the
-//! correction is confidential.
+//! correction is confidential. Every bureau may read an anchor that is not confidential.
 //!
 //! A bureau can record objects alone, so two limits keep it from gaining access to others' records that way:
 //!
@@ -223,14 +223,15 @@ impl<'a> Reader<'a> {
             Body::CertificateBound(_) => true,
             // This revokes for a bureau without a member, so the member bureaus must read it to approve it.
             Body::CertificateRevoked(body) => body.bureau != 0,
+            // Any bureau may put another's time stamps into an evidence package.
+            Body::Anchor(_) => !self.is_confidential,
             // They name nobody but their submitter.
             Body::SubjectsListed(_)
             | Body::CaseOpened(_)
             | Body::Corrected(_)
             | Body::Annotated(_)
             | Body::SubjectKeyDestroyed(_)
-            | Body::Disclosed(_)
-            | Body::Anchor(_) => false,
+            | Body::Disclosed(_) => false,
             // These are governance records, which `may_read` allows first.
             Body::BureauRegistered(_)
             | Body::BureauUpdated(_)

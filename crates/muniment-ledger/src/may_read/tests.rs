@@ -235,7 +235,7 @@ fn sample(kind: Kind) -> (Body, &'static [u32]) {
         Kind::MemberRemoved => (body!(MemberRemoved {}), NOBODY),
         Kind::Recovery => (body!(Recovery {}), NOBODY),
         Kind::ProposalWithdrawn => (body!(ProposalWithdrawn {}), NOBODY),
-        Kind::Anchor => (body!(Anchor {}), NOBODY),
+        Kind::Anchor => (body!(Anchor {}), EVERYBODY),
         Kind::Derived | Kind::Prune => unreachable!("the ledger's own records have no such body"),
     }
 }
@@ -364,6 +364,17 @@ fn recording_an_object_opens_no_earlier_record_and_only_confidential_ones_citing
         Kind::LegalHoldSet,
     ];
     assert!(expected.iter().all(|kind| gained.contains(kind)), "it reads later, open records: {gained:?}");
+}
+
+#[test]
+fn a_confidential_anchor_stays_closed_to_other_bureaus() {
+    for visibility in [v1::Visibility::Hidden, v1::Visibility::Deferred] {
+        let anchor = v1::Record { supervisor: SUPERVISOR, ..record(sample(Kind::Anchor).0, visibility) };
+        for caller in SUBMITTER..=STRANGER {
+            let expected = [SUBMITTER, SUPERVISOR].contains(&caller);
+            assert_eq!(reads(&anchor, caller, &state(caller, &[])), expected, "{caller} {visibility:?}");
+        }
+    }
 }
 
 #[test]
