@@ -26,8 +26,8 @@ type AccessExecuted struct {
 	Outcome Outcome
 	// Rows counts the rows returned, and Subjects the persons concerned.
 	Rows, Subjects uint64
-	// SubjectTags holds up to 8 pseudonyms of persons, 32 bytes each. For more persons, SubjectSet holds the
-	// root of their set instead.
+	// SubjectTags holds up to 8 pseudonyms of persons, from [TagKeys.Tag]. For more persons, SubjectSet holds
+	// the root of their set instead.
 	SubjectTags [][]byte
 	SubjectSet  []byte
 	// RequestDigest and ResponseDigest are salted digests, 32 bytes each. Optional.

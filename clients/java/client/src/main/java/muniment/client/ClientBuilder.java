@@ -249,7 +249,7 @@ public final class ClientBuilder {
             cluster, trusted, reads, receipts, new Encoder(trusted, bureau, streamKey.get()), key);
     Executor async = executor != null ? executor : pool("muniment-async", ASYNC_THREADS);
     return new MunimentClient(
-        new Session(epochs, cluster, pin, reads, receipts, writes, async), deadline);
+        new Session(epochs, cluster, pin, reads, receipts, writes, async, bureau), deadline);
   }
 
   /** Returns the bureau's number, or 0 if it is not set. */

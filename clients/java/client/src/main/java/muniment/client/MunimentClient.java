@@ -1,6 +1,7 @@
 package muniment.client;
 
 import io.grpc.Deadline;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -51,6 +52,15 @@ public final class MunimentClient implements AutoCloseable {
   /** Returns the trust file in use, with the later epochs that were verified so far. */
   public TrustFile trustFile() {
     return session.epochs().trust();
+  }
+
+  /**
+   * Loads a directory of tag keys, and checks that they are those of this bureau and ledger.
+   *
+   * @throws ConfigurationException if the keys are damaged, or of another bureau or ledger
+   */
+  public TagKeys tagKeys(Path directory) {
+    return TagKeys.load(directory, trustFile(), session.bureau());
   }
 
   /**

@@ -10,4 +10,5 @@ record Session(
     Reads reads,
     Receipts receipts,
     Writes writes,
-    Executor executor) {}
+    Executor executor,
+    int bureau) {}

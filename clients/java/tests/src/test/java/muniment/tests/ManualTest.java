@@ -20,6 +20,7 @@ final class ManualTest {
       import static org.junit.jupiter.api.Assertions.*;
       import java.nio.charset.*;
       import java.nio.file.*;
+      import java.time.*;
       import java.util.*;
       import muniment.client.*;
       import muniment.client.records.*;
@@ -32,6 +33,8 @@ final class ManualTest {
         MunimentClient client;
         LedgerRecord pending;
         long grantLeaf;
+        int bureau;
+        String residentNumber;
         Map<String, String> secrets;
       """;
 

@@ -4,16 +4,22 @@ import static muniment.tests.Support.PATIENCE;
 import static muniment.tests.Support.access;
 import static muniment.tests.Support.accesses;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
+import muniment.client.ConfigurationException;
 import muniment.client.Entry;
 import muniment.client.MunimentClient;
 import muniment.client.Query;
+import muniment.client.Question;
 import muniment.client.Submitted;
+import muniment.client.TagKeys;
+import muniment.client.records.LedgerRecord;
 import muniment.junit.DevLedger;
 import muniment.v1.VerdictOuterClass.Kind;
 import muniment.verifier.ReceiptVerifier;
@@ -66,6 +72,29 @@ final class SuitesTest {
           "record",
           "list");
       assertTrue(client.submit(access()).isProven());
+
+      findsARecordByItsPerson(ledger, client, directory.resolve("keys"));
     }
+  }
+
+  private static void findsARecordByItsPerson(DevLedger ledger, MunimentClient client, Path keyFiles)
+      throws Exception {
+    String contexts = ledger.contextsFile().toString();
+    Ledger.run(
+        "muniment", "--config", contexts, "tag", "keys", keyFiles.toString(), "--from", "2024");
+    TagKeys keys = client.tagKeys(keyFiles);
+    Instant time = Instant.parse("2024-12-31T23:00:00Z");
+    List<byte[]> tags = Stream.of("id:a1", "id:b2", "id:c3").map(it -> keys.tag(it, time)).toList();
+    LedgerRecord record =
+        LedgerRecord.builder(Support.accessBody("tagged").subjectTags(tags).build())
+            .actor(Support.GATEWAY)
+            .occurredAt(time)
+            .build();
+    long leaf = client.submit(record).leaf();
+    Question question = Question.all().subjectTags(keys.tags("id:B2")).submitters(1).unproven();
+    assertEquals(
+        List.of(leaf), client.query(question).stream().map(it -> it.leaf().index()).toList());
+    assertThrows(
+        ConfigurationException.class, () -> TagKeys.load(keyFiles, client.trustFile(), 2));
   }
 }

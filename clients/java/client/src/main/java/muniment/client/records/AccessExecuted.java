@@ -226,7 +226,7 @@ public final class AccessExecuted implements Body {
       return this;
     }
 
-    /** Sets the pseudonymous tags of up to eight persons. */
+    /** Sets the tags of up to eight persons, from {@link muniment.client.TagKeys#tag}. */
     public Builder subjectTags(Collection<byte[]> subjectTags) {
       message
           .clearSubjectTags()
