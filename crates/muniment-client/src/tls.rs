@@ -58,7 +58,7 @@ pub enum DialError {
 
 /// What to do about [`DialError::CertificateRefused`].
 pub(crate) const CHECK_CERTIFICATE: &str = "check that the certificate was issued by your bureau's CA for its trust domain, and is neither expired \
-     nor revoked";
+     nor revoked; a certificate from `muniment outside request` works once a majority has admitted it";
 
 #[derive(Debug, ThisError)]
 pub(crate) enum CertificateNameError {

@@ -129,7 +129,7 @@ impl PeerServer {
         let address = listener.local_addr().map_err(fault)?;
         let (stop, stopped) = watch::channel(false);
         let cutters = Arc::new(Mutex::new(Vec::new()));
-        let mut incoming = accept(listener, config, trust, options.accept, &*options.supervisor);
+        let mut incoming = accept(listener, config, trust, None, options.accept, &*options.supervisor);
         let (port, closed) = (incoming.port(), incoming.closed());
         let listed = Arc::clone(&cutters);
         let incoming = incoming.inspect(move |connection| {

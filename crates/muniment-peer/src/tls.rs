@@ -4,7 +4,8 @@
 //! (SPIFFE-ID 2; X509-SVID 2). [`Trust`] chooses *one* CA by the trust domain, so that no bureau's CA can
 //! issue another bureau's names. The common name is ignored. [`Credentials`] are this process's own
 //! certificate and key. [`accept()`] turns a listener into authenticated connections, and closes them when
-//! their certificate stops being valid. [`FileWatch`] reloads files that change on disk.
+//! their certificate stops being valid. [`FileWatch`] reloads files that change on disk. [`Outsiders`] are
+//! the one exception to CAs.
 
 mod accept;
 mod config;
@@ -16,6 +17,7 @@ mod guard;
 mod hints;
 mod identity;
 mod list_files;
+mod outsiders;
 mod revocation;
 mod trust;
 mod undecided;
@@ -31,6 +33,7 @@ pub use guard::{Cutter, Guard};
 pub use identity::{Identity, IdentityError, Role, SpiffeId};
 pub use list_files::{ListFiles, ListSetting};
 pub use muniment_io::pem::certificates;
+pub use outsiders::{NotPinned, Outsiders, Pins};
 pub use revocation::{ListValidity, RevocationError, RevocationErrors};
 pub use trust::{KINDS_OF_KEYS, Purpose, Refusal, Trust, TrustError, has_usable_key, out_of_date};
 

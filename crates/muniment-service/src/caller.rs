@@ -7,12 +7,15 @@ use muniment_peer::tls::{ConnectionInfo, Role};
 
 use crate::request_validator::Identified;
 
-/// A caller whose certificate was issued by its bureau's CA, for that bureau's trust domain.
+/// An outside caller's name is this and its certificate's SHA-256. No name in a certificate has a colon.
+const OUTSIDE_PREFIX: &str = "outside:";
+
+/// A caller whose certificate its bureau's CA has issued, or the ledger pins to its bureau.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Caller {
     pub(crate) bureau: BureauNumber,
     pub(crate) role: Role,
-    /// Its name within the bureau; for logs.
+    /// Its name within the bureau. A replica passes it on.
     pub(crate) name: String,
     /// Set if a replica calls in this caller's name. The role is then never `Admin`.
     pub(crate) forwarded: Option<Forwarded>,
@@ -30,6 +33,13 @@ pub(crate) struct Forwarded {
 }
 
 impl Caller {
+    /// The SHA-256 of an outside caller's certificate.
+    pub(crate) fn outside_certificate(&self) -> Option<Hash> {
+        let (pairs, _) = self.name.strip_prefix(OUTSIDE_PREFIX)?.as_bytes().as_chunks::<2>();
+        let bytes = pairs.iter().map(|pair| u8::from_str_radix(str::from_utf8(pair).ok()?, 16).ok());
+        bytes.collect::<Option<Vec<u8>>>()?.try_into().ok().map(Hash)
+    }
+
     /// Why this caller cannot act as an administrator: the reason, and the end of the error message.
     pub(crate) fn lacks_admin(&self) -> Option<(Reason, &'static str)> {
         if self.forwarded.as_ref().is_some_and(|forwarded| forwarded.claims_admin) {
@@ -46,11 +56,11 @@ impl Caller {
 impl Identified for ConnectionInfo {
     fn caller(&self) -> Option<Caller> {
         let identity = self.identity.as_ref()?;
-        Some(Caller {
-            bureau: identity.bureau,
-            role: identity.role,
-            name: identity.name.clone(),
-            forwarded: None,
-        })
+        let name = if identity.is_outside {
+            format!("{OUTSIDE_PREFIX}{}", Hash(identity.certificate))
+        } else {
+            identity.name.clone()
+        };
+        Some(Caller { bureau: identity.bureau, role: identity.role, name, forwarded: None })
     }
 }

@@ -29,6 +29,7 @@ mod metrics;
 mod node;
 mod options;
 mod outbox;
+mod outside_access;
 mod permissions;
 mod rate_limit;
 mod read;

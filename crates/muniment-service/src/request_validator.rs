@@ -22,9 +22,11 @@ use crate::deadline::Deadline;
 use crate::forward;
 use crate::metrics::Metrics;
 use crate::options::ServiceLimits;
+use crate::outside_access::OutsideAccess;
 use crate::permissions::{self, Access};
 use crate::rate_limit::{ReadRates, delay_if_limited};
 use crate::refused::Refused;
+use crate::service::Service;
 
 /// The largest message that is read: the largest batch, plus its framing and an admission.
 pub(crate) const MESSAGE_BYTES_MAX: usize = BATCH_BYTES_MAX + 256 * 1024;
@@ -51,18 +53,16 @@ pub(crate) struct RequestValidator {
     pub(crate) identify: fn(&Extensions) -> Option<Caller>,
     /// The identity of this member's replicas, which may call in other callers' names.
     replicas: Option<Caller>,
+    outside: Arc<OutsideAccess>,
 }
 
 impl RequestValidator {
     /// Creates a validator for connections whose information has the type `I`.
-    pub(crate) fn of<I: Identified>(
-        limits: ServiceLimits,
-        metrics: Metrics,
-        replicas: Option<Caller>,
-    ) -> Arc<Self> {
+    pub(crate) fn of<I: Identified>(service: &Service, replicas: Option<Caller>) -> Arc<Self> {
+        let (limits, metrics) = (service.limits.clone(), service.metrics.clone());
         let identify = |extensions: &Extensions| extensions.get::<I>().and_then(Identified::caller);
         let reads = ReadRates::new(limits.reads_per_second);
-        Arc::new(Self { limits, metrics, reads, identify, replicas })
+        Arc::new(Self { limits, metrics, reads, identify, replicas, outside: Arc::clone(&service.outside) })
     }
 
     fn validate(&self, request: &mut Request) -> Result<(), Status> {
@@ -92,10 +92,13 @@ impl RequestValidator {
         permissions::is_read(request.uri().path()).then(|| call.clone())
     }
 
-    async fn count_read(&self, read: Call) -> Result<(), Status> {
+    async fn run_read(&self, read: Call, request: Request, next: Next) -> Result<Response, Status> {
         let Caller { bureau, .. } = read.caller;
         let charged = self.reads.charge(bureau).inspect_err(|_| self.metrics.rate_limited(bureau));
-        Ok(delay_if_limited(charged, read.deadline).await?)
+        delay_if_limited(charged, read.deadline).await?;
+        let response = next.run(request).await;
+        self.outside.confirm(&read.caller)?;
+        Ok(response)
     }
 }
 
@@ -125,15 +128,12 @@ pub(crate) async fn middleware(
 ) -> Response {
     let method = permissions::methods().find(|method| *method == request.uri().path());
     let started = Instant::now();
-    let validated = match validator.validate(&mut request).map(|()| RequestValidator::read_of(&request)) {
-        Ok(Some(read)) => validator.count_read(read).await,
-        Ok(None) => Ok(()),
+    let handled = match validator.validate(&mut request).map(|()| RequestValidator::read_of(&request)) {
+        Ok(Some(read)) => validator.run_read(read, request, next).await,
+        Ok(None) => Ok(next.run(request).await),
         Err(status) => Err(status),
     };
-    let response = match validated {
-        Ok(()) => with_details(next.run(request).await),
-        Err(status) => status.into_http(),
-    };
+    let response = handled.map_or_else(Status::into_http, with_details);
     validator.metrics.handled(method, code_of(response.headers()), started.elapsed());
     response
 }

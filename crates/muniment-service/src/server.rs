@@ -7,7 +7,7 @@ use std::time::Duration;
 use axum::middleware;
 use muniment_core::NodeId;
 use muniment_peer::tls::{
-    AcceptOptions, ConnectionInfo, Incoming, ServerPolicy, SpiffeId, accept, server_config,
+    AcceptOptions, ConnectionInfo, Incoming, Outsiders, ServerPolicy, SpiffeId, accept, server_config,
 };
 use muniment_proto::admin::v1::cluster_service_server::ClusterServiceServer;
 use muniment_proto::peer::v1::feed_service_server::FeedServiceServer;
@@ -32,6 +32,7 @@ use crate::ledger_service::LedgerApi;
 use crate::metrics::Metrics;
 use crate::node::Node;
 use crate::options::{ObservedPort, ServerOptions, ServiceLimits};
+use crate::outside_access::OutsideAccess;
 use crate::read::secondary_index::SecondaryIndex;
 use crate::readiness::{all_pass, readiness};
 use crate::request_validator::{self, MESSAGE_BYTES_MAX, RequestValidator};
@@ -98,7 +99,9 @@ impl Server {
     pub async fn start(options: ServerOptions) -> Result<RunningServer, StartError> {
         let ServerOptions { node, lookup_dir, limits, tls, peer, .. } = options;
         let ServerOptions { introductions, start_check, public_address, internal_address, .. } = options;
-        let (policy, replicas) = client_policy(&node, tls.anonymous);
+        let (mut policy, replicas) = client_policy(&node, tls.anonymous);
+        let outsiders = Some(Outsiders::new(OutsideAccess::new(node.clone())));
+        policy.outsiders.clone_from(&outsiders);
         let config = server_config(&tls.trust, &tls.credentials, policy)?;
         let (public_listener, public_address) = listen(public_address).await?;
         let (internal_listener, internal_address) = listen(internal_address).await?;
@@ -112,7 +115,7 @@ impl Server {
         let index = SecondaryIndex::start(lookup_dir, block, suite, founding.ledger_id(), node.clone());
         let parts = ServiceParts {
             index: index.clone(),
-            metrics: metrics.clone(),
+            metrics,
             status_cache: status_cache.clone(),
             restart: RestartCheck::new(&tls, peer.as_ref(), introductions, start_check),
             commit: options.commit,
@@ -123,11 +126,11 @@ impl Server {
         let service = service.ok_or(StartError::NotAFounder(node.node_id()))?;
 
         let (reporter, health) = tonic_health::server::health_reporter();
-        let validator = RequestValidator::of::<ConnectionInfo>(limits.clone(), metrics, replicas);
+        let validator = RequestValidator::of::<ConnectionInfo>(&service, replicas);
         let routes = public_routes(&service, health.clone(), validator)?;
         let age_max = connection_age::max_age(limits.connection_age).saturating_add(limits.connection_grace);
         let accepting = AcceptOptions { age_max: Some(age_max), ..tls.accept };
-        let incoming = accept(public_listener, config, tls.trust, accepting, &node);
+        let incoming = accept(public_listener, config, tls.trust, outsiders, accepting, &node);
         let closed = incoming.closed();
         let serving = serve_public(incoming, routes, limits.clone(), stopping_seen.clone());
         let public = spawn(&node, "the client port", serving);

@@ -16,6 +16,7 @@ use crate::deadline::Deadline;
 use crate::metrics::Metrics;
 use crate::node::Node;
 use crate::options::ServiceLimits;
+use crate::outside_access::OutsideAccess;
 use crate::rate_limit::{IngressRates, StreamSlots};
 use crate::read::query::QUERIES_MAX;
 use crate::read::secondary_index::SecondaryIndex;
@@ -32,6 +33,7 @@ pub(crate) struct Service {
     /// The node's own bureau. The node signs admissions for this bureau's clients.
     pub(crate) bureau: BureauNumber,
     pub(crate) limits: ServiceLimits,
+    pub(crate) outside: Arc<OutsideAccess>,
     pub(crate) rates: IngressRates,
     pub(crate) watches: StreamSlots,
     pub(crate) submit_streams: StreamSlots,
@@ -84,6 +86,7 @@ impl Service {
             queries: Arc::new(Semaphore::new(QUERIES_MAX)),
             ledger_id: founding.ledger_id(),
             bureau,
+            outside: OutsideAccess::new(node.clone()),
             rates: IngressRates::new(limits.rates),
             watches: StreamSlots::new("watches", limits.watches_per_bureau_max),
             submit_streams: StreamSlots::new("submit streams", limits.submit_streams_per_bureau_max),

@@ -25,6 +25,7 @@ use tokio_rustls::TlsAcceptor;
 
 use super::connection::{Connection, ConnectionInfo};
 use super::connections::{Closed, ClosedCounts, Connections, Full, Handshake, WeakConnections};
+use super::outsiders::Outsiders;
 use super::trust::{Purpose, Refusal, Trust};
 use super::verifier::handshake_fault;
 use crate::supervisor::Supervisor;
@@ -120,6 +121,7 @@ impl<E: Into<HandshakeError>> From<E> for Failed {
 struct AcceptLoop {
     acceptor: TlsAcceptor,
     trust: Arc<Trust>,
+    outsiders: Option<Arc<Outsiders>>,
     open: Connections,
     connections: mpsc::Sender<Connection>,
     lingering: Semaphore,
@@ -135,17 +137,21 @@ pub fn accept(
     listener: TcpListener,
     config: Arc<ServerConfig>,
     trust: Arc<Trust>,
+    outsiders: Option<Arc<Outsiders>>,
     options: AcceptOptions,
     supervisor: &dyn Supervisor,
 ) -> Incoming {
     let (sender, connections) = mpsc::channel(WAITING_MAX);
     let open = Connections::new(options);
     let counts = open.counts().clone();
-    supervisor.spawn("ending old connections", Box::pin(sweep(open.downgrade(), Arc::downgrade(&trust))));
+    let weak_outsiders = outsiders.as_ref().map_or_else(Weak::new, Arc::downgrade);
+    let sweeping = sweep(open.downgrade(), Arc::downgrade(&trust), weak_outsiders);
+    supervisor.spawn("ending old connections", Box::pin(sweeping));
     let lingering = Semaphore::new(LINGERING_MAX);
     let accepting = AcceptLoop {
         acceptor: TlsAcceptor::from(config),
         trust,
+        outsiders,
         open,
         connections: sender,
         lingering,
@@ -157,11 +163,14 @@ pub fn accept(
 
 /// Cuts expired connections for as long as the port or any connection exists. Certificates are checked
 /// against the wall clock, so that a suspended machine or a clock change does not delay the cut.
-async fn sweep(open: WeakConnections, trust: Weak<Trust>) {
+async fn sweep(open: WeakConnections, trust: Weak<Trust>, outsiders: Weak<Outsiders>) {
     loop {
         tokio::time::sleep(SWEEP_INTERVAL).await;
         let (Some(open), Some(trust)) = (open.upgrade(), trust.upgrade()) else { return };
         trust.cut_expired(UnixTime::now());
+        if let Some(outsiders) = outsiders.upgrade() {
+            outsiders.cut_refused(UnixTime::now());
+        }
         open.sweep();
     }
 }
@@ -271,7 +280,9 @@ impl AcceptLoop {
         let (_, session) = stream.get_ref();
         let (identity, guard) = match session.peer_certificates() {
             Some(chain) => {
-                let (identity, guard) = self.trust.enter(chain, Purpose::Client)?;
+                let outsider = self.outsiders.as_ref().and_then(|outsiders| outsiders.enter(chain));
+                let (identity, guard) =
+                    outsider.unwrap_or_else(|| self.trust.enter(chain, Purpose::Client))?;
                 (Some(Arc::new(identity)), guard)
             }
             None => (None, self.trust.enter_anonymous()),

@@ -11,6 +11,8 @@ use x509_parser::parse_x509_certificate;
 /// The maximum size of a SPIFFE ID (SPIFFE-ID 2.3).
 const ID_BYTES_MAX: usize = 2048;
 const NAME_BYTES_MAX: usize = 255;
+/// What the URI of an outside certificate has in place of a role.
+const OUTSIDE: &str = "outside";
 /// The most characters of untrusted text that an error quotes.
 const SHOWN_MAX: usize = 120;
 
@@ -36,10 +38,10 @@ pub struct SpiffeId {
     pub name: String,
 }
 
-/// The other end of a connection, after its chain was verified against its bureau's CA.
+/// The other end of a connection, after its certificate was verified.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Identity {
-    /// The bureau whose CA issued the certificate.
+    /// The bureau whose CA issued the certificate, or to which the ledger pins it.
     pub bureau: BureauNumber,
     /// That bureau's trust domain.
     pub trust_domain: String,
@@ -51,6 +53,8 @@ pub struct Identity {
     pub certificate: [u8; 32],
     /// Whether only removed nodes have that CA. Such a bearer may only learn of its removal.
     pub is_former: bool,
+    /// Whether the ledger pins the certificate. The role is then `Client`, and the domain is not verified.
+    pub is_outside: bool,
 }
 
 /// Why a certificate has no valid identity.
@@ -119,20 +123,7 @@ impl SpiffeId {
     /// # Errors
     /// [`IdentityError::NotSpiffe`] or [`IdentityError::UnknownRole`].
     pub fn parse(uri: &str) -> Result<Self, IdentityError> {
-        let not_spiffe = || IdentityError::NotSpiffe(shown(uri));
-        if uri.len() > ID_BYTES_MAX {
-            return Err(not_spiffe());
-        }
-        let rest = uri.strip_prefix("spiffe://").ok_or_else(not_spiffe)?;
-        let mut parts = rest.split('/');
-        let (Some(trust_domain), Some(segment), Some(name), None) =
-            (parts.next(), parts.next(), parts.next(), parts.next())
-        else {
-            return Err(not_spiffe());
-        };
-        if !is_segment(trust_domain) || !is_segment(name) {
-            return Err(not_spiffe());
-        }
+        let [trust_domain, segment, name] = segments(uri)?;
         let role = Role::ALL.into_iter().find(|role| role.segment() == segment);
         let role = role.ok_or_else(|| IdentityError::UnknownRole(shown(segment)))?;
         Ok(Self { trust_domain: trust_domain.to_owned(), role, name: name.to_owned() })
@@ -143,29 +134,7 @@ impl SpiffeId {
     /// # Errors
     /// [`IdentityError`], except for an unknown trust domain, which is not checked here.
     pub fn of_certificate(der: &[u8]) -> Result<Self, IdentityError> {
-        let (rest, certificate) =
-            parse_x509_certificate(der).map_err(|error| IdentityError::Malformed(error.to_string()))?;
-        if !rest.is_empty() {
-            return Err(IdentityError::Malformed(format!("{} trailing bytes", rest.len())));
-        }
-        // This also fails if the extension occurs twice.
-        let names = certificate
-            .subject_alternative_name()
-            .map_err(|error| IdentityError::Malformed(error.to_string()))?
-            .map_or(&[][..], |extension| &extension.value.general_names);
-        let mut uris = Vec::new();
-        for name in names {
-            match name {
-                GeneralName::URI(uri) => uris.push(*uri),
-                // It might be a URI that another parser reads differently.
-                GeneralName::Invalid(..) => {
-                    return Err(IdentityError::Malformed("one of its names cannot be parsed".to_owned()));
-                }
-                _ => {}
-            }
-        }
-        let [uri] = uris[..] else { return Err(IdentityError::UriNames(uris.len())) };
-        Self::parse(uri)
+        Self::parse(&only_uri(der)?)
     }
 }
 
@@ -178,10 +147,21 @@ impl fmt::Display for SpiffeId {
 impl Identity {
     pub(super) fn new(bureau: BureauNumber, id: SpiffeId, der: &[u8], is_former: bool) -> Self {
         let SpiffeId { trust_domain, role, name } = id;
-        Self { bureau, trust_domain, role, name, certificate: Sha256::digest(der).into(), is_former }
+        let certificate = Sha256::digest(der).into();
+        Self { bureau, trust_domain, role, name, certificate, is_former, is_outside: false }
     }
 
-    /// The name as it is written in the certificate.
+    /// The identity that a certificate claims, if its URI is `spiffe://<domain>/outside/<bureau number>`.
+    pub(super) fn of_outsider(der: &[u8]) -> Option<Self> {
+        let uri = only_uri(der).ok()?;
+        let [trust_domain, OUTSIDE, name] = segments(&uri).ok()? else { return None };
+        let bureau = name.parse().ok().map(BureauNumber).filter(|bureau| bureau.to_string() == name)?;
+        let id =
+            SpiffeId { trust_domain: trust_domain.to_owned(), role: Role::Client, name: name.to_owned() };
+        Some(Self { is_outside: true, ..Self::new(bureau, id, der, false) })
+    }
+
+    /// The name as it is written in the certificate, unless that is an outside one.
     #[must_use]
     pub fn spiffe_id(&self) -> SpiffeId {
         let Self { trust_domain, role, name, .. } = self;
@@ -192,6 +172,45 @@ impl Identity {
 impl fmt::Display for Identity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.spiffe_id().fmt(f)
+    }
+}
+
+/// The one URI among a certificate's names.
+fn only_uri(der: &[u8]) -> Result<String, IdentityError> {
+    let (rest, certificate) =
+        parse_x509_certificate(der).map_err(|error| IdentityError::Malformed(error.to_string()))?;
+    if !rest.is_empty() {
+        return Err(IdentityError::Malformed(format!("{} trailing bytes", rest.len())));
+    }
+    // This also fails if the extension occurs twice.
+    let names = certificate
+        .subject_alternative_name()
+        .map_err(|error| IdentityError::Malformed(error.to_string()))?
+        .map_or(&[][..], |extension| &extension.value.general_names);
+    let mut uris = Vec::new();
+    for name in names {
+        match name {
+            GeneralName::URI(uri) => uris.push(*uri),
+            // It might be a URI that another parser reads differently.
+            GeneralName::Invalid(..) => {
+                return Err(IdentityError::Malformed("one of its names cannot be parsed".to_owned()));
+            }
+            _ => {}
+        }
+    }
+    let [uri] = uris[..] else { return Err(IdentityError::UriNames(uris.len())) };
+    Ok(uri.to_owned())
+}
+
+/// The trust domain, the role and the name of a canonical ID.
+fn segments(uri: &str) -> Result<[&str; 3], IdentityError> {
+    let not_spiffe = || IdentityError::NotSpiffe(shown(uri));
+    let rest = uri.strip_prefix("spiffe://").filter(|_| uri.len() <= ID_BYTES_MAX).ok_or_else(not_spiffe)?;
+    match rest.split('/').collect::<Vec<_>>()[..] {
+        [trust_domain, role, name] if is_segment(trust_domain) && is_segment(name) => {
+            Ok([trust_domain, role, name])
+        }
+        _ => Err(not_spiffe()),
     }
 }
 

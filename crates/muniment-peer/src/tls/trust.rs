@@ -30,6 +30,7 @@ use super::guard::{Bearer, Guard, OpenConnections};
 use super::hints::Hints;
 use super::identity::{Identity, IdentityError, Role, SpiffeId};
 use super::list_files::ListFiles;
+use super::outsiders::NotPinned;
 use super::revocation::{RevocationError, RevocationLists, issuer_key};
 use super::undecided::Undecided;
 use lists::ListState;
@@ -151,6 +152,14 @@ pub enum Refusal {
     Former {
         /// The name in the certificate.
         id: SpiffeId,
+    },
+    /// It has an outside URI, but the ledger does not pin it.
+    #[error("the outside certificate of bureau {bureau} {reason}")]
+    Outside {
+        /// The bureau that it names.
+        bureau: BureauNumber,
+        /// Why it is refused.
+        reason: NotPinned,
     },
     /// The server is not the node that was called.
     #[error("{found} responded instead of {expected}")]

@@ -14,6 +14,7 @@ use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 
 use super::config::{ServerPolicy, provider};
 use super::identity::SpiffeId;
+use super::outsiders::NotPinned;
 use super::trust::{Purpose, Refusal, Trust};
 
 #[derive(Debug)]
@@ -58,6 +59,9 @@ impl ClientCertVerifier for ClientVerifier {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
+        if let Some(verified) = self.policy.outsiders.as_ref().and_then(|it| it.verify(end_entity, now)) {
+            return verified.map(|_| ClientCertVerified::assertion()).map_err(alert);
+        }
         let chain = chain(end_entity, intermediates);
         let verified = self.trust.verify(&chain, Purpose::Client, now);
         verified.as_ref().err().into_iter().for_each(|refusal| self.trust.undecided.record(refusal));
@@ -141,8 +145,13 @@ fn chain<'a>(
 /// Chooses the alert that the other side sees. It reveals only what that side knows anyway: its own
 /// certificate's dates and issuer. The full refusal is in this side's log.
 fn alert(refusal: Refusal) -> Error {
-    let Refusal::Chain { error, .. } = &refusal else {
-        return CertificateError::Other(OtherError(Arc::new(refusal))).into();
+    let error = match &refusal {
+        Refusal::Chain { error, .. } => error,
+        Refusal::Outside { reason: NotPinned::Revoked, .. } => return CertificateError::Revoked.into(),
+        Refusal::Outside { reason: NotPinned::OutOfDate, .. } => return CertificateError::Expired.into(),
+        // This alert does not blame the certificate, so the client tries again.
+        Refusal::Outside { reason: NotPinned::Undecided, .. } => return Error::General(refusal.to_string()),
+        _ => return CertificateError::Other(OtherError(Arc::new(refusal))).into(),
     };
     match *error {
         webpki::Error::CertExpired { time, not_after } => {

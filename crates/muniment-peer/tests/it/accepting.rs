@@ -113,7 +113,7 @@ async fn bureaus_and_anonymous_clients_have_their_own_caps() {
         connections_max: 5,
         ..AcceptOptions::default()
     };
-    let mut incoming = accept(listener, config, trust, options, &Started::default());
+    let mut incoming = accept(listener, config, trust, None, options, &Started::default());
     let counts = incoming.closed();
     let client =
         |number: usize| Some(bench.authority(number).issue(&Wanted::named(&bench.uri(number, "client"))));

@@ -13,6 +13,7 @@ use tokio::time::{Instant, sleep_until};
 use tonic::Status;
 use tracing::instrument;
 
+use crate::caller::Caller;
 use crate::outbox::{Outbox, SendOutcome, outbox};
 use crate::rate_limit::StreamSlot;
 use crate::read::list_records::{Scan, ScanLimits};
@@ -30,6 +31,7 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(200);
 
 struct Watch {
     service: Arc<Service>,
+    caller: Caller,
     scan: Scan,
     next: LeafIndex,
     _slot: StreamSlot,
@@ -57,7 +59,7 @@ pub(crate) async fn watch_records(
     catch_up_with_checkpoints(service).await;
     let scan = Scan { index: service.index.clone(), caller: bureau, filter, decode: request.decode };
     let (outbox, stream) = outbox(1);
-    let watch = Watch { service: Arc::clone(service), scan, next, _slot: slot };
+    let watch = Watch { service: Arc::clone(service), caller: call.caller.clone(), scan, next, _slot: slot };
     tokio::spawn(watch.run(outbox));
     Ok(stream)
 }
@@ -169,6 +171,7 @@ impl Watch {
         records: Vec<v1::StoredRecord>,
         outbox: &Outbox<v1::WatchRecordsResponse>,
     ) -> ApiResult<bool> {
+        self.service.outside.confirm(&self.caller)?;
         let message = v1::WatchRecordsResponse {
             header: Some(self.service.header_at(sealed.view.size)),
             proof: page_proof(&self.service, &records, &sealed.checkpoint).await?,

@@ -56,7 +56,7 @@ pub(crate) async fn liar(ledger: &Ledger, lie: impl Fn(Intercepted<'_>) + Send +
         server_config(&trust, &ledger.credentials(0, "node"), ServerPolicy::clients(false)).expect("TLS 1.3");
     let listener = TcpListener::bind(("127.0.0.1", 0)).await.expect("a port");
     let address = listener.local_addr().expect("an address").to_string();
-    let incoming = accept(listener, config, trust, AcceptOptions::default(), &NoNode);
+    let incoming = accept(listener, config, trust, None, AcceptOptions::default(), &NoNode);
     let service = LedgerServiceServer::new(Liar { real, lie: Arc::new(lie) });
     tokio::spawn(Server::builder().add_service(service).serve_with_incoming(incoming));
     address
