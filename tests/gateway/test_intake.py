@@ -254,6 +254,56 @@ class Outages(Case):
         self.assert_written(sent)
 
 
+class Tags(Case):
+    MAPPING = MAPPING + 'subject_tags = { each = "people", template = "ee:{people}", optional = true }\n'
+
+    def tag_keys(self, bridge, context="hefei"):
+        year = str(time.gmtime().tm_year - 1)
+        command = [*bridge.command()[:4], context, "tag", "keys", bridge.home / "keys", "--from", year]
+        run(command, cwd=self.ledger.home)
+
+    def tagging(self):
+        return self.bridge(source() + 'tag_keys = "keys"\n', self.MAPPING)
+
+    def test_adding_tags_repeats_no_row_and_loses_no_person(self):
+        old, new, other, nobody = (row(people=it) for it in (["SECRET-01"], ["SECRET-01"], ["SECRET-02"], []))
+        before = self.bridge().start()
+        before.deliver("api", lines([old]))
+        before.stop()
+        bridge = self.tagging()
+        self.tag_keys(bridge)
+        twins = [it | {"people": ["SECRET-03"]} for it in (other, new, nobody)]
+        bad = [row(people=[f"SECRET-{at}" for at in range(9)]), row(people=["SECRET 1"])]
+        bridge.start().deliver("api", lines([old, new, other, nobody, twins[0]]))
+        for it in [*twins[1:], *bad, old, new]:
+            bridge.deliver("api", lines([it]))
+        (bridge.home / "access.log").write_bytes(lines([old, new, other]))
+        self.ledger.import_log(bridge.home / "access.log", bridge.home / "api.toml", "--tag-keys", bridge.home / "keys")
+        self.assert_written([old, new, other, nobody])
+        found = {it["exchange"]: (len(it.get("subject_tags", [])), it["flags"]) for it in self.written()}
+        self.assertEqual([found[it["id"]] for it in (old, new, nobody)], [(0, ["A01"]), (1, ["A01"]), (0, ["A01"])])
+        self.assertEqual(bridge.rejects("api")[0].read_bytes(), lines(twins + bad))
+        self.assertRegex(bridge.log(), "(?s)other persons.*more than 8 persons")
+        self.assertNotIn("SECRET", bridge.log() + json.dumps(self.written()))
+
+    def test_no_row_is_taken_while_the_keys_are_away(self):
+        bridge, sent = self.tagging(), [row(people=["1"])]
+        self.tag_keys(bridge)
+        bridge.start().deliver("api", b"")
+        (bridge.home / "keys").rename(bridge.home / "away")
+        self.assert_refused(bridge, bridge.post("api", lines(sent)), "tag_keys")
+        (bridge.home / "away").rename(bridge.home / "keys")
+        bridge.deliver("api", lines(sent))
+        self.assert_written(sent)
+
+    def test_it_does_not_start_without_its_own_keys(self):
+        foreign = self.tagging()
+        self.tag_keys(foreign, "bozhou")
+        for bridge, error in [(foreign, "tag keys of bureau 2"), (self.bridge(mapping=self.MAPPING), "`tag_keys`")]:
+            with self.assertRaisesRegex(AssertionError, f"(?s)code 2.*{error}"):
+                bridge.start()
+
+
 class Rejects(Case):
     def test_bad_rows_are_saved_unchanged_and_can_be_corrected_and_imported(self):
         bridge, good, late = self.bridge().start(), rows(3), row(time="SECRET")

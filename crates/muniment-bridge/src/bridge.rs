@@ -27,6 +27,7 @@ use crate::pending::Pending;
 use crate::rejects::Rejects;
 use crate::secrets::TlsIdentity;
 use crate::source::Source;
+use crate::tag_keys::with_tag_keys;
 use crate::writer::{RETRY_INTERVAL, Writer};
 
 /// The bureau's import key, which the intake shares with `record import`.
@@ -77,6 +78,10 @@ impl Bridge {
             tracing::warn!("cannot raise the limit of open files: {error}");
         }
         let base = Import::new(client.trust().ledger_id, bureau, BTreeMap::new(), now);
+        for (name, source) in &sources {
+            with_tag_keys(client, source, Arc::new(base.clone()))
+                .map_err(|what| ConfigError::at(format!("sources.{name}.tag_keys"), what))?;
+        }
         let needs_grants = sources.values().any(|source| source.mapping.needs_grants());
         let (grants, refresh) = Grants::new(client.clone(), base, needs_grants);
         let mut bridge = Self { tasks: JoinSet::new(), addresses: Vec::new() };

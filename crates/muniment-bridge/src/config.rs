@@ -64,6 +64,7 @@ pub(crate) struct SourceConfig {
     pub(crate) mapping: PathBuf,
     pub(crate) terminal: Option<String>,
     pub(crate) token_file: Option<PathBuf>,
+    pub(crate) tag_keys: Option<PathBuf>,
     #[serde(default)]
     pub(crate) envelope: Envelope,
     /// The leaves for the mapping's `cite` sources.

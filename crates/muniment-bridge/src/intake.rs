@@ -21,6 +21,7 @@ use crate::metrics::{Metrics, RowCounts};
 use crate::refusal::Refusal;
 use crate::rejects::Rejects;
 use crate::source::{Source, Sources};
+use crate::tag_keys::with_tag_keys;
 use crate::writer::{BATCH_BYTES_MAX, BATCH_RECORDS_MAX, Entry, Outcome, Work};
 
 /// A body is mapped in chunks of this many rows, because a record takes more memory than its row.
@@ -171,6 +172,8 @@ impl Intake {
 
     async fn write(&self, source: &Source, lines: &Bytes, delivery: &mut Delivery) -> Result<(), Refusal> {
         let import = source.import(&self.grants.current().await?);
+        let import = block_in_place(|| with_tag_keys(&self.client, source, import))
+            .map_err(|what| Refusal::new("tag_keys", what))?;
         let stopping = || Refusal::new("ledger", "the bridge is stopping");
         let key = self.key.subscribe().wait_for(Option::is_some).await.ok().and_then(|key| key.clone());
         let key = &key.ok_or_else(stopping)?;

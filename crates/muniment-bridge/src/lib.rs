@@ -22,6 +22,7 @@ mod refusal;
 mod rejects;
 mod secrets;
 mod source;
+mod tag_keys;
 mod writer;
 
 pub use bridge::{Bridge, KeyFile};

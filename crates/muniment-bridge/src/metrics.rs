@@ -20,7 +20,7 @@ use crate::rejects::Rejects;
 use crate::source::Sources;
 
 /// The values of the label `reason`.
-const REASONS: [&str; 11] = [
+const REASONS: [&str; 12] = [
     "busy",
     "encoding",
     "incomplete",
@@ -28,6 +28,7 @@ const REASONS: [&str; 11] = [
     "no_grants",
     "rejects",
     "state",
+    "tag_keys",
     "timeout",
     "token",
     "too_large",

@@ -1,7 +1,7 @@
 //! A source: one log, with its mapping, its token and its check.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use http::HeaderName;
@@ -22,6 +22,8 @@ pub(crate) struct Source {
     pub(crate) envelope: Envelope,
     /// Absent if the bridge has no intake.
     pub(crate) tokens: Option<Tokens>,
+    /// The tag key directory, if the intake's mapping tags persons.
+    pub(crate) tag_keys: Option<PathBuf>,
     pub(crate) check: Option<SourceCheck>,
 }
 
@@ -67,6 +69,10 @@ impl Source {
                  request ID such as nginx's $request_id, or the shipper's file offset with the time",
             ),
             (mapping.needs_terminal(), "its rows do not name their server: set `terminal`"),
+            (
+                config.intake.is_some() && mapping.needs_tag_keys() != source.tag_keys.is_some(),
+                "`subject_tags` in it and `tag_keys` here need each other: set both, or neither",
+            ),
             (source.envelope.has_objects() && !mapping.reads_json(), "this `envelope` needs a JSON `format`"),
         ];
         if let Some((_, what)) = faults.iter().find(|(applies, _)| *applies) {
@@ -85,6 +91,7 @@ impl Source {
             citations: source.cite.iter().map(|(name, leaf)| (name.clone(), LeafIndex(*leaf))).collect(),
             envelope: source.envelope,
             tokens,
+            tag_keys: config.intake.as_ref().and(source.tag_keys.as_ref()).map(|dir| config.dir.join(dir)),
             check: source.check.as_ref().map(|check| SourceCheck::new(check, &mapping)).transpose()?,
             mapping: Arc::new(mapping),
         })

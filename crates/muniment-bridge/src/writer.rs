@@ -70,6 +70,11 @@ fn is_bad_record(error: &Error) -> bool {
     )
 }
 
+/// Skipping a row as a repeat would lose the persons that only it has.
+fn other_persons() -> Outcome {
+    Outcome::Rejected(muniment_intake::RowFault::OtherPersons.to_string().into())
+}
+
 fn is_expired(error: &Error) -> bool {
     matches!(error.reason(), Some(Reason::Expired | Reason::ClientClock))
 }
@@ -145,6 +150,8 @@ impl Writer {
         for (at, first) in firsts.into_iter().enumerate() {
             if matches!(outcomes[first], Outcome::Rejected(_)) {
                 outcomes[at] = outcomes[first].clone();
+            } else if entries[first].identity.lacks_persons_of(&entries[at].identity) {
+                outcomes[at] = other_persons();
             }
         }
         Ok(outcomes)
@@ -158,7 +165,8 @@ impl Writer {
         outcomes: &mut [Outcome],
     ) -> Result<Vec<Vec<usize>>, Refusal> {
         let ledger = |error: Error| Refusal::ledger(&error.into());
-        let mut missing = self.missing(entries, group).await.map_err(|error| Refusal::ledger(&error))?;
+        let missing = self.missing(entries, group, outcomes).await;
+        let mut missing = missing.map_err(|error| Refusal::ledger(&error))?;
         if missing.is_empty() {
             return Ok(Vec::new());
         }
@@ -188,8 +196,13 @@ impl Writer {
         Ok(Vec::new())
     }
 
-    /// The positions of those entries that the ledger does not have.
-    async fn missing(&mut self, entries: &[Entry], mut group: Vec<usize>) -> anyhow::Result<Vec<usize>> {
+    /// The positions of those entries that the ledger does not have. Rejects those that it has for other persons.
+    async fn missing(
+        &mut self,
+        entries: &[Entry],
+        mut group: Vec<usize>,
+        outcomes: &mut [Outcome],
+    ) -> anyhow::Result<Vec<usize>> {
         if group.is_empty() {
             return Ok(group);
         }
@@ -212,7 +225,15 @@ impl Writer {
         group.retain(|at| {
             let Entry { identity, formers, reading, .. } = &entries[*at];
             let mut earlier = formers.iter().filter(|it| found.get(*it).is_some_and(|by| by != reading));
-            !found.contains_key(identity) && !earlier.any(|former| taken.insert(former))
+            let known = found.get_key_value(identity);
+            let known = known.or_else(|| found.get_key_value(earlier.find(|former| taken.insert(*former))?));
+            // A record from before the mapping had tags stays without.
+            if known
+                .is_some_and(|(it, by)| (it.is_tagged() || by == reading) && it.lacks_persons_of(identity))
+            {
+                outcomes[*at] = other_persons();
+            }
+            known.is_none()
         });
         Ok(group)
     }

@@ -10,7 +10,7 @@
 //!
 //! | Source folder | Contents |
 //! |---|---|
-//! | `records/` | encoding, identifiers, digests, index terms and verdicts; admissions and batches |
+//! | `records/` | encoding, identifiers, digests, subject tags, index terms and verdicts; admissions and batches |
 //! | `trees/` | hash suites, Merkle trees and their proofs, stubs and leaves |
 //! | `checkpoints/` | signing keys, signed notes, checkpoints, cosignatures and state digests |
 //! | `membership/` | the founding file, member lists, invitations, handovers and the roster |
@@ -61,6 +61,7 @@ mod records {
     pub mod personal_data;
     pub mod schema;
     pub mod spelling;
+    pub mod tag;
     pub mod terms;
     pub(crate) mod verdict;
 }
@@ -102,7 +103,8 @@ pub use record::RecordError;
 pub use records::kind::{Kind, KindRow, Nature, RetentionClass, Visibility};
 pub use records::verdict::{Flag, Judged, Verdict};
 pub use records::{
-    admission, batch, canonical, digest, identifier, limits, parties, personal_data, schema, spelling, terms,
+    admission, batch, canonical, digest, identifier, limits, parties, personal_data, schema, spelling, tag,
+    terms,
 };
 pub use trees::stub::{Stub, StubError};
 pub use trees::suite::{Hash, HashInputs, HashSuite, Suite, Tree};

@@ -8,7 +8,7 @@ use anyhow::Context as _;
 use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
 use muniment_core::leaf::Content;
-use muniment_core::v1::Stream;
+use muniment_core::v1::{Record, Stream};
 use muniment_core::{BureauNumber, LeafIndex, Stub};
 use muniment_intake::event;
 use muniment_proto::v1::RecordFilter;
@@ -115,17 +115,7 @@ impl Cache {
                         _ => self.record_stream_end(last.replace(stream), &mut events).with_context(using)?,
                     }
                 }
-                let has_id = event::has_id(&mut record);
-                let (event, cited) = self.key.event(&mut record);
-                if let Content::Open { blind, .. } = found.content {
-                    let origin = Origin::read(&blind, &self.key, &cited);
-                    if !has_id || origin.was_corrected() || origin == Origin::with_id(origin.row) {
-                        origin.record_in(&mut events).with_context(using)?;
-                        events.set(&written(origin.row, &event), [1]).with_context(using)?;
-                    }
-                }
-                let [count] = events.get(&event).with_context(using)?;
-                events.set(&event, [count.saturating_add(1)]).with_context(using)?;
+                self.record_event(record, &found.content, &mut events).with_context(using)?;
             }
             count += 1;
             progress(count);
@@ -138,6 +128,24 @@ impl Cache {
         events.finish(&self.mark, next).with_context(using)?;
         ended?;
         Ok(events)
+    }
+
+    /// Counts a record's event, and marks its row's position and its persons.
+    fn record_event(&self, mut record: Record, content: &Content, events: &mut Events) -> io::Result<()> {
+        let has_id = event::has_id(&mut record);
+        let (event, cited) = self.key.event(&mut record);
+        if let Content::Open { blind, .. } = content {
+            let origin = Origin::read(blind, &self.key, &cited);
+            if !has_id || origin.was_corrected() || origin == Origin::with_id(origin.row) {
+                origin.record_in(events)?;
+                events.set(&written(origin.row, &event), [1])?;
+            }
+        }
+        if has_id {
+            self.key.persons(&event, &record).iter().try_for_each(|person| events.set(person, [1]))?;
+        }
+        let [count] = events.get(&event)?;
+        events.set(&event, [count.saturating_add(1)])
     }
 
     /// Whether the ledger still has the last leaf in `events`, the one before `next`. A ledger that was

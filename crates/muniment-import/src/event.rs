@@ -1,6 +1,7 @@
 //! Rows that arrive without a file. They get the names and blinds that an import would give them, so that
 //! neither writes a row again that the other has written.
 
+use std::hash::{Hash, Hasher};
 use std::ops::Range;
 
 use anyhow::anyhow;
@@ -12,14 +13,44 @@ use muniment_intake::{Former, Mapping, Row};
 use crate::key::{ImportKey, Name, letters};
 use crate::origin::{Fingerprint, Origin};
 
-/// What the records of one event have in common. Their citations may differ.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+/// What the records of one event have in common. Their citations and tags may differ.
+#[derive(Clone, Debug)]
 pub struct Identity {
     /// The exchange ID in the record.
     pub exchange: String,
     /// The claimed time, in milliseconds since 1970.
     pub time: Range<u64>,
     name: Name,
+    /// The tags of this record of the event. They are not compared.
+    tags: Vec<Vec<u8>>,
+}
+
+impl Identity {
+    /// Whether this record of an event has tags.
+    #[must_use]
+    pub const fn is_tagged(&self) -> bool {
+        !self.tags.is_empty()
+    }
+
+    /// Whether `other` has a tag that this record of the event lacks.
+    #[must_use]
+    pub fn lacks_persons_of(&self, other: &Self) -> bool {
+        other.tags.iter().any(|tag| !self.tags.contains(tag))
+    }
+}
+
+impl PartialEq for Identity {
+    fn eq(&self, other: &Self) -> bool {
+        (self.name, &self.exchange) == (other.name, &other.exchange)
+    }
+}
+
+impl Eq for Identity {}
+
+impl Hash for Identity {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (self.name, &self.exchange).hash(state);
+    }
 }
 
 /// Identifies how records are made of rows: the mapping, and whether the rules accept serial numbers.
@@ -86,6 +117,7 @@ impl ImportKey {
         // Naming has truncated a generated ID.
         event::exchange(record).into_iter().for_each(|id| id.clone_from(&exchange));
         let time = record.occurred_at.unwrap_or_default();
-        (Identity { exchange, time: time.from_ms..time.end().0, name }, cited)
+        let tags = event::subject_tags(record).to_vec();
+        (Identity { exchange, time: time.from_ms..time.end().0, name, tags }, cited)
     }
 }

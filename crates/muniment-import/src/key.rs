@@ -35,12 +35,16 @@ impl ImportKey {
         Ok(Self(key))
     }
 
-    /// Returns two names for a record's event. The first ignores its stream position, citation and generated
-    /// ID, so equal rows have equal names. The second includes the citation, and encrypts the blind.
+    /// Returns two names for a record's event. The first ignores its stream position, citation, tags and
+    /// generated ID, so equal rows have equal names. The second includes the citation and the tags, and
+    /// encrypts the blind.
     ///
     /// It changes `record`: the stream position is removed, and a generated ID is truncated to [`GENERATED`].
     pub(crate) fn event(&self, record: &mut Record) -> (Name, Name) {
         let cited = self.content(record);
+        if let Some(mut untagged) = event::without_tags(record) {
+            return (self.event(&mut untagged).0, cited);
+        }
         let Some(citation) = event::citation(record).and_then(Option::take) else { return (cited, cited) };
         let event = self.content(record);
         if let Some(field) = event::citation(record) {
@@ -59,6 +63,14 @@ impl ImportKey {
             exchange.truncate(GENERATED.len());
         }
         self.name(b"event", &record.encode_to_vec())
+    }
+
+    /// The names that mark an event with an ID as having this record's persons. The first, if there are any,
+    /// marks it as having persons at all.
+    pub(crate) fn persons(&self, event: &Name, record: &Record) -> Vec<Name> {
+        let tags = event::subject_tags(record);
+        let marked = tags.first().map(|_| &[][..]).into_iter().chain(tags.iter().map(Vec::as_slice));
+        marked.map(|tag| self.name(b"person", &[event, tag].concat())).collect()
     }
 
     /// Replaces an exchange ID that the ledger refuses by its keyed hash, so that only equal IDs stay equal.

@@ -341,7 +341,7 @@ impl Reader {
         problems.save_reject(source, &self.recogniser.position_line(found.origin), found.text.as_ref())
     }
 
-    /// Reports a row that the ledger does not have, and that must not be written.
+    /// Reports a row that must not be written.
     fn unwritable(&self, error: &RowError, found: &Found, source: &Source) -> anyhow::Result<()> {
         self.unreadable(error)?;
         let mut problems = self.problems.lock();
@@ -352,6 +352,11 @@ impl Reader {
     fn send(&mut self, source: &Arc<Source>) -> anyhow::Result<Result<(), Stopped>> {
         while let Some(mut found) = self.recogniser.next_decided()? {
             match (found.presence, self.job.equal_rows) {
+                _ if found.has_other_persons => {
+                    let (file, fault) = (source.file.display().to_string(), RowFault::OtherPersons);
+                    self.unwritable(&RowError { file, at: found.at, field: None, fault }, &found, source)?;
+                    continue;
+                }
                 (Presence::Known, _) => {
                     self.counts.known += 1;
                     self.counts.copied += u64::from(found.is_from_other_file);

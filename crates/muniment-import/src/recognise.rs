@@ -40,7 +40,7 @@ pub(crate) struct Recogniser {
     /// The rows that this import wrote, with the number of their file. The key is the event if the row has an
     /// ID, and otherwise its position in its file.
     written: Tally<1>,
-    /// The position markers that this import added, which distinguish files.
+    /// The markers that this import added: positions, which distinguish files, and the persons of events.
     firsts: Tally<1>,
     /// The next sequence number of each stream that this import writes to.
     next: HashMap<String, u32>,
@@ -87,11 +87,13 @@ pub(crate) struct Found {
     pub(crate) is_unfinished: bool,
     /// Why it must not be written.
     pub(crate) unwritable: Option<Box<RowError>>,
+    /// Whether the ledger has the row's event, but for other persons. Skipping it would lose this row's.
+    pub(crate) has_other_persons: bool,
     pub(crate) presence: Presence,
     /// Whether the row has no ID and this import wrote it from another file.
     pub(crate) is_from_other_file: bool,
     event: Name,
-    /// The event's name including its citation.
+    /// The event's name including its citation and tags.
     cited: Name,
     /// Both names of each event without an ID in the ledger that earlier imports may have made of the row.
     formers: Vec<(Name, Name)>,
@@ -230,11 +232,14 @@ impl Recogniser {
         if is_known_by_id {
             self.stands_for(&event, &event)?;
         }
+        let mut has_other_persons = is_known_by_id && self.lacks_persons(&event, &record)?;
         let mut formers = Vec::new();
         for mut former in earlier {
             let (name, cited) = self.key.event(&mut former.record);
             if event::has_id(&mut former.record) {
-                is_known_by_id = is_known_by_id || self.stands_for(&name, &event)?;
+                if !is_known_by_id && self.stands_for(&name, &event)? {
+                    (is_known_by_id, has_other_persons) = (true, self.lacks_persons(&name, &record)?);
+                }
             } else if name != event
                 && formers.iter().all(|(other, _)| *other != name)
                 && self.events.get(&name)? != [0]
@@ -248,6 +253,7 @@ impl Recogniser {
             text,
             is_unfinished,
             unwritable,
+            has_other_persons,
             presence,
             is_from_other_file,
             event,
@@ -268,6 +274,17 @@ impl Recogniser {
             self.unjudged.push_back((found, Fingerprint::default()));
         }
         Ok(())
+    }
+
+    /// Whether the ledger's record of an event lacks one of this record's tags. One from before the mapping
+    /// had tags does not count.
+    fn lacks_persons(&self, event: &Name, record: &Record) -> io::Result<bool> {
+        let names = self.key.persons(event, record);
+        let known = names.iter().map(|name| self.has_marker(name)).collect::<io::Result<Vec<_>>>()?;
+        let [is_tagged, tags @ ..] = &known[..] else { return Ok(false) };
+        let is_current =
+            self.written.get(event)? != [0] || self.events.get(&written(self.reading, event))? != [0];
+        Ok((*is_tagged || is_current) && tags.contains(&false))
     }
 
     /// Whether another release, mapping or rules version wrote the event `former`, and it matches the row
@@ -421,6 +438,9 @@ impl Recogniser {
         origin.record_in(&mut self.firsts)?;
         if event::has_id(&mut found.record) {
             self.written.set(&found.event, [self.file])?;
+            for person in self.key.persons(&found.event, &found.record) {
+                self.firsts.set(&person, [1])?;
+            }
         } else {
             let [count, file, nth] = self.met(&found.event)?;
             self.met.set(&found.event, [count + 1, file, nth])?;
@@ -452,7 +472,7 @@ impl Recogniser {
         Ok(self.events.get(name)? != [0] || self.written.get(name)? != [0])
     }
 
-    /// Whether the ledger has this position marker, from earlier imports or in `firsts`.
+    /// Whether the ledger has this marker, from earlier imports or in `firsts`.
     fn has_marker(&self, name: &Name) -> io::Result<bool> {
         Ok(self.events.get(name)? != [0] || self.firsts.get(name)? != [0])
     }

@@ -2,6 +2,7 @@
 
 use std::{fmt, io};
 
+use muniment_core::tag::{KeyError, PersonError};
 use thiserror::Error;
 
 use crate::texts::TITLE_ROWS_MAX;
@@ -297,6 +298,35 @@ pub enum RowFault {
         /// The authorisation that fits the row best, as far as is known.
         leaf: muniment_core::LeafIndex,
     },
+    /// A value is not a person's identifier.
+    #[error("{0}")]
+    Person(PersonError),
+    /// A person's identifier was masked or rounded, so its tag would match nobody.
+    #[error(
+        "a person's identifier that was masked with `*`, or rounded by a spreadsheet; import a log that has it whole"
+    )]
+    AlteredPerson,
+    /// A row has more persons than a record has tags.
+    #[error(
+        "more than 8 persons, the most in a record; in the rejected row, leave 8 and put the others in rows with \
+         their own IDs, or remove the persons to record the access without tags"
+    )]
+    TooManyPersons,
+    /// A row differs from a recorded one only by its persons.
+    #[error(
+        "the ledger has this exchange with other persons; list all persons of an exchange in one row, or give \
+         each row its own ID"
+    )]
+    OtherPersons,
+    /// A record's text has the identifier of one of its persons.
+    #[error("would record a person's identifier as text; map this field from a source that does not have it")]
+    ExposesPerson,
+    /// The mapping tags persons, and the import has no keys.
+    #[error("needs the bureau's tag keys; name their directory with --tag-keys")]
+    NoTagKeys,
+    /// The row's year has no usable key.
+    #[error("{0}")]
+    TagKey(KeyError),
     /// A row without the time of its event.
     #[error(
         "missing, and a record needs a time; add it in the `--rejects` file, or give `occurred_at` in the \

@@ -3,7 +3,7 @@
 //! If a log has exchange IDs, two equal rows are one event. Otherwise each row is a separate event and needs
 //! a unique ID, which the importer generates with a reserved prefix.
 
-use muniment_core::v1::{Leaf, Record, record::Body};
+use muniment_core::v1::{AccessExecuted, Leaf, LicenceUsed, Record, record::Body};
 
 /// The prefix of an exchange ID that the importer generated.
 pub const GENERATED: &str = "import-row:";
@@ -37,6 +37,27 @@ pub fn citation(record: &mut Record) -> Option<&mut Option<Leaf>> {
     }
 }
 
+/// The tags of the persons whom an access concerns.
+#[must_use]
+pub fn subject_tags(record: &Record) -> &[Vec<u8>] {
+    if let Some(Body::AccessExecuted(access)) = &record.body { &access.subject_tags } else { &[] }
+}
+
+/// A copy of a record without its tags, if it has any. They are no part of its event's identity.
+#[must_use]
+pub fn without_tags(record: &Record) -> Option<Record> {
+    let body = match record.body.as_ref()? {
+        Body::AccessExecuted(it) if !it.subject_tags.is_empty() => {
+            Body::AccessExecuted(AccessExecuted { subject_tags: Vec::new(), ..it.clone() })
+        }
+        Body::LicenceUsed(it) if !it.holder_tag.is_empty() => {
+            Body::LicenceUsed(LicenceUsed { holder_tag: Vec::new(), ..it.clone() })
+        }
+        _ => return None,
+    };
+    Some(Record { body: Some(body), ..record.clone() })
+}
+
 /// Whether equal records are one event: the record has an exchange ID from its log, or [`is_registered`].
 #[must_use]
 pub fn has_id(record: &mut Record) -> bool {
@@ -54,11 +75,6 @@ pub(crate) fn imitated_id(record: &mut Record) -> Option<String> {
 /// Replaces a missing exchange ID by the prefix of generated IDs. Programs write many placeholders for a
 /// missing ID, and tracers write all-zero IDs. In an ID made of several fields, the unique part comes last.
 pub(crate) fn mark_missing_id(record: &mut Record) {
-    let means_absent = |text: &str| {
-        let word = text.trim_matches(|c: char| !c.is_alphanumeric());
-        let is_one = |none: &&str| word.eq_ignore_ascii_case(none) || text.eq_ignore_ascii_case(none);
-        !text.is_empty() && word.is_empty() || NO_ID.iter().any(is_one)
-    };
     let is_none = |id: &String| {
         let last = id.rsplit(['/', ':', '#']).next().unwrap_or_default();
         means_absent(id)
@@ -72,6 +88,13 @@ pub(crate) fn mark_missing_id(record: &mut Record) {
     if let Some(exchange) = exchange(record).filter(|exchange| is_none(exchange)) {
         GENERATED.clone_into(exchange);
     }
+}
+
+/// Whether a text is what programs write for a missing value, such as `-` or `null`.
+pub(crate) fn means_absent(text: &str) -> bool {
+    let word = text.trim_matches(|c: char| !c.is_alphanumeric());
+    let is_one = |none: &&str| word.eq_ignore_ascii_case(none) || text.eq_ignore_ascii_case(none);
+    !text.is_empty() && word.is_empty() || NO_ID.iter().any(is_one)
 }
 
 /// The minimum length of an all-zero last part that means "no ID". A shorter one may be a counter or a time.

@@ -8,7 +8,7 @@
 //!
 //! Must never: use the network, know the rules by which records are judged, read a clock, or show a field's
 //! value in an error (rows may hold personal data that the ledger would refuse). The only row shown is the
-//! one that was read as a CSV header.
+//! one that was read as a CSV header, and only if the mapping tags no persons.
 
 mod aligned;
 mod built_in;

@@ -4,6 +4,7 @@
 //! sources that applies. Stream and sequence number are never mapped: the importer assigns them.
 
 mod error;
+mod persons;
 mod planned;
 mod reader;
 mod source;
@@ -84,6 +85,8 @@ pub struct Mapping {
     /// The path of a list whose items each give one record.
     pub(crate) each: Option<String>,
     rules: Vec<Rule>,
+    /// The rule for `subject_tags` or `holder_tag`, which is not among `rules`.
+    persons: Option<Rule>,
     fields: Vec<String>,
     /// The default substitute for a text that the ledger refuses, if the source has none that it accepts.
     refused: Option<Template>,
@@ -209,6 +212,12 @@ impl Mapping {
         sources.any(|source| matches!(source.origin, Origin::GrantedTo(_)))
     }
 
+    /// Whether it tags persons, and so needs [`Import::tag_keys`].
+    #[must_use]
+    pub const fn needs_tag_keys(&self) -> bool {
+        self.persons.is_some()
+    }
+
     /// Whether it reads CSV.
     #[must_use]
     pub const fn reads_csv(&self) -> bool {
@@ -307,7 +316,7 @@ impl Mapping {
 
     /// Returns a required field that every row would lack if rows had only these fields.
     pub(crate) fn missing(&self, fields: &Fields, import: &Import) -> Option<String> {
-        self.rules.iter().find_map(|rule| rule.missing(fields, import))
+        self.rules.iter().chain(&self.persons).find_map(|rule| rule.missing(fields, import))
     }
 
     /// Whether a row has a time, whatever else is wrong with it.
@@ -370,9 +379,14 @@ impl Mapping {
         rules.try_for_each(|rule| rule.apply(fields, import, None, record, notes))
     }
 
-    /// Builds a row's record, without its citation, ledger, submitter and stream. `refused` names a field
-    /// once for each time that the ledger refused its value, and fields that it would refuse are added.
-    /// `is_garbled` means that a caller sent bytes that could not be decoded.
+    /// Gives a row's record its tags. Returns whether an invalid identifier was left out.
+    pub(crate) fn tag(&self, fields: &Fields, import: &Import, record: &mut Record) -> Result<bool, Fault> {
+        self.persons.as_ref().map_or(Ok(false), |rule| persons::tag(rule, fields, import, record))
+    }
+
+    /// Builds a row's record, without its tags, citation, ledger, submitter and stream. `refused` names a
+    /// field once for each time that the ledger refused its value, and fields that it would refuse are
+    /// added. `is_garbled` means that a caller sent bytes that could not be decoded.
     pub(crate) fn record(
         &self,
         fields: &Fields,

@@ -14,6 +14,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 use encoding_rs::Encoding;
+use muniment_core::tag::TagKeys;
 use muniment_core::v1::Record;
 use muniment_core::{BureauNumber, Hash, LeafIndex, LedgerId, RulesVersion, UnixMillis};
 
@@ -43,6 +44,8 @@ pub struct Import {
     pub rules: RulesVersion,
     /// The authorisations that rows may cite, by each name of their grantee.
     pub grants: BTreeMap<String, Vec<Grant>>,
+    /// The submitter's tag keys, if the mapping tags persons.
+    pub tag_keys: Option<Arc<TagKeys>>,
     /// The importer's clock, for rejecting future times. It is read for each row, as imports may take days.
     pub now: fn() -> UnixMillis,
 }
@@ -56,7 +59,8 @@ impl Import {
         citations: BTreeMap<String, LeafIndex>,
         now: fn() -> UnixMillis,
     ) -> Self {
-        Self { ledger_id, submitter, citations, rules: RulesVersion::NEWEST, grants: BTreeMap::new(), now }
+        let (rules, grants) = (RulesVersion::NEWEST, BTreeMap::new());
+        Self { ledger_id, submitter, citations, rules, grants, tag_keys: None, now }
     }
 }
 
@@ -82,7 +86,7 @@ pub struct Row {
     pub refused_id: Option<Vec<u8>>,
     /// The records that earlier imports may have made of the row, newest first.
     pub formers: Vec<Former>,
-    /// Why it must not be written, if its citation is unknown. It can still be recognised in the ledger.
+    /// Why it must not be written: its citation or its tags are unknown. It can still be recognised.
     pub unwritable: Option<Box<RowError>>,
 }
 

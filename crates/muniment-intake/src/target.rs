@@ -18,6 +18,8 @@ pub(crate) enum Slot {
     Time(fn(&mut Record, Time)),
     Choice(&'static [(&'static str, i32)], fn(&mut Record, i32)),
     Leaf(fn(&mut Record, LeafIndex)),
+    /// The tags of persons, ascending and each once.
+    Tags(fn(&mut Record, Vec<Vec<u8>>)),
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -92,6 +94,7 @@ pub(crate) const ENVELOPE: &[Target] = &[
 ];
 
 pub(crate) const EXCHANGE: &str = "exchange";
+pub(crate) const HOLDER_TAG: &str = "holder_tag";
 
 /// The machine that an exchange ran on.
 pub(crate) const TERMINAL: Target =
@@ -183,6 +186,7 @@ const ACCESS_EXECUTED: &[Target] = &[
     target("outcome", Slot::Choice(OUTCOMES, body!(AccessExecuted outcome))),
     target("rows", Slot::Number(body!(AccessExecuted rows))),
     target("subjects", Slot::Number(body!(AccessExecuted subjects))),
+    target("subject_tags", Slot::Tags(body!(AccessExecuted subject_tags))),
     target("request_bytes", Slot::Number(body!(AccessExecuted request_bytes))),
     target("response_bytes", Slot::Number(body!(AccessExecuted response_bytes))),
 ];
@@ -202,6 +206,7 @@ const LICENCE_USED: &[Target] = &[
     target("licence", Slot::Text(body!(LicenceUsed licence))),
     target("issuer", Slot::Text(body!(LicenceUsed issuer))),
     target("relying", Slot::Text(body!(LicenceUsed relying))),
+    target(HOLDER_TAG, Slot::Tags(body!(LicenceUsed | body, tags | body.holder_tag = tags.concat()))),
     target("matter", Slot::Text(body!(LicenceUsed matter))),
     target("mode", Slot::Choice(LICENCE_USES, body!(LicenceUsed mode))),
     target("authorisation", Slot::Leaf(body!(LicenceUsed leaf authorisation))),
@@ -258,6 +263,7 @@ mod tests {
                     Slot::Time(set) => set(&mut filled, Time { from_ms: 7, until_ms: 0 }),
                     Slot::Choice(names, set) => set(&mut filled, names[names.len() - 1].1),
                     Slot::Leaf(set) => set(&mut filled, LeafIndex(7)),
+                    Slot::Tags(set) => set(&mut filled, vec![vec![7; 32]]),
                 }
                 assert_ne!(filled, empty, "{kind:?} {}", target.path);
             }

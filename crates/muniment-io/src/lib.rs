@@ -6,5 +6,6 @@ pub mod dial;
 pub mod draft;
 pub mod pem;
 mod small;
+pub mod tag_keys;
 
 pub use small::{read_small, read_small_text};

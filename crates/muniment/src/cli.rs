@@ -5,9 +5,11 @@ use std::path::PathBuf;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use muniment_bench::BenchArguments;
 use muniment_console::OutputFormat;
+use muniment_core::LedgerId;
 use muniment_demo::DemoArguments;
 
 use crate::commands::access::AccessCommand;
+use crate::commands::anchor::AnchorArguments;
 use crate::commands::audit::AuditCommand;
 use crate::commands::authorisation::AuthorisationCommand;
 use crate::commands::bridge::BridgeArguments;
@@ -15,11 +17,13 @@ use crate::commands::bureau::BureauCommand;
 use crate::commands::checkpoint::CheckpointCommand;
 use crate::commands::cluster::ClusterCommand;
 use crate::commands::context::ContextCommand;
+use crate::commands::evidence::EvidenceCommand;
 use crate::commands::explore::ExploreArguments;
 use crate::commands::flag::FlagCommand;
 use crate::commands::key::KeyCommand;
 use crate::commands::licence::LicenceCommand;
 use crate::commands::member::MemberCommand;
+use crate::commands::outside::OutsideCommand;
 use crate::commands::party::PartyCommand;
 use crate::commands::proposal::ProposalCommand;
 use crate::commands::query::QueryArguments;
@@ -27,6 +31,7 @@ use crate::commands::receipt::ReceiptCommand;
 use crate::commands::record::RecordCommand;
 use crate::commands::report::ReportCommand;
 use crate::commands::shell::{CompletionsArguments, ManArguments};
+use crate::commands::tag::TagArguments;
 use crate::commands::trust::OnlineTrustCommand;
 use crate::generate::GenerateArguments;
 use crate::mapping::MappingCommand;
@@ -76,7 +81,7 @@ pub(crate) enum Command {
     Bench(BenchArguments),
     /// Generate synthetic records of every kind with their digests, to test another encoder.
     Generate(GenerateArguments),
-    /// Verify a receipt or a saved answer offline, using only a trust file.
+    /// Verify a receipt, a saved answer or an evidence package offline.
     Verify(VerifyArguments),
     /// Search the ledger. A quorum of bureaus signs that the answer is complete.
     ///
@@ -115,9 +120,17 @@ pub(crate) enum Command {
     /// Fetch receipts, which can be verified offline.
     #[command(subcommand)]
     Receipt(ReceiptCommand),
-    /// Show checkpoints and compare them across members.
+    /// Show or save checkpoints, and compare them across members.
     #[command(subcommand)]
     Checkpoint(CheckpointCommand),
+    /// Record a checkpoint's time stamp in the ledger.
+    ///
+    /// Verifies the note and the token, and submits each as an `anchor` record. It does not contact the
+    /// time-stamp authority.
+    Anchor(AnchorArguments),
+    /// Export records with their proofs and time stamps, for a court.
+    #[command(subcommand)]
+    Evidence(EvidenceCommand),
     /// Inspect authorisations: who may use which data.
     #[command(subcommand)]
     Authorisation(AuthorisationCommand),
@@ -130,6 +143,14 @@ pub(crate) enum Command {
     /// Assign the names of providers, consumers and issuers to bureaus.
     #[command(subcommand)]
     Party(PartyCommand),
+    /// Connect an auditor, or another bureau without a member, by a certificate that a majority admits.
+    #[command(subcommand)]
+    Outside(OutsideCommand),
+    /// Compute the tags of persons, keep their keys, and list who used a person's data.
+    ///
+    /// Without a command, it reads identifiers (SCHEME:VALUE) from stdin, a line each, and prints their tags
+    /// in base64. That needs no context.
+    Tag(TagArguments),
     /// List flagged records.
     #[command(subcommand)]
     Flag(FlagCommand),
@@ -205,12 +226,23 @@ pub(crate) enum TrustCommand {
 /// Arguments of `muniment verify`.
 #[derive(Debug, Args)]
 pub(crate) struct VerifyArguments {
-    /// A receipt, or an answer that `muniment query --save` wrote.
+    /// A receipt, an answer that `muniment query --save` wrote, or the directory of a package that
+    /// `muniment evidence export` wrote.
     #[arg(value_name = "FILE")]
     pub(crate) file: PathBuf,
     /// Trust file with the bureaus' public keys. Obtain it from a source that you trust.
-    #[arg(long, value_name = "TRUST")]
-    pub(crate) trust: PathBuf,
+    #[arg(long, value_name = "TRUST", required_unless_present = "ledger_id")]
+    pub(crate) trust: Option<PathBuf>,
+    /// For a package, instead of --trust: the ledger's ID, from a source that you trust.
+    #[arg(long, value_name = "ID", conflicts_with = "trust", value_parser = crate::verify::package::ledger_id)]
+    pub(crate) ledger_id: Option<LedgerId>,
+    /// For a package: CA certificates of the time-stamp authority, in PEM format. Without them, time stamps
+    /// are reported as not verified.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) tsa_ca: Option<PathBuf>,
+    /// For a package: also write a printable HTML report in Chinese and English.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) report: Option<PathBuf>,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     pub(crate) output: OutputFormat,

@@ -1,6 +1,7 @@
 //! The commands that call a ledger, all through `muniment-client`.
 
 pub(crate) mod access;
+pub(crate) mod anchor;
 pub(crate) mod audit;
 pub(crate) mod authorisation;
 pub(crate) mod bridge;
@@ -10,12 +11,14 @@ pub(crate) mod cluster;
 pub(crate) mod context;
 mod corrected;
 pub(crate) mod corrections;
+pub(crate) mod evidence;
 pub(crate) mod explore;
 pub(crate) mod flag;
 pub(crate) mod key;
 pub(crate) mod licence;
 pub(crate) mod listing;
 pub(crate) mod member;
+pub(crate) mod outside;
 pub(crate) mod party;
 mod period;
 pub(crate) mod proposal;
@@ -28,6 +31,7 @@ mod sheet;
 pub(crate) mod shell;
 mod spellings;
 mod stale;
+pub(crate) mod tag;
 pub(crate) mod trust;
 mod view;
 pub(crate) mod zone;
@@ -40,6 +44,7 @@ use anyhow::Context as _;
 use audit::AuditCommand;
 use muniment_client::Client;
 use muniment_console::{Exit, failure, utc};
+use outside::OutsideCommand;
 use record::RecordCommand;
 
 use crate::cli::{Command, Connection, TrustCommand};
@@ -58,6 +63,9 @@ pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<E
         && let Some(dir) = &arguments.dir
     {
         return audit::of_directory(dir, arguments);
+    }
+    if let Command::Tag(arguments @ tag::TagArguments { command: None, .. }) = &command {
+        return tag::print(arguments);
     }
     let is_import = matches!(command, Command::Record(RecordCommand::Import(_)));
     let only_reads = stale::applies_to(&command);
@@ -79,7 +87,8 @@ pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<E
     Ok(result.unwrap_or_else(|error| {
         let mut advice = advice(&error, is_import);
         advice.extend(stale::advice(&error).filter(|_| only_reads));
-        failure::report(&error, &advice)
+        let exit = failure::report(&error, &advice);
+        error.downcast_ref::<muniment_evidence::Fault>().map_or(exit, |fault| Exit::of_outcome(fault.outcome))
     }))
 }
 
@@ -108,11 +117,17 @@ async fn subcommand(
         Command::Audit(AuditCommand::Run(arguments)) => Box::pin(audit::of_network(client, &arguments)).await,
         Command::Access(subcommand) => access::run(client, subcommand).await,
         Command::Receipt(subcommand) => receipt::run(client, subcommand).await,
+        Command::Anchor(arguments) => Box::pin(anchor::run(client, &arguments)).await,
+        Command::Evidence(subcommand) => Box::pin(evidence::run(client, subcommand)).await,
         Command::Checkpoint(subcommand) => checkpoint::run(client, subcommand).await,
         Command::Authorisation(subcommand) => authorisation::run(client, subcommand).await,
         Command::Licence(subcommand) => licence::run(client, subcommand).await,
         Command::Bureau(subcommand) => bureau::run(client, subcommand).await,
         Command::Party(subcommand) => Box::pin(party::run(client, subcommand)).await,
+        Command::Outside(OutsideCommand::Propose(subcommand)) => {
+            Box::pin(outside::run(client, subcommand)).await
+        }
+        Command::Tag(arguments) => Box::pin(tag::run(client, arguments)).await,
         Command::Flag(subcommand) => flag::run(client, subcommand).await,
         Command::Proposal(subcommand) => proposal::run(client, subcommand).await,
         Command::Cluster(subcommand) => cluster::run(client, subcommand).await,
@@ -126,6 +141,7 @@ async fn subcommand(
         | Command::Trust(TrustCommand::Show { .. })
         | Command::Mapping(_)
         | Command::Context(_)
+        | Command::Outside(OutsideCommand::Request(_))
         | Command::Completions(_)
         | Command::Man(_) => anyhow::bail!("this command calls no ledger"),
     }

@@ -9,10 +9,11 @@ const COLUMNS_MAX: usize = 110;
 
 /// The headings of `muniment --help`, each with its commands. A heading ends in "commands", by which
 /// `tests/compat/interface.py` finds it.
-const GROUPS: [(&str, &[&str]); 7] = [
+const GROUPS: [(&str, &[&str]); 8] = [
     ("Everyday commands", &["record", "query", "receipt", "verify", "access", "explore"]),
-    ("Audit commands", &["report", "flag", "authorisation", "licence", "audit", "checkpoint"]),
-    ("Governance commands", &["proposal", "bureau", "party"]),
+    ("Audit commands", &["report", "flag", "authorisation", "licence", "tag", "audit", "checkpoint"]),
+    ("Evidence commands", &["anchor", "evidence"]),
+    ("Governance commands", &["proposal", "bureau", "party", "outside"]),
     ("Operator commands", &["cluster", "member", "key", "bridge"]),
     ("Setup commands", &["context", "trust", "mapping"]),
     ("Demo and test commands", &["demo", "bench", "generate"]),
@@ -20,7 +21,7 @@ const GROUPS: [(&str, &[&str]); 7] = [
 ];
 
 /// Examples, each with its command. Lines have at most 78 columns, so a terminal of 80 does not wrap them.
-const EXAMPLES: [(&str, &str); 16] = [
+const EXAMPLES: [(&str, &str); 19] = [
     ("record submit", "muniment record submit access.json --receipt receipt.txt"),
     (
         "record import",
@@ -39,7 +40,14 @@ const EXAMPLES: [(&str, &str); 16] = [
     (
         "verify",
         "muniment verify receipt.txt --trust trust.json\n\
-         muniment verify uses.answer --trust trust.json",
+         muniment verify uses.answer --trust trust.json\n\
+         muniment verify case --trust trust.json --tsa-ca tsa.pem --report case.html",
+    ),
+    ("anchor", "muniment anchor note reply --tsa-ca tsa.pem"),
+    (
+        "evidence export",
+        "muniment evidence export case --authorisation 3 --tsa-ca tsa.pem\n\
+         muniment evidence export case --leaf 17 --leaf 18 --stamps-by hefei",
     ),
     ("report reconcile", "muniment report reconcile --since 2026-12 --by bureau"),
     (
@@ -52,6 +60,12 @@ const EXAMPLES: [(&str, &str); 16] = [
         "context set",
         "muniment context set hefei --endpoint hefei.example:7443 --ca ca.pem \\\n  \
          --certificate service.pem --key service.key --trust trust.json --bureau 1",
+    ),
+    (
+        "tag",
+        "muniment tag keys tag-keys --from 2025\n\
+         muniment tag --keys tag-keys --at 2026-12-16\n\
+         muniment tag usage --keys tag-keys",
     ),
     ("explore", "muniment --context auditor explore"),
     ("audit run", "muniment audit run\nmuniment audit run --dir wuhu/data --founding founding"),

@@ -314,11 +314,16 @@ fn without_personal_data(value: &str) -> Result<(), IdentifierError> {
     personal_data::find_in_code(value).map_or(Ok(()), |found| Err(IdentifierError::PersonalData(found)))
 }
 
+/// Whether a text can be the name of a scheme.
+pub(crate) fn is_scheme(scheme: &str) -> bool {
+    let plain = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
+    (2..=32).contains(&scheme.len()) && scheme.bytes().all(plain)
+}
+
 /// Checks an identifier of any other scheme: a plain scheme name, and a visible value that is not a personal
 /// number. (A Chinese driving licence's number is its holder's identity number.)
 pub(crate) fn check_generic(scheme: &str, value: &str, offset: usize) -> Result<(), IdentifierError> {
-    let plain = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
-    if !(2..=32).contains(&scheme.len()) || !scheme.bytes().all(plain) {
+    if !is_scheme(scheme) {
         return Err(IdentifierError::Scheme);
     }
     // Most values are ASCII, and scanning bytes is faster than decoding characters.

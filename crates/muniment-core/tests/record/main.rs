@@ -7,4 +7,5 @@ mod free_text;
 mod mutated;
 mod numbering;
 mod round_trip;
+mod tags;
 mod vectors;

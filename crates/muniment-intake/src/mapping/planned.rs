@@ -44,7 +44,7 @@ impl Mapping {
         (planned.only, planned.formers) = (Vec::new(), Vec::new());
         (planned.rows, planned.numbered_list, planned.remark, planned.joined) = (None, None, None, None);
         (planned.encoding, planned.container, planned.stream) = (None, None, None);
-        planned.historic = false;
+        (planned.historic, planned.persons) = (false, None);
         Ok(planned)
     }
 }

@@ -10,7 +10,7 @@ use toml::de::{DeTable, DeValue};
 
 use super::error::{MappingError, MappingFault};
 use super::source::{Condition, Conversion, Origin, Rule, Source};
-use super::template::Template;
+use super::template::{EMPTY, Template};
 use super::time::{Precision, TimeRule, Zone};
 use super::{Format, Mapping, ROW_BYTES_MAX};
 use crate::container::Stream;
@@ -128,6 +128,7 @@ fn mapping(table: &DeTable<'_>, text: &str) -> Located<Mapping> {
         only,
         each,
         rules,
+        persons: None,
         fields,
         numbered_list: None,
         compares_plain_texts: false,
@@ -184,9 +185,13 @@ fn formers_of(value: &Value<'_>, kind: Kind) -> Located<Vec<Vec<Rule>>> {
 }
 
 /// Adds a mapping's former versions. Each is a change to the one before it in the list.
-fn with_formers(mapping: Mapping, formers: Vec<Vec<Rule>>) -> Mapping {
+fn with_formers(mut mapping: Mapping, formers: Vec<Vec<Rule>>) -> Mapping {
+    // Tags do not identify a row, so their sources are kept apart, and their former ones do not matter.
+    let has_tags = |rule: &Rule| matches!(rule.target.slot, Slot::Tags(_));
+    mapping.persons = mapping.rules.iter().position(has_tags).map(|at| mapping.rules.remove(at));
     let mut earlier = mapping.clone();
-    let undo = |rules: Vec<Rule>| {
+    let undo = |mut rules: Vec<Rule>| {
+        rules.retain(|rule| !has_tags(rule));
         earlier.rules.retain(|kept| rules.iter().all(|rule| rule.target.path != kept.target.path));
         earlier.changed = rules.iter().map(|rule| rule.target.path).collect();
         earlier.rules.extend(rules);
@@ -289,19 +294,26 @@ fn source(target: &Target, value: &Value<'_>) -> Located<Source> {
         let what = format!("`{}`: the ledger never takes `{text}`: {error}", target.path);
         return Err((at, MappingFault::Contradiction(what)));
     }
-    let refused = table.get("refused").map(refused);
-    if refused.is_some() && !matches!(target.slot, Slot::Text(_)) {
+    let refused = table.get("refused").map(refused).transpose()?;
+    let has_tags = matches!(target.slot, Slot::Tags(_));
+    if has_tags && (matches!(origin, Origin::Constant(_)) || refused.as_ref().is_some_and(|it| *it != EMPTY))
+    {
+        let what = format!("`{}`: use `field` or `template`, and no `refused` other than \"\"", target.path);
+        return Err((at, MappingFault::Contradiction(what)));
+    }
+    if refused.is_some() && !has_tags && !matches!(target.slot, Slot::Text(_)) {
         let what = format!("`{}`: `refused` belongs to texts", target.path);
         return Err((at, MappingFault::Contradiction(what)));
     }
     let each = table.get("each").map(|value| text_of("each", value)).transpose()?;
-    if each.is_some() && !matches!(target.slot, Slot::Texts(_)) {
+    let is_list = matches!(target.slot, Slot::Texts(_)) || has_tags && target.path != target::HOLDER_TAG;
+    if each.is_some() && !is_list {
         let what = format!("`{}`: `each` belongs to lists", target.path);
         return Err((at, MappingFault::Contradiction(what)));
     }
     Ok(Source {
         each: each.map(str::to_owned),
-        refused: refused.transpose()?,
+        refused,
         when: table.get("when").map(condition).transpose()?,
         optional: table.get("optional").map_or(Ok(false), |value| boolean_of("optional", value))?,
         origin,

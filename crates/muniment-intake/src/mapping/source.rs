@@ -7,7 +7,7 @@ use muniment_core::v1::{Record, Time};
 use muniment_core::{LeafIndex, record};
 use serde_json::Value;
 
-use super::template::{EMPTY, Template, Unfilled};
+use super::template::{EMPTY, Template};
 use super::time::TimeRule;
 use crate::error::RowFault;
 use crate::fields::{Fields, items, scalar_text};
@@ -322,6 +322,8 @@ impl Source {
                 set(record, leaf);
             }
             Slot::Leaf(set) => set(record, LeafIndex(number(value)?)),
+            // `persons::tag` fills these, when the rest of the record is known.
+            Slot::Tags(_) => {}
             Slot::Time(set) => set(record, self.time(value, import)?),
             Slot::Choice(names, set) => set(record, self.choice(names, value, fields.spelling)?),
         }
@@ -350,12 +352,7 @@ impl Source {
 }
 
 fn filled(template: &Template, fields: &Fields) -> Result<Value, Fault> {
-    template.fill(fields).map(Value::from).map_err(|unfilled| match unfilled {
-        Unfilled::Absent(field) => (Some(field), RowFault::Missing),
-        Unfilled::Unusable(field) => {
-            (Some(field), RowFault::WrongType { expected: "text, a number, true or false" })
-        }
-    })
+    template.fill(fields).map(Value::from)
 }
 
 fn text(value: &Value) -> Result<Cow<'_, str>, RowFault> {

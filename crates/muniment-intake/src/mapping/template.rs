@@ -6,6 +6,8 @@
 use muniment_core::spelling;
 
 use super::error::MappingFault;
+use super::source::Fault;
+use crate::error::RowFault;
 use crate::fields::{Fields, scalar_text};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,13 +24,8 @@ enum Part {
     Optional(Vec<Part>),
 }
 
-/// Why a template gave no text.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Unfilled {
-    Absent(String),
-    /// The field's value is not a scalar.
-    Unusable(String),
-}
+/// Returns a field's text, or `None` if it is absent.
+pub(crate) type ValueOf<'a> = dyn FnMut(&str) -> Result<Option<String>, Fault> + 'a;
 
 impl Template {
     /// Fails with [`MappingFault::Template`] for unbalanced or nested brackets and empty names.
@@ -61,6 +58,11 @@ impl Template {
         parser.finish().map_err(|what| MappingFault::Template { what, column: text.chars().count() })
     }
 
+    /// The template that is just one field.
+    pub(crate) fn of_field(name: &str) -> Self {
+        Self { parts: vec![Part::Field(name.to_owned())] }
+    }
+
     pub(crate) fn has_field(&self) -> bool {
         self.parts.iter().any(|part| !matches!(part, Part::Literal(_)))
     }
@@ -91,8 +93,19 @@ impl Template {
     }
 
     /// Fails with the first field outside `[...]` that is absent, or any field that is not a scalar.
-    pub(crate) fn fill(&self, fields: &Fields) -> Result<String, Unfilled> {
-        fill(&self.parts, fields)
+    pub(crate) fn fill(&self, fields: &Fields) -> Result<String, Fault> {
+        self.fill_with(&mut |field| {
+            let expected = "text, a number, true or false";
+            let unusable = || (Some(field.to_owned()), RowFault::WrongType { expected });
+            let value = fields.get(field).map(|value| scalar_text(value).ok_or_else(unusable)).transpose()?;
+            // Fields have their spelling already, so this gives `spelling::part` of the log's text.
+            Ok(value.map(|value| spelling::escape(&value)))
+        })
+    }
+
+    /// As [`Self::fill`], with the texts that `value` returns. They are not percent-encoded.
+    pub(crate) fn fill_with(&self, value: &mut ValueOf<'_>) -> Result<String, Fault> {
+        fill(&self.parts, value)
     }
 }
 
@@ -147,21 +160,18 @@ impl Parser {
     }
 }
 
-fn fill(parts: &[Part], fields: &Fields) -> Result<String, Unfilled> {
+fn fill(parts: &[Part], value: &mut ValueOf<'_>) -> Result<String, Fault> {
     let mut text = String::new();
     for part in parts {
         match part {
             Part::Literal(literal) => text.push_str(literal),
             Part::Field(field) => {
-                let value = fields.get(field).ok_or_else(|| Unfilled::Absent(field.clone()))?;
-                let value = scalar_text(value).ok_or_else(|| Unfilled::Unusable(field.clone()))?;
-                // Fields have their spelling already, so this gives `spelling::part` of the log's text.
-                text.push_str(&spelling::escape(&value));
+                text.push_str(&value(field)?.ok_or_else(|| (Some(field.clone()), RowFault::Missing))?);
             }
-            Part::Optional(group) => match fill(group, fields) {
+            Part::Optional(group) => match fill(group, value) {
                 Ok(filled) => text.push_str(&filled),
-                Err(Unfilled::Absent(_)) => {}
-                Err(unusable @ Unfilled::Unusable(_)) => return Err(unusable),
+                Err((_, RowFault::Missing)) => {}
+                Err(unusable) => return Err(unusable),
             },
         }
     }
@@ -185,7 +195,7 @@ mod tests {
         let c = ("c", Value::from(true));
         assert_eq!(template.fill(&row(&[a.clone(), b, c.clone()])), Ok("x:A/2/true".into()));
         assert_eq!(template.fill(&row(&[a.clone(), c])), Ok("x:A/true".into()));
-        assert_eq!(template.fill(&row(&[a])), Err(Unfilled::Absent("c".into())));
+        assert_eq!(template.fill(&row(&[a])), Err((Some("c".into()), RowFault::Missing)));
     }
 
     #[test]

@@ -55,7 +55,7 @@ impl Header {
                 }
                 Err(_) if titles.iter().any(|(_, what)| *what != RowFault::NoColumn) => break,
                 Err(what) if titles.is_empty() || texts.columns().is_some() => {
-                    return Err(faulty(file, &cells, what));
+                    return Err(faulty(file, mapping, &cells, what));
                 }
                 Err(_) => break,
             }
@@ -64,7 +64,7 @@ impl Header {
             Self::refuse_further_down(file, texts, mapping, import)?;
         }
         let closest = titles.iter().find(|(_, what)| *what != RowFault::NoColumn).or(titles.first());
-        closest.map_or(Ok(Self::default()), |(cells, what)| Err(faulty(file, cells, what.clone())))
+        closest.map_or(Ok(Self::default()), |(cells, what)| Err(faulty(file, mapping, cells, what.clone())))
     }
 
     /// Fails with the header's line, if one of the next rows is a header with any separator.
@@ -79,7 +79,7 @@ impl Header {
             let cells: Vec<Vec<u8>> =
                 CsvParser::from_row(texts.text()).columns().map(<[u8]>::to_vec).collect();
             if Self::of(&cells, texts, mapping, import).is_ok() {
-                return Err(faulty(file, &cells, RowFault::ManyTitles { line: texts.at.line }));
+                return Err(faulty(file, mapping, &cells, RowFault::ManyTitles { line: texts.at.line }));
             }
         }
         Ok(())
@@ -144,7 +144,9 @@ impl Header {
     }
 }
 
-fn faulty(file: &str, cells: &[Vec<u8>], what: RowFault) -> FileError {
+fn faulty(file: &str, mapping: &Mapping, cells: &[Vec<u8>], what: RowFault) -> FileError {
+    // If the file has no header, these cells are a row, with a person's identifier.
+    let cells = if mapping.needs_tag_keys() { &[] } else { cells };
     let found: String = String::from_utf8_lossy(&cells.join(&b", "[..])).chars().take(SHOWN_MAX).collect();
     FileError::Header { file: file.to_owned(), what, found }
 }

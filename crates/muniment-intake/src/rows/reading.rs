@@ -25,6 +25,8 @@ pub(super) struct Reading {
     pub(super) notes: Notes,
     /// Why it cites no authorisation, if it must.
     uncited: Option<Fault>,
+    /// Why its persons cannot be tagged.
+    untagged: Option<Fault>,
 }
 
 impl Reading {
@@ -56,9 +58,10 @@ fn reads_alike(mapping: &Mapping, fields: &Fields, current: &[Reading]) -> bool 
 impl Rows {
     /// Builds the `Row` for one record of the current row.
     pub(super) fn row(&self, reading: Reading, number: u64, is_unfinished: bool) -> Row {
-        let (Reading { record, refused_id, formers, uncited, .. }, at) = (reading, self.texts.at);
-        let unwritable =
-            uncited.map(|(field, fault)| Box::new(RowError { file: self.file.clone(), at, field, fault }));
+        let (Reading { record, refused_id, formers, uncited, untagged, .. }, at) = (reading, self.texts.at);
+        let unwritable = uncited
+            .or(untagged)
+            .map(|(field, fault)| Box::new(RowError { file: self.file.clone(), at, field, fault }));
         Row { number, at, is_unfinished, record, refused_id, formers, unwritable }
     }
 
@@ -90,6 +93,12 @@ impl Rows {
             let earlier = self.earlier(mapping, fields, &current, is_garbled);
             for formers in std::iter::once(current).chain(earlier) {
                 readings.iter_mut().zip(formers).for_each(|(reading, former)| reading.add_former(former));
+            }
+        }
+        for reading in &mut readings {
+            match self.mapping.tag(fields, &self.import, &mut reading.record) {
+                Ok(is_withheld) => reading.withheld += u64::from(is_withheld),
+                Err(fault) => reading.untagged = Some(fault),
             }
         }
         let mut decided = readings.iter_mut().filter(|reading| !reading.is_undecided());
@@ -170,6 +179,7 @@ impl Rows {
                     is_serial,
                     notes,
                     uncited,
+                    untagged: None,
                 });
             };
             if !mapping.has_substitute(&error.field, &refused, &record, (fields, &self.import)) {

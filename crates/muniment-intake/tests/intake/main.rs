@@ -12,5 +12,6 @@ mod inputs;
 mod mapping;
 mod names;
 mod ordinary;
+mod persons;
 mod rows;
 mod senders;

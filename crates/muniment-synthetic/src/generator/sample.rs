@@ -6,7 +6,9 @@
 mod month;
 mod names;
 mod stories;
+mod tags;
 
+use muniment_core::tag::TagKeys;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Actor, Corrected, Leaf, Side, Time};
 use muniment_core::{BureauNumber, Flag, LeafIndex, LedgerId, UnixMillis};
@@ -15,6 +17,7 @@ use super::plan::Plan;
 use super::{CITIES, Options, Submission, Traffic};
 use crate::random::Random;
 use month::{Detail, Month};
+use tags::tagged;
 
 const DAY_MS: u64 = 86_400_000;
 const DAYS: u64 = 30;
@@ -23,7 +26,7 @@ const SET_UP_DAYS: u64 = 60;
 /// The number of records in one round of cases. The sample has only one round, since all have today's date.
 const CASES: usize = 12;
 
-/// The records of `munimentd dev --sample`. Apart from their times, they depend only on the cities.
+/// The records of `munimentd dev --sample`. Apart from their times and tags, they depend only on the cities.
 #[derive(Clone, Debug)]
 pub struct Sample {
     traffic: Traffic,
@@ -82,8 +85,12 @@ impl Sample {
     ///
     /// # Errors
     /// The first error of `submit`.
+    ///
+    /// # Panics
+    /// Unless `keys` has every bureau's keys, for last year to next year.
     pub async fn fill<E>(
         &self,
+        keys: &[TagKeys],
         now: impl Fn() -> UnixMillis,
         mut submit: impl AsyncFnMut(Vec<Submission>) -> Result<Vec<LeafIndex>, E>,
     ) -> Result<(), E> {
@@ -94,13 +101,18 @@ impl Sample {
         let applications = submit(traffic.applications().map(early).collect()).await?;
         let grants = submit(traffic.grants(&applications).map(early).collect()).await?;
         let decisions = submit(traffic.case_decisions().map(early).collect()).await?;
-        let granted = submit(self.story_decisions()).await?.last().map(|leaf| Leaf { index: leaf.0 });
+        let story = |submission| tagged(keys, submission, &[stories::PERSON]);
+        let granted = submit(self.story_decisions().into_iter().map(story).collect())
+            .await?
+            .last()
+            .map(|leaf| Leaf { index: leaf.0 });
         let accesses = traffic.accesses(&grants).zip(&self.details);
-        let accesses = submit(accesses.map(|(access, detail)| detail.added_to(access)).collect()).await?;
+        let accesses =
+            submit(accesses.map(|(access, detail)| detail.added_to(access, keys)).collect()).await?;
         submit(self.corrections(&accesses).collect()).await?;
         submit(self.cases(&decisions).flat_map(with_consumer_side).collect()).await?;
         let uses = stories::USED.map(|day| self.story_uses(granted, day).map(|it| self.days_ago(day, it)));
-        submit(uses.into_iter().flatten().collect()).await?;
+        submit(uses.into_iter().flatten().map(story).collect()).await?;
         submit(self.story_revocations(granted)).await?;
         // A revocation takes effect no earlier than the ledger accepts it.
         let later = Some(Time::at(now()));
@@ -108,7 +120,7 @@ impl Sample {
         for misuse in &mut misuses {
             misuse.record.occurred_at = later;
         }
-        submit(misuses.into()).await.map(drop)
+        submit(misuses.map(story).into()).await.map(drop)
     }
 
     /// The city of the second bureau, or of the only one.

@@ -173,6 +173,9 @@ pub(crate) struct ImportArguments {
     /// apart without it.
     #[arg(long, value_name = "NAME", value_parser = terminal)]
     terminal: Option<String>,
+    /// The bureau's tag key directory, for a mapping with `subject_tags` or `holder_tag`.
+    #[arg(long, value_name = "DIR")]
+    tag_keys: Option<PathBuf>,
     /// Stop at the first bad or refused row. By default, such rows are reported and skipped.
     #[arg(long)]
     strict: bool,

@@ -12,6 +12,7 @@ use crate::cli::Command;
 use super::bureau::BureauCommand;
 use super::party::PartyCommand;
 use super::record::RecordCommand;
+use super::tag::{TagArguments, TagCommand};
 
 /// Set once, before the command runs.
 static IS_ALLOWED: AtomicBool = AtomicBool::new(false);
@@ -33,6 +34,7 @@ pub(super) const fn applies_to(command: &Command) -> bool {
             | Command::Licence(_)
             | Command::Bureau(BureauCommand::List(_))
             | Command::Party(PartyCommand::List(_))
+            | Command::Tag(TagArguments { command: Some(TagCommand::Usage(_)), .. })
             | Command::Flag(_)
     )
 }

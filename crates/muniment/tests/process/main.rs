@@ -4,6 +4,7 @@
 #![cfg(test)]
 
 mod audit;
+mod authority;
 mod backups;
 mod bench;
 mod bureaus;
@@ -12,6 +13,7 @@ mod contexts;
 mod corrections;
 mod decisions;
 mod demo;
+mod evidence;
 mod generate;
 mod import;
 mod import_encodings;
@@ -31,6 +33,7 @@ mod ledger;
 mod members;
 mod muniment;
 mod output_files;
+mod outside;
 mod parties;
 mod proposals;
 mod queries;
@@ -42,5 +45,6 @@ mod reports;
 mod revocation;
 mod sample;
 mod setup;
+mod tags;
 mod tutorial;
 mod verify;

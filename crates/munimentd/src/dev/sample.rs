@@ -1,9 +1,13 @@
 //! `munimentd dev --sample`: a month of synthetic traffic.
 
 use std::io::{self, Write as _};
+use std::path::Path;
 
 use anyhow::Context as _;
-use muniment_core::LeafIndex;
+use muniment_core::tag::{TagKey, TagKeys, Year};
+use muniment_core::trust::TrustFile;
+use muniment_core::{BureauNumber, LeafIndex};
+use muniment_io::tag_keys;
 use muniment_raft::{Environment as _, Handle, SystemEnvironment};
 use muniment_synthetic::generator::{Sample, Submission};
 
@@ -24,7 +28,9 @@ pub(super) async fn may_fill(members: &[&Handle<SystemEnvironment>]) -> anyhow::
 
 /// Submits each record through its bureau's member. `members` are the nodes of `bureaus`.
 pub(super) async fn fill(members: &[&Handle<SystemEnvironment>], bureaus: &[Bureau]) -> anyhow::Result<()> {
-    let ledger_id = members.first().context("a member")?.roster().founding().ledger_id();
+    let ledger = TrustFile::of_founding(members.first().context("a member")?.roster().founding());
+    let keys = bureaus.iter().zip(1..).map(|(it, number)| keys(&it.dir.join("tag-keys"), &ledger, number));
+    let keys = keys.collect::<anyhow::Result<Vec<_>>>()?;
     let append = async |submissions: Vec<Submission>| {
         let mut leaves = vec![LeafIndex(0); submissions.len()];
         for (chunk, leaves) in submissions.chunks(CHUNK_RECORDS).zip(leaves.chunks_mut(CHUNK_RECORDS)) {
@@ -42,6 +48,20 @@ pub(super) async fn fill(members: &[&Handle<SystemEnvironment>], bureaus: &[Bure
         anyhow::Ok(leaves)
     };
     let cities: Vec<&str> = bureaus.iter().map(|bureau| bureau.city.name).collect();
-    let sample = Sample::new(ledger_id, &cities, SystemEnvironment.now()).context("the bureaus' cities")?;
-    sample.fill(|| SystemEnvironment.now(), append).await
+    let sample =
+        Sample::new(ledger.ledger_id, &cities, SystemEnvironment.now()).context("the bureaus' cities")?;
+    sample.fill(&keys, || SystemEnvironment.now(), append).await
+}
+
+/// Creates a bureau's tag keys for last year, this year and the next. Key files that are there already are used.
+fn keys(dir: &Path, ledger: &TrustFile, bureau: u32) -> anyhow::Result<TagKeys> {
+    let this = Year::of(SystemEnvironment.now()).context("the clock's year")?.get();
+    let mut keys = TagKeys::new(&ledger.origin, ledger.suite, BureauNumber(bureau));
+    for year in (this - 1..=this + 1).filter_map(Year::new) {
+        let mut random = [0; 32];
+        getrandom::fill(&mut random).context("generate a key")?;
+        tag_keys::add(dir, &mut keys, year, &TagKey::new(random))?;
+    }
+    tag_keys::write_index(dir, &keys)?;
+    Ok(keys)
 }

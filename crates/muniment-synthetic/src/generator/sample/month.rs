@@ -5,9 +5,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_core::UnixMillis;
+use muniment_core::tag::TagKeys;
 use muniment_core::v1::Outcome;
 use muniment_core::v1::record::Body;
 
+use super::tags::{PEOPLE, tagged};
 use super::{DAYS, Omission};
 use crate::generator::clock::WorkingHours;
 use crate::generator::reports::{self, Report};
@@ -17,8 +19,6 @@ use crate::random::Random;
 
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
-/// The number of people whom the accesses concern.
-const PEOPLE: u64 = 900;
 /// Reports omitted per thousand: by the careless bureau at the month's start and end, and by the others.
 const OMITTED_AT_START: u64 = 200;
 const OMITTED_AT_END: u64 = 10;
@@ -69,21 +69,13 @@ pub(super) struct Detail {
 }
 
 impl Detail {
-    pub(super) fn added_to(&self, mut submission: Submission) -> Submission {
+    pub(super) fn added_to(&self, mut submission: Submission, keys: &[TagKeys]) -> Submission {
         if let Some(Body::AccessExecuted(access)) = &mut submission.record.body {
             access.set_outcome(self.outcome);
-            access.subject_tags = self.people.iter().copied().map(subject_tag).collect();
-            access.subject_tags.sort_unstable();
             (access.rows, access.subjects) = (self.stated_rows, self.people.len() as u64);
         }
-        submission
+        tagged(keys, submission, &Vec::from_iter(self.people.iter().copied()))
     }
-}
-
-/// The pseudonymous tag of a synthetic person.
-pub(super) fn subject_tag(person: u64) -> Vec<u8> {
-    let mut random = Random::new(person);
-    (0..4).flat_map(|_| random.next().to_be_bytes()).collect()
 }
 
 /// The consumer's report and the provider's.

@@ -6,7 +6,6 @@ use muniment_core::v1::{
     LicenceIssued, LicenceRevoked, LicenceUse, LicenceUsed, Outcome, Period, ShareClass, Side,
 };
 
-use super::month::subject_tag;
 use super::{DAY_MS, DAYS, Sample};
 use crate::generator::Submission;
 
@@ -16,6 +15,8 @@ const DATA_SET: &str = "dataset:insurance-status";
 const PURPOSE: &str = "assistance-review";
 pub(super) const ISSUER: &str = "org:market-regulation";
 const LICENCE: &str = "licence:food-business/0417";
+/// The person whom the accesses concern, and who holds the licence.
+pub(super) const PERSON: u64 = 417;
 /// The days before today on which the authorisation and the licence were used.
 pub(super) const USED: [u64; 5] = [24, 18, 11, 6, 2];
 
@@ -37,7 +38,7 @@ impl Sample {
             licence: LICENCE.to_owned(),
             r#type: "food-business".to_owned(),
             issuer: ISSUER.to_owned(),
-            holder_tag: vec![5; 32],
+            holder_tag: Vec::new(),
             valid,
             digest: vec![6; 32],
             consent_required: false,
@@ -70,7 +71,6 @@ impl Sample {
                 outcome: Outcome::Succeeded.into(),
                 rows,
                 subjects: 1,
-                subject_tags: vec![subject_tag(day)],
                 ..AccessExecuted::default()
             })
         };

@@ -16,6 +16,7 @@ use serde_json::json;
 use self::progress::Bar;
 use super::{EqualRows, ImportArguments};
 use crate::commands::party::Parties;
+use crate::commands::tag;
 use crate::rows::print_one;
 
 /// Imports files one after another.
@@ -33,6 +34,13 @@ pub(super) async fn import(
     })?;
     let citations = arguments.citations.iter().cloned().collect();
     let mut import = Import::new(client.trust().ledger_id, submitter, citations, now);
+    if mapping.needs_tag_keys() != arguments.tag_keys.is_some() {
+        let what =
+            "--tag-keys and a mapping's `subject_tags` or `holder_tag` need each other: use both, or neither";
+        return Err(UsageError(what.to_owned()).into());
+    }
+    import.tag_keys =
+        arguments.tag_keys.as_ref().map(|dir| tag::load_own(client, dir)).transpose()?.map(Arc::new);
     if arguments.dry_run {
         Box::pin(preview::read_ledger_inputs(client, &mapping, &mut import)).await?;
         return preview::preview(&arguments.files, arguments.complete, &mapping, &import);

@@ -1,0 +1,102 @@
+//! `muniment tag`: the pseudonyms of persons, their keys, and what they find.
+
+mod input;
+mod keys;
+mod search;
+mod usage;
+
+use std::path::{Path, PathBuf};
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use clap::{Args, Subcommand};
+use muniment_client::Client;
+use muniment_client::tag::{self, TagKeys};
+use muniment_console::{Exit, UsageError, console, now};
+use muniment_core::{BureauNumber, UnixMillis};
+
+use self::input::Input;
+use crate::time_input::first_time;
+
+/// Arguments of `muniment tag`.
+#[derive(Debug, Args)]
+#[command(subcommand_negates_reqs = true)]
+pub(crate) struct TagArguments {
+    #[command(subcommand)]
+    pub(super) command: Option<TagCommand>,
+    /// The bureau's tag key directory.
+    #[arg(long, value_name = "DIR", required = true)]
+    keys: Option<PathBuf>,
+    /// The start of the record's stated time, whose year in UTC selects the key. Default: now.
+    #[arg(long, value_name = "TIME", value_parser = first_time)]
+    at: Option<UnixMillis>,
+    #[command(flatten)]
+    input: Input,
+}
+
+/// Commands of `muniment tag`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum TagCommand {
+    /// Create the context's bureau's keys for further years, and list the years. It calls no member.
+    ///
+    /// Run it each year, and back up the directory afterwards. It never replaces a key that is missing or was
+    /// destroyed.
+    Keys(keys::KeysArguments),
+    /// List who used one person's data, according to this bureau's records.
+    ///
+    /// Reads the person's identifier from stdin. Lists the accesses that concern the person, the uses of the
+    /// person's licences, and what the search cannot cover.
+    Usage(usage::UsageArguments),
+    /// Delete a past year's key, and record that. Its tags can then never be linked to persons again.
+    Destroy(keys::DestroyArguments),
+}
+
+/// Prints the tag of each identifier on stdin. It needs no context.
+pub(super) fn print(arguments: &TagArguments) -> anyhow::Result<Exit> {
+    let persons = arguments.input.persons()?;
+    let dir = arguments.keys.as_deref().unwrap_or(Path::new(""));
+    let (keys, time) = (load(dir)?, arguments.at.unwrap_or_else(now));
+    for person in persons {
+        console::result(STANDARD.encode(keys.tag(&person?, time).map_err(|error| unusable(dir, &error))?))?;
+    }
+    Ok(Exit::Ok)
+}
+
+pub(super) async fn run(client: &Client, arguments: TagArguments) -> anyhow::Result<Exit> {
+    match arguments.command {
+        Some(_) if arguments.keys.is_some() || arguments.at.is_some() => {
+            Err(UsageError("put options after the command, as in `tag usage --keys DIR`".to_owned()).into())
+        }
+        Some(TagCommand::Keys(arguments)) => keys::create(client, &arguments),
+        Some(TagCommand::Usage(arguments)) => Box::pin(usage::run(client, &arguments)).await,
+        Some(TagCommand::Destroy(arguments)) => Box::pin(keys::destroy(client, &arguments)).await,
+        None => print(&arguments),
+    }
+}
+
+/// Reads a key directory, which must be that of the context's bureau.
+pub(super) fn load_own(client: &Client, dir: &Path) -> Result<TagKeys, UsageError> {
+    let keys = load(dir)?;
+    keys.check_owner(client.trust(), own_bureau(client)?).map_err(|error| unusable(dir, &error))?;
+    Ok(keys)
+}
+
+fn load(dir: &Path) -> Result<TagKeys, UsageError> {
+    tag::load(dir).map_err(|error| match error.kind() {
+        std::io::ErrorKind::NotFound => UsageError(format!(
+            "{error}; name your tag key directory, or restore it from a backup. A bureau that has never had one \
+             creates it with `muniment tag keys DIR --from YEAR`"
+        )),
+        _ => UsageError(error.to_string()),
+    })
+}
+
+fn own_bureau(client: &Client) -> Result<BureauNumber, UsageError> {
+    client.bureau().ok_or_else(|| {
+        UsageError("the context has no bureau: run `muniment context set NAME --bureau NUMBER`".to_owned())
+    })
+}
+
+fn unusable(dir: &Path, why: &dyn std::fmt::Display) -> UsageError {
+    UsageError(format!("{}: {why}", dir.display()))
+}

@@ -1,0 +1,54 @@
+//! Persons' identifiers on stdin. Arguments would show in the process list and the shell's history.
+
+use std::ffi::OsString;
+use std::io::{self, BufRead as _, IsTerminal as _, Read as _};
+
+use anyhow::Context as _;
+use clap::Args;
+use muniment_client::tag::Person;
+use muniment_console::{UsageError, console};
+
+/// Several times the longest identifier, for its padding.
+const LINE_BYTES_MAX: usize = 4_096;
+
+/// Takes the arguments that clap would otherwise quote in an error.
+#[derive(Debug, Args)]
+pub(super) struct Input {
+    #[arg(hide = true)]
+    misplaced: Vec<OsString>,
+}
+
+impl Input {
+    /// One person for each line.
+    pub(super) fn persons(&self) -> anyhow::Result<impl Iterator<Item = anyhow::Result<Person>>> {
+        if !self.misplaced.is_empty() {
+            let what = "unexpected argument: identifiers are read from stdin, and `--help` lists the rest";
+            return Err(UsageError(what.to_owned()).into());
+        }
+        if io::stdin().is_terminal() {
+            console::note("type SCHEME:VALUE and Enter, and end with Ctrl-D")?;
+        }
+        Ok((1..).map_while(|number| read_line(number).transpose()))
+    }
+
+    /// The only person.
+    pub(super) fn person(&self) -> anyhow::Result<Person> {
+        let mut persons = self.persons()?;
+        match (persons.next().transpose()?, persons.next()) {
+            (Some(person), None) => Ok(person),
+            _ => Err(UsageError("stdin must have exactly one line: SCHEME:VALUE".to_owned()).into()),
+        }
+    }
+}
+
+fn read_line(number: u64) -> anyhow::Result<Option<Person>> {
+    let mut line = Vec::new();
+    io::stdin().lock().take(LINE_BYTES_MAX as u64 + 1).read_until(b'\n', &mut line).context("read stdin")?;
+    let person = match str::from_utf8(&line) {
+        Ok("") => return Ok(None),
+        _ if line.len() > LINE_BYTES_MAX => Err("too long; give one identifier on each line".to_owned()),
+        Ok(text) => Person::parse(text).map_err(|error| error.to_string()),
+        Err(_) => Err("not UTF-8; save it as UTF-8".to_owned()),
+    };
+    Ok(Some(person.map_err(|why| UsageError(format!("stdin, line {number}: {why}")))?))
+}

@@ -1,0 +1,162 @@
+//! `muniment tag keys` and `muniment tag destroy`.
+
+use std::fs::{self, DirBuilder, File};
+use std::io::ErrorKind;
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use clap::Args;
+use muniment_client::Client;
+use muniment_console::{Exit, UsageError, console, now};
+use muniment_core::tag::{KeyError, TagKey, TagKeys, YEARS_MAX, Year};
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{Actor, Record, SubjectKeyDestroyed, Time};
+use muniment_io::tag_keys::{self, INDEX, key_file};
+use muniment_proto::submission::Level;
+
+use super::search::Search;
+use super::{load_own, own_bureau, unusable};
+
+/// Arguments of `muniment tag keys`.
+#[derive(Debug, Args)]
+pub(crate) struct KeysArguments {
+    /// The bureau's tag key directory.
+    #[arg(value_name = "DIR")]
+    dir: PathBuf,
+    /// The first year whose records get tags. Needed to start a directory, which a bureau does only once.
+    #[arg(long, value_name = "YEAR", value_parser = year)]
+    from: Option<Year>,
+    /// The last year to create a key for. Default: next year.
+    #[arg(long, value_name = "YEAR", value_parser = year)]
+    until: Option<Year>,
+}
+
+/// Arguments of `muniment tag destroy`.
+#[derive(Debug, Args)]
+pub(crate) struct DestroyArguments {
+    /// The bureau's tag key directory.
+    #[arg(value_name = "DIR")]
+    dir: PathBuf,
+    /// The year whose key is deleted.
+    #[arg(long, value_name = "YEAR", value_parser = year)]
+    year: Year,
+}
+
+fn year(text: &str) -> Result<Year, String> {
+    text.parse().ok().and_then(Year::new).ok_or_else(|| "expected a year from 1970 to 9999".to_owned())
+}
+
+pub(super) fn create(client: &Client, arguments: &KeysArguments) -> anyhow::Result<Exit> {
+    let KeysArguments { dir, from, until } = arguments;
+    let is_new = from.is_some() && !dir.join(INDEX).try_exists().map_err(|error| unusable(dir, &error))?;
+    let trust = client.trust();
+    let mut keys = if is_new {
+        TagKeys::new(&trust.origin, trust.suite, own_bureau(client)?)
+    } else {
+        load_own(client, dir)?
+    };
+    let until = until.or_else(|| Year::of(now())?.next());
+    if *from > until {
+        return Err(
+            UsageError("--from must not be after --until, which is next year by default".to_owned()).into()
+        );
+    }
+    let (first, last) = (keys.years().chain(*from).min(), keys.years().chain(until).max());
+    let years = std::iter::successors(first, |year| year.next()).take_while(|year| Some(*year) <= last);
+    let years: Vec<Year> = years.collect();
+    if years.len() > YEARS_MAX {
+        return Err(unusable(dir, &format!("a directory has at most {YEARS_MAX} years; choose fewer")).into());
+    }
+    let added: Vec<Year> = years.iter().copied().filter(|year| keys.years().all(|it| it != *year)).collect();
+    if is_new {
+        start(dir, &years)?;
+    }
+    for year in &added {
+        let mut random = [0; 32];
+        getrandom::fill(&mut random).context("generate a key")?;
+        tag_keys::add(dir, &mut keys, *year, &TagKey::new(random))?;
+    }
+    if !added.is_empty() {
+        tag_keys::write_index(dir, &keys)?;
+        console::note(format_args!("back up {}: without it, its tags find nobody", dir.display()))?;
+    }
+    list(dir, &keys, &added)
+}
+
+/// Creates the directory. If it has some keys but no index, nothing says whether the others were destroyed.
+fn start(dir: &Path, years: &[Year]) -> anyhow::Result<()> {
+    DirBuilder::new().recursive(true).mode(0o700).create(dir).map_err(|error| unusable(dir, &error))?;
+    let has_keys = fs::read_dir(dir)?.flatten().any(|it| it.path().extension().is_some_and(|it| it == "key"));
+    if has_keys && !years.iter().all(|year| key_file(dir, *year).exists()) {
+        let what = "it has key files but no index; restore the index from a backup, or give --from and --until \
+                    the years that have files";
+        return Err(unusable(dir, &what).into());
+    }
+    Ok(())
+}
+
+/// Prints each year's state, and fails if a key is missing.
+fn list(dir: &Path, keys: &TagKeys, added: &[Year]) -> anyhow::Result<Exit> {
+    let mut missing = None;
+    for year in keys.years() {
+        let state = match keys.key(year) {
+            Ok(_) if added.contains(&year) => "added",
+            Ok(_) => "present",
+            Err(KeyError::Destroyed(_)) => "destroyed",
+            Err(error) => {
+                missing.get_or_insert(error);
+                "MISSING"
+            }
+        };
+        console::result(format_args!("{year}  {state}"))?;
+    }
+    let lost = "If there is none, record the loss with `muniment tag destroy`";
+    missing.map_or(Ok(Exit::Ok), |error| Err(unusable(dir, &format!("{error}. {lost}")).into()))
+}
+
+/// Deletes the key before it records that, so that the record is never false. It can be run again.
+pub(super) async fn destroy(client: &Client, arguments: &DestroyArguments) -> anyhow::Result<Exit> {
+    let (dir, year) = (&arguments.dir, arguments.year);
+    let mut keys = load_own(client, dir)?;
+    if keys.years().all(|listed| listed != year) {
+        return Err(unusable(dir, &format!("it has no key for {year}; check the year")).into());
+    }
+    if now() < year.end() {
+        return Err(UsageError(format!(
+            "{year} is not over, and its records need the key; name a past year"
+        ))
+        .into());
+    }
+    let recorded = Search::new(client, keys.bureau(), false).destroyed_keys().await?.get(&year).copied();
+    keys.destroy(year);
+    // A crash after this flush leaves a key file that no reader uses, and that the next run deletes.
+    tag_keys::write_index(dir, &keys)?;
+    let file = key_file(dir, year);
+    match fs::remove_file(&file).and_then(|()| File::open(dir)?.sync_all()) {
+        Err(error) if error.kind() == ErrorKind::NotFound => {}
+        removed => removed.with_context(|| format!("delete {}", file.display()))?,
+    }
+    let leaf = match recorded {
+        Some(leaf) => Some(leaf),
+        None => {
+            // The other years' checks salt the digest.
+            let digest = client.trust().suite.hash(&[keys.index().as_bytes()]).0.to_vec();
+            let record = client.prepare(Record {
+                actor: Some(Actor { system: "system:muniment".to_owned(), ..Actor::default() }),
+                occurred_at: Some(Time::at(now())),
+                body: Some(Body::SubjectKeyDestroyed(SubjectKeyDestroyed {
+                    key_id: year.to_string(),
+                    digest,
+                })),
+                ..Record::default()
+            })?;
+            let submitted = Box::pin(client.submit(&record, Level::Cosigned)).await;
+            submitted.context("the key is deleted; run this again to record that")?.place.map(|it| it.leaf)
+        }
+    };
+    let leaf = leaf.map(|leaf| format!(", as leaf {leaf} records")).unwrap_or_default();
+    console::result(format_args!("the key for {year} is destroyed{leaf}"))?;
+    console::note(format_args!("delete {year}.key from every copy and backup too, and replace their index"))?;
+    Ok(Exit::Ok)
+}
