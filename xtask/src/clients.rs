@@ -31,12 +31,13 @@ impl Language {
     }
 }
 
-/// The generated code is current, and the library's tests pass.
+/// The generated code is current, and the tests of the library and its examples pass.
 pub(crate) fn go(root: &Path) -> Outcome {
     let tests = || {
         let mut go = test_command(root, Language::Go, Command::new("go"))?;
         go.args(["test", "-v", "-count=1", "-timeout=15m", "./..."]);
-        Ok(part::go_test(go.env("MUNIMENT_GRPCURL", codegen::go_tools(root)?.join("grpcurl"))))
+        let library = part::go_test(go.env("MUNIMENT_GRPCURL", codegen::go_tools(root)?.join("grpcurl")));
+        Ok(library.and(part::go_test(go.current_dir(root.join("examples/go")))))
     };
     codegen::check_go(root).and(tests().unwrap_or_else(|error: String| Outcome::broken(&error)))
 }
