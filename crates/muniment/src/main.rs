@@ -1,8 +1,8 @@
 //! Muniment's command line for integrators, auditors and operators.
 //!
 //! Owns the arguments and the output of the commands. Guarantees: results go to stdout and everything else to
-//! stderr; `verify` opens only the two files that it is given; `muniment-client` verifies a ledger's
-//! responses before they are printed. Must never contain logic that belongs in a library.
+//! stderr; `verify` opens only the files and the directory that it is given; `muniment-client` verifies a
+//! ledger's responses before they are printed. Must never contain logic that belongs in a library.
 
 mod certificate;
 mod cli;
@@ -12,6 +12,7 @@ mod generate;
 mod help;
 mod mapping;
 mod output_file;
+mod progress_bar;
 mod proto_json;
 mod rows;
 mod secret;
@@ -28,6 +29,7 @@ use muniment_console::failure;
 use muniment_core::UnixMillis;
 
 use cli::{Cli, Command};
+use commands::outside::OutsideCommand;
 use commands::report::reconcile::Reconciliation;
 
 fn main() -> ExitCode {
@@ -40,6 +42,9 @@ fn main() -> ExitCode {
         Command::Verify(arguments) => verify::run(&arguments),
         Command::Mapping(command) => mapping::run(&command),
         Command::Context(command) => commands::context::run(&connection, command),
+        Command::Outside(OutsideCommand::Request(arguments)) => {
+            commands::outside::create(&connection, &arguments)
+        }
         Command::Completions(arguments) => commands::shell::completions(&arguments),
         Command::Man(arguments) => commands::shell::man(&arguments),
         command => commands::run(&connection, command),

@@ -8,7 +8,9 @@ use std::path::Path;
 use anyhow::Context as _;
 use muniment_console::UsageError;
 use muniment_core::answer::file::TITLE_START;
+use muniment_core::checkpoint::Checkpoint;
 use muniment_core::mailed::cleaned;
+use muniment_core::note::NOTE_BYTES_MAX;
 use muniment_core::receipt::TITLES;
 use muniment_core::roster::{ROSTER_BYTES_MAX, Roster};
 use muniment_core::trust::{TRUST_BYTES_MAX, TrustFile};
@@ -25,6 +27,8 @@ pub(crate) enum OutputFile {
     /// Also an invitation file or a founding file, which are rosters.
     Roster,
     Trust,
+    Checkpoint,
+    Report,
 }
 
 impl OutputFile {
@@ -35,6 +39,8 @@ impl OutputFile {
             Self::Answer => ("a saved answer", Readers::Owner),
             Self::Roster => ("a roster", Readers::All),
             Self::Trust => ("a trust file", Readers::All),
+            Self::Checkpoint => ("a checkpoint", Readers::All),
+            Self::Report => ("a report", Readers::Owner),
         };
         let has_content = fs::metadata(path).is_ok_and(|found| found.is_file() && found.len() > 0);
         if has_content && !self.matches_file(path).unwrap_or(false) {
@@ -65,6 +71,8 @@ impl OutputFile {
         match self {
             Self::Receipt => starts_with(&TITLES),
             Self::Answer => starts_with(&[TITLE_START]),
+            Self::Report => starts_with(&[muniment_evidence::report::START]),
+            Self::Checkpoint => Ok(Checkpoint::parse(&read_small(path, NOTE_BYTES_MAX)?).is_ok()),
             Self::Roster => Ok(Roster::decode(&read_small(path, ROSTER_BYTES_MAX)?).is_ok()),
             Self::Trust => Ok(TrustFile::from_json(&cleaned(&read_small(path, TRUST_BYTES_MAX)?)).is_ok()),
         }

@@ -1,7 +1,8 @@
-//! `muniment verify`: checks a receipt or a saved answer, using only a trust file.
+//! `muniment verify`: checks a receipt, a saved answer or a package offline.
 
 pub(crate) mod answer;
 mod basis;
+pub(crate) mod package;
 pub(crate) mod trusted;
 
 use std::fs::File;
@@ -9,7 +10,7 @@ use std::io::{Chain, Cursor, Read};
 use std::path::Path;
 
 use anyhow::Context as _;
-use muniment_console::{Exit, OutputFormat, console, failure, utc};
+use muniment_console::{Exit, OutputFormat, UsageError, console, failure, utc};
 use muniment_core::mailed;
 use muniment_core::members::MemberList;
 use muniment_core::receipt::RECEIPT_BYTES_MAX;
@@ -32,7 +33,16 @@ const RECORD: &str = "muniment.v1.Record";
 /// Verifies the file, prints the steps and the result, and returns the exit code. An unreadable file gives
 /// [`Exit::Malformed`]. A trust file or receipt of a later format is undecidable.
 pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
-    let (trusted, bytes) = match open(&arguments.file, &arguments.trust) {
+    let VerifyArguments { file, trust, tsa_ca, report, .. } = arguments;
+    let trust = match trust {
+        _ if file.is_dir() => return package::run(arguments),
+        Some(trust) if tsa_ca.is_none() && report.is_none() => trust,
+        _ => {
+            let why = "--ledger-id, --tsa-ca and --report are only for a package";
+            return Err(UsageError(format!("{} is not a directory: {why}", file.display())).into());
+        }
+    };
+    let (trusted, bytes) = match open(file, trust) {
         Ok((trusted, Opened::Answer(file))) => return answer::run(file, &trusted, arguments.output),
         Ok((trusted, Opened::Receipt(bytes))) => (trusted, bytes),
         Err(error) => {

@@ -14,7 +14,7 @@ use table::Terms;
 use crate::limits::{IDENTIFIER_BYTES_MAX, TERMS_MAX};
 use crate::record::is_confidential;
 use crate::v1::Record;
-use crate::{Hash, Kind, Suite, Verdict};
+use crate::{Hash, Kind, LeafIndex, Suite, Verdict};
 
 /// The domain label of a term key, ending with a NUL byte.
 const LABEL: &[u8] = b"muniment/v1/term\0";
@@ -127,6 +127,14 @@ pub fn terms_of(record: &Record, kind: Kind) -> Vec<Term<'_>> {
         terms.terms.push(Term::kind(kind));
     }
     terms.terms
+}
+
+/// The leaf of the authorisation that a record relies on, or changes.
+#[must_use]
+pub fn cited(record: &Record) -> Option<LeafIndex> {
+    let terms = terms_of(record, crate::record::kind(record)?);
+    let cited = terms.iter().find(|term| term.field == Field::Authorisation)?;
+    Some(LeafIndex(u64::from_be_bytes(cited.value().try_into().ok()?)))
 }
 
 /// The keys of the index terms and the verdict's flags, strictly ascending for `terms_digest` and the index.

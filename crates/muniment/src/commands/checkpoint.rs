@@ -1,13 +1,17 @@
-//! `muniment checkpoint`: shows the latest checkpoint, and compares the members' checkpoints.
+//! `muniment checkpoint`: shows or saves the latest checkpoint, and compares the members' checkpoints.
+
+use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use muniment_client::{Client, MemberCheckpoint};
-use muniment_console::{Exit, OutputFormat};
+use muniment_console::{Exit, OutputFormat, console};
 use muniment_core::TreeSize;
 use muniment_core::checkpoint::Checkpoint;
 use serde_json::{Value, json};
 
+use super::stale;
 use crate::cli::RowsFormat;
+use crate::output_file::OutputFile;
 use crate::rows::{Rows, print_one};
 
 /// Commands of `muniment checkpoint`.
@@ -17,6 +21,10 @@ pub(crate) enum CheckpointCommand {
     ///
     /// Verifies its signatures and its consistency with the last checkpoint that this context verified.
     Show(ShowArguments),
+    /// Write the latest cosigned checkpoint's note to a file, to have it time-stamped.
+    ///
+    /// Waits until the checkpoint covers every record that is acknowledged now, and verifies it.
+    Save(SaveArguments),
     /// Check that all endpoints' latest checkpoints are consistent.
     ///
     /// Compares each with the last checkpoint that this context verified, and thereby with the others.
@@ -34,6 +42,14 @@ pub(crate) struct ShowArguments {
     output: OutputFormat,
 }
 
+/// Arguments of `muniment checkpoint save`.
+#[derive(Debug, Args)]
+pub(crate) struct SaveArguments {
+    /// The file to write.
+    #[arg(value_name = "FILE")]
+    file: PathBuf,
+}
+
 /// Arguments of `muniment checkpoint compare`.
 #[derive(Debug, Args)]
 pub(crate) struct CompareArguments {
@@ -45,6 +61,7 @@ pub(crate) struct CompareArguments {
 pub(crate) async fn run(client: &Client, command: CheckpointCommand) -> anyhow::Result<Exit> {
     match command {
         CheckpointCommand::Show(arguments) => show(client, &arguments).await,
+        CheckpointCommand::Save(arguments) => save(client, &arguments).await,
         CheckpointCommand::Compare(arguments) => compare(client, &arguments).await,
     }
 }
@@ -61,6 +78,20 @@ async fn show(client: &Client, arguments: &ShowArguments) -> anyhow::Result<Exit
         ("signed by", signers(&checkpoint).join(" ")),
     ];
     print_one(arguments.output, &lines, &to_json(&checkpoint))?;
+    Ok(Exit::Ok)
+}
+
+async fn save(client: &Client, arguments: &SaveArguments) -> anyhow::Result<Exit> {
+    let mut size = None;
+    // Without a majority, the last records may never be cosigned.
+    if !stale::is_allowed() {
+        size = client.statistics(stale::freshness()).await?.header.map(|header| TreeSize(header.tree_size));
+    }
+    let mut checkpoint = client.checkpoint(size).await?;
+    // A receipt can then end with exactly these bytes.
+    checkpoint.sort_lines();
+    OutputFile::Checkpoint.write(&arguments.file, checkpoint.to_note().as_bytes())?;
+    console::note(format_args!("saved the checkpoint of {} leaves", checkpoint.body.size))?;
     Ok(Exit::Ok)
 }
 

@@ -35,6 +35,23 @@ use crate::time_input::{first_time, last_time};
 /// Arguments of `muniment query`.
 #[derive(Debug, Args)]
 pub(crate) struct QueryArguments {
+    #[command(flatten)]
+    conditions: Conditions,
+    /// Also write the records with their proofs to this file, which `muniment verify` checks offline.
+    #[arg(long, value_name = "FILE")]
+    save: Option<PathBuf>,
+    /// Ask only the context's first endpoint. If that is your own node, no other bureau sees the question.
+    /// Nothing proves that the answer is complete.
+    #[arg(long, conflicts_with = "save")]
+    unproven: bool,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
+    output: RowsFormat,
+}
+
+/// The options that make a question.
+#[derive(Debug, Args)]
+pub(super) struct Conditions {
     /// Provider, grantor or issuer: SCHEME:VALUE, or a bureau's name.
     #[arg(long = "provider", value_name = "NAME")]
     providers: Vec<String>,
@@ -86,16 +103,6 @@ pub(crate) struct QueryArguments {
     /// Apply --since and --until to the time at which the ledger accepted a record, and sort by leaf.
     #[arg(long)]
     accepted: bool,
-    /// Also write the records with their proofs to this file, which `muniment verify` checks offline.
-    #[arg(long, value_name = "FILE")]
-    save: Option<PathBuf>,
-    /// Ask only the context's first endpoint. If that is your own node, no other bureau sees the question.
-    /// Nothing proves that the answer is complete.
-    #[arg(long, conflicts_with = "save")]
-    unproven: bool,
-    /// Output format.
-    #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
-    output: RowsFormat,
 }
 
 pub(super) fn digest(text: &str) -> Result<[u8; 32], String> {
@@ -103,7 +110,7 @@ pub(super) fn digest(text: &str) -> Result<[u8; 32], String> {
     hex(text).or_else(from_base64).ok_or_else(|| "expected 32 bytes in hexadecimal or base64".to_owned())
 }
 
-impl QueryArguments {
+impl Conditions {
     /// The question, and warnings about the spellings that it leaves out. With `owner`, it has only the
     /// providers and consumers that this bureau owns, wherever it owns any.
     fn question(
@@ -148,7 +155,8 @@ impl QueryArguments {
 /// Prints nothing, and saves nothing, before the whole answer is verified.
 pub(super) async fn run(client: &Client, arguments: &QueryArguments) -> anyhow::Result<Exit> {
     let names = Names::read(client).await?;
-    let (mut answer, warnings) = Box::pin(ask(client, arguments, &names)).await?;
+    let (mut answer, warnings) =
+        Box::pin(ask(client, &arguments.conditions, arguments.unproven, &names)).await?;
     let mut saved = match &arguments.save {
         Some(path) => Some(AnswerFile::begin(path, &answer).await?),
         None => None,
@@ -157,7 +165,7 @@ pub(super) async fn run(client: &Client, arguments: &QueryArguments) -> anyhow::
     let (mut count, mut withheld, mut first_day) = (0, 0, None);
     while let Some(page) = answer.next_page().await.map_err(failure)? {
         saved.iter_mut().try_for_each(|saved| saved.write(&file::page_line(&page.evidence)))?;
-        page.records.iter().try_for_each(|record| listing.push(record, !arguments.accepted))?;
+        page.records.iter().try_for_each(|record| listing.push(record, !arguments.conditions.accepted))?;
         count += page.records.len();
         withheld += page.records.iter().filter(|record| record.is_withheld()).count();
         let open = page.records.iter().filter(|found| found.record.is_some());
@@ -209,19 +217,25 @@ fn note_unsaved(
     })
 }
 
+/// Starts a proven answer, and returns it with warnings about the spellings that it leaves out.
+pub(super) async fn start(client: &Client, conditions: &Conditions) -> anyhow::Result<(Answer, Vec<String>)> {
+    Box::pin(ask(client, conditions, false, &Names::read(client).await?)).await
+}
+
 /// Asks for every spelling. A bureau may be permitted to ask only by those that it owns.
 async fn ask(
     client: &Client,
-    arguments: &QueryArguments,
+    conditions: &Conditions,
+    unproven: bool,
     names: &Names,
 ) -> anyhow::Result<(Answer, Vec<String>)> {
     let ask = |question| {
-        let (freshness, unproven) = (stale::freshness(), arguments.unproven);
+        let freshness = stale::freshness();
         Box::pin(client.query(QueryOptions { question, freshness, unproven, page_size: None }))
     };
     let is_refused = |result: &Result<Answer, QueryError>| matches!(result, Err(QueryError::Call(error)) if error.reason() == Some(Reason::NotPermitted));
     let ((all, mut warnings), owned) =
-        (arguments.question(names, None)?, arguments.question(names, client.bureau())?);
+        (conditions.question(names, None)?, conditions.question(names, client.bureau())?);
     let mut result = ask(all.clone()).await;
     if is_refused(&result) && owned.0 != all {
         (result, warnings) = (ask(owned.0).await, owned.1);

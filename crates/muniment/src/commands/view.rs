@@ -3,13 +3,14 @@
 use muniment_client::LedgerRecord;
 use muniment_console::utc;
 use muniment_core::invitation::{Invitation, MembershipDocument};
-use muniment_core::terms::{Field, terms_of};
+pub(crate) use muniment_core::terms::cited;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{Outcome, Record, Role};
-use muniment_core::{Judged, Kind, LeafIndex, Nature, Stub, UnixMillis, Verdict, parties, record};
+use muniment_core::v1::{CertificateBound, Outcome, Record, Role};
+use muniment_core::{Judged, Kind, Nature, Stub, UnixMillis, Verdict, parties};
 use serde_json::{Value, json};
 
 use super::bureau::Bureaus;
+use super::outside::request::Request;
 use super::period::{is_open_ended, span};
 use super::record::meaning;
 use crate::proto_json;
@@ -152,6 +153,20 @@ fn about_members(document: MembershipDocument<'_>) -> String {
     format!("invite {} as node {}{replacing}, fingerprint {fingerprint}", node.code, node.node_id)
 }
 
+fn about_binding(bound: &CertificateBound, bureau: &str) -> String {
+    let Some(request) = Request::of_binding(bound) else { return format!("a certificate of {bureau}") };
+    let (certificate, until) = (short(&bound.fingerprint), utc(request.valid_until()));
+    format!(
+        "outside certificate {certificate} of {bureau} until {until}, fingerprint {}",
+        request.fingerprint()
+    )
+}
+
+/// The start of a certificate's SHA-256, by which people tell a bureau's certificates apart.
+fn short(fingerprint: &[u8]) -> String {
+    muniment_core::hex(fingerprint.get(..8).unwrap_or(fingerprint))
+}
+
 /// The bureau that a body names only by its number.
 pub(super) fn numbered_bureau(body: &Body) -> Option<u32> {
     match body {
@@ -207,9 +222,9 @@ fn subject(record: Option<&Record>, bureaus: &Bureaus) -> String {
             None => format!("{}, version {}", words.name, words.version),
         },
         Some(Body::RuleSetAdopted(rules)) => format!("version {}", rules.rules),
-        Some(Body::CertificateBound(bound)) => format!("a certificate of {}", bureaus.label(bound.bureau)),
+        Some(Body::CertificateBound(bound)) => about_binding(bound, &bureaus.label(bound.bureau)),
         Some(Body::CertificateRevoked(revoked)) if revoked.bureau != 0 => {
-            format!("a certificate of {}", bureaus.label(revoked.bureau))
+            format!("revoke certificate {} of {}", short(&revoked.fingerprint), bureaus.label(revoked.bureau))
         }
         Some(_) => record.and_then(cited).map_or_else(String::new, |leaf| format!("authorisation {leaf}")),
         None => String::new(),
@@ -220,11 +235,4 @@ pub(super) fn roles(roles: impl Iterator<Item = Role>) -> String {
     let names = roles.map(|role| role.as_str_name().trim_start_matches("ROLE_").to_lowercase());
     let names = names.collect::<Vec<_>>().join(" ");
     if names.is_empty() { "no role".to_owned() } else { names }
-}
-
-/// The leaf of the authorisation that a record relies on, or changes.
-pub(crate) fn cited(record: &Record) -> Option<LeafIndex> {
-    let terms = terms_of(record, record::kind(record)?);
-    let cited = terms.iter().find(|term| term.field == Field::Authorisation)?;
-    Some(LeafIndex(u64::from_be_bytes(cited.value().try_into().ok()?)))
 }

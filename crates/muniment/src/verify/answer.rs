@@ -1,18 +1,18 @@
 //! `muniment verify` of a saved answer.
 
 use std::fs::File;
-use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::Path;
 
 use anyhow::Context as _;
 use muniment_client::LedgerRecord;
 use muniment_console::{Exit, OutputFormat, console, utc};
-use muniment_core::answer::file::{FileVerifier, LINE_BYTES_MAX, TITLE_START};
+use muniment_core::answer::file::{FileVerifier, TITLE_START};
 use muniment_core::answer::{AnswerFailure, AnswerLeaf, AnswerVerifier};
 use muniment_core::members::MemberList;
 use muniment_core::receipt::RECEIPT_BYTES_MAX;
 use muniment_core::trust::TrustFile;
 use muniment_core::{TreeSize, UnixMillis};
+use muniment_evidence::read_answer_lines;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -48,28 +48,9 @@ pub(crate) fn read(
 ) -> anyhow::Result<Result<AnswerVerifier, AnswerFailure>> {
     let file = File::open(path).with_context(|| format!("open {}", path.display()))?;
     let mut verifier = FileVerifier::new(trust);
-    let read = read_lines(file, &mut verifier, visit).with_context(|| format!("read {}", path.display()))?;
+    let read =
+        read_answer_lines(file, &mut verifier, visit).with_context(|| format!("read {}", path.display()))?;
     Ok(read.and_then(|()| verifier.finish()))
-}
-
-fn read_lines(
-    file: impl std::io::Read,
-    verifier: &mut FileVerifier<'_>,
-    mut visit: impl FnMut(AnswerLeaf, TreeSize) -> anyhow::Result<()>,
-) -> anyhow::Result<Result<(), AnswerFailure>> {
-    let (mut file, mut line) = (BufReader::new(file), Vec::new());
-    loop {
-        let blank = verifier.skip_blank_lines(file.fill_buf()?);
-        file.consume(blank);
-        line.clear();
-        if file.by_ref().take(LINE_BYTES_MAX as u64 + 1).read_until(b'\n', &mut line)? == 0 {
-            return Ok(Ok(()));
-        }
-        match verifier.line(&line) {
-            Ok(leaves) => leaves.into_iter().try_for_each(|leaf| visit(leaf, verifier.size()))?,
-            Err(failure) => return Ok(Err(failure)),
-        }
-    }
 }
 
 #[derive(Serialize)]
@@ -95,7 +76,7 @@ pub(super) fn run(file: impl std::io::Read, trusted: &Trusted, output: OutputFor
     let (mut listing, mut corrections) = (Listing::new(), Corrections::default());
     let (mut verifier, trust_file_sha256) = (FileVerifier::new(trust), trusted.sha256.to_string());
     let (mut count, mut withheld) = (0, 0);
-    let read = read_lines(file, &mut verifier, |leaf, size| {
+    let read = read_answer_lines(file, &mut verifier, |leaf, size| {
         let record = LedgerRecord::of_answer(leaf, size);
         (count, withheld) = (count + 1, withheld + usize::from(record.is_withheld()));
         corrections.add(&record);
@@ -174,7 +155,7 @@ fn describe(answer: &AnswerVerifier, records: &str) -> Vec<(&'static str, String
     lines
 }
 
-fn to_json(answer: &AnswerVerifier, count: usize, withheld: usize) -> anyhow::Result<Value> {
+pub(super) fn to_json(answer: &AnswerVerifier, count: usize, withheld: usize) -> anyhow::Result<Value> {
     let valid = answer.checkpoint();
     Ok(json!({
         "origin": valid.checkpoint.body.origin,

@@ -1,0 +1,132 @@
+//! Exports a package from a running ledger.
+
+mod selection;
+mod stamps;
+
+use std::path::Path;
+
+use anyhow::Context as _;
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use muniment_client::{Answer, Client};
+use muniment_core::answer::file;
+use muniment_core::{BureauNumber, LeafIndex};
+use muniment_proto::header::Freshness;
+use muniment_proto::record_filter::RecordName;
+
+use self::selection::Selection;
+use self::stamps::Stamps;
+use crate::package::entry::Entry;
+use crate::package::writer::Writer;
+use crate::{Authorities, Basis, Package, Progress};
+
+const README: &str = include_str!("export/README.txt");
+/// How many records or receipts are fetched at once.
+const CONCURRENCY: usize = 64;
+
+/// The records that a user wants.
+#[derive(Debug)]
+pub enum Wanted<'a> {
+    /// The matches of a question, whose pages are not read yet.
+    Answer(Box<Answer>),
+    /// These leaves.
+    Leaves(&'a [LeafIndex]),
+}
+
+/// Which tokens a package may have.
+#[derive(Clone, Copy, Debug)]
+pub enum Tokens<'a> {
+    /// Those that fit their note, whichever authority made them, and opaque ones.
+    Any,
+    /// Only those that verify under these CAs.
+    Under(&'a Authorities),
+    /// Only opaque ones.
+    Opaque,
+}
+
+/// How a package is exported.
+#[derive(Clone, Copy)]
+pub struct Options<'a> {
+    /// The directory to create.
+    pub directory: &'a Path,
+    /// The bureau whose anchors are used.
+    pub stamps_by: BureauNumber,
+    /// Which of its tokens are used.
+    pub tokens: Tokens<'a>,
+    /// Called after each step.
+    pub progress: &'a dyn Fn(Progress),
+}
+
+/// Writes a package, verifies it, and returns it with warnings about the anchors that were skipped.
+///
+/// # Errors
+/// If too many records are selected, a call fails, or the directory cannot be written. No package is left.
+pub async fn export(
+    client: &Client,
+    wanted: Wanted<'_>,
+    options: &Options<'_>,
+) -> anyhow::Result<(Package, Vec<String>)> {
+    let mut writer = Writer::create(options.directory, client.trust().suite)?;
+    let mut selection = Box::pin(select(client, wanted, &mut writer, options.progress)).await?;
+    Box::pin(selection.add_related(client)).await?;
+    let leaves = selection.leaves();
+    let stamps = match selection.since {
+        Some(since) => Box::pin(Stamps::collect(client, options, (&leaves, since), &mut writer)).await?,
+        None => Stamps::default(),
+    };
+    // It is read last, so that it has the epoch of every checkpoint.
+    let mut roster = client.roster().await?;
+    roster.drop_open_invitations(None);
+    let fetch = async |leaf: LeafIndex| {
+        let checkpoint =
+            stamps.covering(leaf).with_context(|| format!("no checkpoint covers leaf {leaf}"))?;
+        anyhow::Ok((leaf, Box::pin(client.receipt_under(leaf, checkpoint, &roster)).await?.text))
+    };
+    let mut receipts = stream::iter(leaves.iter().copied()).map(fetch).buffered(CONCURRENCY).enumerate();
+    while let Some((done, receipt)) = receipts.next().await {
+        (options.progress)(Progress { phase: "fetching receipts", done, total: leaves.len() });
+        let (leaf, text) = receipt?;
+        writer.write(Entry::Receipt(leaf), &text)?;
+    }
+    writer.write(Entry::Roster, &roster.encode())?;
+    writer.write(Entry::Readme, README.as_bytes())?;
+    let authorities = if let Tokens::Under(authorities) = options.tokens { Some(authorities) } else { None };
+    let trust = client.current_trust();
+    let package = Package::verify(writer.close()?, Basis::Trust(&trust), authorities, options.progress)
+        .context("the exported package does not verify")?;
+    writer.finish()?;
+    Ok((package, stamps.warnings()))
+}
+
+/// Reads the wanted records, and saves their answer if they have one.
+async fn select(
+    client: &Client,
+    wanted: Wanted<'_>,
+    writer: &mut Writer,
+    progress: &dyn Fn(Progress),
+) -> anyhow::Result<Selection> {
+    let (mut selection, mut done) = (Selection::default(), 0);
+    let mut add = |found: &muniment_client::LedgerRecord| {
+        done += 1;
+        progress(Progress { phase: "reading records", done, total: 0 });
+        selection.select(found)
+    };
+    match wanted {
+        Wanted::Answer(mut answer) => {
+            writer.append(Entry::Answer, file::head_lines(&answer.head().await?).as_bytes())?;
+            while let Some(page) = answer.next_page().await? {
+                page.records.iter().try_for_each(&mut add)?;
+                writer.append(Entry::Answer, file::page_line(&page.evidence).as_bytes())?;
+            }
+            writer.list(Entry::Answer)?;
+        }
+        Wanted::Leaves(leaves) => {
+            let get =
+                |leaf: &LeafIndex| Box::pin(client.get(RecordName::Leaf(*leaf), Freshness::Linearizable));
+            let mut records = stream::iter(leaves).map(get).buffered(CONCURRENCY);
+            while let Some(found) = records.try_next().await? {
+                add(&found)?;
+            }
+        }
+    }
+    Ok(selection)
+}

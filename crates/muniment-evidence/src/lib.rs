@@ -1,0 +1,39 @@
+//! Evidence for a court: time stamps over checkpoints, packages of receipts, and their report.
+//!
+//! Owns: the verification of RFC 3161 tokens, the `anchor` records that hold them, the package's format with
+//! its export and verification, and the printable report.
+//!
+//! Guarantees: verifying needs no network and no clock. A package cannot make the verifier open a file
+//! outside its directory, block, or use unbounded memory. A time is reported only from a token that chains to
+//! a CA that the user gave.
+//!
+//! Must never: contact a time-stamp authority, parse arguments, or print.
+
+mod anchor;
+mod answer_lines;
+mod digest;
+mod export;
+mod fault;
+mod package;
+mod printable;
+pub mod report;
+mod token;
+
+pub use anchor::{Anchoring, anchor};
+pub use answer_lines::read_answer_lines;
+pub use export::{Options, Tokens, Wanted, export};
+pub use fault::Fault;
+pub use package::{Basis, Package, Row, StampCounts, Stamping};
+pub use printable::printable;
+pub use token::{Authorities, Stamp, Token};
+
+/// How far a long operation has come.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Progress {
+    /// What it is doing, for people.
+    pub phase: &'static str,
+    /// The items that this phase has finished.
+    pub done: usize,
+    /// All its items; 0 if that is not known.
+    pub total: usize,
+}

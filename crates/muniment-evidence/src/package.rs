@@ -1,0 +1,134 @@
+//! A package of evidence that has been verified (`docs/reference/data-format.md`, "Package").
+
+mod directory;
+pub(crate) mod entry;
+pub(crate) mod manifest;
+mod verifier;
+pub(crate) mod writer;
+
+use std::collections::BTreeMap;
+
+use muniment_core::answer::AnswerVerifier;
+use muniment_core::roster::Roster;
+use muniment_core::trust::TrustFile;
+use muniment_core::verify::ReceiptVerifier;
+use muniment_core::{BureauNumber, LeafIndex, LedgerId, TreeSize};
+
+use self::directory::Directory;
+use crate::{Fault, Stamp};
+
+/// What the user knows about the ledger from another source than the package.
+#[derive(Clone, Copy, Debug)]
+pub enum Basis<'a> {
+    /// Its ID, which authenticates the package's roster.
+    LedgerId(LedgerId),
+    /// Its trust file, with which the roster must agree.
+    Trust(&'a TrustFile),
+}
+
+/// What is known about a checkpoint's token.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Stamping {
+    /// A trusted authority made it.
+    Verified(Stamp),
+    /// It fits its note, but no CA was given, so anyone could have made it.
+    NotVerified,
+    /// It needs the authority's own verifier.
+    Opaque,
+}
+
+/// One receipt of a package.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Row {
+    /// Whether the package has an answer, and this record is in it.
+    pub is_match: bool,
+    /// Whether only its stub is proven.
+    pub is_withheld: bool,
+    /// The submitting bureau.
+    pub submitter: BureauNumber,
+    /// The size of its checkpoint.
+    pub checkpoint: TreeSize,
+    /// The package's corrections of this record by its own submitter.
+    pub corrected_by: Vec<LeafIndex>,
+}
+
+/// How many records have which kind of time stamp.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct StampCounts {
+    /// Under a verified token.
+    pub verified: usize,
+    /// Under a token that was not verified, or is opaque.
+    pub not_verified: usize,
+    /// Under no token.
+    pub not_stamped: usize,
+}
+
+/// A package whose files passed every check. It keeps no record in memory.
+#[derive(Debug)]
+pub struct Package {
+    directory: Directory,
+    receipts: ReceiptVerifier,
+    has_authorities: bool,
+    /// The last epoch that the [`Basis`] names.
+    known_epoch: u64,
+    /// The ledger's members over time, which follow from its ID.
+    pub roster: Roster,
+    /// The answer, if the records were selected by a question.
+    pub answer: Option<AnswerVerifier>,
+    /// The receipts.
+    pub records: BTreeMap<LeafIndex, Row>,
+    /// The tokens, by the size of their checkpoint.
+    pub stamps: BTreeMap<TreeSize, Stamping>,
+    /// Whether any proof depends on the keys of an epoch that has ended.
+    pub rests_on_old_keys: bool,
+}
+
+impl Package {
+    /// Why the result is undecidable although the records are verified: tokens were to be verified, and some
+    /// are opaque.
+    #[must_use]
+    pub fn undecided(&self) -> Option<Fault> {
+        let opaque = self.stamps.iter().find(|(_, stamping)| **stamping == Stamping::Opaque);
+        let (size, _) = opaque.filter(|_| self.has_authorities)?;
+        let why = "--tsa-ca cannot verify an opaque token: use its authority's own verifier";
+        Some(Fault::undecidable(why).in_file(entry::Entry::Opaque(*size)))
+    }
+
+    /// The algorithm and digest of `MANIFEST`, which identify the package.
+    #[must_use]
+    pub fn digest(&self) -> &str {
+        &self.directory.digest
+    }
+
+    /// The names of the `MANIFEST.*` files, safe to print. Nothing about them is verified.
+    #[must_use]
+    pub fn signatures(&self) -> &[String] {
+        &self.directory.signatures
+    }
+
+    /// Counts the records by their time stamps.
+    #[must_use]
+    pub fn stamp_counts(&self) -> StampCounts {
+        let mut counts = StampCounts::default();
+        for row in self.records.values() {
+            match self.stamps.get(&row.checkpoint) {
+                Some(Stamping::Verified(_)) => counts.verified += 1,
+                Some(Stamping::NotVerified | Stamping::Opaque) => counts.not_verified += 1,
+                None => counts.not_stamped += 1,
+            }
+        }
+        counts
+    }
+
+    /// The number of records that match the question.
+    #[must_use]
+    pub fn matches(&self) -> usize {
+        self.records.values().filter(|row| row.is_match).count()
+    }
+
+    /// The number of records whose bodies are withheld.
+    #[must_use]
+    pub fn withheld(&self) -> usize {
+        self.records.values().filter(|row| row.is_withheld).count()
+    }
+}

@@ -1,0 +1,62 @@
+//! The files that a package can have. No other name from a package is ever opened.
+
+use std::fmt;
+
+use muniment_core::receipt::RECEIPT_BYTES_MAX;
+use muniment_core::roster::ROSTER_BYTES_MAX;
+use muniment_core::{LeafIndex, TreeSize};
+
+use crate::token::ANCHOR_BYTES_MAX;
+
+pub(crate) const RECEIPTS: &str = "receipts";
+pub(crate) const STAMPS: &str = "stamps";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Entry {
+    Manifest,
+    Readme,
+    Answer,
+    Roster,
+    Receipt(LeafIndex),
+    Note(TreeSize),
+    Token(TreeSize),
+    Opaque(TreeSize),
+}
+
+impl Entry {
+    /// The entry whose path is exactly `path`.
+    pub(crate) fn parse(path: &str) -> Option<Self> {
+        let number = path.split(['/', '.']).nth(1).and_then(|it| it.parse().ok()).unwrap_or(0);
+        let (leaf, size) = (LeafIndex(number), TreeSize(number));
+        let numbered = [Self::Receipt(leaf), Self::Note(size), Self::Token(size), Self::Opaque(size)];
+        let fixed = [Self::Manifest, Self::Readme, Self::Answer, Self::Roster];
+        numbered.into_iter().chain(fixed).find(|entry| entry.to_string() == path)
+    }
+
+    pub(crate) const fn bytes_max(self) -> usize {
+        match self {
+            Self::Manifest => 8 * 1024 * 1024,
+            Self::Readme => 64 * 1024,
+            Self::Answer => 1024 * 1024 * 1024,
+            Self::Roster => ROSTER_BYTES_MAX,
+            Self::Receipt(_) => RECEIPT_BYTES_MAX,
+            Self::Note(_) | Self::Token(_) | Self::Opaque(_) => ANCHOR_BYTES_MAX,
+        }
+    }
+}
+
+/// The path below the package's directory.
+impl fmt::Display for Entry {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Manifest => f.write_str("MANIFEST"),
+            Self::Readme => f.write_str("README.txt"),
+            Self::Answer => f.write_str("answer"),
+            Self::Roster => f.write_str("roster"),
+            Self::Receipt(leaf) => write!(f, "{RECEIPTS}/{leaf}.txt"),
+            Self::Note(size) => write!(f, "{STAMPS}/{size}.note"),
+            Self::Token(size) => write!(f, "{STAMPS}/{size}.tst"),
+            Self::Opaque(size) => write!(f, "{STAMPS}/{size}.opaque"),
+        }
+    }
+}

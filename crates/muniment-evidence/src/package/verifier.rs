@@ -1,0 +1,255 @@
+//! The checks of a package, in order. Receipts come before stamps, so that a changed record is reported
+//! even if a token cannot be decided.
+
+use std::collections::BTreeMap;
+use std::io::Read;
+use std::path::Path;
+
+use muniment_core::answer::AnswerVerifier;
+use muniment_core::answer::file::FileVerifier;
+use muniment_core::leaf::Content;
+use muniment_core::members::MemberList;
+use muniment_core::roster::{Roster, RosterError};
+use muniment_core::signatures::HeldSignatures;
+use muniment_core::trust::TrustFile;
+use muniment_core::v1::record::Body;
+use muniment_core::verify::{Proven, ReceiptVerifier};
+use muniment_core::{Hash, LeafIndex, Stub, Suite, TreeSize};
+
+use super::directory::Directory;
+use super::entry::Entry;
+use super::manifest::RECORDS_MAX;
+use super::{Basis, Package, Row, Stamping};
+use crate::token::check_opaque;
+use crate::{Authorities, Fault, Progress, Token, read_answer_lines};
+
+/// An answer's matches, each with its stub and whether it is withheld.
+type Matches = BTreeMap<LeafIndex, (Stub, bool)>;
+
+impl Package {
+    /// Verifies the package in a directory, offline. Without `authorities`, no token is verified.
+    ///
+    /// # Errors
+    /// The first check that fails.
+    pub fn verify(
+        path: &Path,
+        basis: Basis<'_>,
+        authorities: Option<&Authorities>,
+        progress: &dyn Fn(Progress),
+    ) -> Result<Self, Fault> {
+        let directory = Directory::open(path)?;
+        let roster = read_roster(&directory)?;
+        let (trust, known_epoch) = trust(&roster, basis).map_err(|fault| fault.in_file(Entry::Roster))?;
+        let mut package = Self {
+            directory,
+            receipts: ReceiptVerifier::new(trust, HeldSignatures::default()),
+            roster,
+            answer: None,
+            records: BTreeMap::new(),
+            stamps: BTreeMap::new(),
+            has_authorities: authorities.is_some(),
+            known_epoch,
+            rests_on_old_keys: false,
+        };
+        let mut matches = Matches::new();
+        if package.directory.manifest.has(Entry::Answer) {
+            package.answer = Some(package.check_answer(&mut matches)?);
+        }
+        let notes = package.check_receipts(matches, progress)?;
+        package.check_other_files(&notes, authorities, progress)?;
+        if package.answer.is_none() && package.records.is_empty() {
+            return Err(Fault::malformed("the package has neither an answer nor a receipt"));
+        }
+        Ok(package)
+    }
+
+    /// Reads and verifies a receipt. Returns what it proves, and the digest of its note.
+    pub(crate) fn receipt(&self, leaf: LeafIndex) -> Result<(Box<Proven>, Hash), Fault> {
+        let entry = Entry::Receipt(leaf);
+        let bytes = self.directory.read(entry)?;
+        let verification = self.receipts.verify(&bytes);
+        let Some(proven) = verification.proven else {
+            let reason = verification.failure.map(|it| format!("step {}: {}", it.step.name(), it.reason));
+            return Err(Fault::new(verification.outcome, reason.unwrap_or_default()).in_file(entry));
+        };
+        if proven.index != leaf {
+            return Err(
+                Fault::tampered(format_args!("it is the receipt of leaf {}", proven.index)).in_file(entry)
+            );
+        }
+        // The note follows the first empty line.
+        let start = bytes.windows(2).position(|pair| pair == b"\n\n").map_or(0, |at| at + 2);
+        Ok((proven, note_digest(&bytes[start..])))
+    }
+
+    /// Requires that a checkpoint's signers are in the roster, so that all keys follow from the ledger ID.
+    fn check_signers(&mut self, members: &MemberList, rests_on_old_keys: bool) -> Result<(), Fault> {
+        if !self.roster.lists().contains(members) {
+            let epoch = members.epoch;
+            return Err(Fault::tampered(format_args!(
+                "the roster lacks its signers, those of epoch {epoch}"
+            )));
+        }
+        self.rests_on_old_keys |= rests_on_old_keys || members.epoch > self.known_epoch;
+        Ok(())
+    }
+
+    fn check_answer(&mut self, matches: &mut Matches) -> Result<AnswerVerifier, Fault> {
+        let file = self.directory.stream(Entry::Answer)?;
+        let answer = read_answer(file, self.receipts.trust(), matches).and_then(|answer| {
+            let valid = answer.checkpoint();
+            self.check_signers(&valid.members, valid.rests_on_old_keys)?;
+            Ok(answer)
+        });
+        answer.map_err(|fault| fault.in_file(Entry::Answer))
+    }
+
+    /// Returns the digest of the note of each checkpoint that a receipt ends with.
+    fn check_receipts(
+        &mut self,
+        mut matches: Matches,
+        progress: &dyn Fn(Progress),
+    ) -> Result<BTreeMap<TreeSize, Hash>, Fault> {
+        let leaf = |entry| if let Entry::Receipt(leaf) = entry { Some(leaf) } else { None };
+        let leaves: Vec<LeafIndex> = self.directory.manifest.entries().filter_map(leaf).collect();
+        let mut notes = BTreeMap::new();
+        for (done, leaf) in leaves.iter().enumerate() {
+            progress(Progress { phase: "verifying receipts", done, total: leaves.len() });
+            let (proven, note) = self.receipt(*leaf)?;
+            let (size, matched) = (proven.checkpoint.size, matches.remove(leaf));
+            let checked = match matched {
+                Some((stub, _)) if stub != proven.stub => {
+                    Err(Fault::tampered("the answer has another record"))
+                }
+                Some((_, false)) if proven.body_withheld => {
+                    Err(Fault::tampered("it withholds a record that the answer shows"))
+                }
+                _ if *notes.entry(size).or_insert(note) != note => {
+                    Err(Fault::tampered(format_args!("an earlier receipt has another note of size {size}")))
+                }
+                _ => self.check_signers(&proven.members, proven.rests_on_old_keys),
+            };
+            checked.map_err(|fault| fault.in_file(Entry::Receipt(*leaf)))?;
+            self.add_record(&proven, matched.is_some());
+        }
+        match matches.first_key_value() {
+            Some((leaf, _)) => Err(Fault::tampered("it is missing, but the answer has this record")
+                .in_file(Entry::Receipt(*leaf))),
+            None => Ok(notes),
+        }
+    }
+
+    /// Records must come in the order of their leaves, so that a correction finds only earlier ones.
+    fn add_record(&mut self, proven: &Proven, is_match: bool) {
+        let submitter = proven.stub.submitter;
+        if let Some(Body::Corrected(corrected)) = proven.record.as_ref().and_then(|it| it.body.as_ref())
+            && let Some(target) = corrected.target.and_then(|it| self.records.get_mut(&LeafIndex(it.index)))
+            && target.submitter == submitter
+        {
+            target.corrected_by.push(proven.index);
+        }
+        let (is_withheld, checkpoint) = (proven.body_withheld, proven.checkpoint.size);
+        let row = Row { is_match, is_withheld, submitter, checkpoint, corrected_by: Vec::new() };
+        self.records.insert(proven.index, row);
+    }
+
+    /// Checks the stamps, and the README's digest.
+    fn check_other_files(
+        &mut self,
+        notes: &BTreeMap<TreeSize, Hash>,
+        authorities: Option<&Authorities>,
+        progress: &dyn Fn(Progress),
+    ) -> Result<(), Fault> {
+        let manifest = &self.directory.manifest;
+        let total = manifest.entries().filter(|entry| matches!(entry, Entry::Note(_))).count();
+        for entry in manifest.entries() {
+            match entry {
+                Entry::Readme => drop(self.directory.read(entry)?),
+                Entry::Note(size) => {
+                    progress(Progress { phase: "verifying time stamps", done: self.stamps.len(), total });
+                    let note = self.directory.read(entry)?;
+                    if notes.get(&size) != Some(&note_digest(&note)) {
+                        return Err(Fault::tampered("no receipt of this size ends with it").in_file(entry));
+                    }
+                    self.stamps.insert(size, check_token(&self.directory, size, &note, authorities)?);
+                }
+                Entry::Token(size) | Entry::Opaque(size) if !manifest.has(Entry::Note(size)) => {
+                    return Err(Fault::tampered("its note is missing").in_file(entry));
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+}
+
+fn read_roster(directory: &Directory) -> Result<Roster, Fault> {
+    let roster = Roster::decode(&directory.read(Entry::Roster)?);
+    roster.map_err(|error| match error {
+        RosterError::Handover(_) | RosterError::Uninvited(_) | RosterError::ForeignDomain(_) => {
+            Fault::tampered(error)
+        }
+        RosterError::Founding(_) => Fault::malformed(error).in_file(Entry::Roster),
+        _ => Fault::malformed(error),
+    })
+}
+
+/// The keys of all epochs up to the roster's last, and the last epoch that the user's own source names.
+fn trust(roster: &Roster, basis: Basis<'_>) -> Result<(TrustFile, u64), Fault> {
+    let (expected, mut trust) = match basis {
+        Basis::LedgerId(id) => (id, TrustFile::of_founding(roster.founding())),
+        Basis::Trust(trust) => (trust.ledger_id, trust.clone()),
+    };
+    let found = roster.founding().ledger_id();
+    if found != expected {
+        return Err(Fault::undecidable(format_args!("it belongs to ledger {found}, not to {expected}")));
+    }
+    let differs = |list: &&MemberList| trust.epoch(list.epoch).is_some_and(|known| known != *list);
+    if let Some(MemberList { epoch, .. }) = roster.lists().iter().find(differs) {
+        return Err(Fault::tampered(format_args!(
+            "its members of epoch {epoch} differ from the trust file's"
+        )));
+    }
+    let known_epoch = trust.epochs.last().map_or(0, |list| list.epoch);
+    trust.follow(roster.handovers_to(roster.epoch())).map_err(Fault::tampered)?;
+    Ok((trust, known_epoch))
+}
+
+fn read_answer(file: impl Read, trust: &TrustFile, matches: &mut Matches) -> Result<AnswerVerifier, Fault> {
+    let mut verifier = FileVerifier::new(trust);
+    let read = read_answer_lines(file, &mut verifier, |leaf, _| {
+        matches.insert(leaf.index, (leaf.checked.stub, matches!(leaf.content, Content::Withheld { .. })));
+        if matches.len() > RECORDS_MAX {
+            return Err(Fault::malformed(format_args!("it has over {RECORDS_MAX} records")));
+        }
+        Ok(())
+    })?;
+    let answer = read.and_then(|()| verifier.finish());
+    answer.map_err(|it| Fault::new(it.outcome, format_args!("step {}: {}", it.step, it.reason)))
+}
+
+fn check_token(
+    directory: &Directory,
+    size: TreeSize,
+    note: &[u8],
+    authorities: Option<&Authorities>,
+) -> Result<Stamping, Fault> {
+    let mut listed =
+        [Entry::Token(size), Entry::Opaque(size)].into_iter().filter(|it| directory.manifest.has(*it));
+    let (Some(entry), None) = (listed.next(), listed.next()) else {
+        return Err(Fault::tampered("it must have exactly one token").in_file(Entry::Note(size)));
+    };
+    let bytes = directory.read(entry)?;
+    let checked = match (entry, authorities) {
+        (Entry::Opaque(_), _) => check_opaque(&bytes, note).map(|()| Stamping::Opaque),
+        (_, None) => Token::parse(&bytes).and_then(|it| it.check(note)).map(|()| Stamping::NotVerified),
+        (_, Some(known)) => {
+            Token::parse(&bytes).and_then(|it| it.verify(note, known)).map(Stamping::Verified)
+        }
+    };
+    checked.map_err(|fault| fault.in_file(entry))
+}
+
+fn note_digest(note: &[u8]) -> Hash {
+    Suite::Sha256.hash(&[note])
+}

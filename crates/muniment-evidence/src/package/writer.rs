@@ -1,0 +1,86 @@
+//! Writes a package under a temporary name, so that nobody sees half of one.
+
+use std::fs::{self, File};
+use std::io::{self, Write as _};
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use muniment_console::UsageError;
+use muniment_core::Suite;
+use tempfile::TempDir;
+
+use super::entry::{Entry, RECEIPTS, STAMPS};
+use super::manifest::Manifest;
+
+/// A package that is being written. It is removed if it is dropped before [`Self::finish`].
+#[derive(Debug)]
+pub(crate) struct Writer {
+    draft: TempDir,
+    target: PathBuf,
+    manifest: Manifest,
+}
+
+impl Writer {
+    pub(crate) fn create(target: &Path, suite: Suite) -> anyhow::Result<Self> {
+        let name = target.display();
+        if fs::symlink_metadata(target).is_ok() {
+            return Err(UsageError(format!("{name} exists: name a new directory for the package")).into());
+        }
+        let parent = target.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
+        // Receipts hold records that not everybody may read.
+        let private = fs::Permissions::from_mode(0o700);
+        let draft = tempfile::Builder::new().prefix("unfinished-").permissions(private).tempdir_in(parent);
+        let draft = draft.map_err(|error| UsageError(format!("create {name}: {}", error.kind())))?;
+        for folder in [RECEIPTS, STAMPS] {
+            fs::create_dir(draft.path().join(folder)).with_context(|| format!("write {name}"))?;
+        }
+        Ok(Self { draft, target: target.to_owned(), manifest: Manifest::new(suite) })
+    }
+
+    /// Adds bytes to the end of a file. [`Self::list`] must follow the last.
+    pub(crate) fn append(&self, entry: Entry, bytes: &[u8]) -> anyhow::Result<()> {
+        let file = File::options().create(true).append(true).open(self.path(entry));
+        file.and_then(|mut file| file.write_all(bytes)).with_context(|| self.failed(entry))
+    }
+
+    /// Adds a complete file to the manifest.
+    pub(crate) fn list(&mut self, entry: Entry) -> anyhow::Result<()> {
+        let digest = File::open(self.path(entry)).and_then(|file| self.manifest.algorithm.hash_all(file));
+        let digest = digest.with_context(|| self.failed(entry))?;
+        self.manifest.insert(entry, &digest);
+        Ok(())
+    }
+
+    pub(crate) fn write(&mut self, entry: Entry, bytes: &[u8]) -> anyhow::Result<()> {
+        self.append(entry, bytes)?;
+        self.manifest.insert(entry, &self.manifest.algorithm.hash(bytes));
+        Ok(())
+    }
+
+    /// Writes the manifest, and returns where the package is for now.
+    pub(crate) fn close(&self) -> anyhow::Result<&Path> {
+        self.append(Entry::Manifest, self.manifest.to_string().as_bytes())?;
+        Ok(self.draft.path())
+    }
+
+    /// Flushes the package and gives it its name.
+    pub(crate) fn finish(mut self) -> anyhow::Result<()> {
+        let rename = || -> io::Result<()> {
+            // One flush serves thousands of files. A crash before it leaves only the temporary directory.
+            rustix::fs::syncfs(File::open(self.draft.path())?)?;
+            fs::rename(self.draft.path(), &self.target)
+        };
+        rename().with_context(|| format!("write {}", self.target.display()))?;
+        self.draft.disable_cleanup(true);
+        Ok(())
+    }
+
+    fn path(&self, entry: Entry) -> PathBuf {
+        self.draft.path().join(entry.to_string())
+    }
+
+    fn failed(&self, entry: Entry) -> String {
+        format!("write {}/{entry}", self.target.display())
+    }
+}

@@ -1,0 +1,120 @@
+//! One record's part of the page.
+
+use muniment_core::v1::Record;
+use muniment_core::v1::record::Body;
+use muniment_core::verify::Proven;
+use muniment_core::{Judged, LeafIndex, Verdict};
+
+use super::html::{Html, Table};
+use super::{fields, names};
+use crate::{Package, Row, Stamping};
+
+pub(super) fn section(package: &Package, row: &Row, proven: &Proven) -> anyhow::Result<String> {
+    let mut heading =
+        fields::record(proven.index.0).then(&Html::text("·")).then(&names::kind(proven.stub.kind.into()));
+    if package.answer.is_some() && !row.is_match {
+        heading = heading
+            .then(&Html::both("附加记录，不在查询结果中", "added, not in the answer").within("small", ""));
+    }
+    let mut table = Table::default();
+    let submitter =
+        proven.submitter.as_ref().map_or_else(|| Html::both("账本自身", "the ledger itself"), Html::text);
+    table.row("提交单位", "Submitter", submitter);
+    table.row("所报发生时间", "Claimed time", claimed_time(proven));
+    table.row("入账时间", "Accepted", Html::time(proven.stub.accepted_at));
+    let signers = proven.cosigned.times.iter().filter_map(|(bureau, _)| proven.members.by_number(*bureau));
+    let signers = Html::text(signers.map(|member| &*member.code).collect::<Vec<_>>().join(", "));
+    let signers = signers.then(&Html::both("· 不晚于", "no later than"));
+    table.row("联署", "Cosigned", signers.then(&Html::time(proven.existed.no_later_than())));
+    table.row("时间戳", "Time stamp", stamp(package.stamps.get(&row.checkpoint)));
+    table.row("标记", "Flags", flags(proven));
+    if !row.corrected_by.is_empty() {
+        let corrections = row.corrected_by.iter().map(|leaf| fields::record(leaf.0).warning());
+        table.row("已被更正，见", "Corrected by", Html::lines(corrections));
+    }
+    if let Some(doubt) = doubt_of_correction(package, row, proven) {
+        table.row("效力", "Effect", doubt.warning());
+    }
+    if let Some(record) = proven.record.clone() {
+        let rest =
+            Record { schema_version: 0, ledger_id: Vec::new(), submitter: 0, occurred_at: None, ..record };
+        fields::add(&mut table, fields::RECORD, &rest)?;
+    } else if proven.body_withheld {
+        table.row(
+            "内容",
+            "Content",
+            Html::both("未提供，仅以上各项得到证明", "Withheld: only the above is proven").warning(),
+        );
+    }
+    Ok(format!("<section>{}{table}</section>", heading.within("h3", "")))
+}
+
+fn claimed_time(proven: &Proven) -> Html {
+    let from = Html::time(proven.stub.occurred_at);
+    match proven.record.as_ref().and_then(|record| record.occurred_at) {
+        _ if !proven.stub.imprecise => from,
+        Some(time) => from.then(&Html::text("–")).then(&Html::time(time.end())),
+        None => from.then(&Html::both("或之后", "or later")),
+    }
+}
+
+/// A time is shown only if its token is verified.
+pub(super) fn stamp(stamping: Option<&Stamping>) -> Html {
+    match stamping {
+        Some(Stamping::Verified(stamp)) => {
+            let accuracy =
+                stamp.accuracy_ms.map(|ms| Html::text(format_args!("± {ms} ms"))).unwrap_or_default();
+            Html::time(stamp.time).then(&accuracy).then(&Html::both("已核验", "verified"))
+        }
+        Some(Stamping::NotVerified) => {
+            Html::both("未核验：未提供时间戳机构的 CA 证书", "NOT VERIFIED: the authority's CA was not given")
+                .warning()
+        }
+        Some(Stamping::Opaque) => {
+            Html::both("未核验：须用时间戳机构的工具核验", "NOT VERIFIED: it needs the authority's own tools")
+                .warning()
+        }
+        None => Html::both("无时间戳", "Not stamped").warning(),
+    }
+}
+
+/// Each raised flag. An unknown bit is shown by its number.
+pub(super) fn raised(verdict: Verdict) -> impl Iterator<Item = Html> {
+    verdict.bits().map(move |bit| {
+        let known = verdict.flags().find(|flag| flag.bit() == bit);
+        known.map_or_else(
+            || Html::both(format_args!("未知标记 {bit}"), format_args!("Unknown flag {bit}")),
+            names::flag,
+        )
+    })
+}
+
+/// Also says which flags were checked, because their absence could otherwise be read as compliance.
+fn flags(proven: &Proven) -> Html {
+    let mut lines: Vec<Html> = raised(proven.stub.verdict).collect();
+    if lines.is_empty() {
+        lines.push(Html::both("无", "None"));
+    }
+    let judged = Judged::of_leaf(&proven.stub, proven.record.as_ref()).map(|judged| judged.flags);
+    let checked = judged.filter(|flags| *flags != Verdict::NONE);
+    lines
+        .extend(checked.map(|it| Html::both("已检查", "Checked:").then(&Html::text(it)).within("small", "")));
+    Html::lines(lines)
+}
+
+/// The ledger accepts a correction of any leaf from any bureau.
+fn doubt_of_correction(package: &Package, row: &Row, proven: &Proven) -> Option<Html> {
+    let Body::Corrected(corrected) = proven.record.as_ref()?.body.as_ref()? else { return None };
+    let leaf = LeafIndex(corrected.target?.index);
+    match package.records.get(&leaf) {
+        Some(target) if leaf < proven.index && target.submitter == row.submitter => None,
+        None if leaf < proven.index => Some(Html::both(
+            "未知：所涉记录不在证据包中，更正仅对本单位的记录有效",
+            "Unknown: the package lacks the target, and a bureau can correct only its own records",
+        )),
+        _ => Some(Html::both(
+            "无效：所涉记录不是该单位此前提交的记录",
+            "None: the target is not an earlier record of this bureau",
+        )),
+    }
+}

@@ -1,0 +1,89 @@
+//! `muniment evidence export`.
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use muniment_client::{Client, QueryError};
+use muniment_console::{Exit, OutputFormat, UsageError, console};
+use muniment_core::LeafIndex;
+use muniment_evidence::{Authorities, Options, Tokens, Wanted, export};
+
+use super::bureau::Bureaus;
+use super::query::{self, Conditions};
+use crate::progress_bar::Bar;
+use crate::verify::package;
+
+/// Commands of `muniment evidence`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum EvidenceCommand {
+    /// Write up to 10,000 records to a directory, with all that is needed to verify them offline.
+    ///
+    /// Select the records as for `muniment query`, or with --leaf. The package also gets their corrections,
+    /// the grants that they cite, and the changes of those grants. Each receipt is made under the first
+    /// time-stamped checkpoint that covers it. `muniment verify DIR` checks the package.
+    Export(Box<ExportArguments>),
+}
+
+/// Arguments of `muniment evidence export`.
+#[derive(Debug, Args)]
+pub(crate) struct ExportArguments {
+    /// The directory to create.
+    #[arg(value_name = "DIR")]
+    directory: PathBuf,
+    #[command(flatten)]
+    conditions: Conditions,
+    /// Export this record instead of asking a question. May be repeated. Nothing then proves that the
+    /// selection is complete.
+    #[arg(long = "leaf", value_name = "LEAF", conflicts_with = "Conditions")]
+    leaves: Vec<u64>,
+    /// Use this bureau's time stamps, by name or number. Default: your own bureau's.
+    #[arg(long, value_name = "BUREAU")]
+    stamps_by: Option<String>,
+    /// Use only the time stamps that verify under these CA certificates, in PEM format.
+    #[arg(long, value_name = "FILE")]
+    tsa_ca: Option<PathBuf>,
+    /// Use only the time stamps that were recorded with `muniment anchor --opaque`.
+    #[arg(long, conflicts_with = "tsa_ca")]
+    opaque: bool,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+    output: OutputFormat,
+}
+
+pub(super) async fn run(client: &Client, command: EvidenceCommand) -> anyhow::Result<Exit> {
+    let EvidenceCommand::Export(arguments) = command;
+    let authorities = arguments.tsa_ca.as_deref().map(Authorities::read).transpose()?;
+    let tokens = authorities
+        .as_ref()
+        .map_or(if arguments.opaque { Tokens::Opaque } else { Tokens::Any }, Tokens::Under);
+    let stamps_by = match &arguments.stamps_by {
+        Some(name) => Bureaus::read(client).await?.find(name)?,
+        None => client
+            .bureau()
+            .ok_or_else(|| UsageError("the context has no bureau: add --stamps-by".to_owned()))?,
+    };
+    let leaves: Vec<LeafIndex> = arguments.leaves.iter().copied().map(LeafIndex).collect();
+    let (wanted, mut warnings) = if leaves.is_empty() {
+        let (answer, warnings) = Box::pin(query::start(client, &arguments.conditions)).await?;
+        (Wanted::Answer(Box::new(answer)), warnings)
+    } else {
+        (Wanted::Leaves(&leaves), Vec::new())
+    };
+    let bar = Bar::new();
+    let options =
+        Options { directory: &arguments.directory, stamps_by, tokens, progress: &|it| bar.show(it) };
+    let exported = Box::pin(export(client, wanted, &options)).await;
+    drop(bar);
+    let (package, skipped) = exported
+        .map_err(|error| error.downcast::<QueryError>().map_or_else(|other| other, query::failure))?;
+    package::print(&package, arguments.output)?;
+    warnings.extend(skipped);
+    warnings.extend((package.stamp_counts().not_stamped > 0).then(|| {
+        format!(
+            "bureau {stamps_by} has no usable time stamp for some records: export again after its next one, or \
+             use another bureau's with --stamps-by"
+        )
+    }));
+    warnings.iter().try_for_each(console::note)?;
+    Ok(Exit::Ok)
+}

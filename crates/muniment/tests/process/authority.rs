@@ -1,0 +1,40 @@
+//! A time-stamp authority on loopback, which answers with `openssl ts`.
+
+use std::fs;
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::path::Path;
+use std::process::Command;
+
+use crate::muniment::ended;
+
+const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/evidence/authority.sh");
+
+/// Creates an authority in `dir`, whose CA is `ca.pem`. `key` is `rsa` or `p256`.
+pub(crate) fn create(dir: &Path, key: &str) {
+    ended(Command::new("sh").arg(SCRIPT).arg(dir).arg(key)).expect_code(0);
+}
+
+/// Serves the authority in `dir` until this process ends, and returns its URL.
+pub(crate) fn serve(dir: &Path) -> String {
+    let (listener, dir) = (TcpListener::bind("127.0.0.1:0").unwrap(), dir.to_owned());
+    let url = format!("http://{}/", listener.local_addr().unwrap());
+    std::thread::spawn(move || listener.incoming().for_each(|stream| respond(&stream.unwrap(), &dir)));
+    url
+}
+
+fn respond(mut stream: &TcpStream, dir: &Path) {
+    let mut reader = BufReader::new(stream);
+    let lines = reader.by_ref().lines().map(|line| line.unwrap().to_lowercase());
+    let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+    assert!(head.iter().any(|line| line == "content-type: application/timestamp-query"), "{head:?}");
+    let length = head.iter().find_map(|line| line.strip_prefix("content-length: ")).unwrap();
+    let mut query = vec![0; length.parse().unwrap()];
+    reader.read_exact(&mut query).unwrap();
+    fs::write(dir.join("query"), query).unwrap();
+    let arguments = ["ts", "-reply", "-config", "tsa.cnf", "-queryfile", "query"];
+    let reply = Command::new("openssl").args(arguments).current_dir(dir).output().unwrap().stdout;
+    write!(stream, "HTTP/1.1 200 OK\r\nContent-Length: {}\r\nConnection: close\r\n\r\n", reply.len())
+        .unwrap();
+    stream.write_all(&reply).unwrap();
+}
