@@ -196,7 +196,7 @@ impl Writer {
         Ok(Vec::new())
     }
 
-    /// The positions of those entries that the ledger does not have. Rejects those that it has for other persons.
+    /// The positions of those entries that the ledger does not have. Rejects those with other persons.
     async fn missing(
         &mut self,
         entries: &[Entry],

@@ -10,7 +10,7 @@
 //!
 //! | Source folder | Contents |
 //! |---|---|
-//! | `records/` | encoding, identifiers, digests, subject tags, index terms and verdicts; admissions and batches |
+//! | `records/` | encoding, identifiers, digests, tags, index terms and verdicts; admissions and batches |
 //! | `trees/` | hash suites, Merkle trees and their proofs, stubs and leaves |
 //! | `checkpoints/` | signing keys, signed notes, checkpoints, cosignatures and state digests |
 //! | `membership/` | the founding file, member lists, invitations, handovers and the roster |

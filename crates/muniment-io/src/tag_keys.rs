@@ -21,7 +21,7 @@ pub fn key_file(dir: &Path, year: Year) -> PathBuf {
 /// error only when its tag is needed.
 ///
 /// # Errors
-/// If a file cannot be read or is invalid, with its name. [`ErrorKind::NotFound`] means that there is no index.
+/// If a file cannot be read or is invalid, with its name. [`ErrorKind::NotFound`] means no index.
 pub fn load(dir: impl AsRef<Path>) -> io::Result<TagKeys> {
     let (dir, index) = (dir.as_ref(), dir.as_ref().join(INDEX));
     let bytes = read_small(&index, INDEX_BYTES_MAX).map_err(|error| failed("read", &index, &error))?;

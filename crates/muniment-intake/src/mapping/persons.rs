@@ -1,7 +1,7 @@
 //! The persons of a row, which a record gets only as tags.
 //!
-//! Tags are added last, and are no part of a row's identity. A row whose persons cannot be tagged is therefore
-//! still recognised if the ledger has it.
+//! Tags are added last, and are no part of a row's identity. A row whose persons cannot be tagged is
+//! therefore still recognised if the ledger has it.
 
 use std::collections::BTreeSet;
 

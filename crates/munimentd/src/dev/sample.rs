@@ -53,7 +53,7 @@ pub(super) async fn fill(members: &[&Handle<SystemEnvironment>], bureaus: &[Bure
     sample.fill(&keys, || SystemEnvironment.now(), append).await
 }
 
-/// Creates a bureau's tag keys for last year, this year and the next. Key files that are there already are used.
+/// Creates a bureau's tag keys for last year, this year and the next. Existing key files are used.
 fn keys(dir: &Path, ledger: &TrustFile, bureau: u32) -> anyhow::Result<TagKeys> {
     let this = Year::of(SystemEnvironment.now()).context("the clock's year")?.get();
     let mut keys = TagKeys::new(&ledger.origin, ledger.suite, BureauNumber(bureau));

@@ -1,7 +1,7 @@
 //! Finds the uses of one person's data among one bureau's records.
 //!
-//! Anybody can copy a tag, an exchange ID or a licence into a record. Every question therefore names the bureau
-//! as the submitter, and the client checks each record against its question.
+//! Anybody can copy a tag, an exchange ID or a licence into a record. Every question therefore names the
+//! bureau as the submitter, and the client checks each record against its question.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -197,7 +197,9 @@ impl Use {
 
     fn cells(&self) -> Vec<String> {
         let joined = |parts: [String; 2]| {
-            parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("; ")
+            let mut parts: Vec<String> = parts.into_iter().filter(|part| !part.is_empty()).collect();
+            parts.dedup();
+            parts.join("; ")
         };
         let corrected = self.corrections.iter().map(|it| format!("corrected {it}")).collect::<Vec<_>>();
         let time = period::local(muniment_core::UnixMillis(self.from_ms));
