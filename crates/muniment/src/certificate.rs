@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use muniment_console::UsageError;
-use muniment_core::{Hash, Suite, v1};
+use muniment_core::{BureauNumber, Hash, Suite, v1};
 use muniment_io::pem;
 use x509_parser::extensions::GeneralName;
 use x509_parser::time::ASN1Time;
@@ -14,32 +14,40 @@ pub(crate) struct Certificate {
     pub(crate) fingerprint: Hash,
     /// The trust domain in its SPIFFE name, which identifies its bureau.
     pub(crate) trust_domain: String,
+    /// The bureau that it names, if it is an outside certificate.
+    pub(crate) outside: Option<BureauNumber>,
     pub(crate) valid: v1::Period,
 }
 
 impl Certificate {
     pub(crate) fn read(file: &Path) -> Result<Self, UsageError> {
         let invalid = |reason: String| UsageError(format!("{}: {reason}", file.display()));
-        let der = pem::certificates(file).map_err(invalid)?.swap_remove(0);
-        let (_, parsed) = x509_parser::parse_x509_certificate(&der)
-            .map_err(|error| invalid(format!("cannot parse the certificate: {error}")))?;
+        Self::parse(&pem::certificates(file).map_err(invalid)?[0]).map_err(invalid)
+    }
+
+    pub(crate) fn parse(der: &[u8]) -> Result<Self, String> {
+        let (_, parsed) = x509_parser::parse_x509_certificate(der)
+            .map_err(|error| format!("cannot parse the certificate: {error}"))?;
         let names = parsed.subject_alternative_name().ok().flatten();
-        let trust_domain =
-            names.iter().flat_map(|names| &names.value.general_names).find_map(|name| match name {
-                GeneralName::URI(uri) => Some(uri.strip_prefix("spiffe://")?.split_once('/')?.0.to_owned()),
-                _ => None,
-            });
-        let trust_domain = trust_domain.ok_or_else(|| {
-            invalid(
-                "the first certificate has no URI of the form spiffe://<trust domain>/client/<name>"
-                    .to_owned(),
-            )
-        })?;
+        let id = names.iter().flat_map(|names| &names.value.general_names).find_map(|name| match name {
+            GeneralName::URI(uri) => uri.strip_prefix("spiffe://")?.split_once('/'),
+            _ => None,
+        });
+        let (trust_domain, path) =
+            id.ok_or("the first certificate has no URI of the form spiffe://<trust domain>/client/<name>")?;
+        let outside = path
+            .strip_prefix("outside/")
+            .and_then(|name| name.parse().ok().map(BureauNumber).filter(|bureau| bureau.to_string() == name));
         let millis = |time: ASN1Time| u64::try_from(time.timestamp()).unwrap_or(0) * 1_000;
         let validity = parsed.validity();
         // X.509 includes the last second. One more millisecond would exceed the year 9999 ("no expiry").
         let valid =
             v1::Period { from_ms: millis(validity.not_before), to_ms: millis(validity.not_after) + 999 };
-        Ok(Self { fingerprint: Suite::Sha256.hash(&[&der]), trust_domain, valid })
+        Ok(Self {
+            fingerprint: Suite::Sha256.hash(&[der]),
+            trust_domain: trust_domain.to_owned(),
+            outside,
+            valid,
+        })
     }
 }

@@ -26,7 +26,7 @@ pub(crate) struct Contexts {
 }
 
 /// The settings for calling one ledger. Paths are relative to the directory of the contexts file.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Context {
     /// Members, `host:port`.

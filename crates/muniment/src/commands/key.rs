@@ -72,7 +72,7 @@ pub(crate) struct RevokeArguments {
     output: OutputFormat,
 }
 
-fn fingerprint(text: &str) -> Result<[u8; 32], &'static str> {
+pub(super) fn fingerprint(text: &str) -> Result<[u8; 32], &'static str> {
     super::record::hex(&text.replace(':', "")).ok_or("expected 64 hexadecimal digits")
 }
 

@@ -49,7 +49,7 @@ pub(crate) enum MemberCommand {
     /// It covers every context in the contexts file that has this ledger and this bureau. One whose endpoints
     /// do not name all members of some epoch, such as a replica's, keeps them. New members are verified by
     /// their handovers. Changed addresses come only from your own member; all else also works with a
-    /// service's certificate.
+    /// service's certificate. With an outside certificate, it updates only the chosen context.
     Sync(sync::SyncArguments),
     /// Write the roster: the founding file, and all later members with their proofs, addresses and CAs.
     ///

@@ -17,14 +17,22 @@ use muniment_io::draft::write_public;
 use crate::certificate::Certificate;
 use crate::contexts::{Context, ContextAuthority, resolve};
 
-/// Adds the members that a context lacks, and drops those that have left. `file` is the contexts file.
-///
-/// Existing endpoints are kept and assumed to be the bureau's own member's, often at an internal address.
+/// As [`add_members`], for a roster file that the context's trust file must vouch for.
 pub(super) fn add(context: &mut Context, file: &Path, roster_file: &Path) -> anyhow::Result<()> {
     let roster = read_roster(roster_file)?;
-    check_trust_domains(&roster)?;
     let trust_file = resolve(file, &context.trust);
-    let trust = read_trust(&trust_file)?;
+    check(&roster, roster_file, &read_trust(&trust_file)?, &trust_file)?;
+    add_members(context, file, &roster)
+}
+
+/// Checks that a roster and a trust file are of one ledger. The paths are for the error.
+pub(in crate::commands) fn check(
+    roster: &Roster,
+    roster_file: &Path,
+    trust: &TrustFile,
+    trust_file: &Path,
+) -> Result<(), UsageError> {
+    check_trust_domains(roster)?;
     // The ledger id is the founding file's digest, and handovers prove the rest, so the trust file vouches
     // for the CAs.
     let contradicts =
@@ -32,9 +40,21 @@ pub(super) fn add(context: &mut Context, file: &Path, roster_file: &Path) -> any
     if trust.ledger_id != roster.founding().ledger_id() || contradicts {
         let (roster, trust) = (roster_file.display(), trust_file.display());
         let remedy = "use the unmodified founding file of the same ledger";
-        return Err(UsageError(format!("{roster} does not match the trust file {trust}: {remedy}")).into());
+        return Err(UsageError(format!("{roster} does not match the trust file {trust}: {remedy}")));
     }
-    let own_domain = Certificate::read(&resolve(file, &context.certificate))?.trust_domain;
+    Ok(())
+}
+
+/// Adds the members that a context lacks, and drops those that have left. `file` is the contexts file.
+///
+/// Existing endpoints are kept and assumed to be the bureau's own member's, often at an internal address.
+pub(in crate::commands) fn add_members(
+    context: &mut Context,
+    file: &Path,
+    roster: &Roster,
+) -> anyhow::Result<()> {
+    let Certificate { trust_domain: own_domain, outside, .. } =
+        Certificate::read(&resolve(file, &context.certificate))?;
     let nodes = |standings: &[Standing]| -> Vec<&NodeEntry> {
         roster
             .nodes()
@@ -42,39 +62,45 @@ pub(super) fn add(context: &mut Context, file: &Path, roster_file: &Path) -> any
             .collect()
     };
     let mut members = nodes(&[Standing::Member]);
-    let is_own = |node: &&NodeEntry| node.contact.trust_domain == own_domain;
+    let is_own = |node: &&NodeEntry| outside.is_none() && node.contact.trust_domain == own_domain;
     if !members.iter().any(is_own) {
         members.extend(nodes(&[Standing::Invited]).into_iter().find(is_own));
     }
-    let Some(own) = members.iter().copied().find(is_own) else {
-        let (roster, remedy) = (roster_file.display(), "use a certificate issued by your bureau");
-        return Err(
-            UsageError(format!("no bureau in {roster} has the trust domain {own_domain}: {remedy}")).into()
-        );
+    let own = members.iter().copied().find(is_own);
+    let Some(bureau) = outside.or(own.map(|own| own.number)) else {
+        let remedy = "use a certificate issued by your bureau";
+        return Err(UsageError(format!(
+            "no bureau of the ledger has the trust domain {own_domain}: {remedy}"
+        ))
+        .into());
     };
-    context.bureau = Some(own.number.0);
+    context.bureau = Some(bureau.0);
 
     let domain = |known: &ContextAuthority| known.trust_domain.clone().unwrap_or_else(|| own_domain.clone());
     let mut lacks_own = context.endpoints.is_empty();
     for gone in nodes(&[Standing::Leaving, Standing::Removed]) {
         let address = &gone.contact.client_address;
         if members.iter().all(|member| member.contact.client_address != *address) {
-            lacks_own |= gone.number == own.number && context.endpoints.contains(address);
+            lacks_own |= gone.number == bureau && context.endpoints.contains(address);
             context.endpoints.retain(|endpoint| endpoint != address);
         }
         if members.iter().all(|member| member.contact.ca_certificate != gone.contact.ca_certificate) {
             context.authorities.retain(|known| domain(known) != gone.contact.trust_domain);
         }
     }
-    if lacks_own && !context.endpoints.contains(&own.contact.client_address) {
+    if let Some(own) = own
+        && lacks_own
+        && !context.endpoints.contains(&own.contact.client_address)
+    {
         context.endpoints.insert(0, own.contact.client_address.clone());
     }
     for NodeEntry { number, contact, .. } in members {
-        if *number != own.number && !context.endpoints.contains(&contact.client_address) {
+        if own.is_none_or(|own| own.number != *number) && !context.endpoints.contains(&contact.client_address)
+        {
             context.endpoints.push(contact.client_address.clone());
         }
         if context.authorities.iter().all(|known| domain(known) != contact.trust_domain) {
-            context.authorities.push(save_authority(file, &roster, contact)?);
+            context.authorities.push(save_authority(file, roster, contact)?);
         }
     }
     Ok(())

@@ -23,7 +23,9 @@ use self::addresses::Addresses;
 use super::member_lists;
 use crate::certificate::Certificate;
 use crate::cli::Connection;
-use crate::commands::context::founders::{check_trust_domains, ledger_dir, read_roster, read_trust};
+use crate::commands::context::founders::{
+    add_members, check_trust_domains, ledger_dir, read_roster, read_trust,
+};
 use crate::contexts::{self, Context, Contexts, resolve};
 
 /// Arguments of `muniment member sync`.
@@ -57,29 +59,19 @@ pub(super) async fn run(
         || roster.nodes().any(|node| roster.standing(node.node_id) == Some(Standing::Invited));
     roster.drop_open_invitations(None);
     check_trust_domains(&roster)?;
-    let domain = Certificate::read(&resolve(&file, &context.certificate))?.trust_domain;
-    let own = members(&roster).find(|node| node.contact.trust_domain == domain).ok_or_else(|| {
-        UsageError(format!("no member has the trust domain {domain}: wait until your bureau has joined"))
-    })?;
-    let bureau = Bureau { file: &file, roster: &roster, own };
+    let Certificate { trust_domain: domain, outside, .. } =
+        Certificate::read(&resolve(&file, &context.certificate))?;
     let beside_trust = || resolve(&file, &context.trust).with_file_name("roster");
     let roster_file = arguments.roster.unwrap_or_else(beside_trust);
-    bureau.check_replaceable(&roster_file)?;
-
-    let mut addresses = Addresses::read(&resolve(&file, &ledger_dir(&roster)), &roster, own)?;
-    let listed = match bureau.ask_own_member(connection, client, (&name, context), &addresses).await {
-        Ok(response) => response.nodes,
-        Err(error) => {
-            let why = failure::message(&error);
-            console::note(format_args!(
-                "muniment: changed addresses are not updated, because {}'s member did not list them: {why}",
-                own.code
-            ))?;
-            Vec::new()
-        }
-    };
-    listed.iter().filter_map(|node| node.member.as_ref()).for_each(|member| addresses.record(member));
-    bureau.update(&addresses)?;
+    check_replaceable(&roster, &roster_file)?;
+    if outside.is_some() {
+        update_outsider(&file, &name, &roster)?;
+    } else {
+        let own = members(&roster).find(|node| node.contact.trust_domain == domain).ok_or_else(|| {
+            UsageError(format!("no member has the trust domain {domain}: wait until your bureau has joined"))
+        })?;
+        Bureau { file: &file, roster: &roster, own }.sync(connection, client, (&name, context)).await?;
+    }
     write_public(&roster_file, &roster.encode())?;
     console::result(format_args!("wrote {}", roster_file.display()))?;
     if is_changing {
@@ -93,19 +85,55 @@ fn members(roster: &Roster) -> impl Iterator<Item = &NodeEntry> {
     roster.nodes().filter(|node| roster.standing(node.node_id) == Some(Standing::Member))
 }
 
+/// Refuses to replace anything but an earlier roster of this ledger.
+fn check_replaceable(roster: &Roster, file: &Path) -> Result<(), UsageError> {
+    let is_earlier =
+        |found: Roster| found.founding() == roster.founding() && roster.lists().starts_with(found.lists());
+    if !file.is_file() || read_roster(file).is_ok_and(is_earlier) {
+        return Ok(());
+    }
+    Err(UsageError(format!(
+        "{} is not an earlier roster of this ledger: name another file with --roster",
+        file.display()
+    )))
+}
+
+/// Updates the context of a bureau without a member, which has no source for changed addresses.
+fn update_outsider(file: &Path, name: &str, roster: &Roster) -> anyhow::Result<()> {
+    let mut contexts = Contexts::read(file)?;
+    let mut context = contexts.chosen(Some(name), file)?.1.clone();
+    let trust_file = resolve(file, &context.trust);
+    update_trust(roster, &trust_file, read_trust(&trust_file)?)?;
+    add_members(&mut context, file, roster)?;
+    let line = format!("context {name}: {}", context.endpoints.join(" "));
+    contexts.contexts.insert(name.to_owned(), context);
+    contexts.write(file)?;
+    Ok(console::result(line)?)
+}
+
 impl Bureau<'_> {
-    /// Refuses to replace anything but an earlier roster of this ledger.
-    fn check_replaceable(&self, file: &Path) -> Result<(), UsageError> {
-        let is_earlier = |found: Roster| {
-            found.founding() == self.roster.founding() && self.roster.lists().starts_with(found.lists())
+    /// Updates the bureau's files, with the addresses that its member lists for the named context.
+    async fn sync(
+        &self,
+        connection: &Connection,
+        client: &Client,
+        context: (&str, &Context),
+    ) -> anyhow::Result<()> {
+        let mut addresses =
+            Addresses::read(&resolve(self.file, &ledger_dir(self.roster)), self.roster, self.own)?;
+        let listed = match self.ask_own_member(connection, client, context, &addresses).await {
+            Ok(response) => response.nodes,
+            Err(error) => {
+                let why = failure::message(&error);
+                console::note(format_args!(
+                    "muniment: changed addresses are not updated, because {}'s member did not list them: {why}",
+                    self.own.code
+                ))?;
+                Vec::new()
+            }
         };
-        if !file.is_file() || read_roster(file).is_ok_and(is_earlier) {
-            return Ok(());
-        }
-        Err(UsageError(format!(
-            "{} is not an earlier roster of this ledger: name another file with --roster",
-            file.display()
-        )))
+        listed.iter().filter_map(|node| node.member.as_ref()).for_each(|member| addresses.record(member));
+        self.update(&addresses)
     }
 
     /// Asks the bureau's own member for the node list. Any member can put another's node ID into its
@@ -158,7 +186,7 @@ impl Bureau<'_> {
             }
         }
         for (file, trust) in trust_files {
-            self.update_trust(&file, trust)?;
+            update_trust(self.roster, &file, trust)?;
         }
         // Write the addresses first: a context must never have an address that the next run cannot attribute.
         addresses.write()?;
@@ -189,22 +217,22 @@ impl Bureau<'_> {
         let domain = Certificate::read(&resolve(self.file, &context.certificate))?.trust_domain;
         Ok((domain == self.own.contact.trust_domain).then_some(trust))
     }
+}
 
-    fn update_trust(&self, file: &Path, mut trust: TrustFile) -> anyhow::Result<()> {
-        let (known, epoch, shown) = (trust.epochs.len(), self.roster.epoch(), file.display());
-        if let Some(list) = trust.epochs.iter().find(|list| !self.roster.lists().contains(list)) {
-            bail!(
-                "the roster lacks the member list of epoch {} that {shown} has: check that file's source",
-                list.epoch
-            );
-        }
-        trust.follow(self.roster.handovers_to(epoch)).with_context(|| format!("extend {shown}"))?;
-        let added = trust.epochs.len() - known;
-        if added > 0 {
-            write_public(file, trust.to_json().as_bytes())?;
-        }
-        let codes: Vec<&str> = self.roster.members().members.iter().map(|member| &*member.code).collect();
-        let codes = codes.join(", ");
-        Ok(console::result(format_args!("{shown} ends at epoch {epoch} ({added} added): {codes}"))?)
+fn update_trust(roster: &Roster, file: &Path, mut trust: TrustFile) -> anyhow::Result<()> {
+    let (known, epoch, shown) = (trust.epochs.len(), roster.epoch(), file.display());
+    if let Some(list) = trust.epochs.iter().find(|list| !roster.lists().contains(list)) {
+        bail!(
+            "the roster lacks the member list of epoch {} that {shown} has: check that file's source",
+            list.epoch
+        );
     }
+    trust.follow(roster.handovers_to(epoch)).with_context(|| format!("extend {shown}"))?;
+    let added = trust.epochs.len() - known;
+    if added > 0 {
+        write_public(file, trust.to_json().as_bytes())?;
+    }
+    let codes: Vec<&str> = roster.members().members.iter().map(|member| &*member.code).collect();
+    let codes = codes.join(", ");
+    Ok(console::result(format_args!("{shown} ends at epoch {epoch} ({added} added): {codes}"))?)
 }

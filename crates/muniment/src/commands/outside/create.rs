@@ -1,0 +1,172 @@
+//! `muniment outside request`: creates the files and the context of a bureau without a member.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context as _, anyhow, ensure};
+use clap::Args;
+use muniment_console::{Exit, OutputFormat, UsageError, console, utc};
+use muniment_core::keys::SigningKey;
+use muniment_core::roster::Roster;
+use muniment_core::{BureauNumber, key_file, pem};
+use muniment_io::draft::{write_new, write_public};
+use rcgen::{
+    CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, KeyPair, KeyUsagePurpose, SanType,
+};
+use serde_json::json;
+use x509_parser::time::ASN1Time;
+
+use super::check_never_member;
+use super::request::Request;
+use crate::certificate::Certificate;
+use crate::cli::Connection;
+use crate::commands::context::founders::{self, read_roster, read_trust};
+use crate::contexts::{self, Context, Contexts, resolve};
+use crate::rows::print_one;
+use crate::secret;
+
+/// How long before its creation a certificate is valid, for members whose clocks are behind.
+const BACKDATED: Duration = Duration::from_hours(1);
+
+/// Arguments of `muniment outside request`.
+#[derive(Debug, Args)]
+pub(crate) struct RequestArguments {
+    /// The ledger's founding file, or a roster from `muniment member export`.
+    #[arg(long, value_name = "FILE")]
+    founding: PathBuf,
+    /// The number under which a majority has registered your bureau.
+    #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u32).range(1..))]
+    bureau: u32,
+    /// How many days the certificate is valid.
+    #[arg(long, default_value_t = 1_095, value_parser = clap::value_parser!(u32).range(1..=3_660))]
+    days: u32,
+    /// Writes PREFIX.request, PREFIX.pem, PREFIX.key and PREFIX.admission.key, which must not exist. A new
+    /// context also gets trust.json in that directory.
+    #[arg(long, value_name = "PREFIX", default_value = "outside")]
+    out: PathBuf,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+    output: OutputFormat,
+}
+
+/// The files of one certificate, as absolute paths.
+struct Files {
+    request: PathBuf,
+    certificate: PathBuf,
+    key: PathBuf,
+    admission_key: PathBuf,
+}
+
+/// Runs `muniment outside request`. Calls no ledger, and writes nothing until its input is checked.
+pub(crate) fn run(connection: &Connection, arguments: &RequestArguments) -> anyhow::Result<Exit> {
+    let (roster, bureau) = (read_roster(&arguments.founding)?, BureauNumber(arguments.bureau));
+    check_never_member(&roster, bureau)?;
+    let (file, name) = (contexts::file(connection)?, connection.context.as_deref().unwrap_or("outside"));
+    let (mut contexts, files) = (Contexts::read(&file)?, Files::unused(&arguments.out)?);
+    let known = contexts.contexts.get(name);
+    let is_renewal = known.is_some();
+    let trust = known.map_or_else(|| files.key.with_file_name("trust.json"), |it| resolve(&file, &it.trust));
+    if let Some(known) = known
+        && Certificate::read(&resolve(&file, &known.certificate))?.outside != Some(bureau)
+    {
+        let remedy = "choose another name with --context";
+        return Err(
+            UsageError(format!("the context {name} is not bureau {bureau}'s outside one: {remedy}")).into()
+        );
+    }
+    let has_trust = trust.exists();
+    let trusted = if has_trust { read_trust(&trust)? } else { roster.trust_file() };
+    founders::check(&roster, &arguments.founding, &trusted, &trust)?;
+
+    let request = files.create(&roster, bureau, arguments.days)?;
+    if !has_trust {
+        write_public(&trust, trusted.to_json().as_bytes())?;
+    }
+    if !is_renewal {
+        let mut context = files.context(trust);
+        founders::add_members(&mut context, &file, &roster)?;
+        contexts.current.get_or_insert_with(|| name.to_owned());
+        contexts.contexts.insert(name.to_owned(), context);
+        contexts.write(&file)?;
+    }
+
+    let (ledger, fingerprint) = (trusted.ledger_id.to_string(), request.fingerprint().to_string());
+    let (path, until) = (files.request.display().to_string(), utc(request.valid_until()));
+    let json = json!({
+        "request": path, "fingerprint": fingerprint, "ledger_id": ledger, "valid_until": until, "context": name,
+    });
+    let lines =
+        [("request", path), ("fingerprint", fingerprint), ("ledger ID", ledger), ("valid until", until)];
+    print_one(arguments.output, &lines, &json)?;
+    console::note(
+        "send the request to a member's administrator, and tell each approver its fingerprint yourself",
+    )?;
+    if is_renewal {
+        let [certificate, key, admission_key] =
+            [&files.certificate, &files.key, &files.admission_key].map(|path| path.display());
+        console::note(format_args!(
+            "once it is admitted, run: muniment context set {name} --certificate {certificate} --key {key} \
+             --admission-key {admission_key}"
+        ))?;
+    } else {
+        console::note(format_args!("the context {name} in {} works once it is admitted", file.display()))?;
+    }
+    Ok(Exit::Ok)
+}
+
+impl Files {
+    fn unused(prefix: &Path) -> Result<Self, UsageError> {
+        let invalid = |error| UsageError(format!("--out {}: {error}", prefix.display()));
+        let prefix = std::path::absolute(prefix).map_err(invalid)?;
+        let paths = ["request", "pem", "key", "admission.key"].map(|end| prefix.with_added_extension(end));
+        if let Some(used) = paths.iter().find(|path| path.exists()) {
+            let remedy = "choose another prefix with --out";
+            return Err(UsageError(format!("{} exists and is not overwritten: {remedy}", used.display())));
+        }
+        let [request, certificate, key, admission_key] = paths;
+        Ok(Self { request, certificate, key, admission_key })
+    }
+
+    fn create(&self, roster: &Roster, bureau: BureauNumber, days: u32) -> anyhow::Result<Request> {
+        let (ledger, seed) = (roster.founding().ledger_id(), secret::random()?);
+        let (der, key) = self_signed(bureau, days)?;
+        let request = Request::new(&der, &SigningKey::from_seed(&seed), &ledger).map_err(|it| anyhow!(it))?;
+        for (file, text) in [(&self.key, key.serialize_pem()), (&self.admission_key, key_file::encode(&seed))]
+        {
+            let is_new =
+                write_new(file, text.as_bytes()).with_context(|| format!("write {}", file.display()))?;
+            ensure!(is_new, "{} was created meanwhile: choose another prefix with --out", file.display());
+        }
+        write_public(&self.certificate, pem::certificate(&der).as_bytes())?;
+        // The request comes last, so that none exists whose keys a crash has lost.
+        write_public(&self.request, request.encode(&ledger)?.as_bytes())?;
+        Ok(request)
+    }
+
+    /// A context that has no members yet.
+    fn context(&self, trust: PathBuf) -> Context {
+        Context {
+            certificate: self.certificate.clone(),
+            key: self.key.clone(),
+            admission_key: Some(self.admission_key.clone()),
+            trust,
+            ..Context::default()
+        }
+    }
+}
+
+/// A new certificate in DER, and its key. That is of type P-256, which every TLS library can use.
+pub(super) fn self_signed(bureau: BureauNumber, days: u32) -> anyhow::Result<(Vec<u8>, KeyPair)> {
+    let mut params = CertificateParams::default();
+    params.distinguished_name = DistinguishedName::new();
+    params.distinguished_name.push(DnType::CommonName, format!("Muniment bureau {bureau}"));
+    // Clients take a node of their certificate's domain for their own member. RFC 6761 reserves this one.
+    params.subject_alt_names =
+        vec![SanType::URI(format!("spiffe://outside.invalid/outside/{bureau}").try_into()?)];
+    params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
+    params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
+    let now = ASN1Time::now().to_datetime();
+    (params.not_before, params.not_after) = (now - BACKDATED, now + Duration::from_hours(24) * days);
+    let key = KeyPair::generate().context("cannot generate a key")?;
+    Ok((params.self_signed(&key).context("cannot create the certificate")?.der().to_vec(), key))
+}
