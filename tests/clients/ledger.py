@@ -11,7 +11,7 @@ import threading
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from cluster import BUREAUS, Cluster, run
+from cluster import BUREAUS, Cluster, Json, event, run
 from driver import Call, Driver
 from relay import Relay
 
@@ -33,6 +33,8 @@ class Ledger(Cluster):
         self.clients: list[Client] = []
         self._links: dict[tuple[str, ...], Relay] = {}
         self._counting = threading.Lock()
+        # The outside request, and then the proposal that admitted it.
+        self._outside: Json = None
 
     @property
     def others(self) -> list[str]:
@@ -69,6 +71,26 @@ class Ledger(Cluster):
         self.start_all()
         self.own = next(bureau for bureau in BUREAUS if (self.metric(bureau, "muniment_leads") == 1) == is_leader)
         self._bind_key()
+
+    def open_with_outsider(self) -> None:
+        """As `open`. A bureau without a member has a request, and the own bureau may read its records."""
+        self.open()
+        own = {"number": int(self.node(self.own)), "name": "Own", "region": "gbt2260:340100", "roles": ["ROLE_AUDITOR"]}
+        self.approve(self.submit("hefei-admin", event("bureau_updated", own)))
+        self._outside = self.request_outside()
+
+    def admit_outsider(self) -> None:
+        self._outside = self.admit_outside(self._outside)
+        self._wait_applied()
+
+    def revoke_outsider(self) -> None:
+        self.approve(self.json("hefei-admin", "outside", "revoke", str(self._outside["leaf"])))
+        self._wait_applied()
+
+    def _wait_applied(self) -> None:
+        """A linearizable read at each member."""
+        for bureau in BUREAUS:
+            self.records(bureau)
 
     def _bind_key(self) -> None:
         certificate = f"ledger/{self.own}/client.pem"
@@ -159,6 +181,7 @@ class Client:
         *,
         has_key: bool = True,
         is_own_last: bool = False,
+        is_outside: bool = False,
         delay_s: float = 0,
         identity: Path | None = None,
         endpoints: Sequence[str] = (),
@@ -181,6 +204,9 @@ class Client:
             "trust": files / "trust.json",
             "state": ledger.home / name,
         } | ({"admission_key": ledger.home / "admission.key"} if has_key else {})
+        if is_outside:
+            ends = {"certificate": "pem", "key": "key", "admission_key": "admission.key"}
+            context |= {"bureau": 100} | {key: ledger.home / f"outside.{end}" for key, end in ends.items()}
         lines = ['current = "client"', "[contexts.client]"]
         lines += [f"{key} = {json.dumps(value, default=str)}" for key, value in context.items()]
         for bureau in BUREAUS:

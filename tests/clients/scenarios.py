@@ -220,6 +220,23 @@ def certificate_refused(ledger: Ledger, driver: Driver) -> Steps:
     return None
 
 
+def outside_certificate(ledger: Ledger, driver: Driver) -> Steps:
+    def new_clients() -> dict[str, Client]:
+        return {verb: Client(ledger, driver, is_outside=True) for verb in VERBS}
+
+    yield ledger.open_with_outsider
+    finish(start(new_clients()), "certificate")
+    yield ledger.admit_outsider
+    clients = new_clients()
+    finish(start(clients))
+    yield ledger.kill_own
+    remark = fail_over(start(clients))
+    yield ledger.start_killed
+    yield ledger.revoke_outsider
+    finish(start(new_clients()), "certificate")
+    return remark
+
+
 def rate_limited(ledger: Ledger, driver: Driver) -> Steps:
     yield lambda: ledger.open("rate.records_per_second=20")
     client = Client(ledger, driver)
@@ -282,6 +299,7 @@ _ALL: list[Scenario] = [
     rate_limited,
     membership_changed,
     own_member_killed,
+    outside_certificate,
     proxy_routes_by_name,
     no_key_bound,
     answer_lost,

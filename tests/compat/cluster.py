@@ -153,6 +153,25 @@ class Cluster:
         self.start(bureau, settings=settings)
         return [node["bureau"] for node in self.json("hefei-admin", "member", "list", "--wait", str(PATIENCE_S))]
 
+    def request_outside(self) -> Json:
+        """Registers bureau 100 as an auditor, which creates the context `outside`. Returns the request's details."""
+        office = {"number": 100, "code": "gov:audit", "name": "Audit", "region": "gbt2260:340000"}
+        self.approve(self.submit("hefei-admin", event("bureau_registered", office | {"roles": ["ROLE_AUDITOR"]})))
+        request = self.json("outside", "outside", "request", "--founding=ledger/founding", "--bureau=100")
+        endpoints = [f"--endpoint={endpoint}" for endpoint in self.endpoints]
+        self.muniment("outside", "context", "set", "outside", "--state=outside-state", *endpoints)
+        return request
+
+    def admit_outside(self, request: Json) -> Json:
+        """Has a majority admit the request, and returns the proposal."""
+        admit = ["outside", "admit", request["request"], "--bureau=100", "--fingerprint", request["fingerprint"]]
+        return self.approve(self.json("hefei-admin", *admit))
+
+    def approve(self, proposal: Json) -> Json:
+        """Completes the majority for a proposal of the first founder, and returns that proposal."""
+        self.muniment("bozhou-admin", "proposal", "approve", str(proposal["leaf"]))
+        return proposal
+
     def as_replica(self, bureau: str) -> list[str]:
         """The options with which `munimentd` copies from a bureau's member, as a replica or for a backup."""
         own, settings = f"ledger/{bureau}", [f"member.address={self.addresses[bureau]['client']}"]

@@ -165,3 +165,34 @@ class RollingUpgrade(unittest.TestCase):
             watch = ["record", "watch", "--count", str(len(rows)), "--output", "json"]
             watched = map(json.loads, self.cluster.muniment(bureau, *watch).stdout.splitlines())
             self.assertEqual([row["record_digest"] for row in watched], [row["record_digest"] for row in rows])
+
+
+@unittest.skipIf(IS_FIRST, "release 0.1.0 has no queries")
+class OutsideAuditor(unittest.TestCase):
+    def test_one_upgraded_member_serves_it_and_the_others_agree(self):
+        cluster = Cluster.bootstrap(scratch(self), RELEASED)
+        self.addCleanup(cluster.kill_all)
+        # The auditor's last endpoint is the only upgraded member.
+        for bureau in BUREAUS:
+            cluster.start(bureau, PROGRAMS if bureau == "wuhu" else RELEASED)
+        cluster.wait_ready()
+        cluster.programs = PROGRAMS
+        admission = cluster.admit_outside(cluster.request_outside())
+        wait_until("the auditor reads", lambda: not cluster.muniment("outside", "record", "list", code=None).returncode)
+
+        hold = event("legal_hold_set", {"data_set": "dataset:c"})
+        leaf = cluster.submit("outside", hold, "--receipt", "hold.txt")["leaf"]
+        self.assertEqual([row["leaf"] for row in cluster.json("outside", "query", "--data-set", "dataset:c")], [leaf])
+        cluster.muniment("outside", "audit", "run")
+        compared = json.loads(cluster.muniment("outside", "checkpoint", "compare", "--output=json", code=6).stdout)
+        self.assertEqual([row["holds"] for row in compared], [False, False, True])
+        for command in (["verify", "hold.txt", "--trust", "trust.json"], ["audit", "run"]):
+            cluster.muniment("outside", *command, programs=RELEASED)
+
+        cluster.approve(cluster.json("hefei-admin", "outside", "revoke", str(admission["leaf"])))
+        cluster.muniment("outside", "record", "list", code=6)
+        cluster.programs = RELEASED
+        body = {"side": "SIDE_PROVIDER", "exchange": "x", "provider": "org:a", "consumer": "org:b", "data_set": "id:c"}
+        for bureau in BUREAUS:
+            cluster.submit(bureau, event("access_executed", body))
+        cluster.muniment("hefei", "checkpoint", "compare")
