@@ -106,8 +106,8 @@ impl Request {
         Ok(serde_json::to_string_pretty(&file)? + "\n")
     }
 
-    /// What approvers confirm with the requester. The certificate's own fingerprint would not do: the proposer
-    /// could keep the certificate, put in its own admission key, and then sign in the requester's name.
+    /// What approvers confirm with the requester. The certificate's own fingerprint would not do: the
+    /// proposer could keep the certificate, put in its own admission key, and sign in the requester's name.
     pub(in crate::commands) fn fingerprint(&self) -> Hash {
         Suite::Sha256.hash(&[FORMAT.as_bytes(), &[0], &self.0.encode_to_vec()])
     }
