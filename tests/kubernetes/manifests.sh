@@ -176,17 +176,22 @@ check "a bureau's own cluster renders" render "$root"/deploy/kustomize/overlays/
 check "  also with every optional component" render_full_example
 check "  an overlay of the last release needs nothing new" needs_nothing_new
 check "a joining bureau renders" render "$root"/deploy/kustomize/overlays/fourth-bureau
+check "the time-stamp job renders" render "$root"/deploy/timestamp
 check "alerts and dashboard render" render "$root"/deploy/monitoring
 check "the oldest supported and the three newest versions of Kubernetes know every field" valid
 check "a member gets no variables of Services, calls no strangers, and its node can be emptied" settled
 check "replicas and backups are not mistaken for the member, and get none of its keys" kept_apart
 check "a service mesh and stock gRPC clients are told the truth about the client port" suits_other_software
 # Alerts and dashboard are in the bureau's cluster, too, and in its namespace.
-check "checkov finds nothing" secure "$work"/{three-bureaus,fourth-bureau,bureau-example,full-example}.yaml
+check "checkov finds nothing" secure "$work"/{three-bureaus,fourth-bureau,bureau-example,full-example,timestamp}.yaml
 
 # systemd looks whether the programs are there; the member's need not be.
 sed 's|/usr/local/bin/munimentd|/bin/true|' "$root/deploy/systemd/muniment.service" >"$work/muniment.service"
 check "systemd knows every word of the service" systemd-analyze verify --recursive-errors=no "$work/muniment.service"
 check "the service is exposed by 1.2 of 10 at most" exposed "$work/muniment.service"
+sed 's|/usr/local/bin/muniment-timestamp.sh|/bin/true|' "$root/deploy/timestamp/muniment-timestamp.service" >"$work/muniment-timestamp.service"
+cp "$root/deploy/timestamp/muniment-timestamp.timer" "$work"
+check "systemd knows every word of the time-stamp timer" systemd-analyze verify --recursive-errors=no "$work"/muniment-timestamp.{service,timer}
+check "  and its service is exposed by 1.2 of 10 at most" exposed "$work/muniment-timestamp.service"
 echo "manifests: $passed passed, $failed failed"
 [ "$failed" = 0 ]
