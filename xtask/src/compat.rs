@@ -14,7 +14,14 @@ const YAML: (&str, &str) = ("PyYAML==6.0.3", "yaml");
 
 /// Stored files, interfaces, manifests and Rust programs of every release; files of format 8001.
 pub(crate) fn released(root: &Path) -> Outcome {
-    let modules = ["test_released", "test_respelled", "test_copies", "test_manifests", "test_format_8001"];
+    let modules = [
+        "test_released",
+        "test_respelled",
+        "test_copies",
+        "test_manifests",
+        "test_format_8001",
+        "test_evidence",
+    ];
     let check = || Ok(unittest(root, tools::python(root, &[YAML])?, &modules, &tools::tests()?, &[]));
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
@@ -66,7 +73,9 @@ pub(crate) fn upgrade(root: &Path) -> Outcome {
             println!("upgrade from {commit}");
             let paths =
                 [("MUNIMENT_RELEASED", release::programs(&commit)?), ("MUNIMENT_FIXTURES", fixtures.clone())];
-            outcome = outcome.and(unittest(root, "python3", &["test_upgrade"], &tools::programs()?, &paths));
+            let mut modules = vec!["test_upgrade"];
+            modules.extend((commit == "023e893e").then_some("test_evidence"));
+            outcome = outcome.and(unittest(root, "python3", &modules, &tools::programs()?, &paths));
         }
         Ok(outcome)
     };
