@@ -1,12 +1,16 @@
-//! `muniment bench`: runs three member processes and a load generator locally, on mutual TLS and a real disk.
+//! `muniment bench`: runs member processes and a load generator locally, on mutual TLS and a real disk.
 //!
 //! A figure is meaningful only as a ratio to another system measured on the same machine in the same hour.
 
 mod copies;
 mod disk;
+mod distance;
 mod load;
 mod queries;
 mod records;
+mod relay;
+#[cfg(test)]
+mod relay_tests;
 mod report;
 mod reports;
 mod resource_usage;
@@ -17,11 +21,12 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use clap::Args;
+use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser as _};
 use muniment_console::{Exit, OutputFormat, SuiteName, UsageError, console};
 use muniment_core::Suite;
 use muniment_processes::Processes;
 
-use load::{LOADS, Load};
+use load::{DISTANT_LOADS, LOADS, Load};
 use report::Report;
 pub use reports::Reconcile;
 
@@ -29,6 +34,9 @@ const READY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Lifts the per-bureau rate limits, which would otherwise cap the throughput that is measured.
 const UNLIMITED: &[&str] = &["rate.records_per_second=1000000000", "rate.bytes_per_second=1000000000000"];
+/// The same, with the Raft timing that operators must set above [`LAN_ROUND_TRIP_MAX_MS`].
+const UNLIMITED_WAN: &[&str] = &[UNLIMITED[0], UNLIMITED[1], "network=wan"];
+const LAN_ROUND_TRIP_MAX_MS: u64 = 10;
 
 /// Arguments of `muniment bench`.
 #[derive(Debug, Args)]
@@ -43,6 +51,14 @@ pub struct BenchArguments {
     /// Hash suite of the ledger.
     #[arg(long, value_enum, default_value_t = SuiteName::Blake3)]
     suite: SuiteName,
+    /// Delay the traffic between members by this round trip, in milliseconds, and run the workloads for
+    /// members in different cities. Makes 0 the default of --leaves.
+    #[arg(long, value_name = "MS", value_parser = clap::value_parser!(u64).range(1..=100))]
+    round_trip: Option<u64>,
+    /// Number of members.
+    #[arg(long, value_name = "NUMBER", default_value_t = 3)]
+    #[arg(value_parser = PossibleValuesParser::new(["3", "5"]).try_map(|number| number.parse::<u8>()))]
+    members: u8,
     /// Measurement time per workload, in seconds.
     #[arg(long, value_name = "SECONDS", default_value_t = 7, value_parser = clap::value_parser!(u64).range(1..=600))]
     window: u64,
@@ -54,6 +70,7 @@ pub struct BenchArguments {
     only: Vec<String>,
     /// Fill the ledger to this many leaves, then measure proofs, memory and restart time. 0 skips that part.
     #[arg(long, value_name = "NUMBER", default_value_t = 1_000_000)]
+    #[arg(default_value_if("round_trip", ArgPredicate::IsPresent, "0"))]
     leaves: u64,
     /// Then also measure backing up and restoring that ledger, and for one window the lag of a read replica.
     #[arg(long)]
@@ -80,17 +97,21 @@ pub struct BenchArguments {
 pub fn run(arguments: &BenchArguments, reconcile: Reconcile) -> anyhow::Result<Exit> {
     let parent = arguments.dir.clone().unwrap_or_else(std::env::temp_dir);
     let device = disk::disk_device(&parent)?;
-    arguments.check_load_names()?;
+    let loads = arguments.loads()?;
     if arguments.queries && arguments.leaves == 0 {
         return Err(UsageError("--queries needs a filled ledger: set --leaves above 0".to_owned()).into());
     }
-    let loads: Vec<&Load> = LOADS.iter().filter(|load| arguments.wants(load.name)).collect();
     let scratch = disk::Scratch::create(&parent)?;
     let runtime = tokio::runtime::Runtime::new().context("start threads")?;
     let program = arguments.munimentd.as_deref();
-    let mut processes = Processes::bootstrap(program, &scratch.path, Suite::from(arguments.suite))?;
-    processes.settings = UNLIMITED;
-    let mut report = Report::new(device, arguments.record_bytes, &scratch.path)?;
+    let mut processes =
+        Processes::bootstrap_with(program, &scratch.path, Suite::from(arguments.suite), arguments.members)?;
+    let is_wide = arguments.round_trip.is_some_and(|ms| ms > LAN_ROUND_TRIP_MAX_MS);
+    processes.settings = if is_wide { UNLIMITED_WAN } else { UNLIMITED };
+    let separated = arguments.round_trip.map(|ms| distance::separate(&mut processes, ms));
+    let (_relays, round_trip) = separated.transpose()?.unzip();
+    let mut report = Report::new(device, arguments.record_bytes, arguments.members, &scratch.path)?;
+    report.round_trip = round_trip;
     let measured = runtime.block_on(measure(arguments, &loads, &mut processes, reconcile, &mut report));
     drop(processes);
     measured?;
@@ -103,19 +124,24 @@ pub fn run(arguments: &BenchArguments, reconcile: Reconcile) -> anyhow::Result<E
 }
 
 impl BenchArguments {
-    /// Rejects a mistyped `--only`, which would otherwise run for minutes without the intended workload.
-    fn check_load_names(&self) -> Result<(), UsageError> {
-        let is_unknown = |part: &&String| LOADS.iter().all(|load| !load.name.contains(part.as_str()));
-        let Some(unknown) = self.only.iter().find(is_unknown) else { return Ok(()) };
-        let names: Vec<&str> = LOADS.iter().map(|load| load.name).collect();
-        Err(UsageError(format!(
-            "no workload name contains {unknown:?}; the workloads are {}",
-            names.join(", ")
-        )))
-    }
-
-    fn wants(&self, name: &str) -> bool {
-        self.only.is_empty() || self.only.iter().any(|part| name.contains(part.as_str()))
+    /// Selects the workloads. Rejects a mistyped `--only`, which would otherwise run for minutes without the
+    /// intended workload.
+    fn loads(&self) -> Result<Vec<&'static Load>, UsageError> {
+        let distant = if self.round_trip.is_some() { DISTANT_LOADS } else { &[] };
+        if self.only.is_empty() {
+            return Ok(if distant.is_empty() { LOADS } else { distant }.iter().collect());
+        }
+        let known = || distant.iter().chain(LOADS);
+        let is_unknown = |part: &&String| known().all(|load| !load.name.contains(part.as_str()));
+        if let Some(unknown) = self.only.iter().find(is_unknown) {
+            let names = |loads: &[Load]| loads.iter().map(|load| load.name).collect::<Vec<_>>().join(", ");
+            return Err(UsageError(format!(
+                "no workload name contains {unknown:?}; the workloads are {}, and with --round-trip also {}",
+                names(LOADS),
+                names(DISTANT_LOADS)
+            )));
+        }
+        Ok(known().filter(|load| self.only.iter().any(|part| load.name.contains(part.as_str()))).collect())
     }
 }
 
@@ -137,7 +163,8 @@ async fn measure(
     let record_bytes = usize::try_from(arguments.record_bytes).context("the size of a record")?;
     for load in loads {
         console::note(format_args!("{} ...", load.name))?;
-        let row = load::run(load, processes, leader, record_bytes, (warm_up, window)).await?;
+        let row =
+            load::run(load, processes, leader, record_bytes, (warm_up, window), report.round_trip).await?;
         if processes.leader(&members, READY_TIMEOUT).await? != leader {
             bail!("{}: the leader changed; the machine is too busy to measure", load.name);
         }

@@ -12,6 +12,7 @@ use serde::Serialize;
 use tokio::task::JoinSet;
 
 use super::disk::ms;
+use super::distance::{Latency, RoundTrip};
 use super::records::Records;
 use super::resource_usage as cost;
 
@@ -28,25 +29,48 @@ enum Shape {
     Stream,
 }
 
+const COMMIT: Shape = Shape::Single(Level::Committed);
+const RECEIPT: Shape = Shape::Single(Level::Cosigned);
+
+/// The members that the workers call.
+#[derive(Clone, Copy, Debug)]
+enum Target {
+    Leader,
+    Follower,
+    /// Every second worker calls a follower, and the others call the leader.
+    Both,
+    /// Each member has the load's number of workers, which share one connection.
+    Each,
+}
+
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Load {
     pub(super) name: &'static str,
     workers: usize,
     shape: Shape,
-    /// If set, every second worker calls a follower. Otherwise all call the leader.
-    on_followers: bool,
+    target: Target,
 }
 
-/// Every load, in the order of the report.
+/// The loads for members on one machine, in the order of the report.
 pub(super) const LOADS: &[Load] = &[
-    Load { name: "single-1", workers: 1, shape: Shape::Single(Level::Committed), on_followers: false },
-    Load { name: "cosigned-1", workers: 1, shape: Shape::Single(Level::Cosigned), on_followers: false },
-    Load { name: "single-64", workers: 64, shape: Shape::Single(Level::Committed), on_followers: true },
-    Load { name: "cosigned-64", workers: 64, shape: Shape::Single(Level::Cosigned), on_followers: true },
-    Load { name: "single-256", workers: 256, shape: Shape::Single(Level::Committed), on_followers: true },
-    Load { name: "batch-256x8", workers: 8, shape: Shape::Batch(256), on_followers: false },
-    Load { name: "stream-1", workers: 1, shape: Shape::Stream, on_followers: false },
-    Load { name: "stream-4", workers: 4, shape: Shape::Stream, on_followers: false },
+    Load { name: "single-1", workers: 1, shape: COMMIT, target: Target::Leader },
+    Load { name: "cosigned-1", workers: 1, shape: RECEIPT, target: Target::Leader },
+    Load { name: "single-64", workers: 64, shape: COMMIT, target: Target::Both },
+    Load { name: "cosigned-64", workers: 64, shape: RECEIPT, target: Target::Both },
+    Load { name: "single-256", workers: 256, shape: COMMIT, target: Target::Both },
+    Load { name: "batch-256x8", workers: 8, shape: Shape::Batch(256), target: Target::Leader },
+    Load { name: "stream-1", workers: 1, shape: Shape::Stream, target: Target::Leader },
+    Load { name: "stream-4", workers: 4, shape: Shape::Stream, target: Target::Leader },
+];
+
+/// The loads for members with a round trip between them.
+pub(super) const DISTANT_LOADS: &[Load] = &[
+    Load { name: "cities-commit", workers: 16, shape: COMMIT, target: Target::Each },
+    Load { name: "cities-receipt", workers: 16, shape: RECEIPT, target: Target::Each },
+    Load { name: "leader-commit", workers: 1, shape: COMMIT, target: Target::Leader },
+    Load { name: "leader-receipt", workers: 1, shape: RECEIPT, target: Target::Leader },
+    Load { name: "follower-commit", workers: 1, shape: COMMIT, target: Target::Follower },
+    Load { name: "follower-receipt", workers: 1, shape: RECEIPT, target: Target::Follower },
 ];
 
 /// The results of one workload.
@@ -65,6 +89,19 @@ pub(super) struct Row {
     pub(super) load_cpu_us: f64,
     /// Bytes that a node wrote per byte of records, averaged over the nodes.
     pub(super) written_ratio: f64,
+    /// With a round trip between the members, the calls at the leader.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) at_leader: Option<Latency>,
+    /// The same for the calls at followers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) at_followers: Option<Latency>,
+}
+
+/// One connection, which workers share.
+struct Caller {
+    member: usize,
+    client: Client,
+    records: Arc<Records>,
 }
 
 /// What one worker counted in the window.
@@ -88,32 +125,40 @@ pub(super) async fn run(
     leader: usize,
     record_bytes: usize,
     (warm_up, window): (Duration, Duration),
+    round_trip: Option<RoundTrip>,
 ) -> anyhow::Result<Row> {
-    let callers = callers(load, processes, leader, record_bytes)?;
+    let (worker_count, members) = load.workers_and_members(processes.len(), leader);
+    let callers = callers(&members, processes, record_bytes)?;
     let from = Instant::now() + warm_up;
     let span = Window { from, until: from + window };
     let mut workers = JoinSet::new();
-    for worker in 0..load.workers {
-        let (client, records) = &callers[worker % callers.len()];
-        workers.spawn(work(load.shape, client.clone(), Arc::clone(records), span));
+    for worker in 0..worker_count {
+        let Caller { member, client, records } = &callers[worker % callers.len()];
+        let (is_at_leader, samples) =
+            (*member == leader, work(load.shape, client.clone(), Arc::clone(records), span));
+        workers.spawn(async move { samples.await.map(|samples| (is_at_leader, samples)) });
     }
     tokio::time::sleep_until(span.from.into()).await;
     let before = (cost::usage(processes)?, cost::own_cpu()?);
     tokio::time::sleep_until(span.until.into()).await;
     let after = (cost::usage(processes)?, cost::own_cpu()?);
-    let mut all = Samples::default();
+    let (mut all, mut at_leader, mut at_followers) = (Samples::default(), Vec::new(), Vec::new());
     while let Some(done) = workers.join_next().await {
-        let samples = done.context("a worker")?.with_context(|| format!("load {}", load.name))?;
+        let (is_at_leader, samples) =
+            done.context("a worker")?.with_context(|| format!("load {}", load.name))?;
+        if is_at_leader { &mut at_leader } else { &mut at_followers }.extend(&samples.times);
         all.times.extend(samples.times);
         all.records += samples.records;
     }
-    all.times.sort_unstable();
+    for times in [&mut all.times, &mut at_leader, &mut at_followers] {
+        times.sort_unstable();
+    }
     let nodes = as_f64(u64::try_from(processes.len()).unwrap_or(u64::MAX));
     let records = as_f64(all.records.max(1));
     let written = as_f64(after.0.written.saturating_sub(before.0.written));
     Ok(Row {
         name: load.name,
-        workers: load.workers,
+        workers: worker_count,
         calls: all.times.len(),
         records_per_s: (as_f64(all.records) / window.as_secs_f64()).round(),
         p50_ms: ms(quantile(&all.times, 50)),
@@ -122,30 +167,39 @@ pub(super) async fn run(
         node_cpu_us: tenths(after.0.cpu.saturating_sub(before.0.cpu).as_secs_f64() * 1e6 / records / nodes),
         load_cpu_us: tenths(after.1.saturating_sub(before.1).as_secs_f64() * 1e6 / records),
         written_ratio: tenths(written / nodes / records / as_f64(u64::try_from(record_bytes)?)),
+        at_leader: round_trip.and_then(|round_trip| round_trip.latency(&at_leader)),
+        at_followers: round_trip.and_then(|round_trip| round_trip.latency(&at_followers)),
     })
 }
 
-/// Returns one client and record generator per connection. The workers share them round-robin.
-fn callers(
-    load: &Load,
-    processes: &Processes,
-    leader: usize,
-    record_bytes: usize,
-) -> anyhow::Result<Vec<(Client, Arc<Records>)>> {
-    let followers: Vec<usize> = (0..processes.len()).filter(|member| *member != leader).collect();
+impl Load {
+    /// Returns the number of workers, and the member that each of their connections goes to.
+    fn workers_and_members(&self, members: usize, leader: usize) -> (usize, Vec<usize>) {
+        let followers: Vec<usize> = (0..members).filter(|member| *member != leader).collect();
+        let connections = 0..self.workers.min(CONNECTIONS_MAX);
+        let alternate = |n: usize| if n % 2 == 1 { followers[n / 2 % followers.len()] } else { leader };
+        match self.target {
+            Target::Leader => (self.workers, connections.map(|_| leader).collect()),
+            Target::Follower => (self.workers, connections.map(|_| followers[0]).collect()),
+            Target::Both => (self.workers, connections.map(alternate).collect()),
+            Target::Each => (self.workers * members, (0..members).collect()),
+        }
+    }
+}
+
+/// Returns a client and a record generator for each of `members`. The workers share them round-robin.
+fn callers(members: &[usize], processes: &Processes, record_bytes: usize) -> anyhow::Result<Vec<Caller>> {
     let mut run = [0; 8];
     getrandom::fill(&mut run).context("generate a random number")?;
-    let connection = |connection: usize| {
-        let at_follower = load.on_followers && connection % 2 == 1 && !followers.is_empty();
+    let caller = |(&member, connection): (&usize, u64)| {
         // A node signs for its own bureau's clients only, so each bureau's clients call its own node.
-        let member = if at_follower { followers[connection / 2 % followers.len()] } else { leader };
         let client = processes.client(member, &[member])?;
         let region = &processes.founding.founders[member].region;
-        let run = u64::from_be_bytes(run).wrapping_add(u64::try_from(connection)?);
-        let records = Records::new(&client, region, record_bytes, run)?;
-        Ok((client, Arc::new(records)))
+        let run = u64::from_be_bytes(run).wrapping_add(connection);
+        let records = Arc::new(Records::new(&client, region, record_bytes, run)?);
+        Ok(Caller { member, client, records })
     };
-    (0..load.workers.min(CONNECTIONS_MAX)).map(connection).collect()
+    members.iter().zip(0..).map(caller).collect()
 }
 
 async fn work(shape: Shape, client: Client, records: Arc<Records>, span: Window) -> anyhow::Result<Samples> {

@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::copies::CopiesRow;
 use super::disk::{self, FlushTime};
+use super::distance::{Latency, RoundTrip};
 use super::load::Row;
 use super::queries::QueriesRow;
 use super::reports::ReportsRow;
@@ -17,6 +18,9 @@ pub(super) struct Report {
     version: &'static str,
     device: String,
     record_bytes: u64,
+    members: u8,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) round_trip: Option<RoundTrip>,
     /// The latency of a durable 4 KiB write, before the run.
     flush_before: FlushTime,
     /// The same latency after the run.
@@ -33,11 +37,13 @@ pub(super) struct Report {
 }
 
 impl Report {
-    pub(super) fn new(device: String, record_bytes: u64, dir: &Path) -> anyhow::Result<Self> {
+    pub(super) fn new(device: String, record_bytes: u64, members: u8, dir: &Path) -> anyhow::Result<Self> {
         Ok(Self {
             version: env!("CARGO_PKG_VERSION"),
             device,
             record_bytes,
+            members,
+            round_trip: None,
             flush_before: disk::probe(dir)?,
             flush_after: None,
             idle_rss_bytes: Vec::new(),
@@ -51,8 +57,8 @@ impl Report {
 
     pub(super) fn to_table(&self) -> String {
         let mut text = format!(
-            "muniment {}, {} byte records, 3 members and the load on this machine, mutual TLS\ndisk {}\n",
-            self.version, self.record_bytes, self.device
+            "muniment {}, {} byte records, {} members and the load on this machine, mutual TLS\ndisk {}\n",
+            self.version, self.record_bytes, self.members, self.device
         );
         for (when, time) in [("before", Some(self.flush_before)), ("after", self.flush_after)] {
             if let Some(FlushTime { p50_ms, p99_ms }) = time {
@@ -65,6 +71,10 @@ impl Report {
         line(&mut text, format_args!("memory of an idle member: {}", mebibytes(&self.idle_rss_bytes)));
         if !self.loads.is_empty() {
             put_loads(&mut text, &self.loads);
+        }
+        if let Some(round_trip) = self.round_trip {
+            line(&mut text, format_args!("\n{round_trip}"));
+            put_latencies(&mut text, &self.loads);
         }
         if let Some(tree) = &self.tree {
             put_tree(&mut text, tree);
@@ -87,7 +97,7 @@ fn put_loads(text: &mut String, loads: &[Row]) {
     line(
         text,
         format_args!(
-            "\n{:<12} {:>7} {:>10} {:>9} {:>9} {:>9} {:>12} {:>12} {:>8}",
+            "\n{:<16} {:>7} {:>10} {:>9} {:>9} {:>9} {:>12} {:>12} {:>8}",
             "load",
             "workers",
             "records/s",
@@ -103,7 +113,7 @@ fn put_loads(text: &mut String, loads: &[Row]) {
         line(
             text,
             format_args!(
-                "{:<12} {:>7} {:>10.0} {:>9.3} {:>9.3} {:>9.3} {:>12.1} {:>12.1} {:>7.1}x",
+                "{:<16} {:>7} {:>10.0} {:>9.3} {:>9.3} {:>9.3} {:>12.1} {:>12.1} {:>7.1}x",
                 row.name,
                 row.workers,
                 row.records_per_s,
@@ -115,6 +125,31 @@ fn put_loads(text: &mut String, loads: &[Row]) {
                 row.written_ratio
             ),
         );
+    }
+}
+
+fn put_latencies(text: &mut String, loads: &[Row]) {
+    line(
+        text,
+        format_args!(
+            "{:<16} {:<10} {:>7} {:>9} {:>9} {:>16} {:>16}",
+            "load", "callers at", "calls", "p50 ms", "p99 ms", "p50 round trips", "p99 round trips"
+        ),
+    );
+    for row in loads {
+        for (place, latency) in [("leader", row.at_leader), ("followers", row.at_followers)] {
+            let Some(Latency { calls, p50_ms, p99_ms, p50_round_trips, p99_round_trips }) = latency else {
+                continue;
+            };
+            line(
+                text,
+                format_args!(
+                    "{:<16} {place:<10} {calls:>7} {p50_ms:>9.3} {p99_ms:>9.3} {p50_round_trips:>16.2} \
+                     {p99_round_trips:>16.2}",
+                    row.name
+                ),
+            );
+        }
     }
 }
 

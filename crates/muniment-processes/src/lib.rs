@@ -2,7 +2,7 @@
 //! their files, and `munimentd serve` runs each one.
 
 use std::fs::{self, File, OpenOptions};
-use std::net::TcpListener;
+use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -32,6 +32,8 @@ pub struct Processes {
     codes: Vec<String>,
     /// Overrides of the members' configuration files, as `KEY=VALUE`.
     pub settings: &'static [&'static str],
+    /// Where the other members call each founder, by position. If empty, they call its own peer port.
+    pub peer_addresses: Vec<SocketAddr>,
 }
 
 impl Processes {
@@ -40,10 +42,23 @@ impl Processes {
     /// # Errors
     /// If `munimentd` is missing or `dir` is not writable.
     pub fn bootstrap(program: Option<&Path>, dir: &Path, suite: Suite) -> anyhow::Result<Self> {
+        Self::bootstrap_with(program, dir, suite, 3)
+    }
+
+    /// As [`Self::bootstrap`], with this many bureaus.
+    ///
+    /// # Errors
+    /// If `munimentd` is missing or refuses the number, or `dir` is not writable.
+    pub fn bootstrap_with(
+        program: Option<&Path>,
+        dir: &Path,
+        suite: Suite,
+        bureaus: u8,
+    ) -> anyhow::Result<Self> {
         let program = program.map_or_else(node_program, |given| Ok(given.to_owned()))?;
         fs::create_dir_all(dir).with_context(|| format!("create {}", dir.display()))?;
         let status = Command::new(&program)
-            .args(["dev", "--files-only", "--suite", suite.name(), "--data"])
+            .args(["dev", "--files-only", "--nodes", &bureaus.to_string(), "--suite", suite.name(), "--data"])
             .arg(dir)
             .stdout(Stdio::null())
             .status()
@@ -68,7 +83,15 @@ impl Processes {
         let founding = Founding::decode(&bytes).with_context(|| format!("read {}", file.display()))?;
         let members = founding.founders.iter().map(|_| None).collect();
         let codes = founding.founders.iter().map(|founder| founder.code.clone()).collect();
-        Ok(Self { program, dir: dir.to_owned(), founding, members, codes, settings: &[] })
+        Ok(Self {
+            program,
+            dir: dir.to_owned(),
+            founding,
+            members,
+            codes,
+            settings: &[],
+            peer_addresses: Vec::new(),
+        })
     }
 
     /// The path of `munimentd`.
@@ -150,6 +173,7 @@ impl Processes {
             .args(["serve", "--config"])
             .arg(dir.join("munimentd.toml"))
             .args(self.settings.iter().flat_map(|setting| ["--set", setting]))
+            .args(self.peer_addresses_setting(member).iter().flat_map(|setting| ["--set", setting]))
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(log)
@@ -157,6 +181,15 @@ impl Processes {
             .with_context(|| format!("run {}", self.program.display()))?;
         self.members[member] = Some(child);
         Ok(())
+    }
+
+    fn peer_addresses_setting(&self, member: usize) -> Option<String> {
+        let all = self.founding.founders.iter().zip(&self.peer_addresses).enumerate();
+        let others: Vec<String> = all
+            .filter(|(position, _)| *position != member)
+            .map(|(_, (founder, address))| format!("{}={address}", founder.node_id.0))
+            .collect();
+        (!others.is_empty()).then(|| format!("peer.addresses={}", others.join(",")))
     }
 
     /// Runs a read replica of a member on `data`, and returns its position. It can only be stopped.

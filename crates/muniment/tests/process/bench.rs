@@ -85,6 +85,54 @@ fn a_short_run_gives_consistent_figures_and_leaves_nothing_behind() {
 }
 
 #[test]
+fn callers_at_five_distant_members_wait_at_least_the_round_trips_they_need() {
+    let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory beside the build");
+    let path = dir.path().to_str().expect("UTF-8");
+    let run = || bench(&["--dir", path, "-o", "json", "--round-trip", "30", "--members", "5"]);
+    // On a busy machine, a window of one second may end before a call does.
+    let has_calls = |ended: &Ended| {
+        ended.stdout.matches("at_leader").count() == 4 && ended.stdout.matches("at_followers").count() == 4
+    };
+    let mut ended = run();
+    for _ in 1..TRIES {
+        if !has_calls(&ended) {
+            ended = run();
+        }
+    }
+    let report = json(&ended.expect_code(0));
+
+    assert_eq!(report["idle_rss_bytes"].as_array().expect("of each member").len(), 5);
+    assert!(report["members"] == 5 && report["tree"].is_null(), "{report}");
+    let round_trip_ms = number(&report["round_trip"], "measured_ms");
+    assert!(report["round_trip"]["set_ms"] == 30 && round_trip_ms >= 30.0, "{report}");
+    let expected = [
+        ("cities-commit", 80, &["at_leader", "at_followers"][..]),
+        ("cities-receipt", 80, &["at_leader", "at_followers"]),
+        ("leader-commit", 1, &["at_leader"]),
+        ("leader-receipt", 1, &["at_leader"]),
+        ("follower-commit", 1, &["at_followers"]),
+        ("follower-receipt", 1, &["at_followers"]),
+    ];
+    let loads = report["loads"].as_array().expect("loads");
+    assert_eq!(loads.len(), expected.len(), "{report}");
+    for (load, (name, workers, places)) in loads.iter().zip(expected) {
+        assert!(load["name"] == name && load["workers"] == workers, "{load}");
+        let calls: f64 = places.iter().map(|place| number(&load[place], "calls")).sum();
+        assert_eq!(calls, number(load, "calls"), "{load}");
+        for place in places {
+            // A commit needs a round trip from the leader to a quorum, and a follower's call one to the leader.
+            let least_ms = if *place == "at_leader" { 30.0 } else { 60.0 };
+            let [p50_ms, p99_ms] = ["p50_ms", "p99_ms"].map(|name| number(&load[place], name));
+            assert!([least_ms, p50_ms, p99_ms].is_sorted(), "{load}");
+            assert!(
+                (number(&load[place], "p50_round_trips") - p50_ms / round_trip_ms).abs() < 0.01,
+                "{load}"
+            );
+        }
+    }
+}
+
+#[test]
 fn an_in_memory_disk_and_an_unknown_workload_are_refused_with_a_remedy() {
     if Path::new("/dev/shm").is_dir() {
         let refused = bench(&["--dir", "/dev/shm", "--only", "single-1", "--leaves", "0"]).expect_code(2);
@@ -99,4 +147,6 @@ fn an_in_memory_disk_and_an_unknown_workload_are_refused_with_a_remedy() {
         assert!(refused.stderr.contains("singel-1"), "it names what it does not know: {}", refused.stderr);
         assert!(refused.stderr.contains("single-64, cosigned-64"), "and what there is: {}", refused.stderr);
     }
+    let refused = bench(&["--dir", dir, "--only", "cities"]).expect_code(2);
+    assert!(refused.stderr.contains("with --round-trip also cities-commit"), "{}", refused.stderr);
 }
