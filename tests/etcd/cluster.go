@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -16,33 +17,46 @@ import (
 	"go.uber.org/zap"
 )
 
-const members = 3
+// defaultMembers is the size of a cluster whose peers call each other directly.
+const defaultMembers = 3
 
-// cluster is three etcd processes on loopback, with mutual TLS and default durability.
+// peer is a member's peer URL, and the URL at which the other members call it.
+type peer struct{ listen, advertised string }
+
+// cluster is etcd processes on loopback, with mutual TLS and default durability.
 type cluster struct {
-	keys      string
+	keys  string
+	peers []peer
+	// clients has the client URL of each member.
+	clients   []string
 	processes []*exec.Cmd
 	// leader is the client URL of the leader. Calling it is etcd's best case.
 	leader string
 }
 
 func (c *cluster) start(ctx context.Context, program, dir string) error {
+	members := cmp.Or(len(c.peers), defaultMembers)
 	urls, err := freeURLs(2 * members)
 	if err != nil {
 		return err
 	}
-	clients, peers := urls[:members], urls[members:]
+	c.clients = urls[:members]
+	if len(c.peers) == 0 {
+		for _, url := range urls[members:] {
+			c.peers = append(c.peers, peer{url, url})
+		}
+	}
 	var initial []string
-	for i, peer := range peers {
-		initial = append(initial, fmt.Sprintf("m%d=%s", i, peer))
+	for i, peer := range c.peers {
+		initial = append(initial, fmt.Sprintf("m%d=%s", i, peer.advertised))
 	}
 	ca, certificate, key := c.file("ca.pem"), c.file("node.pem"), c.file("node.key")
 	for i := range members {
 		name := fmt.Sprintf("m%d", i)
 		process := exec.Command(program,
 			"--name", name, "--data-dir", filepath.Join(dir, name),
-			"--listen-client-urls", clients[i], "--advertise-client-urls", clients[i],
-			"--listen-peer-urls", peers[i], "--initial-advertise-peer-urls", peers[i],
+			"--listen-client-urls", c.clients[i], "--advertise-client-urls", c.clients[i],
+			"--listen-peer-urls", c.peers[i].listen, "--initial-advertise-peer-urls", c.peers[i].advertised,
 			"--initial-cluster", strings.Join(initial, ","),
 			"--client-cert-auth", "--trusted-ca-file", ca, "--cert-file", certificate, "--key-file", key,
 			"--peer-client-cert-auth", "--peer-trusted-ca-file", ca,
@@ -57,7 +71,7 @@ func (c *cluster) start(ctx context.Context, program, dir string) error {
 		}
 		c.processes = append(c.processes, process)
 	}
-	for err = c.findLeader(ctx, clients); err != nil && ctx.Err() == nil; err = c.findLeader(ctx, clients) {
+	for err = c.findLeader(ctx); err != nil && ctx.Err() == nil; err = c.findLeader(ctx) {
 		time.Sleep(200 * time.Millisecond)
 	}
 	return err
@@ -85,9 +99,9 @@ func (c *cluster) connect(url string) (*clientv3.Client, error) {
 }
 
 // findLeader succeeds once every member responds, and one of them leads.
-func (c *cluster) findLeader(ctx context.Context, urls []string) error {
+func (c *cluster) findLeader(ctx context.Context) error {
 	c.leader = ""
-	for _, url := range urls {
+	for _, url := range c.clients {
 		client, err := c.connect(url)
 		if err != nil {
 			return err

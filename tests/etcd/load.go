@@ -20,21 +20,60 @@ const (
 	poolBytes = 1 << 20
 )
 
+// The members that a load calls.
+const (
+	atLeader   = "leader"
+	atFollower = "follower"
+	// Each member has the load's number of workers, which share one connection.
+	atEach = "each"
+)
+
 // load is a closed loop. A call counts if it returns within the window.
 type load struct {
+	at             string
 	workers, batch int
 	warmUp, window time.Duration
 }
 
 type result struct {
 	RecordsPerSecond float64 `json:"records_per_s"`
-	MedianMs         float64 `json:"p50_ms"`
+	*latency
+	AtLeader    *latency `json:"at_leader,omitempty"`
+	AtFollowers *latency `json:"at_followers,omitempty"`
+}
+
+type latency struct {
+	MedianMs float64 `json:"p50_ms"`
+	P99Ms    float64 `json:"p99_ms"`
+}
+
+// latencyOf sorts and summarises the times. It returns nil if there are none.
+func latencyOf(times []time.Duration) *latency {
+	if len(times) == 0 {
+		return nil
+	}
+	slices.Sort(times)
+	percentile := func(percent int) float64 { return times[(len(times)*percent-1)/100].Seconds() * 1000 }
+	return &latency{percentile(50), percentile(99)}
+}
+
+// workersAndURLs returns the number of workers, and the member that each of their connections goes to.
+func (l load) workersAndURLs(etcd *cluster) (int, []string) {
+	url := etcd.leader
+	switch l.at {
+	case atEach:
+		return l.workers * len(etcd.clients), etcd.clients
+	case atFollower:
+		url = etcd.clients[slices.IndexFunc(etcd.clients, func(url string) bool { return url != etcd.leader })]
+	}
+	return l.workers, slices.Repeat([]string{url}, min(l.workers, connectionsMax))
 }
 
 func (l load) run(ctx context.Context, etcd *cluster) (result, error) {
-	clients := make([]*clientv3.Client, min(l.workers, connectionsMax))
-	for i := range clients {
-		client, err := etcd.connect(etcd.leader)
+	count, urls := l.workersAndURLs(etcd)
+	clients := make([]*clientv3.Client, len(urls))
+	for i, url := range urls {
+		client, err := etcd.connect(url)
 		if err != nil {
 			return result{}, err
 		}
@@ -44,21 +83,29 @@ func (l load) run(ctx context.Context, etcd *cluster) (result, error) {
 	pool := make([]byte, poolBytes+valueBytes)
 	rand.Read(pool)
 	values, from := string(pool), time.Now().Add(l.warmUp)
-	times, failures := make([][]time.Duration, l.workers), make([]error, l.workers)
+	times, failures := make([][]time.Duration, count), make([]error, count)
 	var workers sync.WaitGroup
-	for i := range l.workers {
+	for i := range count {
 		workers.Go(func() { times[i], failures[i] = l.work(ctx, clients[i%len(clients)], i, values, from) })
 	}
 	workers.Wait()
 	if err := errors.Join(failures...); err != nil {
 		return result{}, err
 	}
-	all := slices.Concat(times...)
+	var leader, followers []time.Duration
+	for i := range count {
+		if urls[i%len(urls)] == etcd.leader {
+			leader = append(leader, times[i]...)
+		} else {
+			followers = append(followers, times[i]...)
+		}
+	}
+	all := slices.Concat(leader, followers)
 	if len(all) == 0 {
 		return result{}, errors.New("no call returned within the window")
 	}
-	slices.Sort(all)
-	return result{float64(len(all)*l.batch) / l.window.Seconds(), all[len(all)/2].Seconds() * 1000}, nil
+	rate := float64(len(all)*l.batch) / l.window.Seconds()
+	return result{rate, latencyOf(all), latencyOf(leader), latencyOf(followers)}, nil
 }
 
 // work puts values under new keys of 20 bytes, and returns the times of its calls in the window.

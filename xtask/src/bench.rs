@@ -1,21 +1,27 @@
 //! `cargo xtask bench`: Muniment and etcd under the same loads, in turns, so that a drifting machine affects
 //! both.
 
+mod cities;
+mod options;
 mod plot;
+#[path = "../../crates/muniment-bench/src/relay.rs"]
+mod relay;
 mod spread;
 
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use crate::{files, part, tools};
+use options::Part;
+pub(crate) use options::{Options, USAGE};
 use spread::Spread;
 
-const ROUNDS: usize = 5;
 const PLOT: &str = "docs/etcd.svg";
 /// The two sizes at which the making of a receipt is timed.
 const LEAVES: [&str; 2] = ["300000", "3000000"];
 
-/// One load, as each system gets it.
+/// One load on loopback, as each system gets it.
 struct Load {
     title: &'static str,
     /// Its name in `muniment bench`.
@@ -38,17 +44,30 @@ const LOADS: [Load; 3] = [
 /// The results of one load in each round: Muniment's figure, and etcd's.
 type Pairs = Vec<[f64; 2]>;
 
-/// Builds both systems, measures, prints a table and draws the plot.
-pub(crate) fn run() -> Result<(), String> {
-    let root = tools::root();
-    let bench = Bench::prepare(&root)?;
+/// Builds both systems, and runs the chosen parts.
+pub(crate) fn run(options: &Options) -> Result<(), String> {
+    let bench = Bench::prepare(&tools::root(), options.programs.as_deref())?;
+    for part in &options.parts {
+        match part {
+            Part::Cities => cities::compare(&bench, cities::CITIES, options.rounds)?,
+            Part::Distances => cities::compare(&bench, cities::DISTANCES, options.rounds)?,
+            Part::Loopback => loopback(&bench, options.rounds)?,
+            Part::Receipts => receipts(&bench)?,
+        }
+    }
+    files::remove_dir(&bench.dir)
+}
+
+/// Measures with no delay between the members, prints a table and draws the plot.
+fn loopback(bench: &Bench, rounds: u8) -> Result<(), String> {
     let (mut results, mut waits): ([Pairs; 3], Vec<f64>) = Default::default();
-    for round in 1..=ROUNDS {
+    for round in 1..=rounds {
         for (load, pairs) in LOADS.iter().zip(&mut results) {
             let ours = bench.muniment(&["--only", load.name, "--leaves", "0"])?;
-            let pair = [number(&ours, load.figure.0)?, number(&bench.etcd(load)?, load.figure.0)?];
+            let theirs = bench.etcd(&["-workers", load.etcd[0], "-batch", load.etcd[1]])?;
+            let pair = [number(&ours, load.figure.0)?, number(&theirs, load.figure.0)?];
             eprintln!(
-                "round {round} of {ROUNDS}, {}: Muniment {:.2}, etcd {:.2} {}",
+                "round {round} of {rounds}, {}: Muniment {:.2}, etcd {:.2} {}",
                 load.name, pair[0], pair[1], load.figure.1
             );
             pairs.push(pair);
@@ -59,7 +78,7 @@ pub(crate) fn run() -> Result<(), String> {
         }
     }
     println!(
-        "\nMedians of {ROUNDS} rounds, with the lowest and the highest. A ratio is taken within its round.\n"
+        "\nMedians of {rounds} rounds, with the lowest and the highest. A ratio is taken within its round.\n"
     );
     println!("| Load | Muniment | etcd | Ratio |\n|---|---|---|---|");
     for (load, pairs) in LOADS.iter().zip(&results) {
@@ -67,6 +86,12 @@ pub(crate) fn run() -> Result<(), String> {
         println!("| {} ({}) | {ours} | {theirs} | {ratio} |", load.title, load.figure.1);
     }
     println!("\nWaiting for receipts adds {} ms to the median of 64 callers.", Spread::of(waits));
+    files::write(&tools::root().join(PLOT), plot::draw(&LOADS, &results))?;
+    println!("The plot is in {PLOT}.");
+    Ok(())
+}
+
+fn receipts(bench: &Bench) -> Result<(), String> {
     for leaves in LEAVES {
         let report = bench.muniment(&["--only", "single-1", "--window", "1", "--leaves", leaves])?;
         let (first, again) = (number(&report, "receipt_making_us")?, number(&report, "receipt_remaking_us")?);
@@ -74,9 +99,7 @@ pub(crate) fn run() -> Result<(), String> {
             "Making a receipt at {leaves} leaves takes {first:.0} µs, and {again:.0} µs when its files are cached."
         );
     }
-    files::write(&root.join(PLOT), plot::draw(&LOADS, &results))?;
-    println!("The plot is in {PLOT}.");
-    files::remove_dir(&bench.dir)
+    Ok(())
 }
 
 /// The programs, and a directory on the checkout's disk.
@@ -86,8 +109,14 @@ struct Bench {
 }
 
 impl Bench {
-    fn prepare(root: &Path) -> Result<Self, String> {
-        let (programs, dir) = (tools::release_programs()?, root.join("target/bench"));
+    fn prepare(root: &Path, built: Option<&Path>) -> Result<Self, String> {
+        let programs = built.map_or_else(tools::release_programs, |built| Ok(built.to_owned()))?;
+        for program in ["muniment", "munimentd"].map(|name| programs.join(name)) {
+            if !program.is_file() {
+                return Err(format!("{} does not exist: check --programs", program.display()));
+            }
+        }
+        let dir = root.join("target/bench");
         files::empty_dir(&dir)?;
         for (name, package) in [("etcd", "go.etcd.io/etcd/server/v3"), ("etcdload", ".")] {
             let mut go = Command::new("go");
@@ -109,16 +138,11 @@ impl Bench {
     }
 
     /// The JSON report of a run on a new etcd cluster.
-    fn etcd(&self, load: &Load) -> Result<String, String> {
+    fn etcd(&self, options: &[impl AsRef<OsStr>]) -> Result<String, String> {
         let (data, mut driver) = (self.dir.join("data"), Command::new(self.dir.join("etcdload")));
         files::empty_dir(&data)?;
         driver.arg("-etcd").arg(self.dir.join("etcd")).arg("-keys").arg(self.dir.join("keys/hefei"));
-        let report = part::output(driver.arg("-dir").arg(&data).args([
-            "-workers",
-            load.etcd[0],
-            "-batch",
-            load.etcd[1],
-        ]));
+        let report = part::output(driver.arg("-dir").arg(&data).args(options));
         files::remove_dir(&data)?;
         report
     }
@@ -126,8 +150,14 @@ impl Bench {
 
 /// The last number of this name in a JSON report. Earlier ones are the disk's.
 fn number(report: &str, name: &str) -> Result<f64, String> {
+    let last = report.rfind(&format!("\"{name}\":"));
+    first_number(&report[last.unwrap_or_default()..], name)
+}
+
+/// The first number of this name in a part of a JSON report.
+fn first_number(report: &str, name: &str) -> Result<f64, String> {
     let value =
-        report.rsplit_once(&format!("\"{name}\":")).and_then(|(_, after)| after.split([',', '}']).next());
+        report.split_once(&format!("\"{name}\":")).and_then(|(_, after)| after.split([',', '}']).next());
     value.and_then(|value| value.trim().parse().ok()).ok_or_else(|| format!("no {name} in {report}"))
 }
 

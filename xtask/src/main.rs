@@ -45,7 +45,7 @@ const USAGE: &str = "usage: cargo xtask <command>
   test [PART...]   install what the checks need, and run them all or the parts named (try --help)
   example go|java  build a library's example outside the checkout, and run it against a new ledger
   scenarios ...    play some retry scenarios against the client libraries (try --help)
-  bench            compare Muniment with etcd, with release programs, and draw docs/etcd.svg (needs Go)
+  bench ...        compare Muniment with etcd, between cities and on loopback (needs Go; try --help)
   bench-clients    compare the Rust, Go and Java libraries, with release programs
   bench-links ...  measure the libraries at a distance and in a failover, with release programs (try --help)
   bench-gateway    measure the bridge's intake and check, with release programs (try --help)
@@ -73,7 +73,11 @@ fn main() -> ExitCode {
         ["example", "go"] => example::run(Language::Go).map(|()| ExitCode::SUCCESS),
         ["example", "java"] => example::run(Language::Java).map(|()| ExitCode::SUCCESS),
         ["scenarios", ref options @ ..] => run(scenarios::play(&tools::root()), options),
-        ["bench"] => bench::run().map(|()| ExitCode::SUCCESS),
+        ["bench", .., "--help" | "-h"] => help(bench::USAGE),
+        ["bench", ref options @ ..] => match bench::Options::parse(options) {
+            Ok(options) => bench::run(&options).map(|()| ExitCode::SUCCESS),
+            Err(error) => Ok(misused(&format!("{error}\n\n{}", bench::USAGE))),
+        },
         ["bench-clients"] => client_bench::run().map(|()| ExitCode::SUCCESS),
         ["bench-links", ref options @ ..] => run(scenarios::measure(&tools::root()), options),
         ["bench-gateway", ref options @ ..] => run(gateway::measure(&tools::root()), options),

@@ -77,7 +77,7 @@ fn connect(caller: TcpStream, target: SocketAddr, delay: Duration) -> io::Result
     forward(target, caller, delay)
 }
 
-/// Forwards one direction. One thread reads and another writes, so that waiting bytes never hold up later ones.
+/// Forwards one direction. One thread reads and another writes, so that the delays of all bytes overlap.
 fn forward(mut from: TcpStream, mut to: TcpStream, delay: Duration) -> io::Result<()> {
     to.set_nodelay(true)?;
     let (queue, in_flight) = mpsc::channel::<(Instant, Vec<u8>)>();

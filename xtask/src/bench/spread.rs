@@ -10,10 +10,12 @@ pub(super) struct Spread {
 }
 
 impl Spread {
-    /// The spread of an odd number of values.
+    /// The spread of at least one value.
     pub(super) fn of(mut values: Vec<f64>) -> Self {
         values.sort_by(f64::total_cmp);
-        Self { lowest: values[0], median: values[values.len() / 2], highest: values[values.len() - 1] }
+        let last = values.len() - 1;
+        let median = f64::midpoint(values[last / 2], values[last.div_ceil(2)]);
+        Self { lowest: values[0], median, highest: values[last] }
     }
 
     /// The spreads of the first values, of the second ones, and of their ratios.
@@ -47,5 +49,10 @@ mod tests {
         let spreads = Spread::of_pairs(&[[30_000.0, 10_000.0], [999.6, 999.6], [40_050.0, 20_025.0]]);
         let expected = ["30,000 (1,000 to 40,050)", "10,000 (1,000 to 20,025)", "2.00 (1.00 to 3.00)"];
         assert_eq!(spreads.map(|spread| spread.to_string()), expected);
+    }
+
+    #[test]
+    fn the_median_of_an_even_number_of_rounds_is_between_the_middle_two() {
+        assert_eq!(Spread::of(vec![9.0, 1.0, 3.0, 2.0]).to_string(), "2.50 (1.00 to 9.00)");
     }
 }

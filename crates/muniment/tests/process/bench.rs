@@ -120,7 +120,7 @@ fn callers_at_five_distant_members_wait_at_least_the_round_trips_they_need() {
         let calls: f64 = places.iter().map(|place| number(&load[place], "calls")).sum();
         assert_eq!(calls, number(load, "calls"), "{load}");
         for place in places {
-            // A commit needs a round trip from the leader to a quorum, and a follower's call one to the leader.
+            // A commit takes a round trip to a quorum. A follower adds one to the leader.
             let least_ms = if *place == "at_leader" { 30.0 } else { 60.0 };
             let [p50_ms, p99_ms] = ["p50_ms", "p99_ms"].map(|name| number(&load[place], name));
             assert!([least_ms, p50_ms, p99_ms].is_sorted(), "{load}");
