@@ -7,10 +7,12 @@ use bytes::Bytes;
 use muniment_core::batch::BatchError;
 use muniment_core::record::RecordError;
 use muniment_core::{
-    Blind, Hash, LeafIndex, LedgerId, LogIndex, RaftTerm, Reason, RulesVersion, Stub, TreeSize, UnixMillis,
-    Verdict,
+    Blind, Hash, LeafIndex, LedgerId, LogIndex, RaftTerm, Reason, RequestId, RulesVersion, Stub, TreeSize,
+    UnixMillis, Verdict,
 };
 use thiserror::Error;
+
+use crate::record_terms::RecordTerms;
 
 /// A batch's position in the Raft log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,6 +54,10 @@ pub struct Leaf {
     pub record_digest: Hash,
     /// Keys of its index terms, flags included, strictly ascending.
     pub term_keys: Vec<Hash>,
+    /// What the term index keeps of it.
+    pub terms: RecordTerms,
+    /// The request ID of its submission, if it is that submission's first leaf.
+    pub first_of: Option<RequestId>,
     /// The index of its admission in [`Applied::admissions`].
     pub admission: u32,
     /// Its position in that admission, from 0.

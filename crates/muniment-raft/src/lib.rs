@@ -43,6 +43,7 @@ mod write;
 pub use alarm::{Alarm, AlarmCode};
 pub use answers::Unsigned;
 pub use apply::published::{LedgerView, ReadError};
+pub use apply::recent_leaves::{RecentLeaf, RecentLeaves};
 pub use apply::recovery::stored_roster;
 pub use apply::start_error::StartError;
 pub use apply::state_machine::StateMachine;

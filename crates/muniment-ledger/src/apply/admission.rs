@@ -149,7 +149,7 @@ impl BatchRun<'_> {
             None => SubmissionStatus::New(0),
         };
         let first_leaf = self.ledger.state.head.size.next_leaf();
-        let first_outcome = outcomes.len();
+        let (first_outcome, leaves_before) = (outcomes.len(), self.applied.leaves.len());
         for (offset, record) in (0..).zip(records) {
             let source = Source { signer, status: &status, part, position: first + offset, offset };
             let outcome = match &record.content {
@@ -157,6 +157,9 @@ impl BatchRun<'_> {
                 Ok(checked) => self.record(&source, record, checked),
             };
             outcomes.push(outcome);
+        }
+        if let Some(leaf) = self.applied.leaves.get_mut(leaves_before) {
+            leaf.first_of = Some(request_id);
         }
         let (SubmissionStatus::New(content), Some(digest)) = (status, digest) else { return };
         let appended = |outcome: &Outcome| matches!(outcome, Outcome::Appended { .. });

@@ -10,6 +10,7 @@ use muniment_core::{
 use super::BatchRun;
 use crate::applied::{Leaf, RecordBytes};
 use crate::judge::Effects;
+use crate::record_terms::RecordTerms;
 use crate::verify::{CheckedRecord, VerifiedRecord};
 
 /// A stub's content until [`BatchRun::hash_contents`] has run.
@@ -53,6 +54,8 @@ impl BatchRun<'_> {
             record: record.bytes.clone(),
             record_digest: record.record_digest,
             term_keys,
+            terms: checked.terms.clone(),
+            first_of: None,
             admission: self.next_admission(),
             position,
             part,
@@ -84,6 +87,8 @@ impl BatchRun<'_> {
             record: RecordBytes(bytes.to_vec().into()),
             record_digest,
             term_keys,
+            terms: RecordTerms::default(),
+            first_of: None,
             admission: self.next_admission(),
             position: 0,
             part,

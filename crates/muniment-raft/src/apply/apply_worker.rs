@@ -225,6 +225,7 @@ impl<R: Environment> ApplyWorker<R> {
         let now = self.clock.elapsed();
         let Step { mut applied, background_sync, diverged } = self.machine.apply(log_id, &batch)?;
         self.gauges.sub_unapplied(bytes);
+        self.machine.recent.push(std::mem::take(&mut applied.leaves), applied.size);
         let view = self.machine.publish();
         // Every membership record seals its batch.
         if applied.seal {

@@ -10,6 +10,7 @@ use muniment_store::{Aborts, StorageError};
 use thiserror::Error;
 
 use crate::apply::published::LedgerView;
+use crate::apply::recent_leaves::RecentLeaves;
 use crate::log::codec::CodecError;
 use crate::log::snapshot::{decode_raft_state, encode_raft_state};
 use crate::log::type_config::{RaftEntry, RaftLogId, RaftPayload, RaftStoredMembership};
@@ -63,6 +64,8 @@ pub struct Machine {
     pub(crate) membership: RaftStoredMembership,
     /// The tree size at the newest seal mark.
     pub(crate) sealed_size: TreeSize,
+    /// It belongs to these files: a machine for installed or repaired files starts without recent leaves.
+    pub(crate) recent: RecentLeaves,
     prefixes: VecDeque<(TreeSize, RootPrefix)>,
 }
 
@@ -74,8 +77,8 @@ impl Machine {
         position: Option<RaftLogId>,
         membership: RaftStoredMembership,
     ) -> Self {
-        let sealed_size = TreeSize(0);
-        Self { ledger, writer, files, position, membership, sealed_size, prefixes: VecDeque::new() }
+        let (sealed_size, recent) = (TreeSize(0), RecentLeaves::default());
+        Self { ledger, writer, files, position, membership, sealed_size, recent, prefixes: VecDeque::new() }
     }
 
     /// A machine at the recovery point of `files`, whose state is `ledger`.
@@ -168,6 +171,7 @@ impl Machine {
             sealed_size: self.sealed_size,
             state: self.ledger.view(),
             files: self.files.clone(),
+            recent: self.recent.clone(),
         }
     }
 

@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 use thiserror::Error;
 use tokio::sync::Notify;
 
+use crate::apply::recent_leaves::RecentLeaves;
 use crate::wait::wait_until;
 
 /// The ledger after one entry.
@@ -29,6 +30,8 @@ pub struct LedgerView {
     pub state: StateView,
     /// The evidence files; [`LedgerView::size`] bounds what belongs to this view.
     pub files: View,
+    /// The newest leaves of those files, for the secondary index. Only a member's apply worker adds to them.
+    pub recent: RecentLeaves,
 }
 
 /// Why a read was not served.

@@ -21,6 +21,7 @@ use muniment_store::{DataDir, Identity, SideFile, StorageError, check_log_start}
 use crate::apply::machine::{ApplyError, Machine};
 use crate::apply::own_log::{OwnLog, open_own_log};
 use crate::apply::published::LedgerView;
+use crate::apply::recent_leaves::RecentLeaves;
 use crate::apply::start_error::StartError;
 use crate::lifecycle::RAFT_DIR;
 use crate::log::codec::CodecError;
@@ -92,6 +93,7 @@ impl Opened {
                 sealed_size: TreeSize(0),
                 state: closed.ledger.view(),
                 files: closed.files.clone(),
+                recent: RecentLeaves::default(),
             },
         }
     }

@@ -1,9 +1,10 @@
 //! The secondary index. It finds leaves by record digest, submission or index term, and keeps counts over all
 //! leaves. The evidence files can be read only by leaf index.
 //!
-//! A dedicated thread builds it by reading the leaves in order, so it may be deleted at any time. Its rows
-//! are only candidates: each is checked against the evidence files before it is returned. It reports "not
-//! found" only once it covers the view that the caller must see.
+//! A dedicated thread builds it from the leaves in order. It takes the newest from the apply worker and reads
+//! all others from the files, so the index may be deleted at any time. Its rows are only candidates: each is
+//! checked against the evidence files before it is returned. It reports "not found" only once it covers the
+//! view that the caller must see.
 
 mod counts;
 mod indexer;

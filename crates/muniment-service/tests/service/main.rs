@@ -7,6 +7,7 @@ mod authorities;
 mod cluster;
 mod connections;
 mod frames;
+mod index_sources;
 mod limits_and_probes;
 mod lookups;
 mod queries;

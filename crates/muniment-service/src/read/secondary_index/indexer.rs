@@ -1,4 +1,4 @@
-//! The thread that reads leaves in order and builds the secondary index.
+//! The thread that builds the secondary index from the leaves, in order.
 
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -9,7 +9,7 @@ use std::time::Duration;
 use muniment_core::admission::{KeptAdmission, Submission};
 use muniment_core::tree::TreeAt;
 use muniment_core::{LeafIndex, RequestId, Stub, Tree, TreeSize};
-use muniment_raft::LedgerView;
+use muniment_raft::{LedgerView, RecentLeaf};
 use muniment_store::ledger::{AdmissionLocation, AdmissionSlot, LeafAddress, View};
 
 use super::counts::Counts;
@@ -107,29 +107,62 @@ impl Indexer {
 
     /// Does one unit of work, and returns whether more may be left. New leaves precede rebuilding old blocks.
     fn step(&mut self) -> ApiResult<bool> {
-        let is_behind = self.index_new_leaves()?;
-        let shared = Arc::clone(&self.shared);
-        let Some(view) = self.node.view().ok().filter(|_| self.rows.is_some()) else { return Ok(is_behind) };
+        let Ok(view) = self.node.view() else { return Ok(false) };
+        let is_behind = self.index_new_leaves(&view)?;
+        if self.rows.is_none() {
+            return Ok(is_behind);
+        }
+        let (shared, size) = (Arc::clone(&self.shared), self.size.min(view.size));
         let store = &mut |write: &dyn Fn(&Rows) -> _| self.with_rows("insert terms", write);
-        let has_more = shared.terms.advance(&view.files, view.size.0, store)? || is_behind;
+        // If the term index went further, it would read the leaves that the next step finds in memory.
+        let has_more = shared.terms.advance(&view.files, size.0, store)? || is_behind;
         Ok(has_more || shared.terms.rebuild(&view.files, store)?)
     }
 
     /// Indexes up to `PROGRESS_LEAVES` new leaves, and returns whether more are left.
-    fn index_new_leaves(&mut self) -> ApiResult<bool> {
-        let Ok(view) = self.node.view() else { return Ok(false) };
+    fn index_new_leaves(&mut self, view: &LedgerView) -> ApiResult<bool> {
         if view.size <= self.size {
             return Ok(false);
         }
         let block_end = self.stored_size.0.saturating_add(self.shared.block_leaves);
         let until = view.size.0.min(self.size.0.saturating_add(PROGRESS_LEAVES)).min(block_end);
         let leaves = self.size.next_leaf()..LeafIndex(until);
-        let stubs = view.files.stubs(leaves.clone())?;
+        match view.recent.take(leaves.clone()) {
+            Some(recent) => self.add_recent(leaves.start, &recent),
+            None => self.add_from_files(&view.files, leaves)?,
+        }
+        self.size = TreeSize(until);
+        if until == block_end {
+            self.end_block(view)?;
+        }
+        self.publish();
+        Ok(self.size < view.size)
+    }
+
+    /// Indexes leaves as the apply worker left them, their terms too.
+    fn add_recent(&mut self, first: LeafIndex, leaves: &[RecentLeaf]) {
+        if self.rows.is_some() {
+            self.shared.tail.add(|rows| {
+                for (index, leaf) in (first.0..).map(LeafIndex).zip(leaves) {
+                    rows.digest(&leaf.record_digest, index);
+                    if let Some(request_id) = &leaf.first_of {
+                        rows.request(&request_key(leaf.stub.submitter, request_id), index);
+                    }
+                }
+            });
+            self.shared.terms.add_recent(first.0, leaves);
+        }
+        leaves.iter().for_each(|leaf| self.counts.add(&leaf.stub));
+    }
+
+    /// Indexes leaves from the evidence files, without their terms. After an error, none was added.
+    fn add_from_files(&mut self, files: &View, leaves: Range<LeafIndex>) -> ApiResult<()> {
+        let stubs = files.stubs(leaves.clone())?;
         let stubs: Result<Vec<Stub>, _> = stubs.iter().map(Stub::decode).collect();
         let stubs = stubs.map_err(|error| Refused::internal(error.to_string()))?;
         if self.rows.is_some() {
-            let locations = view.files.leaf_addresses(leaves.clone())?;
-            let starts = submission_starts(&view.files, leaves.clone(), &locations, &stubs)?;
+            let locations = files.leaf_addresses(leaves.clone())?;
+            let starts = submission_starts(files, leaves.clone(), &locations, &stubs)?;
             self.shared.tail.add(|rows| {
                 for (leaf, place) in (leaves.start.0..).zip(&locations) {
                     rows.digest(&place.record_digest, LeafIndex(leaf));
@@ -140,12 +173,7 @@ impl Indexer {
             });
         }
         stubs.iter().for_each(|stub| self.counts.add(stub));
-        self.size = TreeSize(until);
-        if until == block_end {
-            self.end_block(&view)?;
-        }
-        self.publish();
-        Ok(self.size < view.size)
+        Ok(())
     }
 
     /// Moves the tail into the database, then writes a watermark for it.

@@ -5,8 +5,9 @@
 use std::ops::Range;
 
 use muniment_core::question::overlaps;
-use muniment_core::terms::{Term, terms_of};
+use muniment_core::terms::Term;
 use muniment_core::{Kind, Stub, Verdict, v1};
+use muniment_ledger::{RecordTerms, term_checksum};
 use prost::encoding::{decode_varint, encode_varint};
 
 /// A block's keys are spread over this many rows. One more row has its times.
@@ -16,12 +17,12 @@ pub(super) const TIMES_ROW: u16 = BUCKETS;
 /// The field number under which submitters are indexed. No index term has it.
 const SUBMITTER: u8 = 0;
 
-fn key(field: u8, value: &[u8]) -> u32 {
-    crc32c::crc32c_append(field.into(), value)
+fn submitter_key(bureau: u32) -> u32 {
+    term_checksum(SUBMITTER, &bureau.to_be_bytes())
 }
 
 fn key_of(term: &Term<'_>) -> u32 {
-    key(term.field.number(), term.value())
+    term_checksum(term.field.number(), term.value())
 }
 
 fn row_of(key: u32) -> u16 {
@@ -41,7 +42,7 @@ impl TermFilter {
         let of_stub: [Vec<u32>; 3] = [
             Verdict(question.flags_any).bits().map(|bit| key_of(&Term::flag(bit))).collect(),
             kinds.map(|kind| key_of(&Term::kind(kind))).collect(),
-            question.submitters.iter().map(|bureau| key(SUBMITTER, &bureau.to_be_bytes())).collect(),
+            question.submitters.iter().copied().map(submitter_key).collect(),
         ];
         let of_terms = question.term_lists().into_iter().map(|(_, terms)| terms.iter().map(key_of).collect());
         let lists = of_terms.chain(of_stub).filter(|keys| !keys.is_empty()).collect();
@@ -125,17 +126,15 @@ impl Block {
         self.first + u64::from(self.leaves)
     }
 
-    /// Adds the next leaf. `record` is `None` if the ledger wrote it.
-    pub(super) fn add(&mut self, stub: &Stub, kind: Kind, record: Option<&v1::Record>) {
-        let terms = record.map(|record| terms_of(record, kind)).unwrap_or_default();
+    /// Adds the next leaf.
+    pub(super) fn add(&mut self, stub: &Stub, kind: Kind, terms: &RecordTerms) {
         let flags = stub.verdict.bits().map(Term::flag);
-        let keys = terms.into_iter().chain(flags).chain([Term::kind(kind)]).map(|term| key_of(&term));
+        let of_stub = flags.chain([Term::kind(kind)]).map(|term| key_of(&term));
         let offset = u16::try_from(self.leaves).expect("a full block is not added to");
-        for key in keys.chain([key(SUBMITTER, &stub.submitter.0.to_be_bytes())]) {
+        for key in terms.checksums.iter().copied().chain(of_stub).chain([submitter_key(stub.submitter.0)]) {
             push(&mut self.buckets[usize::from(row_of(key))], key, offset);
         }
-        let from = stub.occurred_at.0;
-        let until = record.and_then(|record| record.occurred_at).map_or(0, |time| time.end().0);
+        let (from, until) = (stub.occurred_at.0, terms.occurred_until_ms);
         self.times = [self.times[0].min(from), self.times[1].max(until).max(from.saturating_add(1))];
         self.leaves += 1;
     }

@@ -4,7 +4,10 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use muniment_core::terms::terms_of;
 use muniment_core::{Kind, LeafIndex, Stub, canonical, v1};
+use muniment_ledger::RecordTerms;
+use muniment_raft::RecentLeaf;
 use muniment_store::ledger::View;
 use parking_lot::{Mutex, RwLock};
 
@@ -133,6 +136,17 @@ impl TermIndex {
         self.tail.read().next().saturating_sub(missing)
     }
 
+    /// Adds those of the leaves from `first` on that continue the newest block. `advance` reads the others.
+    pub(super) fn add_recent(&self, first: u64, leaves: &[RecentLeaf]) {
+        let mut tail = self.tail.write();
+        let end = self.block_of(tail.first).end;
+        for (index, RecentLeaf { stub, terms, .. }) in (first..end).zip(leaves) {
+            if let Some(kind) = Kind::from_number(stub.kind).filter(|_| index == tail.next()) {
+                tail.add(stub, kind, terms);
+            }
+        }
+    }
+
     /// Indexes some new leaves, and stores the newest block once full. Returns whether more are left.
     pub(super) fn advance(&self, files: &View, size: u64, store: &mut Store<'_>) -> ApiResult<bool> {
         // The block may be full already, if storing it failed.
@@ -179,10 +193,13 @@ fn read_into(block: &mut Block, files: &View, until: u64) -> ApiResult<()> {
     let mut add = |bytes: &[u8]| {
         let stub = Stub::decode(stubs.next()?).ok()?;
         let kind = Kind::from_number(stub.kind)?;
-        if kind.is_submitted() {
+        let terms = if kind.is_submitted() {
             canonical::decode_into(&mut record, bytes).ok()?;
-        }
-        block.add(&stub, kind, kind.is_submitted().then_some(&record));
+            RecordTerms::of(&record, &terms_of(&record, kind))
+        } else {
+            RecordTerms::default()
+        };
+        block.add(&stub, kind, &terms);
         Some(())
     };
     files.each_record(leaves, |_, bytes| all_decoded = all_decoded && add(bytes).is_some())?;
