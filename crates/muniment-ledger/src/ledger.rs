@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use muniment_core::founding::Founding;
+use muniment_core::signatures::HeldSignatures;
 use muniment_core::state_digest::StateDigest;
 use muniment_core::{Hash, LedgerId, terms};
 
@@ -79,8 +80,12 @@ impl Ledger {
             let bit = u8::try_from(bit).expect("a verdict has 64 bits");
             terms::term_key(suite, terms::Field::Flag, &[bit])
         });
-        let context =
-            VerifyContext { suite, origin: founding.origin.as_str().into(), ledger_id: founding.ledger_id() };
+        let context = VerifyContext {
+            suite,
+            origin: founding.origin.as_str().into(),
+            ledger_id: founding.ledger_id(),
+            signatures: HeldSignatures::default(),
+        };
         let versions: Vec<Arc<dyn Rules>> =
             vec![Arc::new(V1), Arc::new(V2::new(founding)), Arc::new(V3::new(founding))];
         Self { context, state, versions, flag_keys: Arc::new(flag_keys) }

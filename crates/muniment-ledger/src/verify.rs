@@ -17,6 +17,7 @@ use muniment_core::batch::{Batch, BatchError, BatchHeader, Part};
 use muniment_core::digest::record_digests;
 use muniment_core::keys::PUBLIC_KEY_LENGTH;
 use muniment_core::leaf::CHUNK_LEAVES;
+use muniment_core::signatures::HeldSignatures;
 use muniment_core::state_digest::SnapshotStatement;
 use muniment_core::terms::{TermMemo, terms_of};
 use muniment_core::{Blind, Hash, HashInputs, Kind, LedgerId, Reason, RequestId, Suite, Verdict, record, v1};
@@ -28,7 +29,7 @@ use crate::state::exchanges::SideReport;
 use crate::state::stream::short_digest;
 
 /// What the verify stage needs to know of the ledger.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct VerifyContext {
     /// The ledger's hash suite.
     pub suite: Suite,
@@ -36,6 +37,8 @@ pub struct VerifyContext {
     pub origin: Arc<str>,
     /// The ledger ID that records must have.
     pub ledger_id: LedgerId,
+    /// Signatures that this process has verified, by key and message. They save time, and change no result.
+    pub signatures: HeldSignatures,
 }
 
 /// A batch whose parts can be verified one by one, in any order, on any thread.
@@ -281,7 +284,7 @@ fn check_admission(
     }
     let statement = admission.statement(context.suite);
     statement
-        .verify(&context.origin)
+        .verify_once(&context.origin, &context.signatures)
         .map(|()| (statement.name(context.suite, &context.origin), groups))
         .map_err(|error| refuse(format!("admission: {error}: sign with the bound key, over this origin")))
 }
@@ -344,6 +347,7 @@ mod tests {
             suite: Suite::Blake3,
             origin: "example.org/ledger".into(),
             ledger_id: LedgerId([1; 32]),
+            signatures: HeldSignatures::default(),
         };
         let records = [(Blind([0; 16]), 0..1), (Blind([0; 16]), 1..2)];
         let bytes: Bytes = b"ab"[..].into();

@@ -4,8 +4,10 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures::future::Either;
+use muniment_core::admission::AdmissionStatement;
 use muniment_core::answer::Statement;
 use muniment_core::checkpoint::Checkpoint;
+use muniment_core::keys::KeyError;
 use muniment_core::roster::Roster;
 use muniment_core::trust::TrustFile;
 use muniment_core::v1::record::Body;
@@ -112,6 +114,14 @@ impl<R: Environment> Handle<R> {
         let stopped = |_| Refusal::NotRunning(self.core.lifecycle.state().to_string());
         self.core.workers.submissions.send(Waiting { submissions, done }).map_err(stopped)?;
         Self::outcome(result).await
+    }
+
+    /// Verifies an admission's signature. This node then skips it when it applies the admission.
+    ///
+    /// # Errors
+    /// [`KeyError`].
+    pub fn verify_admission(&self, statement: &AdmissionStatement) -> Result<(), KeyError> {
+        self.core.membership.now().verifier.admission(statement)
     }
 
     /// Submits an admission that was signed elsewhere, unchanged.

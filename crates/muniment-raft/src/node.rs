@@ -147,7 +147,7 @@ fn prepare<R: Environment>(options: Options<R>, mode: SnapshotMode) -> Result<Pr
     let (files, files_worker) = files(&workers.data_dir, lifecycle.clone());
     workers.start("files", files_worker.run());
     let durable_states = DurableStates::restore(workers.data_dir.load(SideFile::DurableStates)?.as_deref());
-    let signatures = HeldSignatures::default();
+    let signatures = opened.context().signatures;
     let members =
         Membership::new(recovered.roster, recovered.own, Arc::clone(&options.transport), signatures.clone());
     members.update_from(&published.view().state).map_err(|error| StartError::Replay(error.to_string()))?;

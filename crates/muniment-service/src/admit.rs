@@ -157,7 +157,7 @@ pub(crate) fn admit(service: &Service, caller: &Caller, candidates: Candidates) 
     Ok(Admitted::Own(candidates.submissions.into_iter().map(submission).collect()))
 }
 
-/// Checks the admission's signature early. Apply checks it again, against the state at its entry.
+/// Checks the admission's signature early. Apply checks its key again, against the state at its entry.
 fn check_signature(
     service: &Service,
     bureau: BureauNumber,
@@ -166,7 +166,7 @@ fn check_signature(
 ) -> ApiResult<()> {
     let bad = |what: String| Refused::from(FieldError::new(Reason::BadSignature, "admission", what));
     let suite = service.suite();
-    let signed = admission.verify_signature(suite, &service.founding.origin);
+    let signed = service.node.member()?.verify_admission(&admission.statement(suite));
     signed.map_err(|error| bad(error.to_string()))?;
     let digests =
         record_digests(suite, candidates.records().map(|record| (&record.blind, &record.bytes[..])));

@@ -278,7 +278,10 @@ impl AdmissionStatement {
     }
 
     /// As [`Self::verify`], but skips a signature that is already known to be valid.
-    pub(crate) fn verify_once(&self, origin: &str, held: &HeldSignatures) -> Result<(), KeyError> {
+    ///
+    /// # Errors
+    /// [`KeyError`].
+    pub fn verify_once(&self, origin: &str, held: &HeldSignatures) -> Result<(), KeyError> {
         held.once(&self.public_key, &self.signing_input(origin), &self.signature, || self.verify(origin))
     }
 

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use muniment_core::admission::{Admission, KeptAdmission, Submission};
-use muniment_core::batch::{BatchHeader, SealMark, encode_batch};
+use muniment_core::batch::{BATCH_HEADER_LENGTH, BatchHeader, SealMark, encode_batch};
 use muniment_core::keys::SigningKey;
+use muniment_core::signatures::HeldSignatures;
 use muniment_core::state_digest::{SnapshotStatement, StateDigest};
 use muniment_core::v1::{self, Record};
 use muniment_core::{
@@ -15,7 +16,7 @@ use muniment_ledger::judge::{Candidate, Judgement, Rules};
 use muniment_ledger::rules::V1;
 use muniment_ledger::{
     Alarm, Applied, DecodedBatch, EntryPosition, LedgerState, Outcome, PartOutcome, SnapshotRefusal,
-    verify_batch,
+    VerifyContext, verify_batch,
 };
 
 use crate::fixture::*;
@@ -357,4 +358,27 @@ fn outcomes_say_which_leaf_a_reused_id_wrote() {
     let second = scene.submit_as(BOZHOU, id, &records[1..]).remove(0);
     let verdict = Verdict::NONE.with(Flag::A01).with(Flag::I01);
     assert_eq!(second, Outcome::Appended { leaf: LeafIndex(1), verdict, reused_request_id: true });
+}
+
+/// A leader may send any variant of an admission, whose signature only some members have seen before.
+#[test]
+fn a_member_that_knows_a_signature_reaches_the_same_result_on_every_altered_entry() {
+    let mut scene = Scene::new(Suite::Blake3);
+    let records = [scene.record(BOZHOU, access("a", None))];
+    let part = part_of(&mut scene, BOZHOU, &records);
+    let whole = encode_batch(&scene.header(), &[part]);
+    let apply = |context: &VerifyContext, bytes: &[u8]| {
+        let at = EntryPosition { log_index: LogIndex(1), raft_term: RaftTerm(1) };
+        scene.ledger.clone().apply(at, &verify_batch(context, bytes.to_vec().into())).unwrap()
+    };
+    let knowing = scene.ledger.context();
+    assert_eq!(outcomes(&apply(&knowing, &whole)), ["leaf A01"]);
+    for at in 0..whole.len() {
+        let mut altered = whole.clone();
+        altered[at] ^= 1;
+        let fresh = VerifyContext { signatures: HeldSignatures::default(), ..knowing.clone() };
+        let applied = apply(&knowing, &altered);
+        assert_eq!(applied, apply(&fresh, &altered), "byte {at}");
+        assert!(at < BATCH_HEADER_LENGTH || applied.leaves.is_empty(), "byte {at}");
+    }
 }

@@ -5,7 +5,9 @@ use std::collections::VecDeque;
 use parking_lot::Mutex;
 
 use super::{Verification, verify_cached};
+use crate::admission::AdmissionStatement;
 use crate::checkpoint::{Checkpoint, CheckpointError, CosignedAt};
+use crate::keys::KeyError;
 use crate::members::MemberList;
 use crate::signatures::HeldSignatures;
 use crate::trust::TrustFile;
@@ -52,6 +54,14 @@ impl ReceiptVerifier {
         members: &MemberList,
     ) -> Result<CosignedAt, CheckpointError> {
         checkpoint.verify_once(members, &self.cache.signatures)
+    }
+
+    /// Verifies an admission's signature, as [`AdmissionStatement::verify`] does.
+    ///
+    /// # Errors
+    /// Those of [`AdmissionStatement::verify`].
+    pub fn admission(&self, statement: &AdmissionStatement) -> Result<(), KeyError> {
+        statement.verify_once(&self.trust.origin, &self.cache.signatures)
     }
 }
 
