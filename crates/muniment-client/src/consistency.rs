@@ -1,16 +1,19 @@
 //! Proves that the checkpoints a client receives are consistent with its pin, and advances the pin.
 
 use std::collections::BTreeMap;
+use std::pin::pin;
 
-use futures::future::{join, join_all};
+use futures::future::{Either, join, join_all, select};
 use muniment_core::checkpoint::{Checkpoint, CheckpointBody};
 use muniment_core::{Reason, TreeSize};
 use muniment_proto::proof::ConsistencyProof;
 use muniment_proto::{metadata, v1};
+use tokio::sync::Notify;
 
 use crate::call::{Purpose, Reply};
 use crate::client::{Client, malformed};
 use crate::error::{Class, Error};
+use crate::offered_proofs::OfferedProofs;
 use crate::verifier::{forked, rolled_back};
 
 /// The maximum number of checkpoints that are proven concurrently. The pin's cache holds twice as many.
@@ -31,6 +34,9 @@ pub(crate) struct Comparisons {
     turn: tokio::sync::Mutex<()>,
     /// The checkpoints of receipts that wait for their turn. The task that has the turn proves them all.
     waiting: parking_lot::Mutex<BTreeMap<TreeSize, Checkpoint>>,
+    /// Wakes the waiting tasks when checkpoints were proven and the pin is stored.
+    proven: Notify,
+    pub(crate) offered: OfferedProofs,
 }
 
 impl Comparisons {
@@ -73,7 +79,17 @@ impl Client {
         if source == Source::Receipt {
             self.comparisons().wait(&offered);
         }
-        let _turn = self.comparisons().turn.lock().await;
+        // A task whose checkpoint another one has pinned leaves the queue, and waits for no later flush.
+        let mut turn = pin!(self.comparisons().turn.lock());
+        let _turn = loop {
+            let proven = self.comparisons().proven.notified();
+            if let Some(newest) = known() {
+                return Ok(newest);
+            }
+            if let Either::Left((turn, _)) = select(turn.as_mut(), pin!(proven)).await {
+                break turn;
+            }
+        };
         if source == Source::Receipt && known().is_none() {
             Box::pin(self.prove_waiting(call, endpoint)).await?;
         }
@@ -82,21 +98,23 @@ impl Client {
         }
         let newest = self.prove_and_pin(call, endpoint, &offered).await?;
         pins.mark_proven(&offered.body);
+        self.comparisons().proven.notify_waiters();
         Ok(newest)
     }
 
-    /// Proves all waiting checkpoints in one round trip, and stores the pin once. A checkpoint that fails is
+    /// Proves all waiting checkpoints in at most one round trip, and stores the pin once. One that fails is
     /// left for its own task, which repeats the proof and reports the fault.
     async fn prove_waiting(&self, call: &'static str, endpoint: &str) -> Result<(), Error> {
         let is_unproven =
             |it: &Checkpoint| !self.is_proven(&it.body) && self.verifier().checkpoint(it).is_ok();
         let mut older: Vec<Checkpoint> = self.comparisons().take().filter(is_unproven).collect();
         let Some(newest) = older.pop().filter(|_| !older.is_empty()) else { return Ok(()) };
-        let proofs = join_all(older.iter().map(|it| self.prove(&newest.body, &it.body, &newest.body)));
+        let proofs = join_all(older.iter().map(|it| self.prove_growth(&newest.body, &it.body, &newest.body)));
         match join(self.prove_and_pin(call, endpoint, &newest), proofs).await {
             (Ok(_), proofs) => {
                 let proven = older.iter().zip(proofs).filter(|(_, proof)| proof.is_ok());
                 proven.map(|(it, _)| it).chain([&newest]).for_each(|it| self.pins().mark_proven(&it.body));
+                self.comparisons().proven.notify_waiters();
                 Ok(())
             }
             (Err(error), _) if error.class() == Class::Unavailable => Err(error),
@@ -132,15 +150,30 @@ impl Client {
                 return Ok(pinned);
             }
             if new.size < old.size {
+                // Always ask: only a new response shows that the ledger still has the pinned tree.
                 self.prove(old, new, old).await?;
                 pins.set_newest(&pinned);
                 return Ok(pinned);
             }
-            self.prove(old, old, new).await?;
+            self.prove_growth(old, old, new).await?;
             if pins.replace(Some(&pinned), offered)? {
                 return Ok(offered.clone());
             }
         }
+    }
+
+    /// As [`Self::prove`], but without a call if a valid proof came with a receipt.
+    async fn prove_growth(
+        &self,
+        pinned: &CheckpointBody,
+        older: &CheckpointBody,
+        newer: &CheckpointBody,
+    ) -> Result<(), Error> {
+        let offered = self.comparisons().offered.path(older.size, newer.size);
+        if offered.is_some_and(|path| self.verifier().consistency(older, newer, &path).is_ok()) {
+            return Ok(());
+        }
+        self.prove(pinned, older, newer).await
     }
 
     /// Proves that the tree of `older` is a prefix of that of `newer`; one of the two is `pinned`.

@@ -98,6 +98,7 @@ mod identity;
 mod list;
 mod member;
 mod members;
+mod offered_proofs;
 mod options;
 mod pin;
 mod prepared;

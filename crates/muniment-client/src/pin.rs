@@ -6,8 +6,8 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use muniment_core::LedgerId;
 use muniment_core::checkpoint::{Checkpoint, CheckpointBody, CheckpointError};
+use muniment_core::{LedgerId, TreeSize};
 use parking_lot::Mutex;
 use thiserror::Error;
 
@@ -73,6 +73,12 @@ impl Pins {
     /// The checkpoint that this process verified last.
     pub(crate) fn newest(&self) -> Option<Checkpoint> {
         self.newest.lock().clone()
+    }
+
+    /// The size to request consistency proofs from; 0 without a pin. It is not verified, and may be outdated.
+    pub(crate) fn size_hint(&self) -> TreeSize {
+        let in_memory = self.newest.lock().as_ref().map(|newest| newest.body.size);
+        in_memory.or_else(|| Some(self.load(|_| Ok(())).ok()??.body.size)).unwrap_or(TreeSize(0))
     }
 
     /// Returns the pinned checkpoint. If there is a file, reads it and checks it with `verify`.

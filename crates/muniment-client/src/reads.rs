@@ -143,12 +143,13 @@ impl Client {
     /// Fetches a leaf's receipt without verifying it, and returns it with the member's address.
     pub(crate) async fn receipt_text(&self, leaf: LeafIndex) -> Result<(String, Bytes), Error> {
         const CALL: &str = "GetReceipt";
-        let request = v1::GetReceiptRequest { leaf_index: leaf.0 };
+        let request = v1::GetReceiptRequest { leaf_index: leaf.0, pinned_size: self.pins().size_hint().0 };
         let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
             ledger.get_receipt(request).await
         });
         let Reply { response, member } = reply.await?;
         self.header(CALL, &member.address, response.header)?;
+        self.comparisons().offered.keep(&response.consistency);
         Ok((member.address.clone(), response.receipt))
     }
 

@@ -98,6 +98,7 @@ impl Client {
             record: Some(prepared.record.clone().into()),
             wait_for: v1::Level::from(wait_for).into(),
             admission: Bytes::new(),
+            pinned_size: if wait_for == Level::Cosigned { self.pins().size_hint().0 } else { 0 },
         };
         let reply =
             self.call(CALL, self.write_purpose(prepared.request_id), request, |mut ledger, mut request| {
@@ -108,6 +109,7 @@ impl Client {
         let Reply { response, member } = reply.await.map_err(|error| self.learn_clock(error))?;
         let endpoint = &member.address;
         self.header(CALL, endpoint, response.header)?;
+        self.comparisons().offered.keep(&response.consistency);
         let record = response.submitted;
         let record = record.ok_or_else(|| malformed(CALL, endpoint, FieldError::missing("submitted")))?;
         let record = SubmittedRecord::try_from(record).map_err(|fault| malformed(CALL, endpoint, fault))?;

@@ -12,6 +12,8 @@ use crate::v1;
 const INCLUSION_PATH_MAX: usize = 62;
 /// The most hashes of a consistency path between such trees: two for each level, plus the first.
 const CONSISTENCY_PATH_MAX: usize = 2 * INCLUSION_PATH_MAX + 1;
+/// The most consistency proofs that come with a receipt.
+pub const RECEIPT_PROOFS_MAX: usize = 4;
 /// The most hashes in the multiproof of a page of 2,048 leaves.
 const PAGE_HASHES_MAX: usize = 2_048 * INCLUSION_PATH_MAX;
 
@@ -119,9 +121,50 @@ impl TryFrom<&v1::GetConsistencyProofResponse> for ConsistencyProof {
     }
 }
 
+impl From<ConsistencyProof> for v1::ConsistencyPath {
+    fn from(ConsistencyProof { from, to, path }: ConsistencyProof) -> Self {
+        Self { from_size: from.0, to_size: to.0, hashes: path.iter().flat_map(|hash| hash.0).collect() }
+    }
+}
+
+impl TryFrom<&v1::ConsistencyPath> for ConsistencyProof {
+    type Error = FieldError;
+
+    fn try_from(message: &v1::ConsistencyPath) -> Result<Self, FieldError> {
+        let (from, to) = (TreeSize(message.from_size), TreeSize(message.to_size));
+        if from.0 == 0 || from >= to {
+            return Err(FieldError::invalid("from_size", "must be from 1 to below to_size"));
+        }
+        match message.hashes.as_chunks() {
+            (hashes, []) if hashes.len() <= CONSISTENCY_PATH_MAX => {
+                Ok(Self { from, to, path: hashes.iter().copied().map(Hash).collect() })
+            }
+            _ => Err(FieldError::invalid(
+                "hashes",
+                format!("must be at most {CONSISTENCY_PATH_MAX} hashes of 32 bytes"),
+            )),
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_consistency_path_has_whole_hashes_and_leads_to_a_larger_tree() {
+        for length in 0..=32 * (CONSISTENCY_PATH_MAX + 1) {
+            let hashes = (0..=250).cycle().take(length).collect();
+            let message = v1::ConsistencyPath { from_size: 1, to_size: 3, hashes };
+            let is_valid = length % 32 == 0 && length <= 32 * CONSISTENCY_PATH_MAX;
+            let again = ConsistencyProof::try_from(&message).ok().map(v1::ConsistencyPath::from);
+            assert_eq!(again, is_valid.then_some(message), "{length}");
+        }
+        for from_size in [0, 3, 4] {
+            let message = v1::ConsistencyPath { from_size, to_size: 3, hashes: Bytes::new() };
+            assert!(ConsistencyProof::try_from(&message).is_err(), "from {from_size}");
+        }
+    }
 
     #[test]
     fn proofs_round_trip_and_impossible_ones_are_refused() {

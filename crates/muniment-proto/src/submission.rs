@@ -288,7 +288,7 @@ mod tests {
             request_id: bytes(id(1)),
             record: Some(record(3)),
             wait_for,
-            admission: Bytes::new(),
+            ..v1::SubmitRequest::default()
         };
         let cases = [(0, Level::Committed), (1, Level::Committed), (2, Level::Cosigned)];
         for (wire, wait_for) in cases {

@@ -11,6 +11,7 @@ pub(crate) mod parties;
 pub(crate) mod proofs;
 pub(crate) mod proposals;
 pub(crate) mod query;
+pub(crate) mod receipt_proofs;
 pub(crate) mod search;
 pub(crate) mod secondary_index;
 pub(crate) mod statistics;

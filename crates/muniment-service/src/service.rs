@@ -19,6 +19,7 @@ use crate::options::ServiceLimits;
 use crate::outside_access::OutsideAccess;
 use crate::rate_limit::{IngressRates, StreamSlots};
 use crate::read::query::QUERIES_MAX;
+use crate::read::receipt_proofs::ReceiptProofs;
 use crate::read::secondary_index::SecondaryIndex;
 use crate::refused::{ApiResult, Refused};
 use crate::restart_check::RestartCheck;
@@ -43,6 +44,7 @@ pub(crate) struct Service {
     /// Evaluates other members' questions for as long as the server runs.
     _evaluator: Arc<dyn Evaluator>,
     pub(crate) queries: Arc<Semaphore>,
+    pub(crate) receipt_proofs: ReceiptProofs,
     pub(crate) metrics: Metrics,
     pub(crate) status_cache: StatusCache,
     pub(crate) restart: RestartCheck,
@@ -84,6 +86,7 @@ impl Service {
         Some(Arc::new(Self {
             _evaluator: evaluator,
             queries: Arc::new(Semaphore::new(QUERIES_MAX)),
+            receipt_proofs: ReceiptProofs::default(),
             ledger_id: founding.ledger_id(),
             bureau,
             outside: OutsideAccess::new(node.clone()),

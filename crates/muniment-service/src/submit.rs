@@ -28,6 +28,7 @@ pub(crate) async fn submit(
     call: &Call,
     request: v1::SubmitRequest,
 ) -> ApiResult<v1::SubmitResponse> {
+    let (pinned_size, mut consistency) = (request.pinned_size, Vec::new());
     let submission = Submission::try_from(request)?;
     let (id, wait_for) = (submission.request_id, submission.wait_for);
     let outcome = write(service, &call.caller, submission, |_| "record".to_owned(), call.deadline).await?;
@@ -45,6 +46,7 @@ pub(crate) async fn submit(
             Ok(proven) => {
                 submitted.level = Level::Cosigned;
                 submitted.receipt = proven.text.into();
+                consistency = proofs::consistency(service, pinned_size, &proven.receipt.checkpoint);
             }
             // An error would hide that the record is written. The acknowledgement reports the level reached.
             Err(error) => {
@@ -52,7 +54,7 @@ pub(crate) async fn submit(
             }
         }
     }
-    Ok(v1::SubmitResponse { header: Some(service.header()), submitted: Some(submitted.into()) })
+    Ok(v1::SubmitResponse { header: Some(service.header()), submitted: Some(submitted.into()), consistency })
 }
 
 /// Appends several records under one request id.

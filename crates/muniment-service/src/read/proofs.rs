@@ -52,7 +52,14 @@ pub(crate) async fn get_receipt(
         receipt: text.into(),
         checkpoint_size: receipt.checkpoint.body.size.0,
         withheld: !may_read,
+        consistency: consistency(service, request.pinned_size, &receipt.checkpoint),
     })
+}
+
+/// The proofs that lead from a client's pin to the checkpoint of its receipt.
+pub(crate) fn consistency(service: &Service, pinned_size: u64, to: &Checkpoint) -> Vec<v1::ConsistencyPath> {
+    let Ok(view) = service.node.view() else { return Vec::new() };
+    service.receipt_proofs.leading_to((service.suite(), &view.files), TreeSize(pinned_size), to.body.size)
 }
 
 /// Builds the receipt of a leaf that a cosigned checkpoint covers.

@@ -34,7 +34,12 @@ async fn readable(client: &mut Ledger) -> Vec<u64> {
         let got = v1::GetRecordRequest { name: Some(Name::LeafIndex(leaf_index)), ..Default::default() };
         let withheld = [
             client.get_record(got).await.unwrap().into_inner().record.unwrap().withheld,
-            client.get_receipt(v1::GetReceiptRequest { leaf_index }).await.unwrap().into_inner().withheld,
+            client
+                .get_receipt(v1::GetReceiptRequest { leaf_index, pinned_size: 0 })
+                .await
+                .unwrap()
+                .into_inner()
+                .withheld,
             matches!(answered.content, Some(records::answer_record::Content::Withheld(_))),
         ];
         assert_eq!(withheld, [record.withheld; 3], "leaf {leaf_index}");

@@ -32,6 +32,7 @@ mod metrics;
 mod power_cuts;
 mod proxy;
 mod reads;
+mod receipt_proofs;
 mod rejoin_kills;
 mod rollback;
 mod serve;

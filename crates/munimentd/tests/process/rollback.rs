@@ -59,7 +59,9 @@ async fn a_ledger_that_was_rolled_back_or_rewritten_is_refused_and_the_pin_stays
         serial += 1;
     }
     let client = ledger.client(0);
+    let prepared = client.prepare(ledger.access(&client, 300)).expect("a valid record");
     for refused in [
+        client.submit(&prepared, Level::Cosigned).await.expect_err("its proof starts at another root"),
         client.checkpoint(None).await.expect_err("the ledger forked"),
         client.receipt(LeafIndex(0)).await.expect_err("its checkpoint is of the fork"),
     ] {

@@ -28,7 +28,9 @@ type GetReceiptRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The leaf. If it is not in the tree, the call fails with NOT_FOUND. If it is not cosigned within 90% of
 	// the deadline, the call fails with UNAVAILABLE, NO_QUORUM, but the record is still durable.
-	LeafIndex     uint64 `protobuf:"varint,1,opt,name=leaf_index,json=leafIndex,proto3" json:"leaf_index,omitempty"`
+	LeafIndex uint64 `protobuf:"varint,1,opt,name=leaf_index,json=leafIndex,proto3" json:"leaf_index,omitempty"`
+	// The size of the newest checkpoint that the client has verified, or 0. It requests `consistency`.
+	PinnedSize    uint64 `protobuf:"varint,2,opt,name=pinned_size,json=pinnedSize,proto3" json:"pinned_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -70,6 +72,13 @@ func (x *GetReceiptRequest) GetLeafIndex() uint64 {
 	return 0
 }
 
+func (x *GetReceiptRequest) GetPinnedSize() uint64 {
+	if x != nil {
+		return x.PinnedSize
+	}
+	return 0
+}
+
 // A receipt.
 type GetReceiptResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -82,7 +91,9 @@ type GetReceiptResponse struct {
 	CheckpointSize uint64 `protobuf:"varint,3,opt,name=checkpoint_size,json=checkpointSize,proto3" json:"checkpoint_size,omitempty"`
 	// Whether the receipt has only the record's digest, because the caller may not read the body. It still
 	// verifies.
-	Withheld      bool `protobuf:"varint,4,opt,name=withheld,proto3" json:"withheld,omitempty"`
+	Withheld bool `protobuf:"varint,4,opt,name=withheld,proto3" json:"withheld,omitempty"`
+	// Proofs that lead to the receipt's checkpoint from the request's `pinned_size`.
+	Consistency   []*ConsistencyPath `protobuf:"bytes,5,rep,name=consistency,proto3" json:"consistency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -145,6 +156,82 @@ func (x *GetReceiptResponse) GetWithheld() bool {
 	return false
 }
 
+func (x *GetReceiptResponse) GetConsistency() []*ConsistencyPath {
+	if x != nil {
+		return x.Consistency
+	}
+	return nil
+}
+
+// A consistency proof (RFC 9162 2.1.4) that comes with a receipt, and saves a call of `GetConsistencyProof`.
+//
+// A response has at most four, and none unless `pinned_size` is from 1 to below the size of the receipt's
+// checkpoint. The first starts at `pinned_size`. The others start at the newest checkpoints in between under
+// which the node has issued receipts, because concurrent calls may have advanced the client's pin. A node may
+// omit any of them. If the proof that it needs is missing or invalid, a client calls `GetConsistencyProof`.
+type ConsistencyPath struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The smaller size, from 1.
+	FromSize uint64 `protobuf:"varint,1,opt,name=from_size,json=fromSize,proto3" json:"from_size,omitempty"`
+	// The larger size, which is that of the receipt's checkpoint.
+	ToSize uint64 `protobuf:"varint,2,opt,name=to_size,json=toSize,proto3" json:"to_size,omitempty"`
+	// The proof's hashes, concatenated: at most 125 of 32 bytes each.
+	Hashes        []byte `protobuf:"bytes,3,opt,name=hashes,proto3" json:"hashes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConsistencyPath) Reset() {
+	*x = ConsistencyPath{}
+	mi := &file_muniment_v1_proof_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConsistencyPath) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConsistencyPath) ProtoMessage() {}
+
+func (x *ConsistencyPath) ProtoReflect() protoreflect.Message {
+	mi := &file_muniment_v1_proof_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConsistencyPath.ProtoReflect.Descriptor instead.
+func (*ConsistencyPath) Descriptor() ([]byte, []int) {
+	return file_muniment_v1_proof_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ConsistencyPath) GetFromSize() uint64 {
+	if x != nil {
+		return x.FromSize
+	}
+	return 0
+}
+
+func (x *ConsistencyPath) GetToSize() uint64 {
+	if x != nil {
+		return x.ToSize
+	}
+	return 0
+}
+
+func (x *ConsistencyPath) GetHashes() []byte {
+	if x != nil {
+		return x.Hashes
+	}
+	return nil
+}
+
 // Proof that a leaf is in the tree of a given size (RFC 9162 2.1.3).
 type InclusionProof struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -162,7 +249,7 @@ type InclusionProof struct {
 
 func (x *InclusionProof) Reset() {
 	*x = InclusionProof{}
-	mi := &file_muniment_v1_proof_proto_msgTypes[2]
+	mi := &file_muniment_v1_proof_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -174,7 +261,7 @@ func (x *InclusionProof) String() string {
 func (*InclusionProof) ProtoMessage() {}
 
 func (x *InclusionProof) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_proof_proto_msgTypes[2]
+	mi := &file_muniment_v1_proof_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -187,7 +274,7 @@ func (x *InclusionProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InclusionProof.ProtoReflect.Descriptor instead.
 func (*InclusionProof) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_proof_proto_rawDescGZIP(), []int{2}
+	return file_muniment_v1_proof_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *InclusionProof) GetLeafIndex() uint64 {
@@ -232,7 +319,7 @@ type PageProof struct {
 
 func (x *PageProof) Reset() {
 	*x = PageProof{}
-	mi := &file_muniment_v1_proof_proto_msgTypes[3]
+	mi := &file_muniment_v1_proof_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -244,7 +331,7 @@ func (x *PageProof) String() string {
 func (*PageProof) ProtoMessage() {}
 
 func (x *PageProof) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_proof_proto_msgTypes[3]
+	mi := &file_muniment_v1_proof_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -257,7 +344,7 @@ func (x *PageProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageProof.ProtoReflect.Descriptor instead.
 func (*PageProof) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_proof_proto_rawDescGZIP(), []int{3}
+	return file_muniment_v1_proof_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PageProof) GetCheckpoint() []byte {
@@ -290,7 +377,7 @@ type GetInclusionProofRequest struct {
 
 func (x *GetInclusionProofRequest) Reset() {
 	*x = GetInclusionProofRequest{}
-	mi := &file_muniment_v1_proof_proto_msgTypes[4]
+	mi := &file_muniment_v1_proof_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -302,7 +389,7 @@ func (x *GetInclusionProofRequest) String() string {
 func (*GetInclusionProofRequest) ProtoMessage() {}
 
 func (x *GetInclusionProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_proof_proto_msgTypes[4]
+	mi := &file_muniment_v1_proof_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -315,7 +402,7 @@ func (x *GetInclusionProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetInclusionProofRequest.ProtoReflect.Descriptor instead.
 func (*GetInclusionProofRequest) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_proof_proto_rawDescGZIP(), []int{4}
+	return file_muniment_v1_proof_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GetInclusionProofRequest) GetLeafIndex() uint64 {
@@ -345,7 +432,7 @@ type GetInclusionProofResponse struct {
 
 func (x *GetInclusionProofResponse) Reset() {
 	*x = GetInclusionProofResponse{}
-	mi := &file_muniment_v1_proof_proto_msgTypes[5]
+	mi := &file_muniment_v1_proof_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -357,7 +444,7 @@ func (x *GetInclusionProofResponse) String() string {
 func (*GetInclusionProofResponse) ProtoMessage() {}
 
 func (x *GetInclusionProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_proof_proto_msgTypes[5]
+	mi := &file_muniment_v1_proof_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -370,7 +457,7 @@ func (x *GetInclusionProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetInclusionProofResponse.ProtoReflect.Descriptor instead.
 func (*GetInclusionProofResponse) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_proof_proto_rawDescGZIP(), []int{5}
+	return file_muniment_v1_proof_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GetInclusionProofResponse) GetHeader() *ResponseHeader {
@@ -402,7 +489,7 @@ type GetConsistencyProofRequest struct {
 
 func (x *GetConsistencyProofRequest) Reset() {
 	*x = GetConsistencyProofRequest{}
-	mi := &file_muniment_v1_proof_proto_msgTypes[6]
+	mi := &file_muniment_v1_proof_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -414,7 +501,7 @@ func (x *GetConsistencyProofRequest) String() string {
 func (*GetConsistencyProofRequest) ProtoMessage() {}
 
 func (x *GetConsistencyProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_proof_proto_msgTypes[6]
+	mi := &file_muniment_v1_proof_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -427,7 +514,7 @@ func (x *GetConsistencyProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetConsistencyProofRequest.ProtoReflect.Descriptor instead.
 func (*GetConsistencyProofRequest) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_proof_proto_rawDescGZIP(), []int{6}
+	return file_muniment_v1_proof_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetConsistencyProofRequest) GetFromSize() uint64 {
@@ -461,7 +548,7 @@ type GetConsistencyProofResponse struct {
 
 func (x *GetConsistencyProofResponse) Reset() {
 	*x = GetConsistencyProofResponse{}
-	mi := &file_muniment_v1_proof_proto_msgTypes[7]
+	mi := &file_muniment_v1_proof_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -473,7 +560,7 @@ func (x *GetConsistencyProofResponse) String() string {
 func (*GetConsistencyProofResponse) ProtoMessage() {}
 
 func (x *GetConsistencyProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_proof_proto_msgTypes[7]
+	mi := &file_muniment_v1_proof_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -486,7 +573,7 @@ func (x *GetConsistencyProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetConsistencyProofResponse.ProtoReflect.Descriptor instead.
 func (*GetConsistencyProofResponse) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_proof_proto_rawDescGZIP(), []int{7}
+	return file_muniment_v1_proof_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetConsistencyProofResponse) GetHeader() *ResponseHeader {
@@ -529,7 +616,7 @@ type GetCheckpointRequest struct {
 
 func (x *GetCheckpointRequest) Reset() {
 	*x = GetCheckpointRequest{}
-	mi := &file_muniment_v1_proof_proto_msgTypes[8]
+	mi := &file_muniment_v1_proof_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -541,7 +628,7 @@ func (x *GetCheckpointRequest) String() string {
 func (*GetCheckpointRequest) ProtoMessage() {}
 
 func (x *GetCheckpointRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_proof_proto_msgTypes[8]
+	mi := &file_muniment_v1_proof_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -554,7 +641,7 @@ func (x *GetCheckpointRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCheckpointRequest.ProtoReflect.Descriptor instead.
 func (*GetCheckpointRequest) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_proof_proto_rawDescGZIP(), []int{8}
+	return file_muniment_v1_proof_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetCheckpointRequest) GetMinSize() uint64 {
@@ -579,7 +666,7 @@ type GetCheckpointResponse struct {
 
 func (x *GetCheckpointResponse) Reset() {
 	*x = GetCheckpointResponse{}
-	mi := &file_muniment_v1_proof_proto_msgTypes[9]
+	mi := &file_muniment_v1_proof_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -591,7 +678,7 @@ func (x *GetCheckpointResponse) String() string {
 func (*GetCheckpointResponse) ProtoMessage() {}
 
 func (x *GetCheckpointResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_proof_proto_msgTypes[9]
+	mi := &file_muniment_v1_proof_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -604,7 +691,7 @@ func (x *GetCheckpointResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCheckpointResponse.ProtoReflect.Descriptor instead.
 func (*GetCheckpointResponse) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_proof_proto_rawDescGZIP(), []int{9}
+	return file_muniment_v1_proof_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetCheckpointResponse) GetHeader() *ResponseHeader {
@@ -632,15 +719,22 @@ var File_muniment_v1_proof_proto protoreflect.FileDescriptor
 
 const file_muniment_v1_proof_proto_rawDesc = "" +
 	"\n" +
-	"\x17muniment/v1/proof.proto\x12\vmuniment.v1\x1a\x18muniment/v1/header.proto\"2\n" +
+	"\x17muniment/v1/proof.proto\x12\vmuniment.v1\x1a\x18muniment/v1/header.proto\"S\n" +
 	"\x11GetReceiptRequest\x12\x1d\n" +
 	"\n" +
-	"leaf_index\x18\x01 \x01(\x04R\tleafIndex\"\xa8\x01\n" +
+	"leaf_index\x18\x01 \x01(\x04R\tleafIndex\x12\x1f\n" +
+	"\vpinned_size\x18\x02 \x01(\x04R\n" +
+	"pinnedSize\"\xe8\x01\n" +
 	"\x12GetReceiptResponse\x123\n" +
 	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x12\x18\n" +
 	"\areceipt\x18\x02 \x01(\fR\areceipt\x12'\n" +
 	"\x0fcheckpoint_size\x18\x03 \x01(\x04R\x0echeckpointSize\x12\x1a\n" +
-	"\bwithheld\x18\x04 \x01(\bR\bwithheld\"}\n" +
+	"\bwithheld\x18\x04 \x01(\bR\bwithheld\x12>\n" +
+	"\vconsistency\x18\x05 \x03(\v2\x1c.muniment.v1.ConsistencyPathR\vconsistency\"_\n" +
+	"\x0fConsistencyPath\x12\x1b\n" +
+	"\tfrom_size\x18\x01 \x01(\x04R\bfromSize\x12\x17\n" +
+	"\ato_size\x18\x02 \x01(\x04R\x06toSize\x12\x16\n" +
+	"\x06hashes\x18\x03 \x01(\fR\x06hashes\"}\n" +
 	"\x0eInclusionProof\x12\x1d\n" +
 	"\n" +
 	"leaf_index\x18\x01 \x01(\x04R\tleafIndex\x12\x1b\n" +
@@ -688,31 +782,33 @@ func file_muniment_v1_proof_proto_rawDescGZIP() []byte {
 	return file_muniment_v1_proof_proto_rawDescData
 }
 
-var file_muniment_v1_proof_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_muniment_v1_proof_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_muniment_v1_proof_proto_goTypes = []any{
 	(*GetReceiptRequest)(nil),           // 0: muniment.v1.GetReceiptRequest
 	(*GetReceiptResponse)(nil),          // 1: muniment.v1.GetReceiptResponse
-	(*InclusionProof)(nil),              // 2: muniment.v1.InclusionProof
-	(*PageProof)(nil),                   // 3: muniment.v1.PageProof
-	(*GetInclusionProofRequest)(nil),    // 4: muniment.v1.GetInclusionProofRequest
-	(*GetInclusionProofResponse)(nil),   // 5: muniment.v1.GetInclusionProofResponse
-	(*GetConsistencyProofRequest)(nil),  // 6: muniment.v1.GetConsistencyProofRequest
-	(*GetConsistencyProofResponse)(nil), // 7: muniment.v1.GetConsistencyProofResponse
-	(*GetCheckpointRequest)(nil),        // 8: muniment.v1.GetCheckpointRequest
-	(*GetCheckpointResponse)(nil),       // 9: muniment.v1.GetCheckpointResponse
-	(*ResponseHeader)(nil),              // 10: muniment.v1.ResponseHeader
+	(*ConsistencyPath)(nil),             // 2: muniment.v1.ConsistencyPath
+	(*InclusionProof)(nil),              // 3: muniment.v1.InclusionProof
+	(*PageProof)(nil),                   // 4: muniment.v1.PageProof
+	(*GetInclusionProofRequest)(nil),    // 5: muniment.v1.GetInclusionProofRequest
+	(*GetInclusionProofResponse)(nil),   // 6: muniment.v1.GetInclusionProofResponse
+	(*GetConsistencyProofRequest)(nil),  // 7: muniment.v1.GetConsistencyProofRequest
+	(*GetConsistencyProofResponse)(nil), // 8: muniment.v1.GetConsistencyProofResponse
+	(*GetCheckpointRequest)(nil),        // 9: muniment.v1.GetCheckpointRequest
+	(*GetCheckpointResponse)(nil),       // 10: muniment.v1.GetCheckpointResponse
+	(*ResponseHeader)(nil),              // 11: muniment.v1.ResponseHeader
 }
 var file_muniment_v1_proof_proto_depIdxs = []int32{
-	10, // 0: muniment.v1.GetReceiptResponse.header:type_name -> muniment.v1.ResponseHeader
-	10, // 1: muniment.v1.GetInclusionProofResponse.header:type_name -> muniment.v1.ResponseHeader
-	2,  // 2: muniment.v1.GetInclusionProofResponse.proof:type_name -> muniment.v1.InclusionProof
-	10, // 3: muniment.v1.GetConsistencyProofResponse.header:type_name -> muniment.v1.ResponseHeader
-	10, // 4: muniment.v1.GetCheckpointResponse.header:type_name -> muniment.v1.ResponseHeader
-	5,  // [5:5] is the sub-list for method output_type
-	5,  // [5:5] is the sub-list for method input_type
-	5,  // [5:5] is the sub-list for extension type_name
-	5,  // [5:5] is the sub-list for extension extendee
-	0,  // [0:5] is the sub-list for field type_name
+	11, // 0: muniment.v1.GetReceiptResponse.header:type_name -> muniment.v1.ResponseHeader
+	2,  // 1: muniment.v1.GetReceiptResponse.consistency:type_name -> muniment.v1.ConsistencyPath
+	11, // 2: muniment.v1.GetInclusionProofResponse.header:type_name -> muniment.v1.ResponseHeader
+	3,  // 3: muniment.v1.GetInclusionProofResponse.proof:type_name -> muniment.v1.InclusionProof
+	11, // 4: muniment.v1.GetConsistencyProofResponse.header:type_name -> muniment.v1.ResponseHeader
+	11, // 5: muniment.v1.GetCheckpointResponse.header:type_name -> muniment.v1.ResponseHeader
+	6,  // [6:6] is the sub-list for method output_type
+	6,  // [6:6] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_muniment_v1_proof_proto_init() }
@@ -727,7 +823,7 @@ func file_muniment_v1_proof_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_muniment_v1_proof_proto_rawDesc), len(file_muniment_v1_proof_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -353,7 +353,10 @@ type SubmitRequest struct {
 	// at most 64 KiB. It must contain one submission, with this request ID and one record. Clients of the
 	// node's own bureau omit it, and the node signs for them. Other clients must send it
 	// (ATTRIBUTION_REQUIRED). An invalid one is refused with BAD_SIGNATURE.
-	Admission     []byte `protobuf:"bytes,4,opt,name=admission,proto3" json:"admission,omitempty"`
+	Admission []byte `protobuf:"bytes,4,opt,name=admission,proto3" json:"admission,omitempty"`
+	// The size of the newest checkpoint that the client has verified, or 0. It requests `consistency`, and is
+	// not part of the write: a retry may change it.
+	PinnedSize    uint64 `protobuf:"varint,5,opt,name=pinned_size,json=pinnedSize,proto3" json:"pinned_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -416,13 +419,22 @@ func (x *SubmitRequest) GetAdmission() []byte {
 	return nil
 }
 
+func (x *SubmitRequest) GetPinnedSize() uint64 {
+	if x != nil {
+		return x.PinnedSize
+	}
+	return 0
+}
+
 // The record is in the ledger.
 type SubmitResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The responding node.
 	Header *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
 	// The record's leaf, verdict and level.
-	Submitted     *SubmittedRecord `protobuf:"bytes,2,opt,name=submitted,proto3" json:"submitted,omitempty"`
+	Submitted *SubmittedRecord `protobuf:"bytes,2,opt,name=submitted,proto3" json:"submitted,omitempty"`
+	// Proofs that lead to the receipt's checkpoint from the request's `pinned_size`. Empty without a receipt.
+	Consistency   []*ConsistencyPath `protobuf:"bytes,3,rep,name=consistency,proto3" json:"consistency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -467,6 +479,13 @@ func (x *SubmitResponse) GetHeader() *ResponseHeader {
 func (x *SubmitResponse) GetSubmitted() *SubmittedRecord {
 	if x != nil {
 		return x.Submitted
+	}
+	return nil
+}
+
+func (x *SubmitResponse) GetConsistency() []*ConsistencyPath {
+	if x != nil {
+		return x.Consistency
 	}
 	return nil
 }
@@ -808,7 +827,7 @@ var File_muniment_v1_submit_proto protoreflect.FileDescriptor
 
 const file_muniment_v1_submit_proto_rawDesc = "" +
 	"\n" +
-	"\x18muniment/v1/submit.proto\x12\vmuniment.v1\x1a\x17google/rpc/status.proto\x1a\x18muniment/v1/header.proto\x1a\x19muniment/v1/verdict.proto\"9\n" +
+	"\x18muniment/v1/submit.proto\x12\vmuniment.v1\x1a\x17google/rpc/status.proto\x1a\x18muniment/v1/header.proto\x1a\x17muniment/v1/proof.proto\x1a\x19muniment/v1/verdict.proto\"9\n" +
 	"\tNewRecord\x12\x14\n" +
 	"\x05blind\x18\x01 \x01(\fR\x05blind\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\fR\x06record\"\x98\x02\n" +
@@ -825,16 +844,19 @@ const file_muniment_v1_submit_proto_rawDesc = "" +
 	"\fSubmitResult\x12<\n" +
 	"\tsubmitted\x18\x01 \x01(\v2\x1c.muniment.v1.SubmittedRecordH\x00R\tsubmitted\x12*\n" +
 	"\x05error\x18\x02 \x01(\v2\x12.google.rpc.StatusH\x00R\x05errorB\b\n" +
-	"\x06result\"\xab\x01\n" +
+	"\x06result\"\xcc\x01\n" +
 	"\rSubmitRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12.\n" +
 	"\x06record\x18\x02 \x01(\v2\x16.muniment.v1.NewRecordR\x06record\x12-\n" +
 	"\bwait_for\x18\x03 \x01(\x0e2\x12.muniment.v1.LevelR\awaitFor\x12\x1c\n" +
-	"\tadmission\x18\x04 \x01(\fR\tadmission\"\x81\x01\n" +
+	"\tadmission\x18\x04 \x01(\fR\tadmission\x12\x1f\n" +
+	"\vpinned_size\x18\x05 \x01(\x04R\n" +
+	"pinnedSize\"\xc1\x01\n" +
 	"\x0eSubmitResponse\x123\n" +
 	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x12:\n" +
-	"\tsubmitted\x18\x02 \x01(\v2\x1c.muniment.v1.SubmittedRecordR\tsubmitted\"\xb2\x01\n" +
+	"\tsubmitted\x18\x02 \x01(\v2\x1c.muniment.v1.SubmittedRecordR\tsubmitted\x12>\n" +
+	"\vconsistency\x18\x03 \x03(\v2\x1c.muniment.v1.ConsistencyPathR\vconsistency\"\xb2\x01\n" +
 	"\x12SubmitBatchRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x120\n" +
@@ -892,6 +914,7 @@ var file_muniment_v1_submit_proto_goTypes = []any{
 	(*Verdict)(nil),              // 11: muniment.v1.Verdict
 	(*status.Status)(nil),        // 12: google.rpc.Status
 	(*ResponseHeader)(nil),       // 13: muniment.v1.ResponseHeader
+	(*ConsistencyPath)(nil),      // 14: muniment.v1.ConsistencyPath
 }
 var file_muniment_v1_submit_proto_depIdxs = []int32{
 	11, // 0: muniment.v1.SubmittedRecord.verdict:type_name -> muniment.v1.Verdict
@@ -902,20 +925,21 @@ var file_muniment_v1_submit_proto_depIdxs = []int32{
 	0,  // 5: muniment.v1.SubmitRequest.wait_for:type_name -> muniment.v1.Level
 	13, // 6: muniment.v1.SubmitResponse.header:type_name -> muniment.v1.ResponseHeader
 	2,  // 7: muniment.v1.SubmitResponse.submitted:type_name -> muniment.v1.SubmittedRecord
-	1,  // 8: muniment.v1.SubmitBatchRequest.records:type_name -> muniment.v1.NewRecord
-	0,  // 9: muniment.v1.SubmitBatchRequest.wait_for:type_name -> muniment.v1.Level
-	13, // 10: muniment.v1.SubmitBatchResponse.header:type_name -> muniment.v1.ResponseHeader
-	3,  // 11: muniment.v1.SubmitBatchResponse.results:type_name -> muniment.v1.SubmitResult
-	1,  // 12: muniment.v1.StreamItem.record:type_name -> muniment.v1.NewRecord
-	8,  // 13: muniment.v1.SubmitStreamRequest.items:type_name -> muniment.v1.StreamItem
-	0,  // 14: muniment.v1.SubmitStreamRequest.wait_for:type_name -> muniment.v1.Level
-	13, // 15: muniment.v1.SubmitStreamResponse.header:type_name -> muniment.v1.ResponseHeader
-	3,  // 16: muniment.v1.SubmitStreamResponse.results:type_name -> muniment.v1.SubmitResult
-	17, // [17:17] is the sub-list for method output_type
-	17, // [17:17] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	14, // 8: muniment.v1.SubmitResponse.consistency:type_name -> muniment.v1.ConsistencyPath
+	1,  // 9: muniment.v1.SubmitBatchRequest.records:type_name -> muniment.v1.NewRecord
+	0,  // 10: muniment.v1.SubmitBatchRequest.wait_for:type_name -> muniment.v1.Level
+	13, // 11: muniment.v1.SubmitBatchResponse.header:type_name -> muniment.v1.ResponseHeader
+	3,  // 12: muniment.v1.SubmitBatchResponse.results:type_name -> muniment.v1.SubmitResult
+	1,  // 13: muniment.v1.StreamItem.record:type_name -> muniment.v1.NewRecord
+	8,  // 14: muniment.v1.SubmitStreamRequest.items:type_name -> muniment.v1.StreamItem
+	0,  // 15: muniment.v1.SubmitStreamRequest.wait_for:type_name -> muniment.v1.Level
+	13, // 16: muniment.v1.SubmitStreamResponse.header:type_name -> muniment.v1.ResponseHeader
+	3,  // 17: muniment.v1.SubmitStreamResponse.results:type_name -> muniment.v1.SubmitResult
+	18, // [18:18] is the sub-list for method output_type
+	18, // [18:18] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_muniment_v1_submit_proto_init() }
@@ -924,6 +948,7 @@ func file_muniment_v1_submit_proto_init() {
 		return
 	}
 	file_muniment_v1_header_proto_init()
+	file_muniment_v1_proof_proto_init()
 	file_muniment_v1_verdict_proto_init()
 	file_muniment_v1_submit_proto_msgTypes[1].OneofWrappers = []any{}
 	file_muniment_v1_submit_proto_msgTypes[2].OneofWrappers = []any{
