@@ -15,7 +15,7 @@ use super::relay::{self, Relay};
 #[derive(Clone, Copy, Debug, Serialize)]
 pub(super) struct RoundTrip {
     set_ms: u64,
-    /// The median through an idle relay. Measured under load, it would hide the members' use of the CPU.
+    /// The shortest through an idle relay, before the members start.
     measured_ms: f64,
 }
 

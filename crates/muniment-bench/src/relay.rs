@@ -11,7 +11,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 const READ_BYTES_MAX: usize = 64 << 10;
-/// The number of round trips whose median is reported.
+/// The number of round trips that are timed.
 const PINGS: usize = 21;
 
 /// Forwards connections from a loopback port, and delays every byte by half a round trip in each direction.
@@ -52,23 +52,23 @@ impl Drop for Relay {
     }
 }
 
-/// Returns the median time in which one byte crosses a relay that is set to `round_trip`, and comes back.
+/// Returns the shortest time in which one byte crosses a relay that is set to `round_trip`, and comes back.
+/// A median would grow on a busy machine, and make a latency in round trips look better than it is.
 pub(crate) fn measure_round_trip(round_trip: Duration) -> io::Result<Duration> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     let relay = Relay::start(listener.local_addr()?, round_trip)?;
     let mut near = TcpStream::connect(relay.address())?;
     let (mut far, _) = listener.accept()?;
-    let (mut times, mut byte) = (Vec::with_capacity(PINGS), [0]);
+    let (mut shortest, mut byte) = (Duration::MAX, [0]);
     for _ in 0..PINGS {
         let begun = Instant::now();
         near.write_all(&byte)?;
         far.read_exact(&mut byte)?;
         far.write_all(&byte)?;
         near.read_exact(&mut byte)?;
-        times.push(begun.elapsed());
+        shortest = shortest.min(begun.elapsed());
     }
-    times.sort_unstable();
-    Ok(times[PINGS / 2])
+    Ok(shortest)
 }
 
 fn connect(caller: TcpStream, target: SocketAddr, delay: Duration) -> io::Result<()> {
