@@ -5,13 +5,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::process::Command;
+use std::time::Duration;
 
 use harness::swarm::administrators::Change;
+use harness::swarm::history::{Event, RecordOutcome};
 use harness::swarm::landed::FaultKind;
 use harness::swarm::planted::Bug;
 use harness::swarm::run::{FaultPlan, Run, Scenario};
 use harness::swarm::setup::Setup;
+use harness::swarm::stream_writer;
 use harness::swarm::violation::Violation;
+use muniment_core::record;
 
 /// Seeds whose traces are compared.
 const TRACED: u64 = 8;
@@ -177,6 +181,45 @@ fn changes_of_the_members_in_a_swarm_break_no_invariant() {
     if seeds.end - seeds.start >= SEEDS_WITH_CHANGES {
         assert!(changes.keys().eq(&Change::ALL), "some kind of change never happened");
     }
+}
+
+/// With 30 ms between members, each has several admissions in flight when a leader fails.
+#[test]
+fn streams_keep_their_order_between_cities_while_leaders_change() {
+    let (mut broken, mut changes, mut overtaken) = (Vec::new(), 0, 0);
+    for seed in seeds_or(FEW_SEEDS) {
+        let setup = Setup { network_delay: Duration::from_millis(15), ..Setup::honest(voters(seed)) };
+        let run = Scenario { streams: 2, ..Scenario::swarm(setup) }.run(seed);
+        report(&run);
+        broken.extend(run.violations.first().map(|_| seed));
+        let events = run.history.events.iter().map(|(_, event)| event);
+        let terms = events.filter_map(|event| match event {
+            Event::Role { raft_term, leads: true, .. } => Some(*raft_term),
+            _ => None,
+        });
+        changes += terms.collect::<BTreeSet<_>>().len().saturating_sub(1);
+        overtaken += overtaken_submissions(&run);
+    }
+    println!("{changes} leader changes, {overtaken} submissions were overtaken");
+    assert_eq!(broken, [0; 0], "seeds with violations");
+    assert!(changes > 0 && overtaken > 0 || seeds().count() == 1, "the runs tested nothing");
+}
+
+/// Counts the stream records that were appended after one that their node got later. That takes two
+/// admissions in flight.
+fn overtaken_submissions(run: &Run) -> usize {
+    let mut leaves = BTreeMap::new();
+    for (_, event) in &run.history.events {
+        if let Event::Acknowledged { submission, via, reported, .. } = event
+            && let [RecordOutcome::Appended { leaf, .. }] = reported[..]
+            && let Ok(record) = record::decode(&run.history.submissions[submission.0].records[0].1, None)
+            && record.stream.is_some_and(|stream| stream.id.starts_with(stream_writer::PREFIX))
+        {
+            leaves.insert((*via, *submission), leaf);
+        }
+    }
+    let pairs = leaves.iter().zip(leaves.iter().skip(1));
+    pairs.filter(|(((via, _), early), ((other, _), late))| via == other && early > late).count()
 }
 
 /// The rejoining members may need a snapshot, and the majority has no member to spare.

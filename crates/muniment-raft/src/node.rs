@@ -1,6 +1,5 @@
 //! Starts one member of a ledger. This file is long because it alone connects all parts of a node.
 
-use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -424,7 +423,7 @@ impl<R: Environment> Parts<R> {
         let core = Arc::new(self.into_core(raft, &queues));
         let proposer = Proposer::new(&core, queues.proposals.take_receiver());
         let submissions = queues.submissions.take_receiver();
-        let admitter = Admitter { submissions, core: Arc::clone(&core), key, queue: VecDeque::new() };
+        let admitter = Admitter { submissions, core: Arc::clone(&core), key };
         core.spawn("proposer", proposer.run());
         core.spawn("admitter", admitter.run());
         let fetches = queues.fetches.take_receiver();

@@ -2,7 +2,7 @@
 //!
 //! Real nodes run on simulated clocks, links and disks ([`cluster`]). Seeded clients ([`workload`]) and a
 //! fault injector, the nemesis, act on them, and a history records what happens. The checker tests the
-//! invariants I1 to I12 (`swarm/violation.rs`), and is itself tested on corrupted histories. It reads
+//! invariants I1 to I13 (`swarm/violation.rs`), and is itself tested on corrupted histories. It reads
 //! histories and files, never a node's in-memory state.
 //!
 //! The seed alone determines a run. A violation reports it, the invariant, and what was expected and seen.
@@ -29,6 +29,7 @@ pub mod reader;
 pub mod rederive;
 pub mod run;
 pub mod setup;
+pub mod stream_writer;
 pub mod timed_faults;
 pub mod violation;
 pub mod workload;

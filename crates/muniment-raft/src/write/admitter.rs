@@ -1,9 +1,9 @@
 //! Groups this bureau's waiting submissions and signs one admission for each group.
 
-use std::collections::VecDeque;
 use std::sync::Arc;
+use std::time::Duration;
 
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, Fuse};
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
 use muniment_core::admission::{self, Admission};
@@ -12,43 +12,25 @@ use muniment_core::digest::record_digests;
 use muniment_core::keys::SigningKey;
 use muniment_core::limits::{BATCH_BYTES_MAX, BATCH_RECORDS_MAX, RECORD_BYTES_MAX};
 use muniment_core::{Reason, UnixMillis};
+use openraft::AsyncRuntime as _;
 use tokio::sync::mpsc;
 
 use crate::environment::Environment;
 use crate::messages::Waiting;
 use crate::shared::core::Core;
 use crate::submission::{PartResult, Refusal, SignedPart, Submission, SubmissionOutcome, SubmitError, Wait};
+use crate::write::admission_queue::{AdmissionQueue, PART_OVERHEAD, Streams, weight};
+use crate::write::window::{self, Window};
 
-/// The most admissions in flight. More than one is sent only if they are full.
-const IN_FLIGHT_MAX: usize = 8;
-/// Bytes of a part beside its records: type, length, counts, root, key, signature.
-const PART_OVERHEAD: usize = 256;
-/// Bytes of one submission's row in an admission, and also of a record's blind and length.
-const SUBMISSION_OVERHEAD: usize = 20;
-
-impl Waiting {
-    fn weight(&self) -> usize {
-        self.submissions.iter().map(weight).sum()
-    }
-
-    fn records(&self) -> usize {
-        self.submissions.iter().map(|submission| submission.records.len()).sum()
-    }
-}
+/// While admissions are in flight, the next follows at least this long after the last. Callers that got their
+/// outcomes together then share an admission again.
+const PACE: Duration = Duration::from_millis(1);
 
 /// Signs and sends admissions. Each node has one such task.
 pub(crate) struct Admitter<R: Environment> {
     pub(crate) submissions: mpsc::UnboundedReceiver<Waiting>,
     pub(crate) core: Arc<Core<R>>,
     pub(crate) key: SigningKey,
-    pub(crate) queue: VecDeque<Waiting>,
-}
-
-/// The bytes that a submission takes in a part.
-fn weight(submission: &Submission) -> usize {
-    let records: usize =
-        submission.records.iter().map(|record| SUBMISSION_OVERHEAD + record.bytes.len()).sum();
-    SUBMISSION_OVERHEAD + records
 }
 
 /// Refuses submissions that are empty, or do not fit into one entry together.
@@ -85,43 +67,42 @@ fn not_a_member() -> Refusal {
 
 impl<R: Environment> Admitter<R> {
     pub(crate) async fn run(mut self) {
-        let mut flights: FuturesUnordered<BoxFuture<'static, ()>> = FuturesUnordered::new();
+        let (mut queue, mut flights) = (AdmissionQueue::default(), FuturesUnordered::new());
+        let mut next_at = Duration::ZERO;
         loop {
-            while let Some(group) = self.next_group(flights.len()) {
-                flights.push(self.send(group));
+            let window = Window::of(window::to_leader(&self.core) + window::to_majority(&self.core));
+            let (now, mut pause) = (self.core.time.uptime.elapsed(), None);
+            loop {
+                let may_go = |is_full: bool| {
+                    let has_room = window.has_room(flights.len(), is_full);
+                    let is_early = !flights.is_empty() && !is_full && now < next_at;
+                    pause = (has_room && is_early).then(|| next_at.saturating_sub(now));
+                    has_room && !is_early
+                };
+                let Some((group, streams)) = queue.take(may_go) else { break };
+                flights.push(self.send(group, streams));
+                next_at = now + PACE;
             }
             let mut stopped = std::pin::pin!(self.core.lifecycle.stopped().fuse());
+            let mut pause =
+                std::pin::pin!(pause.map_or_else(Fuse::terminated, |it| R::Runtime::sleep(it).fuse()));
             futures::select_biased! {
                 () = stopped => return,
-                () = flights.select_next_some() => {}
+                streams = flights.select_next_some() => queue.finish(&streams),
                 waiting = self.submissions.recv().fuse() => match waiting {
-                    Some(waiting) => self.queue.push_back(waiting),
+                    Some(waiting) => queue.push(waiting),
                     None => return,
                 },
+                () = pause => {}
             }
             while let Ok(waiting) = self.submissions.try_recv() {
-                self.queue.push_back(waiting);
+                queue.push(waiting);
             }
         }
     }
 
-    /// Takes all waiting submissions that fit into one part. While another is in flight, it must be full.
-    fn next_group(&mut self, in_flight: usize) -> Option<Vec<Waiting>> {
-        let (mut count, mut bytes, mut records) = (0, BATCH_HEADER_LENGTH + PART_OVERHEAD, 0);
-        for waiting in &self.queue {
-            bytes += waiting.weight();
-            records += waiting.records();
-            if count > 0 && (bytes > BATCH_BYTES_MAX || records > BATCH_RECORDS_MAX) {
-                break;
-            }
-            count += 1;
-        }
-        let is_full = count < self.queue.len();
-        let may_go = count > 0 && (in_flight == 0 || (is_full && in_flight < IN_FLIGHT_MAX));
-        may_go.then(|| self.queue.drain(..count).collect())
-    }
-
-    fn send(&self, group: Vec<Waiting>) -> BoxFuture<'static, ()> {
+    /// Signs and delivers one admission, and then returns its streams.
+    fn send(&self, group: Vec<Waiting>, streams: Streams) -> BoxFuture<'static, Streams> {
         let (core, key) = (Arc::clone(&self.core), self.key.clone());
         Box::pin(async move {
             let result = match core.time.signing_time().await {
@@ -144,6 +125,7 @@ impl<R: Environment> Admitter<R> {
                 result => result,
             };
             send_outcomes(group, &result);
+            streams
         })
     }
 }
@@ -166,7 +148,7 @@ fn sign<R: Environment>(core: &Core<R>, key: &SigningKey, now: UnixMillis, group
     let wait = in_order().map(|submission| submission.wait).max().unwrap_or(Wait::Committed);
     SignedPart {
         bytes: encode_admission_part(&admission, &records).into(),
-        records: u32::try_from(records.len()).expect("next_group bounds a part"),
+        records: u32::try_from(records.len()).expect("the queue bounds a part"),
         wait,
     }
 }

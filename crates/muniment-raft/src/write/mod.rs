@@ -1,7 +1,9 @@
 //! The write path, from a submission to an entry in the log.
 
+mod admission_queue;
 pub(crate) mod admitter;
 pub(crate) mod charge;
 pub(crate) mod flow_control;
 pub(crate) mod proposer;
 pub(crate) mod voters;
+mod window;

@@ -1,7 +1,7 @@
 //! Turns parts into Raft entries, batching them without a timer.
 //!
 //! All waiting parts go into one entry. A second entry is sent while the first is in flight only if it is
-//! full, or if the quorum is far away.
+//! full, if entries are slow, or if the [window](super::window) for a distant quorum has room.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -32,17 +32,18 @@ use crate::options::Timings;
 use crate::shared::core::Core;
 use crate::submission::{PartResult, Refusal, SignedPart, SubmissionOutcome, SubmitError, Wait};
 use crate::write::charge::charge;
+use crate::write::window::{self, Window};
 
-/// Entries in flight while the quorum is far away.
-const IN_FLIGHT_MAX: usize = 8;
-/// Above this latency a quorum counts as far away, and sending one entry at a time would waste the link.
-const FAR_LATENCY: Duration = Duration::from_millis(10);
-/// While a submitter waits for a checkpoint, the next seal begins when the last one is about to be cosigned.
-/// An earlier one would only take the members' time from it. This caps that wait for distant members.
+/// Above this latency, sending one entry at a time would leave the members idle.
+const SLOW_LATENCY: Duration = Duration::from_millis(10);
+/// Entries carry the admissions of several members, so their window is this many times as large.
+const WINDOW_FACTOR: u32 = 3;
+/// While a submitter waits for a checkpoint, the next seal begins when the members have about done their work
+/// for the last one. An earlier one would only take their time from it. This caps that wait.
 const SEAL_ROUND_MAX: Duration = Duration::from_millis(30);
-/// Records that arrive together share a seal. The next seal waits at least this many entry latencies, which
-/// grow with the members' load (`docs/internals/consensus.md`, "Seal pacing").
-const ENTRIES_PER_SEAL: u32 = 5;
+/// Records that arrive together share a seal. The next seal waits at least this many times the work for an
+/// entry, which grows with the members' load (`docs/internals/consensus.md`, "Seal pacing").
+const ENTRIES_PER_SEAL: u32 = 2;
 
 struct Flight<Rt: AsyncRuntime> {
     /// The payer and the waiting caller of each part.
@@ -92,6 +93,8 @@ pub(crate) struct SealPace {
     cosigned_waits: bool,
     /// The smoothed time from an entry's proposal until it is applied.
     latency: Duration,
+    /// The part of that time, and of a seal's round, that is spent on the network.
+    distance: Duration,
     /// Whether the newest entry with records had more than one.
     is_shared: bool,
 }
@@ -149,8 +152,9 @@ impl SealPace {
     /// How long after the last mark the next one is due.
     fn interval(&self, timings: &Timings, waits_for_cosigned: bool, last_round: Duration) -> Duration {
         if waits_for_cosigned || self.cosigned_waits {
-            let entries = if self.is_shared { self.latency * ENTRIES_PER_SEAL } else { Duration::ZERO };
-            let round = last_round.max(entries).min(SEAL_ROUND_MAX);
+            let work = |took: Duration| took.saturating_sub(self.distance);
+            let entries = if self.is_shared { work(self.latency) * ENTRIES_PER_SEAL } else { Duration::ZERO };
+            let round = work(last_round).max(entries).min(SEAL_ROUND_MAX);
             return timings.seal_interval_min.max(round).min(timings.seal_interval);
         }
         timings.seal_interval
@@ -182,7 +186,7 @@ impl<R: Environment> Proposer<R> {
             }
             let event = {
                 let mut stopped = std::pin::pin!(self.core.lifecycle.stopped().fuse());
-                let mut timer = self.until_seal_is_due(flights.is_empty()).fuse();
+                let mut timer = self.until_seal_is_due(flights.len()).fuse();
                 let mut proposal = std::pin::pin!(self.proposals.recv().fuse());
                 futures::select_biased! {
                     () = stopped => return,
@@ -237,22 +241,33 @@ impl<R: Environment> Proposer<R> {
 
     /// The parts of the next entry, if one may be sent now. Empty if the entry only carries a mark.
     fn next_entry(&mut self, in_flight: usize) -> Option<Vec<Proposal>> {
-        let may_overlap = self.queue.fills_an_entry() || self.pace.latency > FAR_LATENCY;
-        let room = in_flight == 0 || (in_flight < IN_FLIGHT_MAX && may_overlap);
-        if !self.queue.is_empty() && room {
+        self.pace.distance = window::to_majority(&self.core);
+        let is_slow = self.pace.latency > SLOW_LATENCY;
+        if !self.queue.is_empty() && self.window().has_room(in_flight, self.queue.fills_an_entry() || is_slow)
+        {
             return Some(self.queue.take());
         }
-        let sealed_too_late = || self.tree_is_unsealed() && self.seal_wait().is_zero();
+        let sealed_too_late = || self.may_seal_alone(in_flight) && self.seal_wait().is_zero();
         let snapshot_too_late =
             || self.snapshot_is_due() && self.core.time.uptime.elapsed() >= self.pace.quiet_until;
-        let seal_alone = in_flight == 0 && (sealed_too_late() || snapshot_too_late());
+        let seal_alone = sealed_too_late() || in_flight == 0 && snapshot_too_late();
         seal_alone.then(Vec::new)
     }
 
-    /// Whether this node leads and has leaves after the last seal mark.
-    fn tree_is_unsealed(&self) -> bool {
-        let view = self.core.published.view();
-        view.size > view.sealed_size && self.may_mark()
+    /// Whether an entry may carry only a seal mark, once that is due. At a distance, a waiting submitter's
+    /// seal follows its entry before that is committed.
+    fn may_seal_alone(&self, in_flight: usize) -> bool {
+        let is_needed = if in_flight == 0 {
+            let view = self.core.published.view();
+            view.size > view.sealed_size
+        } else {
+            self.pace.cosigned_waits && self.window().has_room(in_flight, false)
+        };
+        is_needed && self.may_mark()
+    }
+
+    fn window(&self) -> Window {
+        Window::of(self.pace.distance * WINDOW_FACTOR)
     }
 
     /// Whether this node may propose an entry for a mark alone. Even an empty entry advances the ledger's
@@ -306,8 +321,8 @@ impl<R: Environment> Proposer<R> {
     }
 
     /// Completes when an empty entry is due to seal the end of a burst.
-    fn until_seal_is_due(&self, idle: bool) -> BoxFuture<'static, ()> {
-        if !idle || !self.tree_is_unsealed() {
+    fn until_seal_is_due(&self, in_flight: usize) -> BoxFuture<'static, ()> {
+        if !self.may_seal_alone(in_flight) {
             // This is checked again after the next event, such as a new leader's blank entry.
             let again = R::Runtime::sleep(self.core.timings.seal_interval);
             return Box::pin(again);
@@ -477,11 +492,18 @@ mod tests {
             assert_eq!(pace.interval(&timings, now, last_round), expected, "row {row}");
         }
         // Columns: entry latency; whether it had several records; expected interval after a 6 ms round.
-        let rows =
-            [(4, false, millis(6)), (4, true, millis(20)), (1, true, millis(6)), (100, true, SEAL_ROUND_MAX)];
+        let rows = [
+            (4, false, millis(6)),
+            (4, true, millis(4) * ENTRIES_PER_SEAL),
+            (1, true, millis(6)),
+            (100, true, SEAL_ROUND_MAX),
+        ];
         for (latency, is_shared, expected) in rows {
             let pace = SealPace { latency: millis(latency), is_shared, ..SealPace::default() };
             assert_eq!(pace.interval(&timings, true, millis(6)), expected, "{latency} ms, {is_shared}");
         }
+        let far =
+            SealPace { latency: millis(62), distance: millis(60), is_shared: true, ..SealPace::default() };
+        assert_eq!(far.interval(&timings, true, millis(72)), millis(12), "time on the network is no work");
     }
 }

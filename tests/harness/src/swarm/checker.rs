@@ -11,6 +11,7 @@ mod receipts;
 mod records;
 mod recovery;
 mod signatures;
+mod streams;
 
 #[cfg(test)]
 mod tests;
@@ -44,6 +45,7 @@ impl Findings {
 pub fn check(seed: u64, history: &History, end: &FinalState) -> Vec<Violation> {
     let mut findings = Findings { seed, violations: Vec::new() };
     recovery::check(&mut findings, history);
+    streams::check(&mut findings, history);
     if end.members.is_empty() {
         return findings.violations;
     }

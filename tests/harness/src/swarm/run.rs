@@ -23,6 +23,7 @@ use crate::swarm::machine::{now, sleep};
 use crate::swarm::nemesis::Nemesis;
 use crate::swarm::reader::Reader;
 use crate::swarm::setup::Setup;
+use crate::swarm::stream_writer;
 use crate::swarm::timed_faults::TimedFaults;
 use crate::swarm::violation::{Invariant, Violation};
 use crate::swarm::workload::{Client, SendMode, Sender, submit_grants};
@@ -63,6 +64,8 @@ pub struct Scenario {
     pub cosigned_percent: u64,
     /// Longest pause of a client, in milliseconds.
     pub pause_ms: u64,
+    /// How many [`stream_writer`]s each bureau has besides.
+    pub streams: u64,
 }
 
 /// The result of a run.
@@ -87,7 +90,14 @@ impl Scenario {
     #[must_use]
     pub fn swarm(setup: Setup) -> Self {
         let faults = FaultPlan::Nemesis;
-        Self { setup, faults, duration: Duration::from_secs(8), cosigned_percent: 30, pause_ms: 80 }
+        Self {
+            setup,
+            faults,
+            duration: Duration::from_secs(8),
+            cosigned_percent: 30,
+            pause_ms: 80,
+            streams: 0,
+        }
     }
 
     /// A run with a timed fault, whose power cuts lose everything unsynced in the Raft log. No client waits
@@ -99,7 +109,14 @@ impl Scenario {
         let timings = Timings { recovery_point: never, state_dump: never, ..setup.timings };
         let limits = Limits { log_segment_bytes: 2 * 1024 * 1024, ..setup.limits };
         let setup = Setup { timings, limits, loses_unsynced_log: true, ..setup };
-        Self { setup, faults, duration: Duration::from_secs(5), cosigned_percent: 0, pause_ms: 40 }
+        Self {
+            setup,
+            faults,
+            duration: Duration::from_secs(5),
+            cosigned_percent: 0,
+            pause_ms: 40,
+            streams: 0,
+        }
     }
 
     /// Runs it from a seed. A busy loop, a deadlock or a panic counts as a violation.
@@ -165,6 +182,11 @@ async fn load(scenario: &Scenario, sender: &Sender, random: &Random) {
     let end = now() + scenario.duration;
     let mut tasks = Vec::new();
     for (number, pending) in (0..).zip(pending) {
+        for stream in 0..scenario.streams {
+            let random = random.fork(1_000 + 100 * number + stream);
+            let writer = stream_writer::run(sender.clone(), random, pending.bureau, Arc::clone(&stop));
+            tasks.push(SimRuntime::spawn(writer));
+        }
         let client = Client {
             sender: sender.clone(),
             random: random.fork(30 + number),

@@ -29,6 +29,8 @@ pub enum Invariant {
     I10,
     /// After healing the members converge, and a new write is acknowledged and cosigned.
     I12,
+    /// Records of a stream that were handed to their bureau's node in order are appended in that order.
+    I13,
 }
 
 impl fmt::Display for Invariant {

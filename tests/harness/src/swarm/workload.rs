@@ -177,7 +177,7 @@ fn record_outcome(outcome: &Outcome) -> RecordOutcome {
 }
 
 /// The clients' clock, which is always correct.
-fn client_time() -> UnixMillis {
+pub(crate) fn client_time() -> UnixMillis {
     UnixMillis(EPOCH.0 + u64::try_from(now().as_millis()).unwrap_or(u64::MAX))
 }
 
