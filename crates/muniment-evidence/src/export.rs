@@ -35,7 +35,7 @@ pub enum Wanted<'a> {
 /// Which tokens a package may have.
 #[derive(Clone, Copy, Debug)]
 pub enum Tokens<'a> {
-    /// Those that fit their note, whichever authority made them, and opaque ones.
+    /// Those that fit their note, whichever authority made them.
     Any,
     /// Only those that verify under these CAs.
     Under(&'a Authorities),

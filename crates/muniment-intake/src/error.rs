@@ -301,9 +301,9 @@ pub enum RowFault {
     /// A value is not a person's identifier.
     #[error("{0}")]
     Person(PersonError),
-    /// A person's identifier was masked or rounded, so its tag would match nobody.
+    /// A person's identifier was masked, rounded or quoted, so its tag would match nobody.
     #[error(
-        "a person's identifier that was masked with `*`, or rounded by a spreadsheet; import a log that has it whole"
+        "a person's identifier that was masked with `*`, or rounded or quoted by a spreadsheet; import a log that has it unchanged"
     )]
     AlteredPerson,
     /// A row has more persons than a record has tags.

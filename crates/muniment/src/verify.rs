@@ -38,7 +38,7 @@ pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
         _ if file.is_dir() => return package::run(arguments),
         Some(trust) if tsa_ca.is_none() && report.is_none() => trust,
         _ => {
-            let why = "--ledger-id, --tsa-ca and --report are only for a package";
+            let why = "--ledger-id, --tsa-ca and --report are only for a package; unpack an archive first";
             return Err(UsageError(format!("{} is not a directory: {why}", file.display())).into());
         }
     };

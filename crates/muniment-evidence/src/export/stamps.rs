@@ -104,6 +104,10 @@ impl Stamps {
         if matches!((tokens, is_opaque), (Tokens::Under(_), true) | (Tokens::Opaque, false)) {
             return Ok(None);
         }
+        if is_opaque && matches!(tokens, Tokens::Any) {
+            // It must not displace a token that the recipient can verify.
+            return Ok(self.skip(found, &Fault::undecidable("it is opaque: export with --opaque to use it")));
+        }
         let record = client.get(RecordName::Leaf(note_leaf), Freshness::Linearizable).await?;
         let Some(Anchored::Checkpoint(note)) = anchored(&record) else {
             return Ok(self.skip(found, &Fault::undecidable("a member withheld its note")));

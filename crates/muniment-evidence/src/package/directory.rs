@@ -93,9 +93,10 @@ impl Directory {
     }
 }
 
-/// Whether a name is a directory's own entry, or one that file managers add when a user looks at a package.
+/// Whether a name is hidden, or one that systems add when a user copies or looks at a package.
 fn is_ignored(name: &str) -> bool {
-    [".", "..", ".DS_Store", "Thumbs.db", "desktop.ini"].contains(&name) || name.starts_with("._")
+    let is_known = ["__MACOSX", "Thumbs.db", "desktop.ini"].iter().any(|it| name.eq_ignore_ascii_case(it));
+    is_known || name.starts_with('.') || name.ends_with("Zone.Identifier")
 }
 
 fn read(root: &OwnedFd, entry: Entry) -> Result<Vec<u8>, Fault> {

@@ -72,7 +72,9 @@ impl Manifest {
         if self.digests.get(&entry) == Some(&hex(digest)) {
             return Ok(());
         }
-        Err(Fault::tampered("its digest is not the one in MANIFEST").in_file(entry))
+        let what =
+            "its digest is not the one in MANIFEST; if a transfer changed its line ends, copy it as binary";
+        Err(Fault::tampered(what).in_file(entry))
     }
 }
 

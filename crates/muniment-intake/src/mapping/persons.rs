@@ -113,7 +113,9 @@ impl Found {
             let expected = "one identifier; read a list with `each`";
             let text = text.ok_or_else(|| in_field(RowFault::WrongType { expected }))?;
             let value = text.split_once(':').map_or(&*text, |(_, value)| value);
-            if value.contains("**") || event::is_rounded(value) {
+            // Spreadsheets mark a number as text with `'123` or `="123"`.
+            let is_marked = |text: &str| text.trim_start().starts_with(['\'', '=', '"']);
+            if value.contains("**") || event::is_rounded(value) || is_marked(&text) || is_marked(value) {
                 return Err(in_field(RowFault::AlteredPerson));
             }
             if event::means_absent(value) {

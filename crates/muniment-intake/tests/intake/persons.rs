@@ -101,6 +101,8 @@ fn a_row_that_cannot_be_tagged_is_reported_without_its_identifier() {
         (json!({"one": ["SECRET"]}), "read a list with `each`"),
         (json!({"one": "SECRET****01"}), "masked"),
         (json!({"one": "3.40104E+17"}), "rounded"),
+        (json!({"one": "'SECRET"}), "quoted"),
+        (json!({"one": "=\"SECRET\""}), "quoted"),
         (json!({"items": [{"id": "SECRET"}]}), "has no scheme"),
         (json!({"one": "SECRET/01", "path": "of-secret/01"}), "field `data_set`: would record"),
         (json!({"typed": "SECRET 01", "path": "SECRET 01"}), "field `data_set`: would record"),

@@ -138,6 +138,14 @@ fn opaque_tokens_and_detached_signatures_are_carried_and_never_shown_as_verified
     // A token that could be verified is not, once it is declared opaque.
     let leaf = court.access("b", &json!({}));
     let stamp = format!("muniment checkpoint save note; {REPLY}; muniment anchor note reply --opaque");
-    court.run("hefei", &format!("{stamp}; muniment evidence export case --leaf {leaf}")).expect_code(0);
+    court
+        .run("hefei", &format!("{stamp}; muniment evidence export case --leaf {leaf} --opaque"))
+        .expect_code(0);
     court.verify("case --trust trust.json --tsa-ca tsa.pem").expect_code(5);
+
+    // Unless it is asked for, it does not displace a later token that can be verified.
+    let again =
+        format!("muniment anchor note reply --tsa-ca tsa.pem; muniment evidence export any --leaf {leaf}");
+    assert!(court.run("hefei", &again).expect_code(0).stderr.contains("export with --opaque"));
+    court.verify("any --trust trust.json --tsa-ca tsa.pem").expect_code(0);
 }

@@ -53,7 +53,8 @@ fn an_altered_package_fails_even_with_a_recomputed_manifest() {
     fs::write(court.at("withheld"), withheld.encode()).unwrap();
     let foreign = other.at("case").display().to_string();
 
-    court.run("none", &format!("cp -r case same; cd same; {RECOMPUTE}; touch .DS_Store")).expect_code(0);
+    let added = "mkdir __MACOSX; touch .DS_Store .directory Desktop.ini receipts/0.txt:Zone.Identifier";
+    court.run("none", &format!("cp -r case same; cd same; {RECOMPUTE}; {added}")).expect_code(0);
     court.verify("same --ledger-id $LEDGER_ID --tsa-ca tsa.pem --report report.html").expect_code(0);
     for (change, code, text) in [
         ("cp ../changed receipts/0.txt", 3, "receipts/0.txt: step content"),
