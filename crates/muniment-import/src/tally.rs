@@ -15,7 +15,7 @@ use muniment_core::Suite;
 use crate::key::Name;
 
 /// First bytes of the file; the last is the format's version.
-const MAGIC: &[u8; 8] = b"munimp\0\x04";
+const MAGIC: &[u8; 8] = b"munimp\0\x05";
 const HEAD_BYTES: usize = 64;
 /// The unit of reading and writing. The first page has the header, and each other as many slots as fit.
 const PAGE_BYTES: usize = 4_096;
@@ -182,7 +182,7 @@ impl<const N: usize> Tally<N> {
         }
     }
 
-    /// Calls `visit` with each name and its numbers, nearly in the order of the names.
+    /// Calls `visit` with each name and its numbers, nearly in the order of their positions.
     pub(crate) fn each(
         &mut self,
         mut visit: impl FnMut(&Name, [u32; N]) -> io::Result<()>,
@@ -204,7 +204,7 @@ impl<const N: usize> Tally<N> {
         }
         self.last.get_mut().0 = None;
         let mut pending: Vec<_> = self.pending.drain().collect();
-        pending.sort_unstable_by_key(|(name, _)| u128::from_be_bytes(*name));
+        pending.sort_unstable_by_key(|(name, _)| position(name));
         let needed = self.used + pending.len() as u64;
         if needed > self.capacity() {
             self.grow(needed)?;
@@ -256,17 +256,22 @@ impl<const N: usize> Tally<N> {
         Ok(())
     }
 
-    /// The page of a name, which overflows into the next. Names are hashes, and the pages are in their order.
+    /// The page of a name, which overflows into the next. The pages are in the order of positions.
     fn page_of(&self, name: &Name) -> u64 {
-        let hash = name[..4].iter().fold(0, |sum, byte| sum << 8 | u64::from(*byte));
-        (hash * self.pages) >> 32
+        ((position(name) >> 32) * self.pages) >> 32
     }
 }
 
-/// Returns the word and the bit for a name in a filter of `words` words, a power of two. It uses other bytes
-/// of the name than its position does.
+/// Where a name belongs. Only one of its halves need be a hash: many names share the other.
+fn position(name: &Name) -> u64 {
+    let halves = name.as_chunks().0;
+    u64::from_be_bytes(halves[0]) ^ u64::from_be_bytes(halves[1])
+}
+
+/// Returns the word and the bit for a name in a filter of `words` words, a power of two. It uses other bits
+/// of the position than the page does.
 fn filter_bit(name: &Name, words: usize) -> (usize, u64) {
-    let hash = name[8..].iter().fold(0, |sum, byte| sum << 8 | usize::from(*byte));
+    let hash = usize::try_from(position(name) & 0xffff_ffff).unwrap_or_default();
     ((hash >> 6) & (words - 1), 1 << (hash & 63))
 }
 
@@ -278,8 +283,8 @@ const fn page_offset(number: u64) -> u64 {
 /// `None` if other names fill the page.
 fn find<const N: usize>(page: &Page, name: &Name) -> Option<(usize, [u32; N])> {
     let (slot_bytes, slots) = (Tally::<N>::SLOT_BYTES, PAGE_BYTES / Tally::<N>::SLOT_BYTES);
-    // Use other bytes of the name than those that choose the page.
-    let first = usize::from(u16::from_be_bytes([name[4], name[5]])) % slots;
+    // Use other bits of the position than those that choose the page.
+    let first = usize::try_from(position(name) & 0xffff).unwrap_or_default() % slots;
     (first..slots).chain(0..first).find_map(|slot| {
         let at = slot * slot_bytes;
         let (found, bytes) = page[at..at + slot_bytes].split_at(NAME_BYTES);
@@ -328,6 +333,22 @@ mod tests {
             tally.set(&name(0), [number]).unwrap();
             tally.write().unwrap();
             assert_eq!(tally.get(&name(0)).unwrap(), [number]);
+        }
+    }
+
+    /// All rows with IDs that one mapping wrote share a half. In one page, they would take quadratic time.
+    #[test]
+    fn names_that_share_a_half_are_spread_over_all_pages() {
+        let dir = tempfile::tempdir().unwrap();
+        let tally = Tally::<1>::temporary(dir.path()).unwrap();
+        for shared in [0..8, 8..16] {
+            let page = |number| {
+                let mut name = name(number);
+                name[shared.clone()].fill(7);
+                tally.page_of(&name)
+            };
+            let pages: std::collections::BTreeSet<u64> = (0..500).map(page).collect();
+            assert!(pages.into_iter().eq(0..PAGES));
         }
     }
 
