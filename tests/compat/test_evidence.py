@@ -74,6 +74,7 @@ class Evidence(unittest.TestCase):
         self.assertIn("the roster lacks its signers", run(verify, home, code=3).stdout)
 
     def test_the_benchmark_runs(self):
-        command = [sys.executable, "-B", HERE.parent / "evidence/bench.py", PROGRAMS, "--records=20", "--stamps=2"]
+        script = HERE.parent / "evidence/bench_package.py"
+        command = [sys.executable, "-B", script, PROGRAMS, "--records=20", "--stamps=2"]
         output = run([*command, "--dir", scratch(self)]).stdout
         self.assertRegex(output, r"(?s)20 records.*export .* s, .* MiB.*verify .* s, .* MiB")

@@ -40,13 +40,15 @@ test("the form asks what the command line asks, and the search has a link", asyn
 });
 
 test("each condition selects the records that the command line selects", async ({ page, open, sample }) => {
+  const issued = await sample.ledger.run("auditor", "query", "--licence", LICENCE, "--output", "json");
+  const [, holder] = /"holder_tag":\s*"([^"]+)"/.exec(issued) ?? [];
   const conditions: Record<string, string>[] = [
     { provider: "org:medical-insurance", kind: "access_executed" },
     { consumer: "org:social-assistance" },
     { data_set: "dataset:insurance-status" },
     { exchange: "review-24" },
     { authorisation: String(sample.grant) },
-    { holder_tag: Buffer.alloc(32, 5).toString("base64") },
+    { holder_tag: holder },
     { licence: LICENCE },
   ];
   for (const condition of conditions) {

@@ -1,7 +1,7 @@
 //! Turns parts into Raft entries, batching them without a timer.
 //!
 //! All waiting parts go into one entry. A second entry is sent while the first is in flight only if it is
-//! full, if entries are slow, or if the [window](super::window) for a distant quorum has room.
+//! full, if entries are slow, or if the [`Window`] for a distant quorum has room.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;

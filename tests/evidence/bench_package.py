@@ -7,15 +7,16 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Sequence
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "compat"))
 
-from cluster import ENVIRONMENT, Cluster, run  # noqa: E402
+from cluster import ENVIRONMENT, Cluster, Json, run  # noqa: E402
 
 
-def fill(cluster, records, stamps):
+def fill(cluster: Cluster, records: int, stamps: int) -> None:
     """Imports the records in equal parts, and stamps the ledger after each."""
     home = cluster.home
     run(["sh", HERE / "authority.sh", "tsa", "rsa"], home)
@@ -30,7 +31,7 @@ def fill(cluster, records, stamps):
         cluster.muniment("hefei", "anchor", "note", "reply", "--tsa-ca", "tsa/ca.pem")
 
 
-def measure(name, command, home):
+def measure(name: str, command: Sequence[str | Path], home: Path) -> Json:
     """Runs a command, whose progress shows on a terminal, and returns its JSON output."""
     with tempfile.TemporaryFile() as output:
         began = time.monotonic()
@@ -45,7 +46,7 @@ def measure(name, command, home):
         return json.load(output)
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs", type=Path, help="the directory of muniment and munimentd")
     parser.add_argument("--records", type=int, default=10_000)
