@@ -14,7 +14,7 @@ from contextlib import ExitStack
 from datetime import UTC, datetime, timedelta
 
 from gateways import ROUTES, Nginx, Traefik, credentials
-from harness import PATIENCE_S, ROOT, Bridge, Ledger, run, wait_until
+from harness import PATIENCE_S, ROOT, Bridge, Ledger, event, run, wait_until
 
 SERVED, REFUSED, FAILED = "OUTCOME_SUCCEEDED", "OUTCOME_REFUSED", "OUTCOME_FAILED"
 PATH = "/vaccinations/2026"
@@ -121,7 +121,10 @@ class Behaviour:
         observer.recorded(revocation, 2)
         self.start = ledger.size()
         self.assertEqual(self.get(PATH, credentials(user)), 403)
-        self.recorded(1)
+        refusal = self.recorded(1)[-1]
+        # Another bureau contradicts the refusal, in the name of a consumer that it does not own.
+        claim = {name: refusal[name] for name in ("exchange", "provider", "consumer", "data_set", "authorisation")}
+        ledger.submit("wuhu", event("access_executed", claim | {"side": "SIDE_CONSUMER", "outcome": SERVED}))
         self.assertEqual(flagged_today() - before, Counter(flagged_served=2, flagged_refused=1))
 
     def test_forged_headers_gain_nothing(self):

@@ -130,7 +130,10 @@ impl Totals {
         let verdict = Verdict(counted.fold(0, |bits, report| bits | report.verdict));
         verdict.flags().for_each(|flag| *self.flags.entry(flag).or_default() += 1);
         if verdict.0 != 0 {
-            let outcomes = || exchange.own_reports().iter().map(Report::outcome).filter(|it| !it.is_empty());
+            // Any bureau can report for a consumer without an owner, and must not turn a refusal into a use.
+            let reports =
+                exchange.own_reports().iter().filter(|it| !(it.is_consumer && it.is_unattributed()));
+            let outcomes = || reports.clone().map(Report::outcome).filter(|it| !it.is_empty());
             self.flagged_served += usize::from(outcomes().any(|it| it == "succeeded"));
             let is_refused = outcomes().next().is_some() && outcomes().all(|it| it == "refused");
             self.flagged_refused += usize::from(is_refused);
