@@ -383,16 +383,26 @@ def check_fields(value: Any, **types: type) -> None:
     require(is_object, MALFORMED, f"an object needs just these fields, each once and rightly typed: {', '.join(types)}")
 
 
+def find_array(value: Any, name: str) -> list[Any]:
+    """An object's array of this name. Empty if the value is no object, or has no such array."""
+    return value[name] if type(value) is dict and type(value.get(name)) is list else []
+
+
 def read_trust(data: bytes, schema: Schema) -> Trust:
     require(len(data) <= 16 * 2**20, MALFORMED, "the trust file is too long")
     trust = None
     with suppress(ValueError, RecursionError):
-        trust = json.loads(data.decode("utf-8"), object_pairs_hook=read_object, parse_int=read_integer)
+        # NaN and Infinity are not JSON, and `int` refuses them.
+        trust = json.loads(data.decode("utf-8"), object_pairs_hook=read_object, parse_int=read_integer, parse_constant=int)
     require(type(trust) is dict, MALFORMED, "this is no trust file")
     format, suite = trust.get("format"), trust.get("suite")
     require(type(format) is not str or format == "muniment/v1/trust", CANNOT_TELL, "the trust file is of another format")
     require(type(suite) is not str or suite in COSIGNING_KEY, CANNOT_TELL, "the trust file's suite is unknown")
+    require(trust.get("bureaus_recomputed") != ["root", "index", "members"], CANNOT_TELL, "the trust file is of format 8001")
+    counts = [len(find_array(epoch, "members")) for epoch in find_array(trust, "epochs")]
+    require(max(counts, default=0) <= 16, CANNOT_TELL, "an epoch has more members than this verifier knows of")
     check_fields(trust, format=str, origin=str, suite=str, ledger_id=str, bureaus_recomputed=list, epochs=list)
+    match_all(NAME + "{1,255}", trust["origin"], "an origin")
     match_all("[0-9a-f]{64}", trust["ledger_id"], "a ledger id")
     require(trust["bureaus_recomputed"] == ["root", "members"], MALFORMED, "bureaus_recomputed is not root and members")
     lists = [read_trusted_list(epoch, trust["origin"], trust["suite"]) for epoch in trust["epochs"]]

@@ -102,7 +102,7 @@ func parseTrust(data []byte) (*Trust, error) {
 	return &trust, nil
 }
 
-// checkTrustFormat detects a later format, which takes precedence over any other fault of a JSON file.
+// checkTrustFormat detects another format, which takes precedence over any other fault of a JSON file.
 func checkTrustFormat(data []byte) error {
 	if len(data) > maxTrustBytes || !utf8.Valid(data) || bytes.HasPrefix(data, []byte("\uFEFF")) {
 		return malformed("the file is not UTF-8 without a byte order mark, or exceeds 16 MiB")
@@ -117,6 +117,22 @@ func checkTrustFormat(data []byte) error {
 	}
 	if json.Unmarshal(fields["suite"], &name) == nil && name != nil && suite.ByName(*name) == nil {
 		return undecidable("the suite %.80q is unknown", *name)
+	}
+	var recomputed []string
+	if json.Unmarshal(fields["bureaus_recomputed"], &recomputed) == nil &&
+		slices.Equal(recomputed, []string{"root", "index", "members"}) {
+		return undecidable("the file has the earlier format 8001")
+	}
+	// What has another type stays empty here, and is refused later.
+	var lists []json.RawMessage
+	_ = json.Unmarshal(fields["epochs"], &lists)
+	for _, list := range lists {
+		var epoch map[string]json.RawMessage
+		var members []json.RawMessage
+		if json.Unmarshal(list, &epoch) == nil && json.Unmarshal(epoch["members"], &members) == nil &&
+			len(members) > maxMembers {
+			return undecidable("an epoch has more than %d members", maxMembers)
+		}
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import { parseOrigin, parseVerifierKey } from "./note";
 import type { VerifierKey } from "./note";
 import { SUITES } from "./suite";
 import type { SuiteName } from "./suite";
+import { TREE_SIZE_MAX } from "./tree";
 import type { TreeHead } from "./tree";
 
 export const MEMBERS_TITLE = "muniment/v1/members";
@@ -110,7 +111,7 @@ export function parseMemberList(bytes: Uint8Array, suite: SuiteName): MemberList
   const list = {
     origin,
     epoch: parseDecimal(epoch, "the epoch"),
-    from: parseDecimal(from, "the epoch's first size"),
+    from: parseDecimal(from, "the epoch's first size", TREE_SIZE_MAX),
     quorum: Number(parseDecimal(q, "q", U32_MAX)),
     faults: Number(parseDecimal(f, "f", U32_MAX)),
     members: lines.map((line) => parseMember(line, origin, suite)),

@@ -28,7 +28,15 @@ export interface Trust {
   readonly fileEpoch: bigint;
 }
 
-/** An unknown format or suite is undecidable, whatever else the file contains. */
+const fieldsOf = (value: unknown): Record<string, unknown> => (value ?? {}) as Record<string, unknown>;
+const elementsOf = (value: unknown): unknown[] => (Array.isArray(value) ? value : []);
+
+function isListOf(value: unknown, words: readonly string[]): boolean {
+  const list = elementsOf(value);
+  return list.length === words.length && words.every((word, i) => list[i] === word);
+}
+
+/** Another format is undecidable, whatever else the file contains. */
 function checkFormat(text: string): void {
   let file: unknown;
   try {
@@ -36,13 +44,17 @@ function checkFormat(text: string): void {
   } catch {
     malformed("the trust file is not JSON");
   }
-  const { format, suite } = (file ?? {}) as Record<string, unknown>;
+  const { format, suite, bureaus_recomputed: recomputed, epochs } = fieldsOf(file);
   if (typeof format === "string" && format !== FORMAT) {
     undecidable(`the trust file has the unknown format "${format.slice(0, 80)}": use a newer verifier`);
   }
   if (typeof suite === "string" && !isSuiteName(suite)) {
     undecidable(`the trust file has the unknown suite "${suite.slice(0, 80)}": use a newer verifier`);
   }
+  if (isListOf(recomputed, ["root", "index", "members"])) {
+    undecidable("the trust file has the earlier format 8001: `muniment verify` says how to read it");
+  }
+  for (const epoch of elementsOf(epochs)) checkMemberCount(elementsOf(fieldsOf(epoch).members).length);
 }
 
 /** A member as its line in a member list. */
@@ -64,7 +76,6 @@ function memberLine(value: Json, suite: SuiteName): string {
 function parseEpoch(value: Json, origin: string, suite: SuiteName): MemberList {
   const epoch = new JsonObject(value, "an epoch", ["epoch", "from", "q", "f", "last", "members"]);
   const members = epoch.array("members");
-  checkMemberCount(members.length);
   const numbers = (["epoch", "from", "q", "f"] as const).map((name) => `${name} ${epoch.number(name)}`);
   const lines = [
     MEMBERS_TITLE,
@@ -102,8 +113,7 @@ function parse(bytes: Uint8Array): Trust {
   const [suite, ledgerId] = [file.string("suite"), file.string("ledger_id")];
   if (file.string("format") !== FORMAT || !isSuiteName(suite)) malformed("this is not a trust file");
   if (!/^[0-9a-f]{64}$/.test(ledgerId)) malformed('"ledger_id" is not 64 lower-case hexadecimal digits');
-  const [first, second, ...more] = file.array("bureaus_recomputed");
-  if (first !== "root" || second !== "members" || more.length > 0) {
+  if (!isListOf(file.array("bureaus_recomputed"), ["root", "members"])) {
     malformed('"bureaus_recomputed" is not ["root", "members"]');
   }
   const origin = parseOrigin(file.string("origin"));

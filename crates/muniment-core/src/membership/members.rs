@@ -8,6 +8,7 @@ use thiserror::Error;
 use crate::encoding::lines::{LineError, Lines, array_from_base64, decimal, to_base64};
 use crate::keys::{PUBLIC_KEY_LENGTH, PublicKey};
 use crate::note::{KeyType, Line, VerifierKey, is_code, is_origin};
+use crate::tree::TREE_SIZE_MAX;
 use crate::{BureauNumber, Hash, NodeId, Suite, TreeSize};
 
 /// The maximum number of members. Their signatures must fit in one note.
@@ -76,7 +77,7 @@ pub enum MembersError {
         /// The required f for that many members.
         f_due: u32,
     },
-    /// The start is invalid: epoch 0 must start at size 0, and every other epoch later.
+    /// The start is invalid: epoch 0 must start at size 0, and every other epoch at 1 to 2^62.
     #[error("epoch {epoch} can't start at size {from}")]
     Start {
         /// The epoch.
@@ -185,7 +186,7 @@ impl MemberList {
         if self.f != f_due || !(q_due..=n).contains(&self.q) {
             return Err(MembersError::Quorum { members: count, q: self.q, f: self.f, q_due, f_due });
         }
-        if (self.epoch == 0) != (self.from.0 == 0) {
+        if (self.epoch == 0) != (self.from.0 == 0) || self.from.0 > TREE_SIZE_MAX {
             return Err(MembersError::Start { epoch: self.epoch, from: self.from });
         }
         let key_type = self.members[0].cosigning_key.key_type();

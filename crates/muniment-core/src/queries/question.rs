@@ -109,12 +109,12 @@ impl Question {
     pub fn admits(&self, stub: &Stub) -> bool {
         let has = |list: &[u32], value: u32| list.is_empty() || list.contains(&value);
         let from = stub.occurred_at.0;
-        let latest_end = if stub.imprecise { u64::MAX } else { from.saturating_add(1) };
+        let latest = if stub.imprecise { u64::MAX } else { from };
         (self.flags_any == 0 || self.flags_any & stub.verdict.0 != 0)
             && has(&self.kinds, stub.kind.into())
             && has(&self.submitters, stub.submitter.0)
-            && overlaps(self.accepted, stub.accepted_at.0, stub.accepted_at.0.saturating_add(1))
-            && overlaps(self.occurred, from, latest_end)
+            && touches(self.accepted, stub.accepted_at.0, stub.accepted_at.0)
+            && touches(self.occurred, from, latest)
     }
 
     /// Whether a leaf matches. `record` is `None` if the ledger wrote it.
@@ -125,9 +125,9 @@ impl Question {
             let terms = terms.unwrap_or_default();
             self.term_lists().iter().all(|(_, wanted)| wanted.iter().any(|term| terms.contains(term)))
         };
-        let is_in_time = record
-            .and_then(|record| record.occurred_at)
-            .is_none_or(|time| overlaps(self.occurred, time.from_ms, time.end().0));
+        let is_in_time = record.and_then(|record| record.occurred_at).is_none_or(|time| {
+            touches(self.occurred, time.from_ms, time.until_ms.checked_sub(1).unwrap_or(time.from_ms))
+        });
         self.admits(stub) && is_in_time && has_terms()
     }
 }
@@ -136,6 +136,11 @@ impl Question {
 #[must_use]
 pub fn overlaps(period: Option<Period>, from_ms: u64, until_ms: u64) -> bool {
     period.is_none_or(|period| period.from_ms < until_ms && (period.to_ms == 0 || from_ms < period.to_ms))
+}
+
+/// As [`overlaps`], but for `[first_ms, last_ms]`. Evidence may state the time 2^64 - 1.
+fn touches(period: Option<Period>, first_ms: u64, last_ms: u64) -> bool {
+    period.is_none_or(|period| period.from_ms <= last_ms && (period.to_ms == 0 || first_ms < period.to_ms))
 }
 
 #[cfg(test)]

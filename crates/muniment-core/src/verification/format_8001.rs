@@ -1,9 +1,7 @@
 //! Recognises files of format 8001, so that errors can name the command that reads them.
 //!
-//! That format has different signed bytes, and nothing here reads it. These checks only choose the message
-//! for a file that has already been refused.
-
-use serde_json::Value;
+//! That format has different signed bytes, and nothing here reads it. These checks only choose the error
+//! for a file that would be refused anyway.
 
 /// The format's number in a data directory's `identity` file.
 pub const DISK_FORMAT: u16 = 0x8001;
@@ -16,18 +14,15 @@ pub const EXPORT_ADVICE: &str = "export the ledger with `cargo xtask format-8001
 pub const VERIFY_ADVICE: &str =
     "verify with `cargo xtask format-8001 verify RECEIPT --trust FILE` in a git clone of Muniment";
 
+/// The `bureaus_recomputed` of a trust file.
+pub(crate) const RECOMPUTED: [&str; 3] = ["root", "index", "members"];
+
 /// Whether the checkpoint in a receipt has an index root before its members.
 pub(crate) fn is_receipt(bytes: &[u8]) -> bool {
     let text = String::from_utf8_lossy(bytes);
     let checkpoint = text.lines().skip_while(|line| !line.is_empty());
     let mut pairs = checkpoint.clone().zip(checkpoint.skip(1));
     pairs.any(|(line, next)| line.starts_with("index ") && next.starts_with("members "))
-}
-
-/// Whether a trust file says that the bureaus recompute an index root.
-pub(crate) fn is_trust_file(bytes: &[u8]) -> bool {
-    let recomputed = Value::from(["root", "index", "members"].as_slice());
-    serde_json::from_slice::<Value>(bytes).is_ok_and(|file| file["bureaus_recomputed"] == recomputed)
 }
 
 /// Whether a founder's line lacks the official code, so that the node id follows the region.

@@ -1,20 +1,21 @@
 //! Trust files: the members' public keys, which a verifier pins.
 
+mod foreign;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::marker::PhantomData;
 
 use serde::de::value::MapAccessDeserializer;
-use serde::de::{IgnoredAny, MapAccess, Visitor};
+use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
-use serde_json::Value;
 use thiserror::Error;
 
 use crate::encoding::lines::{array_from_base64, to_base64};
-use crate::format_8001::{self, VERIFY_ADVICE};
+use crate::format_8001::VERIFY_ADVICE;
 use crate::founding::{Founding, cosigning_key_type};
 use crate::handover::{Handover, HandoverError};
-use crate::members::{Member, MemberList, MembersError};
+use crate::members::{MEMBERS_MAX, Member, MemberList, MembersError};
 use crate::note::VerifierKey;
 use crate::{BureauNumber, Hash, LedgerId, NodeId, Suite, TreeSize};
 
@@ -65,6 +66,9 @@ pub enum TrustError {
     /// An unknown suite.
     #[error("trust file has suite {0:?}, which this build does not support: use a newer build")]
     Suite(String),
+    /// An epoch has more members than this build supports.
+    #[error("trust file has an epoch of {0} members; this build reads 1 to {MEMBERS_MAX}: use a newer build")]
+    TooManyMembers(usize),
     /// A field's value is invalid.
     #[error("trust file: {field}: {value:?} is not {expected}")]
     Field {
@@ -128,42 +132,6 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Object<T> {
     }
 }
 
-/// The fields that identify a trust file of any format. Other fields are ignored, because a later format may
-/// have some that this build cannot read.
-#[derive(Default)]
-struct Head {
-    format: Value,
-    suite: Value,
-}
-
-impl<'de> Deserialize<'de> for Head {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct Fields;
-
-        impl<'de> Visitor<'de> for Fields {
-            type Value = Head;
-
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("an object")
-            }
-
-            fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Head, A::Error> {
-                let mut head = Head::default();
-                while let Some(name) = map.next_key::<String>()? {
-                    match name.as_str() {
-                        "format" => head.format = map.next_value()?,
-                        "suite" => head.suite = map.next_value()?,
-                        _ => drop(map.next_value::<IgnoredAny>()?),
-                    }
-                }
-                Ok(head)
-            }
-        }
-
-        deserializer.deserialize_map(Fields)
-    }
-}
-
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct TrustJson {
@@ -172,19 +140,12 @@ struct TrustJson {
     suite: String,
     ledger_id: String,
     /// What a bureau states about a checkpoint by signing it.
-    bureaus_recomputed: Vec<Recomputed>,
+    bureaus_recomputed: Vec<String>,
     epochs: Vec<Object<EpochJson>>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-enum Recomputed {
-    Root,
-    Members,
-}
-
 /// What members of this format recompute before they sign.
-const RECOMPUTED: [Recomputed; 2] = [Recomputed::Root, Recomputed::Members];
+const RECOMPUTED: [&str; 2] = ["root", "members"];
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -213,8 +174,12 @@ struct MemberJson {
     node_id: u64,
     cosigning_key: String,
     admission_key: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     log_key: Option<String>,
+}
+
+fn not_null<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
+    String::deserialize(deserializer).map(Some)
 }
 
 impl TrustError {
@@ -222,7 +187,7 @@ impl TrustError {
     #[must_use]
     pub const fn is_undecidable(&self) -> bool {
         match self {
-            Self::Format(_) | Self::Format8001 | Self::Suite(_) => true,
+            Self::Format(_) | Self::Format8001 | Self::Suite(_) | Self::TooManyMembers(_) => true,
             Self::Members { error, .. } => error.is_undecidable(),
             _ => false,
         }
@@ -272,16 +237,8 @@ impl TrustFile {
         if bytes.len() > TRUST_BYTES_MAX {
             return Err(TrustError::TooLarge);
         }
-        let head: Head = serde_json::from_slice(bytes)?;
-        if let Some(format) = head.format.as_str().filter(|format| *format != FORMAT) {
-            return Err(TrustError::Format(shortened(format)));
-        }
-        if let Some(suite) = head.suite.as_str().filter(|suite| Suite::from_name(suite).is_none()) {
-            return Err(TrustError::Suite(shortened(suite)));
-        }
-        let Object(json): Object<TrustJson> = serde_json::from_slice(bytes).map_err(|error| {
-            if format_8001::is_trust_file(bytes) { TrustError::Format8001 } else { TrustError::Json(error) }
-        })?;
+        foreign::check(bytes)?;
+        let Object(json): Object<TrustJson> = serde_json::from_slice(bytes)?;
         let suite = Suite::from_name(&json.suite).ok_or_else(|| TrustError::Suite(json.suite.clone()))?;
         let ledger_id = LedgerId::from_hex(&json.ledger_id);
         let ledger_id =
@@ -310,7 +267,7 @@ impl TrustFile {
             origin: self.origin.clone(),
             suite: self.suite.name().to_owned(),
             ledger_id: self.ledger_id.to_string(),
-            bureaus_recomputed: RECOMPUTED.to_vec(),
+            bureaus_recomputed: RECOMPUTED.map(str::to_owned).to_vec(),
             epochs: self.epochs.iter().map(|list| Object(self.epoch_json(list))).collect(),
         };
         let text = serde_json::to_string_pretty(&json).expect("strings and numbers always serialise");

@@ -128,7 +128,7 @@ fn dishonest(ledger: &Ledger) -> Vec<Case> {
     ]
 }
 
-/// Edge cases of the file's form: white space, the order of signatures, and their keys.
+/// Edge cases of the file's form: white space, the order of signatures, their keys, and times.
 fn edges(ledger: &Ledger) -> Vec<Case> {
     let (question, checkpoint) = (question(), ledger.checkpoint(ledger.size()));
     let pages = [page(ledger, &question, 0..5, &[1]), page(ledger, &question, 5..10, &[9])];
@@ -146,6 +146,11 @@ fn edges(ledger: &Ledger) -> Vec<Case> {
         checkpoint.body.members_digest.0[0] ^= 1;
         checkpoint.lines.iter_mut().for_each(|line| line.name.push('x'));
     };
+    let accepted = Some(v1::Period { from_ms: u64::MAX, to_ms: 0 });
+    let at_the_end = Question { accepted, ..Question::default() };
+    let mut latest = page(ledger, &at_the_end, 0..10, &[1]);
+    latest.records[0].stub[8..16].fill(0xff);
+    let latest = text(&AnswerHead { question: Some(at_the_end), ..head.clone() }, &[&latest]);
     vec![
         ("a head without pages", text(&head, &[]), "range", 3),
         ("white space", with(&head).replace("@v1\n", "@v1\t\u{c}\r \n\n\u{feff} \n"), "", 0),
@@ -155,6 +160,7 @@ fn edges(ledger: &Ledger) -> Vec<Case> {
         ("a handover's signatures reversed", with(&unordered), "handover", 3),
         ("another member list", changed(|checkpoint| checkpoint.body.members_digest.0[0] ^= 1), "members", 3),
         ("another member list and other keys", changed(foreign), "members", 5),
+        ("a match in the last millisecond that a stub can state", latest, "inclusion", 3),
     ]
 }
 

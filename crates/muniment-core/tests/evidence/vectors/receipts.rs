@@ -230,14 +230,47 @@ pub(super) fn trust() -> Value {
         ("a field more", later("1").replacen("/v2/", "/v1/", 1), 2),
         ("a byte order mark", format!("\u{feff}{text}"), 2),
     ];
-    let changed = changes.map(|(name, changed, exit_code)| {
+    let describe = |(name, changed, exit_code): (&str, String, u8)| {
         let found = TrustFile::from_json(changed.as_bytes());
         let found = found.map_or_else(|error| if error.is_undecidable() { 5 } else { 2 }, |_| 0);
         assert_eq!(found, exit_code, "{name}");
         let change = Replaced::of(&text, &changed);
         json!({"name": name, "at": change.at, "removed": change.removed, "inserted": change.inserted, "exit_code": exit_code})
-    });
+    };
+    let changed: Value = changes.into_iter().chain(odd_trust_files(&text)).map(describe).collect();
     json!({"text": text, "changed": changed})
+}
+
+/// Changes that JSON libraries treat differently, and files with two faults.
+fn odd_trust_files(text: &str) -> Vec<(&'static str, String, u8)> {
+    let with = |from: &str, to: &str| text.replacen(from, to, 1);
+    let format = |fields: &str| with("\"format\": \"muniment/v1/trust\"", fields);
+    let from =
+        |size: u64| with("\"epoch\": 0,\n      \"from\": 0", &format!("\"epoch\": 1, \"from\": {size}"));
+    let members = |more: usize| with("\"members\": [", &format!("\"members\": [{}", "{},".repeat(more)));
+    let blake3 = Ledger::sample(Suite::Blake3).trust().to_json();
+    vec![
+        ("half a character in the format", format(r#""format": "\ud800""#), 5),
+        ("half a character in a name of a later format", format(r#""format": "v2", "\ud800": 1"#), 5),
+        ("a later format that is no JSON", format(r#""format": "v2", "more": NaN"#), 2),
+        (
+            "a later format, after a number that some can't hold",
+            format(r#""format": 1e999, "format": "v2""#),
+            5,
+        ),
+        ("this format, after a later one", format(r#""format": "v2", "format": "muniment/v1/trust""#), 2),
+        ("an escaped format", format(r#""\u0066ormat": "muniment\/v1\/trust""#), 0),
+        ("an unknown suite of two lines", with("sha256", r"sha\n256"), 5),
+        ("an origin of many lines", with("anhui", &r"\n".repeat(20)), 2),
+        ("format 8001", with("\"root\",", r#""root", "index","#), 5),
+        ("an object for a word", with("\"root\"", r#"{"root": null}"#), 2),
+        ("a null log key", blake3.replacen("\"bureau\"", r#""log_key": null, "bureau""#, 1), 2),
+        ("an epoch from the largest size", from(1 << 62), 0),
+        ("an epoch from beyond the largest size", from((1 << 62) + 1), 2),
+        ("16 members, some invalid", members(12), 2),
+        ("17 members, some invalid", members(13), 5),
+        ("17 members after an invalid epoch", members(13).replacen("\"epochs\": [", "\"epochs\": [1,", 1), 5),
+    ]
 }
 
 /// Describes a tampered text as a replacement of the bytes `[at, at + removed)` of the base.

@@ -50,8 +50,8 @@ final class Conditions {
 
   /** A span whose {@code until} is 0 is one millisecond long. */
   private static boolean overlaps(Period period, long from, long until) {
-    long end = until != 0 ? until : from == -1 ? from : from + 1;
-    return Long.compareUnsigned(period.getFromMs(), end) < 0
+    long last = until != 0 ? until - 1 : from;
+    return Long.compareUnsigned(period.getFromMs(), last) <= 0
         && (period.getToMs() == 0 || Long.compareUnsigned(from, period.getToMs()) < 0);
   }
 }

@@ -10,6 +10,8 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.io.InputStream;
@@ -44,18 +46,9 @@ public final class TrustFile {
         !json.startsWith("\ufeff"),
         MALFORMED,
         "the file has a byte order mark: save it without one");
-    // An unknown format or suite takes precedence over every other fault, even a repeated field.
     JsonNode file = readJson(json);
-    String format = file.path("format").textValue();
-    require(
-        format == null || format.equals("muniment/v1/trust"),
-        UNDECIDABLE,
-        "unknown format " + format);
-    String suiteName = string(file, "suite");
-    suite =
-        Suite.named(suiteName)
-            .orElseThrow(
-                () -> new InvalidEvidenceException(UNDECIDABLE, "unknown suite " + suiteName));
+    checkFormat(file);
+    suite = Suite.named(string(file, "suite")).orElseThrow();
     checkTokens(json);
     allowOnly(file, "format", "origin", "suite", "ledger_id", "bureaus_recomputed", "epochs");
     string(file, "format");
@@ -64,7 +57,7 @@ public final class TrustFile {
         ByteString.fromHex(
             Lines.match(LEDGER_ID, string(file, "ledger_id"), "a ledger id").group());
     require(
-        file.path("bureaus_recomputed").toString().equals("[\"root\",\"members\"]"),
+        hasRecomputed(file, "root", "members"),
         MALFORMED,
         "bureaus_recomputed must be root and members");
     epochs = readEpochs(array(file, "epochs"));
@@ -138,6 +131,36 @@ public final class TrustFile {
 
   Epochs epochs() {
     return epochs;
+  }
+
+  /** Another format takes precedence over every other fault, even a repeated field. */
+  private static void checkFormat(JsonNode file) throws InvalidEvidenceException {
+    String format = file.path("format").textValue();
+    require(
+        format == null || format.equals("muniment/v1/trust"),
+        UNDECIDABLE,
+        "unknown format " + format);
+    String suite = file.path("suite").textValue();
+    require(suite == null || Suite.named(suite).isPresent(), UNDECIDABLE, "unknown suite " + suite);
+    require(
+        !hasRecomputed(file, "root", "index", "members"),
+        UNDECIDABLE,
+        "the file has the earlier format 8001");
+    if (file.path("epochs").isArray()) {
+      for (JsonNode epoch : file.path("epochs")) {
+        JsonNode members = epoch.path("members");
+        require(
+            !members.isArray() || members.size() <= MemberList.MEMBERS_MAX,
+            UNDECIDABLE,
+            "an epoch has more than 16 members");
+      }
+    }
+  }
+
+  private static boolean hasRecomputed(JsonNode file, String... words) {
+    ArrayNode expected = JsonNodeFactory.instance.arrayNode();
+    List.of(words).forEach(expected::add);
+    return expected.equals(file.path("bureaus_recomputed"));
   }
 
   private Epochs readEpochs(JsonNode array) throws InvalidEvidenceException {
@@ -225,7 +248,9 @@ public final class TrustFile {
   private static String string(JsonNode object, String name) throws InvalidEvidenceException {
     String value = object.path(name).textValue();
     require(
-        value != null && !value.contains("\n"), MALFORMED, name + " must be a string of one line");
+        value != null && value.chars().allMatch(c -> c > ' ' && c <= '~'),
+        MALFORMED,
+        name + " must be a string of visible ASCII");
     return value;
   }
 
