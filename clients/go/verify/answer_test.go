@@ -21,12 +21,13 @@ type answerCase struct {
 	Lines  []int
 	Leaves []uint64
 
-	trust *Trust
-	text  string
+	trust     *Trust
+	trustFile string
+	text      string
 }
 
 // answerCases returns the vectors of all suites. The first one is valid.
-func answerCases(t *testing.T) (cases []answerCase) {
+func answerCases(t testing.TB) (cases []answerCase) {
 	suites := testenv.Vectors[struct {
 		Suites []struct {
 			Suite, Trust string
@@ -37,7 +38,7 @@ func answerCases(t *testing.T) (cases []answerCase) {
 	for _, s := range suites {
 		trust := mustParseTrust(t, []byte(s.Trust))
 		for _, c := range s.Cases {
-			c.What, c.trust = s.Suite+", "+c.What, trust
+			c.What, c.trust, c.trustFile = s.Suite+", "+c.What, trust, s.Trust
 			for _, line := range c.Lines {
 				c.text += s.Lines[line] + "\n"
 			}

@@ -27,7 +27,7 @@ type outcome struct {
 	Step     Step
 }
 
-func outcomeOf(t *testing.T, err error) outcome {
+func outcomeOf(t testing.TB, err error) outcome {
 	t.Helper()
 	if err == nil {
 		return outcome{}
@@ -50,7 +50,7 @@ func (e edit) apply(text string) []byte {
 	return []byte(text[:e.At] + e.Inserted + text[e.At+e.Removed:])
 }
 
-func mustParseTrust(t *testing.T, data []byte) *Trust {
+func mustParseTrust(t testing.TB, data []byte) *Trust {
 	t.Helper()
 	trust, err := ParseTrust(data)
 	if err != nil {
