@@ -7,7 +7,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use muniment_core::{Hash, LeafIndex, TreeSize};
+use muniment_core::{Hash, LeafIndex, LedgerId, TreeSize};
 
 use crate::disk::Disk;
 use crate::error::{At, StorageError};
@@ -75,6 +75,19 @@ impl Manifest {
         };
         current.lengths.retain(|file, _| file.is_common());
         Ok(Self { current })
+    }
+
+    /// The claimed ledger.
+    #[must_use]
+    pub const fn ledger_id(&self) -> LedgerId {
+        self.current.ledger_id
+    }
+
+    /// Whether it lists exactly the files of a snapshot of its size. Checks of the leaves would not notice
+    /// further files, or further bytes in the tree's files.
+    #[must_use]
+    pub fn is_whole_snapshot(&self) -> bool {
+        self.current.is_whole_snapshot()
     }
 
     /// The tree size.

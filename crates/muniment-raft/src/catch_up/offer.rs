@@ -13,7 +13,7 @@ use muniment_core::receipt::Receipt;
 use muniment_core::state_digest::StateDigest;
 use muniment_core::tree::TreeAt;
 use muniment_core::trust::TrustFile;
-use muniment_core::{Hash, Kind, Tree, TreeSize, verify};
+use muniment_core::{Hash, Kind, LeafIndex, Tree, TreeSize, verify};
 use muniment_ledger::state::changes::Changes;
 use muniment_ledger::{Ledger, RestoreError};
 use muniment_store::StorageError;
@@ -102,7 +102,7 @@ impl Offer {
     /// If it does not prove what it claims.
     pub fn check(&self, trust: &TrustFile, held: (TreeSize, Hash)) -> Result<CheckedOffer, OfferError> {
         let manifest = Manifest::decode(&self.manifest)?;
-        let state_digest = self.state_digest(trust, held)?;
+        let (leaf, state_digest) = self.state_digest(trust, manifest.root(), held)?;
         let suite = trust.suite;
         let position = EntryPosition { log_index: state_digest.log_index, raft_term: state_digest.raft_term };
         let (meta_log_id, last_membership) = decode_raft_state(manifest.membership())?;
@@ -110,8 +110,11 @@ impl Offer {
             log_id.index == state_digest.log_index.0 && log_id.leader_id.term == state_digest.raft_term.0
         });
         let matches = [
+            ("its ledger ID", manifest.ledger_id() == trust.ledger_id),
+            ("its leaf", manifest.leaf() == Some(leaf)),
             ("its size", state_digest.size == manifest.size()),
             ("its log position", manifest.position() == Some(position) && last_log_id.is_some()),
+            ("its list of files", manifest.is_whole_snapshot()),
             // The index root covers no runs yet, so it is the same at every size.
             ("its index root", state_digest.index_root == root_of_no_runs(suite)),
         ];
@@ -121,9 +124,14 @@ impl Offer {
         Ok(CheckedOffer { manifest, state_digest, meta: RaftSnapshotMeta { last_log_id, last_membership } })
     }
 
-    /// Returns the state digest that the receipt proves. Also verifies that the snapshot and this node's tree
-    /// are both prefixes of the receipt's tree.
-    fn state_digest(&self, trust: &TrustFile, held: (TreeSize, Hash)) -> Result<StateDigest, OfferError> {
+    /// Returns the state digest that the receipt proves, with its leaf. Also verifies that the snapshot,
+    /// which has `root`, and this node's tree are both prefixes of the receipt's tree.
+    fn state_digest(
+        &self,
+        trust: &TrustFile,
+        root: Hash,
+        held: (TreeSize, Hash),
+    ) -> Result<(LeafIndex, StateDigest), OfferError> {
         let unproven = |what: String| OfferError::Unproven(what);
         if let Some(failure) = verify::verify(&self.receipt, trust).failure {
             return Err(unproven(format!("receipt of the state digest's leaf: {}", failure.reason)));
@@ -141,7 +149,6 @@ impl Offer {
         let mut reader = Reader::new(record);
         let state_digest = StateDigest::read(&mut reader).map_err(|error| unproven(error.to_string()))?;
         reader.end()?;
-        let root = Manifest::decode(&self.manifest)?.root();
         let body = &receipt.checkpoint.body;
         let tree = TreeAt { suite: trust.suite, tree: Tree::Ledger, size: body.size };
         tree.verify_consistency(state_digest.size, root, &self.snapshot_path, body.root)
@@ -153,7 +160,7 @@ impl Offer {
                  member can, this node has diverged: move its data directory aside and investigate"
             ))
         })?;
-        Ok(state_digest)
+        Ok((receipt.leaf.index, state_digest))
     }
 }
 

@@ -20,6 +20,8 @@ use crate::replace::{exists, read_file};
 use crate::segment::FORMAT_VERSION;
 
 const MAGIC: &[u8; 8] = b"MUNICURR";
+/// The most that the tree size and all lengths may add up to: 64 PiB.
+const CLAIMED_MAX: u64 = 1 << 56;
 
 pub(crate) const CURRENT_FILE: &str = "CURRENT";
 
@@ -71,6 +73,13 @@ impl Current {
     pub(crate) fn common(mut self) -> Self {
         self.lengths.retain(|file, _| file.is_common());
         self
+    }
+
+    /// Whether it lists exactly the common files that its size and cursors imply, and a dump of that size.
+    pub(crate) fn is_whole_snapshot(&self) -> bool {
+        let RecoveryPoint { size, position, dump, .. } = &self.point;
+        dump.is_some_and(|dump| (dump.size, Some(dump.position)) == (*size, *position))
+            && lengths::are_implied(&self.lengths, *size, &self.cursors)
     }
 
     /// If the stub or address files' total length does not match the tree size, returns it and the row width.
@@ -146,7 +155,7 @@ impl Current {
             return Err(damaged(format!("format version {version}; this build knows {FORMAT_VERSION}")));
         }
         let current = Self::read(&content[10..]).map_err(|error| damaged(error.to_string()))?;
-        current.ok_or_else(|| damaged("it lists a file that this build does not know".to_owned()))
+        current.ok_or_else(|| damaged("it lists an unknown file, or impossible lengths".to_owned()))
     }
 
     fn read(content: &[u8]) -> Result<Option<Self>, ShapeError> {
@@ -171,6 +180,11 @@ impl Current {
         let cursors = Cursors::read(&mut reader)?;
         let Some(lengths) = lengths::read(&mut reader)? else { return Ok(None) };
         reader.end()?;
+        // With this bound, no sum of lengths overflows.
+        let claimed = lengths.values().copied().chain(dump.map(|dump| dump.bytes));
+        if claimed.fold(size.0, u64::saturating_add) > CLAIMED_MAX {
+            return Ok(None);
+        }
         let position = has_position.then_some(position);
         let record_bytes = record_bytes(&lengths);
         let point = RecoveryPoint { position, membership, size, root, record_bytes, dump, leaf };

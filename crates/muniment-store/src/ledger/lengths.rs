@@ -8,10 +8,12 @@
 use std::collections::BTreeMap;
 
 use muniment_core::reader::{Reader, ShapeError};
-use muniment_core::{Hash, Stub};
+use muniment_core::{Hash, RetentionClass, Stub, TreeSize};
 
 use super::address::ADDRESS_LENGTH;
+use super::cursor::{Cursors, Sequence};
 use super::file::{LedgerFile, ROWS_PER_FILE};
+use crate::segment::SEGMENT_BYTES;
 
 /// The most closed files of rows that a decoder accepts: those of 2^38 leaves. Claiming more costs the sender
 /// no bytes, but costs the reader memory.
@@ -45,6 +47,31 @@ fn full_bytes(file: LedgerFile) -> Option<u64> {
         LedgerFile::Records(..) | LedgerFile::Admissions(_) | LedgerFile::Checkpoints(..) => return None,
     };
     Some(ROWS_PER_FILE * width as u64)
+}
+
+/// Whether `lengths` has exactly the common files of a ledger with this size and these ends of its segments.
+pub(super) fn are_implied(lengths: &BTreeMap<LedgerFile, u64>, size: TreeSize, cursors: &Cursors) -> bool {
+    let rows = |file: &dyn Fn(u32) -> LedgerFile, count: u64, width: usize| {
+        Some((file(u32::try_from(count / ROWS_PER_FILE).ok()?), count % ROWS_PER_FILE * width as u64))
+    };
+    let leaves = [
+        rows(&LedgerFile::Stubs, size.0, Stub::LENGTH),
+        rows(&LedgerFile::Addresses, size.0, ADDRESS_LENGTH),
+    ];
+    let tree = (0..64)
+        .map(|level| rows(&|number| LedgerFile::Tree(level, number), size.0 >> level, size_of::<Hash>()));
+    let sequences = RetentionClass::ALL.into_iter().map(Sequence::Records).chain([Sequence::Admissions]);
+    let segments = sequences.map(|it| cursors.of(it).map(|end| (it.file(end.segment), end.offset.into())));
+    let mut left = lengths.clone();
+    let mut remove_sequence = |(open, bytes): (LedgerFile, u64)| {
+        left.remove(&open) == (bytes > 0).then_some(bytes)
+            && (1..).map_while(|back| open.before(back)).all(|closed| {
+                let (found, full) = (left.remove(&closed), full_bytes(closed));
+                if full.is_some() { found == full } else { found >= Some(SEGMENT_BYTES) }
+            })
+    };
+    leaves.into_iter().chain(tree).chain(segments).all(|end| end.is_some_and(&mut remove_sequence))
+        && left.is_empty()
 }
 
 pub(super) fn write(bytes: &mut Vec<u8>, lengths: &BTreeMap<LedgerFile, u64>) {
@@ -90,11 +117,8 @@ pub(super) fn read(reader: &mut Reader<'_>) -> Result<Option<BTreeMap<LedgerFile
 
 #[cfg(test)]
 mod tests {
-    use muniment_core::RetentionClass;
-
     use super::*;
     use crate::ledger::thinning::Tier;
-    use crate::segment::SEGMENT_BYTES;
 
     fn round_trip(lengths: &BTreeMap<LedgerFile, u64>) -> Vec<u8> {
         let mut bytes = Vec::new();
@@ -103,6 +127,32 @@ mod tests {
         assert!(read(&mut reader).unwrap().as_ref() == Some(lengths));
         reader.end().unwrap();
         bytes
+    }
+
+    #[test]
+    fn a_size_and_the_ends_of_segments_imply_every_file() {
+        let (size, mut cursors) = (2 * ROWS_PER_FILE + 1, Cursors::default());
+        (cursors.admissions.segment, cursors.admissions.offset) = (1, 99);
+        cursors.records(RetentionClass::Permanent).segment = 1;
+        let closed = [LedgerFile::Admissions(0), LedgerFile::Records(RetentionClass::Permanent, 0)];
+        let mut lengths = BTreeMap::from(closed.map(|file| (file, SEGMENT_BYTES + 7)));
+        lengths.insert(LedgerFile::Admissions(1), 99);
+        for (number, rows) in [(0, ROWS_PER_FILE), (1, ROWS_PER_FILE), (2, 1)] {
+            lengths.insert(LedgerFile::Stubs(number), rows * 64);
+            lengths.insert(LedgerFile::Addresses(number), rows * ADDRESS_LENGTH as u64);
+            lengths.insert(LedgerFile::Tree(0, number), rows * 32);
+        }
+        lengths.extend((1..=21).map(|level| (LedgerFile::Tree(level, 0), (size >> level) * 32)));
+        assert!(are_implied(&lengths, TreeSize(size), &cursors));
+        assert!(!are_implied(&lengths, TreeSize(u64::MAX), &cursors));
+        let others = [LedgerFile::Tree(1, 1), LedgerFile::Tree(22, 0), LedgerFile::Admissions(3)];
+        for (file, bytes) in lengths.keys().chain(&others).flat_map(|file| [(*file, 0), (*file, 8)]) {
+            let mut changed = lengths.clone();
+            changed.insert(file, bytes);
+            assert!(!are_implied(&changed, TreeSize(size), &cursors), "{file} of {bytes} bytes");
+            changed.remove(&file);
+            assert_eq!(are_implied(&changed, TreeSize(size), &cursors), others.contains(&file), "{file}");
+        }
     }
 
     #[test]
