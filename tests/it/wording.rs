@@ -105,7 +105,8 @@ impl Checker {
 #[test]
 fn names_and_comments_use_the_standard_terms() {
     let (checker, root) = (Checker::new(), Path::new(env!("CARGO_MANIFEST_DIR")).join(".."));
-    let folders = ["crates", "proto", "tests/benches", "tests/harness", "tests/it", "xtask/src"];
+    let folders =
+        ["crates", "proto", "tests/benches", "tests/fuzz", "tests/harness", "tests/it", "xtask/src"];
     let findings = folders.map(|folder| checker.findings_below(&root, folder)).concat();
     assert!(findings.is_empty(), "{}", findings.join("\n"));
 }

@@ -67,11 +67,21 @@ pub(crate) fn compile_ahead(root: &Path) -> Outcome {
 }
 
 /// Gives a test runner the programs and the mutated receipts.
-fn test_command(root: &Path, language: Language, mut command: Command) -> Result<Command, String> {
+fn test_command(root: &Path, language: Language, command: Command) -> Result<Command, String> {
+    let mut command = with_programs(root, language, command)?;
+    command.env("MUNIMENT_CASES", verifier::mutated_receipts(root)?);
+    Ok(command)
+}
+
+/// Gives a test runner the library's directory and the programs.
+pub(crate) fn with_programs(
+    root: &Path,
+    language: Language,
+    mut command: Command,
+) -> Result<Command, String> {
     let mut path: OsString = tools::tests()?.into();
     path.push(":");
     path.push(std::env::var_os("PATH").unwrap_or_default());
     command.current_dir(language.library(root)).env("PATH", path).env_remove("MUNIMENTD");
-    command.env("MUNIMENT_CASES", verifier::mutated_receipts(root)?);
     Ok(command)
 }

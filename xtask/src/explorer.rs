@@ -43,6 +43,13 @@ pub(crate) fn verifier(root: &Path) -> Outcome {
     test().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
+/// The TypeScript verifier on every case of each `SUITE.jsonl` in a directory.
+pub(crate) fn compare(root: &Path, cases: &Path) -> Result<Outcome, String> {
+    let mut playwright = playwright(root, "verifier")?;
+    playwright.args(["--grep", "mutated receipts end as", "--grep-invert", "epochs:", "--timeout=0"]);
+    Ok(counted(root, playwright.env("MUNIMENT_CASES", cases).env("MUNIMENT_CASES_ALL", "1")))
+}
+
 /// The pages in Chromium, against real ledgers.
 pub(crate) fn browser(root: &Path) -> Outcome {
     let test = || Ok(counted(root, &mut with_programs(root, "browser", tools::tests()?)?));

@@ -40,6 +40,13 @@ pub(crate) fn empty_dir(dir: &Path) -> Result<(), String> {
     fs::create_dir_all(dir).map_err(at(dir))
 }
 
+/// The paths in a directory, sorted.
+pub(crate) fn list(dir: &Path) -> Result<Vec<PathBuf>, String> {
+    let mut paths: Vec<PathBuf> = fs::read_dir(dir).map_err(at(dir))?.flatten().map(|it| it.path()).collect();
+    paths.sort();
+    Ok(paths)
+}
+
 /// Copies a file, and creates the directory of the copy.
 pub(crate) fn copy(from: &Path, to: &Path) -> Result<(), String> {
     create_parent(to)?;

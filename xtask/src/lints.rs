@@ -7,15 +7,16 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::part::{self, Outcome};
-use crate::{third_party, tools};
+use crate::{fuzz, third_party, tools};
 
 /// Files that are older than their language's linter.
 const UNLINTED: &str = include_str!("../unlinted.txt");
 
-/// rustfmt, also on the files that are compiled only inside an earlier commit.
+/// rustfmt, also outside the workspace: on the fuzz targets, and on files for an earlier commit.
 pub(crate) fn format(root: &Path) -> Outcome {
     let mut apart = Command::new("rustfmt");
     apart.args(["--check", "--edition=2024", "xtask/format-8001/main.rs", "xtask/format-8001/offline.rs"]);
+    apart.args(fuzz::TARGETS.map(|name| format!("fuzz/targets/{name}.rs")));
     part::check(&mut tools::cargo(&["fmt", "--all", "--check"])).and(part::check(apart.current_dir(root)))
 }
 

@@ -17,6 +17,7 @@ mod example;
 mod explorer;
 mod files;
 mod format_8001;
+mod fuzz;
 mod gateway;
 mod image;
 mod kubernetes;
@@ -43,6 +44,7 @@ const USAGE: &str = "usage: cargo xtask <command>
   dev [OPTIONS]    build and run `munimentd dev`, a local ledger of three bureaus (try --help)
   gateway          show a real nginx that serves a consumer until its grant is revoked (needs Python)
   test [PART...]   install what the checks need, and run them all or the parts named (try --help)
+  fuzz [TARGET...] fuzz the parsers, five minutes each (needs a C++ compiler and Go; try --help)
   example go|java  build a library's example outside the checkout, and run it against a new ledger
   scenarios ...    play some retry scenarios against the client libraries (try --help)
   bench ...        compare Muniment with etcd, between cities and on loopback (needs Go; try --help)
@@ -70,6 +72,11 @@ fn main() -> ExitCode {
         ["gateway"] => run(gateway::demo(&tools::root()), &[]),
         ["test", "--help" | "-h"] => help(&suite::usage()),
         ["test", ref parts @ ..] => suite::run(parts),
+        ["fuzz", .., "--help" | "-h"] => help(fuzz::USAGE),
+        ["fuzz", ref options @ ..] => match fuzz::Options::parse(options) {
+            Ok(options) => fuzz::run(&tools::root(), &options),
+            Err(error) => Ok(misused(&format!("{error}\n\n{}", fuzz::USAGE))),
+        },
         ["example", "go"] => example::run(Language::Go).map(|()| ExitCode::SUCCESS),
         ["example", "java"] => example::run(Language::Java).map(|()| ExitCode::SUCCESS),
         ["scenarios", ref options @ ..] => run(scenarios::play(&tools::root()), options),

@@ -76,6 +76,17 @@ pub(crate) fn go_tool(root: &Path, package: &str, version: &str) -> Result<PathB
     Ok(dir.join(program))
 }
 
+/// The program of a crate, compiled once into `target/cargo`.
+pub(crate) fn cargo_tool(root: &Path, program: &str, version: &str) -> Result<PathBuf, String> {
+    let dir = root.join(format!("target/cargo/{program}-{version}"));
+    let path = dir.join("bin").join(program);
+    if !path.exists() {
+        let install = ["install", "--locked", "--debug", "--version", version, program, "--root"];
+        part::succeed(cargo(&install).arg(dir))?;
+    }
+    Ok(path)
+}
+
 /// Installs what later parts need, since two that run side by side must not install at the same time.
 pub(crate) fn install_all(root: &Path) -> Outcome {
     // Parts that need these fail or say SKIPPED by themselves.

@@ -18,14 +18,14 @@ const MUTATIONS: &str = "3400";
 
 /// Checks that both verifiers agree on every file.
 pub(crate) fn run(root: &Path) -> Outcome {
-    let compare = || {
-        let python = tools::python(root, &PACKAGES)?;
-        let cases = write_cases(root)?;
-        let mut check = Command::new(python);
-        check.arg(root.join("tests/verifier/check.py")).arg(root.join("tests/vectors")).args(cases);
-        Ok(part::own_test(&mut check, "verifier: "))
-    };
-    compare().unwrap_or_else(|error: String| Outcome::broken(&error))
+    write_cases(root).and_then(|cases| compare(root, &cases)).unwrap_or_else(|error| Outcome::broken(&error))
+}
+
+/// Runs the Python verifier on the vectors and on files of cases.
+pub(crate) fn compare(root: &Path, cases: &[PathBuf]) -> Result<Outcome, String> {
+    let mut check = Command::new(tools::python(root, &PACKAGES)?);
+    check.arg(root.join("tests/verifier/check.py")).arg(root.join("tests/vectors")).args(cases);
+    Ok(part::own_test(&mut check, "verifier: "))
 }
 
 /// Checks our notes, proofs and roots with Go's transparency log libraries.
@@ -65,7 +65,7 @@ fn cases(root: &Path, programs: &Path, dir: &Path, suite: &str) -> Result<PathBu
     let ledger = DevLedger::start(&programs.join("munimentd"), dir.join(format!("ledger-{suite}")), suite)?;
     let contexts = ledger.dir().join("contexts.toml");
     let mut receipts = Vec::new();
-    for (leaf, record) in records(&root.join("tests/verifier/records"))?.iter().enumerate() {
+    for (leaf, record) in files::list(&root.join("tests/verifier/records"))?.iter().enumerate() {
         // Bozhou submits `3-bozhou-uses.json` and gets an open receipt. Another bureau gets a withheld one.
         let name = record.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         let bureau = name.split('-').nth(1).unwrap_or_default();
@@ -96,12 +96,4 @@ fn write_mutations(
     write.arg(MUTATIONS);
     part::succeed(write.arg(trust).args(receipts).stdout(file))?;
     Ok(path)
-}
-
-/// The records that are submitted, in order.
-fn records(dir: &Path) -> Result<Vec<PathBuf>, String> {
-    let entries = fs::read_dir(dir).map_err(|error| format!("{}: {error}", dir.display()))?;
-    let mut files: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
-    files.sort();
-    Ok(files)
 }

@@ -13,7 +13,7 @@ use crate::refusal::Refusal;
 /// How a source's bodies hold their rows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Envelope {
+pub enum Envelope {
     /// Lines, one object or a list of objects.
     #[default]
     None,
@@ -27,10 +27,11 @@ pub(crate) enum Envelope {
 
 /// The rows of a body, a line each.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Opened {
-    pub(crate) lines: Vec<u8>,
+pub struct Opened {
+    /// The rows.
+    pub lines: Vec<u8>,
     /// The items that hold no row, a line each.
-    pub(crate) others: Vec<u8>,
+    pub others: Vec<u8>,
 }
 
 #[derive(Deserialize)]
@@ -85,7 +86,7 @@ impl Envelope {
     ///
     /// # Errors
     /// If the body is not this kind of envelope.
-    pub(crate) fn open(
+    pub fn open(
         self,
         headers: &HeaderMap,
         body: &[u8],

@@ -27,3 +27,4 @@ mod writer;
 
 pub use bridge::{Bridge, KeyFile};
 pub use config::{Config, ConfigError};
+pub use envelope::{Envelope, Opened};

@@ -37,6 +37,7 @@ pub mod standalone;
 mod submission;
 mod tasks;
 mod wait;
+pub mod wire;
 mod workers;
 mod write;
 
