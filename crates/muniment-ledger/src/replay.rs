@@ -1,7 +1,8 @@
 //! Rejudges a ledger for audits, leaf by leaf, since evidence files keep neither batches nor refused records.
 
 use muniment_core::roster::Roster;
-use muniment_core::{Flag, HashInputs, Kind, RulesVersion, Stub, TreeSize, Verdict, v1};
+use muniment_core::v1::record::Body;
+use muniment_core::{Flag, HashInputs, Kind, LeafIndex, RulesVersion, Stub, TreeSize, Verdict, v1};
 use thiserror::Error;
 
 use crate::Ledger;
@@ -89,6 +90,32 @@ impl Replay {
         }
     }
 
+    /// Applies a governance record, and skips the leaves before it. Governance depends on no other records, so
+    /// a ledger's governance records alone give its bureaus and party lists. Flags are not compared.
+    ///
+    /// # Errors
+    /// [`Deviation`].
+    pub fn governance(
+        &mut self,
+        leaf: LeafIndex,
+        stub: &Stub,
+        record: Submitted<'_>,
+    ) -> Result<(), Deviation> {
+        let state = &mut self.ledger.state;
+        let skipped = state.head.size..TreeSize(leaf.0);
+        if let Some(from) = self.epochs.iter().find(|from| skipped.contains(from))
+            && let Some(mut members) = state.next_members.take()
+        {
+            members.from = *from;
+            state.begin_epoch(members);
+        }
+        state.head.size = skipped.end;
+        self.begin(stub)?;
+        let applied = record.record.body.as_ref().map(|body| self.apply_rules(stub, record, body));
+        self.ledger.state.head.size = TreeSize::after(leaf);
+        applied.transpose().map(drop)
+    }
+
     /// Does what the ledger does between two batches.
     fn begin(&mut self, stub: &Stub) -> Result<(), Deviation> {
         let state = &mut self.ledger.state;
@@ -112,9 +139,19 @@ impl Replay {
     }
 
     fn judge(&mut self, stub: &Stub, submitted: Submitted<'_>) -> Result<Verdict, Deviation> {
-        let Submitted { record, bytes, .. } = submitted;
-        let Some(body) = &record.body else { return Ok(stub.verdict) };
+        let Some(body) = &submitted.record.body else { return Ok(stub.verdict) };
         let repeated = self.deduplicate(stub, submitted)?;
+        Ok(Verdict(self.apply_rules(stub, submitted, body)?.0 | repeated.0))
+    }
+
+    /// Returns the rules' flags for a record, and applies its effects.
+    fn apply_rules(
+        &mut self,
+        stub: &Stub,
+        submitted: Submitted<'_>,
+        body: &Body,
+    ) -> Result<Verdict, Deviation> {
+        let Submitted { record, bytes, .. } = submitted;
         let state = &self.ledger.state;
         let mut inputs = HashInputs::new();
         let hashes = push_side(&mut inputs, record, bytes).then(|| state.suite.hash_each(&inputs));
@@ -135,7 +172,7 @@ impl Replay {
             self.ledger.rules().judge(state, &candidate).map_err(Deviation::Refused)?
         };
         self.ledger.state.apply_effects(accepted.effects);
-        Ok(Verdict(accepted.verdict.0 | repeated.0))
+        Ok(accepted.verdict)
     }
 
     /// Returns the deduplication flags, and adds the record to its stream.

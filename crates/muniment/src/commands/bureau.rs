@@ -1,6 +1,6 @@
 //! `muniment bureau`, and the names by which people know bureaus.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clap::{Args, Subcommand};
 use futures::TryStreamExt as _;
@@ -81,24 +81,25 @@ impl Bureaus {
     pub(super) async fn read(client: &Client) -> anyhow::Result<Self> {
         // A checkpoint reveals members that joined after the trust file was written. Without one, none has.
         drop(Box::pin(client.checkpoint(None)).await);
-        let trust = client.current_trust();
-        let members = trust.epochs.iter().flat_map(|epoch| &epoch.members);
-        let members = members.map(|member| (member.number.0, member.code.clone()));
-        let mut codes: BTreeMap<u32, String> = members.collect();
-        for number in Box::pin(numbers(client)).await? {
-            codes.entry(number).or_default();
-        }
-        let mut bureaus = BTreeMap::new();
-        for (number, member) in codes {
+        let mut bureaus = Self::of_trust(&client.current_trust());
+        let mut all = BTreeSet::from_iter(Box::pin(numbers(client)).await?);
+        all.extend(bureaus.0.keys());
+        for number in all {
             match Box::pin(client.bureau_state(BureauNumber(number), stale::freshness())).await {
-                // Skip a bureau that is only invited. A registered bureau's code has a scheme.
-                Ok(state) if member.is_empty() && !state.code.contains(':') => {}
-                Ok(state) => drop(bureaus.insert(number, Bureau { member, state })),
-                Err(error) if error.reason() == Some(Reason::NotFound) => {}
+                Ok(state) => bureaus.add(number, state),
+                Err(error) if error.reason() == Some(Reason::NotFound) => drop(bureaus.0.remove(&number)),
                 Err(error) => return Err(error.into()),
             }
         }
-        Ok(Self(bureaus))
+        Ok(bureaus)
+    }
+
+    /// Adds a bureau's state, unless the bureau is only invited. A registered bureau's code has a scheme.
+    pub(super) fn add(&mut self, number: u32, state: GetBureauResponse) {
+        let member = self.0.remove(&number).map(|bureau| bureau.member).unwrap_or_default();
+        if !member.is_empty() || state.code.contains(':') {
+            self.0.insert(number, Bureau { member, state });
+        }
     }
 
     /// The members in a trust file, named by their codes.

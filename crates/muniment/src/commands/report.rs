@@ -2,6 +2,7 @@
 
 pub(super) mod effectiveness;
 mod exchange;
+mod governance;
 mod lines;
 mod other_ids;
 mod owners;

@@ -156,6 +156,7 @@ fn a_ledger_adopts_rules_2_and_a_bureau_joins_under_load() {
     let verified = verified.expect_code(0).stdout;
     assert!(verified.contains("handovers lead there from epoch 0"), "{verified}");
     assert!(verified.contains("access_executed  fuyang"), "only a handover has its code: {verified}");
+    bureaus.admin("hefei", "muniment report reconcile").expect_code(0);
     one_command_updates_the_bureau(&bureaus);
     bureaus.run("hefei", "muniment verify receipt --trust hefei/trust.json").expect_code(0);
     let compared =

@@ -190,7 +190,34 @@ fn a_successor_revokes_the_grants_of_a_bureau_that_has_left() {
         record(&bureaus, "hefei", "authorisation_revoked", revocation);
         assert_eq!(flags("after"), json!(["A03"]));
     }
+    a_report_takes_no_owner_from_one_member(&bureaus);
     audit(&mut bureaus, "hefei");
+}
+
+/// Hefei has succeeded Wuhu, after a membership change. Bozhou's consumer has reported four accesses.
+fn a_report_takes_no_owner_from_one_member(bureaus: &Bureaus) {
+    // This list is only proposed, so Hefei owes no report for the shop.
+    bureaus.admin("hefei", "muniment party add hefei org:shop").expect_code(0);
+    let shop = access("s", "SIDE_CONSUMER", ["dataset:c", "org:shop", "bureau:bozhou"], None);
+    record(bureaus, "bozhou", "access_executed", shop);
+    bureaus.write("hefei");
+    let asked = || -> Vec<String> {
+        let pages = [bureaus.page("hefei", "/metrics"), bureaus.page("bozhou", "/metrics")].concat();
+        let is_count =
+            |line: &&str| line.starts_with("grpc_server_handled_total") && line.contains("ListParties");
+        pages.lines().filter(is_count).map(str::to_owned).collect()
+    };
+    let exchanges = |option: &str| {
+        let command = format!("muniment report reconcile --all -o json {option}");
+        json(&bureaus.admin("bozhou", &command).expect_code(0))["exchanges"].clone()
+    };
+    let before = asked();
+    let proven = exchanges("");
+    assert_eq!(asked(), before);
+    assert_eq!(proven, exchanges("--unproven"), "an honest member gives the same");
+    assert_ne!(asked(), before);
+    let awaited = |it: &&Value| it["missing"]["bureau_name"] == "hefei";
+    assert_eq!(proven.as_array().unwrap().iter().filter(awaited).count(), 4, "{proven:#}");
 }
 
 #[test]

@@ -3,21 +3,15 @@
 
 use std::collections::BTreeMap;
 
-use muniment_client::{Client, LedgerRecord};
-use muniment_core::v1::Question;
-use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Kind, LeafIndex, RulesVersion, UnixMillis, parties};
-use muniment_ledger::state::names::{Names, PartyList};
+use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
+use muniment_ledger::state::names::Names;
 
+use super::governance::Adopted;
 use super::side::Party;
 use crate::commands::party::Parties;
-use crate::commands::scan::scan;
 
 /// The most states of the party lists that are kept in memory.
 const STATES_MAX: usize = 64;
-
-/// A bureau's party list, and when it was adopted.
-pub(super) type Adopted = (BureauNumber, PartyList, UnixMillis);
 
 /// The party lists over time.
 pub(super) struct Owners {
@@ -29,29 +23,6 @@ pub(super) struct Owners {
 }
 
 impl Owners {
-    pub(super) async fn read(client: &Client, unproven: bool) -> anyhow::Result<Self> {
-        let today = Parties::read(client).await?;
-        // No proposal of a version is accepted after its adoption, so its last record adopted it.
-        let mut last = BTreeMap::new();
-        let visit = |found: &LedgerRecord| {
-            if let Some(Body::VocabularyAdopted(it)) = found.record.as_ref().and_then(|it| it.body.as_ref())
-                && let Some(bureau) = parties::bureau_of(&it.name)
-                && found.stub.rules >= RulesVersion::PARTIES
-                && today.of(bureau).is_some_and(|known| it.version <= known.version)
-            {
-                let list = PartyList::of(&it.words, found.leaf);
-                last.insert((bureau, it.version), (bureau, list, found.stub.accepted_at));
-            }
-            Ok(())
-        };
-        if today.bureaus().any(|it| it.leaf_index.is_some()) {
-            let question =
-                Question { kinds: vec![Kind::VocabularyAdopted.number().into()], ..Question::default() };
-            Box::pin(scan(client, question, unproven, visit)).await?;
-        }
-        Ok(Self::new(today, last.into_values().collect()))
-    }
-
     pub(super) fn new(today: Parties, mut lists: Vec<Adopted>) -> Self {
         lists.sort_by_key(|(_, list, _)| list.leaf);
         Self { today, lists, states: BTreeMap::new() }

@@ -10,6 +10,7 @@ use muniment_core::{Kind, LeafIndex, UnixMillis};
 use muniment_proto::record_filter::RecordName;
 
 use super::exchange::Exchange;
+use super::governance;
 use super::owners::Owners;
 use super::pairing::{DAY_MS, Pairing, Viewpoint, margin_ms};
 use super::side::Report;
@@ -57,7 +58,10 @@ impl<'a> Reader<'a> {
     pub(super) async fn new(client: &'a Client, since: UnixMillis, unproven: bool) -> anyhow::Result<Self> {
         let earliest = UnixMillis(since.0.saturating_sub(margin_ms(true) + DAY_MS));
         let corrections = Corrections::read(client, earliest, unproven).await?;
-        let (bureaus, owners) = (Bureaus::read(client).await?, Owners::read(client, unproven).await?);
+        let (owners, bureaus) = match corrections.basis.end {
+            Some(end) => Box::pin(governance::proven(client, end)).await?,
+            None => Box::pin(governance::unproven(client)).await?,
+        };
         Ok(Self { client, unproven, bureaus, owners, basis: corrections.basis.clone(), corrections })
     }
 
