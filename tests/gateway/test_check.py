@@ -3,7 +3,7 @@
 import unittest
 import uuid
 
-from harness import Bridge, Ledger, lines, now_ms, wait_until
+from harness import BUREAU, Bridge, Ledger, lines, now_ms, wait_until
 
 SOURCES = "".join(
     f"""
@@ -114,6 +114,22 @@ class Decisions(Case):
         self.grant("a")
         for route in "ac":
             self.assert_decides("deny", "A01", headers("guest"), route)
+
+
+class OtherBureaus(Case):
+    def test_no_other_bureaus_member_decides_while_the_own_is_down(self):
+        self.ledger = Ledger(self.addCleanup)
+        self.ledger.publish("http:example-a")
+        self.bridge = Bridge(self.addCleanup, self.ledger, SOURCES, listeners={"check": {}}).start()
+        user, _ = self.grant("a")
+
+        self.ledger.stop(BUREAU)
+        # The other two have a quorum, and serve this context's reads.
+        self.assertEqual(len(self.ledger.records(BUREAU, "--kind", "authorisation_granted")), 1)
+        self.assertEqual({self.decision(user) for _ in range(10)}, {"undecided"})
+
+        self.ledger.restore()
+        wait_until("the check recovers", lambda: self.decision(user) == "allow")
 
 
 class Freshness(Case):

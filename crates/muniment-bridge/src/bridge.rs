@@ -61,7 +61,7 @@ fn now() -> UnixMillis {
 
 impl Bridge {
     /// Starts listening, whether or not the ledger answers. It needs a multi-threaded runtime. `read_mapping`
-    /// gets the configuration's directory and a source's `mapping`.
+    /// gets the configuration's directory and a source's `mapping`. `client` then calls no other bureau.
     ///
     /// # Errors
     /// [`ConfigError`], or if the file `pending` cannot be read.
@@ -72,6 +72,8 @@ impl Bridge {
         read_mapping: &dyn Fn(&Path, &Path) -> anyhow::Result<Mapping>,
     ) -> anyhow::Result<Self> {
         let sources = Source::load_all(config, read_mapping)?;
+        // Verdicts, counts and party lists have no proof, and a request is nobody else's business.
+        client.keep_to_own_bureau();
         // The usual soft limit of 1,024 files is less than one listener's connections.
         let maximum = getrlimit(Resource::Nofile).maximum;
         if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }) {

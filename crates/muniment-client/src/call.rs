@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::future::Future;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use muniment_core::{Reason, RequestId};
@@ -88,6 +88,8 @@ pub(crate) struct Caller {
     pub(crate) dialler: Dialler,
     pub(crate) deadline: Duration,
     pub(crate) retry: RetryPolicy,
+    /// Whether other bureaus' members get no calls.
+    pub(crate) is_own_only: AtomicBool,
     /// The round-robin counter for the own bureau's members.
     next: AtomicUsize,
     /// The leader's address, if a response named it and it is a configured endpoint.
@@ -117,7 +119,8 @@ impl Caller {
         retry: RetryPolicy,
     ) -> Self {
         let members = members.into_iter().map(|address| Arc::new(Member::new(address))).collect();
-        Self { members, dialler, deadline, retry, next: AtomicUsize::new(0), leader: Default::default() }
+        let (is_own_only, next, leader) = Default::default();
+        Self { members, dialler, deadline, retry, is_own_only, next, leader }
     }
 
     /// The order in which to try members: the own bureau's in rotation, unknown ones, the others, and avoided
@@ -156,7 +159,8 @@ impl Caller {
     }
 
     fn is_candidate(&self, member: &Member, purpose: Purpose) -> bool {
-        !matches!(purpose, Purpose::Write(_)) || may_sign(member, &self.members)
+        let needs_own = matches!(purpose, Purpose::Write(_)) || self.is_own_only.load(Ordering::Relaxed);
+        !needs_own || may_sign(member, &self.members)
     }
 
     /// Follows a leader hint only to a configured endpoint: no response may make the client dial elsewhere.
@@ -262,6 +266,11 @@ impl Caller {
                 return Err(Fault::Dial(error));
             }
         };
+        if self.is_own_only.load(Ordering::Relaxed) && member.bureau() == Bureau::Other {
+            return Err(Fault::Dial(DialError::Io(
+                "it belongs to another bureau, and is not asked".to_owned(),
+            )));
+        }
         let left = end.saturating_duration_since(Instant::now()).max(Duration::from_millis(1));
         let mut request = Request::new(request);
         request.set_timeout(left);

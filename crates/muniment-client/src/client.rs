@@ -101,6 +101,12 @@ impl Client {
         })
     }
 
+    /// From now on, this client and its clones make unary calls only to their own bureau's member and
+    /// replicas. Use it before acting on responses that have no proof, such as that of `check_access`.
+    pub fn keep_to_own_bureau(&self) {
+        self.inner.caller.is_own_only.store(true, Ordering::Relaxed);
+    }
+
     /// The trust file as it was read. [`Self::current_trust`] also has the epochs that were verified since.
     #[must_use]
     pub fn trust(&self) -> &TrustFile {
