@@ -6,7 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use futures::{StreamExt as _, TryStreamExt as _};
-use muniment_client::{Client, LedgerRecord, ListOptions};
+use muniment_client::{Client, LedgerRecord, ListOptions, Options};
 use muniment_core::checkpoint::CheckpointBody;
 use muniment_core::tree::MemoryTree;
 use muniment_core::verify::{Outcome, verify};
@@ -24,6 +24,8 @@ const CALLERS: u64 = 2;
 const ACKS_BETWEEN: u64 = 6;
 /// The number of records that are checked concurrently.
 const CONCURRENT_READS: usize = 16;
+/// Each member is asked for one in this many leaves by its digest.
+const LOOKUP_STEP: usize = 61;
 /// The files that are the same on every member (`docs/internals/node-format.md`, "Files on disk").
 const FAMILIES: [&str; 4] = ["records", "admissions", "stubs", "tree"];
 
@@ -64,6 +66,7 @@ pub(crate) async fn check_nothing_lost(
     check_tree(&tree, &checkpoint);
     check_leaves(&tree, acknowledged, others);
     check_receipts(ledger, acknowledged, &checkpoint).await;
+    check_indexes(ledger, &tree).await;
     ledger.stop(&[0, 1, 2]).await;
     check_files(ledger, checkpoint.size);
 }
@@ -130,6 +133,23 @@ async fn found_at(client: &Client, one: &Acknowledged) -> LeafIndex {
     let (submitter, request_id) = (one.submitter, one.prepared.request_id);
     let name = RecordName::Submission { submitter, request_id, position: 0 };
     client.get(name, Freshness::Linearizable).await.expect("it was acknowledged").leaf
+}
+
+/// Each member's index has every leaf once, whether it applied the leaf or got it in a snapshot or a repair.
+async fn check_indexes(ledger: &Ledger, tree: &[LedgerRecord]) {
+    let mut submitted: BTreeMap<u32, u64> = BTreeMap::new();
+    tree.iter().for_each(|record| *submitted.entry(record.stub.submitter.0).or_default() += 1);
+    for member in 0..3 {
+        let options = Options { endpoints: vec![ledger.endpoint(member)], ..ledger.options(member) };
+        let client = Client::new(&options).expect("the options hold");
+        let counts = client.statistics(Freshness::Linearizable).await.expect("it has counts").by_submitter;
+        let counts: BTreeMap<u32, u64> = counts.iter().map(|it| (it.submitter, it.count)).collect();
+        assert_eq!(counts, submitted, "member {member}");
+        for record in tree.iter().step_by(LOOKUP_STEP) {
+            let found = client.get(RecordName::Digest(record.record_digest), Freshness::Linearizable).await;
+            assert_eq!(found.expect("it is indexed").leaf, record.leaf, "member {member}");
+        }
+    }
 }
 
 /// The members' evidence files are sound, reach as far as the checkpoint, and are the same byte for byte.
