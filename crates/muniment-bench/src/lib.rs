@@ -51,7 +51,7 @@ pub struct BenchArguments {
     /// Hash suite of the ledger.
     #[arg(long, value_enum, default_value_t = SuiteName::Blake3)]
     suite: SuiteName,
-    /// Delay the traffic between members by this round trip, in milliseconds, and run the workloads for
+    /// Delay the traffic between members by this round trip, of 1 to 100 ms, and run the workloads for
     /// members in different cities. Makes 0 the default of --leaves.
     #[arg(long, value_name = "MS", value_parser = clap::value_parser!(u64).range(1..=100))]
     round_trip: Option<u64>,
