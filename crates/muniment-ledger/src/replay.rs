@@ -90,8 +90,8 @@ impl Replay {
         }
     }
 
-    /// Applies a governance record, and skips the leaves before it. Governance depends on no other records, so
-    /// a ledger's governance records alone give its bureaus and party lists. Flags are not compared.
+    /// Applies a governance record, and skips the leaves before it. Governance depends on no other records,
+    /// so a ledger's governance records alone give its bureaus and party lists. Flags are not compared.
     ///
     /// # Errors
     /// [`Deviation`].
