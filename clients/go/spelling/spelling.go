@@ -27,6 +27,8 @@ var (
 	space      = regexp.MustCompile(`\p{Zs}`)
 	schemeForm = regexp.MustCompile(`^[a-z0-9-]{2,32}$`)
 	escaped    = regexp.MustCompile(`^%[0-9A-Fa-f]{2}`)
+	// A piece ends with an escape, so that an accent after it cannot combine with its last digit.
+	piece = regexp.MustCompile(`(?s).*?(%[0-9A-Fa-f]{2}|$)`)
 
 	// codeSchemes have a syntax of their own, without escapes.
 	codeSchemes = []string{"catalogue", "gbt2260", "uscc", "xroad"}
@@ -40,9 +42,14 @@ var (
 // Text spells a plain value, such as a purpose, an item or an exchange ID: trimmed, with plain spaces, and in
 // Unicode normal form C.
 func Text(raw string) string {
-	trimmed := strings.TrimFunc(raw, func(r rune) bool { return unicode.IsSpace(r) || r == '\u200b' || r == '\ufeff' })
-	return norm.NFC.String(space.ReplaceAllLiteralString(trimmed, " "))
+	return normalise(trim(raw))
 }
+
+func trim(raw string) string {
+	return strings.TrimFunc(raw, func(r rune) bool { return unicode.IsSpace(r) || r == '\u200b' || r == '\ufeff' })
+}
+
+func normalise(raw string) string { return norm.NFC.String(space.ReplaceAllLiteralString(raw, " ")) }
 
 // Part spells one part of an identifier's value, as the importer spells a log's field. It is [Text] with
 // "%", "/", white space and controls percent-encoded.
@@ -59,7 +66,7 @@ func Identifier(raw string) (string, error) {
 		return "", check(raw)
 	}
 	isReserved := func(rest string) bool { return rest[0] == '%' && !escaped.MatchString(rest) }
-	spelled := Text(scheme) + ":" + escape(Text(value), isReserved)
+	spelled := Text(scheme) + ":" + escape(piece.ReplaceAllStringFunc(trim(value), normalise), isReserved)
 	if err := check(spelled); err != nil {
 		return "", err
 	}

@@ -13,11 +13,18 @@ use crate::identifier::{Identifier, IdentifierError, is_space};
 /// A plain value, such as a purpose or an ID: trimmed, with plain spaces, in Unicode normal form C.
 #[must_use]
 pub fn text(raw: &str) -> Cow<'_, str> {
-    let trimmed = raw.trim_matches(|it: char| it.is_whitespace() || matches!(it, '\u{200b}' | '\u{feff}'));
-    if trimmed.is_ascii() || is_nfc(trimmed) && !trimmed.contains(|it| it != ' ' && is_space(it)) {
-        return Cow::Borrowed(trimmed);
+    normalise(trim(raw))
+}
+
+fn trim(raw: &str) -> &str {
+    raw.trim_matches(|it: char| it.is_whitespace() || matches!(it, '\u{200b}' | '\u{feff}'))
+}
+
+fn normalise(raw: &str) -> Cow<'_, str> {
+    if raw.is_ascii() || is_nfc(raw) && !raw.contains(|it| it != ' ' && is_space(it)) {
+        return Cow::Borrowed(raw);
     }
-    trimmed.chars().map(|it| if is_space(it) { ' ' } else { it }).nfc().collect()
+    raw.chars().map(|it| if is_space(it) { ' ' } else { it }).nfc().collect()
 }
 
 /// Percent-encodes `%`, `/`, white space and controls, so that different parts never join to one identifier.
@@ -39,7 +46,14 @@ pub fn part(raw: &str) -> String {
 pub fn identifier(raw: &str) -> Result<String, IdentifierError> {
     let (scheme, value) = raw.split_once(':').ok_or(IdentifierError::NoScheme)?;
     let is_escape = |rest: &str| rest.bytes().skip(1).take(2).filter(u8::is_ascii_hexdigit).count() == 2;
-    let value = escape_where(&text(value), |rest| rest.starts_with('%') && !is_escape(rest));
+    // An accent after an escape must not combine with its last digit.
+    let (value, mut normal, mut from) = (trim(value), String::new(), 0);
+    let escapes = value.match_indices('%').map(|(at, _)| at).filter(|at| is_escape(&value[*at..]));
+    for end in escapes.map(|at| at + "%00".len()).chain([value.len()]) {
+        normal.push_str(&normalise(&value[from..end]));
+        from = end;
+    }
+    let value = escape_where(&normal, |rest| rest.starts_with('%') && !is_escape(rest));
     let spelled = format!("{}:{value}", text(scheme));
     Identifier::parse(&spelled)?;
     Ok(spelled)
@@ -125,7 +139,7 @@ mod tests {
         }
 
         #[test]
-        fn a_search_asks_for_what_a_template_gives(name in "[a-cé数/% 2-3F]{1,12}") {
+        fn a_search_asks_for_what_a_template_gives(name in "[a-cé数/% 2-3F\u{307}]{1,12}") {
             let (typed, imported) = (format!("org:{name}"), format!("org:{}", part(&name)));
             prop_assume!(Identifier::parse(&imported).is_ok());
             prop_assert!(spellings(&typed).unwrap().contains(&imported));

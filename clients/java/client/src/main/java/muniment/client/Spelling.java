@@ -1,6 +1,7 @@
 package muniment.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toUnmodifiableList;
 
 import java.text.Normalizer;
@@ -28,6 +29,7 @@ public final class Spelling {
   private static final Pattern RESERVED_IN_PART = Pattern.compile("[\\p{IsWhite_Space}\\p{Cc}%/]");
   private static final Pattern RESERVED_IN_VALUE =
       Pattern.compile("[\\p{IsWhite_Space}\\p{Cc}]|%(?![0-9A-Fa-f]{2})");
+  private static final Pattern AFTER_ESCAPE = Pattern.compile("(?<=%[0-9A-Fa-f]{2})");
   private static final Pattern SCHEME = Pattern.compile("[a-z0-9-]{2,32}");
 
   /** These schemes have a syntax of their own, without escapes. */
@@ -50,8 +52,7 @@ public final class Spelling {
    * and in Unicode normal form C.
    */
   public static String text(String raw) {
-    String trimmed = PADDING.matcher(raw).replaceAll("");
-    return Normalizer.normalize(SPACE.matcher(trimmed).replaceAll(" "), Normalizer.Form.NFC);
+    return normalise(trim(raw));
   }
 
   /**
@@ -107,9 +108,21 @@ public final class Spelling {
 
   private static String spell(String raw) {
     String[] halves = raw.split(":", 2);
-    return halves.length < 2
-        ? raw
-        : text(halves[0]) + ":" + escape(text(halves[1]), RESERVED_IN_VALUE);
+    if (halves.length < 2) {
+      return raw;
+    }
+    // An accent after an escape must not combine with its last digit.
+    Stream<String> pieces = AFTER_ESCAPE.splitAsStream(trim(halves[1]));
+    String normal = pieces.map(Spelling::normalise).collect(joining());
+    return text(halves[0]) + ":" + escape(normal, RESERVED_IN_VALUE);
+  }
+
+  private static String trim(String raw) {
+    return PADDING.matcher(raw).replaceAll("");
+  }
+
+  private static String normalise(String raw) {
+    return Normalizer.normalize(SPACE.matcher(raw).replaceAll(" "), Normalizer.Form.NFC);
   }
 
   private static String escape(String text, Pattern reserved) {
