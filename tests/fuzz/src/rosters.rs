@@ -10,7 +10,7 @@ use muniment_core::members::MemberList;
 use muniment_core::note::Note;
 use muniment_core::roster::Roster;
 use muniment_core::tag::{TagKey, TagKeys, Year};
-use muniment_core::trust::{TrustError, TrustFile};
+use muniment_core::trust::TrustFile;
 use muniment_core::verify::{Outcome, verify};
 use muniment_core::{BureauNumber, NodeId, Suite};
 
@@ -98,8 +98,6 @@ impl Target for Rosters {
             String::from_utf8(expand(input)).ok().filter(|text| text.trim_start().starts_with('{'))?;
         let (outcome, step) = match TrustFile::from_json(trust.as_bytes()) {
             Ok(_) => (Outcome::Malformed, "format"),
-            // Only Rust recognises this retired format, to give advice. To the others it is malformed.
-            Err(TrustError::Format8001) => (Outcome::Malformed, "trust"),
             Err(error) if error.is_undecidable() => (Outcome::Undecidable, "trust"),
             Err(_) => (Outcome::Malformed, "trust"),
         };
