@@ -5,13 +5,16 @@ import { identifierFault } from "./identifier";
 const PADDING = /^[\p{White_Space}\u200b\ufeff]+|[\p{White_Space}\u200b\ufeff]+$/gu;
 const RESERVED_IN_PART = /[\p{White_Space}\p{Cc}%/]/gu;
 const RESERVED_IN_VALUE = /[\p{White_Space}\p{Cc}]|%(?![0-9A-Fa-f]{2})/gu;
+/** A piece ends with an escape, so that an accent after it cannot combine with its last digit. */
+const PIECE = /.*?(?:%[0-9A-Fa-f]{2}|$)/gsu;
 
 /** A plain value, such as an ID: trimmed, with plain spaces, in Unicode normal form C. */
 export function spellText(raw: string): string {
-  return raw
-    .replace(PADDING, "")
-    .replace(/\p{Zs}/gu, " ")
-    .normalize("NFC");
+  return normalise(raw.replace(PADDING, ""));
+}
+
+function normalise(raw: string): string {
+  return raw.replace(/\p{Zs}/gu, " ").normalize("NFC");
 }
 
 function escapePart(part: string): string {
@@ -30,7 +33,9 @@ function withValue(raw: string, spell: (value: string) => string): string {
 
 /** A whole `scheme:value`, with its slashes and existing escapes. `identifierFault` says whether it is valid. */
 export function spellIdentifier(raw: string): string {
-  return withValue(raw, (value) => spellText(value).replace(RESERVED_IN_VALUE, encodeURIComponent));
+  return withValue(raw, (value) =>
+    value.replace(PADDING, "").replace(PIECE, normalise).replace(RESERVED_IN_VALUE, encodeURIComponent),
+  );
 }
 
 /** The identifiers that a search for a typed name must ask for. None if no record can have the name. */
