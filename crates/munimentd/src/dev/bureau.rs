@@ -1,12 +1,13 @@
 //! The bureaus of a development ledger, and their files.
 
-use std::fs;
-use std::net::TcpListener;
+use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use anyhow::Context as _;
 use muniment_core::identifier::credit_code_check;
 use muniment_core::{NodeId, RulesVersion, Suite};
+use tokio::net::TcpSocket;
 
 use super::contexts;
 use muniment_peer::tls::SpiffeId;
@@ -164,9 +165,33 @@ fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
     let first = u16::from_be_bytes(random) % PORTS;
     let candidates = (0..PORTS).map(|step| LOWEST_PORT + (first + step) % PORTS);
     // Keep each port bound until all are found.
-    let listeners =
-        candidates.filter_map(|port| TcpListener::bind(("127.0.0.1", port)).ok().map(|held| (port, held)));
-    let listeners: Vec<(u16, TcpListener)> = listeners.take(count).collect();
-    anyhow::ensure!(listeners.len() == count, "cannot find {count} free ports from {LOWEST_PORT} up");
-    Ok(listeners.into_iter().map(|(port, _)| port).collect())
+    let sockets: Vec<(u16, TcpSocket)> =
+        candidates.filter_map(|port| Some((port, bind_unused(port).ok()?))).take(count).collect();
+    anyhow::ensure!(sockets.len() == count, "cannot find {count} free ports from {LOWEST_PORT} up");
+    Ok(sockets.into_iter().map(|(port, _)| port).collect())
+}
+
+/// Binds without `SO_REUSEADDR`. That also fails for a port that is reserved, or has just closed connections,
+/// such as that of another ledger's member that is restarting.
+fn bind_unused(port: u16) -> io::Result<TcpSocket> {
+    let socket = TcpSocket::new_v4()?;
+    socket.bind((Ipv4Addr::LOCALHOST, port).into())?;
+    Ok(socket)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::{TcpListener, TcpStream};
+
+    use super::*;
+
+    #[test]
+    fn the_port_of_a_server_that_has_just_stopped_is_not_chosen() {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
+        let address = listener.local_addr().unwrap();
+        let _client = TcpStream::connect(address).unwrap();
+        drop((listener.accept().unwrap(), listener));
+        assert_eq!(bind_unused(address.port()).unwrap_err().kind(), io::ErrorKind::AddrInUse);
+        TcpListener::bind(address).expect("the server can start again");
+    }
 }

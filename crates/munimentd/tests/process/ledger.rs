@@ -15,10 +15,13 @@ use muniment_proto::admin::v1::{GetStatusResponse, NodeStatus};
 use muniment_proto::submission::Level;
 use muniment_raft::AlarmCode;
 use rustix::process::{Pid, Signal, kill_process};
+use tokio::net::TcpSocket;
 use tokio::sync::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 pub(crate) const CODES: [&str; 3] = ["hefei", "bozhou", "wuhu"];
+/// The number of lines of each member's log that a failed test prints.
+const LOG_LINES: usize = 15;
 
 /// Lets a test that counts or measures run without the other tests of this binary.
 static MACHINE: RwLock<()> = RwLock::const_new(());
@@ -34,6 +37,8 @@ pub(crate) struct Ledger {
     pub(crate) dir: tempfile::TempDir,
     pub(crate) founding: Founding,
     members: [Option<Child>; 3],
+    /// The members' ports, which no other test's ledger may get while a member is down.
+    reserved: Vec<TcpSocket>,
     _guard: Option<MachineGuard>,
 }
 
@@ -44,6 +49,11 @@ impl Drop for Ledger {
             drop(child.kill());
             drop(child.wait());
         }
+        for member in (0..3).filter(|_| std::thread::panicking()) {
+            let log = std::fs::read_to_string(self.bureau_dir(member).join("munimentd.log"));
+            let last: Vec<&str> = log.iter().flat_map(|log| log.lines().rev().take(LOG_LINES)).collect();
+            print_notice(&format!("--- {}, newest first\n{}", CODES[member], last.join("\n")));
+        }
     }
 }
 
@@ -51,6 +61,14 @@ pub(crate) fn program() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_munimentd"));
     command.stdout(Stdio::null()).stderr(Stdio::null());
     command
+}
+
+/// Binds a port without listening. A member can still use it, but `munimentd dev` does not choose it.
+fn reserve(address: &str) -> TcpSocket {
+    let socket = TcpSocket::new_v4().expect("a socket");
+    socket.set_reuseaddr(true).expect("an option");
+    socket.bind(address.parse().expect("an address")).unwrap_or_else(|error| panic!("{address}: {error}"));
+    socket
 }
 
 impl Ledger {
@@ -66,7 +84,13 @@ impl Ledger {
         assert!(made.expect("munimentd runs").success());
         let founding = std::fs::read(dir.path().join("founding")).expect("a founding file");
         let founding = Founding::decode(&founding).expect("it holds");
-        Self { dir, founding, members: [None, None, None], _guard: None }
+        let mut ledger = Self { dir, founding, members: [None, None, None], reserved: vec![], _guard: None };
+        for member in 0..3 {
+            let peer = ledger.founding.founders[member].contact.peer_address.clone();
+            let addresses = [ledger.endpoint(member), peer, ledger.internal_address(member)];
+            ledger.reserved.extend(addresses.iter().map(|address| reserve(address)));
+        }
+        ledger
     }
 
     /// Creates and starts a ledger, and waits until it accepts records and every member responds.
