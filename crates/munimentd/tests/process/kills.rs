@@ -14,7 +14,7 @@ use muniment_core::{Hash, Kind, LeafIndex, Tree, TreeSize};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 
-use crate::ledger::{Ledger, fsck, until};
+use crate::ledger::{Ledger, fsck, print_notice, until};
 use crate::load::{Acknowledged, Load};
 
 const KILLS: usize = 20;
@@ -54,24 +54,38 @@ async fn twenty_kills_of_every_member_in_turn_lose_no_acknowledgement_and_leave_
 
 /// Checks that each acknowledged record is in the ledger once and provable, and that the members' files are
 /// sound and equal. `others` are further expected leaves. Stops the members.
+///
+/// An idle ledger still appends a derived leaf when a snapshot is due, as it is a minute after a kill lost
+/// one. So the tree is listed last, and each earlier observation is compared with the tree at its own size.
 pub(crate) async fn check_nothing_lost(
     ledger: &mut Ledger,
     acknowledged: &[Acknowledged],
     others: &BTreeSet<LeafIndex>,
 ) {
-    let checkpoint = settled(ledger).await;
+    let settled = settled(ledger).await;
+    let mut checkpoints = check_receipts(ledger, acknowledged).await;
+    let counts = counts_by_submitter(ledger).await;
     let client = ledger.client(0);
     let tree: Vec<LedgerRecord> =
         client.list(ListOptions::default()).try_collect().await.expect("every record fits its stub");
-    check_tree(&tree, &checkpoint);
+    let prefix = |size: u64| {
+        assert!(size >= settled.size.0, "{size} leaves were shown after {settled:?}");
+        &tree[..usize::try_from(size).expect("a small tree")]
+    };
+    if tree.len() > prefix(settled.size.0).len() {
+        print_notice(&format!("the idle tree grew from {} to {} leaves", settled.size, tree.len()));
+    }
+    checkpoints.push(settled.clone());
+    checkpoints.iter().for_each(|checkpoint| check_tree(prefix(checkpoint.size.0), checkpoint));
     check_leaves(&tree, acknowledged, others);
-    check_receipts(ledger, acknowledged, &checkpoint).await;
-    check_indexes(ledger, &tree).await;
+    for (member, counts) in counts.iter().enumerate() {
+        check_index(ledger, member, counts, prefix(counts.values().sum())).await;
+    }
     ledger.stop(&[0, 1, 2]).await;
-    check_files(ledger, checkpoint.size);
+    check_files(ledger, tree.len() as u64);
 }
 
-/// Waits until the tree has stopped growing and every member has its checkpoint, and returns that.
+/// Waits until the members have the same tree and each has its checkpoint, and returns that.
 async fn settled(ledger: &Ledger) -> CheckpointBody {
     let client = ledger.client(0);
     until(async || {
@@ -112,8 +126,9 @@ fn check_leaves(tree: &[LedgerRecord], acknowledged: &[Acknowledged], others: &B
     assert_eq!(unexpected, [vec![LeafIndex(0)]], "leaves that nobody was told of");
 }
 
-/// Checks that each request ID leads to its leaf, and each receipt verifies offline at the final checkpoint.
-async fn check_receipts(ledger: &Ledger, acknowledged: &[Acknowledged], checkpoint: &CheckpointBody) {
+/// Checks that each request ID leads to its leaf, and each receipt verifies offline. Returns the receipts'
+/// checkpoints.
+async fn check_receipts(ledger: &Ledger, acknowledged: &[Acknowledged]) -> Vec<CheckpointBody> {
     let (client, trust) = (ledger.client(1), ledger.trust());
     let distinct: BTreeSet<_> = acknowledged.iter().map(|one| one.prepared.request_id.0).collect();
     assert_eq!(distinct.len(), acknowledged.len());
@@ -124,9 +139,11 @@ async fn check_receipts(ledger: &Ledger, acknowledged: &[Acknowledged], checkpoi
         assert_eq!(verified.outcome, Outcome::Verified, "{:?}", verified.failure);
         let proven = verified.proven.expect("it holds");
         assert_eq!((proven.index, proven.record_digest), (one.leaf, one.prepared.digest));
-        assert_eq!(proven.checkpoint, *checkpoint, "leaf {}", one.leaf);
+        proven.checkpoint
     });
-    assert_eq!(checked.buffer_unordered(CONCURRENT_READS).count().await, acknowledged.len());
+    let mut checkpoints: Vec<_> = checked.buffer_unordered(CONCURRENT_READS).collect().await;
+    checkpoints.dedup();
+    checkpoints
 }
 
 async fn found_at(client: &Client, one: &Acknowledged) -> LeafIndex {
@@ -135,28 +152,39 @@ async fn found_at(client: &Client, one: &Acknowledged) -> LeafIndex {
     client.get(name, Freshness::Linearizable).await.expect("it was acknowledged").leaf
 }
 
-/// Each member's index has every leaf once, whether it applied the leaf or got it in a snapshot or a repair.
-async fn check_indexes(ledger: &Ledger, tree: &[LedgerRecord]) {
+/// A client that calls only this member.
+fn client_of(ledger: &Ledger, member: usize) -> Client {
+    let options = Options { endpoints: vec![ledger.endpoint(member)], ..ledger.options(member) };
+    Client::new(&options).expect("the options hold")
+}
+
+/// The number of leaves of each submitter, as each member's index gives it.
+async fn counts_by_submitter(ledger: &Ledger) -> Vec<BTreeMap<u32, u64>> {
+    let of_member = async |member| {
+        let statistics = client_of(ledger, member).statistics(Freshness::Linearizable).await;
+        statistics.expect("it has counts").by_submitter.iter().map(|it| (it.submitter, it.count)).collect()
+    };
+    futures::future::join_all([0, 1, 2].map(of_member)).await
+}
+
+/// A member's index has every leaf once, whether it applied the leaf or got it in a snapshot or a repair.
+async fn check_index(ledger: &Ledger, member: usize, counts: &BTreeMap<u32, u64>, tree: &[LedgerRecord]) {
     let mut submitted: BTreeMap<u32, u64> = BTreeMap::new();
     tree.iter().for_each(|record| *submitted.entry(record.stub.submitter.0).or_default() += 1);
-    for member in 0..3 {
-        let options = Options { endpoints: vec![ledger.endpoint(member)], ..ledger.options(member) };
-        let client = Client::new(&options).expect("the options hold");
-        let counts = client.statistics(Freshness::Linearizable).await.expect("it has counts").by_submitter;
-        let counts: BTreeMap<u32, u64> = counts.iter().map(|it| (it.submitter, it.count)).collect();
-        assert_eq!(counts, submitted, "member {member}");
-        for record in tree.iter().step_by(LOOKUP_STEP) {
-            let found = client.get(RecordName::Digest(record.record_digest), Freshness::Linearizable).await;
-            assert_eq!(found.expect("it is indexed").leaf, record.leaf, "member {member}");
-        }
+    assert_eq!(*counts, submitted, "member {member}");
+    let client = client_of(ledger, member);
+    for record in tree.iter().step_by(LOOKUP_STEP) {
+        let found = client.get(RecordName::Digest(record.record_digest), Freshness::Linearizable).await;
+        assert_eq!(found.expect("it is indexed").leaf, record.leaf, "member {member}");
     }
 }
 
-/// The members' evidence files are sound, reach as far as the checkpoint, and are the same byte for byte.
-fn check_files(ledger: &Ledger, size: TreeSize) {
+/// The members' evidence files are sound, have every listed leaf, and are the same byte for byte.
+fn check_files(ledger: &Ledger, listed: u64) {
     let [first, others @ ..] = [0, 1, 2].map(|member| {
         let data = ledger.data_dir(member);
-        assert_eq!(fsck(&data), size.0, "leaves of member {member}");
+        let leaves = fsck(&data);
+        assert!(leaves >= listed, "member {member} has {leaves} of {listed} leaves");
         evidence(&data.join("ledger"))
     });
     assert!(first.values().any(|bytes| bytes.len() > 1_000), "there is something to compare");
