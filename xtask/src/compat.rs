@@ -75,7 +75,7 @@ pub(crate) fn upgrade(root: &Path) -> Outcome {
                 [("MUNIMENT_RELEASED", release::programs(&commit)?), ("MUNIMENT_FIXTURES", fixtures.clone())];
             let mut modules = vec!["test_upgrade"];
             modules.extend((commit == "023e893e").then_some("test_evidence"));
-            outcome = outcome.and(unittest(root, "python3", &modules, &tools::programs()?, &paths));
+            outcome = outcome.and(unittest(root, "python3", &modules, &tools::tests()?, &paths));
         }
         Ok(outcome)
     };
@@ -94,7 +94,7 @@ pub(crate) fn package(root: &Path) -> Outcome {
 
 /// Runs test modules, which find the current programs and one more path in their environment.
 fn python(root: &Path, modules: &[&str], variable: &str, path: Result<PathBuf, String>) -> Outcome {
-    match path.and_then(|path| Ok((path, tools::programs()?))) {
+    match path.and_then(|path| Ok((path, tools::tests()?))) {
         Ok((path, programs)) => unittest(root, "python3", modules, &programs, &[(variable, path)]),
         Err(error) => Outcome::broken(&error),
     }

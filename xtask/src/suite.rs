@@ -90,7 +90,8 @@ const STAGES: &[&[Lane]] = &[
     ],
     &[(0, &["rust-alone"]), (19, &["doctests", "lints", "web"])],
     &[(0, &["go", "archive"]), (0, &["java", "compat-clients"])],
-    &[(0, &["scenarios", "outbox", "gateway"])],
+    &[(0, &["scenarios"])],
+    &[(0, &["outbox"]), (0, &["gateway"])],
 ];
 
 fn full_run() -> impl Iterator<Item = &'static str> {

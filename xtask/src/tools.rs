@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use crate::part::{self, Outcome};
-use crate::third_party;
+use crate::{files, third_party};
 
 /// Names of the programs, and of their packages.
 pub(crate) const PROGRAMS: [&str; 2] = ["munimentd", "muniment"];
@@ -185,6 +185,10 @@ pub(crate) fn debian_packages(needed: &[(&str, &str)], names: &str) -> Result<()
 /// Installs Debian packages, or says what to install if that cannot be done here.
 pub(crate) fn apt_install(packages: &[&str], names: &str) -> Result<(), String> {
     let remedy = || format!("install {names} (packages {})", packages.join(", "));
+    // Parts run side by side, and a second apt-get would fail instead of waiting.
+    let target = built()?;
+    let _turn =
+        std::fs::File::open(&target).and_then(|dir| dir.lock().map(|()| dir)).map_err(files::at(&target))?;
     for arguments in [&["update"][..], &["install", "--yes", "--no-install-recommends"]] {
         let mut apt = as_root("apt-get");
         apt.arg("--quiet").args(arguments).env("DEBIAN_FRONTEND", "noninteractive");
