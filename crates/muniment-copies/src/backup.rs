@@ -34,6 +34,8 @@ const LOCK: &str = "LOCK";
 /// The first bytes of `BACKUP`, with its version.
 const MAGIC: &[u8; 10] = b"MUNIBACK\x00\x01";
 const BACKUP_BYTES_MAX: u64 = 64 * 1024 * 1024;
+/// The levels of directories in `evidence`, including itself.
+const DEPTH_MAX: usize = 3;
 /// Snapshots that one backup tries.
 const ATTEMPTS: usize = 3;
 
@@ -103,6 +105,9 @@ impl Backup {
 
     /// The backup, or what is wrong with its file `BACKUP`.
     fn read(dir: &Path) -> Result<Result<Self, String>, CopyError> {
+        [BACKUP, FOUNDING, EVIDENCE]
+            .iter()
+            .try_for_each(|name| refuse_special(&dir.join(name), DEPTH_MAX))?;
         match Self::bytes_at(dir) {
             Ok(bytes) => Ok(Self::decode(dir, &bytes)),
             Err(error) if error.kind() == ErrorKind::NotFound => {
@@ -235,6 +240,19 @@ impl Backup {
     pub(super) fn files(&self) -> SnapshotDir {
         files_of(Arc::new(ReadOnlyDisk), &self.dir, self.roster())
     }
+}
+
+/// Refuses a pipe or a device at or below a path, because reading one may never end. Whatever is missing or
+/// unreadable is left to the checks that need it.
+fn refuse_special(path: &Path, depth: usize) -> Result<(), CopyError> {
+    if fs::metadata(path).is_ok_and(|found| !found.is_file() && !found.is_dir()) {
+        return Err(CopyError::Refused(format!(
+            "{} is not a regular file; copy the backup again",
+            path.display()
+        )));
+    }
+    let Some(below) = depth.checked_sub(1) else { return Ok(()) };
+    fs::read_dir(path).into_iter().flatten().flatten().try_for_each(|it| refuse_special(&it.path(), below))
 }
 
 fn files_of(disk: Arc<dyn Disk>, dir: &Path, roster: &Roster) -> SnapshotDir {

@@ -3,11 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, bail, ensure};
 use clap::{Args, Subcommand};
 use muniment_copies::{Backup, BackupCheck, has_been_used};
 use muniment_core::trust::TrustFile;
-use muniment_store::fsck::Finding;
 use muniment_store::{FileDisk, Identity, SEGMENT_BYTES};
 use serde_json::json;
 use x509_parser::time::ASN1Time;
@@ -35,7 +34,7 @@ pub(crate) enum Command {
         #[command(flatten)]
         given: ConfigArguments,
     },
-    /// Check every byte of a backup against its cosigned checkpoint, offline.
+    /// Check every byte of a backup's evidence against its cosigned checkpoint, offline.
     ///
     /// Exit code: 0 intact, 1 damaged or incomplete, 2 not checked.
     #[command(after_help = "Example:\n  munimentd backup verify /backups/hefei --trust hefei/trust.json")]
@@ -114,12 +113,14 @@ fn verify(arguments: &VerifyArguments, output: Output) -> anyhow::Result<ExitCod
         trust.with_context(|| format!("cannot read the trust file {}", file.display()))
     };
     let trust = arguments.trust.as_deref().map(read_trust).transpose()?;
-    let BackupCheck { backup, mut report } =
-        with_progress(|progress| Backup::verify(&arguments.dir, progress))?;
+    let BackupCheck { backup, report } = with_progress(|progress| Backup::verify(&arguments.dir, progress))?;
     let ledger_id = backup.as_ref().map(|backup| backup.roster().founding().ledger_id());
     if let Some((trust, found)) = trust.zip(ledger_id).filter(|(trust, found)| trust.ledger_id != *found) {
-        let what = format!("it is of ledger {found}, but the trust file is of {}", trust.ledger_id);
-        report.findings.insert(0, Finding { file: "founding".to_owned(), offset: 0, length: 0, what });
+        bail!(
+            "the backup is of ledger {found}, but the trust file is of {}. Check that this is the backup you \
+             meant, and give its own ledger's trust file",
+            trust.ledger_id
+        );
     }
     let is_interrupted = !report.notes.is_empty();
     if arguments.json || output.is_json() {
@@ -155,7 +156,8 @@ fn summary(backup: &Backup) -> String {
     let time =
         i64::try_from(backup.created_at().0 / 1_000).ok().and_then(|it| ASN1Time::from_timestamp(it).ok());
     let time = time.map_or_else(|| "an unknown time".to_owned(), |time| time.to_string());
-    format!("{leaves} leaves of {}, ledger ID {}, backed up {time}", founding.origin, founding.ledger_id())
+    let (origin, id) = (&founding.origin, founding.ledger_id());
+    format!("{leaves} leaves of {origin}, ledger ID {id}, backed up {time} (this time is not signed)")
 }
 
 fn restore(

@@ -55,6 +55,13 @@ fn verify_reports_a_changed_byte_a_missing_file_and_a_truncation_in_every_file()
                 "{found}"
             );
         }
+        let piped =
+            format!("PATH=$PATH:/usr/bin; mkfifo backup/{name}; timeout 60 munimentd backup verify backup");
+        assert!(
+            bureaus.run("hefei", &piped).expect_code(2).stderr.contains("is not a regular file"),
+            "{name}"
+        );
+        fs::remove_file(file).unwrap();
         fs::write(file, whole).unwrap();
     }
     assert_eq!(leaves(&bureaus), 5);
@@ -62,7 +69,9 @@ fn verify_reports_a_changed_byte_a_missing_file_and_a_truncation_in_every_file()
     let other = Bureaus::bootstrap_as("other.example/ledger", &["hefei"], "");
     let (backup, trust) = (dir.display(), other.at("trust.json"));
     let verify = format!("munimentd backup verify backup --trust {}", trust.display());
-    assert!(bureaus.run("hefei", &verify).expect_code(1).stdout.contains("but the trust file is of"));
+    let unchecked = bureaus.run("hefei", &verify).expect_code(2);
+    assert!(unchecked.stderr.contains("but the trust file is of"), "{}", unchecked.stderr);
+    assert_eq!(unchecked.stdout, "", "an intact backup is not called damaged");
     for (command, code, message) in [
         (format!("create {backup} --config hefei/munimentd.toml"), 1, "is a backup of another ledger"),
         (format!("restore {backup} --config hefei/munimentd.toml --set data=new"), 1, "another ledger"),
