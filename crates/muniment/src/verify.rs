@@ -16,7 +16,7 @@ use muniment_core::members::MemberList;
 use muniment_core::receipt::RECEIPT_BYTES_MAX;
 use muniment_core::terms::{Field, terms_of};
 use muniment_core::trust::TrustError;
-use muniment_core::verify::{Outcome, Proven, Verification, verify};
+use muniment_core::verify::{Outcome, Proven, Step, Verification, verify};
 use muniment_core::{Judged, Kind, record};
 use serde_json::{Value, json};
 
@@ -29,6 +29,8 @@ use crate::commands::{cited, flags, flags_in_words, is_proposal, judged, summary
 use crate::proto_json;
 
 const RECORD: &str = "muniment.v1.Record";
+/// Printed at the steps where a file that lost its last lines fails.
+const CUT_OFF: &str = "a file that was cut off in transit also fails at this step; get it again and compare";
 
 /// Verifies the file, prints the steps and the result, and returns the exit code. An unreadable file gives
 /// [`Exit::Malformed`]. A trust file or receipt of a later format is undecidable.
@@ -133,6 +135,9 @@ fn print_table(
     if let Some(failure) = &verification.failure {
         let status = if verification.outcome == Outcome::Convicted { "ok" } else { "FAILED" };
         console::result(format_args!("{:<14} {status}: {}", failure.step.name(), failure.reason))?;
+        if failure.step == Step::Cosignatures {
+            console::result(format_args!("{:<14} {CUT_OFF}", "note"))?;
+        }
     }
     let mut lines = verification.proven.as_deref().map(describe).transpose()?.unwrap_or_default();
     lines.extend(basis.map_or_else(|| vec![trusted.file_line()], Basis::lines));

@@ -17,8 +17,8 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::basis::Basis;
-use super::tolerance;
 use super::trusted::Trusted;
+use super::{CUT_OFF, tolerance};
 use crate::cli::RowsFormat;
 use crate::commands::bureau::Bureaus;
 use crate::commands::corrections::Corrections;
@@ -99,7 +99,11 @@ pub(super) fn run(file: impl std::io::Read, trusted: &Trusted, output: OutputFor
                 })?;
             } else {
                 let (label, file) = trusted.file_line();
-                console::result(format_args!("{step:<14} FAILED: {reason}\n{label:<14} {file}"))?;
+                console::result(format_args!("{step:<14} FAILED: {reason}"))?;
+                if step == "range" {
+                    console::result(format_args!("{:<14} {CUT_OFF}", "note"))?;
+                }
+                console::result(format_args!("{label:<14} {file}"))?;
                 console::result(format_args!("{name} at step {step}"))?;
             }
             return Ok(Exit::of_outcome(outcome));

@@ -30,7 +30,13 @@ pub(crate) fn ledger_id(text: &str) -> Result<LedgerId, &'static str> {
 pub(super) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
     let page = arguments.report.as_deref().map(|path| begin_report(path, &arguments.file)).transpose()?;
     let bar = Bar::new();
-    let verified = verify(arguments, &bar);
+    let (trusted, verified) = match read_trust(arguments) {
+        Ok(trusted) => {
+            let verified = verify(arguments, trusted.as_ref(), &bar);
+            (trusted, verified)
+        }
+        Err(fault) => (None, Err(fault)),
+    };
     if let Some((page, path)) = page.zip(arguments.report.as_ref()) {
         write_report(page, &verified, &bar).with_context(|| format!("write {}", path.display()))?;
     }
@@ -39,23 +45,32 @@ pub(super) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
     let outcome = fault.as_ref().map_or(Outcome::Verified, |fault| fault.outcome);
     if arguments.output == OutputFormat::Json {
         let (reason, package) = (fault.map(|it| it.reason), verified.ok().as_ref().map(to_json).transpose()?);
-        print_json(&json!({"outcome": outcome.name(), "reason": reason, "package": package}))?;
+        print_json(&json!({
+            "outcome": outcome.name(),
+            "reason": reason,
+            "package": package,
+            "trust_file_sha256": trusted.map(|it| it.sha256.to_string()),
+        }))?;
     } else {
-        verified.iter().try_for_each(|package| print(package, OutputFormat::Table))?;
+        let mut lines = verified.as_ref().map(describe).unwrap_or_default();
+        lines.extend(trusted.as_ref().map(Trusted::file_line));
+        print_one(OutputFormat::Table, &lines, &Value::Null)?;
         let reason = fault.map(|fault| format!(": {fault}")).unwrap_or_default();
         console::result(format_args!("{}{reason}", outcome.name()))?;
     }
     Ok(Exit::of_outcome(outcome))
 }
 
-fn verify(arguments: &VerifyArguments, bar: &Bar) -> Result<Package, Fault> {
-    let trusted = arguments.trust.as_deref().map(Trusted::read).transpose().map_err(|error| {
+fn read_trust(arguments: &VerifyArguments) -> Result<Option<Trusted>, Fault> {
+    arguments.trust.as_deref().map(Trusted::read).transpose().map_err(|error| {
         let is_later = error.downcast_ref().is_some_and(TrustError::is_undecidable);
         let outcome = if is_later { Outcome::Undecidable } else { Outcome::Malformed };
         Fault { outcome, reason: printable(&failure::message(&error)) }
-    })?;
-    let basis =
-        trusted.as_ref().map(|it| Basis::Trust(&it.file)).or(arguments.ledger_id.map(Basis::LedgerId));
+    })
+}
+
+fn verify(arguments: &VerifyArguments, trusted: Option<&Trusted>, bar: &Bar) -> Result<Package, Fault> {
+    let basis = trusted.map(|it| Basis::Trust(&it.file)).or(arguments.ledger_id.map(Basis::LedgerId));
     let basis = basis.expect("clap requires one of the two");
     let authorities = arguments.tsa_ca.as_deref().map(Authorities::read).transpose()?;
     Package::verify(&arguments.file, basis, authorities.as_ref(), &|progress| bar.show(progress))

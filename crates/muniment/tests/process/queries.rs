@@ -102,6 +102,7 @@ fn a_query_is_answered_completely_saved_and_verified_offline() {
     assert!(verify(&text, "-otable").expect_code(0).stdout.contains("consumer \"bureau:bozhou\" or \"uscc:"));
     let cut = json(&verify(&text[..text.find("\npage ").unwrap()], "-ojson").expect_code(3));
     assert_eq!((&cut["failed_step"], &cut["records"]), (&json!("range"), &Value::Null));
+    assert!(verify(&text[..text.find("\npage ").unwrap()], "-otable").stdout.contains("cut off in transit"));
 }
 
 #[test]

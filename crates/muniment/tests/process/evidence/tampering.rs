@@ -34,7 +34,8 @@ fn assert_fails(court: &Court, change: &str, code: i32, text: &str) {
             result.code,
             result.stdout
         );
-        assert_eq!(result.stdout.lines().count(), 1, "nothing is shown as proven: {}", result.stdout);
+        let findings = result.stdout.lines().filter(|line| !line.starts_with("trust file  SHA-256 "));
+        assert_eq!(findings.count(), 1, "nothing is shown as proven: {}", result.stdout);
         assert!(court.page().contains("NOT VERIFIED: ") && !court.page().contains("<section"));
     }
 }
@@ -88,6 +89,10 @@ fn an_altered_package_fails_even_with_a_recomputed_manifest() {
     fs::write(court.at("forged.json"), forged).unwrap();
     let result = json(&court.verify("case --trust forged.json -o json").expect_code(3));
     assert_eq!((&result["outcome"], &result["package"]), (&json!("tampered"), &json!(null)));
+    let sha256 =
+        court.run("none", "sha256sum <forged.json | cut -c-64").expect_code(0).last_line().to_owned();
+    assert_eq!(result["trust_file_sha256"], sha256);
+    assert!(court.verify("case --trust forged.json").expect_code(3).stdout.contains(&sha256));
 }
 
 #[test]

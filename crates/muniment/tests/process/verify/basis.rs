@@ -171,3 +171,13 @@ fn a_conviction_and_a_failure_name_the_trust_file() {
         assert_eq!((&found["trust_file_sha256"], &found["basis"]), (&json!(files.sha256sum()), &Value::Null));
     }
 }
+
+#[test]
+fn a_receipt_without_its_last_lines_is_said_to_be_possibly_cut_off() {
+    let vector = &vectors("receipt")["sha256"];
+    let text = vector["verified"][0]["text"].as_str().unwrap();
+    let first_signature = text.find("\n\u{2014} ").unwrap() + 1;
+    let cut = &text[..=first_signature + text[first_signature..].find('\n').unwrap()];
+    let failed = Files::new(cut, &vector["trust"].to_string()).verify("table").expect_code(3);
+    assert!(values(&failed, "note")[0].contains("cut off in transit"), "{}", failed.stdout);
+}
