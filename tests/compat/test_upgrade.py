@@ -58,13 +58,12 @@ class RollingUpgrade(unittest.TestCase):
         self.cluster.wait_ready()
         return replicas
 
-    def check_copies(self, upgraded):
+    def check_copies(self, programs):
         """Both replicas follow, and the two versions take turns to continue one backup."""
         cluster = self.cluster
         leaf = self.written["hefei"][-1][1]["leaf"]
         for replica in ("hefei-replica", "wuhu-replica"):
             cluster.muniment(replica, "record", "get", str(leaf))
-        programs = PROGRAMS if upgraded == "bozhou" else RELEASED
         cluster.munimentd("backup", "create", "backup", *cluster.as_replica("hefei"), programs=programs)
         cluster.munimentd("backup", "verify", "backup", "--trust", "first.json", programs=PROGRAMS)
 
@@ -91,6 +90,9 @@ class RollingUpgrade(unittest.TestCase):
             try:
                 self.wait_for_writes(writers)
                 self.check_new_commands()
+                if not IS_FIRST:
+                    # Today's checks must accept the snapshot that a member of the release offers.
+                    self.check_copies(PROGRAMS)
                 for bureau in BUREAUS:
                     cluster.muniment("hefei-admin", "cluster", "drain", bureau, "--wait", "60")
                     cluster.stop(bureau)
@@ -98,7 +100,7 @@ class RollingUpgrade(unittest.TestCase):
                     cluster.wait_ready()
                     self.wait_for_writes(writers)
                     if not IS_FIRST:
-                        self.check_copies(bureau)
+                        self.check_copies(PROGRAMS if bureau == "bozhou" else RELEASED)
                 if not IS_FIRST:
                     # A replica applies the rules too, so it is upgraded before they are adopted.
                     cluster.stop("hefei-replica")
