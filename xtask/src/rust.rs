@@ -27,8 +27,9 @@ pub(crate) fn alone(root: &Path) -> Outcome {
 
 /// The tests that repeat something, with many repetitions.
 pub(crate) fn soak(root: &Path) -> Outcome {
-    let filter = "group(simulation) | test(rejoin_kills::)";
-    run(root, "soak", filter, &[("MUNIMENT_SEEDS", "200"), ("KILLS", "40")])
+    // Two runs, because a member refuses to start with an unknown `MUNIMENT_` variable.
+    let kills = run(root, "soak", "test(rejoin_kills::)", &[("KILLS", "40")]);
+    kills.and(run(root, "soak", "group(simulation)", &[("MUNIMENT_SEEDS", "200")]))
 }
 
 fn run(root: &Path, profile: &str, filter: &str, variables: &[(&str, &str)]) -> Outcome {
