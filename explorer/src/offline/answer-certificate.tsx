@@ -5,10 +5,8 @@ import { useContext, useState } from "preact/hooks";
 
 import { COMMON_TEXT } from "../text/common";
 import { OFFLINE_TEXT } from "../text/offline";
-import { grouped } from "../text/table";
 import { AnswerReservations, ProvenComplete, QuestionFacts, useConditions } from "../ui/answer";
 import { CorrectionsContext } from "../ui/corrections";
-import { useFlagMeaning } from "../ui/flags";
 import { Fill, Time } from "../ui/inline";
 import { LeafTable } from "../ui/leaf-table";
 import { useText } from "../ui/preferences";
@@ -19,6 +17,7 @@ import type { Additions } from "./additions";
 import { Coverage, Frame } from "./certificate";
 import type { Circumstances } from "./check";
 import { comparisonLines } from "./comparison";
+import { flagCounts, FlagSummary, isFlagged } from "./flag-summary";
 
 /** The lines that an answer's conditions, flags and records and the comparison share on the first page. */
 const SHARED_LINES = 28;
@@ -26,8 +25,6 @@ const CONDITION_LINES = 2;
 const VALUES_MAX = 3;
 /** Further pages list at most so many records, and are printed by default for at most so many. */
 const [ANNEX_MAX, ANNEX_DEFAULT_MAX] = [2000, 200];
-
-const isFlagged = ({ stub }: Leaf): boolean => stub.verdict !== 0n;
 
 /** Flagged records first, then corrected ones. */
 function byUrgency(leaves: readonly Leaf[], corrections: Corrections): Leaf[] {
@@ -43,36 +40,6 @@ function fitting(leaves: readonly Leaf[], corrections: Corrections, lines: numbe
     return used > lines;
   });
   return end < 0 ? leaves.length : end;
-}
-
-function flagCounts(leaves: readonly Leaf[]): [string, number][] {
-  const counts = new Map<string, number>();
-  for (const code of leaves.flatMap(({ stub }) => flagCodes(stub.verdict)))
-    counts.set(code, (counts.get(code) ?? 0) + 1);
-  return [...counts].sort(([one], [other]) => one.localeCompare(other));
-}
-
-function FlagSummary({
-  leaves,
-  counts,
-}: {
-  leaves: readonly Leaf[];
-  counts: [string, number][];
-}): JSX.Element {
-  const [text, common, meaning] = [useText(OFFLINE_TEXT), useText(COMMON_TEXT), useFlagMeaning()];
-  if (counts.length === 0) return <p>{common.noFlags}</p>;
-  return (
-    <>
-      <p>{text.flagged(leaves.filter(isFlagged).length, leaves.length)}</p>
-      <ul class="flag-list">
-        {counts.map(([code, count]) => (
-          <li key={code}>
-            <span class="flag raised">{code}</span> {meaning(code)} · <b>{grouped(count)}</b>
-          </li>
-        ))}
-      </ul>
-    </>
-  );
 }
 
 interface Props {
@@ -121,7 +88,7 @@ export function AnswerCertificate({
         {leaves.length > 0 && (
           <>
             <h3>{text.records}</h3>
-            <FlagSummary leaves={leaves} counts={counts} />
+            <FlagSummary leaves={leaves} />
             <Coverage records={leaves} additions={additions} />
             <p>
               <b>

@@ -2,6 +2,7 @@
 
 import { sha256 } from "@noble/hashes/sha2.js";
 
+import { BROWSER_LIMITS } from "../package";
 import type { OFFLINE_TEXT } from "../text/offline";
 import {
   ANSWER_STEPS,
@@ -26,10 +27,8 @@ import type {
   VerifiedReceipt,
 } from "../verifier";
 
-export const MIB = 1024 * 1024;
-const ANSWER_BYTES_MAX = 64 * MIB;
 /** Enough of a file to tell its kind. */
-const START_BYTES = 4096;
+export const START_BYTES = 4096;
 
 export type Slot = "evidence" | "trust";
 
@@ -66,7 +65,7 @@ export type Check =
   | { readonly case: "receipt"; readonly receipt: VerifiedReceipt; readonly circumstances: Circumstances }
   | { readonly case: "answer"; readonly answer: VerifiedAnswer; readonly circumstances: Circumstances };
 
-async function bytesOf(file: File, end?: number): Promise<Uint8Array> {
+export async function bytesOf(file: File, end?: number): Promise<Uint8Array> {
   try {
     return new Uint8Array(await file.slice(0, end).arrayBuffer());
   } catch {
@@ -82,9 +81,9 @@ export async function read(file: File, slot: Slot): Promise<{ kind: FileKind; by
   if (slot === "evidence" && kind === "trust") throw new FileError("notEvidence", file);
   if (slot === "trust" && (kind === "receipt" || kind === "answer")) throw new FileError("notTrust", file);
   const bytesMax =
-    slot === "trust" ? TRUST_BYTES_MAX : kind === "answer" ? ANSWER_BYTES_MAX : RECEIPT_BYTES_MAX;
+    slot === "trust" ? TRUST_BYTES_MAX : kind === "answer" ? BROWSER_LIMITS.answerBytes : RECEIPT_BYTES_MAX;
   if (file.size > bytesMax)
-    throw new FileError(kind === "answer" ? "answerTooLarge" : "tooLarge", file, bytesMax);
+    throw new FileError(kind === "answer" ? "beyondBrowser" : "tooLarge", file, bytesMax);
   return { kind, bytes: await bytesOf(file) };
 }
 

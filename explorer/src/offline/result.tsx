@@ -10,8 +10,8 @@ import { Fill, Quoted, SurroundingsContext } from "../ui/inline";
 import { Card } from "../ui/layout";
 import { LeafTable } from "../ui/leaf-table";
 import { useText } from "../ui/preferences";
-import { Loading, Notice } from "../ui/status";
-import { FailedVerification, Reason, Steps } from "../ui/steps";
+import { Loading } from "../ui/status";
+import { FailedVerification, Steps } from "../ui/steps";
 import { Paged } from "../ui/table";
 import { useLoad } from "../ui/use-load";
 import { ANSWER_STEPS, codeIn, RECEIPT_STEPS } from "../verifier";
@@ -19,29 +19,10 @@ import type { Leaf, Step } from "../verifier";
 import type { Additions } from "./additions";
 import { AnswerCertificate } from "./answer-certificate";
 import { ReceiptCertificate } from "./certificate";
-import { check, FileError, MIB } from "./check";
+import { check } from "./check";
 import type { Circumstances, Slot } from "./check";
 import { WithCorrections } from "./corrections";
-
-interface RefusedProps {
-  text: string;
-  file: File;
-  bytesMax?: number;
-  reason?: string;
-}
-
-function Refused({ text, file, bytesMax = 0, reason }: RefusedProps): JSX.Element {
-  const { refused, notCertificate } = useText(OFFLINE_TEXT);
-  return (
-    <Notice tone="bad" title={refused}>
-      <p>
-        <Fill text={text} values={{ name: <Quoted text={file.name} />, limit: bytesMax / MIB }} />
-      </p>
-      {reason && <Reason text={reason} />}
-      <p>{notCertificate}</p>
-    </Notice>
-  );
-}
+import { Refused, RefusedByError } from "./refused";
 
 interface ValidProps {
   records: readonly Leaf[];
@@ -77,13 +58,7 @@ export function CheckResult({ files }: { files: Record<Slot, File> }): JSX.Eleme
   const text = useText(OFFLINE_TEXT);
   const load = useLoad((signal) => check(files, signal));
   if (load.state === "loading") return <Loading text={text.checking} />;
-  if (load.state === "failed") {
-    const { error } = load;
-    if (!(error instanceof FileError)) {
-      return <Refused text={text.refusals.unreadable} file={files.evidence} reason={String(error)} />;
-    }
-    return <Refused text={text.refusals[error.refusal]} file={error.file} bytesMax={error.bytesMax} />;
-  }
+  if (load.state === "failed") return <RefusedByError error={load.error} evidence={files.evidence} />;
   const result = load.value;
   switch (result.case) {
     case "badTrust":

@@ -1,13 +1,21 @@
 import { counted, grouped, table } from "./table";
 
+const ZIP_IT = table(
+  "Compress the package’s whole folder to a zip file (right-click the folder), and choose that file.",
+  "请将证据包的整个文件夹压缩为 zip 文件（右键单击该文件夹），再选择该 zip 文件。",
+);
+
 export const OFFLINE_TEXT = table(
   {
     product: "Offline verifier",
     title: "Verify evidence",
-    lead: "Check a receipt or a saved answer against the ledger’s trust file. Nothing leaves this computer.",
+    lead: "Check an evidence package, a receipt or a saved answer. Nothing leaves this computer.",
     slots: {
-      evidence: ["Receipt or saved answer", "The evidence that you were given."],
-      trust: ["Trust file", "Get trust.json from a source that you trust, not with the evidence."],
+      evidence: ["Evidence", "What you were given: a package in a zip file, a receipt or a saved answer."],
+      trust: [
+        "Trust file",
+        "Get trust.json from a source that you trust, not with the evidence. For a package, the ledger ID is enough.",
+      ],
     },
     choose: "Choose a file",
     drop: "or drop it here",
@@ -21,11 +29,14 @@ export const OFFLINE_TEXT = table(
     refused: "This file cannot be used",
     refusals: {
       tooLarge: "{name} is larger than {limit} MiB. Check that it is the right file.",
-      answerTooLarge: "{name} is larger than {limit} MiB. Have it checked with “muniment verify”.",
+      beyondBrowser: "{name} is larger than {limit} MiB. Have it checked with “muniment verify”.",
       unreadable: "{name} cannot be read. Choose the file again.",
       empty: "{name} is empty. Get another copy from its source.",
       utf16: "{name} was saved as UTF-16. Use the original, or save it as UTF-8.",
-      notEvidence: "{name} looks like a trust file. Choose the receipt or saved answer in its place.",
+      folder: `{name} is a folder. ${ZIP_IT.en}`,
+      packagePart: `{name} is only one file of a package. ${ZIP_IT.en}`,
+      otherArchive: `{name} is an archive, but not a zip file. Unpack it. ${ZIP_IT.en}`,
+      notEvidence: "{name} looks like a trust file. Choose the evidence in its place.",
       notTrust: "{name} is evidence, not a trust file. Choose the ledger’s trust.json in its place.",
     },
     badTrust: "{name} is not a valid trust file. Get the ledger’s trust.json again.",
@@ -73,10 +84,13 @@ export const OFFLINE_TEXT = table(
   {
     product: "离线验证器",
     title: "验证证据",
-    lead: "使用账本的信任文件核验存证凭证或已保存的查询结果。任何内容都不会离开本机。",
+    lead: "核验证据包、存证凭证或已保存的查询结果。任何内容都不会离开本机。",
     slots: {
-      evidence: ["存证凭证或查询结果", "即您收到的证据文件。"],
-      trust: ["信任文件", "请从可信渠道获取 trust.json，不要使用随证据一并提供的副本。"],
+      evidence: ["证据", "即您收到的文件：zip 格式的证据包、存证凭证或查询结果。"],
+      trust: [
+        "信任文件",
+        "请从可信渠道获取 trust.json，不要使用随证据一并提供的副本。核验证据包只需账本标识。",
+      ],
     },
     choose: "选择文件",
     drop: "或拖放到此处",
@@ -90,11 +104,14 @@ export const OFFLINE_TEXT = table(
     refused: "无法使用此文件",
     refusals: {
       tooLarge: "{name} 超过 {limit} MiB。请确认所选文件是否正确。",
-      answerTooLarge: "{name} 超过 {limit} MiB。请使用“muniment verify”核验。",
+      beyondBrowser: "{name} 超过 {limit} MiB。请使用“muniment verify”核验。",
       unreadable: "无法读取 {name}。请重新选择文件。",
       empty: "{name} 是空文件。请向来源方重新索取。",
       utf16: "{name} 以 UTF-16 编码保存。请使用原始文件，或另存为 UTF-8。",
-      notEvidence: "{name} 看起来是信任文件。请在此处选择存证凭证或查询结果。",
+      folder: `{name} 是文件夹。${ZIP_IT.zh}`,
+      packagePart: `{name} 只是证据包中的一个文件。${ZIP_IT.zh}`,
+      otherArchive: `{name} 是压缩包，但不是 zip 格式，请先解压。${ZIP_IT.zh}`,
+      notEvidence: "{name} 看起来是信任文件。请在此处选择证据文件。",
       notTrust: "{name} 是证据，不是信任文件。请在此处选择账本的 trust.json。",
     },
     badTrust: "{name} 不是有效的信任文件。请重新获取账本的 trust.json。",

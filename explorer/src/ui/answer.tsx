@@ -97,19 +97,19 @@ export function ProvenComplete({ answer, leaves, children }: CompleteProps): JSX
   );
 }
 
-export function AnswerReservations({
-  answer: { question, checkpoint },
-}: {
-  answer: AnswerVerifier;
-}): JSX.Element {
+export function ConfidentialNote({ question }: { question: Question }): JSX.Element {
   const { confidential } = useText(COMMON_TEXT);
   const missesSome = [question.licences, question.subjectTags, question.holderTags].some(
     ({ length }) => length > 0,
   );
+  return <>{missesSome && <p class="muted">{confidential}</p>}</>;
+}
+
+export function AnswerReservations({ answer }: { answer: AnswerVerifier }): JSX.Element {
   return (
     <>
-      {missesSome && <p class="muted">{confidential}</p>}
-      <OldKeysWarning checkpoint={checkpoint} />
+      <ConfidentialNote question={answer.question} />
+      <OldKeysWarning checkpoint={answer.checkpoint} />
     </>
   );
 }

@@ -11,7 +11,7 @@ import { decodeCanonical } from "./canonical";
 import { attempt, malformed, undecidable } from "./failure";
 import type { Result } from "./failure";
 import type { Leaf } from "./leaf";
-import { isWhiteSpace, LINE_FEED, trimmed } from "./mailed";
+import { isLineEnd, isWhiteSpace, trimmed } from "./mailed";
 import type { Trust } from "./trust";
 
 export const ANSWER_TITLE_START = "muniment/answer@";
@@ -55,7 +55,7 @@ function skipBlank(bytes: Uint8Array, from: number): [line: number, text: number
   for (;;) {
     if (at === line && bytes[at] === 0xef && bytes[at + 1] === 0xbb && bytes[at + 2] === 0xbf) at += 3;
     if (at === bytes.length || !isWhiteSpace(bytes[at])) return [line, at];
-    if (bytes[at++] === LINE_FEED) {
+    if (isLineEnd(bytes[at++])) {
       checkLength(at - 1 - line);
       line = at;
     }
@@ -66,8 +66,8 @@ function skipBlank(bytes: Uint8Array, from: number): [line: number, text: number
 function* textLines(bytes: Uint8Array): Generator<Uint8Array> {
   for (let from = 0; from < bytes.length;) {
     const [line, text] = skipBlank(bytes, from);
-    const found = bytes.indexOf(LINE_FEED, text);
-    const end = found < 0 ? bytes.length : found;
+    let end = text;
+    while (end < bytes.length && !isLineEnd(bytes[end])) end++;
     from = end + 1;
     checkLength(end - line);
     if (text < end) yield trimmed(bytes.subarray(text, end));

@@ -58,7 +58,8 @@ function checkHandover({ members, checkpoint }: Handover, trust: Trust): MemberL
   return list;
 }
 
-function follow(trust: Trust, handovers: readonly Handover[], epochMax: bigint): Trust {
+/** Returns `trust` with the epochs that these handovers prove. Those of known epochs are skipped. */
+export function follow(trust: Trust, handovers: readonly Handover[], epochMax = U64_MAX): Trust {
   let [known, previous] = [trust, -1n];
   for (const handover of handovers) {
     const { epoch } = handover.checkpoint;
@@ -139,7 +140,7 @@ export function verifyCheckpoint(note: Uint8Array, trust: Trust): Result<Verifie
 export function followHandovers(trust: Trust, messages: readonly HandoverMessage[]): Result<Trust> {
   return attempt(() => {
     const handovers = messages.map(parseHandover);
-    return inStep("handover", () => follow(trust, handovers, U64_MAX));
+    return inStep("handover", () => follow(trust, handovers));
   });
 }
 

@@ -19,6 +19,23 @@ function withoutByteOrderMark(bytes: Uint8Array): Uint8Array {
   return startsWith(bytes, "\ufeff") ? bytes.subarray(3) : bytes;
 }
 
+export function isLineEnd(byte: number | undefined): boolean {
+  return byte === LINE_FEED || byte === CARRIAGE_RETURN;
+}
+
+/** A text without a byte order mark, in which CRLF and CR have become LF. */
+export function withLineFeeds(bytes: Uint8Array): Uint8Array {
+  const text = withoutByteOrderMark(bytes);
+  const output = new Uint8Array(text.length);
+  let [length, previous] = [0, 0];
+  for (const byte of text) {
+    if (byte !== LINE_FEED || previous !== CARRIAGE_RETURN)
+      output[length++] = isLineEnd(byte) ? LINE_FEED : byte;
+    previous = byte;
+  }
+  return output.subarray(0, length);
+}
+
 export function trimmed(bytes: Uint8Array): Uint8Array {
   let [start, end] = [0, bytes.length];
   while (start < end && isWhiteSpace(bytes[start])) start++;

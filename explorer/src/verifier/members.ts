@@ -21,13 +21,15 @@ import { TREE_SIZE_MAX } from "./tree";
 import type { TreeHead } from "./tree";
 
 export const MEMBERS_TITLE = "muniment/v1/members";
-const MEMBERS_MAX = 16;
+export const MEMBERS_MAX = 16;
 
 const LOG_KEY_TYPE = Uint8Array.of(0x01);
 const C2SP_COSIGNING_TYPE = Uint8Array.of(0x04);
 const OWN_COSIGNING_TYPE = concat(Uint8Array.of(0xff), utf8("muniment/v1/cosignature"));
 
 export interface Member {
+  /** As in a member list. */
+  readonly line: string;
   /** The bureau's number, as in a stub's `submitter`. */
   readonly bureau: number;
   readonly code: string;
@@ -54,7 +56,7 @@ export interface MemberList {
   readonly last?: TreeHead;
 }
 
-function parseMember(line: string, origin: string, suite: SuiteName): Member {
+export function parseMember(line: string, origin: string, suite: SuiteName): Member {
   const words = line.split(" ");
   const [bureau = "", code = "", node = "", cosigning = "", admission = "", log = ""] = words;
   if (words.length !== 6) malformed("a member does not have six values");
@@ -62,6 +64,7 @@ function parseMember(line: string, origin: string, suite: SuiteName): Member {
   const isC2sp = suite === "sha256";
   if (!isC2sp && log !== "-") malformed(`${code} has a log key in a ${suite} ledger`);
   const member = {
+    line,
     bureau: Number(parseDecimal(bureau, `the number of ${code}`, U32_MAX)),
     code,
     nodeId: parseDecimal(node, `the node id of ${code}`),

@@ -123,7 +123,7 @@ test("an answer's certificate counts and explains all flags, and says what its p
 test("evidence can be pasted and dropped, and a change clears the result", async ({ page, sample }) => {
   const receipt = await sample.ledger.run("auditor", "receipt", "get", String(sample.misuse));
   await page.goto(sample.offline);
-  const evidence = card(page, "Receipt or saved answer");
+  const evidence = card(page, "Evidence");
   await evidence.getByText("Paste the text instead").click();
   await evidence.getByRole("textbox").fill(receipt);
   const dataTransfer = await page.evaluateHandle(

@@ -1,0 +1,33 @@
+import type { JSX } from "preact";
+
+import type { Row } from "../../package";
+import { COMMON_TEXT } from "../../text/common";
+import { PACKAGE_TEXT } from "../../text/package";
+import { FlagCodes } from "../../ui/flags";
+import { Bureau, Joined, Time } from "../../ui/inline";
+import { KindOrFailure } from "../../ui/outcome";
+import { useText } from "../../ui/preferences";
+import { Table } from "../../ui/table";
+import type { Column } from "../../ui/table";
+import { flagCodes } from "../../verifier";
+
+export function RecordTable({ rows, hasAnswer }: { rows: readonly Row[]; hasAnswer: boolean }): JSX.Element {
+  const [text, common] = [useText(PACKAGE_TEXT), useText(COMMON_TEXT)];
+  const remarks = ({ isMatch, form, stub, correctedBy }: Row): string[] =>
+    [
+      hasAnswer && !isMatch && text.remark.related,
+      form === "withheld" && text.remark.withheld,
+      stub.imprecise && text.remark.imprecise,
+      correctedBy.length > 0 && text.remark.corrected(correctedBy.join(common.separator)),
+    ].filter((remark) => remark !== false);
+  const columns: Column<Row>[] = [
+    { name: common.record, cell: ({ index }) => String(index) },
+    { name: common.kind, cell: ({ stub, outcome }) => <KindOrFailure kind={stub.kind} outcome={outcome} /> },
+    { name: common.submitter, cell: ({ stub }) => <Bureau number={stub.submitter} /> },
+    { name: common.occurred, cell: ({ stub }) => <Time ms={stub.occurredAtMs} /> },
+    { name: common.accepted, cell: ({ stub }) => <Time ms={stub.acceptedAtMs} /> },
+    { name: common.flags, cell: ({ stub }) => <FlagCodes codes={flagCodes(stub.verdict)} isRaised /> },
+    { name: text.remarks, cell: (row) => <Joined items={remarks(row)} /> },
+  ];
+  return <Table columns={columns} rows={rows} rowKey={({ index }) => index} />;
+}

@@ -1,0 +1,96 @@
+// A package's certificate with its records, or why there is none.
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+
+import type { Package, Progress, Row } from "../../package";
+import { COMMON_TEXT } from "../../text/common";
+import { OFFLINE_TEXT } from "../../text/offline";
+import { PACKAGE_TEXT } from "../../text/package";
+import { CorrectionsContext } from "../../ui/corrections";
+import { SurroundingsContext } from "../../ui/inline";
+import type { Surroundings } from "../../ui/inline";
+import { Card } from "../../ui/layout";
+import { LeafTable } from "../../ui/leaf-table";
+import { useText } from "../../ui/preferences";
+import { Loading } from "../../ui/status";
+import { Reason } from "../../ui/steps";
+import { Paged } from "../../ui/table";
+import { useLoad } from "../../ui/use-load";
+import { bureauCode, correctionsAmong } from "../../verifier";
+import type { Leaf } from "../../verifier";
+import { Refused, RefusedByError } from "../refused";
+import { PackageCertificate } from "./certificate";
+import { checkPackage } from "./check";
+import { PackageFailure } from "./failure";
+
+function surroundings({ roster, official }: Package): Surroundings {
+  return {
+    bureauCode: (bureau) => bureauCode(roster.trust, bureau) ?? official.codes.get(bureau),
+    titles: {
+      bureau: (bureau) => official.names.get(bureau),
+      party: () => undefined,
+      dataSet: () => undefined,
+    },
+  };
+}
+
+function Working({ progress }: { progress: Progress | undefined }): JSX.Element {
+  const name = useText(PACKAGE_TEXT).phases[progress?.phase ?? "archive"];
+  return (
+    <div class="loading">
+      <p role="status">{name}</p>
+      <progress aria-label={name} value={progress?.done ?? 0} max={progress?.total ?? 1} />
+    </div>
+  );
+}
+
+/** What some records say, with their corrections. */
+function RecordPage({ from, rows }: { from: Package; rows: readonly Row[] }): JSX.Element {
+  const load = useLoad(async () => {
+    const leaves: Leaf[] = [];
+    for (const index of [...rows.map((row) => row.index), ...rows.flatMap((row) => row.correctedBy)])
+      leaves.push(await from.leaf(index));
+    return leaves;
+  });
+  if (load.state === "loading") return <Loading />;
+  if (load.state === "failed") return <Reason text={String(load.error)} />;
+  return (
+    <CorrectionsContext.Provider value={correctionsAmong(load.value)}>
+      <LeafTable leaves={load.value.slice(0, rows.length)} />
+    </CorrectionsContext.Provider>
+  );
+}
+
+/** `source` is a ledger ID or a trust file. */
+export function PackageResult({ zip, source }: { zip: File; source: Uint8Array | File }): JSX.Element {
+  const [text, common] = [useText(OFFLINE_TEXT), useText(COMMON_TEXT)];
+  const [progress, setProgress] = useState<Progress | undefined>(undefined);
+  const load = useLoad((signal) => checkPackage(zip, source, setProgress, signal));
+  if (load.state === "loading") return <Working progress={progress} />;
+  if (load.state === "failed") return <RefusedByError error={load.error} evidence={zip} />;
+  const result = load.value;
+  if (result.case === "badTrust")
+    return <Refused text={text.badTrust} file={result.file} reason={result.failure.reason} />;
+  if (result.case === "failed") return <PackageFailure {...result} zip={zip} />;
+  const rows = [...result.package.records.values()];
+  return (
+    <SurroundingsContext.Provider value={surroundings(result.package)}>
+      <p class="actions screen-only">
+        <button type="button" class="primary" onClick={() => print()}>
+          {text.print}
+        </button>
+      </p>
+      <PackageCertificate verified={result} rows={rows} />
+      {rows.length > 0 && (
+        <div class="screen-only">
+          <Card title={common.details}>
+            <Paged items={rows}>
+              {(page) => <RecordPage key={String(page[0]?.index)} from={result.package} rows={page} />}
+            </Paged>
+          </Card>
+        </div>
+      )}
+    </SurroundingsContext.Provider>
+  );
+}

@@ -1,0 +1,8 @@
+// Verifies an evidence package in a zip file. Only the offline verifier imports it, and with it the zip library.
+
+export { Fault, type Problem } from "./fault";
+export { readLedgerId } from "./ledger-id";
+export { BROWSER_LIMITS, MIB } from "./limits";
+export type { OnProgress, Progress } from "./progress";
+export type { Row } from "./row";
+export { Package, type Trusted } from "./verifier";

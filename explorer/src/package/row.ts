@@ -1,0 +1,23 @@
+// What is kept of each receipt. It refers to none of the file's bytes, so those can be freed.
+
+import type { Outcome } from "../gen/muniment/v1/record_pb";
+import { accessOutcome } from "../verifier";
+import type { Leaf, Stub } from "../verifier";
+
+export interface Row extends Pick<Leaf, "index" | "form"> {
+  readonly stub: Stub;
+  /** How an access ended. */
+  readonly outcome: Outcome | undefined;
+  /** Whether the package has an answer, and this record is in it. */
+  readonly isMatch: boolean;
+  /** The size of its checkpoint. */
+  readonly size: bigint;
+  /** The package's corrections of this record by its own submitter. */
+  readonly correctedBy: bigint[];
+}
+
+export function rowOf(leaf: Leaf, size: bigint, isMatch: boolean): Row {
+  const { index, form, stub } = leaf;
+  const copy = { ...stub, content: Uint8Array.from(stub.content) };
+  return { index, form, stub: copy, outcome: accessOutcome(leaf), isMatch, size, correctedBy: [] };
+}

@@ -1,0 +1,170 @@
+// The checks of a package, in the order of docs/reference/data-format.md. Tokens are not parsed.
+
+import { sha256 } from "@noble/hashes/sha2.js";
+
+import { readAnswerFile, toHex, verifyReceipt } from "../verifier";
+import type { AnswerVerifier, Leaf, Trust, VerifiedCheckpoint, VerifiedReceipt } from "../verifier";
+import { equal } from "../verifier/bytes";
+import { follow } from "../verifier/epochs";
+import { attempt } from "../verifier/failure";
+import { readRoster } from "../verifier/roster";
+import type { Roster } from "../verifier/roster";
+import { Contents } from "./contents";
+import { entryOf } from "./entry";
+import type { Entry } from "./entry";
+import { fail, verified } from "./fault";
+import { OfficialNames } from "./official-names";
+import type { OnProgress } from "./progress";
+import { rowOf } from "./row";
+import type { Row } from "./row";
+
+const MATCHES_MAX = 10_000;
+
+/** What the user knows from another source than the package: the ledger's ID, or its trust file. */
+export type Trusted = Uint8Array | Trust;
+
+/** The keys of all epochs up to the roster's last. */
+function trustOf(roster: Roster, trusted: Trusted): Trust {
+  const ledgerId = trusted instanceof Uint8Array ? trusted : trusted.ledgerId;
+  // The fault must not state the package's own ID: a user who copied it would verify nothing.
+  if (!equal(roster.trust.ledgerId, ledgerId)) fail("otherLedger", "roster");
+  if (trusted instanceof Uint8Array) return roster.trust;
+  for (const { epoch, digest } of trusted.epochs) {
+    const list = roster.trust.epochs[Number(epoch)];
+    if (list && !equal(list.digest, digest)) fail("otherMembers", "roster", `epoch ${epoch}`);
+  }
+  const followed = attempt(() => follow(trusted, roster.handovers));
+  return followed.ok ? followed.value : fail("otherMembers", "roster", followed.failure.reason);
+}
+
+/** The digest of what follows a receipt's first empty line. */
+function noteDigest(receipt: Uint8Array): string {
+  const end = receipt.findIndex((byte, at) => byte === 0x0a && receipt[at - 1] === 0x0a);
+  return toHex(sha256(receipt.subarray(end + 1)));
+}
+
+/** A package that passed every check but those of its tokens. */
+export class Package {
+  answer: AnswerVerifier | undefined;
+  /** Ascending. Receipts that are there only for a bureau's name are left out. */
+  readonly records = new Map<bigint, Row>();
+  /** How many those are. */
+  nameReceipts = 0;
+  readonly official: OfficialNames;
+  /** The tree sizes that have a token. */
+  readonly tokens = new Set<bigint>();
+  /** The bureaus whose nodes signed a checkpoint or the answer. */
+  readonly signers = new Set<number>();
+  restsOnOldKeys = false;
+  /** The digest of the note of each tree size. */
+  private readonly notes = new Map<bigint, string>();
+
+  private constructor(
+    readonly contents: Contents,
+    readonly roster: Roster,
+    private readonly trust: Trust,
+  ) {
+    this.official = new OfficialNames(roster.trust.epochs);
+  }
+
+  /** Verifies a zip file. The first check that fails throws a `Fault`. */
+  static async verify(zip: Uint8Array, trusted: Trusted, onProgress: OnProgress): Promise<Package> {
+    const contents = await Contents.open(zip, onProgress);
+    const roster = verified(readRoster(await contents.read(entryOf("roster"))), "roster");
+    const self = new Package(contents, roster, trustOf(roster, trusted));
+    await self.checkReceipts(await self.checkAnswer(onProgress), onProgress);
+    self.dropNameReceipts();
+    for (const entry of contents.manifest.entries("readme")) await contents.read(entry);
+    await self.checkStamps(onProgress);
+    return self.answer || self.notes.size > 0 ? self : fail("empty");
+  }
+
+  /** Reads a record again, since none is kept in memory. */
+  async leaf(index: bigint): Promise<Leaf> {
+    const entry = entryOf("receipt", index);
+    return this.receipt(entry, await this.contents.read(entry)).leaf;
+  }
+
+  private receipt({ path, number }: Entry, bytes: Uint8Array): VerifiedReceipt {
+    const receipt = verified(verifyReceipt(bytes, this.trust), path);
+    return receipt.leaf.index === number ? receipt : fail("otherLeaf", path, `leaf ${receipt.leaf.index}`);
+  }
+
+  /** Requires that a checkpoint's members are in the roster, so that all keys follow from the ledger ID. */
+  private checkSigners({ members, cosigners, restsOnOldKeys }: VerifiedCheckpoint, path: string): void {
+    const list = this.roster.trust.epochs[Number(members.epoch)];
+    if (!list || !equal(list.digest, members.digest)) fail("unknownSigners", path, `epoch ${members.epoch}`);
+    for (const { member } of cosigners) this.signers.add(member.bureau);
+    this.restsOnOldKeys ||= restsOnOldKeys;
+  }
+
+  /** Returns the matches. */
+  private async checkAnswer(onProgress: OnProgress): Promise<Map<bigint, Leaf>> {
+    const [entry] = this.contents.manifest.entries("answer");
+    const matches = new Map<bigint, Leaf>();
+    if (!entry) return matches;
+    const reader = readAnswerFile(await this.contents.read(entry), this.trust);
+    let next = reader.next();
+    for (; !next.done; next = reader.next()) {
+      const { leaves, answer } = next.value;
+      for (const leaf of leaves) matches.set(leaf.index, leaf);
+      if (matches.size > MATCHES_MAX) fail("manyRecords", entry.path);
+      const { size } = answer.checkpoint;
+      await onProgress({ phase: "answer", done: Number(answer.nextLeaf ?? size), total: Number(size) });
+    }
+    this.answer = verified(next.value, entry.path).answer;
+    this.checkSigners(this.answer.checkpoint, entry.path);
+    for (const { bureau } of this.answer.signers) this.signers.add(bureau);
+    return matches;
+  }
+
+  private async checkReceipts(matches: Map<bigint, Leaf>, onProgress: OnProgress): Promise<void> {
+    const entries = this.contents.manifest.entries("receipt");
+    for (const [done, entry] of entries.entries()) {
+      await onProgress({ phase: "receipts", done, total: entries.length });
+      const bytes = await this.contents.read(entry);
+      const { leaf, checkpoint } = this.receipt(entry, bytes);
+      const [match, note] = [matches.get(leaf.index), noteDigest(bytes)];
+      if (match && !equal(match.leafHash, leaf.leafHash)) fail("otherRecord", entry.path);
+      if (match && match.form !== "withheld" && leaf.form === "withheld") fail("withheldMatch", entry.path);
+      if ((this.notes.get(checkpoint.size) ?? note) !== note) fail("otherNote", entry.path);
+      this.notes.set(checkpoint.size, note);
+      this.checkSigners(checkpoint, entry.path);
+      this.addRecord(leaf, checkpoint.size, matches.delete(leaf.index));
+    }
+    for (const index of matches.keys()) fail("missingMatch", entryOf("receipt", index).path);
+  }
+
+  /** Records must come in the order of their leaves, so that a correction finds only earlier ones. */
+  private addRecord(leaf: Leaf, size: bigint, isMatch: boolean): void {
+    const body = leaf.record?.body;
+    const target =
+      body?.case === "corrected" && body.value.target && this.records.get(body.value.target.index);
+    if (target && target.stub.submitter === leaf.stub.submitter) target.correctedBy.push(leaf.index);
+    this.official.add(leaf);
+    this.records.set(leaf.index, rowOf(leaf, size, isMatch));
+  }
+
+  private dropNameReceipts(): void {
+    const indices = this.official.approvals.filter((index) => !this.records.get(index)?.isMatch);
+    for (const index of indices) this.records.delete(index);
+    this.nameReceipts = indices.length;
+  }
+
+  private async checkStamps(onProgress: OnProgress): Promise<void> {
+    const { manifest } = this.contents;
+    const notes = manifest.entries("note");
+    for (const [done, entry] of notes.entries()) {
+      await onProgress({ phase: "stamps", done, total: notes.length });
+      const { number: size, path } = entry;
+      if (this.notes.get(size) !== toHex(sha256(await this.contents.read(entry)))) fail("strayNote", path);
+      const listed = [entryOf("token", size), entryOf("opaque", size)].filter((it) => manifest.has(it.path));
+      if (listed.length !== 1) fail("tokenCount", path);
+      for (const token of listed) await this.contents.read(token);
+      this.tokens.add(size);
+    }
+    for (const { number, path } of [...manifest.entries("token"), ...manifest.entries("opaque")]) {
+      if (!this.tokens.has(number)) fail("strayToken", path);
+    }
+  }
+}
