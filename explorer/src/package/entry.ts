@@ -13,6 +13,7 @@ const KINDS = {
   roster: ["roster", ROSTER_BYTES_MAX],
   answer: ["answer", 1024 * MIB],
   receipt: ["receipts/#.txt", RECEIPT_BYTES_MAX],
+  name: ["names/#.txt", RECEIPT_BYTES_MAX],
   readme: ["README.txt", 64 * 1024],
   note: ["stamps/#.note", STAMP_BYTES_MAX],
   token: ["stamps/#.tst", STAMP_BYTES_MAX],

@@ -8,20 +8,13 @@ import type { Leaf, MemberList } from "../verifier";
 
 const PROPOSAL_MS = 30n * 86_400_000n;
 
-interface Proposal {
-  readonly index: bigint;
-  readonly acceptedAtMs: bigint;
-}
-
 export class OfficialNames {
   /** By bureau: the name in the last agreed body. */
   readonly names = new Map<number, string>();
   /** By bureau: the code of its agreed registration. A bureau without a node has no other. */
   readonly codes = new Map<number, string>();
-  /** The leaves that made a body agreed. */
-  readonly approvals: bigint[] = [];
-  /** By body: the last leaf in which each bureau submitted it. */
-  private readonly proposals = new Map<string, Map<number, Proposal>>();
+  /** By body: when each bureau last submitted it. */
+  private readonly proposals = new Map<string, Map<number, bigint>>();
 
   constructor(private readonly lists: readonly MemberList[]) {}
 
@@ -34,16 +27,14 @@ export class OfficialNames {
         ? toBinary(BureauRegisteredSchema, body.value)
         : toBinary(BureauUpdatedSchema, body.value);
     const key = `${body.case} ${toBase64(bytes)}`;
-    const { submitter, acceptedAtMs } = stub;
-    const proposals = this.proposals.get(key) ?? new Map<number, Proposal>();
-    this.proposals.set(key, proposals.set(submitter, { index, acceptedAtMs }));
+    const times = this.proposals.get(key) ?? new Map<number, bigint>();
+    this.proposals.set(key, times.set(stub.submitter, stub.acceptedAtMs));
 
     const members = this.lists.findLast(({ from }) => from <= index)?.members ?? [];
     const approvals = members
-      .flatMap(({ bureau }) => proposals.get(bureau) ?? [])
-      .filter((proposal) => acceptedAtMs - proposal.acceptedAtMs < PROPOSAL_MS);
+      .flatMap(({ bureau }) => times.get(bureau) ?? [])
+      .filter((timeMs) => stub.acceptedAtMs - timeMs < PROPOSAL_MS);
     if (2 * approvals.length > members.length) {
-      this.approvals.push(...approvals.map((approval) => approval.index));
       this.proposals.delete(key);
       this.names.set(body.value.number, body.value.name);
       if (body.case === "bureauRegistered") this.codes.set(body.value.number, body.value.code);
