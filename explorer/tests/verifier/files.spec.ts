@@ -10,7 +10,7 @@ import {
   verifyReceiptFile,
 } from "../../src/verifier";
 import type { Result } from "../../src/verifier";
-import { ANSWERS, answerText, bytes, ending, RECEIPTS, trustOf, valueOf } from "./support";
+import { ANSWERS, answerText, bytes, ending, mutations, RECEIPTS, trustOf, valueOf } from "./support";
 
 const trust = trustOf("sha256");
 const trustText = JSON.stringify(RECEIPTS.sha256.trust, null, 2);
@@ -23,6 +23,7 @@ const reasonOf = (result: Result<unknown>): string => (result.ok ? "" : result.f
 const MAILED: Record<string, (text: string) => string> = {
   "a byte order mark": (text) => `\ufeff${text}`,
   CRLF: (text) => text.replaceAll("\n", "\r\n"),
+  CR: (text) => text.replaceAll("\n", "\r"),
   "indented lines with trailing spaces": (text) => text.replaceAll("\n", " \n\t "),
   "blank lines around it": (text) => `\n \n${text}\n\n`,
   "no final line feed": (text) => text.trimEnd(),
@@ -39,8 +40,7 @@ for (const [name, mail] of Object.entries(MAILED)) {
   });
 }
 
-test("a receipt may have CR as its line end, but may not be quoted", () => {
-  expect(ending(verifyReceiptFile(bytes(receipt.replaceAll("\n", "\r")), trust))).toEqual([0, ""]);
+test("a receipt may not be quoted", () => {
   expect(ending(verifyReceiptFile(bytes(receipt.replaceAll(/^/gm, "> ")), trust))).toEqual([2, "format"]);
 });
 
@@ -78,22 +78,6 @@ test("an answer may have any number of blank lines, but no line of over 8 MiB", 
   }
 });
 
-/** Copies of a text, each with one byte changed, removed or inserted. The seed is fixed. */
-function* mutations(text: string, count: number): Generator<Uint8Array> {
-  const original = bytes(text);
-  let state = 1;
-  const below = (limit: number): number => (state = (state * 48271) % 0x7fffffff) % limit;
-  for (let i = 0; i < count; i++) {
-    const at = below(original.length);
-    const inserted = below(4) === 0 ? [] : [below(2) ? below(256) : original[below(original.length)]];
-    yield Buffer.concat([
-      original.subarray(0, at),
-      Uint8Array.from(inserted),
-      original.subarray(at + Math.min(below(4), 1)),
-    ]);
-  }
-}
-
 /** Checks that no mutation throws, and that each one that is accepted still proves the same. */
 function checkMutations<T>(
   text: string,
@@ -103,8 +87,8 @@ function checkMutations<T>(
   const plain = (value: T): string =>
     JSON.stringify(claim(value), (_, part) => (typeof part === "bigint" ? `${part}` : part));
   const original = plain(valueOf(read(bytes(text))));
-  const accepted = Array.from(mutations(text, 150), (file) => read(new Uint8Array(file))).flatMap((result) =>
-    result.ok ? [plain(result.value)] : [],
+  const accepted = Array.from(mutations(bytes(text), 150), (file) => read(new Uint8Array(file))).flatMap(
+    (result) => (result.ok ? [plain(result.value)] : []),
   );
   expect(accepted.filter((found) => found !== original)).toEqual([]);
   expect(accepted.length).toBeLessThan(40);

@@ -70,3 +70,23 @@ export function receiptOf(suite: SuiteName): string {
 export function answerText({ lines }: AnswerVectors, positions: number[]): string {
   return positions.map((position) => `${lines[position]}\n`).join("");
 }
+
+/** Returns a source of numbers below a limit. The seed is fixed. */
+export function seeded(): (limit: number) => number {
+  let state = 1;
+  return (limit) => (state = (state * 48271) % 0x7fffffff) % limit;
+}
+
+/** Copies of a file, each with one byte changed, removed or inserted. */
+export function* mutations(original: Uint8Array, count: number): Generator<Uint8Array> {
+  const below = seeded();
+  for (let i = 0; i < count; i++) {
+    const at = below(original.length);
+    const inserted = below(4) === 0 ? [] : [below(2) ? below(256) : original[below(original.length)]];
+    yield Buffer.concat([
+      original.subarray(0, at),
+      Uint8Array.from(inserted),
+      original.subarray(at + Math.min(below(4), 1)),
+    ]);
+  }
+}
