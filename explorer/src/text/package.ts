@@ -68,11 +68,12 @@ export const PACKAGE_TEXT = table(
       `Copying changed the line ends of ${counted(count, "file")}, or added a byte order mark. This was undone, ` +
       "and the contents are unchanged.",
     printMore: (count: number, usual: number) => `Print ${grouped(count)} records instead of ${usual}`,
+    spans: "“Span”: the record states a span of time, of which the table shows the start.",
     remarks: "Remarks",
     remark: {
       related: "added, not a match",
       withheld: "content withheld",
-      imprecise: "the stated time begins a span",
+      imprecise: "span",
       corrected: (by: string) => `corrected by ${by}`,
     },
   },
@@ -133,11 +134,12 @@ export const PACKAGE_TEXT = table(
     restored: (count) =>
       `有 ${grouped(count)} 个文件在复制时被改变了换行符或加上了字节顺序标记。验证时已予还原，文件内容未变。`,
     printMore: (count, usual) => `打印 ${grouped(count)} 条记录（默认 ${usual} 条）`,
+    spans: "“时段”：记录所报的是一个时段，表中为其起点。",
     remarks: "备注",
     remark: {
       related: "附加，非查询结果",
       withheld: "未提供正文",
-      imprecise: "所报时间为时段的起点",
+      imprecise: "时段",
       corrected: (by) => `已由记录 ${by} 更正`,
     },
   },

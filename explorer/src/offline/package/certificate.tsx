@@ -185,6 +185,7 @@ export function PackageCertificate({
             {text.manifestDigest}: <code>{of.contents.manifest.digest}</code>
           </p>
           <p>{listed}</p>
+          {shown.some(({ stub }) => stub.imprecise) && <p>{text.spans}</p>}
           <RecordTable rows={shown} hasAnswer={of.answer !== undefined} />
         </section>
       )}
