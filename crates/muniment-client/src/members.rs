@@ -10,6 +10,7 @@ use muniment_core::roster::Roster;
 use muniment_core::trust::TrustFile;
 use muniment_proto::admin::v1 as admin;
 use muniment_proto::admin::v1::cluster_service_client::ClusterServiceClient;
+use muniment_proto::header::Freshness;
 use muniment_proto::{FieldError, v1};
 use tokio::time::Instant;
 
@@ -32,7 +33,15 @@ impl Client {
     /// # Errors
     /// [`Error`]; [`Error::Answer`] if no member's proofs are valid.
     pub async fn roster(&self) -> Result<Roster, Error> {
-        let (endpoint, response) = self.follow(0).await?;
+        self.roster_with(Freshness::Linearizable).await
+    }
+
+    /// As [`Self::roster`]. A stale one needs no quorum, and may lack the latest epochs.
+    ///
+    /// # Errors
+    /// As [`Self::roster`].
+    pub async fn roster_with(&self, freshness: Freshness) -> Result<Roster, Error> {
+        let (endpoint, response) = self.follow(0, freshness).await?;
         let invalid = |what: String| malformed(CALL, &endpoint, FieldError::invalid("roster", what));
         let roster =
             Roster::decode(&response.roster).map_err(|error| invalid(format!("is invalid: {error}")))?;
@@ -87,7 +96,7 @@ impl Client {
     pub(crate) async fn learn_epoch(&self, checkpoint: &Checkpoint) -> Result<(), Error> {
         let epoch = checkpoint.body.members_epoch;
         if self.verifier().latest_epoch() < epoch {
-            Box::pin(self.follow(epoch)).await?;
+            Box::pin(self.follow(epoch, Freshness::Linearizable)).await?;
         }
         Ok(())
     }
@@ -106,11 +115,15 @@ impl Client {
     }
 
     /// Fetches and verifies handovers up to at least `min_epoch`. After a bad proof, tries the other members.
-    async fn follow(&self, min_epoch: u64) -> Result<(String, v1::GetMembersResponse), Error> {
+    async fn follow(
+        &self,
+        min_epoch: u64,
+        freshness: Freshness,
+    ) -> Result<(String, v1::GetMembersResponse), Error> {
         let mut others = self.caller().members.len().saturating_sub(1);
         let mut purpose = Purpose::Read;
         loop {
-            let request = v1::GetMembersRequest { min_epoch };
+            let request = v1::GetMembersRequest { min_epoch, stale_ok: freshness.into() };
             let reply = self.call(CALL, purpose, request, |mut ledger, request| async move {
                 ledger.get_members(request).await
             });

@@ -27,7 +27,7 @@ pub(crate) async fn get_members(
     request: v1::GetMembersRequest,
 ) -> ApiResult<v1::GetMembersResponse> {
     if request.min_epoch == 0 {
-        service.view(Freshness::Linearizable, call.deadline).await?;
+        service.view(request.stale_ok.into(), call.deadline).await?;
     }
     while service.node.roster().epoch() < request.min_epoch {
         if call.deadline.left() < POLL_INTERVAL {

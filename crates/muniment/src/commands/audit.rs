@@ -52,7 +52,7 @@ pub(super) async fn of_network(client: &Client, arguments: &AuditArguments) -> a
     let least = (size > 0 && !stale::is_allowed()).then_some(muniment_core::TreeSize(size));
     let checkpoint = Box::pin(client.checkpoint(least)).await?;
     let size = checkpoint.body.size;
-    let mut auditor = Auditor::new(client.roster().await?, size, arguments)?;
+    let mut auditor = Auditor::new(client.roster_with(stale::freshness()).await?, size, arguments)?;
     auditor.add_checkpoint("the latest checkpoint", &checkpoint);
     let options =
         ListOptions { until: Some(size.next_leaf()), page_size: Some(1_000), ..stale::list_options() };

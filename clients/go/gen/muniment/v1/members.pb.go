@@ -28,7 +28,9 @@ type GetMembersRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The call waits until the node can prove this epoch. After 90% of the deadline it fails with UNAVAILABLE,
 	// NO_QUORUM. With 0, the call is a linearizable read instead.
-	MinEpoch      uint64 `protobuf:"varint,1,opt,name=min_epoch,json=minEpoch,proto3" json:"min_epoch,omitempty"`
+	MinEpoch uint64 `protobuf:"varint,1,opt,name=min_epoch,json=minEpoch,proto3" json:"min_epoch,omitempty"`
+	// Allows a stale read if `min_epoch` is 0. Releases before 0.4.0 ignore it.
+	StaleOk       *StaleOk `protobuf:"bytes,2,opt,name=stale_ok,json=staleOk,proto3" json:"stale_ok,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -68,6 +70,13 @@ func (x *GetMembersRequest) GetMinEpoch() uint64 {
 		return x.MinEpoch
 	}
 	return 0
+}
+
+func (x *GetMembersRequest) GetStaleOk() *StaleOk {
+	if x != nil {
+		return x.StaleOk
+	}
+	return nil
 }
 
 // The proofs. Verify them against a trust file, so that you need not trust the server.
@@ -140,9 +149,10 @@ var File_muniment_v1_members_proto protoreflect.FileDescriptor
 
 const file_muniment_v1_members_proto_rawDesc = "" +
 	"\n" +
-	"\x19muniment/v1/members.proto\x12\vmuniment.v1\x1a\x1amuniment/v1/evidence.proto\x1a\x18muniment/v1/header.proto\"0\n" +
+	"\x19muniment/v1/members.proto\x12\vmuniment.v1\x1a\x1amuniment/v1/evidence.proto\x1a\x18muniment/v1/header.proto\"a\n" +
 	"\x11GetMembersRequest\x12\x1b\n" +
-	"\tmin_epoch\x18\x01 \x01(\x04R\bminEpoch\"\x96\x01\n" +
+	"\tmin_epoch\x18\x01 \x01(\x04R\bminEpoch\x12/\n" +
+	"\bstale_ok\x18\x02 \x01(\v2\x14.muniment.v1.StaleOkR\astaleOk\"\x96\x01\n" +
 	"\x12GetMembersResponse\x123\n" +
 	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x123\n" +
 	"\thandovers\x18\x02 \x03(\v2\x15.muniment.v1.HandoverR\thandovers\x12\x16\n" +
@@ -164,17 +174,19 @@ var file_muniment_v1_members_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
 var file_muniment_v1_members_proto_goTypes = []any{
 	(*GetMembersRequest)(nil),  // 0: muniment.v1.GetMembersRequest
 	(*GetMembersResponse)(nil), // 1: muniment.v1.GetMembersResponse
-	(*ResponseHeader)(nil),     // 2: muniment.v1.ResponseHeader
-	(*Handover)(nil),           // 3: muniment.v1.Handover
+	(*StaleOk)(nil),            // 2: muniment.v1.StaleOk
+	(*ResponseHeader)(nil),     // 3: muniment.v1.ResponseHeader
+	(*Handover)(nil),           // 4: muniment.v1.Handover
 }
 var file_muniment_v1_members_proto_depIdxs = []int32{
-	2, // 0: muniment.v1.GetMembersResponse.header:type_name -> muniment.v1.ResponseHeader
-	3, // 1: muniment.v1.GetMembersResponse.handovers:type_name -> muniment.v1.Handover
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	2, // 0: muniment.v1.GetMembersRequest.stale_ok:type_name -> muniment.v1.StaleOk
+	3, // 1: muniment.v1.GetMembersResponse.header:type_name -> muniment.v1.ResponseHeader
+	4, // 2: muniment.v1.GetMembersResponse.handovers:type_name -> muniment.v1.Handover
+	3, // [3:3] is the sub-list for method output_type
+	3, // [3:3] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_muniment_v1_members_proto_init() }
