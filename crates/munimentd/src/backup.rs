@@ -7,6 +7,7 @@ use anyhow::{Context as _, bail, ensure};
 use clap::{Args, Subcommand};
 use muniment_copies::{Backup, BackupCheck, has_been_used};
 use muniment_core::trust::TrustFile;
+use muniment_core::verify::verify_checkpoint;
 use muniment_store::{FileDisk, Identity, SEGMENT_BYTES};
 use serde_json::json;
 use x509_parser::time::ASN1Time;
@@ -53,7 +54,8 @@ pub(crate) enum Command {
 pub(crate) struct VerifyArguments {
     /// The backup.
     dir: PathBuf,
-    /// Require the backup to be of this trust file's ledger. Without it, compare the printed ledger ID.
+    /// Require the backup to be signed by this trust file's members. Without it, compare the printed ledger
+    /// ID.
     #[arg(long, value_name = "FILE")]
     trust: Option<PathBuf>,
     /// Same as `-o json`.
@@ -105,6 +107,29 @@ fn create(dir: &Path, given: &ConfigArguments) -> anyhow::Result<Outcome> {
     Ok(Outcome { text, json: json!({ "leaves": leaves.0, "copied_bytes": copied, "bytes": backup.bytes() }) })
 }
 
+/// The ledger ID alone would let a backup pass that was forged with the keys of a past epoch.
+fn check_trust(backup: &Backup, trust: &TrustFile) -> anyhow::Result<()> {
+    let (roster, checkpoint) = (backup.roster(), backup.checkpoint());
+    let found = roster.founding().ledger_id();
+    ensure!(
+        found == trust.ledger_id,
+        "the backup is of ledger {found}, but the trust file is of {}. Check that this is the backup you meant, \
+         and give its own ledger's trust file",
+        trust.ledger_id
+    );
+    let remedy = "One of the two is forged: compare the trust file with another bureau's";
+    if let Some(list) =
+        roster.lists().iter().find(|list| trust.epoch(list.epoch).is_some_and(|it| it != *list))
+    {
+        bail!("the backup's members of epoch {} differ from the trust file's. {remedy}", list.epoch);
+    }
+    let handovers = roster.handovers_to(checkpoint.body.members_epoch);
+    if let Err(failure) = verify_checkpoint(checkpoint.clone(), handovers, trust) {
+        bail!("the backup's checkpoint does not verify under the trust file: {}. {remedy}", failure.reason);
+    }
+    Ok(())
+}
+
 fn verify(arguments: &VerifyArguments, output: Output) -> anyhow::Result<ExitCode> {
     let read_trust = |file: &Path| {
         let trust = muniment_io::read_small(file, muniment_core::trust::TRUST_BYTES_MAX)
@@ -115,12 +140,8 @@ fn verify(arguments: &VerifyArguments, output: Output) -> anyhow::Result<ExitCod
     let trust = arguments.trust.as_deref().map(read_trust).transpose()?;
     let BackupCheck { backup, report } = with_progress(|progress| Backup::verify(&arguments.dir, progress))?;
     let ledger_id = backup.as_ref().map(|backup| backup.roster().founding().ledger_id());
-    if let Some((trust, found)) = trust.zip(ledger_id).filter(|(trust, found)| trust.ledger_id != *found) {
-        bail!(
-            "the backup is of ledger {found}, but the trust file is of {}. Check that this is the backup you \
-             meant, and give its own ledger's trust file",
-            trust.ledger_id
-        );
+    if let Some((trust, backup)) = trust.as_ref().zip(backup.as_ref()) {
+        check_trust(backup, trust)?;
     }
     let is_interrupted = !report.notes.is_empty();
     if arguments.json || output.is_json() {

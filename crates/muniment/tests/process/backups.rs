@@ -10,6 +10,7 @@ use crate::bureaus::{Bureaus, FOUNDERS, Load, RECOVERY, REPLICAS, block, wait_un
 use crate::ledger::{json, munimentd};
 use crate::muniment::{Ended, copy_dir, ended};
 use crate::recovery::{NEW_ORIGIN, recover};
+use muniment_core::trust::TrustFile;
 
 fn guide(bureaus: &Bureaus, code: &str, label: &str) -> Ended {
     bureaus.run(code, &format!("BACKUP=backup\n{}", block(RECOVERY, label)))
@@ -72,6 +73,16 @@ fn verify_reports_a_changed_byte_a_missing_file_and_a_truncation_in_every_file()
     let unchecked = bureaus.run("hefei", &verify).expect_code(2);
     assert!(unchecked.stderr.contains("but the trust file is of"), "{}", unchecked.stderr);
     assert_eq!(unchecked.stdout, "", "an intact backup is not called damaged");
+    // A trust file with this ledger's ID and other members.
+    let ledger_id = |bureaus: &Bureaus| {
+        TrustFile::from_json(&fs::read(bureaus.at("trust.json")).unwrap()).unwrap().ledger_id
+    };
+    let forged = fs::read_to_string(&trust)
+        .unwrap()
+        .replace(&ledger_id(&other).to_string(), &ledger_id(&bureaus).to_string());
+    fs::write(bureaus.at("forged.json"), forged).unwrap();
+    let differs = bureaus.run("hefei", "munimentd backup verify backup --trust forged.json").expect_code(2);
+    assert!(differs.stderr.contains("members of epoch 0 differ"), "{}", differs.stderr);
     for (command, code, message) in [
         (format!("create {backup} --config hefei/munimentd.toml"), 1, "is a backup of another ledger"),
         (format!("restore {backup} --config hefei/munimentd.toml --set data=new"), 1, "another ledger"),
