@@ -16,6 +16,8 @@ trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
 
 muniment --deadline 120 checkpoint save "$work/note"
+# An empty ledger has nothing to stamp.
+[ -e "$work/note" ] || exit 0
 # The request holds only a digest of the note.
 openssl ts -query -data "$work/note" "-${TSA_DIGEST:-sha256}" -cert -out "$work/request"
 curl --silent --show-error --fail --retry 3 --max-time 60 --max-filesize 65536 \

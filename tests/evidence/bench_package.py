@@ -62,17 +62,17 @@ def main() -> None:
             cluster.start_all()
             fill(cluster, options.records, options.stamps)
             print(f"{options.records} records, {options.stamps} time stamps, suite {options.suite}")
-            export = [muniment, "--config=ledger/moved.toml", "--context=hefei", "evidence", "export", "case"]
+            export = [muniment, "--config=ledger/moved.toml", "--context=hefei", "evidence", "export", "case.zip"]
             package = measure("export", [*export, "--kind=access_executed", "--tsa-ca=tsa/ca.pem"], home)
         finally:
             cluster.kill_all()
         if (len(package["records"]), len(package["stamps"])) != (options.records, options.stamps):
             sys.exit("the package lacks records or time stamps")
-        verify = [muniment, "verify", "case", "--ledger-id", package["ledger_id"], "--tsa-ca=tsa/ca.pem"]
+        verify = [muniment, "verify", "case.zip", "--ledger-id", package["ledger_id"], "--tsa-ca=tsa/ca.pem"]
         del package
         measure("verify", verify, home)
         measure("verify --report", [*verify, "--report=report.html"], home)
-        size = sum(file.stat().st_size for file in (home / "case").rglob("*") if file.is_file())
+        size = (home / "case.zip").stat().st_size
         print(f"package {size / 2**20:.0f} MiB, report {(home / 'report.html').stat().st_size / 2**20:.0f} MiB")
 
 

@@ -17,7 +17,7 @@ Runs all targets, or those named. Each continues with the corpus of its last run
   records    canonical records against prost; field limits, identifiers and spellings
   receipts   receipts, conflict files and saved answers; then the Python and TypeScript verifiers on that corpus
   rosters    trust files, rosters, founding files, join requests and notes; then Python on those trust files
-  packages   evidence packages and time-stamp tokens
+  packages   evidence packages, their zip files, and time-stamp tokens
   peers      messages between nodes, and batches
   backups    snapshot manifests and backups
   rows       mappings, and logs in every format

@@ -4,12 +4,12 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use muniment_client::Client;
-use muniment_core::checkpoint::Checkpoint;
+use muniment_core::checkpoint::{Checkpoint, CosignedAt};
 use muniment_core::trust::TrustFile;
 use muniment_core::v1::anchor::Anchored;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Actor, Anchor, Record, Time};
-use muniment_core::verify::{Outcome, verify_checkpoint};
+use muniment_core::verify::{Outcome, ValidCheckpoint, verify_checkpoint};
 use muniment_core::{LeafIndex, TreeSize};
 use muniment_io::now;
 use muniment_proto::submission::Level;
@@ -20,6 +20,10 @@ use crate::{Authorities, Fault, Stamp, Token};
 const SYSTEM: &str = "system:muniment-anchor";
 /// The actor of a token that its submitter declares opaque. Any other token that cannot be checked is junk.
 pub(crate) const OPAQUE_SYSTEM: &str = "system:muniment-anchor-opaque";
+/// A reply that is larger than any token is still read, so that the error can say what it is.
+const FILE_BYTES_MAX: usize = 1024 * 1024;
+/// How long after it was made a token may be recorded, for authorities that are reached by hand.
+const AGE_MAX_MS: u64 = 7 * 86_400_000;
 
 /// A time stamp that is in the ledger.
 #[derive(Clone, Debug)]
@@ -46,15 +50,16 @@ pub async fn anchor(
     authorities: Option<&Authorities>,
 ) -> anyhow::Result<Anchoring> {
     let read = |file: &Path| {
-        muniment_io::read_small(file, ANCHOR_BYTES_MAX)
+        muniment_io::read_small(file, FILE_BYTES_MAX)
             .map_err(|it| Fault::malformed(it).in_file(file.display()))
     };
     let (note, reply) = (read(note_file)?, read(reply_file)?);
     // This follows the handovers to the latest epoch.
     client.checkpoint(None).await?;
-    let checkpoint =
+    let ValidCheckpoint { checkpoint, cosigned, .. } =
         cosigned(&note, &client.current_trust()).map_err(|it| it.in_file(note_file.display()))?;
-    let (token, stamp) = token(&reply, &note, authorities).map_err(|it| it.in_file(reply_file.display()))?;
+    let (token, stamp) =
+        token(&reply, (&note, &cosigned), authorities).map_err(|it| it.in_file(reply_file.display()))?;
     client.confirm_checkpoint(&checkpoint).await?;
     let system = if stamp.is_some() { SYSTEM } else { OPAQUE_SYSTEM };
     let note = submit(client, SYSTEM, Anchored::Checkpoint(note), Vec::new()).await?;
@@ -64,32 +69,50 @@ pub async fn anchor(
 }
 
 /// Reads a note with which a receipt of this ledger can end, byte for byte.
-pub(crate) fn cosigned(note: &[u8], trust: &TrustFile) -> Result<Checkpoint, Fault> {
+pub(crate) fn cosigned(note: &[u8], trust: &TrustFile) -> Result<ValidCheckpoint, Fault> {
     let malformed = |why: String| Fault::malformed(format_args!("{why}; use `muniment checkpoint save`"));
     let checkpoint = Checkpoint::parse(note).map_err(|error| malformed(error.to_string()))?;
     if !checkpoint.is_ordered() || checkpoint.to_note().as_bytes() != note {
         return Err(malformed("the note's signatures are not in the order of a receipt".to_owned()));
     }
     let valid = verify_checkpoint(checkpoint, &[], trust);
-    valid.map(|valid| valid.checkpoint).map_err(|failure| Fault::new(failure.outcome, failure.reason))
+    valid.map_err(|failure| Fault::new(failure.outcome, failure.reason))
 }
 
 fn token(
     reply: &[u8],
-    note: &[u8],
+    (note, cosigned): (&[u8], &CosignedAt),
     authorities: Option<&Authorities>,
 ) -> Result<(Vec<u8>, Option<Stamp>), Fault> {
-    let Some(authorities) = authorities else {
-        return check_opaque(reply, note).map(|()| (reply.to_vec(), None));
+    let parsed = Token::parse(reply);
+    let (bytes, stamp) = if let Some(authorities) = authorities {
+        let token = parsed.as_ref().map_err(Fault::clone)?;
+        token.check(note).map_err(|fault| match fault.outcome {
+            Outcome::Undecidable => {
+                Fault::undecidable(format_args!("{fault}. To record it unverified, use --opaque"))
+            }
+            _ => fault,
+        })?;
+        (token.bytes(), Some(token.verify(note, authorities)?))
+    } else {
+        check_opaque(reply, note).map_err(|fault| match fault.outcome {
+            Outcome::Undecidable => Fault::malformed(fault),
+            _ => fault,
+        })?;
+        (reply, None)
     };
-    let token = Token::parse(reply)?;
-    token.check(note).map_err(|fault| match fault.outcome {
-        Outcome::Undecidable => {
-            Fault::undecidable(format_args!("{fault}. To record it unverified, use --opaque"))
-        }
-        _ => fault,
-    })?;
-    Ok((token.bytes().to_vec(), Some(token.verify(note, authorities)?)))
+    if let Ok(token) = &parsed {
+        token.check_age(now(), AGE_MAX_MS)?;
+        token.check_is_after(cosigned)?;
+    }
+    if bytes.len() > ANCHOR_BYTES_MAX {
+        return Err(Fault::malformed(format_args!(
+            "the token has {} bytes, but a record holds only {ANCHOR_BYTES_MAX}: ask the authority for tokens \
+             without revocation data and with fewer certificates, or use another",
+            bytes.len()
+        )));
+    }
+    Ok((bytes.to_vec(), stamp))
 }
 
 async fn submit(

@@ -6,6 +6,8 @@ use muniment_core::TreeSize;
 use muniment_core::answer::file::{FileVerifier, LINE_BYTES_MAX};
 use muniment_core::answer::{AnswerFailure, AnswerLeaf};
 
+use crate::line_feeds::with_line_feeds;
+
 /// Passes a file to `verifier` one line at a time, and visits each record with the answer's tree size. The
 /// records count only if `verifier` then finishes.
 ///
@@ -16,7 +18,7 @@ pub fn read_answer_lines<E: From<io::Error>>(
     verifier: &mut FileVerifier<'_>,
     mut visit: impl FnMut(AnswerLeaf, TreeSize) -> Result<(), E>,
 ) -> Result<Result<(), AnswerFailure>, E> {
-    let (mut file, mut line) = (BufReader::new(file), Vec::new());
+    let (mut file, mut line) = (BufReader::new(with_line_feeds(file)?), Vec::new());
     loop {
         let blank = verifier.skip_blank_lines(file.fill_buf()?);
         file.consume(blank);

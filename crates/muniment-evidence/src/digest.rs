@@ -7,7 +7,7 @@ use sm3::{Digest as _, Sm3};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Algorithm {
-    /// Only for the certificate IDs of RFC 2634, which allow no other.
+    /// Only where collisions do no harm, such as the certificate IDs of RFC 2634.
     Sha1,
     Sha256,
     Sha384,

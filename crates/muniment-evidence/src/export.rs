@@ -1,5 +1,6 @@
 //! Exports a package from a running ledger.
 
+mod names;
 mod selection;
 mod stamps;
 
@@ -7,9 +8,11 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use muniment_client::{Answer, Client};
+use muniment_client::{Answer, Client, QueryOptions};
 use muniment_core::answer::file;
+use muniment_core::v1::Question;
 use muniment_core::{BureauNumber, LeafIndex};
+use muniment_io::UsageError;
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 
@@ -26,7 +29,8 @@ const CONCURRENCY: usize = 64;
 /// The records that a user wants.
 #[derive(Debug)]
 pub enum Wanted<'a> {
-    /// The matches of a question, whose pages are not read yet.
+    /// The matches of a question, whose pages are not read yet. The answer is saved unless
+    /// [`Options::freshness`] allows stale reads.
     Answer(Box<Answer>),
     /// These leaves.
     Leaves(&'a [LeafIndex]),
@@ -46,8 +50,10 @@ pub enum Tokens<'a> {
 /// How a package is exported.
 #[derive(Clone, Copy)]
 pub struct Options<'a> {
-    /// The directory to create.
-    pub directory: &'a Path,
+    /// The directory to create, or the zip file if the name ends with `.zip`.
+    pub target: &'a Path,
+    /// With stale reads, one node's copy is exported, and no quorum is needed.
+    pub freshness: Freshness,
     /// The bureau whose anchors are used.
     pub stamps_by: BureauNumber,
     /// Which of its tokens are used.
@@ -56,45 +62,63 @@ pub struct Options<'a> {
     pub progress: &'a dyn Fn(Progress),
 }
 
-/// Writes a package, verifies it, and returns it with warnings about the anchors that were skipped.
+impl Options<'_> {
+    fn is_stale(&self) -> bool {
+        self.freshness != Freshness::Linearizable
+    }
+
+    /// Asks for the records that a package adds.
+    async fn ask(&self, client: &Client, question: Question) -> anyhow::Result<Answer> {
+        let options =
+            QueryOptions { question, freshness: self.freshness, unproven: self.is_stale(), page_size: None };
+        Ok(Box::pin(client.query(options)).await?)
+    }
+}
+
+/// Writes a package, verifies it, and returns it with warnings about what it lacks.
 ///
 /// # Errors
-/// If too many records are selected, a call fails, or the directory cannot be written. No package is left.
+/// If too many records are selected, a call fails, or the package cannot be written. No package is left.
 pub async fn export(
     client: &Client,
     wanted: Wanted<'_>,
     options: &Options<'_>,
 ) -> anyhow::Result<(Package, Vec<String>)> {
-    let mut writer = Writer::create(options.directory, client.trust().suite)?;
-    let mut selection = Box::pin(select(client, wanted, &mut writer, options.progress)).await?;
-    Box::pin(selection.add_related(client)).await?;
+    let mut writer = Writer::create(options.target, client.trust().suite)?;
+    let mut selection = Box::pin(select(client, wanted, &mut writer, options)).await?;
+    Box::pin(selection.add_related(client, options)).await?;
+    let (names, mut warnings) = Box::pin(names::collect(client, options, &selection)).await?;
     let leaves = selection.leaves();
     let stamps = match selection.since {
         Some(since) => Box::pin(Stamps::collect(client, options, (&leaves, since), &mut writer)).await?,
         None => Stamps::default(),
     };
     // It is read last, so that it has the epoch of every checkpoint.
-    let mut roster = client.roster().await?;
+    let mut roster = client.roster_with(options.freshness).await?;
     roster.drop_open_invitations(None);
-    let fetch = async |leaf: LeafIndex| {
+    let fetch = async |(entry, leaf): (Entry, LeafIndex)| {
         let checkpoint =
-            stamps.covering(leaf).with_context(|| format!("no checkpoint covers leaf {leaf}"))?;
-        anyhow::Ok((leaf, Box::pin(client.receipt_under(leaf, checkpoint, &roster)).await?.text))
+            stamps.covering(leaf).with_context(|| format!("no cosigned checkpoint covers leaf {leaf}"))?;
+        anyhow::Ok((entry, Box::pin(client.receipt_under(leaf, checkpoint, &roster)).await?.text))
     };
-    let mut receipts = stream::iter(leaves.iter().copied()).map(fetch).buffered(CONCURRENCY).enumerate();
+    // Names get no stamps of their own, which would be the ledger's oldest.
+    let entries = leaves.iter().map(|leaf| (Entry::Receipt(*leaf), *leaf));
+    let entries = entries.chain(names.iter().map(|leaf| (Entry::Name(*leaf), *leaf)));
+    let mut receipts = stream::iter(entries).map(fetch).buffered(CONCURRENCY).enumerate();
     while let Some((done, receipt)) = receipts.next().await {
-        (options.progress)(Progress { phase: "fetching receipts", done, total: leaves.len() });
-        let (leaf, text) = receipt?;
-        writer.write(Entry::Receipt(leaf), &text)?;
+        (options.progress)(Progress { phase: "fetching receipts", done, total: leaves.len() + names.len() });
+        let (entry, text) = receipt?;
+        writer.write(entry, &text)?;
     }
     writer.write(Entry::Roster, &roster.encode())?;
     writer.write(Entry::Readme, README.as_bytes())?;
     let authorities = if let Tokens::Under(authorities) = options.tokens { Some(authorities) } else { None };
     let trust = client.current_trust();
-    let package = Package::verify(writer.close()?, Basis::Trust(&trust), authorities, options.progress)
+    let package = Package::verify(&writer.close()?, Basis::Trust(&trust), authorities, options.progress)
         .context("the exported package does not verify")?;
     writer.finish()?;
-    Ok((package, stamps.warnings()))
+    warnings.extend(stamps.warnings());
+    Ok((package, warnings))
 }
 
 /// Reads the wanted records, and saves their answer if they have one.
@@ -102,15 +126,25 @@ async fn select(
     client: &Client,
     wanted: Wanted<'_>,
     writer: &mut Writer,
-    progress: &dyn Fn(Progress),
+    options: &Options<'_>,
 ) -> anyhow::Result<Selection> {
     let (mut selection, mut done) = (Selection::default(), 0);
     let mut add = |found: &muniment_client::LedgerRecord| {
         done += 1;
-        progress(Progress { phase: "reading records", done, total: 0 });
+        (options.progress)(Progress { phase: "reading records", done, total: 0 });
         selection.select(found)
     };
     match wanted {
+        Wanted::Answer(mut answer) if options.is_stale() => {
+            while let Some(page) = answer.next_page().await? {
+                page.records.iter().try_for_each(&mut add)?;
+            }
+            if selection.since.is_none() {
+                return Err(
+                    UsageError("no record matches, and only a quorum can prove that".to_owned()).into()
+                );
+            }
+        }
         Wanted::Answer(mut answer) => {
             writer.append(Entry::Answer, file::head_lines(&answer.head().await?).as_bytes())?;
             while let Some(page) = answer.next_page().await? {
@@ -120,8 +154,7 @@ async fn select(
             writer.list(Entry::Answer)?;
         }
         Wanted::Leaves(leaves) => {
-            let get =
-                |leaf: &LeafIndex| Box::pin(client.get(RecordName::Leaf(*leaf), Freshness::Linearizable));
+            let get = |leaf: &LeafIndex| Box::pin(client.get(RecordName::Leaf(*leaf), options.freshness));
             let mut records = stream::iter(leaves).map(get).buffered(CONCURRENCY);
             while let Some(found) = records.try_next().await? {
                 add(&found)?;

@@ -4,7 +4,7 @@
 //! its export and verification, and the printable report.
 //!
 //! Guarantees: verifying needs no network and no clock. A package cannot make the verifier open a file
-//! outside its directory, block, or use unbounded memory. A time is reported only from a token that chains to
+//! outside it, block, or use unbounded memory. A time is reported only from a token that chains to
 //! a CA that the user gave.
 //!
 //! Must never: contact a time-stamp authority, parse arguments, or print.
@@ -14,6 +14,7 @@ mod answer_lines;
 mod digest;
 mod export;
 mod fault;
+mod line_feeds;
 mod package;
 mod printable;
 pub mod report;
@@ -23,7 +24,7 @@ pub use anchor::{Anchoring, anchor};
 pub use answer_lines::read_answer_lines;
 pub use export::{Options, Tokens, Wanted, export};
 pub use fault::Fault;
-pub use package::{Basis, Package, Row, StampCounts, Stamping};
+pub use package::{Agreement, Basis, Bureaus, Package, Row, StampCounts, Stamping, Title, Unlisted};
 pub use printable::printable;
 pub use token::{Authorities, Stamp, Token};
 

@@ -1,12 +1,17 @@
 //! A package of evidence that has been verified (`docs/reference/data-format.md`, "Package").
 
+mod bureaus;
 mod directory;
 pub(crate) mod entry;
+mod files;
+mod listing;
 pub(crate) mod manifest;
+pub(crate) mod parties;
 mod verifier;
 pub(crate) mod writer;
+mod zip;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_core::answer::AnswerVerifier;
 use muniment_core::roster::Roster;
@@ -14,7 +19,10 @@ use muniment_core::trust::TrustFile;
 use muniment_core::verify::ReceiptVerifier;
 use muniment_core::{BureauNumber, LeafIndex, LedgerId, TreeSize};
 
-use self::directory::Directory;
+pub use self::bureaus::{Agreement, Bureaus, Title};
+use self::entry::Entry;
+use self::files::Files;
+pub use self::listing::Unlisted;
 use crate::{Fault, Stamp};
 
 /// What the user knows about the ledger from another source than the package.
@@ -35,6 +43,8 @@ pub enum Stamping {
     NotVerified,
     /// It needs the authority's own verifier.
     Opaque,
+    /// It proves no time here: it contradicts its checkpoint, or its authority or its form is not accepted.
+    Refused(Fault),
 }
 
 /// One receipt of a package.
@@ -57,7 +67,7 @@ pub struct Row {
 pub struct StampCounts {
     /// Under a verified token.
     pub verified: usize,
-    /// Under a token that was not verified, or is opaque.
+    /// Under a token that was not verified, is opaque or was refused.
     pub not_verified: usize,
     /// Under no token.
     pub not_stamped: usize,
@@ -66,11 +76,15 @@ pub struct StampCounts {
 /// A package whose files passed every check. It keeps no record in memory.
 #[derive(Debug)]
 pub struct Package {
-    directory: Directory,
+    files: Files,
     receipts: ReceiptVerifier,
     has_authorities: bool,
     /// The last epoch that the [`Basis`] names.
     known_epoch: u64,
+    /// The providers and consumers that its records name.
+    pub(crate) parties: BTreeSet<String>,
+    /// The official names that it proves.
+    pub bureaus: Bureaus,
     /// The ledger's members over time, which follow from its ID.
     pub roster: Roster,
     /// The answer, if the records were selected by a question.
@@ -84,26 +98,36 @@ pub struct Package {
 }
 
 impl Package {
-    /// Why the result is undecidable although the records are verified: tokens were to be verified, and some
-    /// are opaque.
+    /// Why the result is undecidable although the records are verified: a token was refused, or is opaque and
+    /// was to be verified.
     #[must_use]
     pub fn undecided(&self) -> Option<Fault> {
-        let opaque = self.stamps.iter().find(|(_, stamping)| **stamping == Stamping::Opaque);
-        let (size, _) = opaque.filter(|_| self.has_authorities)?;
-        let why = "--tsa-ca cannot verify an opaque token: use its authority's own verifier";
-        Some(Fault::undecidable(why).in_file(entry::Entry::Opaque(*size)))
+        self.stamps.iter().find_map(|(size, stamping)| match stamping {
+            Stamping::Refused(fault) => Some(fault.clone()),
+            Stamping::Opaque if self.has_authorities => {
+                let why = "--tsa-ca cannot verify an opaque token: use its authority's own verifier";
+                Some(Fault::undecidable(why).in_file(Entry::Opaque(*size)))
+            }
+            _ => None,
+        })
     }
 
     /// The algorithm and digest of `MANIFEST`, which identify the package.
     #[must_use]
     pub fn digest(&self) -> &str {
-        &self.directory.digest
+        &self.files.digest
     }
 
-    /// The names of the `MANIFEST.*` files, safe to print. Nothing about them is verified.
+    /// The files beside its own. Nothing about them is verified.
     #[must_use]
-    pub fn signatures(&self) -> &[String] {
-        &self.directory.signatures
+    pub const fn unlisted(&self) -> &Unlisted {
+        &self.files.unlisted
+    }
+
+    /// Whether copying changed the line ends of its texts. They are verified as they were exported.
+    #[must_use]
+    pub const fn has_other_line_ends(&self) -> bool {
+        self.files.has_other_line_ends.get()
     }
 
     /// Counts the records by their time stamps.
@@ -113,7 +137,7 @@ impl Package {
         for row in self.records.values() {
             match self.stamps.get(&row.checkpoint) {
                 Some(Stamping::Verified(_)) => counts.verified += 1,
-                Some(Stamping::NotVerified | Stamping::Opaque) => counts.not_verified += 1,
+                Some(_) => counts.not_verified += 1,
                 None => counts.not_stamped += 1,
             }
         }

@@ -1,6 +1,8 @@
-//! The report of a verification: one printable page in Chinese and English, without scripts or links.
+//! The report of a verification: a printable document in Chinese and English, without scripts or links.
 
+mod bureaus;
 mod fields;
+mod front;
 mod html;
 mod names;
 mod record;
@@ -11,6 +13,7 @@ use std::io::{self, Write};
 use muniment_core::UnixMillis;
 use muniment_core::verify::Outcome;
 
+use self::bureaus::Directory;
 use self::html::{Html, Table};
 use crate::{Fault, Package, Progress};
 
@@ -37,41 +40,62 @@ pub fn write(
     verifier: Verifier<'_>,
     progress: &dyn Fn(Progress),
 ) -> anyhow::Result<()> {
-    let result = match package.undecided() {
-        None => Html::both(
-            "核验通过：下列记录均在该账本中，入账后未被改动。",
-            "Verified: the records below are in this ledger, unchanged since it accepted them.",
-        ),
-        Some(_) => Html::both(
-            "无法完全判定：记录已通过核验，但部分时间戳无法核验。",
-            "Undecidable: the records are verified, but some time stamps could not be.",
-        ),
-    };
-    begin(page, result, summary::overview(package), verifier)?;
-    writeln!(page, "{}{}", heading("查询", "Question"), summary::question(package)?)?;
-    writeln!(page, "{}<ol>", heading("本报告不能证明", "What is not proven"))?;
+    let directory = Directory::new(package);
+    begin(page, front::result(package))?;
+    writeln!(page, "{}", front::facts(package, &directory, verifier)?)?;
+    writeln!(page, "{}{}", heading("有关单位", "Bureaus concerned"), directory.concerned())?;
+    let total = package.records.len();
+    let step = |done| progress(Progress { phase: "writing the report", done, total: 2 * total });
+    if total > 0 {
+        let mut table = front::RecordTable::begin(page, heading("记录一览", "The records"))?;
+        for (done, (leaf, row)) in package.records.iter().enumerate() {
+            step(done);
+            table.row(page, (package, &directory), row, &package.receipt(*leaf)?.0)?;
+        }
+        table.end(page)?;
+    }
+    write_basis(page, package, &directory, verifier)?;
+    if total > 0 {
+        let omitted =
+            Html::both("未填写或为零的字段不列出。", "Fields that are empty or zero are not listed.");
+        writeln!(page, "{}{}", heading("记录全文", "The records in full"), omitted.within("small", ""))?;
+    }
+    for (done, (leaf, row)) in package.records.iter().enumerate() {
+        step(total + done);
+        writeln!(page, "{}", record::section((package, &directory), row, &package.receipt(*leaf)?.0)?)?;
+    }
+    Ok(end(page)?)
+}
+
+/// Writes what the result rests on, from a new page.
+fn write_basis(
+    page: &mut impl Write,
+    package: &Package,
+    directory: &Directory<'_>,
+    verifier: Verifier<'_>,
+) -> anyhow::Result<()> {
+    writeln!(page, "{}<ol>", Html::both("本报告不能证明", "What is not proven").within("h2", "appendix"))?;
     for (chinese, english) in summary::NOT_PROVEN {
         writeln!(page, "{}", Html::both(chinese, english).within("li", ""))?;
     }
-    writeln!(page, "</ol>{}{}", heading("联署成员", "Cosigning members"), summary::members(package))?;
+    writeln!(
+        page,
+        "</ol>{}{}",
+        heading("证据包与联署成员", "Package and cosigners"),
+        summary::basis(package, directory)
+    )?;
     if !package.stamps.is_empty() {
+        writeln!(page, "{}{}", heading("时间戳", "Time stamps"), summary::stamps(package, verifier.time))?;
+    }
+    if !package.bureaus.agreements.is_empty() || !package.bureaus.titles.is_empty() {
         let meaning = Html::both(
-            "已核验的时间戳证明，其覆盖的记录在该时间已经存在。",
-            "A verified time stamp proves that the records under it existed by its time.",
+            "下列名称均由过半数成员提交。账本中可能还有更晚的名称。",
+            "More than half of the members submitted each of these. The ledger may have later names.",
         );
-        writeln!(page, "{}{}", heading("时间戳", "Time stamps"), meaning.within("small", ""))?;
-        writeln!(page, "{}", summary::stamps(package))?;
+        let heading = heading("单位名称的依据", "Sources of the names");
+        writeln!(page, "{heading}{}{}", meaning.within("small", ""), directory.sources())?;
     }
-    if !package.records.is_empty() {
-        let omitted =
-            Html::both("未填写或为零的字段不列出。", "Fields that are empty or zero are not listed.");
-        writeln!(page, "{}{}", heading("记录", "Records"), omitted.within("small", ""))?;
-    }
-    for (done, (leaf, row)) in package.records.iter().enumerate() {
-        progress(Progress { phase: "writing the report", done, total: package.records.len() });
-        writeln!(page, "{}", record::section(package, row, &package.receipt(*leaf)?.0)?)?;
-    }
-    Ok(end(page)?)
+    Ok(())
 }
 
 /// Writes the report of a package that failed a check. It shows nothing from the package as true.
@@ -80,29 +104,49 @@ pub fn write(
 /// If the page cannot be written.
 pub fn write_failure(page: &mut impl Write, fault: &Fault, verifier: Verifier<'_>) -> io::Result<()> {
     let result = match fault.outcome {
-        Outcome::Malformed => {
-            Html::both("核验未通过：证据包格式错误。", "NOT VERIFIED: the package is malformed.")
-        }
+        Outcome::Malformed => Html::both(
+            "核验未通过：证据包格式错误，或在传输中损坏。",
+            "NOT VERIFIED: the package is malformed, or was damaged in transfer.",
+        ),
         Outcome::Undecidable => Html::both(
             "核验未通过：凭所提供的账本标识、CA 证书和本程序版本无法判定。",
             "NOT VERIFIED: it cannot be decided with this ledger ID, these CAs and this program.",
         ),
-        _ => Html::both("核验未通过：证据包已被改动。", "NOT VERIFIED: the package has been altered."),
+        _ => Html::both(
+            "核验未通过：证据包已被改动，或含有无效的证明。",
+            "NOT VERIFIED: the package has been altered, or has an invalid proof.",
+        ),
     };
     let mut table = Table::default();
     table.row("原因", "Reason", Html::text(fault));
-    begin(page, result, table, verifier)?;
+    let remedy = Html::both(
+        "请核对账本标识，并请提供方以 zip 文件重新发送。本结果不表明是谁、因何造成差异。",
+        "Check the ledger ID, and ask for the package again as a zip file. This result does not show who or what \
+         caused the difference.",
+    );
+    table.row("下一步", "What to do", remedy.within("div", "stacked"));
+    verifier.add_to(&mut table);
+    begin(page, result)?;
+    writeln!(page, "{table}")?;
     end(page)
 }
 
-fn begin(page: &mut impl Write, result: Html, mut table: Table, verifier: Verifier<'_>) -> io::Result<()> {
-    table.row("核验程序", "Checked by", Html::text(verifier.program));
-    table.row("核验时间", "Checked at", Html::time(verifier.time));
+impl Verifier<'_> {
+    fn add_to(self, table: &mut Table) {
+        table.row(
+            "核验程序及时间",
+            "Checked by",
+            Html::text(format_args!("{},", self.program)).then(&Html::time(self.time)),
+        );
+    }
+}
+
+fn begin(page: &mut impl Write, result: Html) -> io::Result<()> {
     writeln!(
         page,
         "{START}<html lang=\"zh-Hans\"><head><meta charset=\"utf-8\">\n\
          <meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">\n\
-         <title>证据核验报告 Evidence verification report</title>\n<style>\n{STYLE}</style></head><body>\n{}\n{}\n{table}",
+         <title>证据核验报告 Evidence verification report</title>\n<style>\n{STYLE}</style></head><body>\n{}\n{}",
         Html::both("证据核验报告", "Evidence verification report").within("h1", ""),
         result.within("p", "result"),
     )

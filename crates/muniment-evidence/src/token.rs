@@ -1,24 +1,34 @@
 //! RFC 3161 time-stamp tokens (`docs/reference/data-format.md`, "Time stamp").
 
 mod authorities;
+mod certificate;
 mod der;
 mod info;
+mod name;
 mod oid;
+mod opaque;
+mod policy;
+mod signature;
 mod signer;
 
-use muniment_core::verify::Outcome;
+use muniment_core::checkpoint::CosignedAt;
 use muniment_core::{UnixMillis, hex};
-use rustls_pki_types::CertificateDer;
+use muniment_io::utc;
 
 pub use self::authorities::Authorities;
-use self::authorities::{fingerprint, subject};
-use self::der::{CONSTRUCTED, Fields, INTEGER, OCTETS, OID, SEQUENCE, SET, Value, invalid};
+use self::authorities::Search;
+use self::certificate::{Certificate, shown};
+use self::der::{BITS, CONSTRUCTED, Fields, INTEGER, Identifier, OID, SEQUENCE, SET, Value, invalid};
 use self::info::Info;
+pub(crate) use self::opaque::check_opaque;
 use self::signer::Signer;
 use crate::Fault;
+use crate::digest::Algorithm;
 
 /// The largest token or note: what an `anchor` record holds.
 pub(crate) const ANCHOR_BYTES_MAX: usize = 16 * 1024;
+/// How far an authority's clock may differ from another.
+const CLOCK_SKEW_MS: u64 = 10 * 60_000;
 /// RFC 3161 allows serial numbers of up to 160 bits, and DER may add a sign byte.
 const SERIAL_BYTES_MAX: usize = 21;
 
@@ -31,8 +41,12 @@ pub struct Stamp {
     pub accuracy_ms: Option<u64>,
     /// The token's serial number, in hexadecimal.
     pub serial: String,
+    /// The OID of the policy under which the authority made it.
+    pub policy: String,
     /// The subject of the authority's certificate.
     pub authority: String,
+    /// When that certificate expires.
+    pub valid_until: UnixMillis,
     /// The subject of the trusted CA.
     pub ca: String,
     /// The SHA-256 of that CA's certificate, in hexadecimal.
@@ -43,9 +57,10 @@ pub struct Stamp {
 #[derive(Debug)]
 pub struct Token<'a> {
     bytes: &'a [u8],
-    content: &'a [u8],
-    info: Info<'a>,
-    certificates: Vec<CertificateDer<'a>>,
+    content: Vec<u8>,
+    info: Info,
+    digest_algorithms: Vec<Identifier<'a>>,
+    certificates: Vec<Certificate<'a>>,
     signer: Signer<'a>,
 }
 
@@ -60,26 +75,47 @@ impl<'a> Token<'a> {
         }
         let mut token = Fields(bytes).only(SEQUENCE, "the outer sequence")?;
         let mut reply = token.fields();
-        if reply.optional(SEQUENCE).is_some() {
+        if let Some(status) = reply.optional(SEQUENCE) {
+            let mut status = status.fields();
+            status
+                .optional(INTEGER)
+                .filter(|it| matches!(it.content, [0 | 1]))
+                .ok_or_else(|| invalid("status"))?;
+            status.optional(SEQUENCE);
+            status.optional(BITS);
+            status.end("status")?;
             token = reply.only(SEQUENCE, "timeStampToken")?;
         }
         Self::of_content_info(token)
     }
 
     fn of_content_info(token: Value<'a>) -> Result<Self, Fault> {
-        let mut signed = content(token.fields(), oid::SIGNED_DATA)?.only(SEQUENCE, "SignedData")?.fields();
-        signed.next(INTEGER, "version")?;
-        signed.next(SET, "digestAlgorithms")?;
+        let mut signed = content(token.fields(), &oid::SIGNED_DATA)?.only(SEQUENCE, "SignedData")?.fields();
+        signed
+            .optional(INTEGER)
+            .filter(|it| matches!(it.content, [1..=5]))
+            .ok_or_else(|| invalid("version"))?;
+        let digests = signed.next(SET, "digestAlgorithms")?.fields().all();
+        let digest_algorithms = digests.and_then(|all| all.into_iter().map(Value::identifier).collect());
+        let digest_algorithms = digest_algorithms.ok_or_else(|| invalid("digestAlgorithms"))?;
         let encapsulated = signed.next(SEQUENCE, "encapContentInfo")?.fields();
-        let content = content(encapsulated, oid::TST_INFO)?.only(OCTETS, "eContent")?.content;
-        let mut listed = signed.optional(CONSTRUCTED[0]).map_or(Fields(&[]), Value::fields);
-        // Attribute certificates have other tags.
-        let certificates = std::iter::from_fn(|| listed.any()).filter(|it| it.whole[0] == SEQUENCE);
-        let certificates = certificates.map(|it| it.whole.into()).collect();
+        let content = match content(encapsulated, &[oid::TST_INFO])?.all().as_deref() {
+            Some([string]) => string.octets(),
+            _ => None,
+        };
+        let content = content.ok_or_else(|| invalid("eContent"))?;
+        let listed = signed.optional(CONSTRUCTED[0]).map_or(Fields(&[]), Value::fields).all();
+        let certificates = listed.and_then(|listed| {
+            // Attribute certificates have these tags.
+            let listed = listed.into_iter().filter(|it| !CONSTRUCTED[..4].contains(&it.tag));
+            listed.map(|it| Certificate::parse(it.whole)).collect()
+        });
+        let certificates = certificates.ok_or_else(|| invalid("a certificate"))?;
+        // The revocation lists.
         signed.optional(CONSTRUCTED[1]);
         let signer = signed.only(SET, "signerInfos")?.fields().only(SEQUENCE, "its one SignerInfo")?;
-        let (info, signer) = (Info::parse(content)?, Signer::parse(signer.fields())?);
-        Ok(Self { bytes: token.whole, content, info, certificates, signer })
+        let (info, signer) = (Info::parse(&content)?, Signer::parse(signer.fields())?);
+        Ok(Self { bytes: token.whole, content, info, digest_algorithms, certificates, signer })
     }
 
     /// The bare token, without the reply around it.
@@ -94,7 +130,8 @@ impl<'a> Token<'a> {
     /// # Errors
     /// The check that fails.
     pub fn check(&self, note: &[u8]) -> Result<(), Fault> {
-        self.signer_of(note).map(drop)
+        self.info.check_imprint(note)?;
+        self.signer().map(drop)
     }
 
     /// As [`Self::check`], and verifies that the certificate was valid under `authorities` at the token's
@@ -103,34 +140,86 @@ impl<'a> Token<'a> {
     /// # Errors
     /// The check that fails.
     pub fn verify(&self, note: &[u8], authorities: &Authorities) -> Result<Stamp, Fault> {
-        let (signer, Info { time, accuracy_ms, serial, .. }) = (self.signer_of(note)?, self.info);
-        let ca = authorities.issuer(signer, &self.certificates, time)?;
-        if serial.len() > SERIAL_BYTES_MAX {
+        self.info.check_imprint(note)?;
+        self.stamp(authorities)
+    }
+
+    /// Checks that the token is not dated before the cosignatures that it stamps. Their lower median counts,
+    /// so that no single member's clock can discredit a stamp.
+    pub(crate) fn check_is_after(&self, cosigned: &CosignedAt) -> Result<(), Fault> {
+        let mut times: Vec<u64> =
+            cosigned.times.iter().map(|(_, second)| second.saturating_mul(1_000)).collect();
+        times.sort_unstable();
+        let (time, cosigned) =
+            (self.info.time, times.get(times.len().saturating_sub(1) / 2).map_or(0, |it| *it));
+        if time.0 + CLOCK_SKEW_MS >= cosigned {
+            return Ok(());
+        }
+        Err(Fault::undecidable(format_args!(
+            "contradiction: the token is dated {}, but the checkpoint that it stamps was cosigned only at {}. The \
+             authority's clock or the members' clocks were wrong",
+            utc(time),
+            utc(UnixMillis(cosigned))
+        )))
+    }
+
+    /// Checks that the token is not dated after `now`, nor over `age_max_ms` before it.
+    pub(crate) fn check_age(&self, now: UnixMillis, age_max_ms: u64) -> Result<(), Fault> {
+        if (now.0.saturating_sub(age_max_ms)..=now.0 + CLOCK_SKEW_MS).contains(&self.info.time.0) {
+            return Ok(());
+        }
+        Err(Fault::undecidable(format_args!(
+            "the token is dated {}, but it is now {}: check this machine's clock and the authority's, and request \
+             the time stamp again",
+            utc(self.info.time),
+            utc(now)
+        )))
+    }
+
+    /// What the token proves about the bytes that it stamps.
+    fn stamp(&self, authorities: &Authorities) -> Result<Stamp, Fault> {
+        let (signer, trusted, info) = (self.signer()?, authorities.certificates(), &self.info);
+        // No path would use such a copy, but other verifiers refuse the token.
+        if self.certificates.iter().any(|own| trusted.iter().any(|it| own.is_damaged_copy_of(it))) {
+            return Err(invalid("its copy of the CA's certificate"));
+        }
+        let ca = Search::run(signer, (&trusted, &self.certificates), info.time)?;
+        if info.serial.len() > SERIAL_BYTES_MAX {
             return Err(invalid("serialNumber"));
         }
-        let (serial, authority) = (hex(serial), subject(signer));
-        Ok(Stamp { time, accuracy_ms, serial, authority, ca: subject(ca), ca_sha256: fingerprint(ca) })
+        Ok(Stamp {
+            time: info.time,
+            accuracy_ms: info.accuracy_ms,
+            serial: hex(&info.serial),
+            policy: info.policy.clone(),
+            authority: shown(signer.x509.subject()),
+            valid_until: signer.valid_until(),
+            ca: shown(ca.x509.subject()),
+            ca_sha256: hex(&Algorithm::Sha256.hash(ca.der)),
+        })
     }
 
-    fn signer_of(&self, note: &[u8]) -> Result<&CertificateDer<'a>, Fault> {
-        self.info.check_imprint(note)?;
-        self.signer.verify(self.content, &self.certificates)
+    /// The certificate that signed the token, and may do so.
+    fn signer(&self) -> Result<&Certificate<'a>, Fault> {
+        let signer = self.signer.verify(&self.content, &self.certificates)?;
+        let listed: Vec<_> = self.digest_algorithms.iter().copied().map(oid::any_digest).collect();
+        let digest = oid::digest(self.signer.digest_algorithm);
+        if !listed.contains(&digest) || listed.contains(&None) {
+            return Err(invalid("digestAlgorithms"));
+        }
+        signer.check_may_stamp(digest == Some(Algorithm::Sm3))?;
+        if self.info.name.as_ref().is_some_and(|name| !signer.has_name(name)) {
+            return Err(
+                signer.refused("is not of the authority that the token names (RFC 3161, section 2.4.2)")
+            );
+        }
+        Ok(signer)
     }
 }
 
-/// Checks what can be checked of a token that this build need not understand.
-pub(crate) fn check_opaque(bytes: &[u8], note: &[u8]) -> Result<(), Fault> {
-    if bytes.is_empty() {
-        return Err(Fault::malformed("the file is empty: request the time stamp again"));
-    }
-    let other_note = || Token::parse(bytes).ok()?.info.check_imprint(note).err();
-    let fault = refusal(bytes).or_else(|| other_note().filter(|fault| fault.outcome == Outcome::Tampered));
-    fault.map_or(Ok(()), Err)
-}
-
-/// The content of a `ContentInfo`, which must have this type.
-fn content<'a>(mut fields: Fields<'a>, oid: &[u8]) -> Result<Fields<'a>, Fault> {
-    if fields.next(OID, "contentType")?.content != oid {
+/// The content of a `ContentInfo`, which must have one of these types.
+fn content<'a>(mut fields: Fields<'a>, types: &[&[u8]]) -> Result<Fields<'a>, Fault> {
+    if !types.contains(&fields.next(OID, "contentType")?.content) {
         return Err(invalid("contentType"));
     }
     Ok(fields.only(CONSTRUCTED[0], "content")?.fields())

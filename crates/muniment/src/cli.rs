@@ -226,8 +226,8 @@ pub(crate) enum TrustCommand {
 /// Arguments of `muniment verify`.
 #[derive(Debug, Args)]
 pub(crate) struct VerifyArguments {
-    /// A receipt, an answer that `muniment query --save` wrote, or the directory of a package that
-    /// `muniment evidence export` wrote.
+    /// A receipt, an answer that `muniment query --save` wrote, or a package that
+    /// `muniment evidence export` wrote, as a zip file or a directory.
     #[arg(value_name = "FILE")]
     pub(crate) file: PathBuf,
     /// Trust file with the bureaus' public keys. Obtain it from a source that you trust.

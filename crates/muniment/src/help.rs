@@ -41,12 +41,12 @@ const EXAMPLES: [(&str, &str); 20] = [
         "verify",
         "muniment verify receipt.txt --trust trust.json\n\
          muniment verify uses.answer --trust trust.json\n\
-         muniment verify case --trust trust.json --tsa-ca tsa.pem --report case.html",
+         muniment verify case.zip --trust trust.json --tsa-ca tsa.pem --report case.html",
     ),
     ("anchor", "muniment anchor note reply --tsa-ca tsa.pem"),
     (
         "evidence export",
-        "muniment evidence export case --authorisation 3 --tsa-ca tsa.pem\n\
+        "muniment evidence export case.zip --authorisation 3 --tsa-ca tsa.pem\n\
          muniment evidence export case --leaf 17 --leaf 18 --stamps-by hefei",
     ),
     ("report reconcile", "muniment report reconcile --since 2026-12 --by bureau"),

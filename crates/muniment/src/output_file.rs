@@ -23,6 +23,8 @@ const START_BYTES: u64 = 4_096;
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum OutputFile {
     Receipt,
+    /// Only its owner may read it.
+    ConfidentialReceipt,
     Answer,
     /// Also an invitation file or a founding file, which are rosters.
     Roster,
@@ -32,10 +34,15 @@ pub(crate) enum OutputFile {
 }
 
 impl OutputFile {
+    pub(crate) const fn receipt(is_confidential: bool) -> Self {
+        if is_confidential { Self::ConfidentialReceipt } else { Self::Receipt }
+    }
+
     /// Creates a draft, which is renamed to `path` when it is finished.
     pub(crate) fn create(self, path: &Path) -> anyhow::Result<Draft> {
         let (name, readers) = match self {
             Self::Receipt => ("a receipt", Readers::All),
+            Self::ConfidentialReceipt => ("a receipt", Readers::Owner),
             Self::Answer => ("a saved answer", Readers::Owner),
             Self::Roster => ("a roster", Readers::All),
             Self::Trust => ("a trust file", Readers::All),
@@ -69,7 +76,7 @@ impl OutputFile {
             Ok(titles.iter().any(|title| cleaned(&start).starts_with(title.as_bytes())))
         };
         match self {
-            Self::Receipt => starts_with(&TITLES),
+            Self::Receipt | Self::ConfidentialReceipt => starts_with(&TITLES),
             Self::Answer => starts_with(&[TITLE_START]),
             Self::Report => starts_with(&[muniment_evidence::report::START]),
             Self::Checkpoint => Ok(Checkpoint::parse(&read_small(path, NOTE_BYTES_MAX)?).is_ok()),

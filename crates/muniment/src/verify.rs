@@ -40,11 +40,14 @@ const CUT_OFF: &str = "a file that was cut off in transit also fails at this ste
 pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
     let VerifyArguments { file, trust, tsa_ca, report, .. } = arguments;
     let trust = match trust {
-        _ if file.is_dir() => return package::run(arguments),
+        _ if package::is_package(file) => return package::run(arguments),
         Some(trust) if tsa_ca.is_none() && report.is_none() => trust,
         _ => {
-            let why = "--ledger-id, --tsa-ca and --report are only for a package; unpack an archive first";
-            return Err(UsageError(format!("{} is not a directory: {why}", file.display())).into());
+            let why =
+                "--ledger-id, --tsa-ca and --report are only for a package; unpack any other archive first";
+            return Err(
+                UsageError(format!("{} is not a zip file or a directory: {why}", file.display())).into()
+            );
         }
     };
     let (trusted, bytes) = match open(file, trust) {

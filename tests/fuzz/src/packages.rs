@@ -4,12 +4,15 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::io::Write as _;
+use std::path::Path;
 
 use muniment_core::receipt::Receipt;
 use muniment_core::roster::Roster;
 use muniment_core::{LedgerId, Suite, UnixMillis, hex};
 use muniment_evidence::report::{self, Verifier};
 use muniment_evidence::{Authorities, Basis, Package, Stamp, Stamping, Token, printable};
+use rawzip::{CompressionMethod, ZipArchiveWriter};
 use tempfile::TempDir;
 
 use crate::Target;
@@ -19,12 +22,13 @@ use crate::frames::{NEXT_FILE, expand, first_file, unfold};
 const TOKENS: [&str; 2] = ["tests/fuzz/stamps/p256.tsr", "tests/fuzz/stamps/rsa.tsr"];
 /// The first byte of a token.
 const SEQUENCE: u8 = 0x30;
+const ZIP: &[u8] = b"PK";
 const MANIFEST: &str = "MANIFEST";
 
 type Files = Vec<(String, Vec<u8>)>;
 
-/// An input is a token, or a byte that chooses a ledger and then a package's files. The first byte of each
-/// file chooses its name. A package without a manifest gets a correct one.
+/// An input is a token, a zip file, or a byte that chooses a ledger and then a package's files. The first
+/// byte of each file chooses its name. A package without a manifest gets a correct one.
 pub struct Packages {
     dir: TempDir,
     ledgers: Vec<Ledger>,
@@ -51,7 +55,16 @@ impl Target for Packages {
             Vec::from(SUITES.map(|it| Ledger::new(released(it, "founding"), released(it, "open.txt"))));
         ledgers
             .push(Ledger::new(read(stored.path().join("roster")), read(stored.path().join("last.receipt"))));
-        let others = [MANIFEST, "MANIFEST.sig", "README.txt", "answer", "receipts/0.txt", ".hidden", "other"];
+        let others = [
+            MANIFEST,
+            "MANIFEST.sig",
+            "README.txt",
+            "answer",
+            "receipts/0.txt",
+            "names/0.txt",
+            ".hidden",
+            "other",
+        ];
         let stamp_names = ["2.note", "2.tst", "2.opaque", "3.note", "3.tst"].map(|it| format!("stamps/{it}"));
         let names = ledgers.iter().flat_map(|ledger| &ledger.files).map(|(name, _)| name.clone());
         let names = names.chain(others.map(str::to_owned)).chain(stamp_names).collect();
@@ -60,7 +73,7 @@ impl Target for Packages {
         let stamp = |name| Token::parse(&read(name)).and_then(|token| token.verify(&note, &authorities));
         let stamps = TOKENS.map(|name| stamp(name).expect("the token is valid")).into();
         let dir = fixtures::temporary_dir();
-        for folder in ["receipts", "stamps"] {
+        for folder in ["receipts", "names", "stamps"] {
             fs::create_dir(dir.path().join(folder)).expect("the directory is writable");
         }
         Self { dir, ledgers, names, authorities, note, stamps }
@@ -73,23 +86,47 @@ impl Target for Packages {
             seeds.push(self.seed(at, &[(MANIFEST, &manifest(ledger.suite, &ledger.files))]));
         }
         seeds.push(self.seed(1, &[("stamps/2.note", &self.note), ("stamps/2.tst", &read(TOKENS[0]))]));
-        seeds.push(self.seed(1, &[("stamps/2.note", &self.note), ("stamps/2.opaque", b"opaque")]));
+        seeds.push(self.seed(1, &[("stamps/2.note", &self.note), ("stamps/2.opaque", &read(TOKENS[1]))]));
+        seeds.extend([false, true].map(|is_deflated| self.zip_seed("case\\", "cover", is_deflated)));
         seeds
     }
 
-    /// Each answer has a record whose receipt is missing.
     fn invalid_seeds(&self) -> Vec<Vec<u8>> {
-        (0..).zip(SUITES).map(|(at, it)| self.seed(at, &[("answer", &released(it, "answer.txt"))])).collect()
+        // Each answer has a record whose receipt is missing.
+        let answers =
+            (0..).zip(SUITES).map(|(at, it)| self.seed(at, &[("answer", &released(it, "answer.txt"))]));
+        let zips = ["roster", "../cover"].map(|name| self.zip_seed("", name, false));
+        // These stamp another note.
+        let tokens =
+            ["sm2", "ber", "rsa-pss"].map(|it| read(format!("tests/evidence/bouncy-castle/{it}.tsr")));
+        answers.chain(zips).chain(tokens).collect()
     }
 
     fn words(&self) -> Vec<String> {
-        ["<script>", "\u{1b}[2J", "\u{202e}", "../", "\r\n"].map(str::to_owned).into()
+        [
+            "<script>",
+            "\u{1b}[2J",
+            "\u{202e}",
+            "../",
+            "\r\n",
+            "PK\x01\x02",
+            "PK\x06\x06",
+            "PK\x06\x07",
+            MANIFEST,
+        ]
+        .map(str::to_owned)
+        .into()
     }
 
     fn check(&self, input: &[u8]) -> bool {
         if input.first() == Some(&SEQUENCE) {
             let stamp = Token::parse(input).and_then(|token| token.verify(&self.note, &self.authorities));
             return stamp.map(|stamp| self.check_stamp(&stamp)).is_ok();
+        }
+        if input.starts_with(ZIP) {
+            let file = self.dir.path().join(".zip");
+            fs::write(&file, input).expect("it is writable");
+            return self.check_package(&file, &self.ledgers[1]);
         }
         let (ledger, input) = choose(&self.ledgers, input);
         let (mut files, mut rest) = (BTreeMap::new(), Some(input));
@@ -104,7 +141,7 @@ impl Target for Packages {
         }
         let path = |name: &str| self.dir.path().join(name);
         files.iter().for_each(|(name, bytes)| fs::write(path(name), bytes).expect("it is writable"));
-        let is_verified = self.check_package(ledger);
+        let is_verified = self.check_package(self.dir.path(), ledger);
         files.iter().for_each(|(name, _)| fs::remove_file(path(name)).expect("it was written"));
         is_verified
     }
@@ -119,10 +156,29 @@ impl Packages {
         chosen(ledger, &files.chain(more.iter().copied()).map(named).collect::<Vec<_>>().join(&NEXT_FILE[..]))
     }
 
-    fn check_package(&self, ledger: &Ledger) -> bool {
+    /// The second ledger's package with this prefix, and one more file.
+    fn zip_seed(&self, prefix: &str, other: &str, is_deflated: bool) -> Vec<u8> {
+        let Ledger { suite, files, .. } = &self.ledgers[1];
+        let more = [(MANIFEST.to_owned(), manifest(*suite, files)), (other.to_owned(), b"a".to_vec())];
+        let mut zip = ZipArchiveWriter::new(Vec::new());
+        let mut add = |(name, bytes): &(String, Vec<u8>)| -> Result<_, Box<dyn std::error::Error>> {
+            let name = rawzip::path::EntryPath::verbatim(format!("{prefix}{name}").into_bytes());
+            let method = if is_deflated { CompressionMethod::DEFLATE } else { CompressionMethod::STORE };
+            let (mut raw, counter) = zip.new_file(name).compression_method(method).start()?;
+            let mut deflated = flate2::write::DeflateEncoder::new(Vec::new(), flate2::Compression::fast());
+            let mut counted = counter.wrap(&mut deflated);
+            counted.write_all(bytes)?;
+            let (_, descriptor) = counted.finish()?;
+            raw.write_all(&if is_deflated { deflated.finish()? } else { bytes.clone() })?;
+            Ok(raw.finish(descriptor)?)
+        };
+        files.iter().chain(&more).try_for_each(|file| add(file).map(drop)).expect("memory is writable");
+        zip.finish().expect("memory is writable")
+    }
+
+    fn check_package(&self, path: &Path, ledger: &Ledger) -> bool {
         let (mut page, by) = (Vec::new(), Verifier { program: "fuzz", time: UnixMillis(0) });
-        let package =
-            Package::verify(self.dir.path(), Basis::LedgerId(ledger.id), Some(&self.authorities), &drop);
+        let package = Package::verify(path, Basis::LedgerId(ledger.id), Some(&self.authorities), &drop);
         match &package {
             Ok(package) => {
                 let Receipt { leaf, checkpoint, .. } = &ledger.receipt;

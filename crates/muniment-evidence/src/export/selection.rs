@@ -2,14 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use muniment_client::{Client, LedgerRecord, QueryOptions};
+use muniment_client::{Client, LedgerRecord};
 use muniment_core::terms::cited;
 use muniment_core::v1::Question;
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 use muniment_io::UsageError;
 
+use super::Options;
 use crate::package::manifest::{RECEIPTS_MAX, RECORDS_MAX};
+use crate::package::parties::parties;
 
 const CHANGES: [Kind; 4] = [
     Kind::AuthorisationAmended,
@@ -21,9 +23,11 @@ const CHANGES: [Kind; 4] = [
 #[derive(Debug, Default)]
 pub(super) struct Selection {
     /// With their submitters.
-    leaves: BTreeMap<LeafIndex, BureauNumber>,
+    pub(super) leaves: BTreeMap<LeafIndex, BureauNumber>,
     /// The leaves that selected records cite as grants. A fact can cite any leaf.
     cited: BTreeSet<LeafIndex>,
+    /// The providers and consumers that the leaves name.
+    pub(super) parties: BTreeSet<String>,
     /// When the first of the leaves was accepted.
     pub(super) since: Option<UnixMillis>,
 }
@@ -43,11 +47,11 @@ impl Selection {
 
     /// Adds the cited grants, the changes of all grants in the selection, and the corrections of all these.
     /// The question names only kinds, so any bureau may ask it, and it tells members nothing about the case.
-    pub(super) async fn add_related(&mut self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn add_related(&mut self, client: &Client, options: &Options<'_>) -> anyhow::Result<()> {
         let kinds = CHANGES.into_iter().chain([Kind::AuthorisationGranted, Kind::Corrected]);
         let question =
             Question { kinds: kinds.map(|it| it.number().into()).collect(), ..Question::default() };
-        let mut answer = Box::pin(client.query(QueryOptions { question, ..QueryOptions::default() })).await?;
+        let mut answer = options.ask(client, question).await?;
         // One pass is enough, because a change or a correction counts only after its target.
         while let Some(page) = answer.next_page().await? {
             for found in &page.records {
@@ -71,6 +75,7 @@ impl Selection {
 
     fn add(&mut self, found: &LedgerRecord) {
         self.leaves.insert(found.leaf, found.stub.submitter);
+        self.parties.extend(parties(found.record.as_ref()));
         self.since = self.since.into_iter().chain([found.stub.accepted_at]).min();
     }
 

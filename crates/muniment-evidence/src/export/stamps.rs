@@ -6,13 +6,14 @@
 
 use std::collections::BTreeMap;
 
-use muniment_client::{Answer, Class, Client, LedgerRecord, QueryOptions};
+use muniment_client::{Answer, Class, Client, LedgerRecord};
 use muniment_core::checkpoint::Checkpoint;
+use muniment_core::trust::TrustFile;
 use muniment_core::v1::anchor::Anchored;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{Kind, LeafIndex, TreeSize, UnixMillis};
-use muniment_proto::header::Freshness;
+use muniment_io::now;
 use muniment_proto::record_filter::RecordName;
 
 use super::{Options, Tokens};
@@ -55,9 +56,7 @@ impl Stamps {
                 let references = found.record.iter().flat_map(|record| &record.references);
                 let note = references.rev().find(|leaf| sizes.get(leaf).is_some_and(|size| size.0 > next.0));
                 let Some(note) = note.map(|leaf| LeafIndex(*leaf)) else { continue };
-                if let Some(size) =
-                    Box::pin(stamps.try_token(client, options.tokens, found, note, writer)).await?
-                {
+                if let Some(size) = Box::pin(stamps.try_token(client, options, found, note, writer)).await? {
                     left = &left[left.partition_point(|leaf| leaf.0 < size.0)..];
                     let (done, total) = (leaves.len() - left.len(), leaves.len());
                     (options.progress)(Progress { phase: "finding time stamps", done, total });
@@ -93,7 +92,7 @@ impl Stamps {
     async fn try_token(
         &mut self,
         client: &Client,
-        tokens: Tokens<'_>,
+        options: &Options<'_>,
         found: &LedgerRecord,
         note_leaf: LeafIndex,
         writer: &mut Writer,
@@ -101,26 +100,20 @@ impl Stamps {
         let Some(Anchored::TimestampToken(token)) = anchored(found) else { return Ok(None) };
         let actor = found.record.as_ref().and_then(|record| record.actor.as_ref());
         let is_opaque = actor.is_some_and(|actor| actor.system == OPAQUE_SYSTEM);
-        if matches!((tokens, is_opaque), (Tokens::Under(_), true) | (Tokens::Opaque, false)) {
-            return Ok(None);
-        }
-        if is_opaque && matches!(tokens, Tokens::Any) {
+        match (options.tokens, is_opaque) {
+            (Tokens::Opaque, false) => return Ok(None),
             // It must not displace a token that the recipient can verify.
-            return Ok(self.skip(found, &Fault::undecidable("it is opaque: export with --opaque to use it")));
+            (Tokens::Any, true) => {
+                let why = "it is opaque: export with --tsa-ca to try verifying it, or else with --opaque";
+                return Ok(self.skip(found, &Fault::undecidable(why)));
+            }
+            _ => {}
         }
-        let record = client.get(RecordName::Leaf(note_leaf), Freshness::Linearizable).await?;
+        let record = client.get(RecordName::Leaf(note_leaf), options.freshness).await?;
         let Some(Anchored::Checkpoint(note)) = anchored(&record) else {
             return Ok(self.skip(found, &Fault::undecidable("a member withheld its note")));
         };
-        let checked = match tokens {
-            _ if is_opaque => check_opaque(token, note).map(|()| &token[..]),
-            Tokens::Under(known) => {
-                Token::parse(token).and_then(|it| it.verify(note, known).map(|_| it.bytes()))
-            }
-            _ => Token::parse(token).and_then(|it| it.check(note).map(|()| it.bytes())),
-        };
-        let checked = checked.and_then(|token| Ok((token, cosigned(note, &client.current_trust())?)));
-        let (token, checkpoint) = match checked {
+        let (token, checkpoint) = match usable(token, note, options.tokens, &client.current_trust()) {
             Ok(checked) => checked,
             Err(fault) => return Ok(self.skip(found, &fault)),
         };
@@ -132,6 +125,7 @@ impl Stamps {
         }
         let size = checkpoint.body.size;
         writer.write(Entry::Note(size), note)?;
+        let is_opaque = matches!(options.tokens, Tokens::Opaque);
         writer.write(if is_opaque { Entry::Opaque(size) } else { Entry::Token(size) }, token)?;
         self.checkpoints.push(checkpoint);
         Ok(Some(size))
@@ -143,6 +137,28 @@ impl Stamps {
     }
 }
 
+/// Checks a recorded token, and returns what a package stores of it, with its checkpoint.
+fn usable<'a>(
+    token: &'a [u8],
+    note: &[u8],
+    wanted: Tokens<'_>,
+    trust: &TrustFile,
+) -> Result<(&'a [u8], Checkpoint), Fault> {
+    let parsed = Token::parse(token);
+    let checked = parsed.as_ref().map_err(Fault::clone);
+    let bytes = match wanted {
+        Tokens::Opaque => check_opaque(token, note).map(|()| token),
+        Tokens::Under(known) => checked.and_then(|it| it.verify(note, known).map(|_| it.bytes())),
+        Tokens::Any => checked.and_then(|it| it.check(note).map(|()| it.bytes())),
+    };
+    let (bytes, valid) = (bytes?, cosigned(note, trust)?);
+    if let Ok(parsed) = &parsed {
+        parsed.check_is_after(&valid.cosigned)?;
+        parsed.check_age(now(), u64::MAX)?;
+    }
+    Ok((bytes, valid.checkpoint))
+}
+
 /// Asks from the start of a day, because an exact time would tell members which record is exported.
 async fn ask(client: &Client, options: &Options<'_>, since: UnixMillis) -> anyhow::Result<Answer> {
     let question = Question {
@@ -151,7 +167,7 @@ async fn ask(client: &Client, options: &Options<'_>, since: UnixMillis) -> anyho
         accepted: Some(Period { from_ms: since.0 / DAY_MS * DAY_MS, to_ms: 0 }),
         ..Question::default()
     };
-    Ok(Box::pin(client.query(QueryOptions { question, ..QueryOptions::default() })).await?)
+    options.ask(client, question).await
 }
 
 fn anchored(found: &LedgerRecord) -> Option<&Anchored> {

@@ -8,8 +8,10 @@ use muniment_core::{LeafIndex, TreeSize};
 
 use crate::token::ANCHOR_BYTES_MAX;
 
-pub(crate) const RECEIPTS: &str = "receipts";
-pub(crate) const STAMPS: &str = "stamps";
+const RECEIPTS: &str = "receipts";
+const NAMES: &str = "names";
+const STAMPS: &str = "stamps";
+pub(crate) const FOLDERS: [&str; 3] = [RECEIPTS, NAMES, STAMPS];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Entry {
@@ -18,6 +20,8 @@ pub(crate) enum Entry {
     Answer,
     Roster,
     Receipt(LeafIndex),
+    /// The receipt of an approval of a bureau's name.
+    Name(LeafIndex),
     Note(TreeSize),
     Token(TreeSize),
     Opaque(TreeSize),
@@ -26,11 +30,17 @@ pub(crate) enum Entry {
 impl Entry {
     /// The entry whose path is exactly `path`.
     pub(crate) fn parse(path: &str) -> Option<Self> {
+        Self::in_any_case(path).filter(|entry| entry.to_string() == path)
+    }
+
+    /// The entry whose path is `path` in any ASCII case, which some file systems change.
+    pub(crate) fn in_any_case(path: &str) -> Option<Self> {
         let number = path.split(['/', '.']).nth(1).and_then(|it| it.parse().ok()).unwrap_or(0);
         let (leaf, size) = (LeafIndex(number), TreeSize(number));
-        let numbered = [Self::Receipt(leaf), Self::Note(size), Self::Token(size), Self::Opaque(size)];
+        let numbered =
+            [Self::Receipt(leaf), Self::Name(leaf), Self::Note(size), Self::Token(size), Self::Opaque(size)];
         let fixed = [Self::Manifest, Self::Readme, Self::Answer, Self::Roster];
-        numbered.into_iter().chain(fixed).find(|entry| entry.to_string() == path)
+        numbered.into_iter().chain(fixed).find(|entry| entry.to_string().eq_ignore_ascii_case(path))
     }
 
     pub(crate) const fn bytes_max(self) -> usize {
@@ -39,13 +49,13 @@ impl Entry {
             Self::Readme => 64 * 1024,
             Self::Answer => 1024 * 1024 * 1024,
             Self::Roster => ROSTER_BYTES_MAX,
-            Self::Receipt(_) => RECEIPT_BYTES_MAX,
+            Self::Receipt(_) | Self::Name(_) => RECEIPT_BYTES_MAX,
             Self::Note(_) | Self::Token(_) | Self::Opaque(_) => ANCHOR_BYTES_MAX,
         }
     }
 }
 
-/// The path below the package's directory.
+/// The path below the package's root.
 impl fmt::Display for Entry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -54,6 +64,7 @@ impl fmt::Display for Entry {
             Self::Answer => f.write_str("answer"),
             Self::Roster => f.write_str("roster"),
             Self::Receipt(leaf) => write!(f, "{RECEIPTS}/{leaf}.txt"),
+            Self::Name(leaf) => write!(f, "{NAMES}/{leaf}.txt"),
             Self::Note(size) => write!(f, "{STAMPS}/{size}.note"),
             Self::Token(size) => write!(f, "{STAMPS}/{size}.tst"),
             Self::Opaque(size) => write!(f, "{STAMPS}/{size}.opaque"),

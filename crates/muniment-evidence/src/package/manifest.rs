@@ -45,7 +45,10 @@ impl Manifest {
                 return Err(refuse(format!("{entry} is listed twice")));
             }
         }
-        if manifest.entries().filter(|entry| matches!(entry, Entry::Receipt(_))).count() > RECEIPTS_MAX {
+        let count = |is_counted: fn(&Entry) -> bool| manifest.entries().filter(is_counted).count();
+        if count(|it| matches!(it, Entry::Receipt(_))).max(count(|it| matches!(it, Entry::Name(_))))
+            > RECEIPTS_MAX
+        {
             return Err(Fault::malformed(format_args!("it lists over {RECEIPTS_MAX} receipts")));
         }
         Ok(manifest)
@@ -68,13 +71,9 @@ impl Manifest {
         self.digests.keys().copied()
     }
 
-    pub(crate) fn check(&self, entry: Entry, digest: &[u8]) -> Result<(), Fault> {
-        if self.digests.get(&entry) == Some(&hex(digest)) {
-            return Ok(());
-        }
-        let what =
-            "its digest is not the one in MANIFEST; if a transfer changed its line ends, copy it as binary";
-        Err(Fault::tampered(what).in_file(entry))
+    /// Whether a file has this digest in it.
+    pub(crate) fn lists(&self, entry: Entry, digest: &[u8]) -> bool {
+        self.digests.get(&entry) == Some(&hex(digest))
     }
 }
 

@@ -1,33 +1,38 @@
 //! The checks of a package, in order. Receipts come before stamps, so that a changed record is reported
 //! even if a token cannot be decided.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 use std::path::Path;
 
 use muniment_core::answer::AnswerVerifier;
 use muniment_core::answer::file::FileVerifier;
+use muniment_core::checkpoint::CosignedAt;
 use muniment_core::leaf::Content;
 use muniment_core::members::MemberList;
 use muniment_core::roster::{Roster, RosterError};
 use muniment_core::signatures::HeldSignatures;
 use muniment_core::trust::TrustFile;
 use muniment_core::v1::record::Body;
-use muniment_core::verify::{Proven, ReceiptVerifier};
+use muniment_core::verify::{Outcome, Proven, ReceiptVerifier};
 use muniment_core::{Hash, LeafIndex, Stub, Suite, TreeSize};
 
-use super::directory::Directory;
 use super::entry::Entry;
+use super::files::Files;
 use super::manifest::RECORDS_MAX;
-use super::{Basis, Package, Row, Stamping};
+use super::parties::parties;
+use super::{Basis, Bureaus, Package, Row, Stamping};
 use crate::token::check_opaque;
 use crate::{Authorities, Fault, Progress, Token, read_answer_lines};
 
 /// An answer's matches, each with its stub and whether it is withheld.
 type Matches = BTreeMap<LeafIndex, (Stub, bool)>;
+/// The notes that receipts end with, each as its digest and the times of its cosignatures.
+type Notes = BTreeMap<TreeSize, (Hash, CosignedAt)>;
 
 impl Package {
-    /// Verifies the package in a directory, offline. Without `authorities`, no token is verified.
+    /// Verifies the package in a directory or a zip file, offline. Without `authorities`, no token is
+    /// verified.
     ///
     /// # Errors
     /// The first check that fails.
@@ -37,12 +42,14 @@ impl Package {
         authorities: Option<&Authorities>,
         progress: &dyn Fn(Progress),
     ) -> Result<Self, Fault> {
-        let directory = Directory::open(path)?;
-        let roster = read_roster(&directory)?;
+        let files = Files::open(path)?;
+        let roster = read_roster(&files)?;
         let (trust, known_epoch) = trust(&roster, basis).map_err(|fault| fault.in_file(Entry::Roster))?;
         let mut package = Self {
-            directory,
+            files,
             receipts: ReceiptVerifier::new(trust, HeldSignatures::default()),
+            parties: BTreeSet::new(),
+            bureaus: Bureaus::default(),
             roster,
             answer: None,
             records: BTreeMap::new(),
@@ -52,10 +59,11 @@ impl Package {
             rests_on_old_keys: false,
         };
         let mut matches = Matches::new();
-        if package.directory.manifest.has(Entry::Answer) {
+        if package.files.manifest.has(Entry::Answer) {
             package.answer = Some(package.check_answer(&mut matches)?);
         }
         let notes = package.check_receipts(matches, progress)?;
+        package.check_names()?;
         package.check_other_files(&notes, authorities, progress)?;
         if package.answer.is_none() && package.records.is_empty() {
             return Err(Fault::malformed("the package has neither an answer nor a receipt"));
@@ -65,8 +73,11 @@ impl Package {
 
     /// Reads and verifies a receipt. Returns what it proves, and the digest of its note.
     pub(crate) fn receipt(&self, leaf: LeafIndex) -> Result<(Box<Proven>, Hash), Fault> {
-        let entry = Entry::Receipt(leaf);
-        let bytes = self.directory.read(entry)?;
+        self.receipt_in(Entry::Receipt(leaf), leaf)
+    }
+
+    fn receipt_in(&self, entry: Entry, leaf: LeafIndex) -> Result<(Box<Proven>, Hash), Fault> {
+        let bytes = self.files.read(entry)?;
         let verification = self.receipts.verify(&bytes);
         let Some(proven) = verification.proven else {
             let reason = verification.failure.map(|it| format!("step {}: {}", it.step.name(), it.reason));
@@ -95,7 +106,7 @@ impl Package {
     }
 
     fn check_answer(&mut self, matches: &mut Matches) -> Result<AnswerVerifier, Fault> {
-        let file = self.directory.stream(Entry::Answer)?;
+        let file = self.files.stream(Entry::Answer)?;
         let answer = read_answer(file, self.receipts.trust(), matches).and_then(|answer| {
             let valid = answer.checkpoint();
             self.check_signers(&valid.members, valid.rests_on_old_keys)?;
@@ -104,14 +115,9 @@ impl Package {
         answer.map_err(|fault| fault.in_file(Entry::Answer))
     }
 
-    /// Returns the digest of the note of each checkpoint that a receipt ends with.
-    fn check_receipts(
-        &mut self,
-        mut matches: Matches,
-        progress: &dyn Fn(Progress),
-    ) -> Result<BTreeMap<TreeSize, Hash>, Fault> {
+    fn check_receipts(&mut self, mut matches: Matches, progress: &dyn Fn(Progress)) -> Result<Notes, Fault> {
         let leaf = |entry| if let Entry::Receipt(leaf) = entry { Some(leaf) } else { None };
-        let leaves: Vec<LeafIndex> = self.directory.manifest.entries().filter_map(leaf).collect();
+        let leaves: Vec<LeafIndex> = self.files.manifest.entries().filter_map(leaf).collect();
         let mut notes = BTreeMap::new();
         for (done, leaf) in leaves.iter().enumerate() {
             progress(Progress { phase: "verifying receipts", done, total: leaves.len() });
@@ -124,7 +130,7 @@ impl Package {
                 Some((_, false)) if proven.body_withheld => {
                     Err(Fault::tampered("it withholds a record that the answer shows"))
                 }
-                _ if *notes.entry(size).or_insert(note) != note => {
+                _ if notes.entry(size).or_insert_with(|| (note, proven.cosigned.clone())).0 != note => {
                     Err(Fault::tampered(format_args!("an earlier receipt has another note of size {size}")))
                 }
                 _ => self.check_signers(&proven.members, proven.rests_on_old_keys),
@@ -139,6 +145,17 @@ impl Package {
         }
     }
 
+    fn check_names(&mut self) -> Result<(), Fault> {
+        let leaf = |entry| if let Entry::Name(leaf) = entry { Some(leaf) } else { None };
+        for leaf in self.files.manifest.entries().filter_map(leaf).collect::<Vec<_>>() {
+            let (proven, _) = self.receipt_in(Entry::Name(leaf), leaf)?;
+            let signers = self.check_signers(&proven.members, proven.rests_on_old_keys);
+            signers.map_err(|fault| fault.in_file(Entry::Name(leaf)))?;
+            self.bureaus.add((&self.roster, &self.parties), leaf, &proven.stub, proven.record.as_ref());
+        }
+        Ok(())
+    }
+
     /// Records must come in the order of their leaves, so that a correction finds only earlier ones.
     fn add_record(&mut self, proven: &Proven, is_match: bool) {
         let submitter = proven.stub.submitter;
@@ -149,6 +166,7 @@ impl Package {
             target.corrected_by.push(proven.index);
         }
         let (is_withheld, checkpoint) = (proven.body_withheld, proven.checkpoint.size);
+        self.parties.extend(parties(proven.record.as_ref()));
         let row = Row { is_match, is_withheld, submitter, checkpoint, corrected_by: Vec::new() };
         self.records.insert(proven.index, row);
     }
@@ -156,22 +174,22 @@ impl Package {
     /// Checks the stamps, and the README's digest.
     fn check_other_files(
         &mut self,
-        notes: &BTreeMap<TreeSize, Hash>,
+        notes: &Notes,
         authorities: Option<&Authorities>,
         progress: &dyn Fn(Progress),
     ) -> Result<(), Fault> {
-        let manifest = &self.directory.manifest;
+        let manifest = &self.files.manifest;
         let total = manifest.entries().filter(|entry| matches!(entry, Entry::Note(_))).count();
         for entry in manifest.entries() {
             match entry {
-                Entry::Readme => drop(self.directory.read(entry)?),
+                Entry::Readme => drop(self.files.read(entry)?),
                 Entry::Note(size) => {
                     progress(Progress { phase: "verifying time stamps", done: self.stamps.len(), total });
-                    let note = self.directory.read(entry)?;
-                    if notes.get(&size) != Some(&note_digest(&note)) {
+                    let note = self.files.read(entry)?;
+                    let Some((_, cosigned)) = notes.get(&size).filter(|it| it.0 == note_digest(&note)) else {
                         return Err(Fault::tampered("no receipt of this size ends with it").in_file(entry));
-                    }
-                    self.stamps.insert(size, check_token(&self.directory, size, &note, authorities)?);
+                    };
+                    self.stamps.insert(size, check_token(&self.files, size, (&note, cosigned), authorities)?);
                 }
                 Entry::Token(size) | Entry::Opaque(size) if !manifest.has(Entry::Note(size)) => {
                     return Err(Fault::tampered("its note is missing").in_file(entry));
@@ -183,8 +201,8 @@ impl Package {
     }
 }
 
-fn read_roster(directory: &Directory) -> Result<Roster, Fault> {
-    let roster = Roster::decode(&directory.read(Entry::Roster)?);
+fn read_roster(files: &Files) -> Result<Roster, Fault> {
+    let roster = Roster::decode(&files.read(Entry::Roster)?);
     roster.map_err(|error| match error {
         RosterError::Handover(_) | RosterError::Uninvited(_) | RosterError::ForeignDomain(_) => {
             Fault::tampered(error)
@@ -229,25 +247,39 @@ fn read_answer(file: impl Read, trust: &TrustFile, matches: &mut Matches) -> Res
 }
 
 fn check_token(
-    directory: &Directory,
+    files: &Files,
     size: TreeSize,
-    note: &[u8],
+    (note, cosigned): (&[u8], &CosignedAt),
     authorities: Option<&Authorities>,
 ) -> Result<Stamping, Fault> {
     let mut listed =
-        [Entry::Token(size), Entry::Opaque(size)].into_iter().filter(|it| directory.manifest.has(*it));
+        [Entry::Token(size), Entry::Opaque(size)].into_iter().filter(|it| files.manifest.has(*it));
     let (Some(entry), None) = (listed.next(), listed.next()) else {
         return Err(Fault::tampered("it must have exactly one token").in_file(Entry::Note(size)));
     };
-    let bytes = directory.read(entry)?;
-    let checked = match (entry, authorities) {
-        (Entry::Opaque(_), _) => check_opaque(&bytes, note).map(|()| Stamping::Opaque),
-        (_, None) => Token::parse(&bytes).and_then(|it| it.check(note)).map(|()| Stamping::NotVerified),
-        (_, Some(known)) => {
-            Token::parse(&bytes).and_then(|it| it.verify(note, known)).map(Stamping::Verified)
+    let bytes = files.read(entry)?;
+    let stamping = |token: &Token<'_>| match authorities {
+        Some(known) => token.verify(note, known).map(Stamping::Verified),
+        None => token.check(note).map(|()| Stamping::NotVerified),
+    };
+    let checked = match (entry, Token::parse(&bytes)) {
+        // An earlier release may have recorded it as opaque only because it lacked the algorithm.
+        (Entry::Opaque(_), token) => check_opaque(&bytes, note).and_then(|()| {
+            match token.ok().and_then(|token| Some((stamping(&token).ok()?, token))) {
+                Some((verified @ Stamping::Verified(_), token)) => {
+                    token.check_is_after(cosigned).map(|()| verified)
+                }
+                _ => Ok(Stamping::Opaque),
+            }
+        }),
+        (_, token) => {
+            token.and_then(|it| stamping(&it).and_then(|found| it.check_is_after(cosigned).map(|()| found)))
         }
     };
-    checked.map_err(|fault| fault.in_file(entry))
+    match checked.map_err(|fault| fault.in_file(entry)) {
+        Err(fault) if fault.outcome == Outcome::Undecidable => Ok(Stamping::Refused(fault)),
+        checked => checked,
+    }
 }
 
 fn note_digest(note: &[u8]) -> Hash {

@@ -1,8 +1,8 @@
 //! Writes a package under a temporary name, so that nobody sees half of one.
 
 use std::fs::{self, File};
-use std::io::{self, Write as _};
-use std::os::unix::fs::PermissionsExt as _;
+use std::io::{self, BufWriter, Write as _};
+use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -10,8 +10,12 @@ use muniment_core::Suite;
 use muniment_io::UsageError;
 use tempfile::TempDir;
 
-use super::entry::{Entry, RECEIPTS, STAMPS};
+use super::entry::{Entry, FOLDERS};
 use super::manifest::Manifest;
+use super::zip;
+
+/// The zip file's name in the draft directory.
+const ZIP: &str = "package.zip";
 
 /// A package that is being written. It is removed if it is dropped before [`Self::finish`].
 #[derive(Debug)]
@@ -25,14 +29,14 @@ impl Writer {
     pub(crate) fn create(target: &Path, suite: Suite) -> anyhow::Result<Self> {
         let name = target.display();
         if fs::symlink_metadata(target).is_ok() {
-            return Err(UsageError(format!("{name} exists: name a new directory for the package")).into());
+            return Err(UsageError(format!("{name} exists: choose a new name for the package")).into());
         }
         let parent = target.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
         // Receipts hold records that not everybody may read.
         let private = fs::Permissions::from_mode(0o700);
         let draft = tempfile::Builder::new().prefix("unfinished-").permissions(private).tempdir_in(parent);
         let draft = draft.map_err(|error| UsageError(format!("create {name}: {}", error.kind())))?;
-        for folder in [RECEIPTS, STAMPS] {
+        for folder in FOLDERS {
             fs::create_dir(draft.path().join(folder)).with_context(|| format!("write {name}"))?;
         }
         Ok(Self { draft, target: target.to_owned(), manifest: Manifest::new(suite) })
@@ -58,22 +62,44 @@ impl Writer {
         Ok(())
     }
 
-    /// Writes the manifest, and returns where the package is for now.
-    pub(crate) fn close(&self) -> anyhow::Result<&Path> {
+    /// Writes the manifest, and the zip file if the target is one. Returns where the package is for now.
+    pub(crate) fn close(&self) -> anyhow::Result<PathBuf> {
         self.append(Entry::Manifest, self.manifest.to_string().as_bytes())?;
-        Ok(self.draft.path())
+        if self.is_zip() {
+            let write = || {
+                let file = File::options().write(true).create_new(true).mode(0o600).open(self.package())?;
+                let entries = [Entry::Manifest].into_iter().chain(self.manifest.entries());
+                zip::write(BufWriter::new(file), entries, |entry| File::open(self.path(entry)))
+            };
+            write().with_context(|| format!("write {}", self.target.display()))?;
+        }
+        Ok(self.package())
     }
 
     /// Flushes the package and gives it its name.
     pub(crate) fn finish(mut self) -> anyhow::Result<()> {
         let rename = || -> io::Result<()> {
             // One flush serves thousands of files. A crash before it leaves only the temporary directory.
-            rustix::fs::syncfs(File::open(self.draft.path())?)?;
-            fs::rename(self.draft.path(), &self.target)
+            let package = File::open(self.package())?;
+            rustix::fs::syncfs(&package)?;
+            // Another export may have taken the name meanwhile.
+            if fs::symlink_metadata(&self.target).is_ok() {
+                return Err(io::ErrorKind::AlreadyExists.into());
+            }
+            fs::rename(self.package(), &self.target)
         };
         rename().with_context(|| format!("write {}", self.target.display()))?;
-        self.draft.disable_cleanup(true);
+        let is_renamed = !self.is_zip();
+        self.draft.disable_cleanup(is_renamed);
         Ok(())
+    }
+
+    fn is_zip(&self) -> bool {
+        self.target.extension().is_some_and(|it| it.eq_ignore_ascii_case("zip"))
+    }
+
+    fn package(&self) -> PathBuf {
+        if self.is_zip() { self.draft.path().join(ZIP) } else { self.draft.path().to_owned() }
     }
 
     fn path(&self, entry: Entry) -> PathBuf {

@@ -34,8 +34,17 @@ impl Html {
 
     /// A time in this machine's zone, with its offset.
     pub(super) fn time(time: UnixMillis) -> Self {
+        Self::formatted(time, "%Y-%m-%d %H:%M:%S%.3f %:z")
+    }
+
+    /// As [`Self::time`], in whole seconds.
+    pub(super) fn short_time(time: UnixMillis) -> Self {
+        Self::formatted(time, "%Y-%m-%d %H:%M:%S %:z")
+    }
+
+    fn formatted(time: UnixMillis, format: &str) -> Self {
         let known = i64::try_from(time.0).ok().and_then(DateTime::from_timestamp_millis);
-        let local = known.map(|it| it.with_timezone(&Local).format("%Y-%m-%d %H:%M:%S%.3f %:z").to_string());
+        let local = known.map(|it| it.with_timezone(&Local).format(format).to_string());
         Self::text(local.unwrap_or_else(|| utc(time)))
     }
 
@@ -52,6 +61,11 @@ impl Html {
 
     pub(super) fn then(self, next: &Self) -> Self {
         Self(format!("{self} {next}"))
+    }
+
+    /// The items on one line, with a separator between them.
+    pub(super) fn joined(items: impl IntoIterator<Item = Self>, separator: &str) -> Self {
+        Self(items.into_iter().map(|item| item.0).collect::<Vec<_>>().join(&escaped(separator)))
     }
 
     pub(super) fn lines(lines: impl IntoIterator<Item = Self>) -> Self {

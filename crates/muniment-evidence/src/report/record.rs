@@ -1,15 +1,20 @@
 //! One record's part of the page.
 
-use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
+use muniment_core::v1::{Outcome, Record};
 use muniment_core::verify::Proven;
-use muniment_core::{Judged, LeafIndex, Verdict};
+use muniment_core::{Judged, LeafIndex, UnixMillis, Verdict};
 
+use super::bureaus::Directory;
 use super::html::{Html, Table};
 use super::{fields, names};
 use crate::{Package, Row, Stamping};
 
-pub(super) fn section(package: &Package, row: &Row, proven: &Proven) -> anyhow::Result<String> {
+pub(super) fn section(
+    (package, directory): (&Package, &Directory<'_>),
+    row: &Row,
+    proven: &Proven,
+) -> anyhow::Result<String> {
     let mut heading =
         fields::record(proven.index.0).then(&Html::text("·")).then(&names::kind(proven.stub.kind.into()));
     if package.answer.is_some() && !row.is_match {
@@ -17,10 +22,8 @@ pub(super) fn section(package: &Package, row: &Row, proven: &Proven) -> anyhow::
             .then(&Html::both("附加记录，不在查询结果中", "added, not in the answer").within("small", ""));
     }
     let mut table = Table::default();
-    let submitter =
-        proven.submitter.as_ref().map_or_else(|| Html::both("账本自身", "the ledger itself"), Html::text);
-    table.row("提交单位", "Submitter", submitter);
-    table.row("所报发生时间", "Claimed time", claimed_time(proven));
+    table.row("提交单位", "Submitter", directory.full(row.submitter));
+    table.row("所报发生时间", "Claimed time", claimed_time(proven, Html::time));
     table.row("入账时间", "Accepted", Html::time(proven.stub.accepted_at));
     let signers = proven.cosigned.times.iter().filter_map(|(bureau, _)| proven.members.by_number(*bureau));
     let signers = Html::text(signers.map(|member| &*member.code).collect::<Vec<_>>().join(", "));
@@ -49,11 +52,11 @@ pub(super) fn section(package: &Package, row: &Row, proven: &Proven) -> anyhow::
     Ok(format!("<section>{}{table}</section>", heading.within("h3", "")))
 }
 
-fn claimed_time(proven: &Proven) -> Html {
-    let from = Html::time(proven.stub.occurred_at);
+pub(super) fn claimed_time(proven: &Proven, shown: fn(UnixMillis) -> Html) -> Html {
+    let from = shown(proven.stub.occurred_at);
     match proven.record.as_ref().and_then(|record| record.occurred_at) {
         _ if !proven.stub.imprecise => from,
-        Some(time) => from.then(&Html::text("–")).then(&Html::time(time.end())),
+        Some(time) => from.then(&Html::text("–")).then(&shown(time.end())),
         None => from.then(&Html::both("或之后", "or later")),
     }
 }
@@ -74,7 +77,21 @@ pub(super) fn stamp(stamping: Option<&Stamping>) -> Html {
             Html::both("未核验：须用时间戳机构的工具核验", "NOT VERIFIED: it needs the authority's own tools")
                 .warning()
         }
+        Some(Stamping::Refused(_)) => {
+            Html::both("不予采信：不能证明任何时间", "NOT ACCEPTED: it proves no time").warning()
+        }
         None => Html::both("无时间戳", "Not stamped").warning(),
+    }
+}
+
+/// Says so if the record reports an action that was refused or failed, which a reader must not take for a
+/// use.
+pub(super) fn outcome(record: Option<&Record>) -> Option<Html> {
+    let Body::AccessExecuted(access) = record?.body.as_ref()? else { return None };
+    match access.outcome() {
+        Outcome::Refused => Some(Html::both("被拒绝", "refused")),
+        Outcome::Failed => Some(Html::both("失败", "failed")),
+        _ => None,
     }
 }
 
@@ -103,7 +120,7 @@ fn flags(proven: &Proven) -> Html {
 }
 
 /// The ledger accepts a correction of any leaf from any bureau.
-fn doubt_of_correction(package: &Package, row: &Row, proven: &Proven) -> Option<Html> {
+pub(super) fn doubt_of_correction(package: &Package, row: &Row, proven: &Proven) -> Option<Html> {
     let Body::Corrected(corrected) = proven.record.as_ref()?.body.as_ref()? else { return None };
     let leaf = LeafIndex(corrected.target?.index);
     match package.records.get(&leaf) {

@@ -1,29 +1,25 @@
-//! The CAs that a user trusts to certify time-stamp authorities.
+//! The CAs that a user trusts to certify time-stamp authorities, and the paths to them (RFC 5280, section 6).
+//!
+//! webpki does not serve here: it refuses a critical `certificatePolicies`, and ignores `keyCertSign`.
 
 use std::path::Path;
-use std::time::Duration;
 
-use muniment_core::{UnixMillis, hex};
+use muniment_core::UnixMillis;
 use muniment_io::utc;
-use rustls_pki_types::{CertificateDer, TrustAnchor, UnixTime};
-use webpki::{ALL_VERIFICATION_ALGS, EndEntityCert, Error, KeyUsage, anchor_from_trusted_cert};
-use x509_parser::certificate::X509Certificate;
-use x509_parser::prelude::FromDer as _;
+use rustls_pki_types::CertificateDer;
+use x509_parser::extensions::ParsedExtension;
 
-use super::oid;
-use crate::digest::Algorithm;
-use crate::{Fault, printable};
+use super::certificate::{Certificate, shown};
+use super::signature::SUPPORTED;
+use super::{name, oid, policy};
+use crate::Fault;
 
-/// The most characters of a certificate's subject that are kept.
-const NAME_LENGTH_MAX: usize = 200;
+/// The most signatures that the search for a path checks. A token can have many certificates of one name.
+const SIGNATURES_MAX: usize = 32;
 
 /// The certificates of `--tsa-ca`.
 #[derive(Debug)]
-pub struct Authorities {
-    certificates: Vec<CertificateDer<'static>>,
-    /// In the same order.
-    anchors: Vec<TrustAnchor<'static>>,
-}
+pub struct Authorities(Vec<CertificateDer<'static>>);
 
 impl Authorities {
     /// Reads a PEM file.
@@ -33,46 +29,123 @@ impl Authorities {
     pub fn read(file: &Path) -> Result<Self, Fault> {
         let invalid = |why: String| Fault::malformed(why).in_file(file.display());
         let certificates = muniment_io::pem::certificates(file).map_err(invalid)?;
-        let anchors = certificates.iter().map(|it| anchor_from_trusted_cert(it).map(|it| it.to_owned()));
-        let anchors = anchors.collect::<Result<_, _>>();
-        let anchors = anchors.map_err(|error| invalid(format!("a certificate is invalid: {error}")))?;
-        Ok(Self { certificates, anchors })
+        match certificates.iter().position(|it| Certificate::parse(it).is_none()) {
+            Some(at) => {
+                Err(invalid(format!("certificate {} is invalid: get it from the authority again", at + 1)))
+            }
+            None => Ok(Self(certificates)),
+        }
     }
 
-    /// Checks that `signer` chained to one of these CAs at `time`, and returns that CA's certificate.
-    pub(super) fn issuer(
-        &self,
-        signer: &CertificateDer<'_>,
-        others: &[CertificateDer<'_>],
+    pub(super) fn certificates(&self) -> Vec<Certificate<'_>> {
+        self.0.iter().filter_map(|it| Certificate::parse(it)).collect()
+    }
+}
+
+/// A depth-first search from a signer to a trusted certificate.
+pub(super) struct Search<'a> {
+    trusted: &'a [Certificate<'a>],
+    others: &'a [Certificate<'a>],
+    time: UnixMillis,
+    signatures: usize,
+    /// Why the first path that reached a trusted CA is invalid.
+    invalid: Option<Fault>,
+    /// Why the first other path ends.
+    dead_end: Option<Fault>,
+}
+
+impl<'a> Search<'a> {
+    /// Returns the one of `trusted` under which `signer` was valid at `time`.
+    pub(super) fn run(
+        signer: &'a Certificate<'a>,
+        (trusted, others): (&'a [Certificate<'a>], &'a [Certificate<'a>]),
         time: UnixMillis,
-    ) -> Result<&CertificateDer<'static>, Fault> {
-        let refuse = |error| match error {
-            Error::CertExpired { .. } | Error::CertNotValidYet { .. } => Fault::tampered(format_args!(
-                "a certificate of the authority was not valid at the token's time, {}",
-                utc(time)
-            )),
-            other => Fault::undecidable(format_args!(
-                "the token's signer, {}, does not chain to --tsa-ca ({other}): use that authority's CA",
-                subject(signer)
-            )),
-        };
-        // The signer's own usage is checked with its signature. Intermediate CAs often state none.
-        let usage = KeyUsage::required_if_present(oid::TIME_STAMPING);
-        let at = UnixTime::since_unix_epoch(Duration::from_millis(time.0));
-        let leaf = EndEntityCert::try_from(signer).map_err(refuse)?;
-        let path = leaf.verify_for_usage(ALL_VERIFICATION_ALGS, &self.anchors, others, at, usage, None, None);
-        let path = path.map_err(refuse)?;
-        let position = self.anchors.iter().position(|anchor| anchor == path.anchor());
-        position.map(|position| &self.certificates[position]).ok_or_else(|| refuse(Error::UnknownIssuer))
+    ) -> Result<&'a Certificate<'a>, Fault> {
+        if signer.subject == signer.issuer && trusted.iter().any(|it| it.der == signer.der) {
+            return check_path(&[signer], time).map(|()| signer);
+        }
+        let mut search = Self { trusted, others, time, signatures: 0, invalid: None, dead_end: None };
+        let found = search.extend(&[signer], signer);
+        found.ok_or_else(|| search.invalid.or(search.dead_end).unwrap_or_else(|| no_issuer(signer, signer)))
+    }
+
+    /// `path` leads from the signer to `last`.
+    fn extend(
+        &mut self,
+        path: &[&'a Certificate<'a>],
+        last: &'a Certificate<'a>,
+    ) -> Option<&'a Certificate<'a>> {
+        let trusted = self.trusted.iter().map(|it| (it, true));
+        for (issuer, is_trusted) in trusted.chain(self.others.iter().map(|it| (it, false))) {
+            let is_new = path.iter().all(|it| it.der != issuer.der);
+            if issuer.subject != last.issuer || !is_new || self.signatures == SIGNATURES_MAX {
+                continue;
+            }
+            self.signatures += 1;
+            let longer = [path, &[issuer]].concat();
+            match last.is_signed_by(issuer) {
+                Some(true) if is_trusted => match check_path(&longer, self.time) {
+                    Ok(()) => return Some(issuer),
+                    Err(fault) => self.invalid = self.invalid.take().or(Some(fault)),
+                },
+                Some(true) => {
+                    if let Some(found) = self.extend(&longer, issuer) {
+                        return Some(found);
+                    }
+                }
+                Some(false) => {}
+                None => self.dead_end = self.dead_end.take().or(Some(unsupported(last))),
+            }
+        }
+        self.dead_end.get_or_insert_with(|| no_issuer(path[0], last));
+        None
     }
 }
 
-/// A certificate's subject, safe to print.
-pub(super) fn subject(der: &[u8]) -> String {
-    let name = X509Certificate::from_der(der).map(|(_, it)| it.subject().to_string()).unwrap_or_default();
-    printable(&name).chars().take(NAME_LENGTH_MAX).collect()
+/// Checks a path from the signer to a trusted certificate, whose signatures are valid.
+fn check_path(path: &[&Certificate<'_>], time: UnixMillis) -> Result<(), Fault> {
+    for (at, certificate) in path.iter().enumerate() {
+        let is_trusted = at + 1 == path.len();
+        if !certificate.is_valid_at(time) {
+            let fault = certificate.refused(&format!("was not valid at the token's time, {}", utc(time)));
+            // The user may have given another issue of the right CA.
+            return Err(if is_trusted && at > 0 { fault } else { Fault::tampered(fault) });
+        }
+        certificate.check_extensions()?;
+        let Some((signer, between)) = path[..at].split_first() else { continue };
+        // A CA's certificate for its own next key does not count.
+        let between = between.iter().filter(|it| it.subject != it.issuer);
+        certificate.check_may_issue(between.clone().count(), is_trusted)?;
+        for extension in certificate.extensions() {
+            let ParsedExtension::NameConstraints(constraints) = extension else { continue };
+            for below in between.clone().chain([signer]) {
+                let mut names = below.names().into_iter().chain(below.subject.addresses());
+                if !names.all(|name| name::is_allowed(&name, constraints)) {
+                    return Err(below.refused("has a name that its CA's name constraints do not allow"));
+                }
+            }
+        }
+    }
+    if !policy::is_satisfied(&path[..path.len() - 1]) {
+        return Err(path[0].refused("lacks a policy that its CA requires"));
+    }
+    Ok(())
 }
 
-pub(super) fn fingerprint(der: &[u8]) -> String {
-    hex(&Algorithm::Sha256.hash(der))
+fn no_issuer(signer: &Certificate<'_>, last: &Certificate<'_>) -> Fault {
+    let (signer, issuer) = (shown(signer.x509.subject()), shown(last.x509.issuer()));
+    let why = if last.subject == last.issuer {
+        format!("that file lacks its root, \"{issuer}\". Use that authority's CA")
+    } else {
+        format!(
+            "neither that file nor the token has the certificate of the issuing CA \"{issuer}\". Get it from the \
+             authority, and add it to the file"
+        )
+    };
+    Fault::undecidable(format_args!("the token's signer, {signer}, does not chain to --tsa-ca: {why}"))
+}
+
+fn unsupported(certificate: &Certificate<'_>) -> Fault {
+    let algorithm = oid::dotted(certificate.algorithm.oid);
+    certificate.refused(&format!("has a signature ({algorithm}) that this build cannot verify: {SUPPORTED}"))
 }

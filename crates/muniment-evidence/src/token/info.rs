@@ -4,49 +4,58 @@ use chrono::NaiveDateTime;
 use muniment_core::UnixMillis;
 
 use super::der::{
-    BOOLEAN, CONSTRUCTED, Fields, GENERALIZED_TIME, INTEGER, OCTETS, OID, PRIMITIVE, SEQUENCE, invalid,
+    BOOLEAN, CONSTRUCTED, Fields, GENERALIZED_TIME, INTEGER, Identifier, OCTETS, OID, PRIMITIVE, SEQUENCE,
+    invalid,
 };
 use super::oid;
 use crate::Fault;
+use crate::digest::Algorithm;
 
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Info<'a> {
-    imprint_algorithm: &'a [u8],
-    imprint: &'a [u8],
-    pub(super) serial: &'a [u8],
+#[derive(Clone, Debug)]
+pub(super) struct Info {
+    pub(super) policy: String,
+    /// `None` if it is not supported.
+    imprint_algorithm: Option<Algorithm>,
+    imprint: Vec<u8>,
+    pub(super) serial: Vec<u8>,
     pub(super) time: UnixMillis,
+    /// The `GeneralName` that the authority gives itself, if any.
+    pub(super) name: Option<Vec<u8>>,
     /// Rounded up.
     pub(super) accuracy_ms: Option<u64>,
 }
 
-impl<'a> Info<'a> {
-    pub(super) fn parse(bytes: &'a [u8]) -> Result<Self, Fault> {
+impl Info {
+    pub(super) fn parse(bytes: &[u8]) -> Result<Self, Fault> {
         let mut fields = Fields(bytes).only(SEQUENCE, "TSTInfo")?.fields();
         if fields.next(INTEGER, "version")?.number() != Some(1) {
             return Err(Fault::undecidable("the token's version is not 1, which this build supports"));
         }
-        fields.next(OID, "policy")?;
+        let policy = oid::dotted(fields.next(OID, "policy")?.content);
         let mut imprint = fields.next(SEQUENCE, "messageImprint")?.fields();
-        let imprint_algorithm = imprint.algorithm("hashAlgorithm")?;
-        let imprint = imprint.only(OCTETS, "hashedMessage")?.content;
-        let serial = fields.next(INTEGER, "serialNumber")?.content;
+        // Beijing CA writes a bare OID.
+        let bare = imprint.optional(OID).map(|it| Identifier { oid: it.content, parameters: &[] });
+        let imprint_algorithm = oid::digest(bare.map_or_else(|| imprint.algorithm("hashAlgorithm"), Ok)?);
+        let imprint = imprint.only(OCTETS, "hashedMessage")?.content.to_vec();
+        let serial = fields.next(INTEGER, "serialNumber")?.content.to_vec();
         let time =
             time(fields.next(GENERALIZED_TIME, "genTime")?.content).ok_or_else(|| invalid("genTime"))?;
         let accuracy = fields.optional(SEQUENCE).map(|it| accuracy_ms(it.fields()));
         let accuracy_ms = accuracy.map(|ms| ms.ok_or_else(|| invalid("accuracy"))).transpose()?;
-        // The ordering, the nonce and the authority's name.
-        for tag in [BOOLEAN, INTEGER, CONSTRUCTED[0]] {
+        // The ordering and the nonce.
+        for tag in [BOOLEAN, INTEGER] {
             fields.optional(tag);
         }
+        let name = fields.optional(CONSTRUCTED[0]).map(|it| it.content.to_vec());
         if !fields.0.is_empty() {
             refuse_critical(fields.only(CONSTRUCTED[1], "extensions")?.fields())?;
         }
-        Ok(Self { imprint_algorithm, imprint, serial, time, accuracy_ms })
+        Ok(Self { policy, imprint_algorithm, imprint, serial, time, name, accuracy_ms })
     }
 
     /// Checks that the authority stamped exactly these bytes.
     pub(super) fn check_imprint(&self, note: &[u8]) -> Result<(), Fault> {
-        let algorithm = oid::digest(self.imprint_algorithm).ok_or_else(|| {
+        let algorithm = self.imprint_algorithm.ok_or_else(|| {
             Fault::undecidable("the token's imprint has an unsupported hash: request one with SHA-256 or SM3")
         })?;
         if algorithm.hash(note) != self.imprint {

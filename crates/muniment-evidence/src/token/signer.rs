@@ -1,46 +1,60 @@
 //! The authority's signature: RFC 5652's `SignerInfo`.
 
-use rustls_pki_types::CertificateDer;
-use webpki::{EndEntityCert, ring as algorithms};
-use x509_parser::certificate::X509Certificate;
-use x509_parser::prelude::FromDer as _;
-use x509_parser::public_key::PublicKey;
+use x509_parser::extensions::ParsedExtension;
 
-use super::der::{CONSTRUCTED, Fields, INTEGER, OCTETS, OID, SEQUENCE, SET, Value, invalid};
+use super::certificate::Certificate;
+use super::der::{
+    CONSTRUCTED, Fields, INTEGER, Identifier, OCTETS, OID, PRIMITIVE, SEQUENCE, SET, Value, invalid,
+};
 use super::oid;
+use super::signature::{SUPPORTED, Scheme};
 use crate::Fault;
 use crate::digest::Algorithm;
 
-/// The sizes of the RSA keys that ring verifies. It reports a signature by any other as invalid.
-const RSA_BITS: std::ops::RangeInclusive<usize> = 2_048..=8_192;
+const SIGNING_CERTIFICATE: &str = "signingCertificate";
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Signer<'a> {
-    digest_algorithm: &'a [u8],
+    /// An issuer with a serial number, or a key identifier.
+    id: Value<'a>,
+    pub(super) digest_algorithm: Identifier<'a>,
     attributes: Value<'a>,
-    signature_algorithm: &'a [u8],
-    signature: &'a [u8],
+    signature_algorithm: Identifier<'a>,
+    pub(super) signature: &'a [u8],
+}
+
+/// How a signed attribute names the signer's certificate (RFC 5035 or RFC 2634).
+struct CertificateId<'a> {
+    algorithm: Algorithm,
+    digest: &'a [u8],
+    issuer_and_serial: Option<Value<'a>>,
 }
 
 impl<'a> Signer<'a> {
     pub(super) fn parse(mut fields: Fields<'a>) -> Result<Self, Fault> {
-        fields.next(INTEGER, "version")?;
-        // It is not signed. A signed attribute names the certificate.
-        fields.any().ok_or_else(|| invalid("sid"))?;
-        Ok(Self {
+        let id_tag = match fields.next(INTEGER, "version")?.content {
+            [1] => SEQUENCE,
+            [3] => PRIMITIVE[0],
+            _ => return Err(invalid("the signer's version")),
+        };
+        let signer = Self {
+            id: fields.next(id_tag, "sid")?,
             digest_algorithm: fields.algorithm("digestAlgorithm")?,
             attributes: fields.next(CONSTRUCTED[0], "signedAttrs")?,
             signature_algorithm: fields.algorithm("signatureAlgorithm")?,
             signature: fields.next(OCTETS, "signature")?.content,
-        })
+        };
+        // The unsigned attributes.
+        fields.optional(CONSTRUCTED[1]);
+        fields.end("SignerInfo").map(|()| signer)
     }
 
     /// Verifies the signature over `content`, and returns the one of `certificates` whose key made it.
     pub(super) fn verify<'c>(
         &self,
         content: &[u8],
-        certificates: &'c [CertificateDer<'a>],
-    ) -> Result<&'c CertificateDer<'a>, Fault> {
+        certificates: &'c [Certificate<'a>],
+    ) -> Result<&'c Certificate<'a>, Fault> {
         let digest = oid::digest(self.digest_algorithm).ok_or_else(unsupported)?;
         let signed = |oid, tag, name| {
             Ok::<_, Fault>(self.attribute(oid)?.ok_or_else(|| invalid(name))?.only(tag, name)?.content)
@@ -50,12 +64,41 @@ impl<'a> Signer<'a> {
         {
             return Err(Fault::tampered("the token's content is not what the authority signed"));
         }
-        let (algorithm, id) = self.certificate_id()?;
-        let certificate = certificates.iter().find(|it| algorithm.hash(it) == id).ok_or_else(|| {
+        let ids = self.certificate_ids()?;
+        // Some SM2 authorities name their certificate only by `sid`.
+        if ids.is_empty() && digest != Algorithm::Sm3 {
+            return Err(invalid(SIGNING_CERTIFICATE));
+        }
+        let is_named = |it: &&Certificate<'_>| match &ids[..] {
+            [] => self.names(it),
+            ids => ids.iter().all(|id| id.names(it)),
+        };
+        let certificate = certificates.iter().find(is_named).ok_or_else(|| {
             Fault::undecidable("the token lacks its signer's certificate: request it with `-cert`")
         })?;
-        self.check_signature(digest, certificate)?;
-        Ok(certificate)
+        if !self.names(certificate) {
+            return Err(invalid("sid"));
+        }
+        // The signature covers the attributes under the tag of a set (RFC 5652, section 5.4).
+        let message = [&[SET], &self.attributes.whole[1..]].concat();
+        let (scheme, key) =
+            (Scheme::with_digest(self.signature_algorithm, digest), certificate.x509.public_key());
+        match scheme.and_then(|scheme| scheme.verify(key.raw, &message, self.signature)) {
+            Some(true) => Ok(certificate),
+            Some(false) => Err(Fault::tampered("the authority's signature is invalid")),
+            None => Err(unsupported()),
+        }
+    }
+
+    /// Whether `sid` names this certificate. It is not signed, but other verifiers go by it.
+    fn names(&self, certificate: &Certificate<'_>) -> bool {
+        if self.id.tag != SEQUENCE {
+            let is_id =
+                |it: &_| matches!(it, ParsedExtension::SubjectKeyIdentifier(id) if id.0 == self.id.content);
+            return certificate.extensions().any(is_id);
+        }
+        matches!(self.id.fields().all().as_deref(), Some([issuer, serial])
+            if serial.tag == INTEGER && certificate.has_serial(issuer.whole, serial.content))
     }
 
     /// The values of a signed attribute, which must not occur twice.
@@ -71,68 +114,41 @@ impl<'a> Signer<'a> {
         Ok(found)
     }
 
-    /// The digest of the signer's certificate (RFC 5035 or RFC 2634).
-    fn certificate_id(&self) -> Result<(Algorithm, &'a [u8]), Fault> {
-        const NAME: &str = "signingCertificate";
-        let (values, default) = match self.attribute(oid::SIGNING_CERTIFICATE_V2)? {
-            Some(values) => (values, Algorithm::Sha256),
-            None => {
-                (self.attribute(oid::SIGNING_CERTIFICATE)?.ok_or_else(|| invalid(NAME))?, Algorithm::Sha1)
-            }
-        };
+    /// The first ID in each of the two attributes that has any. RFC 5035 section 2 requires both to hold.
+    fn certificate_ids(&self) -> Result<Vec<CertificateId<'a>>, Fault> {
+        let mut ids = Vec::new();
+        for (oid, default) in
+            [(oid::SIGNING_CERTIFICATE_V2, Algorithm::Sha256), (oid::SIGNING_CERTIFICATE, Algorithm::Sha1)]
+        {
+            ids.extend(self.attribute(oid)?.map(|values| CertificateId::parse(values, default)).transpose()?);
+        }
+        Ok(ids)
+    }
+}
+
+impl<'a> CertificateId<'a> {
+    fn parse(values: Fields<'a>, default: Algorithm) -> Result<Self, Fault> {
+        const NAME: &str = SIGNING_CERTIFICATE;
         let mut ids = values.only(SEQUENCE, NAME)?.fields().next(SEQUENCE, NAME)?.fields();
         let mut first = ids.next(SEQUENCE, NAME)?.fields();
         let algorithm = match first.optional(SEQUENCE) {
-            Some(named) => oid::digest(named.fields().next(OID, NAME)?.content).ok_or_else(unsupported)?,
+            Some(named) => named.identifier().and_then(oid::any_digest).ok_or_else(unsupported)?,
             None => default,
         };
-        Ok((algorithm, first.next(OCTETS, NAME)?.content))
+        Ok(Self { algorithm, digest: first.next(OCTETS, NAME)?.content, issuer_and_serial: first.any() })
     }
 
-    fn check_signature(&self, digest: Algorithm, der: &CertificateDer<'_>) -> Result<(), Fault> {
-        let (_, certificate) = X509Certificate::from_der(der).map_err(|_| invalid("certificates"))?;
-        if !certificate.extended_key_usage().is_ok_and(|usage| usage.is_some_and(|it| it.value.time_stamping))
-        {
-            return Err(Fault::tampered("the signer's certificate lacks the usage timeStamping"));
-        }
-        let key = certificate.public_key().parsed();
-        let is_rsa = oid::RSA.contains(&self.signature_algorithm)
-            && matches!(key, Ok(PublicKey::RSA(key)) if RSA_BITS.contains(&key.key_size()));
-        let is_ecdsa = oid::ECDSA.contains(&self.signature_algorithm);
-        let candidates = match digest {
-            Algorithm::Sha256 if is_rsa => vec![algorithms::RSA_PKCS1_2048_8192_SHA256],
-            Algorithm::Sha384 if is_rsa => vec![algorithms::RSA_PKCS1_2048_8192_SHA384],
-            Algorithm::Sha512 if is_rsa => vec![algorithms::RSA_PKCS1_2048_8192_SHA512],
-            Algorithm::Sha256 if is_ecdsa => {
-                vec![algorithms::ECDSA_P256_SHA256, algorithms::ECDSA_P384_SHA256]
-            }
-            Algorithm::Sha384 if is_ecdsa => {
-                vec![algorithms::ECDSA_P256_SHA384, algorithms::ECDSA_P384_SHA384]
-            }
-            _ => Vec::new(),
+    fn names(&self, certificate: &Certificate<'_>) -> bool {
+        let has_serial = |value: Value<'_>| {
+            let mut fields = value.fields();
+            let issuer = fields.optional(SEQUENCE)?.fields().optional(CONSTRUCTED[4])?.content;
+            Some(certificate.has_serial(issuer, fields.optional(INTEGER)?.content))
         };
-        let signer = EndEntityCert::try_from(der).map_err(|error| {
-            Fault::undecidable(format_args!("this build cannot use the signer's certificate: {error}"))
-        })?;
-        // The signature covers the attributes under the tag of a set (RFC 5652, section 5.4).
-        let message = [&[SET], &self.attributes.whole[1..]].concat();
-        for algorithm in candidates {
-            match signer.verify_signature(algorithm, &message, self.signature) {
-                Ok(()) => return Ok(()),
-                Err(webpki::Error::InvalidSignatureForPublicKey) => {
-                    return Err(Fault::tampered("the authority's signature is invalid"));
-                }
-                // The key is on another curve.
-                Err(_) => {}
-            }
-        }
-        Err(unsupported())
+        self.algorithm.hash(certificate.der) == self.digest
+            && self.issuer_and_serial.is_none_or(|it| has_serial(it) == Some(true))
     }
 }
 
 fn unsupported() -> Fault {
-    Fault::undecidable(
-        "this build cannot verify the token's signature: it supports RSA PKCS #1 v1.5 of 2,048 to 8,192 bits \
-         with SHA-2, and ECDSA P-256 and P-384 with SHA-256 or SHA-384",
-    )
+    Fault::undecidable(format_args!("this build cannot verify the token's signature: {SUPPORTED}"))
 }

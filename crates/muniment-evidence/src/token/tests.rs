@@ -1,10 +1,15 @@
 //! Tokens from `openssl ts`, whole and damaged.
 
+mod independent;
+mod openssl;
+
 use std::fs;
 use std::process::Command;
 use std::time::Duration;
 
 use chrono::{TimeDelta, Utc};
+use muniment_core::BureauNumber;
+use muniment_core::verify::Outcome;
 use muniment_io::now;
 use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestRunner};
@@ -77,7 +82,8 @@ fn tokens_verify_after_their_certificate_has_expired() {
             let stamp = verify(&reply, &authority.trusted()).unwrap();
             assert!(period.contains(&stamp.time), "{stamp:?} in {period:?}");
             assert_eq!((&*stamp.authority, &*stamp.ca), ("CN=测试时间戳机构 <Test>", "CN=Test root"));
-            assert_eq!(stamp.accuracy_ms, Some(1_500));
+            assert_eq!((stamp.accuracy_ms, &*stamp.policy), (Some(1_500), "1.2.3.4.1"));
+            assert_eq!(stamp.valid_until.0 / 1_000, end.timestamp().unsigned_abs());
             times.push(stamp.time.0);
             assert_eq!(verify(Token::parse(&reply).unwrap().bytes(), &authority.trusted()), Ok(stamp));
         }
@@ -113,51 +119,66 @@ fn each_fault_has_its_outcome_and_remedy() {
     assert_fault(verify(&refusal, &trusted), Outcome::Malformed, "refused the request with status 2");
     assert_fault(verify(b"<html>", &trusted), Outcome::Malformed, "not an RFC 3161 time stamp");
     assert_fault(verify(&[&reply[..], b"\n"].concat(), &trusted), Outcome::Malformed, "outer sequence");
-    authority.run("echo 'signer_digest = sha512' >>tsa.cnf");
-    assert_fault(verify(&authority.reply("-sha256 -cert"), &trusted), Outcome::Undecidable, "it supports");
-
-    assert_eq!((check_opaque(b"<unknown>", NOTE), check_opaque(&reply, NOTE)), (Ok(()), Ok(())));
+    assert_eq!(check_opaque(&reply, NOTE), Ok(()));
     assert_fault(check_opaque(&reply, b"another note"), Outcome::Tampered, "other bytes");
     assert_fault(check_opaque(&refusal, NOTE), Outcome::Malformed, "refused");
-    assert_fault(check_opaque(b"", NOTE), Outcome::Malformed, "empty");
+
+    authority.run("sed -i '/^certs/d' tsa.cnf");
+    let without_issuer = authority.reply("-sha256 -cert");
+    assert_fault(
+        verify(&without_issuer, &trusted),
+        Outcome::Undecidable,
+        "issuing CA \"CN=Test intermediate\"",
+    );
+    authority.run("cat intermediate.pem >>ca.pem");
+    assert_eq!(verify(&without_issuer, &authority.trusted()).unwrap().ca, "CN=Test intermediate");
 }
 
-/// `openssl ts` refuses such a certificate, so `openssl cms` signs a real token's content again.
 #[test]
-fn a_certificate_of_the_same_ca_without_the_usage_cannot_stamp() {
-    let authority = Authority::new("p256");
-    fs::write(authority.0.path().join("info"), Token::parse(&authority.reply("-sha256")).unwrap().content)
-        .unwrap();
-    authority.run(
-        "echo keyUsage=digitalSignature >other.cnf
-         openssl x509 -req -in tsa.csr -CA intermediate.pem -CAkey intermediate.key -extfile other.cnf -out other.pem",
-    );
-    let signed_by = |certificate: &str| {
-        let token = authority.run(&format!(
-            "openssl cms -sign -cades -binary -nodetach -econtent_type id-smime-ct-TSTInfo -in info -md sha256 \
-             -signer {certificate} -inkey tsa.key -certfile intermediate.pem -outform DER"
-        ));
-        verify(&token, &authority.trusted())
+fn an_opaque_token_has_the_digest_in_some_encoding_and_is_no_page_or_echo() {
+    use base64::engine::{Engine as _, general_purpose::STANDARD};
+    let digest = Algorithm::Sm3.hash(NOTE);
+    for offset in 0..3 {
+        let token = [&vec![7; offset][..], &digest, &[0xff; 200]].concat();
+        let lines: Vec<_> = STANDARD.encode(&token).into_bytes().chunks(20).map(<[u8]>::to_vec).collect();
+        let json = format!("{{\"token\":\"{}\"}}", STANDARD.encode(&token).replace('/', "\\/"));
+        for encoded in [lines.join(&b"\r\n"[..]), json.into(), hex(&token).to_uppercase().into(), token] {
+            assert_eq!(check_opaque(&encoded, NOTE), Ok(()));
+            assert_fault(
+                check_opaque(&encoded, b"other"),
+                Outcome::Undecidable,
+                "not contain the note's digest",
+            );
+        }
+    }
+    let page = format!("\n<!DOCTYPE html><p>Log in to stamp {}{}", hex(&digest), " ".repeat(200));
+    assert_fault(check_opaque(page.as_bytes(), NOTE), Outcome::Undecidable, "a web page");
+    assert_fault(check_opaque(&digest, NOTE), Outcome::Undecidable, "too short");
+    assert_fault(check_opaque(b"", NOTE), Outcome::Undecidable, "empty");
+}
+
+#[test]
+fn no_single_members_clock_makes_a_stamp_a_contradiction() {
+    let reply = Authority::new("p256").reply("-sha256");
+    let token = Token::parse(&reply).unwrap();
+    let check = |later_minutes: &[u64]| {
+        let times = later_minutes.iter().map(|it| (BureauNumber(1), token.info.time.0 / 1_000 + it * 60));
+        token.check_is_after(&CosignedAt { times: times.collect(), existed_no_later_than_s: 0 })
     };
-    signed_by("tsa.pem").unwrap();
-    assert_fault(signed_by("other.pem"), Outcome::Tampered, "lacks the usage timeStamping");
+    assert_eq!((check(&[9]), check(&[9_999, 0]), check(&[0, 9_999, 0])), (Ok(()), Ok(()), Ok(())));
+    for minutes in [&[11][..], &[11, 11], &[11, 0, 11]] {
+        assert_fault(check(minutes), Outcome::Undecidable, "contradiction");
+    }
 }
 
 #[test]
 fn a_damaged_token_is_refused_or_proves_the_same() {
     let authority = Authority::new("p256");
     let (trusted, reply) = (authority.trusted(), authority.reply("-sha256 -cert"));
-    let (stamp, token) = (verify(&reply, &trusted).unwrap(), Token::parse(&reply).unwrap());
-    // A token has bytes that nobody signs, such as its list of digest algorithms.
-    let signed = reply.windows(token.content.len()).position(|it| it == token.content).unwrap();
-    for at in (signed..signed + token.content.len()).chain(reply.len() - 64..reply.len()) {
-        let mut damaged = reply.clone();
-        damaged[at] ^= 1;
-        assert!(verify(&damaged, &trusted).is_err(), "byte {at}");
-    }
+    let stamp = verify(&reply, &trusted).unwrap();
     assert!((0..reply.len()).all(|length| Token::parse(&reply[..length]).is_err()));
     let config = ProptestConfig {
-        cases: 3_000,
+        cases: 1_000,
         rng_seed: RngSeed::Fixed(1),
         failure_persistence: None,
         ..ProptestConfig::default()

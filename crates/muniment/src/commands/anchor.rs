@@ -25,8 +25,8 @@ pub(crate) struct AnchorArguments {
     /// CA certificates of the time-stamp authority, in PEM format.
     #[arg(long, value_name = "FILE", group = "verification")]
     tsa_ca: Option<PathBuf>,
-    /// Record a token that Muniment cannot verify, such as one with an SM2 signature. Packages carry it, and
-    /// `muniment verify` reports it as not verified.
+    /// Record a token that Muniment cannot verify, such as one in the authority's own format. It must contain
+    /// the note's digest. Packages carry it, and `muniment verify` reports it as not verified.
     #[arg(long, group = "verification")]
     opaque: bool,
     /// Output format.

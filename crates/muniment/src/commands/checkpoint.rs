@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use muniment_client::{Client, MemberCheckpoint};
-use muniment_core::TreeSize;
+use muniment_client::{Client, Error, MemberCheckpoint};
 use muniment_core::checkpoint::Checkpoint;
+use muniment_core::{Reason, TreeSize};
 use muniment_io::console;
 use serde_json::{Value, json};
 
@@ -25,7 +25,8 @@ pub(crate) enum CheckpointCommand {
     Show(ShowArguments),
     /// Write the latest cosigned checkpoint's note to a file, to have it time-stamped.
     ///
-    /// Waits until the checkpoint covers every record that is acknowledged now, and verifies it.
+    /// Waits until the checkpoint covers every record that is acknowledged now, and verifies it. An empty
+    /// ledger has no checkpoint: no file is written, and the exit code is 0.
     Save(SaveArguments),
     /// Check that all endpoints' latest checkpoints are consistent.
     ///
@@ -89,12 +90,24 @@ async fn save(client: &Client, arguments: &SaveArguments) -> anyhow::Result<Exit
     if !stale::is_allowed() {
         size = client.statistics(stale::freshness()).await?.header.map(|header| TreeSize(header.tree_size));
     }
-    let mut checkpoint = client.checkpoint(size).await?;
+    let mut checkpoint = match client.checkpoint(size).await {
+        Err(error) if size == Some(TreeSize(0)) && is_absent(&error) => {
+            console::note("the ledger has no records yet, so no checkpoint was saved")?;
+            return Ok(Exit::Ok);
+        }
+        checkpoint => checkpoint?,
+    };
     // A receipt can then end with exactly these bytes.
     checkpoint.sort_lines();
     OutputFile::Checkpoint.write(&arguments.file, checkpoint.to_note().as_bytes())?;
     console::note(format_args!("saved the checkpoint of {} leaves", checkpoint.body.size))?;
     Ok(Exit::Ok)
+}
+
+/// Whether a member has no checkpoint. `Client::checkpoint` reports a rollback instead if it has seen one
+/// before.
+fn is_absent(error: &Error) -> bool {
+    error.reason() == Some(Reason::NotFound)
 }
 
 fn signers(checkpoint: &Checkpoint) -> Vec<String> {
@@ -118,8 +131,16 @@ fn to_json(checkpoint: &Checkpoint) -> Value {
 async fn compare(client: &Client, arguments: &CompareArguments) -> anyhow::Result<Exit> {
     let mut rows = Rows::new(&["endpoint", "size", "root", "finding"]);
     let mut worst = Exit::Ok;
-    for MemberCheckpoint { endpoint, checkpoint } in client.compare_checkpoints().await {
+    let members = client.compare_checkpoints().await;
+    let is_empty = members.iter().all(|it| it.checkpoint.is_err())
+        && members.iter().any(|it| it.checkpoint.as_ref().is_err_and(is_absent))
+        && client.checkpoint(None).await.is_err_and(|error| is_absent(&error));
+    for MemberCheckpoint { endpoint, checkpoint } in members {
         match checkpoint {
+            Err(error) if is_empty && is_absent(&error) => rows.push(
+                vec![endpoint.clone(), "0".to_owned(), String::new(), "holds: no records yet".to_owned()],
+                json!({"endpoint": endpoint, "holds": true, "checkpoint": null}),
+            ),
             Ok(checkpoint) => {
                 let body = &checkpoint.body;
                 let cells =

@@ -10,6 +10,7 @@ use muniment_io::{UsageError, console};
 
 use super::bureau::Bureaus;
 use super::query::{self, Conditions};
+use super::stale;
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::progress_bar::Bar;
@@ -18,20 +19,23 @@ use crate::verify::package;
 /// Commands of `muniment evidence`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum EvidenceCommand {
-    /// Write up to 10,000 records to a directory, with all that is needed to verify them offline.
+    /// Write up to 10,000 records to a package, with all that is needed to verify them offline.
     ///
     /// Select the records as for `muniment query`, or with --leaf. The package also gets their corrections,
-    /// the grants that they cite, and the changes of those grants. Each receipt is made under the first
-    /// time-stamped checkpoint that covers it. `muniment verify DIR` checks the package.
+    /// the grants that they cite, the changes of those grants, and the bureaus' official names. Each receipt
+    /// is made under the first time-stamped checkpoint that covers it. `muniment verify PACKAGE` checks it.
+    ///
+    /// With --stale, one node's copy is exported, such as the archive of a lost ledger. Nothing then proves
+    /// that the selection is complete.
     Export(Box<ExportArguments>),
 }
 
 /// Arguments of `muniment evidence export`.
 #[derive(Debug, Args)]
 pub(crate) struct ExportArguments {
-    /// The directory to create.
-    #[arg(value_name = "DIR")]
-    directory: PathBuf,
+    /// The zip file to create, if the name ends with `.zip`; otherwise the directory.
+    #[arg(value_name = "PACKAGE")]
+    target: PathBuf,
     #[command(flatten)]
     conditions: Conditions,
     /// Export this record instead of asking a question. May be repeated. Nothing then proves that the
@@ -44,7 +48,7 @@ pub(crate) struct ExportArguments {
     /// Use only the time stamps that verify under these CA certificates, in PEM format.
     #[arg(long, value_name = "FILE")]
     tsa_ca: Option<PathBuf>,
-    /// Use only the time stamps that were recorded with `muniment anchor --opaque`.
+    /// Use only the time stamps that were recorded with `muniment anchor --opaque`, without verifying them.
     #[arg(long, conflicts_with = "tsa_ca")]
     opaque: bool,
     /// Output format.
@@ -72,8 +76,8 @@ pub(super) async fn run(client: &Client, command: EvidenceCommand) -> anyhow::Re
         (Wanted::Leaves(&leaves), Vec::new())
     };
     let bar = Bar::new();
-    let options =
-        Options { directory: &arguments.directory, stamps_by, tokens, progress: &|it| bar.show(it) };
+    let (target, freshness) = (&arguments.target, stale::freshness());
+    let options = Options { target, freshness, stamps_by, tokens, progress: &|it| bar.show(it) };
     let exported = Box::pin(export(client, wanted, &options)).await;
     drop(bar);
     let (package, skipped) = exported

@@ -218,9 +218,10 @@ fn note_unsaved(
     })
 }
 
-/// Starts a proven answer, and returns it with warnings about the spellings that it leaves out.
+/// Starts an answer, and returns it with warnings about the spellings that it leaves out. It is proven
+/// complete unless stale reads are allowed.
 pub(super) async fn start(client: &Client, conditions: &Conditions) -> anyhow::Result<(Answer, Vec<String>)> {
-    Box::pin(ask(client, conditions, false, &Names::read(client).await?)).await
+    Box::pin(ask(client, conditions, stale::is_allowed(), &Names::read(client).await?)).await
 }
 
 /// Asks for every spelling. A bureau may be permitted to ask only by those that it owns.

@@ -41,7 +41,7 @@ pub(crate) async fn run(client: &Client, command: ReceiptCommand) -> anyhow::Res
     // The receipt format is text, so this conversion loses nothing.
     let text = String::from_utf8_lossy(&receipt.text);
     if let Some(path) = &arguments.out {
-        OutputFile::Receipt.write(path, &receipt.text)?;
+        OutputFile::receipt(receipt.proven.stub.confidential).write(path, &receipt.text)?;
     }
     match arguments.output {
         OutputFormat::Table if arguments.out.is_some() => {}

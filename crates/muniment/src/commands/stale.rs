@@ -28,6 +28,7 @@ pub(super) const fn applies_to(command: &Command) -> bool {
             | Command::Report(_)
             | Command::Audit(_)
             | Command::Access(_)
+            | Command::Evidence(_)
             | Command::Receipt(_)
             | Command::Checkpoint(_)
             | Command::Authorisation(_)

@@ -1,13 +1,17 @@
 //! `muniment verify` of a package, and the summary that `muniment evidence export` also prints.
 
-use std::io::{self, BufWriter};
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::io::{self, BufWriter, Read as _};
 use std::path::Path;
 
 use anyhow::Context as _;
 use muniment_core::trust::TrustError;
 use muniment_core::verify::Outcome;
 use muniment_core::{LeafIndex, LedgerId, TreeSize};
-use muniment_evidence::{Authorities, Basis, Fault, Package, Row, StampCounts, Stamping, printable, report};
+use muniment_evidence::{
+    Authorities, Basis, Fault, Package, Row, StampCounts, Stamping, Unlisted, printable, report,
+};
 use muniment_io::draft::Draft;
 use muniment_io::{UsageError, console, now, utc};
 use serde_json::{Value, json};
@@ -27,6 +31,16 @@ use crate::rows::print_one;
 /// Reads the value of `--ledger-id`.
 pub(crate) fn ledger_id(text: &str) -> Result<LedgerId, &'static str> {
     LedgerId::from_hex(&text.to_ascii_lowercase()).ok_or("expected 64 hexadecimal digits")
+}
+
+/// Whether a path is a directory or a zip file. A pipe is not read, because that would use up its start.
+pub(super) fn is_package(path: &Path) -> bool {
+    let mut start = [0; 2];
+    let mut has_signature =
+        || File::open(path).and_then(|mut it| it.read_exact(&mut start)).is_ok() && start == *b"PK";
+    path.is_dir()
+        || path.extension().is_some_and(|it| it.eq_ignore_ascii_case("zip"))
+        || path.is_file() && has_signature()
 }
 
 /// Verifies the package, writes its report, prints the result and returns the exit code.
@@ -120,6 +134,10 @@ fn describe(package: &Package) -> Vec<Line> {
         let codes = list.members.iter().map(|member| &*member.code).collect::<Vec<_>>().join(", ");
         ("members", format!("epoch {}: {codes}; {}", list.epoch, quorum(list)))
     }));
+    let named: BTreeSet<_> = package.bureaus.agreements.iter().map(|it| it.bureau).collect();
+    let name =
+        |bureau| Some(("name", format!("bureau {bureau}: {}", printable(package.bureaus.name(bureau)?))));
+    lines.extend(named.into_iter().filter_map(name));
     lines.push(("manifest", package.digest().to_owned()));
     if let Some(answer) = &package.answer {
         let question = answer.question();
@@ -139,7 +157,7 @@ fn describe(package: &Package) -> Vec<Line> {
         "{verified} under a verified time stamp, {not_verified} under an unverified token, {not_stamped} not stamped"
     );
     lines.push(("records", counts));
-    lines.extend(package.signatures().iter().map(|name| ("signature", format!("{name}: NOT VERIFIED"))));
+    lines.extend(transfer(package));
     let old_keys = "some proofs rest on keys of a past epoch. Anyone who has since obtained them could forge a \
                     proof, unless its verified time stamp is older than that";
     lines.extend(package.rests_on_old_keys.then(|| ("old keys", old_keys.to_owned())));
@@ -149,11 +167,23 @@ fn describe(package: &Package) -> Vec<Line> {
     lines
 }
 
+/// What was added or changed on the package's way.
+fn transfer(package: &Package) -> Vec<Line> {
+    let Unlisted { signatures, others, other_count } = package.unlisted();
+    let signatures = signatures.iter().map(|name| ("signature", format!("{name}: NOT VERIFIED")));
+    let more = (*other_count > others.len()).then(|| format!("{} more", other_count - others.len()));
+    let other = |name| ("other file", format!("{name}: NOT VERIFIED, and no part of the package"));
+    let line_ends = "copying changed the line ends; the files were checked as they were exported";
+    let line_ends = package.has_other_line_ends().then(|| ("transfer", line_ends.to_owned()));
+    signatures.chain(others.iter().chain(&more).map(other)).chain(line_ends).collect()
+}
+
 fn stamp(stamping: &Stamping) -> String {
     match stamping {
         Stamping::Verified(stamp) => format!("{}, by {}", utc(stamp.time), stamp.authority),
         Stamping::NotVerified => "NOT VERIFIED without --tsa-ca".to_owned(),
         Stamping::Opaque => "NOT VERIFIED: it is opaque".to_owned(),
+        Stamping::Refused(fault) => format!("NOT ACCEPTED: {fault}"),
     }
 }
 
@@ -161,7 +191,11 @@ fn to_json(package: &Package) -> anyhow::Result<Value> {
     let founding = package.roster.founding();
     let withheld = package.records.values().filter(|row| row.is_match && row.is_withheld).count();
     let answer = package.answer.as_ref().map(|it| answer::to_json(it, package.matches(), withheld));
-    let signatures = package.signatures().iter().map(|name| json!({"file": name, "verified": false}));
+    let unlisted = package.unlisted();
+    let signatures = unlisted.signatures.iter().map(|name| json!({"file": name, "verified": false}));
+    let names = package.bureaus.agreements.iter().map(|it| {
+        json!({"bureau": it.bureau.0, "name": it.name, "leaves": it.leaves.iter().map(|leaf| leaf.0).collect::<Value>()})
+    });
     Ok(json!({
         "origin": founding.origin,
         "suite": founding.suite.name(),
@@ -172,6 +206,10 @@ fn to_json(package: &Package) -> anyhow::Result<Value> {
         "records": package.records.iter().map(record_json).collect::<Value>(),
         "stamps": package.stamps.iter().map(stamp_json).collect::<Value>(),
         "signatures": signatures.collect::<Value>(),
+        "other_files": unlisted.others,
+        "other_file_count": unlisted.other_count,
+        "line_ends_changed": package.has_other_line_ends(),
+        "names": names.collect::<Value>(),
         "rests_on_old_keys": package.rests_on_old_keys,
     }))
 }
@@ -195,6 +233,9 @@ fn stamp_json((size, stamping): (&TreeSize, &Stamping)) -> Value {
         "time": stamp.map(|it| utc(it.time)),
         "accuracy_ms": stamp.and_then(|it| it.accuracy_ms),
         "serial": stamp.map(|it| &it.serial),
+        "policy": stamp.map(|it| &it.policy),
+        "certificate_valid_until": stamp.map(|it| utc(it.valid_until)),
+        "refusal": if let Stamping::Refused(fault) = stamping { Some(&fault.reason) } else { None },
         "authority": stamp.map(|it| &it.authority),
         "ca_sha256": stamp.map(|it| &it.ca_sha256),
     })

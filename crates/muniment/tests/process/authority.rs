@@ -17,13 +17,38 @@ pub(crate) fn create(dir: &Path, key: &str) {
 
 /// Serves the authority in `dir` until this process ends, and returns its URL.
 pub(crate) fn serve(dir: &Path) -> String {
-    let (listener, dir) = (TcpListener::bind("127.0.0.1:0").unwrap(), dir.to_owned());
+    let dir = dir.to_owned();
+    serve_with("200 OK", move |query| {
+        fs::write(dir.join("query"), query).unwrap();
+        let arguments = ["ts", "-reply", "-config", "tsa.cnf", "-queryfile", "query"];
+        Command::new("openssl").args(arguments).current_dir(&dir).output().unwrap().stdout
+    })
+}
+
+/// As [`serve`], for a server that answers every request with this page.
+pub(crate) fn serve_page(status: &'static str, page: &'static str) -> String {
+    serve_with(status, move |_| page.into())
+}
+
+fn serve_with(status: &'static str, reply: impl Fn(Vec<u8>) -> Vec<u8> + Send + 'static) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}/", listener.local_addr().unwrap());
-    std::thread::spawn(move || listener.incoming().for_each(|stream| respond(&stream.unwrap(), &dir)));
+    std::thread::spawn(move || {
+        for mut stream in listener.incoming().map(Result::unwrap) {
+            let body = reply(query(&stream));
+            write!(
+                stream,
+                "HTTP/1.1 {status}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n",
+                body.len()
+            )
+            .unwrap();
+            stream.write_all(&body).unwrap();
+        }
+    });
     url
 }
 
-fn respond(mut stream: &TcpStream, dir: &Path) {
+fn query(stream: &TcpStream) -> Vec<u8> {
     let mut reader = BufReader::new(stream);
     let lines = reader.by_ref().lines().map(|line| line.unwrap().to_lowercase());
     let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
@@ -31,10 +56,5 @@ fn respond(mut stream: &TcpStream, dir: &Path) {
     let length = head.iter().find_map(|line| line.strip_prefix("content-length: ")).unwrap();
     let mut query = vec![0; length.parse().unwrap()];
     reader.read_exact(&mut query).unwrap();
-    fs::write(dir.join("query"), query).unwrap();
-    let arguments = ["ts", "-reply", "-config", "tsa.cnf", "-queryfile", "query"];
-    let reply = Command::new("openssl").args(arguments).current_dir(dir).output().unwrap().stdout;
-    write!(stream, "HTTP/1.1 200 OK\r\nContent-Length: {}\r\nConnection: close\r\n\r\n", reply.len())
-        .unwrap();
-    stream.write_all(&reply).unwrap();
+    query
 }

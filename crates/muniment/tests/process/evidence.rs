@@ -1,7 +1,9 @@
 //! Time stamps and packages, by the commands of `docs/evidence.md`.
 
 mod anchors;
+mod report;
 mod tampering;
+mod transfers;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -20,6 +22,8 @@ const DEPLOY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deploy/timestam
 /// Stamps the file `note` without HTTP, by the authority in `$TSA`.
 const REPLY: &str = r#"openssl ts -query -data note -sha256 -cert -out request
     openssl ts -reply -config "${TSA:-tsa}/tsa.cnf" -queryfile request -out reply"#;
+/// Writes the manifest of the current directory again.
+const RECOMPUTE: &str = "find . -type f ! -name MANIFEST -printf '%P\\n' | xargs cksum -a sha256 >MANIFEST";
 
 /// A ledger, an authority whose CA is `tsa.pem`, and a directory to work in.
 struct Court {
@@ -127,12 +131,15 @@ fn a_package_has_the_matches_with_their_grants_and_corrections_under_the_first_s
     assert_eq!(column(package, "stamps", "checkpoint_size"), json!([first, second]));
     assert_eq!(package["records"][1]["corrected_by"], json!([corrected]));
     assert!(package["manifest"].as_str().unwrap().starts_with("SM3 "));
-    court.run("none", block(MANUAL, "others")).expect_code(0);
+    court
+        .run("none", &format!("unzip() {{ python3 -m zipfile -e $2 $4; }}\n{}", block(MANUAL, "others")))
+        .expect_code(0);
     court
         .run("none", "for f in case/answer case/receipts/*; do muniment verify $f --trust trust.json; done")
         .expect_code(0);
 
     assert_report_is_bilingual_and_names_stay_text(&court);
+    assert_eq!(court.run("none", "stat -c %a case.zip; ls -d unfinished-* || true").stdout, "600\n");
 
     court.run("bozhou", block(MANUAL, "leaves")).expect_code(0);
     court
@@ -162,6 +169,7 @@ fn assert_report_is_bilingual_and_names_stay_text(court: &Court) {
         "&lt;img src=x&gt;",
         "行数有误&lt;/td&gt;&lt;script&gt;alert(1)&lt;/script&gt;&amp;amp;",
         "CN=测试时间戳机构 &lt;Test&gt;",
+        "1.2.3.4.1",
     ] {
         assert!(page.contains(text), "{text}: {page}");
     }
@@ -207,7 +215,6 @@ fn both_commands_show_progress_on_a_terminal() {
 #[test]
 fn the_hourly_script_stamps_with_the_shipped_settings() {
     let court = Court::new("1");
-    let leaf = court.access("a", &json!({}));
     let contexts: toml::Table = fs::read_to_string(court.ledger.config()).unwrap().parse().unwrap();
     let endpoint = contexts["contexts"]["hefei"]["endpoints"][0].as_str().unwrap();
     let (ledger, home) = (court.ledger.dir.display(), court.dir.path().display());
@@ -223,6 +230,18 @@ fn the_hourly_script_stamps_with_the_shipped_settings() {
             "unset MUNIMENT_CONTEXT; set -a; . ./settings.env; XDG_STATE_HOME=$PWD/state TMPDIR=$PWD/tmp";
         court.run("none", &format!("{environment}; {settings} '{DEPLOY}/muniment-timestamp.sh'"))
     };
+    assert!(job("").expect_code(0).stderr.contains("no records yet"));
+    let compared = json(&court.run("hefei", "muniment checkpoint compare -o json").expect_code(0));
+    assert_eq!((&compared[0]["holds"], &compared[0]["checkpoint"]), (&json!(true), &json!(null)));
+    let leaf = court.access("a", &json!({}));
+    for (status, page) in [
+        ("301 Moved Permanently", "Moved"),
+        ("200 OK", "<!DOCTYPE html><title>Log in</title>"),
+        ("200 OK", r#"{"error": "the account has no credit"}"#),
+    ] {
+        let refused = job(&format!("TSA_CA=opaque TSA_URL={}", authority::serve_page(status, page)));
+        assert!(refused.expect_code(2).stderr.contains("it is no time stamp"), "{page}");
+    }
     assert!(job("").expect_code(0).stdout.contains("by CN=测试时间戳机构"));
     job("TSA_DIGEST=sm3").expect_code(0);
     assert!(job("TSA_CA=opaque").expect_code(0).stdout.contains("NOT VERIFIED"));

@@ -61,6 +61,11 @@ fn submit_decisions(bureaus: &Bureaus) {
 fn two_of_three_members_are_destroyed_and_the_guide_leads_to_a_successor() {
     let mut old = Bureaus::bootstrap(&FOUNDERS, "");
     submit_decisions(&old);
+    crate::authority::create(&old.at("tsa"), "p256");
+    let stamp = "muniment checkpoint save note; openssl ts -query -data note -cert -out request
+        openssl ts -reply -config $TSA/tsa.cnf -queryfile request -out reply; muniment anchor note reply --tsa-ca $TSA/ca.pem";
+    let tsa = format!("PATH=$PATH:/usr/bin TSA='{}'", old.at("tsa").display());
+    old.admin("hefei", &format!("{tsa}; {stamp}")).expect_code(0);
     old.run("hefei", &format!("BACKUP=backup\n{}", block(RECOVERY, "backup"))).expect_code(0);
     old.write_receipt("bozhou", "before");
     old.write_receipt("hefei", "last");
@@ -109,6 +114,14 @@ fn two_of_three_members_are_destroyed_and_the_guide_leads_to_a_successor() {
     assert_eq!(old.run_at_replica(&format!("muniment --stale {LIST}")).expect_code(0).stdout, all);
     let verify = "muniment receipt get 0 >r; for it in r before last lost; do muniment verify $it --trust recovered/trust.json; done";
     old.run_at_replica(verify).expect_code(0);
+    let package = "muniment --stale audit run -o json >audit || true; test -s audit
+        muniment --stale evidence export case.zip --kind authorisation_granted >/dev/null
+        muniment verify case.zip --trust recovered/trust.json --tsa-ca $TSA/ca.pem";
+    let package = old.run_at_replica(&format!("{tsa}; {package}")).expect_code(0).stdout;
+    assert!(
+        package.contains("6 under a verified time stamp") && package.contains("nothing proves"),
+        "{package}"
+    );
 
     let new = Bureaus::bootstrap_as(NEW_ORIGIN, &FOUNDERS, "");
     copy_dir(&old.at("recovered"), &new.at("recovered"));

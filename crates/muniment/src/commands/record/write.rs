@@ -14,6 +14,7 @@ use muniment_core::record::NewRecord;
 use muniment_core::{Blind, RequestId, record};
 use muniment_io::{UsageError, console, now, utc};
 use muniment_proto::submission::Level;
+use prost::Message as _;
 use serde_json::{Value, json};
 
 use super::super::view::flags;
@@ -46,8 +47,10 @@ pub(super) async fn submit(
     arguments: &SubmitArguments,
 ) -> anyhow::Result<Exit> {
     let prepared = prepare(connection, client, &read(&arguments.file)?)?;
+    let decoded = muniment_core::v1::Record::decode(&prepared.record.bytes[..]);
+    let is_confidential = decoded.is_ok_and(|record| muniment_core::record::is_confidential(&record));
     // Create the receipt file first, so that a bad path fails before anything is submitted.
-    let begin = |path: &Path| match OutputFile::Receipt.create(path) {
+    let begin = |path: &Path| match OutputFile::receipt(is_confidential).create(path) {
         Ok(draft) => Ok((path.display().to_string(), draft)),
         Err(error) => Err(UsageError(format!("cannot save the receipt: {error:#}"))),
     };

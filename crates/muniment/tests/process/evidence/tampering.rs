@@ -7,10 +7,8 @@ use muniment_core::receipt::Receipt;
 use muniment_core::trust::TrustFile;
 use serde_json::json;
 
-use super::Court;
+use super::{Court, RECOMPUTE};
 use crate::ledger::json;
-
-const RECOMPUTE: &str = "find . -type f ! -name MANIFEST -printf '%P\\n' | xargs cksum -a sha256 >MANIFEST";
 
 /// A package `case` of two accesses, at leaves 0 and 3, with stamps of the sizes 1 and 4.
 fn exported() -> Court {
@@ -116,7 +114,7 @@ fn a_package_cannot_make_the_verifier_leave_it_block_or_fill_memory() {
         ("rm MANIFEST", 2, "it has no MANIFEST"),
         ("rm receipts/3.txt", 3, "receipts/3.txt: it is missing"),
         ("echo 'Trust me.' >>README.txt", 3, "README.txt: its digest"),
-        ("touch \"$(printf 'report\\033[2J.html')\"", 3, r"report\u{1b}[2J.html: MANIFEST does not list it"),
+        ("cp receipts/0.txt receipts/1.txt", 3, "receipts/1.txt: MANIFEST does not list it"),
     ] {
         assert_fails(&court, change, code, text);
     }

@@ -1,0 +1,63 @@
+//! Finds the records that prove the official names of a package's bureaus.
+
+use std::collections::BTreeSet;
+
+use muniment_client::Client;
+use muniment_core::v1::Question;
+use muniment_core::{BureauNumber, Kind, LeafIndex};
+
+use super::Options;
+use super::selection::Selection;
+use crate::Bureaus;
+
+/// Returns the approvals of the parties' titles, and of each bureau's registration and current name. Warns of
+/// bureaus without a name.
+pub(super) async fn collect(
+    client: &Client,
+    options: &Options<'_>,
+    selection: &Selection,
+) -> anyhow::Result<(BTreeSet<LeafIndex>, Vec<String>)> {
+    if selection.leaves.is_empty() {
+        return Ok(Default::default());
+    }
+    let kinds = [Kind::BureauRegistered, Kind::BureauUpdated, Kind::VocabularyAdopted]
+        .map(|it| it.number().into())
+        .into();
+    let mut answer = options.ask(client, Question { kinds, ..Question::default() }).await?;
+    let (roster, mut bureaus) = (client.roster_with(options.freshness).await?, Bureaus::default());
+    while let Some(page) = answer.next_page().await? {
+        page.records
+            .iter()
+            .for_each(|it| bureaus.add((&roster, &selection.parties), it.leaf, &it.stub, it.record.as_ref()));
+    }
+    let codes = bureaus.codes(&roster);
+    let parties = selection.parties.iter().filter_map(|party| codes.get(party));
+    let concerned: BTreeSet<BureauNumber> = selection.leaves.values().chain(parties).copied().collect();
+    let members = roster.lists().iter().flat_map(|list| &list.members).map(|member| member.number);
+    let (mut leaves, mut unnamed) = (BTreeSet::new(), Vec::new());
+    leaves.extend(bureaus.titles.values().flat_map(|title| &title.leaves));
+    // Number 0 is the ledger itself.
+    for bureau in members.chain(concerned.iter().copied()).filter(|it| it.0 != 0).collect::<BTreeSet<_>>() {
+        let mut own = bureaus.agreements.iter().filter(|it| it.bureau == bureau).peekable();
+        // Approvals that were withdrawn look like any other, so the ledger's state decides.
+        let state = match own.peek() {
+            Some(_) => client.bureau_state(bureau, options.freshness).await.ok().unwrap_or_default(),
+            None => Default::default(),
+        };
+        let registration = own.clone().find(|it| it.code.as_ref() == Some(&state.code));
+        match own.rfind(|it| it.name == state.name) {
+            Some(current) => {
+                leaves.extend(registration.into_iter().chain([current]).flat_map(|it| &it.leaves))
+            }
+            None => unnamed.extend(concerned.contains(&bureau).then(|| bureau.to_string())),
+        }
+    }
+    let warning = (!unnamed.is_empty()).then(|| {
+        format!(
+            "the report will show only codes for the bureaus with these numbers, which have no official name: {}. \
+             The members give one by a `bureau_updated` record",
+            unnamed.join(", ")
+        )
+    });
+    Ok((leaves, warning.into_iter().collect()))
+}

@@ -1,0 +1,124 @@
+//! The official names of bureaus and parties, as far as a majority's records prove them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use muniment_core::founding::FOUNDERS_SCHEME;
+use muniment_core::roster::Roster;
+use muniment_core::v1::Record;
+use muniment_core::v1::record::Body;
+use muniment_core::{BureauNumber, Hash, LeafIndex, Stub, Suite, UnixMillis, parties};
+
+/// How long an approval counts in every rules version.
+const APPROVAL_LIFETIME_MS: u64 = 30 * 86_400_000;
+
+/// A name that more than half of the members' bureaus submitted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Agreement {
+    /// The bureau that it names.
+    pub bureau: BureauNumber,
+    /// The name.
+    pub name: String,
+    /// The bureau's official code, if this is its registration.
+    pub code: Option<String>,
+    /// The approvals, ascending.
+    pub leaves: Vec<LeafIndex>,
+}
+
+/// What a party is called in a list that more than half of the members' bureaus submitted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Title {
+    /// Its label there.
+    pub text: String,
+    /// The list's approvals, ascending.
+    pub leaves: Vec<LeafIndex>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Approval {
+    leaf: LeafIndex,
+    accepted_at: UnixMillis,
+}
+
+/// Counts the proposals that name bureaus and parties.
+#[derive(Debug, Default)]
+pub struct Bureaus {
+    /// By the digest of the proposed body.
+    open: BTreeMap<Hash, BTreeMap<BureauNumber, Approval>>,
+    /// In the order in which they were reached.
+    pub agreements: Vec<Agreement>,
+    /// The last title of each party of the package that has one.
+    pub titles: BTreeMap<String, Title>,
+}
+
+impl Bureaus {
+    /// Takes any record, in the order of the leaves. Only the titles of `wanted` are kept.
+    pub(crate) fn add(
+        &mut self,
+        (roster, wanted): (&Roster, &BTreeSet<String>),
+        leaf: LeafIndex,
+        stub: &Stub,
+        record: Option<&Record>,
+    ) {
+        let Some(body) = record.and_then(|it| it.body.as_ref()) else { return };
+        let Some(leaves) =
+            self.approve(roster, body, stub.submitter, Approval { leaf, accepted_at: stub.accepted_at })
+        else {
+            return;
+        };
+        let (number, name, code) = match body {
+            Body::BureauRegistered(it) => (it.number, &it.name, Some(it.code.clone())),
+            Body::BureauUpdated(it) => (it.number, &it.name, None),
+            Body::VocabularyAdopted(list) if parties::bureau_of(&list.name).is_some() => {
+                let words =
+                    list.words.iter().filter(|word| wanted.contains(&word.code) && !word.label.is_empty());
+                let title = |text: &String| Title { text: text.clone(), leaves: leaves.clone() };
+                return self.titles.extend(words.map(|word| (word.code.clone(), title(&word.label))));
+            }
+            _ => return,
+        };
+        self.agreements.push(Agreement { bureau: BureauNumber(number), name: name.clone(), code, leaves });
+    }
+
+    /// Returns the approvals of `body`, if this one completes a majority.
+    fn approve(
+        &mut self,
+        roster: &Roster,
+        body: &Body,
+        by: BureauNumber,
+        last: Approval,
+    ) -> Option<Vec<LeafIndex>> {
+        let members = roster.lists().iter().rfind(|list| list.from.0 <= last.leaf.0)?;
+        let mut bytes = Vec::new();
+        body.encode(&mut bytes);
+        let approvals = self.open.entry(Suite::Blake3.hash(&[&bytes])).or_default();
+        approvals.insert(by, last);
+        let counts = |(bureau, approval): &(&BureauNumber, &Approval)| {
+            members.by_number(**bureau).is_some()
+                && last.accepted_at.0.saturating_sub(approval.accepted_at.0) < APPROVAL_LIFETIME_MS
+        };
+        let mut leaves: Vec<LeafIndex> = approvals.iter().filter(counts).map(|(_, it)| it.leaf).collect();
+        leaves.sort_unstable();
+        (leaves.len() >= members.majority()).then(|| {
+            approvals.clear();
+            leaves
+        })
+    }
+
+    /// The last name that was agreed for a bureau.
+    #[must_use]
+    pub fn name(&self, bureau: BureauNumber) -> Option<&str> {
+        self.agreements.iter().rfind(|it| it.bureau == bureau).map(|it| &*it.name)
+    }
+
+    /// Each bureau's codes: that of its member, and its official one.
+    #[must_use]
+    pub fn codes(&self, roster: &Roster) -> BTreeMap<String, BureauNumber> {
+        let members = roster.lists().iter().flat_map(|list| &list.members);
+        let members = members.map(|it| (format!("{FOUNDERS_SCHEME}:{}", it.code), it.number));
+        // The official code in a join request is only that node's word.
+        let founders =
+            roster.founding().founders.iter().filter_map(|it| Some((it.official_code.clone()?, it.number)));
+        let registered = self.agreements.iter().filter_map(|it| Some((it.code.clone()?, it.bureau)));
+        registered.chain(founders).chain(members).collect()
+    }
+}

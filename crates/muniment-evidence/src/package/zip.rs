@@ -1,0 +1,174 @@
+//! A package in a zip file that may be hostile. Nothing is unpacked to disk.
+
+use std::collections::BTreeSet;
+use std::fmt::Display;
+use std::fs::File;
+use std::io::{self, Read, Write};
+
+use flate2::Compression;
+use flate2::read::DeflateDecoder;
+use flate2::write::DeflateEncoder;
+use muniment_core::Suite;
+use muniment_io::now;
+use rawzip::extra_fields::ExtraFieldId;
+use rawzip::time::UtcDateTime;
+use rawzip::{
+    CompressionMethod, FileReader, MAX_CENTRAL_DIRECTORY_RECORD_SIZE, ZipArchive, ZipArchiveEntryWayfinder,
+    ZipArchiveWriter, ZipFileHeaderRecord,
+};
+use rustix::fs::FileType;
+
+use super::entry::Entry;
+use super::files::Container;
+use super::listing::{NAMES_MAX, Visit, path_of};
+use crate::Fault;
+
+const NAME_BYTES_MAX: usize = 1_024;
+/// The files may expand to this many bytes, plus the ratio times the zip file's size. Signatures and hashes
+/// do not compress, so real packages stay far below that.
+const EXPANSION: (u64, u64) = (64 * 1024 * 1024, 200);
+/// A Unicode path follows a version and a checksum.
+const UNICODE_PATH_START: usize = 5;
+
+#[derive(Debug)]
+pub(super) struct Zip(ZipArchive<FileReader>);
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Location {
+    wayfinder: ZipArchiveEntryWayfinder,
+    method: CompressionMethod,
+    is_encrypted: bool,
+}
+
+impl Zip {
+    /// Refuses a file that could harm whoever unpacks it, or show them other files than those that are
+    /// verified.
+    pub(super) fn new(file: File) -> Result<Self, Fault> {
+        let mut budget = file.metadata()?.len().saturating_mul(EXPANSION.1).saturating_add(EXPANSION.0);
+        let mut buffer = vec![0; MAX_CENTRAL_DIRECTORY_RECORD_SIZE];
+        let zip = Self(ZipArchive::from_file(file, &mut buffer).map_err(damaged)?);
+        let (mut seen, stated) = (BTreeSet::new(), zip.0.entries_hint());
+        let too_many = || Fault::malformed(format_args!("it has over {NAMES_MAX} files"));
+        if stated > NAMES_MAX as u64 {
+            return Err(too_many());
+        }
+        zip.each_header(&mut |header| {
+            let path = path_of(header.file_path().as_bytes());
+            let refuse = |why: &str| Err(Fault::malformed(format_args!("its entry \"{path:.80}\" {why}")));
+            if let Some(why) = zip.danger(header, &path, &mut buffer)? {
+                return refuse(why);
+            }
+            if !seen.insert(Suite::Blake3.hash(&[path.as_bytes()]).0) {
+                return refuse("occurs twice");
+            }
+            let Some(left) = budget.checked_sub(header.uncompressed_size_hint()) else {
+                return refuse("expands too far for a package, as in a zip bomb: do not unpack it");
+            };
+            budget = left;
+            if seen.len() > NAMES_MAX { Err(too_many()) } else { Ok(()) }
+        })?;
+        // Without Zip64, the stated number has 16 bits.
+        if (seen.len() as u64).abs_diff(stated) % (1 << 16) != 0 {
+            return Err(damaged("it has not the stated number of entries"));
+        }
+        Ok(zip)
+    }
+
+    fn danger(
+        &self,
+        header: &ZipFileHeaderRecord<'_>,
+        path: &str,
+        buffer: &mut [u8],
+    ) -> Result<Option<&'static str>, Fault> {
+        let name = header.file_path().as_bytes();
+        let local =
+            self.0.get_entry(header.wayfinder()).and_then(|it| it.local_header(buffer)).map_err(damaged)?;
+        let fields = header.extra_fields().chain(local.extra_fields());
+        let mut other_names = fields.filter(|(id, _)| *id == ExtraFieldId::INFO_ZIP_UNICODE_PATH);
+        let differs = |(_, field): (_, &[u8])| {
+            field.get(UNICODE_PATH_START..).is_some_and(|it| !it.is_empty() && path_of(it) != path)
+        };
+        let kind = FileType::from_raw_mode(header.mode().value());
+        Ok(if name.len() > NAME_BYTES_MAX {
+            Some("has a name of over 1,024 bytes")
+        } else if path.starts_with('/') || path.get(1..2) == Some(":") || path.split('/').any(|it| it == "..")
+        {
+            Some("leaves the package: do not unpack it")
+        } else if path.contains("//") {
+            Some("has an empty part")
+        } else if !matches!(kind, FileType::RegularFile | FileType::Directory | FileType::Unknown) {
+            Some("is a link, a pipe or a device, not a regular file")
+        } else if path_of(local.file_path().as_bytes()) != path || other_names.any(differs) {
+            Some("has a second name, which other programs would use: ask for the file as it was exported")
+        } else {
+            None
+        })
+    }
+
+    fn each_header(
+        &self,
+        visit: &mut dyn FnMut(&ZipFileHeaderRecord<'_>) -> Result<(), Fault>,
+    ) -> Result<(), Fault> {
+        let mut buffer = vec![0; MAX_CENTRAL_DIRECTORY_RECORD_SIZE];
+        let mut headers = self.0.entries(&mut buffer);
+        while let Some(header) = headers.next_entry().map_err(damaged)? {
+            visit(&header)?;
+        }
+        Ok(())
+    }
+}
+
+impl Container for Zip {
+    type Location = Location;
+
+    fn each(&self, visit: Visit<'_, Location>) -> Result<(), Fault> {
+        self.each_header(&mut |header| {
+            let (method, is_encrypted) = (header.compression_method(), header.flags().is_encrypted());
+            let location = Location { wayfinder: header.wayfinder(), method, is_encrypted };
+            visit(&path_of(header.file_path().as_bytes()), location)
+        })
+    }
+
+    fn open(&self, location: &Location) -> Result<(u64, Box<dyn Read + '_>), Fault> {
+        let entry = self.0.get_entry(location.wayfinder).map_err(damaged)?;
+        let refuse = |why: &dyn Display| {
+            Fault::malformed(format_args!("it is {why}: unpack the zip file, and verify the directory"))
+        };
+        let data: Box<dyn Read> = match location.method {
+            _ if location.is_encrypted => return Err(refuse(&"encrypted")),
+            CompressionMethod::STORE => Box::new(entry.reader()),
+            CompressionMethod::DEFLATE => Box::new(DeflateDecoder::new(entry.reader())),
+            other => return Err(refuse(&format_args!("compressed by the method {other}"))),
+        };
+        // This reader fails as soon as the data is longer than its stated size.
+        Ok((location.wayfinder.uncompressed_size_hint(), Box::new(entry.verifying_reader(data))))
+    }
+
+    fn unreadable(error: io::Error) -> Fault {
+        damaged(error)
+    }
+}
+
+fn damaged(error: impl Display) -> Fault {
+    Fault::malformed(format_args!("the zip file is cut off or damaged ({error}): get it again"))
+}
+
+/// Writes a zip file of these entries.
+pub(super) fn write(
+    out: impl Write,
+    entries: impl Iterator<Item = Entry>,
+    open: impl Fn(Entry) -> io::Result<File>,
+) -> anyhow::Result<()> {
+    let (mut zip, time) =
+        (ZipArchiveWriter::new(out), UtcDateTime::from_unix(i64::try_from(now().0 / 1_000)?));
+    for entry in entries {
+        let file = zip.new_file(entry.to_string()).compression_method(CompressionMethod::DEFLATE);
+        let (mut raw, counter) = file.last_modified(time).start()?;
+        let mut data = counter.wrap(DeflateEncoder::new(&mut raw, Compression::default()));
+        io::copy(&mut open(entry)?, &mut data)?;
+        let (encoder, descriptor) = data.finish()?;
+        encoder.finish()?;
+        raw.finish(descriptor)?;
+    }
+    Ok(zip.finish()?.flush()?)
+}

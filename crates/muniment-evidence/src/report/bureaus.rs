@@ -1,0 +1,92 @@
+//! Names bureaus and parties on the page.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use muniment_core::founding::FOUNDERS_SCHEME;
+use muniment_core::{BureauNumber, LeafIndex};
+
+use super::html::Html;
+use crate::{Bureaus, Package};
+
+pub(super) struct Directory<'a> {
+    package: &'a Package,
+    codes: BTreeMap<String, BureauNumber>,
+    /// How many parties and bureaus have each title or name. Two cities' departments may have the same.
+    uses: BTreeMap<&'a str, usize>,
+}
+
+impl<'a> Directory<'a> {
+    pub(super) fn new(package: &'a Package) -> Self {
+        let (Bureaus { agreements, titles, .. }, mut uses) = (&package.bureaus, BTreeMap::new());
+        for text in titles.values().map(|it| &*it.text).chain(agreements.iter().map(|it| &*it.name)) {
+            *uses.entry(text).or_default() += 1;
+        }
+        Self { package, codes: package.bureaus.codes(&package.roster), uses }
+    }
+
+    /// Its official name, or else its code.
+    pub(super) fn short(&self, bureau: BureauNumber) -> Html {
+        self.package.bureaus.name(bureau).map_or_else(|| self.code(bureau), Html::text)
+    }
+
+    /// Its official name, if it has one, and its code.
+    pub(super) fn full(&self, bureau: BureauNumber) -> Html {
+        match self.package.bureaus.name(bureau) {
+            Some(name) => Html::joined([Html::text(name), self.code(bureau).within("small", "code")], " "),
+            None => self.code(bureau),
+        }
+    }
+
+    /// A provider or a consumer by its name or title, or else as it is recorded.
+    pub(super) fn party(&self, name: &str) -> Html {
+        let titles = &self.package.bureaus.titles;
+        match (self.codes.get(name), titles.get(name)) {
+            (Some(bureau), _) => self.short(*bureau),
+            (None, Some(title)) if self.uses[&*title.text] == 1 => Html::text(&title.text),
+            (None, Some(title)) => Html::text(&title.text).then(&Html::text(name).within("small", "code")),
+            (None, None) => Html::text(name),
+        }
+    }
+
+    /// The bureaus that submitted the records, or are their parties.
+    pub(super) fn concerned(&self) -> Html {
+        let parties = self.package.parties.iter().filter_map(|name| self.codes.get(name).copied());
+        let submitters = self.package.records.values().map(|row| row.submitter);
+        let item = |bureau: BureauNumber| {
+            let unnamed =
+                || Html::both("证据包中没有正式名称", "no official name in the package").within("small", "");
+            let name = self.package.bureaus.name(bureau).map_or_else(unnamed, |it| Html::text(it).warning());
+            let codes = self.codes.iter().filter(|(_, of)| **of == bureau).map(|(code, _)| Html::text(code));
+            let codes: Vec<Html> = codes.collect();
+            let codes = if codes.is_empty() { self.code(bureau) } else { Html::joined(codes, ", ") };
+            name.then(&codes.within("small", "code"))
+        };
+        let all: BTreeSet<BureauNumber> = submitters.chain(parties).filter(|it| it.0 != 0).collect();
+        Html::lines(all.into_iter().map(item)).within("div", "bureaus")
+    }
+
+    /// Each name and title, with the records that prove it.
+    pub(super) fn sources(&self) -> Html {
+        let line = |name: &str, code: Html, leaves: &[LeafIndex]| {
+            let leaves = leaves.iter().map(LeafIndex::to_string).collect::<Vec<_>>().join(", ");
+            let records = Html::both("记录", "records").then(&Html::text(leaves)).within("small", "");
+            Html::text(name).then(&code.within("small", "code")).then(&records)
+        };
+        let Bureaus { agreements, titles, .. } = &self.package.bureaus;
+        let names = agreements.iter().map(|it| line(&it.name, self.code(it.bureau), &it.leaves));
+        Html::lines(
+            names.chain(titles.iter().map(|(party, it)| line(&it.text, Html::text(party), &it.leaves))),
+        )
+    }
+
+    /// Its member's code, or else its official one, or else its number.
+    fn code(&self, bureau: BureauNumber) -> Html {
+        let mut codes = self.codes.iter().filter(|(_, of)| **of == bureau).map(|(code, _)| &**code);
+        let of_member = codes.clone().find_map(|code| code.strip_prefix(FOUNDERS_SCHEME)?.strip_prefix(':'));
+        match of_member.or_else(|| codes.next()) {
+            Some(code) => Html::text(code),
+            None if bureau.0 == 0 => Html::both("账本自身", "the ledger itself"),
+            None => Html::both(format_args!("第 {bureau} 号单位"), format_args!("bureau {bureau}")),
+        }
+    }
+}

@@ -1,0 +1,249 @@
+//! The first page, for a reader who is no engineer: the result, the question, and a table of the records.
+
+use std::io::{self, Write};
+
+use muniment_core::answer::AnswerVerifier;
+use muniment_core::terms::Field;
+use muniment_core::v1::Question;
+use muniment_core::verify::Proven;
+use muniment_core::{BureauNumber, Verdict};
+
+use super::bureaus::Directory;
+use super::html::{Html, Table};
+use super::{Verifier, fields, names, record};
+use crate::package::parties::values;
+use crate::{Package, Row, StampCounts, Stamping};
+
+const COLUMNS: [(&str, &str); 7] = [
+    ("编号", "No."),
+    ("类型", "Kind"),
+    ("所报时间", "Claimed time"),
+    ("提交单位", "Submitter"),
+    ("提供方 → 使用方", "Provider → consumer"),
+    ("数据集", "Data set"),
+    ("标记与说明", "Flags, remarks"),
+];
+
+pub(super) fn result(package: &Package) -> Html {
+    match package.undecided() {
+        None => Html::both(
+            "核验通过：下列记录均在该账本中，入账后未被改动。",
+            "Verified: the records below are in this ledger, unchanged since it accepted them.",
+        ),
+        Some(_) => Html::both(
+            "无法完全判定：记录已通过核验，但部分时间戳无法核验或不予采信。",
+            "Undecidable: the records are verified, but some time stamps are not.",
+        ),
+    }
+}
+
+pub(super) fn facts(
+    package: &Package,
+    directory: &Directory<'_>,
+    verifier: Verifier<'_>,
+) -> anyhow::Result<Table> {
+    let (mut table, founding) = (Table::default(), package.roster.founding());
+    match &package.answer {
+        Some(answer) => {
+            conditions(&mut table, answer.question(), directory)?;
+            table.row("完整性", "Completeness", completeness(answer).within("div", "stacked"));
+        }
+        None => {
+            let text = Html::both(
+                "没有查询条件。记录由导出者自行挑选，无法证明没有遗漏。",
+                "There is no question. The exporter chose the records, and nothing shows that none is left out.",
+            );
+            table.row("完整性", "Completeness", text.warning().within("div", "stacked"));
+        }
+    }
+    table.row("记录", "Records", record_counts(package));
+    table.row("时间戳", "Time stamps", stamp_counts(package));
+    let limit = Html::both(
+        "每条记录只是其提交单位的陈述；标记是账本按规则自动作出的提示，不是认定。",
+        "Each record is only its submitter's statement. A flag is an automatic check, not a finding.",
+    );
+    table.row("证明范围", "Limits", limit.within("div", "stacked"));
+    remarks(&mut table, package);
+    let compare =
+        Html::both("请与成员单位提供的标识核对", "Compare it with the ID that a member bureau gives");
+    let id = [Html::text(&founding.origin), Html::code(founding.ledger_id()), compare.within("small", "")];
+    table.row("账本及其标识", "Ledger and its ID", Html::lines(id));
+    verifier.add_to(&mut table);
+    Ok(table)
+}
+
+fn conditions(table: &mut Table, question: &Question, directory: &Directory<'_>) -> anyhow::Result<()> {
+    let rule = if *question == Question::default() {
+        Html::both("全部记录", "All records")
+    } else {
+        Html::both(
+            "符合以下每一项的记录；一项有多个值的，符合其一即可。",
+            "The records that meet each row below, by any of its values.",
+        )
+    };
+    table.row("查询条件", "Question", rule.within("div", "stacked"));
+    let Question { providers, consumers, kinds, submitters, flags_any, .. } = question;
+    let mut row = |(chinese, english), values: Vec<Html>| {
+        if !values.is_empty() {
+            table.row(chinese, english, Html::joined(values, "; "));
+        }
+    };
+    let parties = |names: &[String]| names.iter().map(|name| directory.party(name)).collect();
+    row(("提供方", "Providers"), parties(providers));
+    row(("使用方", "Consumers"), parties(consumers));
+    row(("记录类型", "Kinds"), kinds.iter().copied().map(names::kind).collect());
+    row(("提交单位", "Submitters"), submitters.iter().map(|it| directory.short(BureauNumber(*it))).collect());
+    match *flags_any {
+        u64::MAX => row(("标记", "Flags"), vec![Html::both("任一标记", "Any flag")]),
+        bits => row(("标记", "Flags"), record::raised(Verdict(bits)).collect()),
+    }
+    let (providers, consumers, kinds, submitters) = Default::default();
+    let rest = Question { providers, consumers, kinds, submitters, flags_any: 0, ..question.clone() };
+    fields::add(table, fields::QUESTION, &rest)
+}
+
+fn completeness(answer: &AnswerVerifier) -> Html {
+    let (size, signers) = (answer.checkpoint().checkpoint.body.size, answer.signers().count());
+    let mut lines = vec![Html::both(
+        format_args!(
+            "账本前 {size} 条记录中，符合条件的已全部列出，此后的不在其内。{signers} 家成员已签署。"
+        ),
+        format_args!(
+            "Every match among the ledger's first {size} records is listed; later ones are not covered. Signers: {signers}."
+        ),
+    )];
+    lines.extend(answer.question().misses_confidential().then(|| {
+        Html::both(
+            "按证照或主体标识查询时，不包括保密记录。",
+            "Confidential records are not searched by licence or tag.",
+        )
+        .warning()
+    }));
+    Html::lines(lines)
+}
+
+fn count(count: usize, chinese: &str, english: &str) -> Html {
+    Html::both(format_args!("{count} 条{chinese}"), format_args!("{count} {english}"))
+}
+
+fn record_counts(package: &Package) -> Html {
+    let (all, withheld) = (package.records.len(), package.withheld());
+    let mut counts = vec![Html::both(format_args!("共 {all} 条"), format_args!("{all} in all"))];
+    counts.extend(
+        package.answer.as_ref().map(|_| count(package.matches(), "符合查询条件", "matching the question")),
+    );
+    counts.extend((withheld > 0).then(|| count(withheld, "未提供内容", "withheld").warning()));
+    Html::joined(counts, "; ")
+}
+
+fn stamp_counts(package: &Package) -> Html {
+    let StampCounts { verified, not_verified, not_stamped } = package.stamp_counts();
+    let times = package.records.values().filter_map(|row| match package.stamps.get(&row.checkpoint)? {
+        Stamping::Verified(stamp) => Some(stamp.time),
+        _ => None,
+    });
+    let existed = times
+        .max()
+        .map(|time| Html::both("这些记录存在的时间不晚于", "These existed by").then(&Html::short_time(time)));
+    let mut lines = vec![count(verified, "记录的时间戳已核验", "under a verified time stamp")];
+    lines.extend(existed);
+    lines.extend(
+        (not_verified > 0).then(|| {
+            count(not_verified, "记录的时间戳未核验", "under a token that is NOT VERIFIED").warning()
+        }),
+    );
+    lines.extend((not_stamped > 0).then(|| count(not_stamped, "记录无时间戳", "not stamped").warning()));
+    lines.extend(package.undecided().map(|fault| Html::text(fault).within("small", "")));
+    Html::lines(lines)
+}
+
+/// What happened to the package on its way, and what else weakens it.
+fn remarks(table: &mut Table, package: &Package) {
+    let (unlisted, unverified) = (package.unlisted(), Html::both("未核验", "NOT VERIFIED").warning());
+    let list = |names: &[String], all: usize| {
+        let more = (all > names.len())
+            .then(|| Html::both(format_args!("等 {all} 个"), format_args!("and others, {all} in all")));
+        unverified.clone().then(&Html::joined(names.iter().map(Html::text).chain(more), "; "))
+    };
+    if !unlisted.signatures.is_empty() {
+        table.row("另附的签名", "Detached signatures", list(&unlisted.signatures, 0));
+    }
+    if unlisted.other_count > 0 {
+        table.row(
+            "不属于证据包的文件",
+            "Files that are no part of it",
+            list(&unlisted.others, unlisted.other_count),
+        );
+    }
+    if package.has_other_line_ends() {
+        let text = Html::both(
+            "复制时改变了文本的换行符。核验前已还原，内容未变。",
+            "Copying changed the texts' line ends. They were restored for the check; the content is unchanged.",
+        );
+        table.row("传输", "Transfer", text.within("div", "stacked"));
+    }
+    if package.rests_on_old_keys {
+        let text = Html::both(
+            "部分证明依赖往期成员的密钥。事后取得这些密钥的人可以伪造证明，除非已核验的时间戳早于泄露。",
+            "Some proofs rest on keys of a past epoch. Anyone who has since obtained them could forge a proof, \
+             unless its verified time stamp is older than that.",
+        );
+        table.row("旧密钥", "Old keys", text.within("div", "stacked"));
+    }
+}
+
+/// A row for each record, and then the meaning of the flags in them.
+pub(super) struct RecordTable {
+    raised: Verdict,
+}
+
+impl RecordTable {
+    pub(super) fn begin(page: &mut impl Write, heading: Html) -> io::Result<Self> {
+        let columns = COLUMNS.map(|(chinese, english)| Html::both(chinese, english).within("th", "stacked"));
+        writeln!(
+            page,
+            "{heading}<table class=\"records\"><thead><tr>{}</tr></thead>",
+            Html::joined(columns, "")
+        )?;
+        Ok(Self { raised: Verdict::NONE })
+    }
+
+    pub(super) fn row(
+        &mut self,
+        page: &mut impl Write,
+        (package, directory): (&Package, &Directory<'_>),
+        row: &Row,
+        proven: &Proven,
+    ) -> io::Result<()> {
+        let (found, verdict) = (proven.record.as_ref(), proven.stub.verdict);
+        self.raised.0 |= verdict.0;
+        let side = |field| Html::joined(values(found, field).iter().map(|name| directory.party(name)), ", ");
+        let parties = match (side(Field::Provider), side(Field::Consumer)) {
+            (provider, consumer) if consumer == Html::default() => provider,
+            (provider, consumer) => Html::lines([provider, Html::joined([Html::default(), consumer], "→ ")]),
+        };
+        let corrected =
+            |leaf| Html::both(format_args!("见更正 {leaf}"), format_args!("corrected by {leaf}")).warning();
+        let is_added = package.answer.is_some() && !row.is_match;
+        let remarks = ((verdict != Verdict::NONE).then(|| Html::text(verdict).warning()).into_iter())
+            .chain(row.corrected_by.iter().map(corrected))
+            .chain(record::doubt_of_correction(package, row, proven))
+            .chain(record::outcome(found))
+            .chain(row.is_withheld.then(|| Html::both("未提供内容", "withheld").warning()))
+            .chain(is_added.then(|| Html::both("附加", "added")));
+        let cells = [
+            Html::text(proven.index),
+            names::kind(proven.stub.kind.into()).within("div", "stacked"),
+            record::claimed_time(proven, Html::short_time),
+            directory.short(row.submitter),
+            parties,
+            Html::joined(values(found, Field::DataSet).iter().map(Html::text), ", "),
+            Html::lines(remarks),
+        ];
+        writeln!(page, "<tr>{}</tr>", Html::joined(cells.map(|cell| cell.within("td", "")), ""))
+    }
+
+    pub(super) fn end(self, page: &mut impl Write) -> io::Result<()> {
+        writeln!(page, "</table>{}", Html::lines(record::raised(self.raised)).within("div", "legend"))
+    }
+}

@@ -1,0 +1,59 @@
+//! Certificate policies on a path (RFC 5280, section 6.1).
+//!
+//! The user accepts any policy, so they matter only if a CA requires that one holds for the whole path. For
+//! that, the lowest level of the RFC's policy tree is enough.
+
+use std::collections::BTreeSet;
+
+use x509_parser::extensions::ParsedExtension;
+
+use super::certificate::Certificate;
+use super::oid::ANY_POLICY;
+
+/// `path` leads from the signer up to the last certificate below the trusted one.
+pub(super) fn is_satisfied(path: &[&Certificate<'_>]) -> bool {
+    let mut expected = BTreeSet::from([ANY_POLICY]);
+    // How many more certificates may lack a policy, map policies, or use `anyPolicy`.
+    let (mut without, mut mapping, mut any) = (u32::MAX, u32::MAX, u32::MAX);
+    for (at, certificate) in path.iter().enumerate().rev() {
+        let is_counted = at == 0 || certificate.subject != certificate.issuer;
+        let mut stated: BTreeSet<&[u8]> = certificate.policies().collect();
+        let inherited = if stated.remove(ANY_POLICY) && (any > 0 || !is_counted) {
+            expected.clone()
+        } else {
+            BTreeSet::new()
+        };
+        stated.retain(|policy| expected.contains(policy) || expected.contains(ANY_POLICY));
+        expected = &stated | &inherited;
+        expected = mapped(&expected, certificate, mapping > 0);
+        [without, mapping, any] = [without, mapping, any].map(|left| left.saturating_sub(is_counted.into()));
+        for extension in certificate.extensions() {
+            match extension {
+                ParsedExtension::PolicyConstraints(it) => {
+                    without = without.min(it.require_explicit_policy.unwrap_or(u32::MAX));
+                    mapping = mapping.min(it.inhibit_policy_mapping.unwrap_or(u32::MAX));
+                }
+                ParsedExtension::InhibitAnyPolicy(it) => any = any.min(it.skip_certs),
+                _ => {}
+            }
+        }
+    }
+    without > 0 || !expected.is_empty()
+}
+
+/// The names by which a CA's subjects state these policies. A mapping that is not allowed ends its policy.
+fn mapped<'a>(
+    policies: &BTreeSet<&'a [u8]>,
+    ca: &'a Certificate<'_>,
+    is_allowed: bool,
+) -> BTreeSet<&'a [u8]> {
+    let mappings = ca.extensions().filter_map(|it| match it {
+        ParsedExtension::PolicyMappings(it) => Some(&it.mappings),
+        _ => None,
+    });
+    let mut mapped = policies.clone();
+    let mappings = mappings.flatten().filter(|it| policies.contains(it.issuer_domain_policy.as_bytes()));
+    mappings.clone().for_each(|it| mapped.retain(|policy| *policy != it.issuer_domain_policy.as_bytes()));
+    mapped.extend(mappings.filter(|_| is_allowed).map(|it| it.subject_domain_policy.as_bytes()));
+    mapped
+}
