@@ -199,7 +199,7 @@ class Since03(fixture.SharedLedger):
             )
             self.assertTrue(released["stamps"], stored)
             self.assertEqual(current["stamps"], released["stamps"], stored)
-            self.assertEqual(current["records"], released["records"], stored)
+            self.assertEqual([it for it in current["records"] if not it["proves_name"]], released["records"], stored)
 
     def test_the_outside_auditor_works_renews_its_certificate_and_loses_the_old_one(self):
         cluster = self.cluster

@@ -79,6 +79,11 @@ def copied(files: Files) -> Iterator[tuple[str, bytes]]:
     yield "folder", zipped([("案件/", b""), *((f"案件/{name}", it) for name, it in files.items())])
     # The second byte of this folder's name in GB 18030 is a backslash.
     yield "gbk-folder", zipped((f"@@/{name}", it) for name, it in files.items()).replace(b"@@/", "淺/".encode("gbk"))
+    # In GB 18030, this folder's name is also valid UTF-8.
+    second_names = ((info(f"@@@@/{name}", other_name=f"目录/{name}"), it) for name, it in files.items())
+    yield "unicode-paths", zipped(second_names).replace(b"@@@@/", "目录/".encode("gbk"))
+    folder = zipped([*files.items(), ("META-INF/", b"")])
+    yield "jar", patched(patched(folder, "META-INF/", 5, b"\0"), "META-INF/", 38, bytes(4))
     yield "backslashes", zipped((f"case/{name}".replace("/", "\\"), it) for name, it in files.items())
     yield "dots", zipped((f"./{name}", it) for name, it in files.items())
     yield "upper-case", zipped((name.upper(), it) for name, it in files.items())
@@ -102,6 +107,11 @@ def hostile(files: Files, token: str) -> Iterator[tuple[str, bytes]]:
     for case, name in {"parent": "../x", "parent-backslash": "a\\..\\..\\x", "absolute": "/x", "drive": "C:x"}.items():
         yield case, zipped([*entries, (name, b"x")])
     yield "empty-part", zipped([*entries, (token.replace("/", "//"), b"x")])
+    for case, character in {"nul": b"\0", "control": b"\1"}.items():
+        yield case, zipped([*entries, ("roster@@/.x", b"x")]).replace(b"roster@@/", b"roster" + character + b"@/")
+    yield "hidden-entry", zipped([("roster", b"x")]) + plain
+    yield "local-method", plain[:8] + bytes(2) + plain[10:]
+    yield "volume-label", patched(plain, "roster", 38, b"\x08")
     yield "long-name", zipped([*entries, ("x" * 1025, b"x")])
     yield "link", zipped([*entries, (info("cover", stat.S_IFLNK), b"/etc")])
     yield "unicode-path", zipped([*entries, (info("roster_", other_name="roster"), b"x")])

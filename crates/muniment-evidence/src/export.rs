@@ -1,9 +1,11 @@
 //! Exports a package from a running ledger.
 
 mod names;
+mod related;
 mod selection;
 mod stamps;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::Context as _;
@@ -86,7 +88,7 @@ pub async fn export(
 ) -> anyhow::Result<(Package, Vec<String>)> {
     let mut writer = Writer::create(options.target, client.trust().suite)?;
     let mut selection = Box::pin(select(client, wanted, &mut writer, options)).await?;
-    Box::pin(selection.add_related(client, options)).await?;
+    let left_out = Box::pin(selection.add_related(client, options)).await?;
     let (names, mut warnings) = Box::pin(names::collect(client, options, &selection)).await?;
     let leaves = selection.leaves();
     let stamps = match selection.since {
@@ -96,19 +98,18 @@ pub async fn export(
     // It is read last, so that it has the epoch of every checkpoint.
     let mut roster = client.roster_with(options.freshness).await?;
     roster.drop_open_invitations(None);
-    let fetch = async |(entry, leaf): (Entry, LeafIndex)| {
+    let fetch = async |leaf: LeafIndex| {
         let checkpoint =
             stamps.covering(leaf).with_context(|| format!("no cosigned checkpoint covers leaf {leaf}"))?;
-        anyhow::Ok((entry, Box::pin(client.receipt_under(leaf, checkpoint, &roster)).await?.text))
+        anyhow::Ok((leaf, Box::pin(client.receipt_under(leaf, checkpoint, &roster)).await?.text))
     };
     // Names get no stamps of their own, which would be the ledger's oldest.
-    let entries = leaves.iter().map(|leaf| (Entry::Receipt(*leaf), *leaf));
-    let entries = entries.chain(names.iter().map(|leaf| (Entry::Name(*leaf), *leaf)));
-    let mut receipts = stream::iter(entries).map(fetch).buffered(CONCURRENCY).enumerate();
+    let leaves: BTreeSet<LeafIndex> = names.into_iter().chain(leaves).collect();
+    let mut receipts = stream::iter(leaves.iter().copied()).map(fetch).buffered(CONCURRENCY).enumerate();
     while let Some((done, receipt)) = receipts.next().await {
-        (options.progress)(Progress { phase: "fetching receipts", done, total: leaves.len() + names.len() });
-        let (entry, text) = receipt?;
-        writer.write(entry, &text)?;
+        (options.progress)(Progress { phase: "fetching receipts", done, total: leaves.len() });
+        let (leaf, text) = receipt?;
+        writer.write(Entry::Receipt(leaf), &text)?;
     }
     writer.write(Entry::Roster, &roster.encode())?;
     writer.write(Entry::Readme, README.as_bytes())?;
@@ -117,7 +118,7 @@ pub async fn export(
     let package = Package::verify(&writer.close()?, Basis::Trust(&trust), authorities, options.progress)
         .context("the exported package does not verify")?;
     writer.finish()?;
-    warnings.extend(stamps.warnings());
+    warnings.extend(left_out.into_iter().chain(stamps.warnings()));
     Ok((package, warnings))
 }
 

@@ -1,6 +1,6 @@
 //! A package of evidence that has been verified (`docs/reference/data-format.md`, "Package").
 
-mod bureaus;
+pub(crate) mod bureaus;
 mod directory;
 pub(crate) mod entry;
 mod files;
@@ -52,6 +52,10 @@ pub enum Stamping {
 pub struct Row {
     /// Whether the package has an answer, and this record is in it.
     pub is_match: bool,
+    /// Whether it is in the package only to prove a name.
+    pub is_name: bool,
+    /// Its kind's number.
+    kind: u8,
     /// Whether only its stub is proven.
     pub is_withheld: bool,
     /// The submitting bureau.
@@ -130,11 +134,16 @@ impl Package {
         self.files.has_other_line_ends.get()
     }
 
-    /// Counts the records by their time stamps.
+    /// The records, without those that only prove a name.
+    pub fn case_records(&self) -> impl Iterator<Item = (LeafIndex, &Row)> {
+        self.records.iter().filter(|(_, row)| !row.is_name).map(|(leaf, row)| (*leaf, row))
+    }
+
+    /// Counts [`Self::case_records`] by their time stamps.
     #[must_use]
     pub fn stamp_counts(&self) -> StampCounts {
         let mut counts = StampCounts::default();
-        for row in self.records.values() {
+        for (_, row) in self.case_records() {
             match self.stamps.get(&row.checkpoint) {
                 Some(Stamping::Verified(_)) => counts.verified += 1,
                 Some(_) => counts.not_verified += 1,

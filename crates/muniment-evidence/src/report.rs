@@ -44,13 +44,13 @@ pub fn write(
     begin(page, front::result(package))?;
     writeln!(page, "{}", front::facts(package, &directory, verifier)?)?;
     writeln!(page, "{}{}", heading("有关单位", "Bureaus concerned"), directory.concerned())?;
-    let total = package.records.len();
+    let total = package.case_records().count();
     let step = |done| progress(Progress { phase: "writing the report", done, total: 2 * total });
     if total > 0 {
         let mut table = front::RecordTable::begin(page, heading("记录一览", "The records"))?;
-        for (done, (leaf, row)) in package.records.iter().enumerate() {
+        for (done, (leaf, row)) in package.case_records().enumerate() {
             step(done);
-            table.row(page, (package, &directory), row, &package.receipt(*leaf)?.0)?;
+            table.row(page, (package, &directory), row, &package.receipt(leaf)?.0)?;
         }
         table.end(page)?;
     }
@@ -60,9 +60,16 @@ pub fn write(
             Html::both("未填写或为零的字段不列出。", "Fields that are empty or zero are not listed.");
         writeln!(page, "{}{}", heading("记录全文", "The records in full"), omitted.within("small", ""))?;
     }
-    for (done, (leaf, row)) in package.records.iter().enumerate() {
+    for (done, (leaf, row)) in package.case_records().enumerate() {
         step(total + done);
-        writeln!(page, "{}", record::section((package, &directory), row, &package.receipt(*leaf)?.0)?)?;
+        writeln!(page, "{}", record::section((package, &directory), row, &package.receipt(leaf)?.0)?)?;
+    }
+    // Without a question, the exporter may have selected one of these for what else it says.
+    let last_approvals = package.bureaus.agreements.iter().filter_map(|it| it.leaves.last());
+    for leaf in last_approvals.filter(|leaf| package.answer.is_none() && package.records[leaf].is_name) {
+        let section =
+            record::section((package, &directory), &package.records[leaf], &package.receipt(*leaf)?.0)?;
+        writeln!(page, "{section}")?;
     }
     Ok(end(page)?)
 }
@@ -85,12 +92,22 @@ fn write_basis(
         summary::basis(package, directory)
     )?;
     if !package.stamps.is_empty() {
-        writeln!(page, "{}{}", heading("时间戳", "Time stamps"), summary::stamps(package, verifier.time))?;
+        let clocks = Html::both(
+            "时间戳机构与各成员的时钟可能相差数分钟，因此时间戳可能略早于入账时间。",
+            "The authority's clock may differ from the members' by minutes, so a stamp may slightly precede acceptance.",
+        );
+        writeln!(
+            page,
+            "{}{}{}",
+            heading("时间戳", "Time stamps"),
+            clocks.within("small", ""),
+            summary::stamps(package, verifier.time)
+        )?;
     }
     if !package.bureaus.agreements.is_empty() || !package.bureaus.titles.is_empty() {
         let meaning = Html::both(
-            "下列名称均由过半数成员提交。账本中可能还有更晚的名称。",
-            "More than half of the members submitted each of these. The ledger may have later names.",
+            "下列名称均由过半数成员提交。名称可能已被撤回或替换，单位身份以代码为准。",
+            "More than half of the members submitted each of these. A name may have been withdrawn or replaced; the code identifies its bearer.",
         );
         let heading = heading("单位名称的依据", "Sources of the names");
         writeln!(page, "{heading}{}{}", meaning.within("small", ""), directory.sources())?;

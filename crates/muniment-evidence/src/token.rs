@@ -10,6 +10,7 @@ mod opaque;
 mod policy;
 mod signature;
 mod signer;
+mod syntax;
 
 use muniment_core::checkpoint::CosignedAt;
 use muniment_core::{UnixMillis, hex};
@@ -73,6 +74,11 @@ impl<'a> Token<'a> {
         if let Some(refusal) = refusal(bytes) {
             return Err(refusal);
         }
+        if opaque::is_page(bytes) {
+            return Err(Fault::malformed(
+                "not an RFC 3161 time stamp, but a web page: check the authority's address and login",
+            ));
+        }
         let mut token = Fields(bytes).only(SEQUENCE, "the outer sequence")?;
         let mut reply = token.fields();
         if let Some(status) = reply.optional(SEQUENCE) {
@@ -108,7 +114,7 @@ impl<'a> Token<'a> {
         let certificates = listed.and_then(|listed| {
             // Attribute certificates have these tags.
             let listed = listed.into_iter().filter(|it| !CONSTRUCTED[..4].contains(&it.tag));
-            listed.map(|it| Certificate::parse(it.whole)).collect()
+            listed.map(|it| syntax::certificate(it).and_then(|()| Certificate::parse(it.whole))).collect()
         });
         let certificates = certificates.ok_or_else(|| invalid("a certificate"))?;
         // The revocation lists.
@@ -179,10 +185,6 @@ impl<'a> Token<'a> {
     /// What the token proves about the bytes that it stamps.
     fn stamp(&self, authorities: &Authorities) -> Result<Stamp, Fault> {
         let (signer, trusted, info) = (self.signer()?, authorities.certificates(), &self.info);
-        // No path would use such a copy, but other verifiers refuse the token.
-        if self.certificates.iter().any(|own| trusted.iter().any(|it| own.is_damaged_copy_of(it))) {
-            return Err(invalid("its copy of the CA's certificate"));
-        }
         let ca = Search::run(signer, (&trusted, &self.certificates), info.time)?;
         if info.serial.len() > SERIAL_BYTES_MAX {
             return Err(invalid("serialNumber"));
@@ -204,7 +206,7 @@ impl<'a> Token<'a> {
         let signer = self.signer.verify(&self.content, &self.certificates)?;
         let listed: Vec<_> = self.digest_algorithms.iter().copied().map(oid::any_digest).collect();
         let digest = oid::digest(self.signer.digest_algorithm);
-        if !listed.contains(&digest) || listed.contains(&None) {
+        if !listed.contains(&digest) {
             return Err(invalid("digestAlgorithms"));
         }
         signer.check_may_stamp(digest == Some(Algorithm::Sm3))?;

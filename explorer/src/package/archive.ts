@@ -4,6 +4,7 @@ import { configure, Uint8ArrayReader, ZipReader } from "@zip.js/zip.js/lib/zip-c
 import type { FileEntry } from "@zip.js/zip.js/lib/zip-core-custom.js";
 
 import { fromUtf8, startsWith, view } from "../verifier/bytes";
+import { isSystemPath } from "./entry";
 import { fail, Fault } from "./fault";
 import { BROWSER_LIMITS, MIB } from "./limits";
 import type { OnProgress } from "./progress";
@@ -15,7 +16,11 @@ const [STORED, DEFLATED] = [0, 8];
 const UNICODE_PATH_FIELD = 0x7075;
 /** Unix file types: none, a directory and a regular file. */
 const PLAIN_TYPES = [0, 0o04, 0o10];
-const CENTRAL_HEADER_BYTES = 46;
+/** The attributes of a folder and of a volume label in DOS. */
+const DOS_NOT_FILE = 0x18;
+const [LOCAL_HEADER_BYTES, CENTRAL_HEADER_BYTES] = [30, 46];
+/** The longest data descriptor. No entry fits into it. */
+const GAP_BYTES_MAX = 24;
 /** The start of the record that follows the directory, without and with Zip64. */
 const DIRECTORY_ENDS = ["PK\x05\x06", "PK\x06\x06"];
 
@@ -50,9 +55,23 @@ function* unicodePaths(extra: Uint8Array = new Uint8Array()): Generator<string> 
   }
 }
 
+/** Programs cut or drop control characters. Only the name of a Mac's icon ends with one. */
+function isOdd(name: string): boolean {
+  return /\p{Cc}|\/\//u.test(name.replace(/Icon\r$/, ""));
+}
+
+/** The first name may be in any code page. A part that is not ASCII cannot name a file of the package. */
+function isSameFile(name: string, unicode: string): boolean {
+  const [own, other] = [name.split("/"), unicode.split("/")];
+  const isSamePart = (part: string, at: number): boolean => part === own[at] || /\P{ASCII}/u.test(part);
+  const isSamePath = own.length === other.length && other.every(isSamePart);
+  return isSamePath && !isOdd(unicode) && isSystemPath(name) === isSystemPath(unicode);
+}
+
 async function checkEntry(entry: FileEntry, name: string): Promise<void> {
   if (entry.rawFilename.length > NAME_BYTES_MAX) fail("longName", name);
   if (/^(\.\/)*(\/|[^/]:)/.test(name) || name.split("/").includes("..")) fail("outside", name);
+  if (isOdd(name)) fail("oddName", name);
   if (!PLAIN_TYPES.includes(entry.externalFileAttributes >>> 28)) fail("link", name);
   // This reads the local header, and none of the data.
   await entry
@@ -61,12 +80,29 @@ async function checkEntry(entry: FileEntry, name: string): Promise<void> {
   const { rawFilename = new Uint8Array(), rawExtraField } = entry.localDirectory ?? {};
   const fields = [...unicodePaths(entry.rawExtraField), ...unicodePaths(rawExtraField)];
   // An empty field says that the name is in UTF-8 already.
-  const others = [decodeName(rawFilename), ...fields.filter((field) => field !== "")];
-  if (others.some((other) => other !== name)) fail("twoNames", name);
+  if (decodeName(rawFilename) !== name || fields.some((field) => field !== "" && !isSameFile(name, field)))
+    fail("twoNames", name);
+  if (entry.localDirectory?.compressionMethod !== entry.compressionMethod) fail("damagedZip", name);
+}
+
+/** A program that reads the file from its start would find any entry that lies between the listed ones. */
+function checkNoGap(entries: readonly FileEntry[], directoryOffset: number): void {
+  const ranges = entries.map(({ offset, compressedSize, localDirectory: local }) => {
+    const names = (local?.rawFilename?.length ?? 0) + (local?.rawExtraField.length ?? 0);
+    return { start: offset, end: offset + LOCAL_HEADER_BYTES + names + compressedSize };
+  });
+  let covered = 0;
+  for (const { start, end } of [
+    ...ranges.sort((a, b) => a.start - b.start),
+    { start: directoryOffset, end: 0 },
+  ]) {
+    if (start - covered > GAP_BYTES_MAX) fail("damagedZip", undefined, "it has data between its entries");
+    covered = end;
+  }
 }
 
 async function inflate(entry: FileEntry, path: string): Promise<Uint8Array> {
-  if (entry.directory as boolean) fail("link", path);
+  if ((entry.directory as boolean) || entry.externalFileAttributes & DOS_NOT_FILE) fail("link", path);
   if (entry.encrypted) fail("encrypted", path);
   if (![STORED, DEFLATED].includes(entry.compressionMethod)) fail("compression", path);
   const bytes = new Uint8Array(entry.uncompressedSize);
@@ -81,7 +117,10 @@ async function inflate(entry: FileEntry, path: string): Promise<Uint8Array> {
   return bytes;
 }
 
-async function readDirectory(bytes: Uint8Array, onProgress: OnProgress): Promise<FileEntry[]> {
+async function readDirectory(
+  bytes: Uint8Array,
+  onProgress: OnProgress,
+): Promise<[FileEntry[], offset: number]> {
   const options = {
     filenameValidation: "tolerant",
     checkLocalDirectory: false,
@@ -109,12 +148,14 @@ async function readDirectory(bytes: Uint8Array, onProgress: OnProgress): Promise
     reader.directoryOffset ?? 0,
   );
   const isWhole = DIRECTORY_ENDS.some((start) => startsWith(bytes.subarray(end), start));
-  return isWhole ? entries : fail("damagedZip", undefined, "the directory does not end after its last entry");
+  return isWhole
+    ? [entries, reader.directoryOffset ?? 0]
+    : fail("damagedZip", undefined, "the directory does not end after its last entry");
 }
 
 /** Checks all entries, inflates none, and returns those that are not folders. */
 export async function openArchive(bytes: Uint8Array, onProgress: OnProgress): Promise<ArchivedFile[]> {
-  const entries = await readDirectory(bytes, onProgress);
+  const [entries, directoryOffset] = await readDirectory(bytes, onProgress);
   const [files, paths] = [[] as ArchivedFile[], new Set<string>()];
   for (const [at, entry] of entries.entries()) {
     const name = decodeName(entry.rawFilename);
@@ -129,5 +170,6 @@ export async function openArchive(bytes: Uint8Array, onProgress: OnProgress): Pr
       files.push({ path, size: entry.uncompressedSize, read: () => inflate(entry, path) });
     await onProgress({ phase: "archive", done: entries.length + at, total: 2 * entries.length });
   }
+  checkNoGap(entries, directoryOffset);
   return files;
 }

@@ -13,7 +13,6 @@ const KINDS = {
   roster: ["roster", ROSTER_BYTES_MAX],
   answer: ["answer", 1024 * MIB],
   receipt: ["receipts/#.txt", RECEIPT_BYTES_MAX],
-  name: ["names/#.txt", RECEIPT_BYTES_MAX],
   readme: ["README.txt", 64 * 1024],
   note: ["stamps/#.note", STAMP_BYTES_MAX],
   token: ["stamps/#.tst", STAMP_BYTES_MAX],
@@ -45,4 +44,12 @@ export function entryAt(path: string): Entry | undefined {
   if (number > U64_MAX) return undefined;
   const all = (Object.keys(KINDS) as EntryKind[]).map((kind) => entryOf(kind, number));
   return all.find((entry) => entry.path.toLowerCase() === wanted);
+}
+
+const SYSTEM_NAMES = ["__macosx", "@eadir", "thumbs.db", "desktop.ini"];
+const SYSTEM_PART = /^\.|Zone\.Identifier$|^Icon[^A-Za-z0-9]?$/su;
+
+/** Whether systems add this file when a user copies or looks at a package. */
+export function isSystemPath(path: string): boolean {
+  return path.split("/").some((part) => SYSTEM_PART.test(part) || SYSTEM_NAMES.includes(lowerCase(part)));
 }

@@ -8,6 +8,7 @@ const OUTCOMES = {
   bomb: "malformed",
   duplicate: "malformed",
   longName: "malformed",
+  oddName: "malformed",
   outside: "malformed",
   link: "malformed",
   twoNames: "malformed",

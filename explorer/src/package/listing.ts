@@ -1,12 +1,10 @@
 // Sorts an archive's files into those of the package and all others.
 
 import type { ArchivedFile } from "./archive";
-import { entryAt, lowerCase } from "./entry";
+import { entryAt, isSystemPath, lowerCase } from "./entry";
 import { fail } from "./fault";
 
 const SIGNATURES_MAX = 16;
-const SYSTEM_NAMES = ["__macosx", "@eadir", "thumbs.db", "desktop.ini"];
-const SYSTEM_PART = /^\.|Zone\.Identifier$|^Icon.?$/su;
 
 export interface Listing {
   /** By the path that the manifest gives them. */
@@ -15,10 +13,6 @@ export interface Listing {
   readonly signatures: readonly string[];
   /** The paths of files that are never read. */
   readonly others: readonly string[];
-}
-
-function isSystemFile({ path }: ArchivedFile): boolean {
-  return path.split("/").some((part) => SYSTEM_PART.test(part) || SYSTEM_NAMES.includes(lowerCase(part)));
 }
 
 /** The manifest's folder, with its final slash if it has a name. */
@@ -30,7 +24,7 @@ function rootOf(files: readonly ArchivedFile[]): string {
 }
 
 export function listFiles(archived: readonly ArchivedFile[]): Listing {
-  const visible = archived.filter((file) => !isSystemFile(file));
+  const visible = archived.filter((file) => !isSystemPath(file.path));
   const root = rootOf(visible);
   const [files, signatures, others] = [new Map<string, ArchivedFile>(), [] as string[], [] as string[]];
   for (const file of visible) {

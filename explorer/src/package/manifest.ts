@@ -29,7 +29,7 @@ export class Manifest {
       else if (this.has(path)) refuse(`${path} is listed twice`);
       else this.listed.set(path, { ...entry, digest: digest.toLowerCase() });
     }
-    if (Math.max(this.entries("receipt").length, this.entries("name").length) > RECEIPTS_MAX)
+    if (this.entries("receipt").length > RECEIPTS_MAX)
       fail("badManifest", "MANIFEST", `it lists over ${RECEIPTS_MAX} receipts`);
     this.digest = `${this.tag} ${this.hash(bytes)}`;
   }

@@ -2,41 +2,60 @@
 
 import { toBinary } from "@bufbuild/protobuf";
 
-import { BureauRegisteredSchema, BureauUpdatedSchema } from "../gen/muniment/v1/record_pb";
+import {
+  BureauRegisteredSchema,
+  BureauUpdatedSchema,
+  VocabularyAdoptedSchema,
+} from "../gen/muniment/v1/record_pb";
 import { toBase64 } from "../verifier";
 import type { Leaf, MemberList } from "../verifier";
 
 const PROPOSAL_MS = 30n * 86_400_000n;
+
+interface Proposal {
+  readonly index: bigint;
+  readonly acceptedAtMs: bigint;
+}
+
+/** The bytes of a body that names a bureau, or the parties on its list. */
+function proposed(body: NonNullable<Leaf["record"]>["body"]): Uint8Array | undefined {
+  if (body.case === "bureauRegistered") return toBinary(BureauRegisteredSchema, body.value);
+  if (body.case === "bureauUpdated") return toBinary(BureauUpdatedSchema, body.value);
+  const isList = body.case === "vocabularyAdopted" && /^parties\/(0|[1-9]\d*)$/.test(body.value.name);
+  return isList ? toBinary(VocabularyAdoptedSchema, body.value) : undefined;
+}
 
 export class OfficialNames {
   /** By bureau: the name in the last agreed body. */
   readonly names = new Map<number, string>();
   /** By bureau: the code of its agreed registration. A bureau without a node has no other. */
   readonly codes = new Map<number, string>();
-  /** By body: when each bureau last submitted it. */
-  private readonly proposals = new Map<string, Map<number, bigint>>();
+  /** The leaves that made a body agreed. */
+  readonly approvals: bigint[] = [];
+  /** By body: the last leaf in which each bureau submitted it. */
+  private readonly proposals = new Map<string, Map<number, Proposal>>();
 
   constructor(private readonly lists: readonly MemberList[]) {}
 
   /** Takes verified leaves in their order. */
   add({ index, stub, record }: Pick<Leaf, "index" | "stub" | "record">): void {
     const body = record?.body;
-    if (body?.case !== "bureauRegistered" && body?.case !== "bureauUpdated") return;
-    const bytes =
-      body.case === "bureauRegistered"
-        ? toBinary(BureauRegisteredSchema, body.value)
-        : toBinary(BureauUpdatedSchema, body.value);
+    const bytes = body && proposed(body);
+    if (!bytes) return;
     const key = `${body.case} ${toBase64(bytes)}`;
-    const times = this.proposals.get(key) ?? new Map<number, bigint>();
-    this.proposals.set(key, times.set(stub.submitter, stub.acceptedAtMs));
+    const { submitter, acceptedAtMs } = stub;
+    const proposals = this.proposals.get(key) ?? new Map<number, Proposal>();
+    this.proposals.set(key, proposals.set(submitter, { index, acceptedAtMs }));
 
     const members = this.lists.findLast(({ from }) => from <= index)?.members ?? [];
     const approvals = members
-      .flatMap(({ bureau }) => times.get(bureau) ?? [])
-      .filter((timeMs) => stub.acceptedAtMs - timeMs < PROPOSAL_MS);
+      .flatMap(({ bureau }) => proposals.get(bureau) ?? [])
+      .filter((proposal) => acceptedAtMs - proposal.acceptedAtMs < PROPOSAL_MS);
     if (2 * approvals.length > members.length) {
+      this.approvals.push(...approvals.map((approval) => approval.index));
       this.proposals.delete(key);
-      this.names.set(body.value.number, body.value.name);
+      if (body.case === "bureauRegistered" || body.case === "bureauUpdated")
+        this.names.set(body.value.number, body.value.name);
       if (body.case === "bureauRegistered") this.codes.set(body.value.number, body.value.code);
     }
   }

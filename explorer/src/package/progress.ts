@@ -4,7 +4,7 @@
 export type OnProgress = (progress: Progress) => Promise<void>;
 
 export interface Progress {
-  readonly phase: "archive" | "answer" | "receipts" | "names" | "stamps";
+  readonly phase: "archive" | "answer" | "receipts" | "stamps";
   readonly done: number;
   readonly total: number;
 }

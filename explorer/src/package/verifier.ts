@@ -46,12 +46,14 @@ function noteDigest(receipt: Uint8Array): string {
 /** A package that passed every check but those of its tokens. */
 export class Package {
   answer: AnswerVerifier | undefined;
-  /** Those of `receipts/`, ascending. */
+  /** Ascending. Receipts that are there only for a bureau's name are left out. */
   readonly records = new Map<bigint, Row>();
+  /** How many those are. */
+  nameReceipts = 0;
   readonly official: OfficialNames;
   /** The tree sizes that have a token. */
   readonly tokens = new Set<bigint>();
-  /** The bureaus whose nodes signed the answer or a record's checkpoint. */
+  /** The bureaus whose nodes signed a checkpoint or the answer. */
   readonly signers = new Set<number>();
   restsOnOldKeys = false;
   /** The digest of the note of each tree size. */
@@ -71,10 +73,10 @@ export class Package {
     const roster = verified(readRoster(await contents.read(entryOf("roster"))), "roster");
     const self = new Package(contents, roster, trustOf(roster, trusted));
     await self.checkReceipts(await self.checkAnswer(onProgress), onProgress);
-    await self.checkNames(onProgress);
+    self.dropNameReceipts();
     for (const entry of contents.manifest.entries("readme")) await contents.read(entry);
     await self.checkStamps(onProgress);
-    return self.answer || self.records.size > 0 ? self : fail("empty");
+    return self.answer || self.notes.size > 0 ? self : fail("empty");
   }
 
   /** Reads a record again, since none is kept in memory. */
@@ -89,9 +91,10 @@ export class Package {
   }
 
   /** Requires that a checkpoint's members are in the roster, so that all keys follow from the ledger ID. */
-  private checkSigners({ members, restsOnOldKeys }: VerifiedCheckpoint, path: string): void {
+  private checkSigners({ members, cosigners, restsOnOldKeys }: VerifiedCheckpoint, path: string): void {
     const list = this.roster.trust.epochs[Number(members.epoch)];
     if (!list || !equal(list.digest, members.digest)) fail("unknownSigners", path, `epoch ${members.epoch}`);
+    for (const { member } of cosigners) this.signers.add(member.bureau);
     this.restsOnOldKeys ||= restsOnOldKeys;
   }
 
@@ -127,7 +130,6 @@ export class Package {
       if ((this.notes.get(checkpoint.size) ?? note) !== note) fail("otherNote", entry.path);
       this.notes.set(checkpoint.size, note);
       this.checkSigners(checkpoint, entry.path);
-      for (const { member } of checkpoint.cosigners) this.signers.add(member.bureau);
       this.addRecord(leaf, checkpoint.size, matches.delete(leaf.index));
     }
     for (const index of matches.keys()) fail("missingMatch", entryOf("receipt", index).path);
@@ -139,17 +141,15 @@ export class Package {
     const target =
       body?.case === "corrected" && body.value.target && this.records.get(body.value.target.index);
     if (target && target.stub.submitter === leaf.stub.submitter) target.correctedBy.push(leaf.index);
+    this.official.add(leaf);
     this.records.set(leaf.index, rowOf(leaf, size, isMatch));
   }
 
-  private async checkNames(onProgress: OnProgress): Promise<void> {
-    const entries = this.contents.manifest.entries("name");
-    for (const [done, entry] of entries.entries()) {
-      await onProgress({ phase: "names", done, total: entries.length });
-      const { leaf, checkpoint } = this.receipt(entry, await this.contents.read(entry));
-      this.checkSigners(checkpoint, entry.path);
-      this.official.add(leaf);
-    }
+  private dropNameReceipts(): void {
+    const indices = this.official.approvals.filter((index) => !this.records.get(index)?.isMatch);
+    if (!this.answer && indices.length === this.records.size) return;
+    for (const index of indices) this.records.delete(index);
+    this.nameReceipts = indices.length;
   }
 
   private async checkStamps(onProgress: OnProgress): Promise<void> {

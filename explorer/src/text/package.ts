@@ -17,7 +17,6 @@ export const PACKAGE_TEXT = table(
       archive: "Opening the package…",
       answer: "Verifying the answer…",
       receipts: "Verifying the receipts…",
-      names: "Verifying the official names…",
       stamps: "Comparing the stamped notes…",
     },
     failedEntry: "File in the package: {name}",
@@ -34,8 +33,10 @@ export const PACKAGE_TEXT = table(
       withheld: "Of these, content withheld",
       corrected: "Of these, corrected",
     },
-    names: "A majority of the members agreed on each name. The code in brackets identifies the bureau.",
+    names:
+      "More than half of the members submitted each name, but it may have been withdrawn or replaced. The code in brackets identifies the bureau.",
     noNames: "The package proves no official names, so bureaus are shown by their codes.",
+    nameReceipts: (count: number) => `Not counted as records: ${counted(count, "receipt")} about names.`,
     notChecked: "What was not checked",
     limits: {
       stamps: (tokens: number, stamped: number, all: number) => [
@@ -91,7 +92,6 @@ export const PACKAGE_TEXT = table(
       archive: "正在打开证据包…",
       answer: "正在验证查询结果…",
       receipts: "正在验证存证凭证…",
-      names: "正在验证单位名称…",
       stamps: "正在比对加盖时间戳的检查点…",
     },
     failedEntry: "证据包内的文件：{name}",
@@ -108,8 +108,9 @@ export const PACKAGE_TEXT = table(
       withheld: "其中未提供正文",
       corrected: "其中已被更正",
     },
-    names: "单位名称均经过半数成员确认。单位身份以括号内的代码为准。",
+    names: "单位名称均由过半数成员提交，但可能已被撤回或替换。单位身份以括号内的代码为准。",
     noNames: "证据包未证明各单位的正式名称，故以代码表示。",
+    nameReceipts: (count) => `另有 ${grouped(count)} 份关于单位名称的存证凭证，不计入记录。`,
     notChecked: "未核验的事项",
     limits: {
       stamps: (tokens, stamped, all) => [

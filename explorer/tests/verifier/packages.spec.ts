@@ -106,8 +106,6 @@ test("a new manifest hides no change", async () => {
     [without(files, "answer", "README.txt"), "0"],
     [without(files, NOTE, TOKEN), "0"],
     [{ ...files, roster: stored("founding") }, "0"],
-    [{ ...files, "names/2.txt": files[RECEIPT] }, "0"],
-    [{ ...files, "names/3.txt": files[RECEIPT] }, "3 otherLeaf names/3.txt"],
     [without(files, "roster"), "3 missing roster"],
     [without(files, TOKEN), `3 tokenCount ${NOTE}`],
     [{ ...files, "stamps/7.opaque": files[TOKEN] }, `3 tokenCount ${NOTE}`],

@@ -55,16 +55,7 @@ impl Target for Packages {
             Vec::from(SUITES.map(|it| Ledger::new(released(it, "founding"), released(it, "open.txt"))));
         ledgers
             .push(Ledger::new(read(stored.path().join("roster")), read(stored.path().join("last.receipt"))));
-        let others = [
-            MANIFEST,
-            "MANIFEST.sig",
-            "README.txt",
-            "answer",
-            "receipts/0.txt",
-            "names/0.txt",
-            ".hidden",
-            "other",
-        ];
+        let others = [MANIFEST, "MANIFEST.sig", "README.txt", "answer", "receipts/0.txt", ".hidden", "other"];
         let stamp_names = ["2.note", "2.tst", "2.opaque", "3.note", "3.tst"].map(|it| format!("stamps/{it}"));
         let names = ledgers.iter().flat_map(|ledger| &ledger.files).map(|(name, _)| name.clone());
         let names = names.chain(others.map(str::to_owned)).chain(stamp_names).collect();
@@ -73,7 +64,7 @@ impl Target for Packages {
         let stamp = |name| Token::parse(&read(name)).and_then(|token| token.verify(&note, &authorities));
         let stamps = TOKENS.map(|name| stamp(name).expect("the token is valid")).into();
         let dir = fixtures::temporary_dir();
-        for folder in ["receipts", "names", "stamps"] {
+        for folder in ["receipts", "stamps"] {
             fs::create_dir(dir.path().join(folder)).expect("the directory is writable");
         }
         Self { dir, ledgers, names, authorities, note, stamps }

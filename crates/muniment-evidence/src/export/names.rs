@@ -2,13 +2,17 @@
 
 use std::collections::BTreeSet;
 
-use muniment_client::Client;
+use muniment_client::{Client, Error, LedgerRecord};
+use muniment_core::parties::list_name;
 use muniment_core::v1::Question;
-use muniment_core::{BureauNumber, Kind, LeafIndex};
+use muniment_core::v1::record::Body;
+use muniment_core::{BureauNumber, LeafIndex, Reason};
 
 use super::Options;
 use super::selection::Selection;
 use crate::Bureaus;
+use crate::package::bureaus::NAMING;
+use crate::package::manifest::RECEIPTS_MAX;
 
 /// Returns the approvals of the parties' titles, and of each bureau's registration and current name. Warns of
 /// bureaus without a name.
@@ -20,15 +24,26 @@ pub(super) async fn collect(
     if selection.leaves.is_empty() {
         return Ok(Default::default());
     }
-    let kinds = [Kind::BureauRegistered, Kind::BureauUpdated, Kind::VocabularyAdopted]
-        .map(|it| it.number().into())
-        .into();
+    let kinds = NAMING.map(|it| it.number().into()).into();
     let mut answer = options.ask(client, Question { kinds, ..Question::default() }).await?;
     let (roster, mut bureaus) = (client.roster_with(options.freshness).await?, Bureaus::default());
+    let lists = match client.parties(options.freshness).await {
+        // Members before release 0.3.0 have none.
+        Err(Error::Foreign { .. }) => Vec::new(),
+        lists => lists?.bureaus,
+    };
+    // Approvals that were withdrawn look like any other, so the ledger's state decides which count.
+    let is_current = |found: &&LedgerRecord| match found.record.as_ref().and_then(|it| it.body.as_ref()) {
+        Some(Body::VocabularyAdopted(list)) => lists.iter().any(|it| {
+            (it.version, &it.parties) == (list.version, &list.words)
+                && list.name == list_name(BureauNumber(it.bureau))
+        }),
+        _ => true,
+    };
     while let Some(page) = answer.next_page().await? {
-        page.records
-            .iter()
-            .for_each(|it| bureaus.add((&roster, &selection.parties), it.leaf, &it.stub, it.record.as_ref()));
+        for found in page.records.iter().filter(is_current) {
+            bureaus.add((&roster, &selection.parties), found.leaf, &found.stub, found.record.as_ref());
+        }
     }
     let codes = bureaus.codes(&roster);
     let parties = selection.parties.iter().filter_map(|party| codes.get(party));
@@ -38,11 +53,10 @@ pub(super) async fn collect(
     leaves.extend(bureaus.titles.values().flat_map(|title| &title.leaves));
     // Number 0 is the ledger itself.
     for bureau in members.chain(concerned.iter().copied()).filter(|it| it.0 != 0).collect::<BTreeSet<_>>() {
-        let mut own = bureaus.agreements.iter().filter(|it| it.bureau == bureau).peekable();
-        // Approvals that were withdrawn look like any other, so the ledger's state decides.
-        let state = match own.peek() {
-            Some(_) => client.bureau_state(bureau, options.freshness).await.ok().unwrap_or_default(),
-            None => Default::default(),
+        let mut own = bureaus.agreements.iter().filter(|it| it.bureau == bureau);
+        let state = match client.bureau_state(bureau, options.freshness).await {
+            Err(error) if error.reason() == Some(Reason::NotFound) => continue,
+            state => state?,
         };
         let registration = own.clone().find(|it| it.code.as_ref() == Some(&state.code));
         match own.rfind(|it| it.name == state.name) {
@@ -51,6 +65,9 @@ pub(super) async fn collect(
             }
             None => unnamed.extend(concerned.contains(&bureau).then(|| bureau.to_string())),
         }
+    }
+    if selection.leaves.len() + leaves.len() > RECEIPTS_MAX {
+        return Ok((BTreeSet::new(), vec!["the package is too full for the bureaus' names".to_owned()]));
     }
     let warning = (!unnamed.is_empty()).then(|| {
         format!(

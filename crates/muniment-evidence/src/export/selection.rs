@@ -10,9 +10,12 @@ use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 use muniment_io::UsageError;
 
 use super::Options;
+use super::related::Related;
 use crate::package::manifest::{RECEIPTS_MAX, RECORDS_MAX};
 use crate::package::parties::parties;
 
+/// The receipts that a full package keeps free for names.
+const NAMES_ROOM: usize = 2_000;
 const CHANGES: [Kind; 4] = [
     Kind::AuthorisationAmended,
     Kind::AuthorisationSuspended,
@@ -47,25 +50,40 @@ impl Selection {
 
     /// Adds the cited grants, the changes of all grants in the selection, and the corrections of all these.
     /// The question names only kinds, so any bureau may ask it, and it tells members nothing about the case.
-    pub(super) async fn add_related(&mut self, client: &Client, options: &Options<'_>) -> anyhow::Result<()> {
+    /// Returns a warning if some are left out.
+    pub(super) async fn add_related(
+        &mut self,
+        client: &Client,
+        options: &Options<'_>,
+    ) -> anyhow::Result<Option<String>> {
         let kinds = CHANGES.into_iter().chain([Kind::AuthorisationGranted, Kind::Corrected]);
         let question =
             Question { kinds: kinds.map(|it| it.number().into()).collect(), ..Question::default() };
         let mut answer = options.ask(client, question).await?;
+        let mut related = Related::default();
         // One pass is enough, because a change or a correction counts only after its target.
         while let Some(page) = answer.next_page().await? {
             for found in &page.records {
-                if self.is_related(found) {
-                    self.add(found);
+                if found.stub.kind == Kind::AuthorisationGranted.number() {
+                    if self.cited.contains(&found.leaf) {
+                        self.add(found);
+                    }
+                } else if let Some(root) = self.root_of(found, &related) {
+                    related.add(found.leaf, found.stub.submitter, root);
                 }
             }
-            if self.leaves.len() > RECEIPTS_MAX {
-                let why =
-                    format!("with their grants and corrections, over {RECEIPTS_MAX} records are selected");
-                return Err(UsageError(format!("{why}: export fewer at a time")).into());
-            }
         }
-        Ok(())
+        let (seen, before) = (related.seen, self.leaves.len());
+        let room = RECEIPTS_MAX - before;
+        let room = if related.count() > room { room.saturating_sub(NAMES_ROOM) } else { room };
+        self.leaves.extend(related.take(room));
+        let left_out = seen - (self.leaves.len() - before);
+        Ok((left_out > 0).then(|| {
+            format!(
+                "{left_out} earlier corrections and changes of these records were left out, because there are too \
+                 many: tell the recipient, or export fewer records at a time"
+            )
+        }))
     }
 
     /// In ascending order.
@@ -79,17 +97,15 @@ impl Selection {
         self.since = self.since.into_iter().chain([found.stub.accepted_at]).min();
     }
 
-    fn is_related(&self, found: &LedgerRecord) -> bool {
-        if found.stub.kind == Kind::AuthorisationGranted.number() {
-            return self.cited.contains(&found.leaf);
-        }
-        let Some(record) = &found.record else { return false };
-        match &record.body {
-            Some(Body::Corrected(corrected)) => corrected.target.is_some_and(|target| {
-                let target = LeafIndex(target.index);
-                target < found.leaf && self.leaves.get(&target) == Some(&found.stub.submitter)
-            }),
-            _ => cited(record).is_some_and(|grant| self.leaves.contains_key(&grant)),
-        }
+    /// The leaf of the selection that a further record corrects or changes, directly or through others.
+    fn root_of(&self, found: &LedgerRecord, related: &Related) -> Option<LeafIndex> {
+        let record = found.record.as_ref().filter(|_| !self.leaves.contains_key(&found.leaf))?;
+        let Some(Body::Corrected(corrected)) = &record.body else {
+            return cited(record).filter(|grant| self.leaves.contains_key(grant));
+        };
+        let target = Some(LeafIndex(corrected.target?.index)).filter(|target| *target < found.leaf)?;
+        let (submitter, root) =
+            self.leaves.get(&target).map(|it| (*it, target)).or_else(|| related.origin(target))?;
+        (submitter == found.stub.submitter).then_some(root)
     }
 }

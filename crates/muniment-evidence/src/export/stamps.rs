@@ -76,7 +76,7 @@ impl Stamps {
 
     pub(super) fn warnings(&self) -> Vec<String> {
         let skipped = self.skipped.iter().map(|(count, first)| {
-            format!("anchors that are not valid time stamps were skipped: {count}. The first is {first}")
+            format!("anchors that cannot be used as time stamps were skipped: {count}. The first is {first}")
         });
         let withheld = (self.withheld > 0).then(|| {
             format!(

@@ -6,8 +6,10 @@ use muniment_core::founding::FOUNDERS_SCHEME;
 use muniment_core::roster::Roster;
 use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Hash, LeafIndex, Stub, Suite, UnixMillis, parties};
+use muniment_core::{BureauNumber, Hash, Kind, LeafIndex, Stub, Suite, UnixMillis, parties};
 
+/// The kinds of records that give names.
+pub(crate) const NAMING: [Kind; 3] = [Kind::BureauRegistered, Kind::BureauUpdated, Kind::VocabularyAdopted];
 /// How long an approval counts in every rules version.
 const APPROVAL_LIFETIME_MS: u64 = 30 * 86_400_000;
 
@@ -44,6 +46,8 @@ struct Approval {
 pub struct Bureaus {
     /// By the digest of the proposed body.
     open: BTreeMap<Hash, BTreeMap<BureauNumber, Approval>>,
+    /// The records of all names and party lists that were agreed.
+    pub(crate) approvals: BTreeSet<LeafIndex>,
     /// In the order in which they were reached.
     pub agreements: Vec<Agreement>,
     /// The last title of each party of the package that has one.
@@ -69,6 +73,7 @@ impl Bureaus {
             Body::BureauRegistered(it) => (it.number, &it.name, Some(it.code.clone())),
             Body::BureauUpdated(it) => (it.number, &it.name, None),
             Body::VocabularyAdopted(list) if parties::bureau_of(&list.name).is_some() => {
+                self.approvals.extend(&leaves);
                 let words =
                     list.words.iter().filter(|word| wanted.contains(&word.code) && !word.label.is_empty());
                 let title = |text: &String| Title { text: text.clone(), leaves: leaves.clone() };
@@ -76,6 +81,7 @@ impl Bureaus {
             }
             _ => return,
         };
+        self.approvals.extend(&leaves);
         self.agreements.push(Agreement { bureau: BureauNumber(number), name: name.clone(), code, leaves });
     }
 

@@ -9,9 +9,8 @@ use muniment_core::{LeafIndex, TreeSize};
 use crate::token::ANCHOR_BYTES_MAX;
 
 const RECEIPTS: &str = "receipts";
-const NAMES: &str = "names";
 const STAMPS: &str = "stamps";
-pub(crate) const FOLDERS: [&str; 3] = [RECEIPTS, NAMES, STAMPS];
+pub(crate) const FOLDERS: [&str; 2] = [RECEIPTS, STAMPS];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Entry {
@@ -20,8 +19,6 @@ pub(crate) enum Entry {
     Answer,
     Roster,
     Receipt(LeafIndex),
-    /// The receipt of an approval of a bureau's name.
-    Name(LeafIndex),
     Note(TreeSize),
     Token(TreeSize),
     Opaque(TreeSize),
@@ -37,8 +34,7 @@ impl Entry {
     pub(crate) fn in_any_case(path: &str) -> Option<Self> {
         let number = path.split(['/', '.']).nth(1).and_then(|it| it.parse().ok()).unwrap_or(0);
         let (leaf, size) = (LeafIndex(number), TreeSize(number));
-        let numbered =
-            [Self::Receipt(leaf), Self::Name(leaf), Self::Note(size), Self::Token(size), Self::Opaque(size)];
+        let numbered = [Self::Receipt(leaf), Self::Note(size), Self::Token(size), Self::Opaque(size)];
         let fixed = [Self::Manifest, Self::Readme, Self::Answer, Self::Roster];
         numbered.into_iter().chain(fixed).find(|entry| entry.to_string().eq_ignore_ascii_case(path))
     }
@@ -49,7 +45,7 @@ impl Entry {
             Self::Readme => 64 * 1024,
             Self::Answer => 1024 * 1024 * 1024,
             Self::Roster => ROSTER_BYTES_MAX,
-            Self::Receipt(_) | Self::Name(_) => RECEIPT_BYTES_MAX,
+            Self::Receipt(_) => RECEIPT_BYTES_MAX,
             Self::Note(_) | Self::Token(_) | Self::Opaque(_) => ANCHOR_BYTES_MAX,
         }
     }
@@ -64,7 +60,6 @@ impl fmt::Display for Entry {
             Self::Answer => f.write_str("answer"),
             Self::Roster => f.write_str("roster"),
             Self::Receipt(leaf) => write!(f, "{RECEIPTS}/{leaf}.txt"),
-            Self::Name(leaf) => write!(f, "{NAMES}/{leaf}.txt"),
             Self::Note(size) => write!(f, "{STAMPS}/{size}.note"),
             Self::Token(size) => write!(f, "{STAMPS}/{size}.tst"),
             Self::Opaque(size) => write!(f, "{STAMPS}/{size}.opaque"),

@@ -47,7 +47,10 @@ impl<C: Container> Source for (C, BTreeMap<Entry, C::Location>) {
     }
 
     fn open(&self, entry: Entry) -> Result<Box<dyn Read + '_>, Fault> {
-        let location = self.1.get(&entry).ok_or_else(|| Fault::tampered("it is missing from the package"))?;
+        let location = self
+            .1
+            .get(&entry)
+            .ok_or_else(|| Fault::tampered("it is missing: it was removed, or renamed in transfer"))?;
         let ((size, file), bytes_max) = (self.0.open(location)?, entry.bytes_max());
         if size > bytes_max as u64 {
             return Err(Fault::malformed(format_args!(

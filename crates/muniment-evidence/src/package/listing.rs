@@ -93,10 +93,12 @@ pub(super) fn path_of(name: &[u8]) -> String {
 
 /// Whether a path is a folder's, is hidden, or is one that systems add when a user copies or looks at a
 /// package.
-fn is_ignored(path: &str) -> bool {
+pub(super) fn is_ignored(path: &str) -> bool {
     let is_system = |part: &str| {
         // A Mac ends this name with a carriage return, which other systems drop or replace.
-        let is_icon = part.strip_prefix("Icon").is_some_and(|rest| rest.chars().count() <= 1);
+        let is_icon = part.strip_prefix("Icon").is_some_and(|rest| {
+            rest.chars().count() <= 1 && !rest.starts_with(|it: char| it.is_ascii_alphanumeric())
+        });
         let is_known = SYSTEM_NAMES.iter().any(|it| part.eq_ignore_ascii_case(it));
         is_icon || is_known || part.starts_with('.') || part.ends_with("Zone.Identifier")
     };

@@ -45,10 +45,7 @@ impl Manifest {
                 return Err(refuse(format!("{entry} is listed twice")));
             }
         }
-        let count = |is_counted: fn(&Entry) -> bool| manifest.entries().filter(is_counted).count();
-        if count(|it| matches!(it, Entry::Receipt(_))).max(count(|it| matches!(it, Entry::Name(_))))
-            > RECEIPTS_MAX
-        {
+        if manifest.entries().filter(|entry| matches!(entry, Entry::Receipt(_))).count() > RECEIPTS_MAX {
             return Err(Fault::malformed(format_args!("it lists over {RECEIPTS_MAX} receipts")));
         }
         Ok(manifest)

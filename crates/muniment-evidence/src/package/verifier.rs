@@ -17,6 +17,7 @@ use muniment_core::v1::record::Body;
 use muniment_core::verify::{Outcome, Proven, ReceiptVerifier};
 use muniment_core::{Hash, LeafIndex, Stub, Suite, TreeSize};
 
+use super::bureaus::NAMING;
 use super::entry::Entry;
 use super::files::Files;
 use super::manifest::RECORDS_MAX;
@@ -63,7 +64,7 @@ impl Package {
             package.answer = Some(package.check_answer(&mut matches)?);
         }
         let notes = package.check_receipts(matches, progress)?;
-        package.check_names()?;
+        package.find_names()?;
         package.check_other_files(&notes, authorities, progress)?;
         if package.answer.is_none() && package.records.is_empty() {
             return Err(Fault::malformed("the package has neither an answer nor a receipt"));
@@ -73,10 +74,7 @@ impl Package {
 
     /// Reads and verifies a receipt. Returns what it proves, and the digest of its note.
     pub(crate) fn receipt(&self, leaf: LeafIndex) -> Result<(Box<Proven>, Hash), Fault> {
-        self.receipt_in(Entry::Receipt(leaf), leaf)
-    }
-
-    fn receipt_in(&self, entry: Entry, leaf: LeafIndex) -> Result<(Box<Proven>, Hash), Fault> {
+        let entry = Entry::Receipt(leaf);
         let bytes = self.files.read(entry)?;
         let verification = self.receipts.verify(&bytes);
         let Some(proven) = verification.proven else {
@@ -145,13 +143,18 @@ impl Package {
         }
     }
 
-    fn check_names(&mut self) -> Result<(), Fault> {
-        let leaf = |entry| if let Entry::Name(leaf) = entry { Some(leaf) } else { None };
-        for leaf in self.files.manifest.entries().filter_map(leaf).collect::<Vec<_>>() {
-            let (proven, _) = self.receipt_in(Entry::Name(leaf), leaf)?;
-            let signers = self.check_signers(&proven.members, proven.rests_on_old_keys);
-            signers.map_err(|fault| fault.in_file(Entry::Name(leaf)))?;
-            self.bureaus.add((&self.roster, &self.parties), leaf, &proven.stub, proven.record.as_ref());
+    /// Reads the proposals again, now that the parties are known whose titles matter.
+    fn find_names(&mut self) -> Result<(), Fault> {
+        for (leaf, _) in
+            self.records.iter().filter(|(_, row)| NAMING.iter().any(|it| it.number() == row.kind))
+        {
+            let (proven, _) = self.receipt(*leaf)?;
+            self.bureaus.add((&self.roster, &self.parties), *leaf, &proven.stub, proven.record.as_ref());
+        }
+        if self.answer.is_some() || self.bureaus.approvals.len() < self.records.len() {
+            for leaf in &self.bureaus.approvals {
+                self.records.entry(*leaf).and_modify(|row| row.is_name = !row.is_match);
+            }
         }
         Ok(())
     }
@@ -167,7 +170,15 @@ impl Package {
         }
         let (is_withheld, checkpoint) = (proven.body_withheld, proven.checkpoint.size);
         self.parties.extend(parties(proven.record.as_ref()));
-        let row = Row { is_match, is_withheld, submitter, checkpoint, corrected_by: Vec::new() };
+        let row = Row {
+            is_match,
+            is_name: false,
+            kind: proven.stub.kind,
+            is_withheld,
+            submitter,
+            checkpoint,
+            corrected_by: Vec::new(),
+        };
         self.records.insert(proven.index, row);
     }
 

@@ -20,13 +20,17 @@ use rustix::fs::FileType;
 
 use super::entry::Entry;
 use super::files::Container;
-use super::listing::{NAMES_MAX, Visit, path_of};
+use super::listing::{NAMES_MAX, Visit, is_ignored, path_of};
 use crate::Fault;
 
 const NAME_BYTES_MAX: usize = 1_024;
 /// The files may expand to this many bytes, plus the ratio times the zip file's size. Signatures and hashes
 /// do not compress, so real packages stay far below that.
 const EXPANSION: (u64, u64) = (64 * 1024 * 1024, 200);
+/// The attributes of a folder and of a volume label in DOS.
+const DOS_NOT_FILE: u32 = 0x18;
+/// The longest data descriptor. No entry fits into it.
+const GAP_BYTES_MAX: u64 = 24;
 /// A Unicode path follows a version and a checksum.
 const UNICODE_PATH_START: usize = 5;
 
@@ -38,6 +42,7 @@ pub(super) struct Location {
     wayfinder: ZipArchiveEntryWayfinder,
     method: CompressionMethod,
     is_encrypted: bool,
+    is_file: bool,
 }
 
 impl Zip {
@@ -71,7 +76,25 @@ impl Zip {
         if (seen.len() as u64).abs_diff(stated) % (1 << 16) != 0 {
             return Err(damaged("it has not the stated number of entries"));
         }
-        Ok(zip)
+        zip.check_no_gap().map(|()| zip)
+    }
+
+    /// A program that reads the file from its start would find any entry that lies between the listed ones.
+    fn check_no_gap(&self) -> Result<(), Fault> {
+        let (mut ranges, mut covered) = (vec![(self.0.directory_offset(), u64::MAX)], 0);
+        self.each_header(&mut |header| {
+            let (_, end) = self.0.get_entry(header.wayfinder()).map_err(damaged)?.compressed_data_range();
+            ranges.push((header.local_header_offset(), end));
+            Ok(())
+        })?;
+        ranges.sort_unstable();
+        for (start, end) in ranges {
+            if start.checked_sub(covered).is_none_or(|gap| gap > GAP_BYTES_MAX) {
+                return Err(damaged("its entries overlap, or it has data between them"));
+            }
+            covered = end;
+        }
+        Ok(())
     }
 
     fn danger(
@@ -86,20 +109,23 @@ impl Zip {
         let fields = header.extra_fields().chain(local.extra_fields());
         let mut other_names = fields.filter(|(id, _)| *id == ExtraFieldId::INFO_ZIP_UNICODE_PATH);
         let differs = |(_, field): (_, &[u8])| {
-            field.get(UNICODE_PATH_START..).is_some_and(|it| !it.is_empty() && path_of(it) != path)
+            field
+                .get(UNICODE_PATH_START..)
+                .is_some_and(|it| !it.is_empty() && !is_same_file(path, &path_of(it)))
         };
-        let kind = FileType::from_raw_mode(header.mode().value());
         Ok(if name.len() > NAME_BYTES_MAX {
             Some("has a name of over 1,024 bytes")
         } else if path.starts_with('/') || path.get(1..2) == Some(":") || path.split('/').any(|it| it == "..")
         {
             Some("leaves the package: do not unpack it")
-        } else if path.contains("//") {
-            Some("has an empty part")
-        } else if !matches!(kind, FileType::RegularFile | FileType::Directory | FileType::Unknown) {
+        } else if is_odd(path) {
+            Some("has a control character or an empty part in its name")
+        } else if !matches!(kind(header), FileType::RegularFile | FileType::Directory | FileType::Unknown) {
             Some("is a link, a pipe or a device, not a regular file")
         } else if path_of(local.file_path().as_bytes()) != path || other_names.any(differs) {
             Some("has a second name, which other programs would use: ask for the file as it was exported")
+        } else if local.compression_method() != header.compression_method() {
+            Some("has a second method of compression")
         } else {
             None
         })
@@ -124,7 +150,9 @@ impl Container for Zip {
     fn each(&self, visit: Visit<'_, Location>) -> Result<(), Fault> {
         self.each_header(&mut |header| {
             let (method, is_encrypted) = (header.compression_method(), header.flags().is_encrypted());
-            let location = Location { wayfinder: header.wayfinder(), method, is_encrypted };
+            let is_file =
+                kind(header) != FileType::Directory && header.external_attributes() & DOS_NOT_FILE == 0;
+            let location = Location { wayfinder: header.wayfinder(), method, is_encrypted, is_file };
             visit(&path_of(header.file_path().as_bytes()), location)
         })
     }
@@ -135,6 +163,9 @@ impl Container for Zip {
             Fault::malformed(format_args!("it is {why}: unpack the zip file, and verify the directory"))
         };
         let data: Box<dyn Read> = match location.method {
+            _ if !location.is_file => {
+                return Err(Fault::malformed("it is a folder or a label, not a regular file"));
+            }
             _ if location.is_encrypted => return Err(refuse(&"encrypted")),
             CompressionMethod::STORE => Box::new(entry.reader()),
             CompressionMethod::DEFLATE => Box::new(DeflateDecoder::new(entry.reader())),
@@ -147,6 +178,25 @@ impl Container for Zip {
     fn unreadable(error: io::Error) -> Fault {
         damaged(error)
     }
+}
+
+/// Programs cut or drop control characters. Only the name of a Mac's icon ends with one.
+fn is_odd(path: &str) -> bool {
+    path.strip_suffix("Icon\r").unwrap_or(path).contains(char::is_control) || path.contains("//")
+}
+
+/// The first name may be in any code page. A part that is not ASCII cannot name a file of the package.
+fn is_same_file(path: &str, unicode: &str) -> bool {
+    let (own, other) = (path.split('/'), unicode.split('/'));
+    own.clone().count() == other.clone().count()
+        && own.zip(other).all(|(own, other)| own == other || !other.is_ascii())
+        && !is_odd(unicode)
+        && is_ignored(path) == is_ignored(unicode)
+}
+
+/// An entry's Unix file type. Some programs go by it whichever system made the entry.
+fn kind(header: &ZipFileHeaderRecord<'_>) -> FileType {
+    FileType::from_raw_mode(header.external_attributes() >> 16)
 }
 
 fn damaged(error: impl Display) -> Fault {

@@ -11,25 +11,15 @@ use crate::{Bureaus, Package};
 pub(super) struct Directory<'a> {
     package: &'a Package,
     codes: BTreeMap<String, BureauNumber>,
-    /// How many parties and bureaus have each title or name. Two cities' departments may have the same.
-    uses: BTreeMap<&'a str, usize>,
 }
 
 impl<'a> Directory<'a> {
     pub(super) fn new(package: &'a Package) -> Self {
-        let (Bureaus { agreements, titles, .. }, mut uses) = (&package.bureaus, BTreeMap::new());
-        for text in titles.values().map(|it| &*it.text).chain(agreements.iter().map(|it| &*it.name)) {
-            *uses.entry(text).or_default() += 1;
-        }
-        Self { package, codes: package.bureaus.codes(&package.roster), uses }
+        Self { package, codes: package.bureaus.codes(&package.roster) }
     }
 
-    /// Its official name, or else its code.
-    pub(super) fn short(&self, bureau: BureauNumber) -> Html {
-        self.package.bureaus.name(bureau).map_or_else(|| self.code(bureau), Html::text)
-    }
-
-    /// Its official name, if it has one, and its code.
+    /// Its official name, if it has one, and its code. No receipt proves that a name is in force, so it never
+    /// stands alone.
     pub(super) fn full(&self, bureau: BureauNumber) -> Html {
         match self.package.bureaus.name(bureau) {
             Some(name) => Html::joined([Html::text(name), self.code(bureau).within("small", "code")], " "),
@@ -41,8 +31,7 @@ impl<'a> Directory<'a> {
     pub(super) fn party(&self, name: &str) -> Html {
         let titles = &self.package.bureaus.titles;
         match (self.codes.get(name), titles.get(name)) {
-            (Some(bureau), _) => self.short(*bureau),
-            (None, Some(title)) if self.uses[&*title.text] == 1 => Html::text(&title.text),
+            (Some(bureau), _) => self.full(*bureau),
             (None, Some(title)) => Html::text(&title.text).then(&Html::text(name).within("small", "code")),
             (None, None) => Html::text(name),
         }
@@ -51,7 +40,7 @@ impl<'a> Directory<'a> {
     /// The bureaus that submitted the records, or are their parties.
     pub(super) fn concerned(&self) -> Html {
         let parties = self.package.parties.iter().filter_map(|name| self.codes.get(name).copied());
-        let submitters = self.package.records.values().map(|row| row.submitter);
+        let submitters = self.package.case_records().map(|(_, row)| row.submitter);
         let item = |bureau: BureauNumber| {
             let unnamed =
                 || Html::both("证据包中没有正式名称", "no official name in the package").within("small", "");

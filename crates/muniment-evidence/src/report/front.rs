@@ -92,7 +92,7 @@ fn conditions(table: &mut Table, question: &Question, directory: &Directory<'_>)
     row(("提供方", "Providers"), parties(providers));
     row(("使用方", "Consumers"), parties(consumers));
     row(("记录类型", "Kinds"), kinds.iter().copied().map(names::kind).collect());
-    row(("提交单位", "Submitters"), submitters.iter().map(|it| directory.short(BureauNumber(*it))).collect());
+    row(("提交单位", "Submitters"), submitters.iter().map(|it| directory.full(BureauNumber(*it))).collect());
     match *flags_any {
         u64::MAX => row(("标记", "Flags"), vec![Html::both("任一标记", "Any flag")]),
         bits => row(("标记", "Flags"), record::raised(Verdict(bits)).collect()),
@@ -127,7 +127,7 @@ fn count(count: usize, chinese: &str, english: &str) -> Html {
 }
 
 fn record_counts(package: &Package) -> Html {
-    let (all, withheld) = (package.records.len(), package.withheld());
+    let (all, withheld) = (package.case_records().count(), package.withheld());
     let mut counts = vec![Html::both(format_args!("共 {all} 条"), format_args!("{all} in all"))];
     counts.extend(
         package.answer.as_ref().map(|_| count(package.matches(), "符合查询条件", "matching the question")),
@@ -138,7 +138,7 @@ fn record_counts(package: &Package) -> Html {
 
 fn stamp_counts(package: &Package) -> Html {
     let StampCounts { verified, not_verified, not_stamped } = package.stamp_counts();
-    let times = package.records.values().filter_map(|row| match package.stamps.get(&row.checkpoint)? {
+    let times = package.case_records().filter_map(|(_, row)| match package.stamps.get(&row.checkpoint)? {
         Stamping::Verified(stamp) => Some(stamp.time),
         _ => None,
     });
@@ -222,11 +222,14 @@ impl RecordTable {
             (provider, consumer) if consumer == Html::default() => provider,
             (provider, consumer) => Html::lines([provider, Html::joined([Html::default(), consumer], "→ ")]),
         };
-        let corrected =
-            |leaf| Html::both(format_args!("见更正 {leaf}"), format_args!("corrected by {leaf}")).warning();
+        let corrected = row.corrected_by.last().map(|last| {
+            let others = if row.corrected_by.len() > 1 { "…, " } else { "" };
+            Html::both(format_args!("见更正 {others}{last}"), format_args!("corrected by {others}{last}"))
+                .warning()
+        });
         let is_added = package.answer.is_some() && !row.is_match;
         let remarks = ((verdict != Verdict::NONE).then(|| Html::text(verdict).warning()).into_iter())
-            .chain(row.corrected_by.iter().map(corrected))
+            .chain(corrected)
             .chain(record::doubt_of_correction(package, row, proven))
             .chain(record::outcome(found))
             .chain(row.is_withheld.then(|| Html::both("未提供内容", "withheld").warning()))
@@ -235,7 +238,7 @@ impl RecordTable {
             Html::text(proven.index),
             names::kind(proven.stub.kind.into()).within("div", "stacked"),
             record::claimed_time(proven, Html::short_time),
-            directory.short(row.submitter),
+            directory.full(row.submitter),
             parties,
             Html::joined(values(found, Field::DataSet).iter().map(Html::text), ", "),
             Html::lines(remarks),

@@ -107,9 +107,7 @@ fn check_path(path: &[&Certificate<'_>], time: UnixMillis) -> Result<(), Fault> 
     for (at, certificate) in path.iter().enumerate() {
         let is_trusted = at + 1 == path.len();
         if !certificate.is_valid_at(time) {
-            let fault = certificate.refused(&format!("was not valid at the token's time, {}", utc(time)));
-            // The user may have given another issue of the right CA.
-            return Err(if is_trusted && at > 0 { fault } else { Fault::tampered(fault) });
+            return Err(certificate.refused(&format!("was not valid at the token's time, {}", utc(time))));
         }
         certificate.check_extensions()?;
         let Some((signer, between)) = path[..at].split_first() else { continue };
@@ -119,7 +117,7 @@ fn check_path(path: &[&Certificate<'_>], time: UnixMillis) -> Result<(), Fault> 
         for extension in certificate.extensions() {
             let ParsedExtension::NameConstraints(constraints) = extension else { continue };
             for below in between.clone().chain([signer]) {
-                let mut names = below.names().into_iter().chain(below.subject.addresses());
+                let mut names = below.names().into_iter().chain(below.addresses(below.der == signer.der));
                 if !names.all(|name| name::is_allowed(&name, constraints)) {
                     return Err(below.refused("has a name that its CA's name constraints do not allow"));
                 }

@@ -7,7 +7,7 @@ use x509_parser::prelude::{FromDer as _, X509Name, X509Version};
 
 use super::der::{BITS, Fields, Identifier, SEQUENCE};
 use super::name::{self, Name};
-use super::signature::Scheme;
+use super::signature::{Scheme, is_supported_key};
 use crate::{Fault, printable};
 
 /// The most characters of a name that are kept.
@@ -40,11 +40,10 @@ impl<'a> Certificate<'a> {
 
     /// Whether this key signed it; `None` if the algorithm is not supported.
     pub(super) fn is_signed_by(&self, issuer: &Self) -> Option<bool> {
-        Scheme::named(self.algorithm)?.verify(issuer.x509.public_key().raw, self.signed, self.signature)
-    }
-
-    pub(super) fn is_damaged_copy_of(&self, other: &Self) -> bool {
-        (self.signature == other.signature) && (self.der != other.der)
+        let key = issuer.x509.public_key().raw;
+        let is_valid = Scheme::named(self.algorithm)?.verify(key, self.signed, self.signature);
+        // A key of another type has not signed it.
+        is_valid.or_else(|| is_supported_key(key).then_some(false))
     }
 
     pub(super) fn is_valid_at(&self, time: UnixMillis) -> bool {
@@ -75,6 +74,14 @@ impl<'a> Certificate<'a> {
         let alternatives = self.x509.subject_alternative_name().ok().flatten();
         let alternatives = alternatives.iter().flat_map(|it| &it.value.general_names).cloned();
         [GeneralName::DirectoryName(self.x509.subject().clone())].into_iter().chain(alternatives).collect()
+    }
+
+    /// The addresses in its subject, to which name constraints apply too. A common name counts as a host only
+    /// for a signer that names no other.
+    pub(super) fn addresses(&self, is_signer: bool) -> impl Iterator<Item = GeneralName<'_>> {
+        let is_host = |name: &GeneralName<'_>| matches!(name, GeneralName::DNSName(_));
+        let hosts_count = is_signer && !self.names().iter().any(is_host);
+        self.subject.addresses().filter(move |name| hosts_count || !is_host(name))
     }
 
     /// Whether it is the certificate with this issuer and this serial number.
@@ -139,7 +146,7 @@ impl<'a> Certificate<'a> {
         } else {
             return Ok(());
         };
-        Err(self.refused(&format!("may not certify the authority, because {why} (RFC 5280, section 6.1.4)")))
+        Err(self.refused(&format!("may not certify the authority, because {why}")))
     }
 
     /// Refuses what could restrict the certificate in a way that is not checked.
@@ -160,6 +167,7 @@ impl<'a> Certificate<'a> {
                 | Known::PolicyConstraints(_)
                 | Known::PolicyMappings(_)
                 | Known::SubjectAlternativeName(_) => true,
+                Known::ParseError { .. } => !extension.critical && !is_checked(extension.oid.as_bytes()),
                 _ => !extension.critical,
             };
             if !is_understood {
@@ -174,6 +182,11 @@ impl<'a> Certificate<'a> {
     pub(super) fn refused(&self, why: &str) -> Fault {
         Fault::undecidable(format_args!("the certificate \"{}\" {why}", shown(self.x509.subject())))
     }
+}
+
+/// Whether an OID is that of an extension that restricts a path, in the arc 2.5.29.
+const fn is_checked(oid: &[u8]) -> bool {
+    matches!(oid, [0x55, 0x1d, 15 | 17 | 19 | 30 | 33 | 36 | 37 | 54])
 }
 
 /// A name, safe to print.

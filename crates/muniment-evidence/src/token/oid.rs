@@ -1,6 +1,6 @@
 //! The object identifiers in tokens, as their DER content.
 
-use x509_parser::asn1_rs::{Oid, oid};
+use x509_parser::asn1_rs::oid;
 
 use super::der::Identifier;
 use crate::digest::Algorithm;
@@ -68,7 +68,17 @@ pub(super) fn digest(named: Identifier<'_>) -> Option<Algorithm> {
     any_digest(named).filter(|it| *it != Algorithm::Sha1)
 }
 
-/// An OID in its dotted form.
+/// An OID in its dotted form, or in hexadecimal if an arc has over 128 bits. asn1-rs misreads large arcs.
 pub(super) fn dotted(oid: &[u8]) -> String {
-    format!("{:.100}", Oid::new(oid.into()).to_id_string())
+    let add = |arc: u128, byte: &u8| Some(arc.checked_mul(128)? + u128::from(byte & 0x7f));
+    let arcs = oid.split_inclusive(|byte| *byte < 0x80).map(|arc| arc.iter().try_fold(0, add));
+    let text = match arcs.collect::<Option<Vec<_>>>().as_deref() {
+        // The first number holds two arcs.
+        Some([first, rest @ ..]) => {
+            let top = (first / 40).min(2);
+            [top, first - top * 40].iter().chain(rest).map(u128::to_string).collect::<Vec<_>>().join(".")
+        }
+        _ => muniment_core::hex(oid),
+    };
+    format!("{text:.200}")
 }

@@ -22,10 +22,8 @@ pub(crate) fn check_opaque(bytes: &[u8], note: &[u8]) -> Result<(), Fault> {
     {
         return Err(fault);
     }
-    let start = bytes.trim_ascii_start().to_ascii_lowercase();
-    let is_page = start.starts_with(b"<!doctype html") || start.starts_with(b"<html");
     let why = match () {
-        () if is_page => "it is a web page",
+        () if is_page(bytes) => "it is a web page",
         () if !has_digest(bytes, note) => "it does not contain the note's digest",
         () if bytes.len() < BYTES_MIN => "it is too short to have a signature",
         () => return Ok(()),
@@ -34,6 +32,13 @@ pub(crate) fn check_opaque(bytes: &[u8], note: &[u8]) -> Result<(), Fault> {
         "it is no time stamp, because {why}: check the authority's address and login. It begins \"{:.60}\"",
         String::from_utf8_lossy(bytes)
     )))
+}
+
+pub(super) fn is_page(bytes: &[u8]) -> bool {
+    let starts_with = |start: &[u8]| {
+        bytes.trim_ascii_start().get(..start.len()).is_some_and(|it| it.eq_ignore_ascii_case(start))
+    };
+    starts_with(b"<!doctype html") || starts_with(b"<html")
 }
 
 /// Whether a digest of the note is in these bytes: as it is, in hexadecimal, or within base64.

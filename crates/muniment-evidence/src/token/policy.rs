@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use x509_parser::extensions::ParsedExtension;
+use x509_parser::extensions::{ParsedExtension, PolicyMapping};
 
 use super::certificate::Certificate;
 use super::oid::ANY_POLICY;
@@ -25,6 +25,9 @@ pub(super) fn is_satisfied(path: &[&Certificate<'_>]) -> bool {
         };
         stated.retain(|policy| expected.contains(policy) || expected.contains(ANY_POLICY));
         expected = &stated | &inherited;
+        if maps_any(certificate) {
+            return false;
+        }
         expected = mapped(&expected, certificate, mapping > 0);
         [without, mapping, any] = [without, mapping, any].map(|left| left.saturating_sub(is_counted.into()));
         for extension in certificate.extensions() {
@@ -47,13 +50,24 @@ fn mapped<'a>(
     ca: &'a Certificate<'_>,
     is_allowed: bool,
 ) -> BTreeSet<&'a [u8]> {
-    let mappings = ca.extensions().filter_map(|it| match it {
-        ParsedExtension::PolicyMappings(it) => Some(&it.mappings),
-        _ => None,
-    });
     let mut mapped = policies.clone();
-    let mappings = mappings.flatten().filter(|it| policies.contains(it.issuer_domain_policy.as_bytes()));
+    let mappings = mappings(ca).filter(|it| policies.contains(it.issuer_domain_policy.as_bytes()));
     mappings.clone().for_each(|it| mapped.retain(|policy| *policy != it.issuer_domain_policy.as_bytes()));
     mapped.extend(mappings.filter(|_| is_allowed).map(|it| it.subject_domain_policy.as_bytes()));
     mapped
+}
+
+/// No CA may map from or to `anyPolicy`.
+fn maps_any(ca: &Certificate<'_>) -> bool {
+    mappings(ca).any(|it| {
+        [it.issuer_domain_policy.as_bytes(), it.subject_domain_policy.as_bytes()].contains(&ANY_POLICY)
+    })
+}
+
+fn mappings<'a>(ca: &'a Certificate<'_>) -> impl Iterator<Item = &'a PolicyMapping<'a>> + Clone {
+    let lists = ca.extensions().filter_map(|it| match it {
+        ParsedExtension::PolicyMappings(it) => Some(&it.mappings),
+        _ => None,
+    });
+    lists.flatten()
 }

@@ -47,6 +47,7 @@ impl Scheme {
             (oid::RSA_KEY, _) | (_, Some(Self::Rsa(_))) => has_no_parameters.then_some(Self::Rsa(digest)),
             (oid::EC_KEY, _) if digest == Algorithm::Sm3 => Some(Self::Sm2),
             (oid::EC_KEY, _) | (_, Some(Self::Ecdsa(_))) => Some(Self::Ecdsa(digest)),
+            (oid::ED25519, scheme) => scheme.filter(|_| digest == Algorithm::Sha512),
             (_, scheme) => scheme.filter(|it| (*it == Self::Sm2) == (digest == Algorithm::Sm3)),
         }
     }
@@ -58,7 +59,7 @@ impl Scheme {
         let mut fields = Fields(key_info).optional(SEQUENCE)?.fields();
         let (named, key) = (fields.any()?.identifier()?, fields.optional(BITS)?.content.strip_prefix(&[0])?);
         let curve = Fields(named.parameters).optional(OID).filter(|_| named.oid == oid::EC_KEY);
-        let is_rsa = || rsa_bytes(key).is_some_and(|bytes| RSA_BYTES.contains(&bytes));
+        let is_rsa = || fits_ring(key) == Some(true);
         // ring is much faster, but lacks SHA-512, P-521 and compressed points.
         let is_whole = key.first() == Some(&UNCOMPRESSED);
         let algorithm: &dyn VerificationAlgorithm = match (self, curve.map_or(named.oid, |it| it.content)) {
@@ -115,10 +116,19 @@ fn sm2(key: &[u8], message: &[u8], signature: &[u8]) -> Option<bool> {
     Some(Signature::from_der(signature).is_ok_and(is_valid))
 }
 
-/// The length of an `RSAPublicKey`'s modulus.
-fn rsa_bytes(key: &[u8]) -> Option<usize> {
-    let modulus = Fields(key).optional(SEQUENCE)?.fields().optional(INTEGER)?.content;
-    Some(modulus.strip_prefix(&[0]).unwrap_or(modulus).len())
+/// Whether ring takes an `RSAPublicKey`: its exponent must be below 2^33.
+fn fits_ring(key: &[u8]) -> Option<bool> {
+    let mut fields = Fields(key).optional(SEQUENCE)?.fields();
+    let (modulus, exponent) = (fields.optional(INTEGER)?.content, fields.optional(INTEGER)?.content);
+    let is_small = matches!(exponent, [0 | 1, _, _, _, _]) || exponent.len() < 5;
+    Some(is_small && RSA_BYTES.contains(&modulus.strip_prefix(&[0]).unwrap_or(modulus).len()))
+}
+
+/// Whether any scheme works with a `SubjectPublicKeyInfo`.
+pub(super) fn is_supported_key(key_info: &[u8]) -> bool {
+    let schemes =
+        [Scheme::RsaPss(Algorithm::Sha256), Scheme::Ecdsa(Algorithm::Sha256), Scheme::Sm2, Scheme::Ed25519];
+    schemes.iter().any(|scheme| scheme.verify(key_info, &[], &[]).is_some())
 }
 
 /// The digest of `RSASSA-PSS-params`, if the mask uses it too and the salt is as long, as ring requires.

@@ -85,6 +85,9 @@ impl<'a> Signer<'a> {
             (Scheme::with_digest(self.signature_algorithm, digest), certificate.x509.public_key());
         match scheme.and_then(|scheme| scheme.verify(key.raw, &message, self.signature)) {
             Some(true) => Ok(certificate),
+            Some(false) if scheme == Some(Scheme::Sm2) => Err(Fault::undecidable(
+                "the authority's signature is invalid, or was made with an SM2 user ID other than the default",
+            )),
             Some(false) => Err(Fault::tampered("the authority's signature is invalid")),
             None => Err(unsupported()),
         }

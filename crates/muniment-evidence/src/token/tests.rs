@@ -88,7 +88,11 @@ fn tokens_verify_after_their_certificate_has_expired() {
             assert_eq!(verify(Token::parse(&reply).unwrap().bytes(), &authority.trusted()), Ok(stamp));
         }
         let late = authority.reply("-sha256 -cert");
-        assert_fault(verify(&late, &authority.trusted()), Outcome::Tampered, "not valid at the token's time");
+        assert_fault(
+            verify(&late, &authority.trusted()),
+            Outcome::Undecidable,
+            "not valid at the token's time",
+        );
     }
     assert!(times.iter().any(|ms| ms % 1_000 != 0), "milliseconds are kept: {times:?}");
 }
@@ -122,6 +126,12 @@ fn each_fault_has_its_outcome_and_remedy() {
     assert_eq!(check_opaque(&reply, NOTE), Ok(()));
     assert_fault(check_opaque(&reply, b"another note"), Outcome::Tampered, "other bytes");
     assert_fault(check_opaque(&refusal, NOTE), Outcome::Malformed, "refused");
+
+    assert_fault(verify(&reply, &Authority::new("rsa").trusted()), Outcome::Undecidable, "does not chain");
+    for policy in ["2.999.1", "2.25.329800735698586629295641978511506172918"] {
+        authority.run(&format!("echo 'default_policy = {policy}' >>tsa.cnf"));
+        assert_eq!(verify(&authority.reply("-cert"), &trusted).unwrap().policy, policy);
+    }
 
     authority.run("sed -i '/^certs/d' tsa.cnf");
     let without_issuer = authority.reply("-sha256 -cert");

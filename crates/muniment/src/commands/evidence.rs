@@ -86,8 +86,8 @@ pub(super) async fn run(client: &Client, command: EvidenceCommand) -> anyhow::Re
     warnings.extend(skipped);
     warnings.extend((package.stamp_counts().not_stamped > 0).then(|| {
         format!(
-            "bureau {stamps_by} has no usable time stamp for some records: export again after its next one, or \
-             use another bureau's with --stamps-by"
+            "bureau {stamps_by} has no usable time stamp for some records: use the bureau that stamps \
+             with --stamps-by, or export again after its next one"
         )
     }));
     warnings.iter().try_for_each(console::note)?;

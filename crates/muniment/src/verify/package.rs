@@ -148,7 +148,7 @@ fn describe(package: &Package) -> Vec<Line> {
     } else {
         lines.push(("question", "none: nothing proves that these records are complete".to_owned()));
     }
-    lines.push(("receipts", query::records(package.records.len(), package.withheld())));
+    lines.push(("receipts", query::records(package.case_records().count(), package.withheld())));
     lines.extend(
         package.stamps.iter().map(|(size, it)| ("time stamp", format!("tree size {size}: {}", stamp(it)))),
     );
@@ -218,6 +218,7 @@ fn record_json((leaf, row): (&LeafIndex, &Row)) -> Value {
     json!({
         "leaf": leaf.0,
         "matches": row.is_match,
+        "proves_name": row.is_name,
         "withheld": row.is_withheld,
         "checkpoint_size": row.checkpoint.0,
         "corrected_by": row.corrected_by.iter().map(|leaf| leaf.0).collect::<Value>(),

@@ -88,7 +88,10 @@ function Counts({ of, rows }: Props): JSX.Element {
           <Bureaus numbers={of.signers} />
         </Fact>
       </Facts>
-      <p class="muted">{of.official.names.size > 0 ? text.names : text.noNames}</p>
+      <p class="muted">
+        {of.official.names.size > 0 ? text.names : text.noNames}{" "}
+        {of.nameReceipts > 0 && text.nameReceipts(of.nameReceipts)}
+      </p>
     </>
   );
 }

@@ -36,7 +36,11 @@ fn tokens_of_another_signer_verify_and_fail_when_changed() {
         let issuer = token.certificates.iter().find(|it| it.der != signer.der).unwrap();
         for (at, outcome, text) in [
             (end_of(b"20261229081312"), Outcome::Tampered, "not what the authority signed"),
-            (end_of(token.signer.signature), Outcome::Tampered, "signature is invalid"),
+            (
+                end_of(token.signer.signature),
+                if profile == "sm2" { Outcome::Undecidable } else { Outcome::Tampered },
+                "signature is invalid",
+            ),
             (end_of(issuer.der), Outcome::Undecidable, "does not chain"),
         ] {
             let mut changed = reply.clone();

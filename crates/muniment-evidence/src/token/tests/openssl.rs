@@ -11,7 +11,7 @@ impl Authority {
         let (subject, issuer) = match name {
             "ca" => ("/CN=Test root", "-key ca.key"),
             "intermediate" => ("/CN=Test intermediate", "-CA ca.pem -CAkey ca.key"),
-            _ => ("/O=Stamps/CN=Signer", "-CA intermediate.pem -CAkey intermediate.key"),
+            _ => ("/O=Stamps/CN=Signer.2026", "-CA intermediate.pem -CAkey intermediate.key"),
         };
         let sections = "[own]\nO=stamps\n[other]\nO=Other";
         fs::write(self.0.path().join("extensions"), format!("{extensions}\n{sections}\n")).unwrap();
@@ -59,7 +59,13 @@ fn each_key_verifies_with_each_digest_or_is_named_as_unsupported() {
     let curve = |name| format!("EC -pkeyopt ec_paramgen_curve:{name}");
     let rsa = |bits| format!("RSA -pkeyopt rsa_keygen_bits:{bits}");
     let supported = [rsa(2048), curve("P-256"), curve("P-384"), curve("P-521")].map(|key| (key, true));
-    let others = [rsa(1024), curve("secp256k1"), curve("brainpoolP256r1")].map(|key| (key, false));
+    let others = [
+        rsa(1024),
+        rsa(2048) + " -pkeyopt rsa_keygen_pubexp:0x400000001",
+        curve("secp256k1"),
+        curve("brainpoolP256r1"),
+    ]
+    .map(|key| (key, false));
     for (key, is_supported) in supported.into_iter().chain(others) {
         authority.run(&format!("openssl genpkey -algorithm {key} -out tsa.key"));
         authority.issue("tsa", SIGNER, "");
@@ -167,6 +173,7 @@ fn each_ca_on_the_path_must_be_allowed_to_issue_what_is_below_it() {
         ("intermediate", policy("1.2.9\npolicyMappings=1.2.9:1.2.3"), ""),
         ("intermediate", policy("1.2.9"), "lacks a policy"),
         ("intermediate", policy("1.2.3\npolicyMappings=1.2.3:1.2.9"), "lacks a policy"),
+        ("intermediate", format!("{CA}\n2.5.29.30=DER:0500"), "2.5.29.30"),
         ("ca", "keyUsage=keyCertSign".to_owned(), ""),
         ("ca", "basicConstraints=CA:true,pathlen:0".to_owned(), "fewer CAs"),
         ("ca", "basicConstraints=CA:true\nkeyUsage=cRLSign".to_owned(), "keyCertSign"),
@@ -185,9 +192,10 @@ fn each_ca_on_the_path_must_be_allowed_to_issue_what_is_below_it() {
 #[test]
 fn no_token_with_one_changed_bit_verifies_that_openssl_refuses() {
     let authority = Authority::new("p256");
-    // The root is in the token too, though no path uses that copy.
-    authority.run("cat intermediate.pem ca.pem >chain.pem; echo 'certs = chain.pem' >>tsa.cnf");
-    let (trusted, token) = (authority.trusted(), authority.token());
+    // A stored token of such an authority, so that every run checks the same bits. The root is in it too. No
+    // path uses that copy, so no signature is checked on it.
+    authority.run(&format!("cp \"$(dirname '{SCRIPT}')\"/with-root/* ."));
+    let (trusted, token) = (authority.trusted(), authority.run("cat token.tst"));
     let stamp = verify(&token, &trusted).unwrap();
     let mut only_here = Vec::new();
     for bit in 0..token.len() * 8 {

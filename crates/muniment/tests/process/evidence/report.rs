@@ -34,6 +34,12 @@ fn the_first_page_lists_the_records_and_names_bureaus_only_as_a_majority_did() {
         "vocabulary_adopted",
         &json!({"name": "parties/2", "version": 1, "words": words}),
     );
+    // A mistaken list is withdrawn, and only then approved by another bureau.
+    let mistaken =
+        json!({"name": "parties/2", "version": 2, "words": [{"code": "org:clinic", "label": "公安局"}]});
+    let leaf = propose(&court, &["hefei"], "vocabulary_adopted", &mistaken)[0];
+    court.run("hefei-admin", &format!("muniment proposal withdraw {leaf}")).expect_code(0);
+    propose(&court, &["wuhu"], "vocabulary_adopted", &mistaken);
     court.access("a", &json!({}));
     court.access("c", &json!({"consumer": "org:clinic"}));
     court.access("b", &json!({"consumer": outside["code"], "outcome": "OUTCOME_REFUSED"}));
@@ -43,7 +49,10 @@ fn the_first_page_lists_the_records_and_names_bureaus_only_as_a_majority_did() {
         court.run("hefei", "muniment evidence export case --provider hefei -o json").expect_code(0);
     assert!(exported.stderr.contains("have no official name: 2."), "{}", exported.stderr);
     let package = json(&exported);
-    assert_eq!(package["records"].as_array().unwrap().len(), 3);
+    assert_eq!(
+        package["records"].as_array().unwrap().iter().filter(|it| it["proves_name"] == false).count(),
+        3
+    );
     assert_eq!(package["names"][0], json!({"bureau": 1, "name": "合肥市数据资源局<b>", "leaves": current}));
     let first_page = || {
         court.verify("case --ledger-id $LEDGER_ID --tsa-ca tsa.pem --report report.html").expect_code(0);
@@ -54,7 +63,8 @@ fn the_first_page_lists_the_records_and_names_bureaus_only_as_a_majority_did() {
         "Verified",
         "Providers",
         "These existed by",
-        "数据资源局&lt;b&gt;</bdi></div><div>→ <bdi>安徽省审计厅",
+        "<td><bdi>合肥市数据资源局&lt;b&gt;</bdi> <small class=\"code\"><bdi>hefei",
+        "→ <bdi>安徽省审计厅",
         "→ <bdi>市第一人民医院",
         ">refused<",
     ] {
@@ -66,7 +76,7 @@ fn the_first_page_lists_the_records_and_names_bureaus_only_as_a_majority_did() {
     // The holder adds one bureau's proposal, and removes an approval of the real name.
     let (rivals, real) = (rivals[0], current[0]);
     let script = format!(
-        "cd case; muniment receipt get {rivals} >names/{rivals}.txt; rm names/{real}.txt; {RECOMPUTE}"
+        "cd case; muniment receipt get {rivals} >receipts/{rivals}.txt; rm receipts/{real}.txt; {RECOMPUTE}"
     );
     court.run("hefei", &script).expect_code(0);
     let page = first_page();
@@ -76,10 +86,13 @@ fn the_first_page_lists_the_records_and_names_bureaus_only_as_a_majority_did() {
             && page.contains("<bdi>hefei</bdi></div><div>→"),
         "{page}"
     );
-    court
-        .run("hefei", &format!("cd case; cp names/{rivals}.txt names/{real}.txt; {RECOMPUTE}"))
-        .expect_code(0);
-    court.verify("case --ledger-id $LEDGER_ID").expect_code(3);
+
+    // Approvals that were asked for are records like any other.
+    let selected = court.run("hefei", &format!("muniment evidence export one --leaf {real} -o json"));
+    assert!(selected.expect_code(0).stdout.contains("proves_name"));
+    assert!(
+        court.verify("one --ledger-id $LEDGER_ID").expect_code(0).stdout.contains("receipts    2 records")
+    );
 }
 
 #[test]
