@@ -17,7 +17,7 @@ use muniment_core::answer::AnswerVerifier;
 use muniment_core::roster::Roster;
 use muniment_core::trust::TrustFile;
 use muniment_core::verify::ReceiptVerifier;
-use muniment_core::{BureauNumber, LeafIndex, LedgerId, TreeSize};
+use muniment_core::{BureauNumber, LeafIndex, LedgerId, TreeSize, Verdict};
 
 pub use self::bureaus::{Agreement, Bureaus, Title};
 use self::entry::Entry;
@@ -54,6 +54,8 @@ pub struct Row {
     pub is_match: bool,
     /// Whether it is in the package only to prove a name.
     pub is_name: bool,
+    /// Its flags.
+    pub verdict: Verdict,
     /// Its kind's number.
     kind: u8,
     /// Whether only its stub is proven.

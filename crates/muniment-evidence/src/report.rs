@@ -47,12 +47,13 @@ pub fn write(
     let total = package.case_records().count();
     let step = |done| progress(Progress { phase: "writing the report", done, total: 2 * total });
     if total > 0 {
-        let mut table = front::RecordTable::begin(page, heading("记录一览", "The records"))?;
-        for (done, (leaf, row)) in package.case_records().enumerate() {
+        front::begin_table(page, package, &heading("记录一览", "The records"))?;
+        let (matches, added): (Vec<_>, Vec<_>) = package.case_records().partition(|(_, row)| row.is_match);
+        for (done, (leaf, row)) in matches.into_iter().chain(added).enumerate() {
             step(done);
-            table.row(page, (package, &directory), row, &package.receipt(leaf)?.0)?;
+            writeln!(page, "{}", front::table_row((package, &directory), row, &package.receipt(leaf)?.0))?;
         }
-        table.end(page)?;
+        writeln!(page, "</table>")?;
     }
     write_basis(page, package, &directory, verifier)?;
     if total > 0 {

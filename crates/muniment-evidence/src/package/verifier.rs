@@ -173,6 +173,7 @@ impl Package {
         let row = Row {
             is_match,
             is_name: false,
+            verdict: proven.stub.verdict,
             kind: proven.stub.kind,
             is_withheld,
             submitter,

@@ -21,7 +21,7 @@ const COLUMNS: [(&str, &str); 7] = [
     ("提交单位", "Submitter"),
     ("提供方 → 使用方", "Provider → consumer"),
     ("数据集", "Data set"),
-    ("标记与说明", "Flags, remarks"),
+    ("标记等", "Flags"),
 ];
 
 pub(super) fn result(package: &Package) -> Html {
@@ -103,13 +103,11 @@ fn conditions(table: &mut Table, question: &Question, directory: &Directory<'_>)
 }
 
 fn completeness(answer: &AnswerVerifier) -> Html {
-    let (size, signers) = (answer.checkpoint().checkpoint.body.size, answer.signers().count());
+    let size = answer.checkpoint().checkpoint.body.size;
     let mut lines = vec![Html::both(
+        format_args!("账本前 {size} 条记录中，符合条件的已全部列出，此后的不在其内。"),
         format_args!(
-            "账本前 {size} 条记录中，符合条件的已全部列出，此后的不在其内。{signers} 家成员已签署。"
-        ),
-        format_args!(
-            "Every match among the ledger's first {size} records is listed; later ones are not covered. Signers: {signers}."
+            "Every match among the ledger's first {size} records is listed; later ones are not covered."
         ),
     )];
     lines.extend(answer.question().misses_confidential().then(|| {
@@ -192,61 +190,49 @@ fn remarks(table: &mut Table, package: &Package) {
     }
 }
 
-/// A row for each record, and then the meaning of the flags in them.
-pub(super) struct RecordTable {
-    raised: Verdict,
+/// Starts the table of records. The meaning of its flags comes first, so that it is on the first page.
+pub(super) fn begin_table(page: &mut impl Write, package: &Package, heading: &Html) -> io::Result<()> {
+    let raised = Verdict(package.case_records().fold(0, |all, (_, row)| all | row.verdict.0));
+    let legend = Html::lines(record::raised(raised)).within("div", "legend");
+    let columns = COLUMNS.map(|(chinese, english)| Html::both(chinese, english).within("th", "stacked"));
+    writeln!(
+        page,
+        "{heading}{legend}<table class=\"records\"><thead><tr>{}</tr></thead>",
+        Html::joined(columns, "")
+    )
 }
 
-impl RecordTable {
-    pub(super) fn begin(page: &mut impl Write, heading: Html) -> io::Result<Self> {
-        let columns = COLUMNS.map(|(chinese, english)| Html::both(chinese, english).within("th", "stacked"));
-        writeln!(
-            page,
-            "{heading}<table class=\"records\"><thead><tr>{}</tr></thead>",
-            Html::joined(columns, "")
-        )?;
-        Ok(Self { raised: Verdict::NONE })
-    }
-
-    pub(super) fn row(
-        &mut self,
-        page: &mut impl Write,
-        (package, directory): (&Package, &Directory<'_>),
-        row: &Row,
-        proven: &Proven,
-    ) -> io::Result<()> {
-        let (found, verdict) = (proven.record.as_ref(), proven.stub.verdict);
-        self.raised.0 |= verdict.0;
-        let side = |field| Html::joined(values(found, field).iter().map(|name| directory.party(name)), ", ");
-        let parties = match (side(Field::Provider), side(Field::Consumer)) {
-            (provider, consumer) if consumer == Html::default() => provider,
-            (provider, consumer) => Html::lines([provider, Html::joined([Html::default(), consumer], "→ ")]),
-        };
-        let corrected = row.corrected_by.last().map(|last| {
-            let others = if row.corrected_by.len() > 1 { "…, " } else { "" };
-            Html::both(format_args!("见更正 {others}{last}"), format_args!("corrected by {others}{last}"))
-                .warning()
-        });
-        let is_added = package.answer.is_some() && !row.is_match;
-        let remarks = ((verdict != Verdict::NONE).then(|| Html::text(verdict).warning()).into_iter())
-            .chain(corrected)
-            .chain(record::doubt_of_correction(package, row, proven))
-            .chain(record::outcome(found))
-            .chain(row.is_withheld.then(|| Html::both("未提供内容", "withheld").warning()))
-            .chain(is_added.then(|| Html::both("附加", "added")));
-        let cells = [
-            Html::text(proven.index),
-            names::kind(proven.stub.kind.into()).within("div", "stacked"),
-            record::claimed_time(proven, Html::short_time),
-            directory.full(row.submitter),
-            parties,
-            Html::joined(values(found, Field::DataSet).iter().map(Html::text), ", "),
-            Html::lines(remarks),
-        ];
-        writeln!(page, "<tr>{}</tr>", Html::joined(cells.map(|cell| cell.within("td", "")), ""))
-    }
-
-    pub(super) fn end(self, page: &mut impl Write) -> io::Result<()> {
-        writeln!(page, "</table>{}", Html::lines(record::raised(self.raised)).within("div", "legend"))
-    }
+pub(super) fn table_row(
+    (package, directory): (&Package, &Directory<'_>),
+    row: &Row,
+    proven: &Proven,
+) -> Html {
+    let (found, verdict) = (proven.record.as_ref(), proven.stub.verdict);
+    let side = |field| Html::joined(values(found, field).iter().map(|name| directory.party(name)), ", ");
+    let parties = match (side(Field::Provider), side(Field::Consumer)) {
+        (provider, consumer) if consumer == Html::default() => provider,
+        (provider, consumer) => Html::lines([provider, Html::joined([Html::default(), consumer], "→ ")]),
+    };
+    let corrected = row.corrected_by.last().map(|last| {
+        let others = if row.corrected_by.len() > 1 { "…, " } else { "" };
+        Html::both(format_args!("见更正 {others}{last}"), format_args!("corrected by {others}{last}"))
+            .warning()
+    });
+    let is_added = package.answer.is_some() && !row.is_match;
+    let remarks = ((verdict != Verdict::NONE).then(|| Html::text(verdict).warning()).into_iter())
+        .chain(corrected)
+        .chain(record::doubt_of_correction(package, row, proven))
+        .chain(record::outcome(found))
+        .chain(row.is_withheld.then(|| Html::both("未提供内容", "withheld").warning()))
+        .chain(is_added.then(|| Html::both("附加", "added")));
+    let cells = [
+        Html::text(proven.index),
+        names::kind(proven.stub.kind.into()).within("div", "stacked"),
+        record::claimed_time(proven, Html::short_time),
+        directory.full(row.submitter),
+        parties,
+        Html::joined(values(found, Field::DataSet).iter().map(Html::text), ", "),
+        Html::lines(remarks),
+    ];
+    Html::joined(cells.map(|cell| cell.within("td", "")), "").within("tr", "")
 }

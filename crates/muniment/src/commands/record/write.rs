@@ -47,10 +47,8 @@ pub(super) async fn submit(
     arguments: &SubmitArguments,
 ) -> anyhow::Result<Exit> {
     let prepared = prepare(connection, client, &read(&arguments.file)?)?;
-    let decoded = muniment_core::v1::Record::decode(&prepared.record.bytes[..]);
-    let is_confidential = decoded.is_ok_and(|record| muniment_core::record::is_confidential(&record));
     // Create the receipt file first, so that a bad path fails before anything is submitted.
-    let begin = |path: &Path| match OutputFile::receipt(is_confidential).create(path) {
+    let begin = |path: &Path| match OutputFile::receipt(is_confidential(&prepared)).create(path) {
         Ok(draft) => Ok((path.display().to_string(), draft)),
         Err(error) => Err(UsageError(format!("cannot save the receipt: {error:#}"))),
     };
@@ -147,6 +145,11 @@ pub(in crate::commands) fn read(path: &Path) -> anyhow::Result<String> {
         );
     }
     Ok(text.trim_start_matches('\u{feff}').to_owned())
+}
+
+fn is_confidential(prepared: &Prepared) -> bool {
+    let decoded = muniment_core::v1::Record::decode(&prepared.record.bytes[..]);
+    decoded.is_ok_and(|record| muniment_core::record::is_confidential(&record))
 }
 
 fn prepare_new(connection: &Connection, client: &Client, text: &str) -> anyhow::Result<Prepared> {
