@@ -41,7 +41,7 @@ const EXAMPLES: [(&str, &str); 20] = [
         "verify",
         "muniment verify receipt.txt --trust trust.json\n\
          muniment verify uses.answer --trust trust.json\n\
-         muniment verify case.zip --trust trust.json --tsa-ca tsa.pem --report case.html",
+         muniment verify case.zip --trust trust.json --tsa-ca tsa.pem --report r.html",
     ),
     ("anchor", "muniment anchor note reply --tsa-ca tsa.pem"),
     (

@@ -46,7 +46,7 @@ pub(super) struct Location {
 }
 
 impl Zip {
-    /// Refuses a file that could harm whoever unpacks it, or show them other files than those that are
+    /// Refuses a file that could harm a user who unpacks it, or show them other files than those that are
     /// verified.
     pub(super) fn new(file: File) -> Result<Self, Fault> {
         let mut budget = file.metadata()?.len().saturating_mul(EXPANSION.1).saturating_add(EXPANSION.0);

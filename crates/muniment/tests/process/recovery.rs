@@ -57,15 +57,38 @@ fn submit_decisions(bureaus: &Bureaus) {
     decide(bureaus, "licence_changed", &licence);
 }
 
-#[test]
-fn two_of_three_members_are_destroyed_and_the_guide_leads_to_a_successor() {
-    let mut old = Bureaus::bootstrap(&FOUNDERS, "");
-    submit_decisions(&old);
+/// Stamps the ledger, and returns the settings with which a script finds the authority.
+fn stamp(old: &Bureaus) -> String {
     crate::authority::create(&old.at("tsa"), "p256");
     let stamp = "muniment checkpoint save note; openssl ts -query -data note -cert -out request
         openssl ts -reply -config $TSA/tsa.cnf -queryfile request -out reply; muniment anchor note reply --tsa-ca $TSA/ca.pem";
     let tsa = format!("PATH=$PATH:/usr/bin TSA='{}'", old.at("tsa").display());
     old.admin("hefei", &format!("{tsa}; {stamp}")).expect_code(0);
+    tsa
+}
+
+fn assert_each_leaf_is_served(old: &Bureaus, size: usize) {
+    let each = "muniment receipt get $leaf >r; muniment verify r --trust trust.json; muniment --stale record get $leaf";
+    let leaves: Vec<String> = (0..size).map(|leaf| leaf.to_string()).collect();
+    old.admin("hefei", &format!("for leaf in {}; do {each}; done", leaves.join(" "))).expect_code(0);
+}
+
+fn assert_the_archive_exports_stamps(old: &Bureaus, tsa: &str) {
+    let package = "muniment --stale audit run -o json >audit || true; test -s audit
+        muniment --stale evidence export case.zip --kind authorisation_granted >/dev/null
+        muniment verify case.zip --trust recovered/trust.json --tsa-ca $TSA/ca.pem";
+    let package = old.run_at_replica(&format!("{tsa}; {package}")).expect_code(0).stdout;
+    assert!(
+        package.contains("6 under a verified time stamp") && package.contains("nothing proves"),
+        "{package}"
+    );
+}
+
+#[test]
+fn two_of_three_members_are_destroyed_and_the_guide_leads_to_a_successor() {
+    let mut old = Bureaus::bootstrap(&FOUNDERS, "");
+    submit_decisions(&old);
+    let tsa = stamp(&old);
     old.run("hefei", &format!("BACKUP=backup\n{}", block(RECOVERY, "backup"))).expect_code(0);
     old.write_receipt("bozhou", "before");
     old.write_receipt("hefei", "last");
@@ -81,9 +104,7 @@ fn two_of_three_members_are_destroyed_and_the_guide_leads_to_a_successor() {
     wait_until("the survivor serves", || old.run("hefei", block(RECOVERY, "read")).code == 0);
     let read = old.admin("hefei", &format!("muniment --stale {LIST}")).expect_code(0);
     assert_eq!((read.stdout, read.stderr.contains("possibly stale")), (all.clone(), true));
-    let each = "muniment receipt get $leaf >r; muniment verify r --trust trust.json; muniment --stale record get $leaf";
-    let leaves: Vec<String> = (0..size).map(|leaf| leaf.to_string()).collect();
-    old.admin("hefei", &format!("for leaf in {}; do {each}; done", leaves.join(" "))).expect_code(0);
+    assert_each_leaf_is_served(&old, size);
     let refused = old.admin("hefei", "muniment --deadline 2 record list").expect_code(5);
     assert!(refused.stderr.contains("add --stale"), "{}", refused.stderr);
 
@@ -114,14 +135,7 @@ fn two_of_three_members_are_destroyed_and_the_guide_leads_to_a_successor() {
     assert_eq!(old.run_at_replica(&format!("muniment --stale {LIST}")).expect_code(0).stdout, all);
     let verify = "muniment receipt get 0 >r; for it in r before last lost; do muniment verify $it --trust recovered/trust.json; done";
     old.run_at_replica(verify).expect_code(0);
-    let package = "muniment --stale audit run -o json >audit || true; test -s audit
-        muniment --stale evidence export case.zip --kind authorisation_granted >/dev/null
-        muniment verify case.zip --trust recovered/trust.json --tsa-ca $TSA/ca.pem";
-    let package = old.run_at_replica(&format!("{tsa}; {package}")).expect_code(0).stdout;
-    assert!(
-        package.contains("6 under a verified time stamp") && package.contains("nothing proves"),
-        "{package}"
-    );
+    assert_the_archive_exports_stamps(&old, &tsa);
 
     let new = Bureaus::bootstrap_as(NEW_ORIGIN, &FOUNDERS, "");
     copy_dir(&old.at("recovered"), &new.at("recovered"));
