@@ -99,6 +99,8 @@ def copied(files: Files) -> Iterator[tuple[str, bytes]]:
 def hostile(files: Files, token: str) -> Iterator[tuple[str, bytes]]:
     plain, entries = zipped(files.items()), list(files.items())
     yield "cut-off", plain[: len(plain) // 2]
+    yield "flattened", zipped((name.rpartition("/")[2], it) for name, it in entries)
+    yield "short-names", zipped((name.replace(".note", ".NOT"), it) for name, it in entries)
     yield "no-manifest", zipped([("case.zip", plain)])
     yield "two-packages", zipped((f"{folder}/{name}", it) for folder in "ab" for name, it in entries)
     yield "duplicate", zipped([*entries, ("roster", files["roster"])])

@@ -44,6 +44,13 @@ pub fn write(
     begin(page, front::result(package))?;
     writeln!(page, "{}", front::facts(package, &directory, verifier)?)?;
     writeln!(page, "{}{}", heading("有关单位", "Bureaus concerned"), directory.concerned())?;
+    if has_names(package) {
+        let caveat = Html::both(
+            "名称可能已被撤回或替换，单位身份以代码为准。",
+            "A name may have been withdrawn or replaced; the code identifies its bearer.",
+        );
+        writeln!(page, "{}", caveat.within("small", ""))?;
+    }
     let total = package.case_records().count();
     let step = |done| progress(Progress { phase: "writing the report", done, total: 2 * total });
     if total > 0 {
@@ -105,10 +112,10 @@ fn write_basis(
             summary::stamps(package, verifier.time)
         )?;
     }
-    if !package.bureaus.agreements.is_empty() || !package.bureaus.titles.is_empty() {
+    if has_names(package) {
         let meaning = Html::both(
-            "下列名称均由过半数成员提交。名称可能已被撤回或替换，单位身份以代码为准。",
-            "More than half of the members submitted each of these. A name may have been withdrawn or replaced; the code identifies its bearer.",
+            "下列名称均由过半数成员提交。",
+            "More than half of the members submitted each of these.",
         );
         let heading = heading("单位名称的依据", "Sources of the names");
         writeln!(page, "{heading}{}{}", meaning.within("small", ""), directory.sources())?;
@@ -172,6 +179,10 @@ fn begin(page: &mut impl Write, result: Html) -> io::Result<()> {
 
 fn end(page: &mut impl Write) -> io::Result<()> {
     writeln!(page, "{}\n</body></html>", Html::both("报告结束。", "End of the report.").within("p", ""))
+}
+
+fn has_names(package: &Package) -> bool {
+    !package.bureaus.agreements.is_empty() || !package.bureaus.titles.is_empty()
 }
 
 fn heading(chinese: &str, english: &str) -> Html {

@@ -24,6 +24,12 @@ function looksCopiedAsText(bytes: Uint8Array): boolean {
   return bytes.includes(0x0a) && bytes.every((byte, at) => byte !== 0x0a || bytes[at - 1] === 0x0d);
 }
 
+/** The number by which a file is named, as receipts and stamps are. */
+function numberOf(path: string): bigint | undefined {
+  const digits = /(?:^|\/)(\d{1,20})(?:\.[^/]*)?$/.exec(path)?.[1];
+  return digits === undefined ? undefined : BigInt(digits);
+}
+
 export class Contents {
   /** The files so far whose line ends or byte order mark were undone. */
   readonly restored = new Set<string>();
@@ -43,6 +49,12 @@ export class Contents {
       .filter((path) => path !== entry.path && !contents.manifest.has(path))
       .sort(new Intl.Collator("en", { numeric: true }).compare);
     if (added !== undefined) fail("unlisted", added);
+    const numbers = new Set(listing.others.flatMap((path) => numberOf(path) ?? []));
+    for (const kind of ["receipt", "note", "token", "opaque"] as const) {
+      const listed = contents.manifest.entries(kind);
+      const renamed = listed.find(({ path, number }) => !listing.files.has(path) && numbers.has(number));
+      if (renamed) fail("renamed", renamed.path);
+    }
     return contents;
   }
 

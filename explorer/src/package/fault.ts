@@ -20,6 +20,7 @@ const OUTCOMES = {
   encrypted: "malformed",
   compression: "malformed",
   damagedFile: "malformed",
+  renamed: "malformed",
   tokenAsText: "malformed",
   manyRecords: "malformed",
   empty: "malformed",

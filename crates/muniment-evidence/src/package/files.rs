@@ -47,10 +47,7 @@ impl<C: Container> Source for (C, BTreeMap<Entry, C::Location>) {
     }
 
     fn open(&self, entry: Entry) -> Result<Box<dyn Read + '_>, Fault> {
-        let location = self
-            .1
-            .get(&entry)
-            .ok_or_else(|| Fault::tampered("it is missing: it was removed, or renamed in transfer"))?;
+        let location = self.1.get(&entry).ok_or_else(|| Fault::tampered("it is missing from the package"))?;
         let ((size, file), bytes_max) = (self.0.open(location)?, entry.bytes_max());
         if size > bytes_max as u64 {
             return Err(Fault::malformed(format_args!(
@@ -86,6 +83,12 @@ impl Files {
         let is_added = |entry: &Entry| *entry != Entry::Manifest && !manifest.has(*entry);
         if let Some(added) = source.entries().into_iter().find(is_added) {
             return Err(Fault::tampered("MANIFEST does not list it, so it was added").in_file(added));
+        }
+        let present = source.entries();
+        let is_renamed = |entry: &Entry| present.binary_search(entry).is_err() && unlisted.may_have(*entry);
+        if let Some(renamed) = manifest.entries().find(is_renamed) {
+            let why = "a transfer seems to have moved or renamed it: ask for the package as it was exported";
+            return Err(Fault::malformed(why).in_file(renamed));
         }
         let digest = format!("{} {}", manifest.tag(), hex(&manifest.algorithm.hash(&text)));
         Ok(Self { source, manifest, digest, unlisted, has_other_line_ends: Cell::new(text != copied) })

@@ -1,6 +1,6 @@
 //! Finds a package's files among the names in a directory or a zip file, whichever programs copied them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::entry::Entry;
 use crate::{Fault, printable};
@@ -23,6 +23,19 @@ pub struct Unlisted {
     pub others: Vec<String>,
     /// The number of all other files.
     pub other_count: usize,
+    /// The numbers by which other files are named, as receipts and stamps are.
+    numbers: BTreeSet<u64>,
+}
+
+impl Unlisted {
+    /// Whether one of them may be this receipt or stamp, in another folder or with another ending.
+    pub(super) fn may_have(&self, entry: Entry) -> bool {
+        number(&entry.to_string()).is_some_and(|it| self.numbers.contains(&it))
+    }
+}
+
+fn number(path: &str) -> Option<u64> {
+    path.rsplit('/').next()?.split('.').next()?.parse().ok()
 }
 
 /// `L` is where a file is in its container.
@@ -79,6 +92,7 @@ impl<L> Listing<L> {
         names.push(printable(own.unwrap_or(path)));
         names.sort_unstable();
         names.truncate(SHOWN_MAX);
+        self.unlisted.numbers.extend(number(path));
         self.unlisted.other_count += usize::from(!is_signature);
         Ok(())
     }

@@ -83,7 +83,9 @@ fn conditions(table: &mut Table, question: &Question, directory: &Directory<'_>)
     };
     table.row("查询条件", "Question", rule.within("div", "stacked"));
     let Question { providers, consumers, kinds, submitters, flags_any, .. } = question;
-    let mut row = |(chinese, english), values: Vec<Html>| {
+    let mut row = |(chinese, english), mut values: Vec<Html>| {
+        // A question may name one bureau by each of its codes.
+        values.dedup();
         if !values.is_empty() {
             table.row(chinese, english, Html::joined(values, "; "));
         }

@@ -169,7 +169,7 @@ fn describe(package: &Package) -> Vec<Line> {
 
 /// What was added or changed on the package's way.
 fn transfer(package: &Package) -> Vec<Line> {
-    let Unlisted { signatures, others, other_count } = package.unlisted();
+    let Unlisted { signatures, others, other_count, .. } = package.unlisted();
     let signatures = signatures.iter().map(|name| ("signature", format!("{name}: NOT VERIFIED")));
     let more = (*other_count > others.len()).then(|| format!("{} more", other_count - others.len()));
     let other = |name| ("other file", format!("{name}: NOT VERIFIED, and no part of the package"));
