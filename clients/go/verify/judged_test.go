@@ -88,8 +88,8 @@ func TestRulesVersion2JudgesMoreFlags(t *testing.T) {
 		if second, ok := judgedBy(2); !ok || second&first != first || second&^first != flagsByCodes(c.added) {
 			t.Errorf("%s: version 2 adds %v, want %q", what, second^first, c.added)
 		}
-		if _, ok := judgedBy(4); ok {
-			t.Errorf("%s: version 4 is known", what)
+		if _, ok := judgedBy(newestRules + 1); ok {
+			t.Errorf("%s: a later version is known", what)
 		}
 	}
 }
