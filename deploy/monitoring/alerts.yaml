@@ -1,8 +1,8 @@
-# Alerts for a member, its read replicas and its bridges. Severity `page` needs a response now; `ticket` can wait
-# for the next working day.
+# Alerts for a member, its read replicas, its bridges and its watcher of findings. Severity `page` needs a response
+# now; `ticket` can wait for the next working day.
 #
-# This is the only copy of the rules. Without the Prometheus operator, name the members' job `muniment`, the
-# replicas' job `muniment-replica` and the bridges' job `muniment-bridge`, and extract `spec`:
+# This is the only copy of the rules. Without the Prometheus operator, name the jobs `muniment` (members),
+# `muniment-replica`, `muniment-bridge` and `muniment-watcher`, and extract `spec`:
 #     sed -e '1,/^spec:/d' -e 's/^  //' alerts.yaml > rules.yaml
 #
 # The runbook links lead to the pages that the release archive installs. If you serve them on the web, replace the
@@ -365,3 +365,46 @@ spec:
           annotations:
             summary: The bridge {{ $labels.instance }} has taken no row of the source {{ $labels.source }} for {{ $value | humanizeDuration }}. Accesses may be going unrecorded.
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentBridgeSourceSilent.md
+
+        # One alert for each type and claimant. Never sum them by `concerns`: any bureau can make any number of claims.
+        # This and the next two have no `for`, because they count cosigned records, which do not go away by themselves.
+        - alert: MunimentFindingUnanswered
+          expr: muniment_findings_unanswered > 0
+          labels:
+            severity: ticket
+          annotations:
+            summary: >-
+              Unanswered findings of type {{ $labels.type }}:
+              {{ if $labels.claimant }}{{ $value }} claimed by {{ $labels.claimant }} against {{ $labels.concerns }}.
+              A claim is not an established fact.
+              {{- else }}{{ $value }} in the records of {{ $labels.concerns }} itself.{{ end }}
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentFindingUnanswered.md
+
+        - alert: MunimentCaseOpen
+          expr: muniment_cases_open > 0
+          labels:
+            severity: ticket
+          annotations:
+            summary: "Cases that await a reply from {{ $labels.concerns }} before their deadline: {{ $value }}."
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentCaseOpen.md
+
+        - alert: MunimentCaseOverdue
+          expr: muniment_cases_overdue > 0
+          labels:
+            severity: ticket
+          annotations:
+            summary: "Cases that have no reply from {{ $labels.concerns }} after their deadline: {{ $value }}."
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentCaseOverdue.md
+
+        # A bureau without a watcher has neither series. The timestamp is 0 until the first success, so `for` is also the
+        # time allowed for the first poll. Without `concerns` both sides have the same labels, so restarts do not reset `for`.
+        - alert: MunimentWatcherFailing
+          expr: |-
+            time() - min without (concerns) (muniment_findings_last_success_timestamp_seconds) > 1800
+            or up{job="muniment-watcher"} == 0
+          for: 30m
+          labels:
+            severity: ticket
+          annotations:
+            summary: The watcher {{ $labels.instance }} is down or cannot read the ledger. New findings and cases raise no alert.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentWatcherFailing.md

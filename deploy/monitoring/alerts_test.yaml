@@ -326,3 +326,90 @@ tests:
           - {labels: '{alertname="MunimentBridgeRefuses", severity="ticket"}', value: 1}
           - {labels: '{alertname="MunimentBridgeUndecided", severity="page", source="no verdicts"}', value: 1}
           - {labels: '{alertname="MunimentBridgeSourceSilent", severity="ticket", source="silent"}', value: 1}
+
+  - name: a watcher with nothing to answer is silent, also through a restart and a slow first poll
+    interval: 1m
+    input_series:
+      - series: up{job="muniment", instance="member"}
+        values: 1x200
+      - series: up{job="muniment-watcher", instance="watcher"}
+        values: 1x60 0x4 1x134
+      # Polls fail for 40 minutes at the end.
+      - series: muniment_findings_last_success_timestamp_seconds{job="muniment-watcher", instance="watcher", concerns="bozhou"}
+        values: 0+60x60 stale _x4 0x19 5160+60x74 9600x39
+      - series: muniment_cases_open{concerns="bozhou"}
+        values: 0x200
+      - series: muniment_cases_overdue{concerns="bozhou"}
+        values: 0x200
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[200m])
+        eval_time: 200m
+        exp_samples: []
+
+  - name: findings and cases are reported at once, claims by claimant and as claims, until they are answered
+    interval: 1m
+    input_series:
+      - series: up{job="muniment", instance="member"}
+        values: 1x10
+      - series: muniment_findings_unanswered{concerns="bozhou", type="missing", claimant="hefei"}
+        values: _ 12x4 stale
+      - series: muniment_findings_unanswered{concerns="bozhou", type="missing", claimant="wuhu"}
+        values: _ 1x4 stale
+      - series: muniment_findings_unanswered{concerns="bozhou", type="over_quota", claimant=""}
+        values: _ 2x4 stale
+      - series: muniment_cases_open{concerns="bozhou"}
+        values: 0 1 0x8
+      - series: muniment_cases_overdue{concerns="bozhou"}
+        values: 0 0 1x3 0x4
+    alert_rule_test:
+      - alertname: MunimentFindingUnanswered
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: ticket, concerns: bozhou, type: missing, claimant: hefei}
+            exp_annotations:
+              summary: "Unanswered findings of type missing: 12 claimed by hefei against bozhou. A claim is not an established fact."
+              runbook_url: &findings file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentFindingUnanswered.md
+          - exp_labels: {severity: ticket, concerns: bozhou, type: missing, claimant: wuhu}
+            exp_annotations:
+              summary: "Unanswered findings of type missing: 1 claimed by wuhu against bozhou. A claim is not an established fact."
+              runbook_url: *findings
+          - exp_labels: {severity: ticket, concerns: bozhou, type: over_quota}
+            exp_annotations:
+              summary: "Unanswered findings of type over_quota: 2 in the records of bozhou itself."
+              runbook_url: *findings
+    promql_expr_test:
+      - expr: &cases group by (alertname, concerns) (ALERTS{alertstate="firing", type=""})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="MunimentCaseOpen", concerns="bozhou"}', value: 1}
+      - expr: *cases
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="MunimentCaseOverdue", concerns="bozhou"}', value: 1}
+      - expr: ALERTS
+        eval_time: 6m
+        exp_samples: []
+
+  - name: a watcher that is down, stuck, never succeeds or keeps restarting is reported
+    interval: 1m
+    input_series:
+      - series: up{job="muniment", instance="member"}
+        values: 1x70
+      - series: up{job="muniment-watcher", instance="down"}
+        values: 1x10 0x59
+      - series: muniment_findings_last_success_timestamp_seconds{job="muniment-watcher", instance="stuck", concerns="hefei"}
+        values: 0+60x5 300x64
+      - series: muniment_findings_last_success_timestamp_seconds{job="muniment-watcher", instance="never", concerns="wuhu"}
+        values: 0x70
+      - series: up{job="muniment-watcher", instance="restarting"}
+        values: 1x19 0x19 1x19 0x10
+      - series: muniment_findings_last_success_timestamp_seconds{job="muniment-watcher", instance="restarting", concerns="bozhou"}
+        values: 0x19 stale _x19 0x19 stale
+    promql_expr_test:
+      - expr: group by (alertname, severity, instance) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="MunimentWatcherFailing", severity="ticket", instance="down"}', value: 1}
+          - {labels: '{alertname="MunimentWatcherFailing", severity="ticket", instance="stuck"}', value: 1}
+          - {labels: '{alertname="MunimentWatcherFailing", severity="ticket", instance="never"}', value: 1}
+          - {labels: '{alertname="MunimentWatcherFailing", severity="ticket", instance="restarting"}', value: 1}

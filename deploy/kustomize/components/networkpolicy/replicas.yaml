@@ -1,4 +1,4 @@
-# Replicas and backups call only their own member. The policy has no effect while there are no such pods.
+# Replicas, backups and the watcher call only their own member. The policy has no effect while there are no such pods.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -6,9 +6,9 @@ metadata:
 spec:
   podSelector:
     matchExpressions:
-      - { key: app.kubernetes.io/name, operator: In, values: [muniment-replica, muniment-backup] }
+      - { key: app.kubernetes.io/name, operator: In, values: [muniment-replica, muniment-backup, muniment-watcher] }
   policyTypes: [Ingress, Egress]
-  # The same callers as the member's. A backup listens on neither port.
+  # The same callers as the member's. A backup listens on neither port, and the watcher only on `internal`.
   ingress:
     - ports: [{ port: client }]
       from:

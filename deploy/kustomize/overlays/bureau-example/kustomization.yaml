@@ -19,6 +19,7 @@ components:
   # - ../../components/backup-certificate # for `backup-secret`, with cert-manager
   # - ../../components/restore # only during a restore
   # - ../../components/bridge # see docs/operate/bridge.md
+  # - ../../components/watcher # for alerts about findings and cases
 images:
   - name: muniment
     newName: registry.example/muniment # your registry
