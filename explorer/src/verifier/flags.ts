@@ -43,7 +43,8 @@ type Stated = Readonly<
   Record<"stream" | "clockedStream" | "certificate" | "authorisation" | "items" | "purpose", boolean>
 >;
 
-const NEWEST_RULES = 3;
+/** Version 4 judges the same flags as version 3. */
+const NEWEST_RULES = 4;
 /** The order of the importer's streams is a file's, not a clock's. */
 const IMPORT_STREAM = /^import-[a-p]{16}$/;
 
