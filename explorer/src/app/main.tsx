@@ -3,6 +3,7 @@ import { render } from "preact";
 import { LanguageProvider } from "../ui/preferences";
 import "../ui/styles/index.css";
 import "./app.css";
+import "./cases/cases.css";
 import "./findings/findings.css";
 import "./overview/overview.css";
 import "./pages/pages.css";

@@ -11,6 +11,8 @@ export function Navigation({ current }: { current: string }): JSX.Element {
   const pages = {
     "": text.overview,
     findings: text.findings,
+    inbox: text.inbox,
+    cases: text.cases,
     search: text.search,
     reconciliation: text.reconciliation,
     effectiveness: text.effectiveness,

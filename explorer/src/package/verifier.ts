@@ -13,6 +13,7 @@ import { Contents } from "./contents";
 import { entryOf } from "./entry";
 import type { Entry } from "./entry";
 import { fail, verified } from "./fault";
+import { FollowUps } from "./follow-ups";
 import { OfficialNames } from "./official-names";
 import type { OnProgress } from "./progress";
 import { rowOf } from "./row";
@@ -51,6 +52,7 @@ export class Package {
   /** How many those are. */
   nameReceipts = 0;
   readonly official: OfficialNames;
+  readonly followUps = new FollowUps();
   /** The tree sizes that have a token. */
   readonly tokens = new Set<bigint>();
   /** The bureaus whose nodes signed a checkpoint or the answer. */
@@ -142,6 +144,7 @@ export class Package {
       body?.case === "corrected" && body.value.target && this.records.get(body.value.target.index);
     if (target && target.stub.submitter === leaf.stub.submitter) target.correctedBy.push(leaf.index);
     this.official.add(leaf);
+    this.followUps.add(leaf, this.records);
     this.records.set(leaf.index, rowOf(leaf, size, isMatch));
   }
 

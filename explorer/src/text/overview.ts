@@ -4,6 +4,8 @@ export const OVERVIEW_TEXT = table(
   {
     findings: (days: number) => `Misuse in the last ${days} days`,
     allFindings: "All findings, since the ledger began",
+    inbox: "What awaits your reply",
+    overdue: "Overdue cases",
     members: "Members",
     checkpoint:
       "The latest checkpoint covers {size} records, and is dated {time}. A checkpoint is issued as soon as any {quorum} of the {members} members have signed it.",
@@ -36,6 +38,8 @@ export const OVERVIEW_TEXT = table(
   {
     findings: (days) => `最近 ${days} 天的违规情况`,
     allFindings: "查看账本启用以来的全部问题",
+    inbox: "待本单位答复的事项",
+    overdue: "逾期未答复的案件",
     members: "成员",
     checkpoint:
       "最新检查点涵盖 {size} 条记录，签署于 {time}。{members} 个成员中任意 {quorum} 个签名后即发布检查点。",

@@ -52,7 +52,7 @@ export const PACKAGE_TEXT = table(
       ],
       later: [
         "What the package leaves out.",
-        "The ledger may have other corrections and revocations, and later changes of names and members.",
+        "The ledger may have other corrections, revocations, replies and cases, and later changes of names and members.",
       ],
       source: [
         "Where the ledger ID came from.",
@@ -76,7 +76,9 @@ export const PACKAGE_TEXT = table(
       withheld: "content withheld",
       imprecise: "span",
       corrected: (by: string) => `corrected by ${by}`,
+      followedUp: (by: string) => `replies or cases in ${by}`,
     },
+    noReply: "No reply in this package.",
   },
   {
     idSlot: [
@@ -120,7 +122,10 @@ export const PACKAGE_TEXT = table(
       ],
       noStamps: ["时间戳。", "证据包不含时间戳。本证明所列时间均出自各单位自身。"],
       truth: ["记录内容是否属实。", "每条记录只是其提交单位的陈述。提案、更正或披露记录未必已经生效。"],
-      later: ["证据包之外的内容。", "账本中可能还有其他更正或撤销记录，单位名称和成员此后也可能已有变更。"],
+      later: [
+        "证据包之外的内容。",
+        "账本中可能还有其他更正、撤销、答复或案件记录，单位名称和成员此后也可能已有变更。",
+      ],
       source: [
         "账本标识的来源。",
         "仅当账本标识真实时，本结果才有效。成员单位可用“muniment trust show”查看真实值。",
@@ -142,6 +147,8 @@ export const PACKAGE_TEXT = table(
       withheld: "未提供正文",
       imprecise: "时段",
       corrected: (by) => `已由记录 ${by} 更正`,
+      followedUp: (by) => `答复或案件见记录 ${by}`,
     },
+    noReply: "本证据包中没有答复。",
   },
 );

@@ -32,6 +32,8 @@ const en = {
   bureauUpdated: "A new entry was proposed for bureau {number}, “{name}”.",
   corrected: "A correction of “{field}” in record {target}: {value}",
   annotated: "A remark on record {target}: {note}",
+  caseOpened: "It opens a case about records {leaves}: {ground}",
+  caseClosed: "It closes case {case} as “{result}”: {finding}",
 } satisfies Partial<Record<BodyName | "accessRefused" | "accessFailed", string>>;
 
 export const SENTENCES = table(en, {
@@ -63,4 +65,25 @@ export const SENTENCES = table(en, {
   bureauUpdated: "提议变更第 {number} 号单位“{name}”的登记信息。",
   corrected: "更正记录 {target} 的“{field}”：{value}",
   annotated: "对记录 {target} 的批注：{note}",
+  caseOpened: "就记录 {leaves} 立案：{ground}",
+  caseClosed: "案件 {case} 结案，结论为“{result}”：{finding}",
 });
+
+/** What a remark or a ground says if it has the form of a reply or of a case against a bureau. */
+export const FOLLOW_UP_SENTENCES = table(
+  {
+    verbs: { accept: "accepts", explain: "explains", deny: "denies" },
+    records: (count: number): string => (count === 1 ? "record" : "records"),
+    reply: "It {verb} “{type}”, concerning {noun} {leaves}. {text}",
+    replyToAll:
+      "It {verb} any unanswered claim of “{type}” in the records up to record {upTo}, by that record’s submitter. {text}",
+    case: "It opens a case of “{type}” against {bureau}, concerning {noun} {leaves}, to be answered by {time}. {text}",
+  },
+  {
+    verbs: { accept: "承认", explain: "说明", deny: "否认" },
+    records: () => "记录",
+    reply: "就{noun} {leaves}，{verb}“{type}”。{text}",
+    replyToAll: "就记录 {upTo} 的提交单位截至该记录提出且尚未答复的全部主张，{verb}“{type}”。{text}",
+    case: "就{noun} {leaves} 对{bureau}立案，事项为“{type}”，答复期限为 {time}。{text}",
+  },
+);

@@ -6,6 +6,7 @@ import { effectiveMs } from "../verifier";
 import type { Leaf } from "../verifier";
 import { bodyOf, FieldValue } from "./fields";
 import { Bureau, Fill, fill, Kind, Time } from "./inline";
+import { useFollowUpSentence } from "./follow-up";
 import { failureOf } from "./outcome";
 import { useText } from "./preferences";
 
@@ -20,6 +21,7 @@ export function Sentence({ leaf }: { leaf: Leaf }): JSX.Element {
   const { form, record, stub } = leaf;
   const text = useText(COMMON_TEXT);
   const sentences: Partial<Record<string, string>> = useText(SENTENCES);
+  const followUp = useFollowUpSentence(leaf);
   if (!record) return <span class="muted">{form === "ledger" ? text.ofLedger : text.withheld}</span>;
   const [template, body] = [sentences[sentenceName(leaf)], bodyOf(record)];
   if (!template || !body) {
@@ -43,7 +45,7 @@ export function Sentence({ leaf }: { leaf: Leaf }): JSX.Element {
           ),
         }}
       />
-      {fill(template, value)}
+      {followUp ?? fill(template, value)}
       {from > stub.acceptedAtMs && (
         <Fill text={text.takesEffectLater} values={{ time: <Time ms={from} /> }} />
       )}

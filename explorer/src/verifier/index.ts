@@ -51,6 +51,7 @@ export { verifyRecordPage, type VerifiedPage } from "./page";
 export { occurredUntilMs, type Leaf } from "./leaf";
 export type { Stub } from "./stub";
 export { FLAG_BITS, flagCodes, FLAGS, judgedFlags, type FlagCode, type Judged } from "./flags";
+export { statedCase, statedReply } from "./follow-up";
 export { KIND_NAMES } from "./kinds";
 export { accessOutcome, effectiveMs, partiesOf, reservationOf, type Reservation } from "./meaning";
 export { correctionsAmong, correctionsOf, type Correction, type Corrections } from "./corrections";

@@ -10,6 +10,7 @@ import { SCHEMA_TEXT } from "../../text/schema";
 import { fill, SurroundingsContext, useBureauName } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { zoneName } from "../../ui/time";
+import { useCaseWords } from "../cases/words";
 import { useFindingWords } from "../findings/words";
 import { useDifferenceValue, useOnlyReporter, useRemarks } from "../reports/remarks";
 import { SIDES } from "../reports/report";
@@ -51,7 +52,7 @@ export function useExchangeColumns(): SheetColumn<Exchange>[] {
     useContext(SurroundingsContext),
   ];
   const [onlyReporter, remarks, inWords] = [useOnlyReporter(), useRemarks(), useDifferenceValue()];
-  const words = useFindingWords();
+  const [words, caseWords] = [useFindingWords(), useCaseWords()];
   const difference = ({ field, provider, consumer }: Exchange["differences"][number]): string => {
     const values = {
       field: schema.field(field),
@@ -70,7 +71,11 @@ export function useExchangeColumns(): SheetColumn<Exchange>[] {
     [common.occurred, ({ occurred_at_ms }) => timeCell(occurred_at_ms)],
     [csv.zone, () => zone],
     [schema.field("exchange"), ({ exchange }) => exchange],
-    [text.findings, ({ findings }) => findings.map(words.line).join(" ")],
+    [
+      text.findings,
+      ({ findings }) =>
+        findings.flatMap((it) => [words.line(it), ...(it.case ? [caseWords.line(it.case)] : [])]).join(" "),
+    ],
     [text.differences, ({ differences }) => differences.map(difference).join(SEPARATOR)],
     [schema.field("data_set"), ({ data_set }) => data_set],
     [csv.titleOf(schema.field("data_set")), ({ data_set }) => titles?.dataSet(data_set)],

@@ -21,6 +21,10 @@ export function timeCell(ms: number | bigint): string {
   return Number(ms) < Date.UTC(10_000, 0, 1) ? localTime(Number(ms)).replace("T", " ") : `${ms} ms`;
 }
 
+export function optionalTime(ms: number | null | undefined): string {
+  return typeof ms === "number" ? timeCell(ms) : "";
+}
+
 export interface Sheet {
   readonly headings: readonly string[];
   readonly rows: readonly (readonly Cell[])[];

@@ -2,6 +2,7 @@
 
 import { useContext } from "preact/hooks";
 
+import { CASES_TEXT } from "../../text/cases";
 import { COMMON_TEXT } from "../../text/common";
 import { CSV_TEXT } from "../../text/csv";
 import { FINDING_TEXT } from "../../text/finding";
@@ -11,6 +12,7 @@ import { useFlagMeaning } from "../../ui/flags";
 import { SurroundingsContext, useBureauName } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { zoneName } from "../../ui/time";
+import { useCaseWords } from "../cases/words";
 import type { ListedFinding } from "../findings/finding";
 import { useFindingWords } from "../findings/words";
 import { SEPARATOR, timeCell } from "./file";
@@ -29,9 +31,11 @@ export function useFindingColumns(): SheetColumn<ListedFinding>[] {
     useBureauName(),
     zoneName(),
   ];
+  const [cases, caseWords] = [useText(CASES_TEXT), useCaseWords()];
   return [
     [common.record, ({ leaf }) => leaf],
     [common.occurred, ({ occurred_at_ms }) => timeCell(occurred_at_ms)],
+    [common.accepted, ({ accepted_at_ms }) => timeCell(accepted_at_ms)],
     [csv.zone, () => zone],
     [text.finding, ({ type }) => types[type]],
     [text.standing, words.standing],
@@ -44,5 +48,8 @@ export function useFindingColumns(): SheetColumn<ListedFinding>[] {
     [csv.meanings, ({ flags }) => flags.map(meaning).join(SEPARATOR)],
     [common.submitter, ({ submitter }) => bureauName(submitter)],
     [text.otherRecord, ({ other_leaf }) => other_leaf],
+    [cases.replyTo, ({ reply }) => reply?.text],
+    [text.replyRecord, ({ reply }) => reply?.leaf],
+    [cases.case, (finding) => finding.case && caseWords.line(finding.case)],
   ];
 }

@@ -9,12 +9,8 @@ import { zoneName } from "../../ui/time";
 import { useDirectory } from "../data/directory";
 import { SIDES } from "../reports/report";
 import type { Grant } from "../review/review";
-import { SEPARATOR, timeCell } from "./file";
+import { optionalTime, SEPARATOR, timeCell } from "./file";
 import type { SheetColumn } from "./file";
-
-function optionalTime(ms: number | null | undefined): string {
-  return typeof ms === "number" ? timeCell(ms) : "";
-}
 
 export function useGrantColumns(): SheetColumn<Grant>[] {
   const [text, common, csv] = [useText(REVIEW_TEXT), useText(COMMON_TEXT), useText(CSV_TEXT)];

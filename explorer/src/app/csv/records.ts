@@ -7,6 +7,7 @@ import type { ReflectMessage } from "@bufbuild/protobuf/reflect";
 import { useContext } from "preact/hooks";
 
 import { LeafSchema, RecordSchema } from "../../gen/muniment/v1/record_pb";
+import { CASES_TEXT } from "../../text/cases";
 import { COMMON_TEXT } from "../../text/common";
 import { CSV_TEXT } from "../../text/csv";
 import { FINDING_TEXT } from "../../text/finding";
@@ -18,9 +19,11 @@ import { useText } from "../../ui/preferences";
 import { zoneName } from "../../ui/time";
 import { flagCodes, KIND_NAMES, occurredUntilMs, toHex } from "../../verifier";
 import type { Leaf } from "../../verifier";
+import { summaryOf } from "../cases/case";
+import { useCaseWords } from "../cases/words";
 import { useFindingWords } from "../findings/words";
 import { useViewRemarks } from "../views/notes";
-import { correctionsIn } from "../views/view";
+import { correctionsIn, currentReplies } from "../views/view";
 import type { Views } from "../views/view";
 import { SEPARATOR, sheetOf, timeCell } from "./file";
 import type { Sheet, SheetColumn } from "./file";
@@ -74,6 +77,7 @@ function useValues(): (leaf: Leaf) => Value[] {
 function useViewColumns(): (views: Views | undefined) => SheetColumn<Leaf>[] {
   const [text, common, csv] = [useText(FINDING_TEXT), useText(COMMON_TEXT), useText(CSV_TEXT)];
   const [schema, words, remarks] = [useText(SCHEMA_TEXT), useFindingWords(), useViewRemarks()];
+  const [cases, caseWords] = [useText(CASES_TEXT), useCaseWords()];
   return (views) => {
     const corrected = (leaf: Leaf): string[] =>
       correctionsIn(views)(leaf)
@@ -86,6 +90,8 @@ function useViewColumns(): (views: Views | undefined) => SheetColumn<Leaf>[] {
     return [
       [common.corrections, (leaf) => corrected(leaf).join(SEPARATOR)],
       [text.column, (leaf) => notes(leaf).join(" ")],
+      [cases.replies, ({ index }) => currentReplies(views?.get(index)).map(caseWords.wholeReply).join(" ")],
+      [cases.cases, ({ index }) => views?.get(index)?.cases.map(summaryOf).map(caseWords.line).join(" ")],
     ];
   };
 }

@@ -15,7 +15,7 @@ import { Download } from "../download";
 import { useGaps } from "../reports/basis";
 import { Count } from "./count";
 import type { TotalsProps } from "./facts";
-import { ANSWERS, isMisuse } from "./finding";
+import { ANSWERS, isMisuse, UNCONFIRMED } from "./finding";
 import type { ClaimAnswer, PairClaims } from "./finding";
 import { useFindingWords } from "./words";
 
@@ -63,7 +63,7 @@ export function ClaimsCard({ totals: { claims, pilot }, basis, scope }: TotalsPr
     <Card title={text.claims} aside={<Computed />}>
       <p>{text.claimsLead}</p>
       {part(text.misuseClaims, claims.filter(isMisuse), ANSWERS)}
-      {part(text.reportClaims, others, others.some((row) => row.confirmed > 0) ? ANSWERS : ["unanswered"])}
+      {part(text.reportClaims, others, others.some((row) => row.confirmed > 0) ? ANSWERS : UNCONFIRMED)}
       {others.some(({ type }) => type === "differs") && <p class="muted">{text.bothWays}</p>}
       {pilot.not_due > 0 && <p class="muted">{text.notDue(pilot.not_due)}</p>}
       {claims.length > 0 && (

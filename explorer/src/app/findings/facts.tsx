@@ -1,4 +1,4 @@
-// What each bureau's own records show. The order is that of the bureaus' numbers, so that it ranks nobody.
+// What is established about each bureau. The order is that of the bureaus' numbers, so that it ranks nobody.
 
 import type { JSX } from "preact";
 
@@ -20,16 +20,12 @@ import { Count } from "./count";
 import { FACT_COUNTS, REPORT_COUNTS } from "./finding";
 import type { BureauFacts, FindingTotals } from "./finding";
 import type { Scope } from "./read";
-import type { Selection } from "./selection";
+import { factSelection } from "./selection";
 
 export interface TotalsProps {
   totals: FindingTotals;
   basis: Basis;
   scope: Scope;
-}
-
-function selectionOf(name: (typeof FACT_COUNTS)[number], bureau: number): Selection {
-  return name === "corrected_away" ? { standing: name, bureau } : { standing: "fact", type: name, bureau };
 }
 
 export function FactsCard({ totals: { facts }, basis, scope }: TotalsProps): JSX.Element {
@@ -39,7 +35,9 @@ export function FactsCard({ totals: { facts }, basis, scope }: TotalsProps): JSX
   const bureau: Column<BureauFacts> = { name: text.bureau, cell: (row) => <Bureau number={row.bureau} /> };
   const ofFindings = FACT_COUNTS.map((name): Column<BureauFacts> => ({
     name: names[name],
-    cell: (row) => <Count value={row[name]} of={selectionOf(name, row.bureau)} scope={scope} />,
+    cell: (row) => (
+      <Count value={row[name]} of={{ ...factSelection(name), bureau: row.bureau }} scope={scope} />
+    ),
     isNumber: true,
   }));
   const ofReports = REPORT_COUNTS.map((name): Column<BureauFacts> => ({

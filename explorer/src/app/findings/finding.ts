@@ -1,19 +1,29 @@
 // Findings and their totals, as the local program decides them (docs/findings.md).
 
+import type { CaseSummary } from "../cases/case";
+
 export const MISUSE_TYPES = ["outside_grant", "attempt", "over_quota", "withdrawn"] as const;
 export const FINDING_TYPES = [...MISUSE_TYPES, "missing", "differs", "form"] as const;
 export type FindingType = (typeof FINDING_TYPES)[number];
 
-export const STANDINGS = ["fact", "claim", "corrected_away"] as const;
+export const STANDINGS = ["fact", "claim", "corrected_away", "retracted"] as const;
 export type Standing = (typeof STANDINGS)[number];
 
-export const ANSWERS = ["unanswered", "confirmed"] as const;
+/** What makes a fact: the bureau's own record, its acceptance of a claim, or an upheld case. */
+export const GROUNDS = ["own_record", "acceptance", "case"] as const;
+export type Ground = (typeof GROUNDS)[number];
+
+/** The answers that leave a claim on its claimant's word alone. */
+export const UNCONFIRMED = ["unanswered", "explained", "denied"] as const;
+export const ANSWERS = [...UNCONFIRMED, "confirmed"] as const;
 export type ClaimAnswer = (typeof ANSWERS)[number];
 
 export interface Finding {
   readonly leaf: number;
   readonly type: FindingType;
   readonly standing: Standing;
+  /** `null` for a claim. For what is corrected away or retracted, what had established it. */
+  readonly established_by: Ground | null;
   /** The party's name that is at fault. Empty for `form`. */
   readonly name: string;
   /** Whom it concerns. `null` if the name has no owner. */
@@ -21,12 +31,23 @@ export interface Finding {
   /** `null` if no known bureau made it. A withdrawal may rest on the records of another name, `claimed_as`. */
   readonly claimant: number | null;
   readonly claimed_as: string | null;
-  readonly answer: ClaimAnswer | null;
+  /** `null` for a fact without a reply. */
+  readonly answer: ClaimAnswer | "accepted" | null;
+  readonly awaits_reply: boolean;
+  /** The reply that counts. */
+  readonly reply: { readonly leaf: number; readonly text: string } | null;
+  /** Whether a record that is withheld from the reader may be a reply. */
+  readonly reply_withheld: boolean;
+  /** Whether it was accepted or upheld as the record stood before a later correction. */
+  readonly outdated: boolean;
+  /** The latest case about it. */
+  readonly case: CaseSummary | null;
   /** The other side's report of the same exchange. */
   readonly other_leaf: number | null;
   readonly flags: readonly string[];
   readonly not_rechecked: boolean;
   readonly occurred_at_ms: number;
+  readonly accepted_at_ms: number;
 }
 
 export interface ListedFinding extends Finding {
@@ -37,8 +58,17 @@ export interface ListedFinding extends Finding {
   readonly what: string;
 }
 
-/** The counts of a bureau's own records that have a list of findings. */
-export const FACT_COUNTS = ["outside_grant", "attempt", "over_quota", "form", "corrected_away"] as const;
+/** The counts of a bureau's facts that have a list of findings. Those of a type count only its own records. */
+export const FACT_COUNTS = [
+  "outside_grant",
+  "attempt",
+  "over_quota",
+  "form",
+  "accepted",
+  "upheld",
+  "corrected_away",
+  "retracted",
+] as const;
 /** The counts that say how a bureau reports. */
 export const REPORT_COUNTS = [
   "reports",
@@ -68,7 +98,14 @@ export const MISUSE_COUNTS = [
   "refused_established",
   "refused_claimed",
 ] as const;
-export const PILOT_COUNTS = ["exchanges", "both_reported", ...MISUSE_COUNTS, "not_due"] as const;
+export const PILOT_MEASURES = [
+  "exchanges",
+  "both_reported",
+  ...MISUSE_COUNTS,
+  "findings",
+  "findings_answered",
+] as const;
+export const PILOT_COUNTS = [...PILOT_MEASURES, "not_due"] as const;
 
 /** The figures of all bureaus together. */
 export type Pilot = Readonly<Record<(typeof PILOT_COUNTS)[number], number>>;

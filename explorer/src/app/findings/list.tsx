@@ -1,18 +1,12 @@
-// A list of findings, each with a link to its record.
+// A list of findings in pages, with its CSV file.
 
 import type { JSX } from "preact";
 
-import { COMMON_TEXT } from "../../text/common";
 import { CSV_TEXT } from "../../text/csv";
-import { FINDING_TEXT } from "../../text/finding";
 import { FINDINGS_TEXT } from "../../text/findings";
-import { useFlagMeaning } from "../../ui/flags";
-import { Named, Time } from "../../ui/inline";
 import { Card } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
-import { Status } from "../../ui/status";
-import { Paged, Table } from "../../ui/table";
-import type { Column } from "../../ui/table";
+import { Paged } from "../../ui/table";
 import { Computed } from "../computed";
 import { csvFile, sheetOf } from "../csv/file";
 import { useFindingColumns } from "../csv/findings";
@@ -20,105 +14,59 @@ import { Download } from "../download";
 import type { SavedFile } from "../download";
 import { useGaps } from "../reports/basis";
 import { LISTED_MAX } from "../reports/report";
-import { targetHref } from "../route";
-import { FINDING_TYPES } from "./finding";
+import type { Basis } from "../reports/report";
+import { FINDING_TYPES, STANDINGS } from "./finding";
 import type { ListedFinding } from "./finding";
-import { readFindings } from "./read";
-import type { FindingsReport, Scope } from "./read";
-import { isOfGroup, isSelected } from "./selection";
-import type { Selection } from "./selection";
-import { toneOf, useFindingWords } from "./words";
+import { FindingTable } from "./table";
+import type { TableOptions } from "./table";
 
 /** A page gets so many findings of each standing and type. */
-const LISTED = 200;
+export const LISTED = 200;
 
-export function readListed(
-  scope: Scope,
-  selection: Selection | undefined,
-  signal: AbortSignal,
-  listed = LISTED,
-): Promise<FindingsReport> {
-  const [bureau, claimant] = [selection?.bureau ?? undefined, selection?.claimant ?? undefined];
-  return readFindings(scope, { listed, bureau, claimant }, signal);
+interface Listing {
+  readonly basis: Basis;
+  readonly findings: readonly ListedFinding[];
 }
 
-/** Whether the local program may have left out earlier findings of the selection. */
-function isCut({ findings }: FindingsReport, selection: Selection, listed: number): boolean {
-  const group = findings.filter((finding) => isOfGroup(selection, finding));
-  return FINDING_TYPES.some((type) => group.filter((finding) => finding.type === type).length >= listed);
-}
-
-function FindingTable({ findings }: { findings: readonly ListedFinding[] }): JSX.Element {
-  const [text, { types }, common] = [useText(FINDINGS_TEXT), useText(FINDING_TEXT), useText(COMMON_TEXT)];
-  const [words, meaning] = [useFindingWords(), useFlagMeaning()];
-  const link = (leaf: number): JSX.Element => (
-    <a href={targetHref("record", String(leaf))}>{common.recordNumber(BigInt(leaf))}</a>
-  );
-  const columns: Column<ListedFinding>[] = [
-    {
-      name: common.record,
-      cell: ({ leaf, occurred_at_ms }) => (
-        <div class="lines">
-          {link(leaf)}
-          <Time ms={occurred_at_ms} />
-        </div>
-      ),
-    },
-    {
-      name: text.finding,
-      cell: ({ type, flags, what }) => (
-        <div class="lines">
-          <b>{types[type]}</b>
-          {flags.map((code) => (
-            <span class="muted">{meaning(code)}</span>
-          ))}
-          {what && <Named kind="dataSet" name={what} />}
-        </div>
-      ),
-    },
-    {
-      name: text.concerns,
-      cell: ({ bureau, name }) => (
-        <div class="lines">
-          <b>{words.concerned(bureau)}</b>
-          {name && <Named kind="party" name={name} />}
-        </div>
-      ),
-    },
-    {
-      name: text.standing,
-      cell: (finding) => (
-        <div class="lines">
-          <Status tone={toneOf(finding)}>{words.standing(finding)}</Status>
-          {finding.other_leaf !== null && <span>{[text.otherReport, link(finding.other_leaf)]}</span>}
-        </div>
-      ),
-    },
-  ];
-  const rowKey = ({ leaf, type, bureau, claimant, name }: ListedFinding): string =>
-    [leaf, type, bureau, claimant, name].join();
-  return <Table columns={columns} rows={findings} rowKey={rowKey} />;
-}
-
-interface Props {
+interface Props extends TableOptions {
   title: string;
-  report: FindingsReport;
-  selection: Selection;
-  scope: Scope;
+  report: Listing;
+  isSelected: (finding: ListedFinding) => boolean;
+  /** Whether a finding counts towards the same limits of the local program as the selected ones. */
+  isOfGroup: (finding: ListedFinding) => boolean;
+  /** Reads the same report with another limit. */
+  read: (listed: number, signal: AbortSignal) => Promise<Listing>;
   pageSize: number;
 }
 
-export function FindingList({ title, report, selection, scope, pageSize }: Props): JSX.Element {
+export function FindingList({
+  title,
+  report,
+  isSelected,
+  isOfGroup,
+  read,
+  pageSize,
+  ...options
+}: Props): JSX.Element {
   const [text, csv] = [useText(FINDINGS_TEXT), useText(CSV_TEXT)];
   const [columns, gaps] = [useFindingColumns(), useGaps()];
-  const selected = ({ findings }: FindingsReport): ListedFinding[] =>
-    findings.filter((finding) => isSelected(selection, finding));
-  const [shown, isShort] = [selected(report).reverse(), isCut(report, selection, LISTED)];
+  // Whether the local program may have left out earlier findings of the list.
+  const isCut = ({ findings }: Listing, listed: number): boolean => {
+    const group = findings.filter(isOfGroup);
+    return STANDINGS.some((standing) =>
+      FINDING_TYPES.some(
+        (type) => group.filter((it) => it.standing === standing && it.type === type).length >= listed,
+      ),
+    );
+  };
+  const [shown, isShort] = [report.findings.filter(isSelected).reverse(), isCut(report, LISTED)];
   const file = async (): Promise<SavedFile> => {
-    const { signal } = new AbortController();
-    const whole = isShort ? await readListed(scope, selection, signal, LISTED_MAX) : report;
-    const cut = isCut(whole, selection, LISTED_MAX) ? [csv.incomplete + text.cutFile(LISTED_MAX)] : [];
-    return csvFile("findings", sheetOf(columns, selected(whole)), [...gaps(whole.basis), ...cut]);
+    const whole = isShort ? await read(LISTED_MAX, new AbortController().signal) : report;
+    const cut = isCut(whole, LISTED_MAX) ? [csv.incomplete + text.cutFile(LISTED_MAX)] : [];
+    return csvFile("findings", sheetOf(columns, whole.findings.filter(isSelected)), [
+      ...gaps(whole.basis),
+      ...cut,
+    ]);
   };
   if (shown.length === 0 && !isShort) {
     return (
@@ -136,7 +84,7 @@ export function FindingList({ title, report, selection, scope, pageSize }: Props
         <Download label={text.downloadList} file={file} />
       </div>
       <Paged items={shown} size={pageSize} pagerName={title}>
-        {(page) => <FindingTable findings={page} />}
+        {(page) => <FindingTable findings={page} {...options} />}
       </Paged>
     </Card>
   );

@@ -2,6 +2,7 @@ import type { JSX } from "preact";
 
 import { FINDING_TEXT } from "../../text/finding";
 import { FINDINGS_TEXT } from "../../text/findings";
+import { SEARCH_TEXT } from "../../text/search";
 import { SHELL_TEXT } from "../../text/shell";
 import { Card, Fact, Facts, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
@@ -13,10 +14,10 @@ import { pageHref } from "../route";
 import { PeriodForm } from "../search/inputs";
 import { ClaimsCard } from "./claims";
 import { FactsCard } from "./facts";
-import { FindingList, readListed } from "./list";
-import { scopeOf } from "./read";
+import { FindingList, LISTED } from "./list";
+import { readFindings, scopeOf } from "./read";
 import type { FindingsReport, Scope } from "./read";
-import { ESTABLISHED, ONLY_CLAIMED, readSelection } from "./selection";
+import { ESTABLISHED, isOfGroup, isSelected, ONLY_CLAIMED, readSelection } from "./selection";
 import type { Selection } from "./selection";
 import { Summary } from "./summary";
 import { useFindingWords } from "./words";
@@ -24,6 +25,31 @@ import { useFindingWords } from "./words";
 interface Props {
   report: FindingsReport;
   scope: Scope;
+}
+
+function readListed(
+  scope: Scope,
+  selection: Selection | undefined,
+  listed: number,
+  signal: AbortSignal,
+): Promise<FindingsReport> {
+  const [bureau, claimant] = [selection?.bureau ?? undefined, selection?.claimant ?? undefined];
+  return readFindings(scope, { listed, bureau, claimant }, signal);
+}
+
+function SelectionList({
+  scope,
+  selection,
+  ...list
+}: Props & { title: string; selection: Selection; pageSize: number }): JSX.Element {
+  return (
+    <FindingList
+      {...list}
+      isOfGroup={(finding) => isOfGroup(selection, finding)}
+      isSelected={(finding) => isSelected(selection, finding)}
+      read={(listed, signal) => readListed(scope, selection, listed, signal)}
+    />
+  );
 }
 
 function Whole({ report, scope }: Props): JSX.Element {
@@ -40,8 +66,8 @@ function Whole({ report, scope }: Props): JSX.Element {
       </Card>
       <FactsCard {...totals} />
       <ClaimsCard {...totals} />
-      <FindingList title={text.establishedList} selection={ESTABLISHED} {...list} />
-      <FindingList title={text.claimedList} selection={ONLY_CLAIMED} {...list} />
+      <SelectionList title={text.establishedList} selection={ESTABLISHED} {...list} />
+      <SelectionList title={text.claimedList} selection={ONLY_CLAIMED} {...list} />
     </>
   );
 }
@@ -49,7 +75,8 @@ function Whole({ report, scope }: Props): JSX.Element {
 /** The findings behind one count. */
 function Selected({ report, scope, selection }: Props & { selection: Selection }): JSX.Element {
   const [text, { types }, words] = [useText(FINDINGS_TEXT), useText(FINDING_TEXT), useFindingWords()];
-  const { standing, type, answer, bureau, claimant } = selection;
+  const { fields } = useText(SEARCH_TEXT);
+  const { standing, type, established_by: ground, answer, bureau, claimant } = selection;
   return (
     <>
       <p>
@@ -59,10 +86,11 @@ function Selected({ report, scope, selection }: Props & { selection: Selection }
         {type && <Fact name={text.finding}>{type === "misuse" ? text.anyMisuse : types[type]}</Fact>}
         {claimant !== undefined && <Fact name={text.claimant}>{words.claimant(claimant)}</Fact>}
         {bureau !== undefined && <Fact name={text.concerns}>{words.concerned(bureau)}</Fact>}
+        {ground && <Fact name={fields.established_by}>{text.grounds[ground]}</Fact>}
         {answer && <Fact name={text.standing}>{text.answers[answer]}</Fact>}
         <PeriodFact scope={scope} />
       </Facts>
-      <FindingList
+      <SelectionList
         title={text.lists[standing]}
         report={report}
         selection={selection}
@@ -77,7 +105,7 @@ export function FindingsPage({ params }: { params: URLSearchParams }): JSX.Eleme
   const [text, scope] = [useText(FINDINGS_TEXT), scopeOf(params)];
   const load = useLoad(async (signal) => {
     const selection = readSelection(params);
-    return { selection, report: await readListed(scope, selection, signal) };
+    return { selection, report: await readListed(scope, selection, LISTED, signal) };
   });
   return (
     <>

@@ -26,12 +26,16 @@ export function scopeOf(params: URLSearchParams): Scope {
   return Object.fromEntries([...params].filter(([name]) => ["since", "until", "unproven"].includes(name)));
 }
 
+export function scopeRequest(scope: Scope): object {
+  const { sinceMs, untilMs } = readPeriod(new URLSearchParams(scope));
+  return { since_ms: sinceMs, until_ms: untilMs, unproven: "unproven" in scope };
+}
+
 export async function readFindings(
   scope: Scope,
   listing: Listing,
   signal: AbortSignal,
 ): Promise<FindingsReport> {
-  const { sinceMs, untilMs } = readPeriod(new URLSearchParams(scope));
-  const request = { since_ms: sinceMs, until_ms: untilMs, unproven: "unproven" in scope, ...listing };
+  const request = { ...scopeRequest(scope), ...listing };
   return callLocal<FindingsReport>("findings", request, signal).catch(notFoundIsEmpty);
 }

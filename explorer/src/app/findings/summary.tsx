@@ -12,10 +12,10 @@ import { readPeriods } from "../reports/periods";
 import { PilotTrend } from "../reports/pilot";
 import { pageHref } from "../route";
 import { readPeriod } from "../search/values";
-import { isMisuse, sumOf } from "./finding";
-import type { Pilot } from "./finding";
+import { isMisuse, sumOf, UNCONFIRMED } from "./finding";
+import type { PairClaims, Pilot } from "./finding";
 import type { FindingsReport, Scope } from "./read";
-import { ESTABLISHED, ONLY_CLAIMED, selectionHref } from "./selection";
+import { ESTABLISHED, factSelection, ONLY_CLAIMED, selectionHref } from "./selection";
 import type { Selection } from "./selection";
 import { useFindingWords } from "./words";
 
@@ -48,30 +48,45 @@ function Records({ count, of, scope }: { count: number; of: Selection; scope: Sc
 /** The facts of all bureaus together. */
 function Types({ report: { facts }, scope }: Props): JSX.Element {
   const [text, { types }] = [useText(FINDINGS_TEXT), useText(FINDING_TEXT)];
-  const items = (["outside_grant", "attempt", "over_quota"] as const).flatMap((type) => {
-    const count = facts.reduce((sum, ofBureau) => sum + ofBureau[type], 0);
-    const records = <Records count={count} of={{ ...ESTABLISHED, type }} scope={scope} />;
-    return count > 0 ? (
-      <li>
-        <Fill text={text.ofType} values={{ type: types[type], records }} />
-      </li>
-    ) : (
-      []
-    );
-  });
+  const names = { ...types, ...text.ofAnyType };
+  const items = (["outside_grant", "attempt", "over_quota", "accepted", "upheld"] as const).flatMap(
+    (name) => {
+      const count = facts.reduce((sum, ofBureau) => sum + ofBureau[name], 0);
+      const records = <Records count={count} of={factSelection(name)} scope={scope} />;
+      return count > 0 ? (
+        <li>
+          <Fill text={text.ofType} values={{ type: names[name], records }} />
+        </li>
+      ) : (
+        []
+      );
+    },
+  );
   return <>{items.length > 0 && <ul class="kinds established">{items}</ul>}</>;
 }
 
 function Claimants({ report: { claims }, scope }: Props): JSX.Element {
-  const [text, { types }, words] = [useText(FINDINGS_TEXT), useText(FINDING_TEXT), useFindingWords()];
-  const pairs = claims.filter((pair) => isMisuse(pair) && pair.unanswered > 0);
+  const [text, { types, answers }, words] = [
+    useText(FINDINGS_TEXT),
+    useText(FINDING_TEXT),
+    useFindingWords(),
+  ];
+  const { separator } = useText(COMMON_TEXT);
+  const countOf = (pair: PairClaims): number => UNCONFIRMED.reduce((sum, answer) => sum + pair[answer], 0);
+  const pairs = claims.filter((pair) => isMisuse(pair) && countOf(pair) > 0);
   if (pairs.length > PAIRS_MAX) return <p>{text.manyPairs}</p>;
-  const item = ({ type, claimant, bureau, unanswered }: (typeof pairs)[number]): JSX.Element => {
+  const item = (pair: PairClaims): JSX.Element => {
+    const [{ type, claimant, bureau }, given] = [pair, UNCONFIRMED.filter((answer) => pair[answer] > 0)];
     const values = {
-      records: <Records count={unanswered} of={{ ...ONLY_CLAIMED, type, claimant, bureau }} scope={scope} />,
+      records: (
+        <Records count={countOf(pair)} of={{ ...ONLY_CLAIMED, type, claimant, bureau }} scope={scope} />
+      ),
       claimant: <b>{words.claimant(claimant)}</b>,
       bureau: bureau !== null && bureau === claimant ? text.ownDepartments : words.concerned(bureau),
       type: types[type],
+      answers: given
+        .map((answer) => (given.length > 1 ? text.soMany(pair[answer], answers[answer]) : answers[answer]))
+        .join(separator),
     };
     return (
       <li>

@@ -24,16 +24,25 @@ export function useFindingWords(): Words {
   const concerned = (bureau: number | null): string => (bureau === null ? text.noOwner : bureauName(bureau));
   const claimant = (bureau: number | null): string =>
     bureau === null ? text.noClaimant : bureauName(bureau);
-  const plainStanding = (finding: Finding): string => {
-    if (finding.standing !== "claim") return text.standings[finding.standing];
-    const { claimant: bureau, claimed_as: name } = finding;
+  const claimed = ({ claimant: bureau, claimed_as: name }: Finding): string => {
     const records = name ? text.inNameOf(name) : undefined;
-    const source =
-      bureau === null ? (records ?? claimant(bureau)) : text.restingOn(claimant(bureau), records);
-    return text.claimed(source, text.answers[finding.answer ?? "unanswered"]);
+    return text.claimed(
+      bureau === null ? (records ?? claimant(bureau)) : text.restingOn(claimant(bureau), records),
+    );
+  };
+  const basis = (finding: Finding): string[] => {
+    const { standing, established_by: ground, outdated } = finding;
+    if (standing === "claim" || ground === null) return [claimed(finding)];
+    if (ground === "own_record") return [text.ownRecord[standing === "fact" ? standing : "corrected_away"]];
+    return [claimed(finding), text[ground][standing] + (outdated ? text.outdated : "")];
+  };
+  const reply = ({ answer, reply_withheld, established_by }: Finding): string[] => {
+    if (reply_withheld) return [text.replyWithheld];
+    const isSaid = answer === "accepted" && established_by === "acceptance";
+    return answer === null || isSaid ? [] : [text.answers[answer]];
   };
   const standing = (finding: Finding): string =>
-    plainStanding(finding) + (finding.not_rechecked ? text.notRechecked : "");
+    [...basis(finding), ...reply(finding)].join(text.and) + (finding.not_rechecked ? text.notRechecked : "");
   const line = (finding: Finding): string =>
     text.line(text.types[finding.type], concerned(finding.bureau), standing(finding));
   return { concerned, claimant, standing, line };

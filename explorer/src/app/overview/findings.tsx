@@ -35,6 +35,12 @@ export function FindingsCard(): JSX.Element {
         <a class="button" href={pageHref("findings", how)}>
           {text.allFindings}
         </a>
+        <a class="button" href={pageHref("inbox", how)}>
+          {text.inbox}
+        </a>
+        <a class="button" href={pageHref("cases", { ...how, state: "overdue" })}>
+          {text.overdue}
+        </a>
       </p>
     </Card>
   );

@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import { useContext } from "preact/hooks";
 
+import { CASES_TEXT } from "../../text/cases";
 import { COMMON_TEXT } from "../../text/common";
 import { FINDING_TEXT } from "../../text/finding";
 import { RECORD_TEXT } from "../../text/record";
@@ -13,13 +14,15 @@ import { Notice, Verified } from "../../ui/status";
 import { Steps } from "../../ui/steps";
 import { useLoad } from "../../ui/use-load";
 import type { Leaf } from "../../verifier";
+import { CaseList } from "../cases/list";
+import { Replies } from "../cases/remark";
 import { Computed } from "../computed";
 import { FETCHED_RECEIPT_STEPS, useLedger } from "../data/ledger";
 import type { FetchedReceipt } from "../data/ledger";
 import { Download } from "../download";
 import { Loaded } from "../loaded";
 import { pageHref, targetHref } from "../route";
-import { useClaimCaveat, ViewNotes } from "../views/notes";
+import { FindingNotes, useClaimCaveat } from "../views/notes";
 import { Viewed, ViewsContext } from "../views/viewed";
 
 function Related({ leaf: { index, record } }: { leaf: Leaf }): JSX.Element | null {
@@ -60,10 +63,36 @@ function MeaningCard({ leaf }: { leaf: Leaf }): JSX.Element | null {
   return (
     <Card title={text.meaning} aside={<Computed />}>
       {hasNone && <p>{leaf.record ? text.noFinding : text.unread}</p>}
-      <ViewNotes leaf={leaf} />
+      <FindingNotes leaf={leaf} />
       <CorrectionNotes leaf={leaf} />
       {caveat && <p class="muted">{caveat}</p>}
     </Card>
+  );
+}
+
+function FollowUpCards({ leaf }: { leaf: Leaf }): JSX.Element {
+  const text = useText(CASES_TEXT);
+  const { replies = [], cases = [] } = useContext(ViewsContext)?.get(leaf.index) ?? {};
+  // A reply to a case is shown with that case.
+  const others = replies.filter(
+    (reply) => !cases.some((it) => it.replies.some((each) => each.leaf === reply.leaf)),
+  );
+  return (
+    <>
+      {others.length > 0 && (
+        <Card title={text.replies} aside={<Computed />}>
+          <Replies replies={others} />
+          <p class="muted">
+            {text.whichCounts} {others.some(({ for_all }) => for_all) && text.forAllMeans}
+          </p>
+        </Card>
+      )}
+      {cases.length > 0 && (
+        <Card title={text.cases} aside={<Computed />}>
+          <CaseList cases={cases} />
+        </Card>
+      )}
+    </>
   );
 }
 
@@ -83,6 +112,7 @@ function ReceiptView({ receipt }: { receipt: FetchedReceipt }): JSX.Element {
           <Related leaf={leaf} />
         </Card>
         <MeaningCard leaf={leaf} />
+        <FollowUpCards leaf={leaf} />
         <Card title={common.flags}>
           <Verdict receipt={receipt} />
         </Card>

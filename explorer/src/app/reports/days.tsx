@@ -43,6 +43,7 @@ export function DaysCard({ report, periods }: ComparedPeriods): JSX.Element | nu
     (most, { pilot }) => Math.max(most, ...MISUSE_COUNTS.map((name) => pilot[name])),
     0,
   );
+  const findingsPeak = days.reduce((most, { pilot }) => Math.max(most, pilot.findings), 0);
   const file = (): SavedFile => {
     const columns: SheetColumn<PilotDay>[] = [
       [text.day, ({ day }) => day],
@@ -63,6 +64,8 @@ export function DaysCard({ report, periods }: ComparedPeriods): JSX.Element | nu
         {plot(text.measures.both_reported, (pilot) => pilot.both_reported)}
         {plot(text.notBoth, (pilot) => pilot.exchanges - pilot.both_reported)}
         {MISUSE_COUNTS.map((name) => plot(text.measures[name], (pilot) => pilot[name], peak))}
+        {plot(text.measures.findings_answered, (pilot) => pilot.findings_answered, findingsPeak)}
+        {plot(text.notAnswered, (pilot) => pilot.findings - pilot.findings_answered, findingsPeak)}
       </div>
       <p class="muted">{text.lastDay}</p>
     </Card>

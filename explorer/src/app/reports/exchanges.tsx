@@ -13,6 +13,7 @@ import { Paged, Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { useDirectory, useIsLimited } from "../data/directory";
 import { useLedger } from "../data/ledger";
+import { CaseLine } from "../cases/words";
 import { FindingLine } from "../findings/words";
 import { pageHref } from "../route";
 import { useDifferenceValue, useOnlyReporter, useRemarks } from "./remarks";
@@ -103,7 +104,10 @@ function Findings({ row }: { row: Exchange }): JSX.Element {
     <div class="lines">
       {row.differences.map(difference)}
       {row.findings.map((finding) => (
-        <FindingLine finding={finding} />
+        <>
+          <FindingLine finding={finding} />
+          {finding.case && <CaseLine summary={finding.case} />}
+        </>
       ))}
       {remarks(row).map((remark) => (
         <Status tone="plain">{remark}</Status>

@@ -11,13 +11,12 @@ import { Status } from "../../ui/status";
 import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { Computed } from "../computed";
-import { MISUSE_COUNTS } from "../findings/finding";
+import { PILOT_MEASURES } from "../findings/finding";
 import { bothReportedShare, trendsOf } from "./trend";
 import type { Pilots, Trend } from "./trend";
 
 const TONES = { improving: "good", declining: "bad", unclear: "plain", unknown: "plain" } as const;
-const MEASURES = ["exchanges", "both_reported", ...MISUSE_COUNTS] as const;
-type Measure = (typeof MEASURES)[number];
+type Measure = (typeof PILOT_MEASURES)[number];
 
 interface TrendProps {
   pilots: Pilots;
@@ -64,7 +63,7 @@ export function PilotCard({ pilots }: { pilots: Pilots }): JSX.Element {
           <PilotTrend pilots={pilots} periods={text.inPeriods} />
           <p class="muted">{text.method}</p>
         </div>
-        <Table columns={columns} rows={MEASURES} rowKey={(name) => name} />
+        <Table columns={columns} rows={PILOT_MEASURES} rowKey={(name) => name} />
       </div>
     </Card>
   );

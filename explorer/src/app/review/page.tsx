@@ -1,10 +1,8 @@
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
 
 import { REVIEW_TEXT } from "../../text/review";
 import { SEARCH_TEXT } from "../../text/search";
 import { SHELL_TEXT } from "../../text/shell";
-import { grouped } from "../../text/table";
 import { Card, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Paged } from "../../ui/table";
@@ -16,9 +14,9 @@ import { useGrantColumns } from "../csv/grants";
 import { callLocal, notFoundIsEmpty } from "../data/api";
 import { Download } from "../download";
 import type { SavedFile } from "../download";
+import { FilterButtons, useFilter } from "../filter";
 import { Loaded } from "../loaded";
 import { BasisNotice, useGaps, WithheldNotice } from "../reports/basis";
-import { pageHref } from "../route";
 import { Option, RouteForm } from "../search/inputs";
 import { parseDate, readValues } from "../search/values";
 import { MARKS } from "./review";
@@ -30,12 +28,7 @@ type Filter = (typeof FILTERS)[number];
 
 function GrantsCard({ review, params }: { review: Review; params: URLSearchParams }): JSX.Element {
   const [text, columns, gaps] = [useText(REVIEW_TEXT), useGrantColumns(), useGaps()];
-  const [filter, setFilter] = useState(FILTERS.find((each) => each === params.get("mark")) ?? "all");
-  // The address follows without a navigation, which would compute the review again.
-  const choose = (mark: Filter): void => {
-    history.replaceState(null, "", pageHref("review", { ...Object.fromEntries(params), mark }));
-    setFilter(mark);
-  };
+  const [filter, choose] = useFilter("review", params, "mark", FILTERS);
   const withMark = (mark: Filter): Grant[] =>
     review.grants.filter(({ marks, terms }) =>
       mark === "amended" ? terms.amended : mark === "all" || marks.includes(mark),
@@ -48,13 +41,13 @@ function GrantsCard({ review, params }: { review: Review; params: URLSearchParam
   };
   return (
     <Card title={text.asOf(formatTime(review.at_ms))} aside={<Computed />}>
-      <div class="totals">
-        {FILTERS.map((each) => (
-          <button key={each} type="button" aria-pressed={each === filter} onClick={() => choose(each)}>
-            <span>{names[each]}</span> <b>{grouped(withMark(each).length)}</b>
-          </button>
-        ))}
-      </div>
+      <FilterButtons
+        filters={FILTERS}
+        names={names}
+        count={(mark) => withMark(mark).length}
+        chosen={filter}
+        choose={choose}
+      />
       <p class="muted">{text.meanings(review.unused_days, review.expiring_days)}</p>
       {shown.length > 0 ? (
         <>

@@ -10,8 +10,12 @@ import { useBureauName } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { Status } from "../../ui/status";
 import type { Leaf } from "../../verifier";
+import { summaryOf } from "../cases/case";
+import { Remark } from "../cases/remark";
+import { CaseLine, useCaseWords } from "../cases/words";
 import { Computed } from "../computed";
 import { FindingLine } from "../findings/words";
+import { currentReplies } from "./view";
 import type { View } from "./view";
 import { ViewsContext } from "./viewed";
 
@@ -31,7 +35,7 @@ export function useViewRemarks(): (view: View) => string[] {
   ];
 }
 
-export function ViewNotes({ leaf }: { leaf: Leaf }): JSX.Element | null {
+export function FindingNotes({ leaf }: { leaf: Leaf }): JSX.Element | null {
   const [view, remarksOf] = [useContext(ViewsContext)?.get(leaf.index), useViewRemarks()];
   if (!view) return null;
   const remarks = remarksOf(view);
@@ -45,6 +49,23 @@ export function ViewNotes({ leaf }: { leaf: Leaf }): JSX.Element | null {
         <Status tone={view.voice === "third_party" ? "warning" : "plain"}>{remark}</Status>
       ))}
     </div>
+  );
+}
+
+/** The findings, with the replies and cases in short. */
+export function ViewNotes({ leaf }: { leaf: Leaf }): JSX.Element {
+  const [view, words] = [useContext(ViewsContext)?.get(leaf.index), useCaseWords()];
+  const notes = [
+    ...(view?.cases ?? []).map((each) => <CaseLine summary={summaryOf(each)} />),
+    ...currentReplies(view).map((reply) => (
+      <Remark heading={words.reply(reply)} of={{ leaf: reply.leaf, text: reply.text }} />
+    )),
+  ];
+  return (
+    <>
+      <FindingNotes leaf={leaf} />
+      {notes.length > 0 && <div class="lines view">{notes}</div>}
+    </>
   );
 }
 

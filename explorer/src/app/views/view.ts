@@ -2,6 +2,7 @@
 
 import { correctionsOf } from "../../verifier";
 import type { Corrections, Leaf } from "../../verifier";
+import type { Case, Reply } from "../cases/case";
 import { callLocal } from "../data/api";
 import type { Finding } from "../findings/finding";
 
@@ -22,6 +23,9 @@ export interface View {
   /** `null` unless a correction was rechecked. */
   readonly rechecked_flags: readonly string[] | null;
   readonly findings: readonly Finding[];
+  /** Oldest first. The view of a case's own leaf has that case. */
+  readonly replies: readonly Reply[];
+  readonly cases: readonly Case[];
   readonly remarks: readonly (
     | "not_rechecked"
     | "not_understood"
@@ -49,6 +53,16 @@ export async function readViews(
     for (const view of views) all.set(BigInt(view.leaf), view);
   }
   return all;
+}
+
+/** Each bureau's latest reply of each type, and any reply that counts for a finding of the view. */
+export function currentReplies(view: View | undefined): Reply[] {
+  const { replies = [], findings = [] } = view ?? {};
+  const key = ({ bureau, type }: Reply): string => [bureau, type].join();
+  const latest = new Map(replies.filter(({ for_all }) => !for_all).map((reply) => [key(reply), reply]));
+  return replies.filter(
+    (it) => latest.get(key(it)) === it || findings.some(({ reply }) => reply?.leaf === it.leaf),
+  );
 }
 
 export function correctionsIn(views: Views | undefined): Corrections {

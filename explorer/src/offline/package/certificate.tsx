@@ -189,7 +189,7 @@ export function PackageCertificate({
           </p>
           <p>{listed}</p>
           {shown.some(({ stub }) => stub.imprecise) && <p>{text.spans}</p>}
-          <RecordTable rows={shown} hasAnswer={of.answer !== undefined} />
+          <RecordTable of={of} rows={shown} />
         </section>
       )}
     </>

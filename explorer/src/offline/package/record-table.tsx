@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 
-import type { Row } from "../../package";
+import type { Package, Row } from "../../package";
 import { COMMON_TEXT } from "../../text/common";
 import { PACKAGE_TEXT } from "../../text/package";
 import { FlagCodes } from "../../ui/flags";
@@ -11,14 +11,15 @@ import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { flagCodes } from "../../verifier";
 
-export function RecordTable({ rows, hasAnswer }: { rows: readonly Row[]; hasAnswer: boolean }): JSX.Element {
+export function RecordTable({ of, rows }: { of: Package; rows: readonly Row[] }): JSX.Element {
   const [text, common] = [useText(PACKAGE_TEXT), useText(COMMON_TEXT)];
-  const remarks = ({ isMatch, form, stub, correctedBy }: Row): string[] =>
+  const remarks = ({ isMatch, form, stub, correctedBy }: Row, followUps: readonly bigint[]): string[] =>
     [
-      hasAnswer && !isMatch && text.remark.related,
+      of.answer !== undefined && !isMatch && text.remark.related,
       form === "withheld" && text.remark.withheld,
       stub.imprecise && text.remark.imprecise,
       correctedBy.length > 0 && text.remark.corrected(correctedBy.join(common.separator)),
+      followUps.length > 0 && text.remark.followedUp(followUps.join(common.separator)),
     ].filter((remark) => remark !== false);
   const columns: Column<Row>[] = [
     { name: common.record, cell: ({ index }) => String(index) },
@@ -27,7 +28,7 @@ export function RecordTable({ rows, hasAnswer }: { rows: readonly Row[]; hasAnsw
     { name: common.occurred, cell: ({ stub }) => <Time ms={stub.occurredAtMs} /> },
     { name: common.accepted, cell: ({ stub }) => <Time ms={stub.acceptedAtMs} /> },
     { name: common.flags, cell: ({ stub }) => <FlagCodes codes={flagCodes(stub.verdict)} isRaised /> },
-    { name: text.remarks, cell: (row) => <Joined items={remarks(row)} /> },
+    { name: text.remarks, cell: (row) => <Joined items={remarks(row, of.followUps.of(row))} /> },
   ];
   return <Table columns={columns} rows={rows} rowKey={({ index }) => index} />;
 }

@@ -23,6 +23,7 @@ import { Refused, RefusedByError } from "../refused";
 import { PackageCertificate } from "./certificate";
 import { checkPackage } from "./check";
 import { PackageFailure } from "./failure";
+import { FollowUpNotes } from "./follow-up-notes";
 
 function surroundings({ roster, official }: Package): Surroundings {
   return {
@@ -45,11 +46,14 @@ function Working({ progress }: { progress: Progress | undefined }): JSX.Element 
   );
 }
 
-/** What some records say, with their corrections. */
+/** What some records say, with their corrections, replies and cases. */
 function RecordPage({ from, rows }: { from: Package; rows: readonly Row[] }): JSX.Element {
   const load = useLoad(async () => {
     const leaves: Leaf[] = [];
-    const indices = new Set(rows.map(({ index }) => index));
+    const indices = new Set([
+      ...rows.map(({ index }) => index),
+      ...rows.flatMap((row) => from.followUps.of(row)),
+    ]);
     // The loop also visits what it adds, and so reaches the corrections of corrections.
     for (const index of indices) {
       leaves.push(await from.leaf(index));
@@ -61,7 +65,10 @@ function RecordPage({ from, rows }: { from: Package; rows: readonly Row[] }): JS
   if (load.state === "failed") return <Reason text={String(load.error)} />;
   return (
     <CorrectionsContext.Provider value={correctionsAmong(load.value)}>
-      <LeafTable leaves={load.value.slice(0, rows.length)} />
+      <LeafTable
+        leaves={load.value.slice(0, rows.length)}
+        notes={(leaf) => <FollowUpNotes of={leaf} from={from} among={load.value} />}
+      />
     </CorrectionsContext.Provider>
   );
 }

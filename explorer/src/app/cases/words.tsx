@@ -1,0 +1,58 @@
+// Replies and cases in words. Pages and CSV files share them.
+
+import type { JSX } from "preact";
+
+import { CASES_TEXT } from "../../text/cases";
+import { FINDING_TEXT } from "../../text/finding";
+import { Reference, useBureauName } from "../../ui/inline";
+import { useText } from "../../ui/preferences";
+import { Status } from "../../ui/status";
+import type { Tone } from "../../ui/status";
+import type { CaseSummary, Reply } from "./case";
+
+interface Words {
+  /** Such as `Bozhou Data Bureau denies “Report missing”`. */
+  readonly reply: (reply: Reply) => string;
+  /** The same with its record and its text. */
+  readonly wholeReply: (reply: Reply) => string;
+  /** The state, and the outcome if there is one. */
+  readonly state: (summary: CaseSummary) => string;
+  readonly line: (summary: CaseSummary) => string;
+}
+
+export function useCaseWords(): Words {
+  const [text, { types }, bureauName] = [useText(CASES_TEXT), useText(FINDING_TEXT), useBureauName()];
+  const reply = ({ bureau, answer, type, for_all }: Reply): string =>
+    text.reply(bureauName(bureau), text.verbs[answer], types[type]) + (for_all ? text.forAll : "");
+  const state = ({ state, outcome, only_a_claim: doubt }: CaseSummary): string => {
+    if (!outcome) return text.states[state];
+    return doubt
+      ? text.claimed(text.outcomes[outcome], text.doubts[doubt])
+      : text.closed(text.outcomes[outcome]);
+  };
+  return {
+    reply,
+    wholeReply: (each) => text.wholeReply(reply(each), each.leaf, each.text),
+    state,
+    line: (summary) => text.line(summary.leaf, state(summary)),
+  };
+}
+
+/** An outcome that decides nothing looks like any other claim. */
+export function caseTone({ state, outcome, only_a_claim }: CaseSummary): Tone {
+  if (only_a_claim || state === "open") return "warning";
+  return state === "overdue" || outcome === "upheld" ? "bad" : "plain";
+}
+
+export function CaseLine({ summary }: { summary: CaseSummary }): JSX.Element {
+  const [text, words] = [useText(CASES_TEXT), useCaseWords()];
+  return (
+    <Status tone={caseTone(summary)}>
+      <span>
+        {text.case} <Reference to="record" value={summary.leaf} />
+        {text.colon}
+        {words.state(summary)}
+      </span>
+    </Status>
+  );
+}

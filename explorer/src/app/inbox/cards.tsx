@@ -1,0 +1,125 @@
+// The parts of an inbox.
+
+import type { JSX } from "preact";
+
+import { FINDING_TEXT } from "../../text/finding";
+import { FINDINGS_TEXT } from "../../text/findings";
+import { INBOX_TEXT } from "../../text/inbox";
+import { grouped } from "../../text/table";
+import { useBureauName } from "../../ui/inline";
+import { Card } from "../../ui/layout";
+import { useText } from "../../ui/preferences";
+import { Table } from "../../ui/table";
+import type { Column } from "../../ui/table";
+import { byUrgency } from "../cases/case";
+import type { Case } from "../cases/case";
+import { CaseList } from "../cases/list";
+import { Computed } from "../computed";
+import type { ListedFinding } from "../findings/finding";
+import { FindingList } from "../findings/list";
+import type { Scope } from "../findings/read";
+import { pageHref } from "../route";
+import { periodOptions, ReplyCommands, typeOption } from "./commands";
+import { readInbox } from "./inbox";
+import type { Awaiting, Inbox } from "./inbox";
+
+interface Props {
+  bureau: number;
+  scope: Scope;
+  /** Whether the reader may be that bureau, whose replies alone count. */
+  canReply: boolean;
+}
+
+/** The period does not limit cases: an old one needs its answer all the more. */
+export function CasesCard({
+  cases,
+  bureau,
+  scope,
+  canReply,
+}: Props & { cases: readonly Case[] }): JSX.Element {
+  const text = useText(INBOX_TEXT);
+  const waiting = cases.filter(
+    ({ state, confidential }) => !confidential && (state === "open" || state === "overdue"),
+  );
+  const action = ({ leaf }: Case): JSX.Element => <ReplyCommands title={text.reply} selectors={[leaf]} />;
+  const all = pageHref("cases", { bureau: String(bureau), ...("unproven" in scope && { unproven: "on" }) });
+  return (
+    <Card title={text.cases} aside={<Computed />}>
+      {waiting.length > 0 ? (
+        <CaseList cases={byUrgency(waiting)} action={canReply ? action : undefined} />
+      ) : (
+        <p>{text.noCases}</p>
+      )}
+      <p>
+        <a href={all}>{text.allCases}</a>
+      </p>
+    </Card>
+  );
+}
+
+export function AwaitingCard({
+  inbox: { awaiting },
+  bureau,
+  scope,
+  canReply,
+}: Props & { inbox: Inbox }): JSX.Element {
+  const [text, { types }, { finding }] = [useText(INBOX_TEXT), useText(FINDING_TEXT), useText(FINDINGS_TEXT)];
+  const bureauName = useBureauName();
+  // Without a claimant, the options would also select the other lines of that type.
+  const commands = ({ type, claimant }: Awaiting): JSX.Element | false =>
+    canReply &&
+    claimant !== null && (
+      <ReplyCommands
+        title={text.replyToAll}
+        selectors={[typeOption(type), `--claimant ${claimant}`, ...periodOptions(scope)]}
+      />
+    );
+  const source = ({ claimant }: Awaiting): string =>
+    claimant === null ? text.ownRecords : text.claimedBy(bureauName(claimant));
+  const columns: Column<Awaiting>[] = [
+    { name: finding, cell: ({ type }) => types[type] },
+    { name: text.source, cell: (row) => [source(row), commands(row)], isWide: true },
+    { name: text.count, cell: ({ count }) => grouped(count), isNumber: true },
+  ];
+  return (
+    <Card title={text.awaiting} aside={<Computed />}>
+      {awaiting.length > 0 ? (
+        <>
+          <Table columns={columns} rows={awaiting} rowKey={({ type, claimant }) => [type, claimant].join()} />
+          <p class="muted">
+            {text.notSummed} {!canReply && text.notOwn(bureauName(bureau))}
+          </p>
+        </>
+      ) : (
+        <p>{text.noneAwaiting}</p>
+      )}
+    </Card>
+  );
+}
+
+/** The findings that await a reply, or the others. */
+export function InboxList({
+  inbox,
+  awaits,
+  bureau,
+  scope,
+  canReply,
+}: Props & { inbox: Inbox; awaits: boolean }): JSX.Element {
+  const text = useText(INBOX_TEXT);
+  const isOfList = ({ awaits_reply }: ListedFinding): boolean => awaits_reply === awaits;
+  const action = ({ leaf, type }: ListedFinding): JSX.Element => (
+    <ReplyCommands title={text.reply} selectors={[leaf, typeOption(type)]} />
+  );
+  return (
+    <FindingList
+      title={awaits ? text.awaitingList : text.otherList}
+      report={inbox}
+      isOfGroup={isOfList}
+      isSelected={isOfList}
+      read={(listed, signal) => readInbox(bureau, scope, listed, signal)}
+      pageSize={10}
+      byAcceptance
+      action={awaits && canReply ? action : undefined}
+    />
+  );
+}

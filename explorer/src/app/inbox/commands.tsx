@@ -1,0 +1,42 @@
+// The commands that reply. They contain no text from records, so they are safe to paste into a shell.
+
+import type { JSX } from "preact";
+
+import { INBOX_TEXT } from "../../text/inbox";
+import { useText } from "../../ui/preferences";
+import type { Scope } from "../findings/read";
+import type { FindingType } from "../findings/finding";
+import { readPeriod } from "../search/values";
+
+export function typeOption(type: FindingType): string {
+  return `--type ${type.replaceAll("_", "-")}`;
+}
+
+export function periodOptions(scope: Scope): string[] {
+  const { sinceMs, untilMs } = readPeriod(new URLSearchParams(scope));
+  return Object.entries({ since: sinceMs, until: untilMs }).flatMap(([name, ms]) =>
+    ms === undefined ? [] : `--${name} ${new Date(ms).toJSON()}`,
+  );
+}
+
+/** `selectors` are the arguments that say what is answered. */
+export function ReplyCommands({
+  title,
+  selectors,
+}: {
+  title: string;
+  selectors: readonly (string | number)[];
+}): JSX.Element {
+  const text = useText(INBOX_TEXT);
+  return (
+    <details class="commands">
+      <summary>{title}</summary>
+      <p class="muted">{text.readOnly}</p>
+      {["explain", "deny", "accept"].map((command) => (
+        <code
+          key={command}
+        >{`muniment finding ${command} ${selectors.join(" ")} --text "${text.text}"`}</code>
+      ))}
+    </details>
+  );
+}

@@ -1,0 +1,32 @@
+// Asks the local program for the findings that concern one bureau.
+
+import { callLocal, notFoundIsEmpty } from "../data/api";
+import type { FindingType, ListedFinding } from "../findings/finding";
+import { scopeRequest } from "../findings/read";
+import type { Scope } from "../findings/read";
+import type { Basis } from "../reports/report";
+
+/** The findings of one type and source that await a reply. They must never be summed. */
+export interface Awaiting {
+  readonly type: FindingType;
+  /** `null` for the bureau's own records, and for a name without an owner. */
+  readonly claimant: number | null;
+  readonly count: number;
+}
+
+export interface Inbox {
+  readonly basis: Basis;
+  readonly awaiting: readonly Awaiting[];
+  /** The latest of each standing, type and `awaits_reply`, ascending by acceptance. */
+  readonly findings: readonly ListedFinding[];
+}
+
+/** The scope's period is one of acceptance. */
+export async function readInbox(
+  bureau: number,
+  scope: Scope,
+  listed: number,
+  signal: AbortSignal,
+): Promise<Inbox> {
+  return callLocal<Inbox>("inbox", { ...scopeRequest(scope), bureau, listed }, signal).catch(notFoundIsEmpty);
+}

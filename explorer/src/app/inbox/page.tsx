@@ -1,0 +1,65 @@
+import type { JSX } from "preact";
+
+import { FINDINGS_TEXT } from "../../text/findings";
+import { INBOX_TEXT } from "../../text/inbox";
+import { SHELL_TEXT } from "../../text/shell";
+import { Title } from "../../ui/layout";
+import { useText } from "../../ui/preferences";
+import { Notice } from "../../ui/status";
+import { useLoad } from "../../ui/use-load";
+import { readCases } from "../cases/case";
+import { useLedger } from "../data/ledger";
+import { LISTED } from "../findings/list";
+import { scopeOf } from "../findings/read";
+import { Loaded } from "../loaded";
+import { BasisNotice, WithheldNotice } from "../reports/basis";
+import { BureauChoice, readBureau } from "../search/bureau-choice";
+import { Option, PeriodInputs, RouteForm } from "../search/inputs";
+import { AwaitingCard, CasesCard, InboxList } from "./cards";
+import { readInbox } from "./inbox";
+
+export function InboxPage({ params }: { params: URLSearchParams }): JSX.Element {
+  const [text, findings] = [useText(INBOX_TEXT), useText(FINDINGS_TEXT)];
+  const [own, scope] = [useLedger().context.bureau, scopeOf(params)];
+  const initial = params.get("bureau") ?? String(own ?? "");
+  const load = useLoad(async (signal) => {
+    const bureau = readBureau(params) ?? own;
+    if (bureau === null) return undefined;
+    const [inbox, { cases }] = await Promise.all([
+      readInbox(bureau, scope, LISTED, signal),
+      readCases(bureau, "unproven" in scope, signal),
+    ]);
+    return { inbox, cases, bureau, scope, canReply: (own ?? bureau) === bureau };
+  });
+  return (
+    <>
+      <Title text={useText(SHELL_TEXT).inbox}>{text.lead}</Title>
+      <RouteForm page="inbox">
+        <div class="fields">
+          <BureauChoice name={findings.bureau} initial={initial} none={initial ? undefined : text.choose} />
+          <PeriodInputs params={params} />
+          <button type="submit" class="primary">
+            {findings.show}
+          </button>
+        </div>
+        <Option params={params} name="unproven" />
+      </RouteForm>
+      <Loaded load={load}>
+        {(loaded) =>
+          loaded ? (
+            <>
+              <WithheldNotice basis={loaded.inbox.basis} />
+              <AwaitingCard {...loaded} />
+              <CasesCard {...loaded} />
+              {loaded.inbox.awaiting.length > 0 && <InboxList {...loaded} awaits />}
+              <InboxList {...loaded} awaits={false} />
+              <BasisNotice basis={loaded.inbox.basis} />
+            </>
+          ) : (
+            <Notice tone="plain" title={text.noBureau} />
+          )
+        }
+      </Loaded>
+    </>
+  );
+}

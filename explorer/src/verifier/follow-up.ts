@@ -1,0 +1,47 @@
+// What replies and cases state (docs/findings.md). Whether they count depends on owners and roles.
+
+import type { Leaf } from "./leaf";
+
+/** Under earlier rules, the same texts are ordinary remarks and grounds. */
+const FIRST_RULES = 4;
+
+const TYPE = "(outside-grant|attempt|over-quota|withdrawn|missing|differs|form)";
+const REPLY = new RegExp(`^muniment/v1/reply (accept|(?:explain|deny)(?:-all)?) ${TYPE}: ?(.*)`, "s");
+const CASE = new RegExp(`^muniment/v1/case against (\\d{1,9}) ${TYPE} answer-by (\\S+?):(?: |$)(.*)`, "s");
+
+interface Stated {
+  /** A type of finding, as in JSON: `outside_grant`. */
+  readonly type: string;
+  readonly text: string;
+  readonly leaves: readonly bigint[];
+}
+
+export interface StatedReply extends Stated {
+  readonly verb: "accept" | "explain" | "deny";
+  /** For one reply to all claims in a submitter's records: the last of those records. */
+  readonly upTo: bigint | undefined;
+}
+
+export interface StatedCase extends Stated {
+  readonly bureau: number;
+  readonly answerByMs: number;
+}
+
+export function statedReply({ stub, record }: Leaf): StatedReply | undefined {
+  if (stub.rules < FIRST_RULES || record?.body.case !== "annotated") return undefined;
+  const { target, note } = record.body.value;
+  const [, word, type = "", text = ""] = REPLY.exec(note) ?? [];
+  if (!word || !target) return undefined;
+  const [verb, all] = word.split("-") as [StatedReply["verb"], string?];
+  const leaves = [...new Set([target.index, ...record.references])].sort((one, other) => Number(one - other));
+  return { verb, type: type.replace("-", "_"), text, leaves, upTo: all ? target.index : undefined };
+}
+
+export function statedCase({ stub, record }: Leaf): StatedCase | undefined {
+  if (stub.rules < FIRST_RULES || record?.body.case !== "caseOpened") return undefined;
+  const { leaves, ground } = record.body.value;
+  const [, bureau, type = "", time = "", text = ""] = CASE.exec(ground) ?? [];
+  const answerByMs = /^\d{4}-\d\d-\d\dT/i.test(time) ? Date.parse(time) : NaN;
+  if (Number.isNaN(answerByMs)) return undefined;
+  return { bureau: Number(bureau), type: type.replace("-", "_"), answerByMs, text, leaves };
+}
