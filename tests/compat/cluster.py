@@ -284,6 +284,19 @@ class Cluster:
             return False
         return True
 
+    def leader(self, among: Sequence[str] = (), patience_s: int = PATIENCE_S) -> str:
+        """Waits until one of these running members leads; by default, any."""
+        running = [bureau for bureau in among or self.bureaus if bureau in self.members]
+        leaders: list[str] = []
+
+        def has_one() -> bool:
+            with contextlib.suppress(OSError):
+                leaders[:] = [it for it in running if "\nmuniment_leads 1" in self.http(it, "/metrics")]
+            return len(leaders) == 1
+
+        wait_until(f"one of {running} leads", has_one, patience_s)
+        return leaders[0]
+
     def stop(self, bureau: str, how: signal.Signals = signal.SIGTERM) -> None:
         self._stop([bureau], how)
 

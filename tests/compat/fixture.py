@@ -20,7 +20,7 @@ FIRST = "fb80b9a"
 LATER = [release for release in RELEASES if release.name != FIRST]
 # These also have rules version 3, tag keys, time stamps, packages, bridges, an outbox and an outside auditor.
 SINCE_0_3 = [release for release in LATER if release.name != "023e893e"]
-NEWEST_RULES = 3
+NEWEST_RULES = 4
 # Small enough for the members to write a state dump and a certified snapshot, and to purge their logs.
 SMALL_LOG = ("disk.log_segment_bytes=2097152", "disk.log_keep_bytes=2097152")
 # The bureau that joined the ledger of a later release, and whose replica and backup are stored with it.
@@ -106,6 +106,17 @@ def fill_log(cluster: Cluster, bureau: str, mebibytes: float) -> None:
     filler = event("anchor", {"timestamp_token": base64.b64encode(bytes(16 * 1024)).decode()})
     with ThreadPoolExecutor(4) as pool:
         list(pool.map(lambda _: cluster.submit(bureau, filler, "--wait", "committed"), range(int(64 * mebibytes))))
+
+
+def purge_log(cluster: Cluster) -> None:
+    """Appends until the leader, which runs with `SMALL_LOG`, has purged all that its log holds now."""
+    needed = max((cluster.home / "ledger" / cluster.leader() / "data/raft").glob("0*.log"))
+
+    def is_purged() -> bool:
+        fill_log(cluster, cluster.leader(), 0.5)
+        return not needed.exists()
+
+    wait_until("the leader purges its log", is_purged, patience_s=300)
 
 
 def create_authority(home: Path, key_type: str = "p256", ca: str = "tsa.pem") -> None:

@@ -3,6 +3,7 @@
 import json
 import re
 import shutil
+import unittest
 
 import fixture
 import interface
@@ -258,6 +259,97 @@ class Since03(fixture.SharedLedger):
                 current = run([PROGRAMS / "muniment", *command.split()], stored, released["input"]).stdout
                 current = current if isinstance(printed, str) else json.loads(current)
                 self.assertEqual(list(interface.differences(printed, current)), [], (suite, command))
+
+
+class Rules4(unittest.TestCase):
+    """The ledger of 0.3.0 adopts rules version 4. Hefei provides to Bozhou, and Wuhu supervises."""
+
+    PARTIES = {"provider": "bureau:hefei", "consumer": "bureau:bozhou", "data_set": "dataset:quota"}
+    SERVED = {"side": "SIDE_PROVIDER", "outcome": "OUTCOME_SUCCEEDED"}
+
+    def test_replies_cases_and_the_new_count_begin_at_adoption_and_survive_a_snapshot_and_a_restart(self):
+        release = next(it for it in fixture.RELEASES if it.name == "cbd94cdc")
+        self.cluster, answers = fixture.open_ledger(self.addCleanup, release, PROGRAMS)
+        cluster = self.cluster
+        cluster.settings += fixture.SMALL_LOG
+        cluster.start_all()
+        # Bozhou reads the counters of its own member alone, which will install the snapshot.
+        cluster.add_context("bozhou", "bozhou")
+        self.adopt(answers)
+        entry = json.loads(cluster.muniment("hefei", "record", "example", "catalogue_published").stdout)
+        entry["catalogue_published"] |= {key: self.PARTIES[key] for key in ("provider", "data_set")}
+        cluster.submit("hefei", entry)
+        self.finish_exchanges(*self.begin_exchanges("at-once"))
+
+        cluster.stop("bozhou")
+        before_snapshot, before_restart = map(self.begin_exchanges, ("snapshot", "restart"))
+        fixture.purge_log(cluster)
+        cluster.start_all()
+        self.finish_exchanges(*before_snapshot)
+        self.assertIn("the snapshot is fetched and verified", (cluster.home / "bozhou.log").read_text())
+
+        # The first halves never were in the Raft log of Bozhou's member, so only its stored state has them.
+        cluster.stop_all()
+        cluster.start_all()
+        self.finish_exchanges(*before_restart)
+
+        self.assertEqual(fixture.history(cluster, "hefei", records=answers["history"]["records"]), answers["history"])
+        cluster.stop_all()
+        cluster.muniment("hefei", "audit", "run", "--dir=ledger/bozhou/data", "--founding=ledger/founding")
+
+    def adopt(self, answers):
+        cluster, quota = self.cluster, answers["leaves"]["quota"]
+        roles = {"number": 3, "name": "Wuhu", "region": "gbt2260:340200", "roles": ["ROLE_SUPERVISOR"]}
+        for bureau in BUREAUS:
+            cluster.submit(f"{bureau}-admin", event("bureau_updated", roles))
+        claim = str(self.report("access_executed", self.SERVED | {"exchange": "claim"})["leaf"])
+        deny = ["bozhou", "finding", "deny", claim, "--text=not ours"]
+        case = ["wuhu", "case", "open", claim, "--against=bozhou", "--type=outside-grant"]
+        case += ["--answer-by=2199-01-01", "--ground=no grant"]
+        size = len(cluster.records("hefei"))
+        for command in (deny, case):
+            refused = cluster.muniment(*command, code=None)
+            self.assertNotEqual(refused.returncode, 0, command)
+            self.assertRegex(refused.stderr, r"(?s)version 4.*cluster upgrade")
+        self.assertEqual(len(cluster.records("hefei")), size)
+
+        cluster.adopt_rules(4)
+        for command in (deny, case):
+            cluster.muniment(*command)
+        # The release counted 8 of this grant's 10 rows.
+        self.assertEqual(self.rows_used("hefei")[quota], 8)
+        over = answers["judged"][0]
+        self.assertEqual(cluster.submit("hefei", event(over["kind"], over["body"]))["flags"], ["A09"])
+        self.assertEqual(self.rows_used("hefei")[quota], 8 + over["body"]["rows"])
+
+    def report(self, kind, body):
+        return self.cluster.submit("hefei", event(kind, self.PARTIES | body))
+
+    def rows_used(self, context):
+        """The provider's counter of each grant."""
+        return {
+            it["leaf"]: it["provider"]["rows"] for it in self.cluster.json(context, "authorisation", "review")["grants"]
+        }
+
+    def access(self, exchange, rows):
+        """Reports an access under a new grant of 100 rows."""
+        terms = {"grantor": "bureau:hefei", "grantee": "bureau:bozhou", "data_sets": [self.PARTIES["data_set"]]}
+        terms |= {"valid": {"from_ms": 1}, "quota_rows": 100}
+        grant = self.cluster.submit("hefei", event("authorisation_granted", terms))["leaf"]
+        body = {"exchange": exchange, "authorisation": {"index": grant}, "rows": rows}
+        submitted = self.report("access_executed", self.SERVED | body)
+        self.assertEqual(submitted["flags"], ["A09"] if rows > 100 else [])
+        return {"leaf": submitted["leaf"], "grant": grant, "body": body}
+
+    def begin_exchanges(self, name):
+        return self.access(f"{name}-miscounted", 400), self.access(f"{name}-delivered", 60)
+
+    def finish_exchanges(self, miscounted, delivered):
+        correction = {"target": {"index": miscounted["leaf"]}, "field": "rows", "value": "4", "reason": "miscounted"}
+        self.cluster.submit("hefei", event("corrected", correction))
+        self.assertEqual(self.report("data_delivered", delivered["body"])["flags"], [])
+        used = self.rows_used("bozhou")
+        self.assertEqual((used[miscounted["grant"]], used[delivered["grant"]]), (4, 60))
 
 
 for tests in (Unchanged, Continued, Apart):

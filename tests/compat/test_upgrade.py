@@ -13,7 +13,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 import fixture
-from cluster import BUREAUS, PATIENCE_S, Cluster, directory, event, scratch, wait_until
+from cluster import BUREAUS, Cluster, directory, event, scratch, wait_until
 
 PROGRAMS, RELEASED = directory("MUNIMENT_PROGRAMS"), directory("MUNIMENT_RELEASED")
 # Records that each bureau must write in each mix of versions.
@@ -116,53 +116,33 @@ class MixedCluster(UnderLoad):
     def start(self, bureau):
         self.cluster.start(bureau, PROGRAMS if bureau in self.upgraded else RELEASED, self.SETTINGS)
 
-    def leader(self, among=BUREAUS, patience_s=PATIENCE_S):
-        """Waits until one of these running members leads."""
-        running = [bureau for bureau in among if bureau in self.cluster.members]
-        leaders = []
-
-        def has_one():
-            with contextlib.suppress(OSError):
-                leaders[:] = [it for it in running if "\nmuniment_leads 1" in self.cluster.http(it, "/metrics")]
-            return len(leaders) == 1
-
-        wait_until(f"one of {running} leads", has_one, patience_s)
-        return leaders[0]
-
     def elect(self, bureau):
         """Makes a member the leader, by leaving it the only one with all entries."""
-        if (leader := self.leader()) != bureau:
+        if (leader := self.cluster.leader()) != bureau:
             (third,) = set(BUREAUS) - {leader, bureau}
             self.cluster.stop(third)
             self.wait_for_writes(2)
             self.cluster.stop(leader, signal.SIGKILL)
             self.start(third)
-            self.leader([bureau])
+            self.cluster.leader([bureau])
             self.start(leader)
             self.cluster.wait_ready()
         self.wait_for_writes()
-        self.assertEqual(self.leader(), bureau)
+        self.assertEqual(self.cluster.leader(), bureau)
 
     def transfer(self, leader):
         """The leader is stopped, and catches up from its successor's log."""
         self.cluster.stop(leader)
         self.assertNotIn("no other member took over", (self.cluster.home / f"{leader}.log").read_text())
-        self.leader(patience_s=1)
+        self.cluster.leader(patience_s=1)
         self.wait_for_writes()
         self.rejoin(leader, snapshots=0)
 
     def crash(self, leader):
         """The leader is killed, and is away until its successor's log no longer reaches back to it."""
         self.cluster.stop(leader, signal.SIGKILL)
-        segments = self.cluster.home / "ledger" / self.leader() / "data/raft"
         self.wait_for_writes()
-        needed = max(segments.glob("0*.log"))
-
-        def is_purged():
-            fixture.fill_log(self.cluster, self.leader(), 0.5)
-            return not needed.exists()
-
-        wait_until("the successor purges its log", is_purged, patience_s=300)
+        fixture.purge_log(self.cluster)
         self.rejoin(leader, snapshots=1)
 
     def rejoin(self, bureau, snapshots):
