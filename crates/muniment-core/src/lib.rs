@@ -54,6 +54,7 @@ mod records {
     pub mod batch;
     pub mod canonical;
     pub mod digest;
+    pub mod follow_up;
     pub mod identifier;
     pub(crate) mod kind;
     pub mod limits;
@@ -103,8 +104,8 @@ pub use record::RecordError;
 pub use records::kind::{Kind, KindRow, Nature, RetentionClass, Visibility};
 pub use records::verdict::{Flag, Judged, Verdict};
 pub use records::{
-    admission, batch, canonical, digest, identifier, limits, parties, personal_data, schema, spelling, tag,
-    terms,
+    admission, batch, canonical, digest, follow_up, identifier, limits, parties, personal_data, schema,
+    spelling, tag, terms,
 };
 pub use trees::stub::{Stub, StubError};
 pub use trees::suite::{Hash, HashInputs, HashSuite, Suite, Tree};

@@ -142,8 +142,10 @@ impl RulesVersion {
     pub const MEMBERSHIP: Self = Self(2);
     /// The first version under which a bureau's names are one party, and a majority can assign names.
     pub const PARTIES: Self = Self(3);
+    /// The first version under which replies and cases count, and quotas follow corrections.
+    pub const FOLLOW_UP: Self = Self(4);
     /// The newest version that this build knows.
-    pub const NEWEST: Self = Self::PARTIES;
+    pub const NEWEST: Self = Self::FOLLOW_UP;
 }
 
 impl RequestId {

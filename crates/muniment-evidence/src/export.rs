@@ -1,5 +1,6 @@
 //! Exports a package from a running ledger.
 
+mod follow_up;
 mod licences;
 mod names;
 mod related;
@@ -13,6 +14,7 @@ use anyhow::Context as _;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_client::{Answer, Client, LedgerRecord, QueryOptions};
 use muniment_core::answer::file;
+use muniment_core::receipt::Receipt;
 use muniment_core::v1::Question;
 use muniment_core::{BureauNumber, LeafIndex};
 use muniment_io::UsageError;
@@ -102,7 +104,11 @@ pub async fn export(
     let fetch = async |leaf: LeafIndex| {
         let checkpoint =
             stamps.covering(leaf).with_context(|| format!("no cosigned checkpoint covers leaf {leaf}"))?;
-        anyhow::Ok((leaf, Box::pin(client.receipt_under(leaf, checkpoint, &roster)).await?.text))
+        let text = Box::pin(client.receipt_under(leaf, checkpoint, &roster)).await?.text;
+        anyhow::Ok((
+            leaf,
+            if selection.stubs_only.contains(&leaf) { without_body(client, &text)?.into() } else { text },
+        ))
     };
     // Names get no stamps of their own, which would be the ledger's oldest.
     let leaves: BTreeSet<LeafIndex> = names.into_iter().chain(leaves).collect();
@@ -121,6 +127,14 @@ pub async fn export(
     writer.finish()?;
     warnings.extend(left_out.into_iter().chain(stamps.warnings()));
     Ok((package, warnings))
+}
+
+/// A receipt that proves only its stub.
+fn without_body(client: &Client, text: &[u8]) -> anyhow::Result<Vec<u8>> {
+    let (trust, mut receipt) = (client.trust(), Receipt::decode(text)?);
+    let checked = receipt.leaf.check(trust.suite, &trust.ledger_id)?;
+    receipt.leaf.withhold(&checked);
+    Ok(receipt.encode())
 }
 
 /// Reads the wanted records, and saves their answer if they have one.

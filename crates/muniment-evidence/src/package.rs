@@ -4,6 +4,7 @@ pub(crate) mod bureaus;
 mod directory;
 pub(crate) mod entry;
 mod files;
+pub(crate) mod follow_up;
 mod listing;
 pub(crate) mod manifest;
 pub(crate) mod parties;
@@ -91,6 +92,7 @@ pub struct Package {
     known_epoch: u64,
     /// The providers and consumers that its records name.
     pub(crate) parties: BTreeSet<String>,
+    pub(crate) follow_up: follow_up::FollowUp,
     /// The official names that it proves.
     pub bureaus: Bureaus,
     /// The ledger's members over time, which follow from its ID.

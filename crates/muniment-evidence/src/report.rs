@@ -2,6 +2,7 @@
 
 mod bureaus;
 mod fields;
+mod follow_up;
 mod front;
 mod html;
 mod names;

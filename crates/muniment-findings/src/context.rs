@@ -1,5 +1,6 @@
-//! The core: makes a record's view from the names, corrections and grants that it has been given.
+//! The core: makes a record's view from the names, corrections, grants, replies and cases that it is given.
 
+mod decided;
 mod misuse;
 mod quota;
 mod version;
@@ -15,6 +16,7 @@ pub(crate) use self::quota::Counting;
 use self::version::{JUDGED, Recheck, Version};
 use crate::corrections::{Correction, Corrections, with_corrections};
 use crate::finding::{Finding, Standing};
+use crate::follow_up::FollowUp;
 use crate::grants::{Cited, Grants};
 use crate::names::Owners;
 use crate::recount::Recount;
@@ -24,6 +26,7 @@ use crate::view::{Remark, View};
 pub(crate) struct Context {
     pub(crate) owners: Owners,
     pub(crate) corrections: Corrections,
+    pub(crate) follow_up: FollowUp,
     pub(crate) grants: Grants,
     /// By grant. One that could not be recounted is missing.
     pub(crate) recounts: BTreeMap<LeafIndex, Recount>,
@@ -37,14 +40,16 @@ pub(crate) struct Needs {
 }
 
 impl Context {
-    pub(crate) fn new(owners: Owners, corrections: Corrections) -> Self {
-        Self { owners, corrections, grants: Grants::default(), recounts: BTreeMap::new() }
+    pub(crate) fn new(owners: Owners, corrections: Corrections, follow_up: FollowUp) -> Self {
+        Self { owners, corrections, follow_up, grants: Grants::default(), recounts: BTreeMap::new() }
     }
 
     /// Adds what a record's view needs besides names and corrections. Returns whether there is any.
     pub(crate) fn needs(&self, found: &LedgerRecord, needs: &mut Needs) -> bool {
         let (verdict, mut corrections) = (found.stub.verdict, self.corrections.of(found).peekable());
-        if corrections.peek().is_none() && verdict.0 & Rechecked::FLAGS.with(Flag::A09).with(Flag::A10).0 == 0
+        if corrections.peek().is_none()
+            && self.follow_up.cases_about(found.leaf).next().is_none()
+            && verdict.0 & Rechecked::FLAGS.with(Flag::A09).with(Flag::A10).0 == 0
         {
             return false;
         }
@@ -62,7 +67,8 @@ impl Context {
 
     /// A record's view. What it [needs](Self::needs) must have been supplied.
     pub(crate) fn view(&mut self, found: &LedgerRecord) -> View {
-        let mut view = self.follow(found, None);
+        let mut view = self.follow(found, None, |_| true);
+        let decided = self.decided(found, &mut view);
         view.corrections = self.corrections.printed(found);
         let mut findings = std::mem::take(&mut view.findings);
         findings.retain_mut(|finding| {
@@ -75,11 +81,17 @@ impl Context {
                 return true;
             }
             let is_seen = may_read
-                && self.follow(found, Some(accused)).findings.iter().any(|it| it.key() == finding.key());
+                && self
+                    .follow(found, Some(accused), |it| !it.is_hidden)
+                    .findings
+                    .iter()
+                    .any(|it| it.key() == finding.key());
             view.remarks.extend((!is_seen).then_some(Remark::UnseenCorrection));
             is_seen
         });
-        View { findings, ..view }
+        view.findings = findings;
+        self.add_follow_up(found, &mut view, decided);
+        view
     }
 
     /// Whether a bureau is sure to be able to read a report.
@@ -107,9 +119,14 @@ impl Context {
         with_corrections(found, self.corrections.of(found).filter(|it| !it.is_hidden))
     }
 
-    /// Judges a record and each of its corrected versions. With `reader`, it uses only the corrections and
-    /// grants which that bureau can read.
-    fn follow(&mut self, found: &LedgerRecord, reader: Option<u32>) -> View {
+    /// Judges a record and each of its corrected versions. With `reader`, it uses only the grants which that
+    /// bureau can read.
+    fn follow(
+        &mut self,
+        found: &LedgerRecord,
+        reader: Option<u32>,
+        is_used: impl Fn(&Correction) -> bool,
+    ) -> View {
         let Some(record) = &found.record else { return View::unread(found) };
         let mut version = Version::stated(found, record);
         if let Some(verdict) = self.by_corrected_terms(found, record, version.flags, reader) {
@@ -118,9 +135,7 @@ impl Context {
         let mut view = self.judge(found, &version, reader);
         let form = misuse::form(found, &view);
         // A correction's own corrections apply to the original.
-        let applies = |it: &&Correction| {
-            found.stub.kind != Kind::Corrected.number() && (reader.is_none() || !it.is_hidden)
-        };
+        let applies = |it: &&Correction| found.stub.kind != Kind::Corrected.number() && is_used(it);
         let corrections: Vec<Correction> = self.corrections.of(found).filter(applies).cloned().collect();
         let (mut earlier, mut unusable) = (BTreeMap::new(), BTreeSet::new());
         for correction in &corrections {
@@ -166,6 +181,9 @@ impl View {
             rechecked: None,
             findings: Vec::new(),
             remarks: BTreeSet::new(),
+            replies: Vec::new(),
+            cases: Vec::new(),
+            decided: Vec::new(),
             corrected: None,
             parties: None,
             changed_at: found.stub.accepted_at,

@@ -3,23 +3,28 @@
 use std::collections::BTreeMap;
 
 use chrono::NaiveDate;
+use muniment_core::follow_up::Answer;
 use muniment_core::{BureauNumber, UnixMillis};
 use serde_json::{Map, Value, json};
 
 use crate::DAY_MS;
 use crate::exchanges::{Exchange, Report, Status, is_due};
-use crate::finding::{Finding, FindingType, Standing};
+use crate::finding::{Established, Finding, FindingType, Standing};
+use crate::follow_up::Replied;
 use crate::names::Bureaus;
 use crate::view::{Remark, View, Voice};
 use crate::words::local;
 
-/// A bureau's counts. Its own records alone decide them.
+/// A bureau's counts. Only its own records and supervisors decide them.
 #[derive(Clone, Copy)]
 enum Fact {
     OutsideGrant,
     Attempt,
     OverQuota,
     Form,
+    Accepted,
+    Upheld,
+    Retracted,
     CorrectedAway,
     NotRechecked,
     Reports,
@@ -29,11 +34,14 @@ enum Fact {
     WithItself,
 }
 
-const FACTS: [&str; 11] = [
+const FACTS: [&str; 14] = [
     "outside_grant",
     "attempt",
     "over_quota",
     "form",
+    "accepted",
+    "upheld",
+    "retracted",
     "corrected_away",
     "not_rechecked",
     "reports",
@@ -51,19 +59,26 @@ enum Whole {
     Served = 2,
     Refused = 4,
     NotDue = 6,
+    Findings = 7,
+    Answered = 8,
 }
 
-pub(crate) const PILOT: [(&str, &str); 7] = [
+pub(crate) const PILOT: [(&str, &str); 9] = [
     ("exchanges", "exchanges between bureaus that both sides should have reported"),
     ("both_reported", "of those, reported by two bureaus"),
-    ("served_established", "misuses that were served, by the user's own report"),
+    ("served_established", "misuses that were served, by the user's own word or a supervisor's decision"),
     ("served_claimed", "misuses that were served, on another's word alone"),
-    ("refused_established", "misuses that were refused, by the user's own report"),
+    ("refused_established", "misuses that were refused, by the user's own word or a supervisor's decision"),
     ("refused_claimed", "misuses that were refused, on another's word alone"),
     ("not_due", "single reports that were accepted too recently to claim a missing half"),
+    ("findings", "claims and misuses that a bureau is expected to answer"),
+    ("findings_answered", "of those, answered or upheld"),
 ];
 
 type Pilot = [usize; PILOT.len()];
+
+/// What became of a claim.
+const ANSWERS: [&str; 4] = ["unanswered", "confirmed", "explained", "denied"];
 
 /// Rows of cells under their headings.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -78,8 +93,8 @@ pub struct Table {
 #[derive(Debug, Default)]
 pub struct Figures {
     facts: BTreeMap<u32, [usize; FACTS.len()]>,
-    /// By claimant, accused and type: how many are unanswered, and how many confirmed.
-    claims: BTreeMap<(Option<u32>, Option<u32>, FindingType), [usize; 2]>,
+    /// By claimant, accused and type: how many have each of [`ANSWERS`].
+    claims: BTreeMap<(Option<u32>, Option<u32>, FindingType), [usize; ANSWERS.len()]>,
     days: BTreeMap<NaiveDate, Pilot>,
 }
 
@@ -89,12 +104,26 @@ impl Figures {
     }
 
     pub(crate) fn add_finding(&mut self, finding: &Finding) {
+        if finding.needs_reply() {
+            let pilot = self.on_day_of(UnixMillis(finding.occurred_ms));
+            pilot[Whole::Findings as usize] += 1;
+            pilot[Whole::Answered as usize] += usize::from(!finding.awaits_reply());
+        }
         let fact = match (finding.standing(), finding.kind()) {
             (Standing::Claim, kind) => {
                 let counts = self.claims.entry((finding.claimant, finding.bureau, kind)).or_default();
-                return counts[usize::from(finding.is_confirmed)] += 1;
+                let answer = match finding.reply.as_ref().map(Replied::answer) {
+                    _ if finding.is_confirmed => 1,
+                    None | Some(Answer::Accept) => 0,
+                    Some(Answer::Explain) => 2,
+                    Some(Answer::Deny) => 3,
+                };
+                return counts[answer] += 1;
             }
             (Standing::CorrectedAway, _) => Fact::CorrectedAway,
+            (Standing::Retracted, _) => Fact::Retracted,
+            _ if finding.established() == Established::Acceptance => Fact::Accepted,
+            _ if finding.established() == Established::Case => Fact::Upheld,
             (_, FindingType::OutsideGrant) => Fact::OutsideGrant,
             (_, FindingType::Attempt) => Fact::Attempt,
             (_, FindingType::OverQuota) => Fact::OverQuota,
@@ -109,8 +138,8 @@ impl Figures {
             return;
         }
         // Other records are read only if they have a flag, which another bureau can cause.
-        let is_read =
-            report.is_some() || view.findings.iter().any(|it| it.kind() == FindingType::OutsideGrant);
+        let is_read = report.is_some()
+            || view.findings.iter().any(|it| it.kind() == FindingType::OutsideGrant && !it.is_decided());
         if is_read && view.remarks.contains(&Remark::NotRechecked) {
             self.count(view.submitter, Fact::NotRechecked, true);
         }
@@ -145,9 +174,13 @@ impl Figures {
         exchange.only_bureau().into_iter().for_each(|bureau| self.count(bureau, Fact::WithItself, true));
     }
 
+    fn on_day_of(&mut self, at: UnixMillis) -> &mut Pilot {
+        self.days.entry(local(at).map(|at| at.date_naive()).unwrap_or_default()).or_default()
+    }
+
     /// Counts the misuse in one exchange or one use of a licence, however many reports it has.
     pub(crate) fn add_use(&mut self, findings: &[Finding], at: UnixMillis) -> &mut Pilot {
-        let pilot = self.days.entry(local(at).map(|at| at.date_naive()).unwrap_or_default()).or_default();
+        let pilot = self.on_day_of(at);
         let served = [FindingType::OutsideGrant, FindingType::OverQuota, FindingType::Withdrawn];
         for (whole, types) in [(Whole::Served, &served[..]), (Whole::Refused, &[FindingType::Attempt])] {
             let standings = findings.iter().filter(|it| types.contains(&it.kind())).map(Finding::standing);
@@ -181,11 +214,13 @@ impl Figures {
             FACTS.into_iter().zip(counts).for_each(|(fact, count)| row[fact] = json!(count));
             row
         });
-        let claims = self.claims.iter().map(|((claimant, bureau, kind), [unanswered, confirmed])| {
-            json!({
+        let claims = self.claims.iter().map(|((claimant, bureau, kind), counts)| {
+            let mut row = json!({
                 "type": kind.name(), "claimant": claimant, "claimant_name": name(*claimant), "bureau": bureau,
-                "bureau_name": name(*bureau), "count": unanswered + confirmed, "confirmed": confirmed, "unanswered": unanswered,
-            })
+                "bureau_name": name(*bureau), "count": counts.iter().sum::<usize>(),
+            });
+            ANSWERS.into_iter().zip(counts).for_each(|(answer, count)| row[answer] = json!(count));
+            row
         });
         let all = [
             ("facts", facts.collect()),
@@ -212,45 +247,54 @@ impl Figures {
         let name = |bureau: &Option<u32>| {
             bureau.map_or_else(|| "(no bureau)".to_owned(), |it| bureaus.name(BureauNumber(it)))
         };
-        let rows = self.claims.iter().map(|((claimant, bureau, kind), [unanswered, confirmed])| {
-            vec![name(claimant), name(bureau), kind.label(), unanswered.to_string(), confirmed.to_string()]
+        let rows = self.claims.iter().map(|((claimant, bureau, kind), counts)| {
+            [name(claimant), name(bureau), kind.label()]
+                .into_iter()
+                .chain(counts.map(|it| it.to_string()))
+                .collect()
         });
-        Table {
-            columns: vec!["claimed_by", "against", "type", "unanswered", "confirmed"],
-            rows: rows.collect(),
-        }
+        Table { columns: [&["claimed_by", "against", "type"], &ANSWERS[..]].concat(), rows: rows.collect() }
     }
 
     /// A line for each bureau with facts, and for each pair and type with claims.
     pub(crate) fn in_words(&self, bureaus: &Bureaus) -> Vec<String> {
-        let facts = self.facts.iter().filter_map(|(bureau, counts)| {
-            let found =
-                FACTS.iter().zip(counts).take(Fact::Reports as usize).filter(|(_, count)| **count > 0);
-            let found: Vec<String> =
-                found.map(|(fact, count)| format!("{count} {}", fact.replace('_', "-"))).collect();
-            (!found.is_empty())
-                .then(|| format!("{}, by its own records: {}", bureaus.label(*bureau), found.join(", ")))
+        let facts = self.facts.iter().flat_map(|(bureau, counts)| {
+            let decided = Fact::Accepted as usize..=Fact::Retracted as usize;
+            [(false, "by its own records"), (true, "by its replies and by cases")].map(
+                |(is_decided, source)| {
+                    let found = (0..Fact::Reports as usize)
+                        .filter(|at| counts[*at] > 0 && decided.contains(at) == is_decided);
+                    let found: Vec<String> =
+                        found.map(|at| format!("{} {}", counts[at], FACTS[at].replace('_', "-"))).collect();
+                    (!found.is_empty())
+                        .then(|| format!("{}, {source}: {}", bureaus.label(*bureau), found.join(", ")))
+                },
+            )
         });
-        let claims = self.claims.iter().filter(|(_, [unanswered, _])| *unanswered > 0).map(
-            |((claimant, bureau, kind), [count, _])| {
-                let against = bureau.map_or_else(
-                    || "against no bureau".to_owned(),
-                    |it| format!("against {}", bureaus.label(it)),
-                );
-                let by = claimant.map_or_else(
-                    || "in names without an owner".to_owned(),
-                    |it| format!("by {}", bureaus.label(it)),
-                );
-                format!("{} {against}: {count} claimed {by}; unanswered", kind.label())
-            },
-        );
+        let claims = self.claims.iter().flat_map(|((claimant, bureau, kind), counts)| {
+            let against = bureau.map_or_else(
+                || "against no bureau".to_owned(),
+                |it| format!("against {}", bureaus.label(it)),
+            );
+            let by = claimant.map_or_else(
+                || "in names without an owner".to_owned(),
+                |it| format!("by {}", bureaus.label(it)),
+            );
+            let counts = ANSWERS
+                .into_iter()
+                .zip(counts)
+                .filter(|(answer, count)| *answer != "confirmed" && **count > 0);
+            counts.map(move |(answer, count)| {
+                format!("{} {against}: {count} claimed {by}; {answer}", kind.label())
+            })
+        });
         let early = Some(self.pilot()[Whole::NotDue as usize]).filter(|count| *count > 0);
         let early = early.map(|count| {
             format!(
                 "{count} single reports make no claim yet: the other side has a day from their acceptance"
             )
         });
-        facts.chain(claims).chain(early).collect()
+        facts.flatten().chain(claims).chain(early).collect()
     }
 }
 

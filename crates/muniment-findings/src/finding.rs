@@ -1,77 +1,49 @@
 //! A finding: a leaf and a type, with whom it concerns and on whose word it rests.
 
+pub use muniment_core::follow_up::FindingType;
 use muniment_core::{BureauNumber, Verdict};
 use serde::Serialize;
+use serde_json::{Value, json};
 
+use crate::follow_up::{CaseMark, Replied};
 use crate::names::Bureaus;
 use crate::words::flags;
-
-/// What was found.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration)]
-#[repr(i32)]
-pub enum FindingType {
-    /// A use that no authorisation covers.
-    OutsideGrant = 0,
-    /// The same, but refused.
-    Attempt = 1,
-    /// A use beyond the quota, by a recount of its submitter's reports.
-    OverQuota = 2,
-    /// A use of a licence or data set that was not to be used then.
-    Withdrawn = 3,
-    /// The other side has not reported the exchange.
-    Missing = 4,
-    /// The other side has reported it differently.
-    Differs = 5,
-    /// A flaw in how a record was submitted, such as lateness. It is no misuse.
-    Form = 6,
-}
-
-impl FindingType {
-    /// All types.
-    pub const ALL: [Self; 7] = [
-        Self::OutsideGrant,
-        Self::Attempt,
-        Self::OverQuota,
-        Self::Withdrawn,
-        Self::Missing,
-        Self::Differs,
-        Self::Form,
-    ];
-
-    /// Its name in JSON.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        ["outside_grant", "attempt", "over_quota", "withdrawn", "missing", "differs", "form"][self as usize]
-    }
-
-    /// Its name in tables and options.
-    #[must_use]
-    pub fn label(self) -> String {
-        self.name().replace('_', "-")
-    }
-}
 
 /// On whose word a finding rests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration)]
 #[repr(i32)]
 pub enum Standing {
-    /// On the concerned bureau's own record.
+    /// On the concerned bureau's own word, or a supervisor's decision.
     Fact = 0,
     /// On another's.
     Claim = 1,
     /// It was a fact, and a correction removed or moved it.
     CorrectedAway = 2,
+    /// It was accepted or upheld, and that was taken back.
+    Retracted = 3,
 }
 
 impl Standing {
     /// All standings.
-    pub const ALL: [Self; 3] = [Self::Fact, Self::Claim, Self::CorrectedAway];
+    pub const ALL: [Self; 4] = [Self::Fact, Self::Claim, Self::CorrectedAway, Self::Retracted];
 
     /// Its name in JSON.
     #[must_use]
     pub const fn name(self) -> &'static str {
-        ["fact", "claim", "corrected_away"][self as usize]
+        ["fact", "claim", "corrected_away", "retracted"][self as usize]
     }
+}
+
+/// What makes a finding a fact.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration)]
+#[repr(i32)]
+pub enum Established {
+    /// The concerned bureau submitted its record.
+    OwnRecord = 0,
+    /// That bureau accepted the claim.
+    Acceptance = 1,
+    /// A supervisor upheld a case about it.
+    Case = 2,
 }
 
 /// One finding.
@@ -116,12 +88,65 @@ pub struct Finding {
     /// When the ledger accepted the latest record that it rests on.
     #[prost(uint64, tag = "13")]
     pub accepted_ms: u64,
+    /// An [`Established`], unless it is a claim.
+    #[prost(enumeration = "Established", tag = "14")]
+    pub established: i32,
+    /// The concerned bureau's reply.
+    #[prost(message, optional, tag = "15")]
+    pub reply: Option<Replied>,
+    /// Whether it awaits a reply, and a later record that is withheld may be one.
+    #[prost(bool, tag = "16")]
+    pub is_reply_withheld: bool,
+    /// Whether its record has corrections that the acceptance or closing does not cover.
+    #[prost(bool, tag = "17")]
+    pub is_outdated: bool,
+    /// The case that upheld it, or else the latest case about it.
+    #[prost(message, optional, tag = "18")]
+    pub case: Option<CaseMark>,
 }
 
 impl Finding {
     /// What stays equal if a correction leaves a finding in place.
     pub(crate) const fn key(&self) -> (i32, Option<u32>) {
         (self.kind, self.bureau)
+    }
+
+    /// Whether it comes from an acceptance or a case.
+    pub(crate) fn is_decided(&self) -> bool {
+        self.established() != Established::OwnRecord
+    }
+
+    /// Whether it is a fact by the concerned bureau's own record.
+    pub(crate) fn is_own_fact(&self) -> bool {
+        self.standing() == Standing::Fact && !self.is_decided()
+    }
+
+    /// Whether it is the fact that a claim has become.
+    pub(crate) fn settles(&self, claim: &Self) -> bool {
+        self.is_decided()
+            && !self.is_outdated
+            && (self.standing(), claim.standing()) == (Standing::Fact, Standing::Claim)
+            && (self.leaf, self.key()) == (claim.leaf, claim.key())
+    }
+
+    /// Notes the latest of its record's cases that is about it, unless it has one.
+    pub(crate) fn mark_case(&mut self, cases: &[CaseMark]) {
+        self.case =
+            self.case.or_else(|| cases.iter().rfind(|it| (it.kind, it.bureau) == self.key()).copied());
+    }
+
+    /// Whether a bureau is expected to answer it, or has. A confirmed claim is answered with the fact.
+    pub(crate) fn needs_reply(&self) -> bool {
+        self.bureau.is_some()
+            && self.kind() != FindingType::Form
+            && !self.is_confirmed
+            && matches!(self.standing(), Standing::Fact | Standing::Claim)
+    }
+
+    /// Whether it is a claim against a bureau, or a misuse in its own record, which it has not answered.
+    #[must_use]
+    pub fn awaits_reply(&self) -> bool {
+        self.needs_reply() && self.reply.is_none() && !self.is_decided()
     }
 
     /// The finding in a few words, such as `outside-grant against bozhou: claimed by hefei; unanswered`.
@@ -138,16 +163,28 @@ impl Finding {
     /// On whose word it rests.
     #[must_use]
     pub fn basis(&self, bureaus: &Bureaus) -> String {
-        let basis = match (self.standing(), self.other_leaf) {
-            (Standing::Fact, _) if self.kind() == FindingType::Form => "no misuse".to_owned(),
-            (Standing::Fact, _) => "established by its own record".to_owned(),
-            (Standing::CorrectedAway, _) => "corrected away".to_owned(),
-            (Standing::Claim, Some(leaf)) if self.is_confirmed => {
-                format!("{}; confirmed by leaf {leaf}", self.source(bureaus))
-            }
-            (Standing::Claim, _) => format!("{}; unanswered", self.source(bureaus)),
+        let (replied, case) = (self.reply.as_ref(), self.case.map(CaseMark::in_words));
+        let reply = replied.map(|it| format!("{} in leaf {}", it.answer().name(), it.leaf));
+        let source = self.claimant.is_some() || self.claimed_as.is_some();
+        let source = source.then(|| self.source(bureaus));
+        let standing = match self.standing() {
+            Standing::Fact if self.kind() == FindingType::Form => "no misuse".to_owned(),
+            Standing::Fact if self.is_decided() => "established".to_owned(),
+            Standing::Fact => "established by its own record".to_owned(),
+            Standing::CorrectedAway => "corrected away".to_owned(),
+            Standing::Retracted => "retracted".to_owned(),
+            Standing::Claim => match self.other_leaf.filter(|_| self.is_confirmed) {
+                Some(leaf) => format!("confirmed by leaf {leaf}"),
+                None if self.is_reply_withheld => "no reply that you may read".to_owned(),
+                None if replied.is_none() => "unanswered".to_owned(),
+                None => String::new(),
+            },
         };
-        if self.is_not_rechecked { basis + " (corrected; not rechecked)" } else { basis }
+        let parts = [source, Some(standing).filter(|it| !it.is_empty()), reply, case];
+        let mut basis = parts.into_iter().flatten().collect::<Vec<_>>().join("; ");
+        basis.extend(self.is_outdated.then_some(" (as stated before a correction)"));
+        basis.extend(self.is_not_rechecked.then_some(" (corrected; not rechecked)"));
+        basis
     }
 
     fn source(&self, bureaus: &Bureaus) -> String {
@@ -161,7 +198,12 @@ impl Finding {
     /// The finding for JSON.
     pub(crate) fn json<'a>(&'a self, bureaus: &Bureaus) -> impl Serialize + use<'a> {
         let name = |bureau: Option<u32>| bureau.map(|number| bureaus.name(BureauNumber(number)));
-        let answer = if self.is_confirmed { "confirmed" } else { "unanswered" };
+        let is_claim = self.standing() == Standing::Claim;
+        let answer = match &self.reply {
+            _ if self.is_confirmed => Some("confirmed"),
+            Some(reply) => Some(reply.answer().name()),
+            None => is_claim.then_some("unanswered"),
+        };
         Json {
             leaf: self.leaf,
             r#type: self.kind().name(),
@@ -172,7 +214,14 @@ impl Finding {
             claimant: self.claimant,
             claimant_name: name(self.claimant),
             claimed_as: self.claimed_as.as_deref(),
-            answer: (self.standing() == Standing::Claim).then_some(answer),
+            established_by: (!is_claim)
+                .then(|| ["own_record", "acceptance", "case"][self.established() as usize]),
+            answer,
+            awaits_reply: self.awaits_reply(),
+            reply: self.reply.as_ref().map(|it| json!({"leaf": it.leaf, "text": it.text})),
+            reply_withheld: self.is_reply_withheld,
+            outdated: self.is_outdated,
+            case: self.case.map(CaseMark::to_json),
             other_leaf: self.other_leaf,
             flags: flags(Verdict(self.flags)),
             not_rechecked: self.is_not_rechecked,
@@ -183,6 +232,7 @@ impl Finding {
 }
 
 #[derive(Serialize)]
+#[expect(clippy::struct_excessive_bools, reason = "the fields of a JSON object")]
 struct Json<'a> {
     leaf: u64,
     r#type: &'static str,
@@ -193,7 +243,13 @@ struct Json<'a> {
     claimant: Option<u32>,
     claimant_name: Option<String>,
     claimed_as: Option<&'a str>,
+    established_by: Option<&'static str>,
     answer: Option<&'static str>,
+    awaits_reply: bool,
+    reply: Option<Value>,
+    reply_withheld: bool,
+    outdated: bool,
+    case: Option<Value>,
     other_leaf: Option<u64>,
     flags: Vec<String>,
     not_rechecked: bool,

@@ -1,43 +1,50 @@
 //! Decides what a record means, and whom it concerns (`docs/findings.md`).
 //!
-//! Owns: a record's [`View`], with its voice, corrections and [`Finding`]s; the pairing of exchanges; the
-//! reports, the access review and a citizen's list. Programs only print these results. A [`Reader`] feeds the
-//! records of a [`Source`] to a core that has no network and no clock.
+//! Owns: a record's [`View`], with its voice, corrections, [`Finding`]s, replies and cases; the pairing of
+//! exchanges; the reports, the access review and a citizen's list. Programs only print these results. A
+//! [`Reader`] feeds the records of a [`Source`] to a core that has no network and no clock.
 //!
-//! Guarantees: a fact about a bureau comes only from its own records. A claim names its source, and the
-//! accused can read it. No later record makes a fact vanish: a correction turns it into "corrected away".
-//! What cannot be read or rechecked is said.
+//! Guarantees: a fact about a bureau comes only from its own records or a supervisor's decision. A claim names
+//! its source, and the accused can read it. No later record makes a fact vanish: it becomes "corrected away" or
+//! "retracted". What cannot be read or rechecked is said.
 //!
 //! Must never: rank bureaus, sum claims by accused, write to a ledger, or print.
 
+mod cases;
 pub mod citizen;
 mod context;
 mod corrections;
 mod exchanges;
 mod figures;
 mod finding;
+mod follow_up;
 mod grants;
 mod names;
 mod read;
 mod recount;
+mod replying;
 pub mod reports;
 pub mod search;
 mod spool;
 pub mod spooled;
 mod statement;
 mod view;
+mod waiting;
 pub mod words;
 
 pub use corrections::{Corrected, Corrections};
 pub use exchanges::{By, Line};
 pub use figures::{Figures, Table};
-pub use finding::{Finding, FindingType, Standing};
+pub use finding::{Established, Finding, FindingType, Standing};
+pub use follow_up::{Case, CaseMark, CaseState, Closing, Doubt, Replied, Reply};
 pub use grants::{state_at, stated_state_at};
 pub use names::{Bureau, Bureaus, Parties};
 pub use read::{
     Basis, Directory, Ledger, NewerRules, Proof, Reader, Source, Visit, failure, is_not_permitted,
 };
+pub use replying::{Draft, Replying};
 pub use view::{Remark, View, Voice};
+pub use waiting::Waiting;
 
 /// A day, in milliseconds.
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;

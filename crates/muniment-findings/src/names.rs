@@ -3,7 +3,9 @@
 mod bureaus;
 mod owners;
 mod parties;
+mod supervisors;
 
 pub use bureaus::{Bureau, Bureaus};
 pub(crate) use owners::{Adopted, Owners, Party};
 pub use parties::Parties;
+pub(crate) use supervisors::Supervisors;

@@ -5,10 +5,11 @@ mod ledger;
 mod period;
 mod source;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_client::LedgerRecord;
+use muniment_core::terms::cited;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, UnixMillis, Verdict};
 
@@ -20,6 +21,7 @@ pub use self::source::{Basis, Directory, Source, Visit};
 use crate::DAY_MS;
 use crate::context::{Context, Counting, Needs};
 use crate::corrections::Corrections;
+use crate::follow_up::{self, FollowUp};
 use crate::grants::{DECISIONS, Grants};
 use crate::names::Bureaus;
 use crate::spool::Spool;
@@ -68,8 +70,8 @@ impl Deferred {
 }
 
 impl<'a> Reader<'a> {
-    /// Reads the names, and the corrections of the records that were accepted at or after `since`. Members
-    /// see only its UTC day, which does not tell them which record is being read.
+    /// Reads the names, and the corrections, replies and cases of the records that were accepted at or after
+    /// `since`. Members see only its UTC day, which does not tell them which record is being read.
     ///
     /// # Errors
     /// If a call fails, or a governance record cannot be judged.
@@ -78,7 +80,7 @@ impl<'a> Reader<'a> {
     }
 
     /// As [`Self::open`]. With `submitter`, it reads what a citizen may be told: only that bureau's
-    /// corrections, and no confidential ones.
+    /// corrections, and nothing confidential.
     pub(crate) async fn of_submitter(
         source: &'a dyn Source,
         since: UnixMillis,
@@ -87,15 +89,31 @@ impl<'a> Reader<'a> {
         let (now, submitters) = (source.now(), submitter.iter().map(|it| it.0).collect());
         let question = Question { submitters, accepted: from_day_of(since), ..of_kinds(&[Kind::Corrected]) };
         let (corrections, basis) = read_corrections(source, &question, None).await?;
-        let (owners, bureaus) = match source.directory().await? {
+        let (owners, bureaus, supervisors) = match source.directory().await? {
             Directory::Roster(roster) => governance::proven(source, &roster, basis.end).await?,
-            Directory::Stated(parties, bureaus) => (governance::unproven(source, parties).await?, bureaus),
+            Directory::Stated(parties, bureaus) => governance::unproven(source, parties, bureaus).await?,
         };
+        let mut follow_up = FollowUp::default();
+        let mut add = |found: &LedgerRecord| {
+            if submitter.is_none() || !found.stub.confidential {
+                follow_up.add(found, &supervisors, now);
+            }
+            Ok(())
+        };
+        let replies = Question { accepted: question.accepted, ..of_kinds(&follow_up::KINDS) };
+        scan_until(source, replies, basis.end, &mut add).await?;
+        let mut submitters = BTreeMap::new();
+        let mut add = |found: &LedgerRecord| {
+            submitters.insert(found.leaf, found.stub.submitter.0);
+            Ok(())
+        };
+        Self::get_each(source, follow_up.targets(), &mut add).await?;
+        follow_up.place(&submitters);
         Ok(Self {
             source,
             bureaus,
             basis,
-            context: Context::new(owners, corrections),
+            context: Context::new(owners, corrections, follow_up),
             corrections: question,
             now,
         })
@@ -117,6 +135,12 @@ impl<'a> Reader<'a> {
         self.supply(needs).await
     }
 
+    /// Reads the grants that some records cite.
+    pub(crate) async fn read_cited(&mut self, records: &[LedgerRecord]) -> anyhow::Result<()> {
+        let grants = records.iter().filter_map(|it| cited(it.record.as_ref()?)).collect();
+        self.supply(Needs { grants, ..Needs::default() }).await
+    }
+
     /// The view of a record for which the last call of [`Self::prepare`] was made.
     pub fn view(&mut self, found: &LedgerRecord) -> View {
         self.context.view(found)
@@ -129,6 +153,21 @@ impl<'a> Reader<'a> {
     pub async fn views(&mut self, records: &[LedgerRecord]) -> anyhow::Result<Vec<View>> {
         self.prepare(|visit| records.iter().try_for_each(visit)).await?;
         Ok(records.iter().map(|found| self.view(found)).collect())
+    }
+
+    /// The views of those among some leaves that may have replies or cases. Each comes with its submitter.
+    ///
+    /// # Errors
+    /// If a call fails.
+    pub async fn followed_up(
+        &mut self,
+        leaves: &BTreeMap<LeafIndex, BureauNumber>,
+    ) -> anyhow::Result<Vec<View>> {
+        let wanted = leaves
+            .iter()
+            .filter(|(leaf, submitter)| self.context.follow_up.may_be_about(**leaf, submitter.0));
+        let records = self.get_all(wanted.map(|(leaf, _)| *leaf).collect::<Vec<_>>()).await?;
+        self.views(&records).await
     }
 
     /// The corrections that were read.
@@ -219,6 +258,20 @@ impl<'a> Reader<'a> {
             Err(error) => return Err(error),
         }
         Ok(())
+    }
+
+    /// Single records, in the order of their leaves.
+    pub(crate) async fn get_all(
+        &self,
+        leaves: impl IntoIterator<Item = LeafIndex>,
+    ) -> anyhow::Result<Vec<LedgerRecord>> {
+        let mut records = Vec::new();
+        let mut add = |found: &LedgerRecord| {
+            records.push(found.clone());
+            Ok(())
+        };
+        Self::get_each(self.source, leaves.into_iter().collect(), &mut add).await?;
+        Ok(records)
     }
 
     /// Visits single records in the order of their leaves.

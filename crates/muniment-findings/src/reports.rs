@@ -12,6 +12,7 @@ use serde::ser::{Error as _, SerializeSeq as _};
 use serde::{Serialize, Serializer};
 
 pub use self::effectiveness::{Effectiveness, TERMINALS};
+pub(crate) use self::findings::arose_in;
 pub use self::findings::{Entry, Findings, Selection};
 pub use self::reconciliation::{Listed, Reconciliation};
 pub use self::review::{Review, ReviewOptions, Terms, grants};

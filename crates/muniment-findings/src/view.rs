@@ -1,6 +1,7 @@
 //! What one record means.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Record;
@@ -10,6 +11,7 @@ use serde_json::{Value, json};
 
 use crate::corrections::Corrected;
 use crate::finding::Finding;
+use crate::follow_up::{Case, Reply};
 use crate::names::{Bureaus, Party};
 use crate::words::flags;
 
@@ -86,10 +88,16 @@ pub struct View {
     pub rechecked: Option<Verdict>,
     /// Its facts and claims, and the facts that were corrected away.
     pub findings: Vec<Finding>,
+    /// The replies of the bureaus that it concerns, oldest first.
+    pub replies: Vec<Arc<Reply>>,
+    /// The cases about it, or the case that it opens.
+    pub cases: Vec<Case>,
     /// What could not be read, applied or confirmed.
     pub remarks: BTreeSet<Remark>,
     /// The record with its corrections, if any was applied.
     pub(crate) corrected: Option<Record>,
+    /// The versions that were accepted or upheld, by the position of their finding.
+    pub(crate) decided: Vec<(usize, Record)>,
     /// The provider and the consumer, if it speaks for a party; and that party's position.
     pub(crate) parties: Option<([Party; 2], usize)>,
     /// When the ledger accepted the record, or the last correction that was applied.
@@ -129,7 +137,16 @@ impl View {
         let mut findings: Vec<String> = self.findings.iter().map(|it| it.in_words(bureaus)).collect();
         findings.dedup();
         let remarks = self.remarks.iter().map(|it| it.in_words().to_owned());
-        voice.into_iter().chain(rechecked).chain(findings).chain(remarks).collect()
+        let replies = self.replies.iter().map(|it| it.in_words(bureaus));
+        let cases = self.cases.iter().map(|it| it.in_words(bureaus));
+        voice
+            .into_iter()
+            .chain(rechecked)
+            .chain(findings)
+            .chain(remarks)
+            .chain(replies)
+            .chain(cases)
+            .collect()
     }
 
     /// The view as JSON.
@@ -147,6 +164,8 @@ impl View {
             "corrections": self.corrections, "rechecked_flags": self.rechecked.map(flags),
             "findings": self.findings.iter().map(|it| it.json(bureaus)).collect::<Vec<_>>(),
             "remarks": self.remarks,
+            "replies": self.replies.iter().map(|it| it.to_json(bureaus)).collect::<Value>(),
+            "cases": self.cases.iter().map(|it| it.to_json(bureaus)).collect::<Value>(),
         })
     }
 }

@@ -10,7 +10,7 @@ use muniment_core::{Hash, LedgerId, terms};
 use crate::applied::{Applied, EntryPosition, Halt};
 use crate::apply;
 use crate::judge::Rules;
-use crate::rules::{V1, V2, V3};
+use crate::rules::{V1, V2, V3, V4};
 use crate::state::dump::RestoreError;
 use crate::state::{LedgerState, StateView};
 use crate::verify::{VerifiedBatch, VerifyContext};
@@ -86,8 +86,12 @@ impl Ledger {
             ledger_id: founding.ledger_id(),
             signatures: HeldSignatures::default(),
         };
-        let versions: Vec<Arc<dyn Rules>> =
-            vec![Arc::new(V1), Arc::new(V2::new(founding)), Arc::new(V3::new(founding))];
+        let versions: Vec<Arc<dyn Rules>> = vec![
+            Arc::new(V1),
+            Arc::new(V2::new(founding)),
+            Arc::new(V3::new(founding)),
+            Arc::new(V4::new(founding)),
+        ];
         Self { context, state, versions, flag_keys: Arc::new(flag_keys) }
     }
 

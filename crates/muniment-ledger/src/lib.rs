@@ -32,7 +32,7 @@ pub use apply::untimely;
 pub use check_access::{CheckAccessError, check_access};
 pub use holdings::Holding;
 pub use ledger::Ledger;
-pub use may_read::{MayAsk, MayRead, may_ask, may_read, may_read_authorisation};
+pub use may_read::{Leaves, MayAsk, MayRead, may_ask, may_read, may_read_among, may_read_authorisation};
 pub use record_terms::{RecordTerms, term_checksum};
 pub use state::dump::RestoreError;
 pub use state::{LedgerState, StateView};

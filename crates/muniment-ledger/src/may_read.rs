@@ -4,7 +4,8 @@
 //! objects that it refers to, and auditors and supervisors. Decisions about the ledger itself concern every
 //! bureau, and handovers show them to every verifier anyway. All others get the stub and the proof, which
 //! still verify. A bureau's correction of its own earlier record also has that record's readers, unless the
-//! correction is confidential. Every bureau may read an anchor that is not confidential.
+//! correction is confidential. Likewise a reply has its target's readers, and the accused reads its case and that
+//! case's closing. Every bureau may read an anchor that is not confidential.
 //!
 //! A bureau can record objects alone, so two limits keep it from gaining access to others' records that way:
 //!
@@ -13,14 +14,20 @@
 //!   exception is an authorisation: the record's submitter chose to cite it, and its grantor could name any
 //!   bureau as processor.
 
+use std::borrow::Cow;
+
+use muniment_core::follow_up::{CaseGround, ReplyNote};
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Kind, LeafIndex, Nature, record, v1};
+use muniment_core::{BureauNumber, Kind, LeafIndex, Nature, Stub, record, v1};
 
 use crate::state::StateView;
 use crate::state::entities::{
     Application, Authorisation, Bureau, CatalogueEntry, Dispute, Licence, Objection,
 };
 use crate::state::object::{Case, Entity, Hold};
+
+/// A correction can correct a correction. Read rights pass along this many records, which bounds a read's cost.
+const FOLLOWED_MAX: usize = 4;
 
 /// Whether a bureau may read a record's body.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -33,6 +40,34 @@ pub enum MayRead<'a> {
     IfIssuedBefore(&'a v1::LicenceUsed),
     /// It may if the record at this earlier leaf has the same submitter, and the bureau may read that one.
     IfMayReadTarget(LeafIndex),
+    /// It may if this is a reply, and the bureau may read its target.
+    IfReply,
+    /// It may if the record at this leaf opens a case against the bureau, and is not confidential.
+    IfAccusedIn(LeafIndex),
+}
+
+/// The leaves on which the right to read another can depend.
+pub trait Leaves {
+    /// Why a leaf cannot be read.
+    type Error;
+
+    /// A leaf's stub.
+    ///
+    /// # Errors
+    /// If it cannot be read.
+    fn stub(&self, leaf: LeafIndex) -> Result<Stub, Self::Error>;
+
+    /// A leaf's record, unless the ledger wrote it.
+    ///
+    /// # Errors
+    /// If it cannot be read.
+    fn record(&self, leaf: LeafIndex, stub: &Stub) -> Result<Option<v1::Record>, Self::Error>;
+
+    /// Whether a licence was issued before a leaf.
+    ///
+    /// # Errors
+    /// If that cannot be read.
+    fn is_issued_before(&self, used: &v1::LicenceUsed, leaf: LeafIndex) -> Result<bool, Self::Error>;
 }
 
 /// Whether a bureau may ask a question.
@@ -69,8 +104,52 @@ pub fn may_read<'a>(
         {
             MayRead::IfMayReadTarget(LeafIndex(target.index))
         }
+        _ if reader.is_confidential => MayRead::No,
+        Some(Body::Annotated(_)) => MayRead::IfReply,
+        Some(Body::CaseOpened(_)) => MayRead::IfAccusedIn(leaf),
+        Some(Body::CaseClosed(v1::CaseClosed { case: Some(case), .. })) if case.index < leaf.0 => {
+            MayRead::IfAccusedIn(LeafIndex(case.index))
+        }
         _ => MayRead::No,
     }
+}
+
+/// As [`may_read`], with each condition decided.
+///
+/// # Errors
+/// The first error of `leaves`.
+pub fn may_read_among<L: Leaves>(
+    leaves: &L,
+    record: &v1::Record,
+    mut leaf: LeafIndex,
+    caller: BureauNumber,
+    state: &StateView,
+) -> Result<bool, L::Error> {
+    let mut record = Cow::Borrowed(record);
+    for _ in 0..=FOLLOWED_MAX {
+        let (target, submitter) = match may_read(&record, leaf, caller, state) {
+            MayRead::Yes => return Ok(true),
+            MayRead::No => return Ok(false),
+            MayRead::IfIssuedBefore(used) => return leaves.is_issued_before(used, leaf),
+            MayRead::IfAccusedIn(case) => {
+                let stub = leaves.stub(case)?;
+                let ground = leaves.record(case, &stub)?.and_then(|it| CaseGround::of(&stub, &it));
+                return Ok(!stub.confidential && ground.is_some_and(|it| it.bureau == caller));
+            }
+            MayRead::IfMayReadTarget(target) => (target, Some(record.submitter)),
+            MayRead::IfReply => match ReplyNote::of(leaf, &leaves.stub(leaf)?, &record) {
+                Some((_, target)) => (target, None),
+                None => return Ok(false),
+            },
+        };
+        let stub = leaves.stub(target)?;
+        if submitter.is_some_and(|it| it != stub.submitter.0) {
+            return Ok(false);
+        }
+        let Some(next) = leaves.record(target, &stub)? else { return Ok(false) };
+        (leaf, record) = (target, Cow::Owned(next));
+    }
+    Ok(false)
 }
 
 /// Whether the bureau `caller` may see the state of an authorisation: its parties, auditors and supervisors.

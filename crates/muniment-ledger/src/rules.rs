@@ -5,9 +5,11 @@ mod grant;
 mod v1;
 mod v2;
 mod v3;
+mod v4;
 
 pub use grant::{Grant, Rechecked, recheck};
 pub use v1::V1;
 pub(crate) use v1::proposal::digest as proposal_digest;
 pub use v2::{V2, draft_invitation};
 pub use v3::V3;
+pub use v4::V4;

@@ -4,6 +4,7 @@
 //! commit to its digest, and a restart begins with its dump.
 
 pub mod changes;
+pub mod counted;
 pub mod dump;
 pub mod entities;
 pub mod exchanges;
@@ -26,6 +27,7 @@ use muniment_core::founding::Founding;
 use muniment_core::members::MemberList;
 use muniment_core::{BureauNumber, LeafIndex, LogIndex, RaftTerm, RulesVersion, Suite, TreeSize, UnixMillis};
 
+use self::counted::CountedIndex;
 use self::entities::{AdmissionKey, Bureau, Head, Node};
 use self::exchanges::ExchangeWindow;
 use self::history::StreamClock;
@@ -56,6 +58,8 @@ pub struct LedgerState {
     pub(crate) streams: Streams,
     /// An index of the bureaus and party lists in `objects`.
     pub(crate) names: Arc<Names>,
+    /// An index of the counted reports in `objects`.
+    pub(crate) counted: CountedIndex,
 }
 
 impl LedgerState {
@@ -96,6 +100,7 @@ impl LedgerState {
             exchanges: ExchangeWindow::new(),
             streams: Streams::default(),
             names: Arc::new(names),
+            counted: CountedIndex::default(),
         }
     }
 

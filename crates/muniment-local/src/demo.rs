@@ -10,6 +10,7 @@ mod decisions;
 mod failover;
 mod figures;
 mod files;
+mod follow_up;
 mod import;
 mod licence;
 mod members;

@@ -13,6 +13,7 @@ use crate::commands::audit::AuditCommand;
 use crate::commands::authorisation::AuthorisationCommand;
 use crate::commands::bridge::BridgeArguments;
 use crate::commands::bureau::BureauCommand;
+use crate::commands::case::CaseCommand;
 use crate::commands::checkpoint::CheckpointCommand;
 use crate::commands::cluster::ClusterCommand;
 use crate::commands::context::ContextCommand;
@@ -152,9 +153,12 @@ pub(crate) enum Command {
     /// Without a command, it reads identifiers (SCHEME:VALUE) from stdin, a line each, and prints their tags
     /// in base64. That needs no context.
     Tag(TagArguments),
-    /// List what is established or claimed about a bureau.
+    /// List what is established or claimed about a bureau, reply to it, and be told of it.
     #[command(subcommand)]
     Finding(FindingCommand),
+    /// Open, close and list supervisors' cases against bureaus.
+    #[command(subcommand)]
+    Case(CaseCommand),
     /// List flagged records.
     #[command(subcommand)]
     Flag(FlagCommand),

@@ -6,6 +6,7 @@ pub(crate) mod audit;
 pub(crate) mod authorisation;
 pub(crate) mod bridge;
 pub(crate) mod bureau;
+pub(crate) mod case;
 pub(crate) mod checkpoint;
 pub(crate) mod cluster;
 pub(crate) mod context;
@@ -13,6 +14,7 @@ pub(crate) mod evidence;
 pub(crate) mod explore;
 pub(crate) mod finding;
 pub(crate) mod flag;
+mod follow_up;
 pub(crate) mod key;
 pub(crate) mod licence;
 pub(crate) mod listing;
@@ -129,7 +131,8 @@ async fn subcommand(
             Box::pin(outside::run(client, subcommand)).await
         }
         Command::Tag(arguments) => Box::pin(tag::run(client, arguments)).await,
-        Command::Finding(subcommand) => Box::pin(finding::run(client, subcommand)).await,
+        Command::Finding(subcommand) => Box::pin(finding::run(client, import_key, subcommand)).await,
+        Command::Case(subcommand) => Box::pin(case::run(client, subcommand)).await,
         Command::Flag(subcommand) => flag::run(client, subcommand).await,
         Command::Proposal(subcommand) => proposal::run(client, subcommand).await,
         Command::Cluster(subcommand) => cluster::run(client, subcommand).await,

@@ -13,7 +13,7 @@ const GROUPS: [(&str, &[&str]); 8] = [
     ("Everyday commands", &["record", "query", "receipt", "verify", "access", "explore"]),
     (
         "Audit commands",
-        &["finding", "report", "flag", "authorisation", "licence", "tag", "audit", "checkpoint"],
+        &["finding", "case", "report", "flag", "authorisation", "licence", "tag", "audit", "checkpoint"],
     ),
     ("Evidence commands", &["anchor", "evidence"]),
     ("Governance commands", &["proposal", "bureau", "party", "outside"]),
@@ -24,7 +24,7 @@ const GROUPS: [(&str, &[&str]); 8] = [
 ];
 
 /// Examples, each with its command. Lines have at most 78 columns, so a terminal of 80 does not wrap them.
-const EXAMPLES: [(&str, &str); 22] = [
+const EXAMPLES: [(&str, &str); 26] = [
     ("record submit", "muniment record submit access.json --receipt receipt.txt"),
     (
         "record import",
@@ -53,6 +53,14 @@ const EXAMPLES: [(&str, &str); 22] = [
          muniment evidence export case --leaf 17 --leaf 18 --stamps-by hefei",
     ),
     ("finding list", "muniment finding list --since 2026-12 --standing claim"),
+    ("finding explain", "muniment finding explain 17 --text 'The grant was renewed a day late'"),
+    ("finding deny", "muniment finding deny --claimant wuhu --type missing --text 'We never called'"),
+    ("finding watch", "muniment finding watch --metrics 127.0.0.1:9466"),
+    (
+        "case open",
+        "muniment case open 17 18 --against bozhou --type outside-grant \\\n  \
+         --answer-by 2027-01-15 --ground 'Used after the revocation'",
+    ),
     ("authorisation review", "muniment authorisation review --at 2027-01-01 -o csv"),
     ("report reconcile", "muniment report reconcile --since 2026-12 --by bureau"),
     (

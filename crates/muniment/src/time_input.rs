@@ -20,6 +20,17 @@ pub(crate) fn last_time(text: &str) -> Result<UnixMillis, String> {
     time(text, Iterator::max)
 }
 
+/// Parses a deadline. A day means its last second.
+pub(crate) fn deadline(text: &str) -> Result<UnixMillis, String> {
+    let expected = || "expected a day or a time, such as 2027-01-15 or 2027-01-15T17:00:00+08:00".to_owned();
+    match NaiveDate::parse_from_str(text, "%Y-%m-%d") {
+        Ok(day) => last_time(&format!("{day} 23:59:59")),
+        // A month would mean its start.
+        Err(_) if text.contains(':') => last_time(text),
+        Err(_) => Err(expected()),
+    }
+}
+
 /// Reads a record's time: milliseconds since 1970, or RFC 3339. It never depends on this machine's zone.
 pub(crate) fn exact_time(text: &str) -> Result<UnixMillis, String> {
     let Ok(number) = text.parse::<u64>() else {

@@ -16,6 +16,7 @@ use std::sync::Arc;
 use anyhow::{Context as _, bail};
 use clap::Args;
 use muniment_core::Suite;
+use muniment_core::v1::Role;
 use muniment_service::StartCheck;
 use tokio::runtime::Handle;
 
@@ -47,7 +48,8 @@ pub(crate) struct Arguments {
     /// Make the last bureau an auditor, by a majority's records, and add the context `auditor` for it.
     #[arg(long, conflicts_with = "files_only")]
     auditor: bool,
-    /// Fill an empty ledger with a month of synthetic traffic, some of it misuse. Implies --auditor.
+    /// Fill an empty ledger with a month of synthetic traffic, some of it misuse, and with replies and cases.
+    /// Implies --auditor, and makes that bureau a supervisor too.
     #[arg(long, conflicts_with = "files_only")]
     sample: bool,
 }
@@ -107,7 +109,8 @@ async fn serve(dir: &Path, bureaus: &[Bureau], arguments: &Arguments) -> anyhow:
     if let Some(last) = bureaus.last().filter(|_| has_auditor) {
         let nodes: Vec<_> = members.iter().map(RunningMember::handle).collect();
         let has_sample = arguments.sample && sample::may_fill(&nodes).await?;
-        auditor::appoint(&nodes, last.city.name).await.context("cannot appoint the auditor")?;
+        let roles: &[Role] = if has_sample { &[Role::Auditor, Role::Supervisor] } else { &[Role::Auditor] };
+        auditor::appoint(&nodes, last.city.name, roles).await.context("cannot appoint the auditor")?;
         contexts::add_auditor(dir, last.city.code)?;
         if has_sample {
             sample::fill(&nodes, bureaus).await.context("cannot add the sample")?;

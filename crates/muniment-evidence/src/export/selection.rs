@@ -10,6 +10,7 @@ use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 use muniment_io::UsageError;
 
 use super::Options;
+use super::follow_up::FollowUp;
 use super::licences::Licences;
 use super::related::Related;
 use crate::package::manifest::{RECEIPTS_MAX, RECORDS_MAX};
@@ -32,6 +33,8 @@ pub(super) struct Selection {
     cited: BTreeSet<LeafIndex>,
     licences: Licences,
     corrected_left_out: usize,
+    /// The leaves whose bodies are left out.
+    pub(super) stubs_only: BTreeSet<LeafIndex>,
     /// The providers and consumers that the leaves name.
     pub(super) parties: BTreeSet<String>,
     /// When the first of the leaves was accepted.
@@ -61,7 +64,7 @@ impl Selection {
     }
 
     /// Adds the decisions about licences whose use is flagged, the cited grants, the changes of all grants in
-    /// the selection, and the corrections of all these. The question for grants and corrections names only
+    /// the selection, the corrections of all these, and their replies and cases. The question for grants and corrections names only
     /// kinds, so any bureau may ask it, and it tells members nothing about the case. Returns warnings about
     /// what is left out.
     pub(super) async fn add_related(
@@ -93,6 +96,17 @@ impl Selection {
                 }
             }
         }
+        let follow_up = match self.since {
+            Some(since) => Box::pin(FollowUp::read(client, options, (&self.leaves, since))).await?,
+            None => FollowUp::default(),
+        };
+        follow_up.leaves.into_iter().for_each(|(leaf, (submitter, root))| related.add(leaf, submitter, root));
+        for (leaf, submitter) in follow_up.targets {
+            if !self.leaves.contains_key(&leaf) && related.origin(leaf).is_none() {
+                self.stubs_only.insert(leaf);
+                related.add(leaf, submitter, leaf);
+            }
+        }
         let (seen, before) = (related.seen, self.leaves.len());
         let room = RECEIPTS_MAX.saturating_sub(before);
         let room = if related.count() > room { room.saturating_sub(NAMES_ROOM) } else { room };
@@ -100,7 +114,7 @@ impl Selection {
         let left_out = seen - (self.leaves.len() - before);
         let cut = (left_out > 0).then(|| {
             format!(
-                "{left_out} earlier corrections and changes of these records were left out, because there are too \
+                "{left_out} earlier corrections, changes and replies of these records were left out, because there are too \
                  many: tell the recipient, or export fewer records at a time"
             )
         });

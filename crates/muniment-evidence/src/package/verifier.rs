@@ -50,6 +50,7 @@ impl Package {
             files,
             receipts: ReceiptVerifier::new(trust, HeldSignatures::default()),
             parties: BTreeSet::new(),
+            follow_up: super::follow_up::FollowUp::default(),
             bureaus: Bureaus::default(),
             roster,
             answer: None,
@@ -175,6 +176,7 @@ impl Package {
             }
             corrects = original.or(Some(leaf));
         }
+        self.follow_up.add(proven, &self.records);
         let (is_withheld, checkpoint) = (proven.body_withheld, proven.checkpoint.size);
         self.parties.extend(parties(proven.record.as_ref()));
         let row = Row {

@@ -223,6 +223,7 @@ pub(super) fn table_row(
     let is_added = package.answer.is_some() && !row.is_match;
     let remarks = ((verdict != Verdict::NONE).then(|| Html::text(verdict).warning()).into_iter())
         .chain(corrected)
+        .chain(super::follow_up::remarks(package, proven))
         .chain(record::doubt_of_correction(package, row, proven))
         .chain(record::outcome(found))
         .chain(row.is_withheld.then(|| Html::both("未提供内容", "withheld").warning()))

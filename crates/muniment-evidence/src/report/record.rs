@@ -7,7 +7,7 @@ use muniment_core::{Judged, LeafIndex, UnixMillis, Verdict};
 
 use super::bureaus::Directory;
 use super::html::{Html, Table};
-use super::{fields, names};
+use super::{fields, follow_up, names};
 use crate::{Package, Row, Stamping};
 
 pub(super) fn section(
@@ -38,6 +38,7 @@ pub(super) fn section(
     if let Some(doubt) = doubt_of_correction(package, row, proven) {
         table.row("效力", "Effect", doubt.warning());
     }
+    follow_up::add(&mut table, (package, directory), proven);
     if let Some(record) = proven.record.clone() {
         let rest =
             Record { schema_version: 0, ledger_id: Vec::new(), submitter: 0, occurred_at: None, ..record };

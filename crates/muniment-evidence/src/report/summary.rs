@@ -8,7 +8,7 @@ use super::record;
 use crate::{Package, Stamping};
 
 /// What a verified package does not show.
-pub(super) const NOT_PROVEN: [(&str, &str); 6] = [
+pub(super) const NOT_PROVEN: [(&str, &str); 7] = [
     (
         "记录的内容属实。每条记录及其所报发生时间，只是提交单位的陈述。",
         "That the records are true. Each, with its claimed time, is only its submitter's statement.",
@@ -18,8 +18,14 @@ pub(super) const NOT_PROVEN: [(&str, &str); 6] = [
         "That all events were reported. The ledger lacks any that were not.",
     ),
     (
-        "授权、授权变更和更正已全部附上。账本中可能还有其他相关记录。",
-        "That the added grants, their changes and the corrections are complete. The ledger may have others.",
+        "授权、授权变更、更正、答复和案件已全部附上。账本中可能还有其他或更晚的相关记录。",
+        "That the added grants, changes, corrections, replies and cases are complete. The ledger may have others, \
+         and later ones.",
+    ),
+    (
+        "答复或结案具有效力。只有当事单位的最新答复有效，且仅针对其所见的记录内容；监督单位若是当事方或已无监督职责，其结论只是主张。",
+        "That a reply or a closing counts. Only the latest reply of the bureau concerned does, and not for a later \
+         correction. A closing is only a claim if its supervisor is a party, or had lost its role.",
     ),
     (
         "没有标记的行为合规。账本只检查各记录下列出的标记；有关账本治理的记录可能只是尚未生效的提案。",

@@ -79,6 +79,11 @@ impl Context {
         self.recount(found)?.excesses.get(&found.leaf).copied().filter(|_| self.may_exceed(found))
     }
 
+    /// Whether corrections have brought a report back within the quota.
+    pub(super) fn is_settled_excess(&self, found: &LedgerRecord) -> bool {
+        self.excess(found).is_some_and(|it| !it.remains)
+    }
+
     /// Whether a report exceeded the quota by the time of one of its versions. A claim needs an accused that
     /// can make the same recount.
     pub(super) fn exceeds(

@@ -4,13 +4,14 @@
 use std::collections::HashSet;
 
 use muniment_client::LedgerRecord;
-use muniment_core::UnixMillis;
 use muniment_core::limits::{FUTURE_MS, LATE_REPORT_MS};
+use muniment_core::{LeafIndex, UnixMillis};
 
 use super::exchange::{Exchange, Status};
 use super::report::Report;
 use crate::context::Context;
 use crate::finding::{Finding, FindingType, Standing};
+use crate::follow_up::FollowUp;
 use crate::statement::{Statement, folded_id};
 
 #[derive(Default)]
@@ -37,7 +38,7 @@ impl Claims {
     }
 
     /// Gives an exchange its findings. No half is missing before it is due at `now`.
-    pub(crate) fn judge(&self, exchange: &mut Exchange, now: UnixMillis) {
+    pub(crate) fn judge(&self, exchange: &mut Exchange, follow_up: &FollowUp, now: UnixMillis) {
         if exchange.status() == Status::ThirdParty {
             return;
         }
@@ -46,7 +47,7 @@ impl Claims {
             exchange.reports[..own].iter_mut().flat_map(|it| std::mem::take(&mut it.findings)).collect();
         for at in 0..findings.len() {
             let is_same = |it: &&Finding| {
-                it.standing() == Standing::Fact
+                it.is_own_fact()
                     && it.kind == findings[at].kind
                     && (it.bureau == findings[at].bureau || it.name == findings[at].name)
             };
@@ -54,13 +55,15 @@ impl Claims {
                 findings.iter().find(is_same).filter(|_| findings[at].standing() == Standing::Claim)
             {
                 (findings[at].other_leaf, findings[at].is_confirmed) = (Some(fact.leaf), true);
+                findings[at].is_reply_withheld = false;
             }
         }
+        let mut claims = Vec::new();
         let lacks_half = |report: &Report| !report.is_failed && is_due(report, now);
         match (exchange.status(), &exchange.reports[..]) {
             // A report that is only contradicted by another exchange's half has no half of its own.
             (status, [report, ..]) if status == Status::OneSided || exchange.is_claim => {
-                findings.extend(
+                claims.extend(
                     self.claim(report, None).filter(|_| lacks_half(report) && !exchange.may_be_corrected),
                 );
             }
@@ -72,10 +75,18 @@ impl Claims {
                 let is_pair = one.party_keys() == other.party_keys();
                 let halves =
                     [(one, other), (other, one)].into_iter().filter(|(it, _)| is_pair || lacks_half(it));
-                findings.extend(halves.filter_map(|(report, other)| self.claim(report, Some(other))));
+                claims.extend(halves.filter_map(|(report, other)| self.claim(report, Some(other))));
             }
             _ => {}
         }
+        claims.retain(|claim| !findings.iter().any(|it| it.settles(claim)));
+        for claim in &mut claims {
+            let Some(report) = exchange.reports.iter().find(|it| it.leaf == claim.leaf) else { continue };
+            let changed = report.corrections.last().map_or(report.leaf, |it| it.leaf);
+            follow_up.answer(claim, report.submitter, LeafIndex(changed));
+            claim.mark_case(&report.cases);
+        }
+        findings.append(&mut claims);
         exchange.findings = findings;
     }
 

@@ -117,16 +117,21 @@ impl<'a> Line<'a> {
         }
     }
 
-    /// The findings in words. The two claims that halves differ are one.
+    /// The findings in words. Two unanswered claims that halves differ are one.
     fn findings(&self) -> Vec<String> {
         let (differing, others): (Vec<&Finding>, _) =
             self.exchange.findings.iter().partition(|it| it.kind() == FindingType::Differs);
         let mut all: Vec<String> = others.iter().map(|it| it.in_words(self.bureaus)).collect();
         all.dedup();
         match differing[..] {
-            [] => {}
-            [one] => all.push(one.in_words(self.bureaus)),
-            _ => all.push("differs: each side's claim; unanswered".to_owned()),
+            [one, other]
+                if [one, other]
+                    .iter()
+                    .all(|it| it.awaits_reply() && !it.is_reply_withheld && it.case.is_none()) =>
+            {
+                all.push("differs: each side's claim; unanswered".to_owned());
+            }
+            _ => all.extend(differing.iter().map(|it| it.in_words(self.bureaus))),
         }
         all
     }

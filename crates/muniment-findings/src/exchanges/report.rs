@@ -9,6 +9,7 @@ use muniment_io::utc;
 use crate::context::Context;
 use crate::corrections::{Correction, digest, items, spelled};
 use crate::finding::{Finding, FindingType, Standing};
+use crate::follow_up::{Case, CaseMark};
 use crate::names::Party;
 use crate::statement::{Statement, folded_id};
 use crate::view::View;
@@ -95,6 +96,9 @@ pub(crate) struct Report {
     /// The misuses in its view. Its exchange takes them over.
     #[prost(message, repeated, tag = "18")]
     pub(crate) findings: Vec<Finding>,
+    /// The cases about it.
+    #[prost(message, repeated, tag = "19")]
+    pub(crate) cases: Vec<CaseMark>,
 }
 
 impl Report {
@@ -103,8 +107,9 @@ impl Report {
         let record = found.record.as_ref().filter(|_| !context.is_repetition(found))?;
         let (mut names, side, values) = stated(record.body.as_ref()?)?;
         let (current, (parties, _)) = (Statement::of(view.current(found)?)?, view.parties.as_ref()?);
-        let is_misuse =
-            |it: &&Finding| it.kind() != FindingType::Form && it.standing() != Standing::CorrectedAway;
+        let is_misuse = |it: &&Finding| {
+            it.kind() != FindingType::Form && matches!(it.standing(), Standing::Fact | Standing::Claim)
+        };
         let mut report = Self {
             leaf: found.leaf.0,
             submitter: found.stub.submitter.0,
@@ -121,6 +126,7 @@ impl Report {
             is_historic: record.historic,
             is_failed: current.outcome == Outcome::Failed,
             findings: view.findings.iter().filter(is_misuse).cloned().collect(),
+            cases: view.cases.iter().map(Case::mark).collect(),
             ..Self::default()
         };
         for it in context.corrections.of(found) {
@@ -159,10 +165,11 @@ impl Report {
         }
     }
 
-    /// Its ID, parties and data set.
+    /// Its ID, parties, data set and rows.
     pub(crate) fn statement(&self) -> Statement<'_> {
         let parties = [0, 1].map(|side| self.parties[side].name.as_str());
-        Statement { parties, exchange: &self.exchange, what: self.data_set(), ..Statement::default() }
+        let rows = self.values[5].parse().unwrap_or(0);
+        Statement { parties, exchange: &self.exchange, what: self.data_set(), rows, ..Statement::default() }
     }
 
     pub(crate) const fn side(&self) -> usize {

@@ -7,7 +7,7 @@ use muniment_client::LedgerRecord;
 use muniment_core::leaf::Content;
 use muniment_core::roster::Roster;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{VocabularyAdopted, Word};
+use muniment_core::v1::{BureauRegistered, BureauUpdated, VocabularyAdopted, Word};
 use muniment_core::{BureauNumber, Kind, LeafIndex, Nature, RulesVersion, parties};
 use muniment_ledger::replay::{Replay, Submitted};
 use muniment_ledger::state::entities::Bureau;
@@ -16,7 +16,7 @@ use muniment_proto::v1::{BureauParties, GetBureauResponse};
 
 use super::source::Source;
 use super::{of_kinds, scan_until};
-use crate::names::{Adopted, Bureaus, Owners, Parties};
+use crate::names::{Adopted, Bureaus, Owners, Parties, Supervisors};
 
 /// The names cannot be recomputed, because this build does not know the rules of a governance record.
 #[derive(Clone, Copy, Debug, thiserror::Error)]
@@ -32,9 +32,9 @@ pub(super) async fn proven(
     source: &dyn Source,
     roster: &Roster,
     end: Option<LeafIndex>,
-) -> anyhow::Result<(Owners, Bureaus)> {
+) -> anyhow::Result<(Owners, Bureaus, Supervisors)> {
     let (mut replay, mut lists) = (Replay::new(roster), Vec::<Adopted>::new());
-    let mut joined = BTreeMap::new();
+    let (mut joined, mut supervisors) = (BTreeMap::new(), Supervisors::default());
     let founders: Vec<BureauNumber> = roster.founding().founders.iter().map(|it| it.number).collect();
     let mut visit = |found: &LedgerRecord| {
         let LedgerRecord { leaf, stub, content, record, record_digest: digest, .. } = found;
@@ -54,6 +54,14 @@ pub(super) async fn proven(
         for (_, bureau) in replay.view().names().own_names().filter(|(_, it)| !founders.contains(it)) {
             joined.entry(bureau).or_insert(*leaf);
         }
+        if let Some(
+            Body::BureauRegistered(BureauRegistered { number, .. })
+            | Body::BureauUpdated(BureauUpdated { number, .. }),
+        ) = record.body
+            && let Some(bureau) = replay.view().get::<Bureau>(&BureauNumber(number))
+        {
+            supervisors.set(BureauNumber(number), *leaf, bureau.roles.iter().copied().map(i64::from));
+        }
         Ok(())
     };
     let kinds = Kind::TABLE.iter().filter(|row| row.nature == Nature::Governance);
@@ -67,11 +75,23 @@ pub(super) async fn proven(
             bureaus.add(number.0, GetBureauResponse { code, name, ..GetBureauResponse::default() });
         }
     }
-    Ok((Owners::new(today, lists, joined), bureaus))
+    Ok((Owners::new(today, lists, joined), bureaus, supervisors))
 }
 
-/// Takes today's names from one member, and the earlier lists from its records. It needs no quorum.
-pub(super) async fn unproven(source: &dyn Source, today: Parties) -> anyhow::Result<Owners> {
+/// Takes today's names and roles from one member, and the earlier lists from its records. It needs no quorum.
+pub(super) async fn unproven(
+    source: &dyn Source,
+    today: Parties,
+    bureaus: Bureaus,
+) -> anyhow::Result<(Owners, Bureaus, Supervisors)> {
+    let mut supervisors = Supervisors::default();
+    for (number, bureau) in &bureaus.0 {
+        supervisors.set(
+            BureauNumber(*number),
+            LeafIndex(0),
+            bureau.state.roles.iter().copied().map(i64::from),
+        );
+    }
     // No proposal of a version is accepted after its adoption, so its last record adopted it.
     let (mut last, mut joined) = (BTreeMap::new(), BTreeMap::new());
     let mut visit = |found: &LedgerRecord| {
@@ -88,7 +108,7 @@ pub(super) async fn unproven(source: &dyn Source, today: Parties) -> anyhow::Res
         Ok(())
     };
     source.scan(of_kinds(&[Kind::BureauRegistered, Kind::VocabularyAdopted]), &mut visit).await?;
-    Ok(Owners::new(today, last.into_values().collect(), joined))
+    Ok((Owners::new(today, last.into_values().collect(), joined), bureaus, supervisors))
 }
 
 /// The party list that a record proposes or approves, and its bureau.

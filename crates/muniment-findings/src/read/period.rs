@@ -13,6 +13,7 @@ use crate::context::Context;
 use crate::exchanges::{Claims, Exchange, Pairing, Report, Totals, Viewpoint, margin_ms};
 use crate::figures::Figures;
 use crate::finding::{Finding, Standing};
+use crate::follow_up::FollowUp;
 use crate::statement::Statement;
 use crate::view::View;
 
@@ -51,7 +52,7 @@ struct Collected<'a> {
     last_ms: u64,
     /// The latest acceptance of any record.
     latest: UnixMillis,
-    /// Records that a correction may have brought into the period, and that were not read yet.
+    /// Records that a correction or a case may have brought into the period, and that were not read yet.
     unread: BTreeSet<LeafIndex>,
 }
 
@@ -71,11 +72,12 @@ impl Collected<'_> {
         let (report, statement) =
             (Report::of(found, view, context), Statement::of(record).unwrap_or_default());
         // The claims of a report wait for its other half, which may confirm them.
-        for finding in
-            counted_in(self.period, view).filter(|it| report.is_none() || it.standing() != Standing::Claim)
+        for (at, finding) in counted_in(self.period, view)
+            .filter(|(_, it)| report.is_none() || it.standing() != Standing::Claim)
         {
+            let decided = view.decided.iter().find(|it| it.0 == at).and_then(|it| Statement::of(&it.1));
             self.figures.add_finding(finding);
-            self.sink.finding(finding, (kind, view.submitter), &statement)?;
+            self.sink.finding(finding, (kind, view.submitter), &decided.unwrap_or(statement))?;
         }
         let start = UnixMillis(record.occurred_at.unwrap_or_default().from_ms);
         if self.period.contains(&start) {
@@ -93,11 +95,16 @@ impl Collected<'_> {
     }
 
     /// Pairs the reports. A half is missing only if it was due at `due_by`.
-    fn finish(self, viewpoint: &Viewpoint<'_>, due_by: UnixMillis) -> anyhow::Result<(Totals, Figures)> {
+    fn finish(
+        self,
+        viewpoint: &Viewpoint<'_>,
+        follow_up: &FollowUp,
+        due_by: UnixMillis,
+    ) -> anyhow::Result<(Totals, Figures)> {
         let Self { period, sink, pairing, claims, mut totals, mut figures, .. } = self;
         pairing.finish(viewpoint, |mut exchange| {
             let Some(start) = exchange.start_within(period) else { return Ok(()) };
-            claims.judge(&mut exchange, due_by);
+            claims.judge(&mut exchange, follow_up, due_by);
             totals.add_exchange(&exchange, start);
             figures.add_exchange(&exchange, start, due_by);
             let is_counted = |it: &&Finding| {
@@ -115,16 +122,20 @@ impl Collected<'_> {
     }
 }
 
-/// The findings of a view that count in a period. A fact that a correction has moved within the period is
-/// still a fact there, and one that was corrected away counts once.
-fn counted_in<'a>(period: &'a Range<UnixMillis>, view: &'a View) -> impl Iterator<Item = &'a Finding> {
-    let within = || view.findings.iter().filter(|it| period.contains(&UnixMillis(it.occurred_ms)));
-    // A view has its standing findings first, and the others sorted by key.
-    let mut previous = None;
-    within().filter(move |finding| {
-        let is_standing = |it: &Finding| it.standing() == Standing::Fact && it.key() == finding.key();
-        finding.standing() != Standing::CorrectedAway
-            || previous.replace(finding.key()) != Some(finding.key()) && !within().any(is_standing)
+/// The findings of a view that count in a period, with their positions. A fact that a correction has moved
+/// within the period is still a fact there, and one that was corrected away or retracted counts once.
+fn counted_in<'a>(
+    period: &'a Range<UnixMillis>,
+    view: &'a View,
+) -> impl Iterator<Item = (usize, &'a Finding)> {
+    let within =
+        || view.findings.iter().enumerate().filter(|(_, it)| period.contains(&UnixMillis(it.occurred_ms)));
+    let is_past = |it: &Finding| matches!(it.standing(), Standing::CorrectedAway | Standing::Retracted);
+    within().filter(move |(at, finding)| {
+        let mut same =
+            within().filter(|(_, it)| (it.key(), it.is_decided()) == (finding.key(), finding.is_decided()));
+        !is_past(finding)
+            || !same.any(|(other, it)| it.standing() == Standing::Fact || is_past(it) && other < *at)
     })
 }
 
@@ -170,6 +181,7 @@ impl<'a> Reader<'a> {
             latest: UnixMillis(0),
             unread: self.moved_into(far, &OF_LICENCE_USE),
         };
+        collected.unread.extend(self.context.follow_up.upheld_since(UnixMillis(0)));
         let submitted = Kind::TABLE
             .iter()
             .map(|row| row.kind)
@@ -216,7 +228,11 @@ impl<'a> Reader<'a> {
             self.source.caller().is_some_and(|caller| self.context.owners.is_owner(caller, name))
         };
         let corrected_at = &self.context.corrections.last_withheld;
-        collected.finish(&Viewpoint { now: self.now, owns: &owns, corrected_at }, due_by)
+        collected.finish(
+            &Viewpoint { now: self.now, owns: &owns, corrected_at },
+            &self.context.follow_up,
+            due_by,
+        )
     }
 
     /// The leaves whose claimed time some bureau's correction moves into a period, or that have a correction

@@ -1,7 +1,7 @@
 //! Lists of findings: by claimed time for an overview, and by acceptance for a bureau's inbox.
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use muniment_client::LedgerRecord;
@@ -10,9 +10,10 @@ use muniment_core::v1::{Period, Question};
 use muniment_core::{BureauNumber, Kind, UnixMillis, Verdict};
 use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
+use serde_json::{Value, json};
 
 use super::{Array, Element};
-use crate::exchanges::margin_ms;
+use crate::exchanges::{Exchange, Status, is_due, margin_ms};
 use crate::figures::Figures;
 use crate::finding::{Finding, FindingType, Standing};
 use crate::names::Bureaus;
@@ -32,14 +33,17 @@ pub struct Selection {
     pub types: Vec<FindingType>,
     /// Their standings.
     pub standings: Vec<Standing>,
+    /// Whether only those that await a reply are selected.
+    pub unanswered: bool,
 }
 
 impl Selection {
-    fn has(&self, finding: &Finding) -> bool {
+    pub(crate) fn has(&self, finding: &Finding) -> bool {
         self.bureau.is_none_or(|it| finding.bureau == Some(it.0))
             && self.claimant.is_none_or(|it| finding.claimant == Some(it.0))
             && (self.types.is_empty() || self.types.contains(&finding.kind()))
             && (self.standings.is_empty() || self.standings.contains(&finding.standing()))
+            && (!self.unanswered || finding.awaits_reply())
     }
 }
 
@@ -52,7 +56,7 @@ pub struct Entry {
     #[prost(string, tag = "2")]
     kind: String,
     #[prost(uint32, tag = "3")]
-    submitter: u32,
+    pub(crate) submitter: u32,
     #[prost(string, tag = "4")]
     exchange: String,
     #[prost(string, tag = "5")]
@@ -61,6 +65,8 @@ pub struct Entry {
     consumer: String,
     #[prost(string, tag = "7")]
     what: String,
+    #[prost(uint64, tag = "8")]
+    rows: u64,
 }
 
 impl Entry {
@@ -77,6 +83,8 @@ impl Entry {
         "what",
         "exchange",
         "other_leaf",
+        "rows",
+        "reply",
     ];
 
     /// Its row in a table or a CSV file.
@@ -95,6 +103,8 @@ impl Entry {
             if self.what.is_empty() { self.kind.clone() } else { self.what.clone() },
             self.exchange.clone(),
             finding.other_leaf.map(|leaf| leaf.to_string()).unwrap_or_default(),
+            Some(self.rows).filter(|rows| *rows > 0).map(|rows| rows.to_string()).unwrap_or_default(),
+            finding.reply.as_ref().map(|it| it.text.clone()).unwrap_or_default(),
         ]
     }
 }
@@ -111,8 +121,9 @@ impl Element for Entry {
             provider: &'a str,
             consumer: &'a str,
             what: &'a str,
+            rows: u64,
         }
-        let Self { finding, kind, submitter, exchange, provider, consumer, what } = self;
+        let Self { finding, kind, submitter, exchange, provider, consumer, what, rows } = self;
         Json {
             finding: finding.json(bureaus),
             kind,
@@ -121,6 +132,7 @@ impl Element for Entry {
             provider,
             consumer,
             what,
+            rows: *rows,
         }
     }
 }
@@ -133,6 +145,10 @@ pub struct Findings {
     pub bureaus: Bureaus,
     /// The figures, whatever was selected.
     pub figures: Figures,
+    /// How many of the selected findings await a reply, by type and claimant.
+    pub awaiting: BTreeMap<(FindingType, Option<u32>), usize>,
+    /// The earliest acceptance of those, and of the reports that may still become one.
+    pub awaiting_since: Option<UnixMillis>,
     listed: RefCell<Spool<(u64, u64, i32), Entry>>,
 }
 
@@ -141,31 +157,58 @@ struct Lister<'a> {
     /// With this period, findings are selected and sorted by acceptance.
     accepted: Option<&'a Range<UnixMillis>>,
     spool: Spool<(u64, u64, i32), Entry>,
+    awaiting: BTreeMap<(FindingType, Option<u32>), usize>,
+    awaiting_since_ms: u64,
+    now: UnixMillis,
 }
 
 impl Sink for Lister<'_> {
+    fn exchange(&mut self, exchange: &Exchange) -> anyhow::Result<()> {
+        let (report, bureau) = (exchange.first(), self.selection.bureau.map(|it| it.0));
+        if exchange.status() != Status::Matched
+            && !is_due(report, self.now)
+            && report.other().accused() == bureau
+        {
+            self.awaiting_since_ms = self.awaiting_since_ms.min(report.changed_ms);
+        }
+        Ok(())
+    }
     fn finding(
         &mut self,
         finding: &Finding,
         (kind, submitter): (Kind, u32),
         about: &Statement<'_>,
     ) -> anyhow::Result<()> {
-        // A half goes missing a day after its report, and must still reach those who ask since their last
-        // look.
-        let arose_ms =
-            finding.accepted_ms + if finding.kind() == FindingType::Missing { LATE_REPORT_MS } else { 0 };
-        if !self.selection.has(finding)
-            || self.accepted.is_some_and(|it| arose_ms < it.start.0 || it.end.0 <= finding.accepted_ms)
-        {
+        if !self.selection.has(finding) || self.accepted.is_some_and(|it| !arose_in(finding, it)) {
             return Ok(());
+        }
+        if finding.awaits_reply() {
+            *self.awaiting.entry((finding.kind(), finding.claimant)).or_default() += 1;
+            self.awaiting_since_ms = self.awaiting_since_ms.min(finding.accepted_ms);
         }
         let [provider, consumer] = about.parties.map(str::to_owned);
         let [kind, exchange, what] =
             [kind_name(kind.number()), about.exchange, about.what].map(str::to_owned);
         let at_ms = if self.accepted.is_some() { finding.accepted_ms } else { finding.occurred_ms };
-        let entry = Entry { finding: finding.clone(), kind, submitter, exchange, provider, consumer, what };
+        let entry = Entry {
+            finding: finding.clone(),
+            kind,
+            submitter,
+            exchange,
+            provider,
+            consumer,
+            what,
+            rows: about.rows,
+        };
         self.spool.push((at_ms, finding.leaf, finding.kind), &entry)
     }
+}
+
+/// A half goes missing a day after its report, and must still reach those who ask since their last look.
+pub(crate) fn arose_in(finding: &Finding, period: &Range<UnixMillis>) -> bool {
+    let is_missing = finding.kind() == FindingType::Missing && !finding.is_decided();
+    let arose_ms = finding.accepted_ms + if is_missing { LATE_REPORT_MS } else { 0 };
+    period.start.0 <= arose_ms && finding.accepted_ms < period.end.0
 }
 
 impl Findings {
@@ -181,11 +224,68 @@ impl Findings {
         count: usize,
     ) -> anyhow::Result<Self> {
         let mut reader = Reader::for_periods(source, period.start).await?;
-        let mut lister = Lister { selection, accepted: None, spool: Spool::new() };
-        let (_, figures) = Box::pin(reader.period(period, &[], &mut lister)).await?;
-        let key = |Entry { finding, .. }: &Entry| (finding.occurred_ms, finding.leaf, finding.kind);
-        let listed = lister.spool.latest(count, |it| (it.finding.standing, it.finding.kind), key)?.into();
-        Ok(Self { basis: reader.basis, bureaus: reader.bureaus, figures, listed })
+        let found = Self::read(&mut reader, period, None, selection).await?;
+        found.latest(count, |it| it.occurred_ms)
+    }
+
+    /// The findings whose claimed time begins in `claimed`.
+    async fn read(
+        reader: &mut Reader<'_>,
+        claimed: &Range<UnixMillis>,
+        accepted: Option<&Range<UnixMillis>>,
+        selection: &Selection,
+    ) -> anyhow::Result<Self> {
+        let (spool, awaiting, now) = (Spool::new(), BTreeMap::new(), reader.now);
+        let mut lister = Lister { selection, accepted, spool, awaiting, awaiting_since_ms: u64::MAX, now };
+        let (_, figures) = Box::pin(reader.period(claimed, &[], &mut lister)).await?;
+        Ok(Self {
+            basis: reader.basis.clone(),
+            bureaus: reader.bureaus.clone(),
+            figures,
+            awaiting: lister.awaiting,
+            awaiting_since: Some(UnixMillis(lister.awaiting_since_ms)).filter(|it| it.0 < u64::MAX),
+            listed: lister.spool.into(),
+        })
+    }
+
+    /// The findings in some records, which must ascend, with those that only the other half shows.
+    pub(crate) async fn of_records(
+        reader: &mut Reader<'_>,
+        records: &[LedgerRecord],
+        selection: &Selection,
+    ) -> anyhow::Result<Vec<Entry>> {
+        let corrected =
+            records.iter().flat_map(|it| reader.corrections().of(it)).filter_map(|it| it.new_start());
+        let times: BTreeSet<UnixMillis> =
+            records.iter().map(|it| it.stub.occurred_at).chain(corrected).collect();
+        let mut found = Vec::new();
+        if let Some((first, last)) = times.first().zip(times.last()) {
+            Self::read(reader, &(*first..UnixMillis(last.0 + 1)), None, selection).await?.each(|entry| {
+                let is_wanted = records.binary_search_by_key(&entry.finding.leaf, |it| it.leaf.0).is_ok();
+                found.extend(is_wanted.then_some(entry));
+                Ok(())
+            })?;
+        }
+        Ok(found)
+    }
+
+    /// Keeps the latest `count` of each standing and type, and as many of those that await a reply.
+    fn latest(self, count: usize, time_ms: fn(&Finding) -> u64) -> anyhow::Result<Self> {
+        let group = |Entry { finding, .. }: &Entry| (finding.standing, finding.kind, finding.awaits_reply());
+        let key = |Entry { finding, .. }: &Entry| (time_ms(finding), finding.leaf, finding.kind);
+        Ok(Self { listed: self.listed.into_inner().latest(count, group, key)?.into(), ..self })
+    }
+
+    /// The JSON of a list by acceptance, with the latest `count` of each sort.
+    ///
+    /// # Errors
+    /// If the temporary file fails.
+    pub fn inbox(self, count: usize) -> anyhow::Result<Value> {
+        let found = self.latest(count, |it| it.accepted_ms)?;
+        let row = |((kind, claimant), count): (&(FindingType, Option<u32>), &usize)| json!({"type": kind.name(), "claimant": claimant, "count": count});
+        let (awaiting, findings) =
+            (found.awaiting.iter().map(row).collect::<Value>(), serde_json::to_value(found.list())?);
+        Ok(json!({"basis": found.basis, "awaiting": awaiting, "findings": findings}))
     }
 
     /// The findings that arose in a period of the ledger's time, whatever time their records claim. The
@@ -194,14 +294,12 @@ impl Findings {
     /// # Errors
     /// If a call fails.
     pub async fn of_acceptance(
-        mut reader: Reader<'_>,
+        reader: &mut Reader<'_>,
         accepted: &Range<UnixMillis>,
         selection: &Selection,
     ) -> anyhow::Result<Self> {
-        let claimed = earliest_claimed(&reader, accepted.start).await?..UnixMillis(u64::MAX);
-        let mut lister = Lister { selection, accepted: Some(accepted), spool: Spool::new() };
-        let (_, figures) = Box::pin(reader.period(&claimed, &[], &mut lister)).await?;
-        Ok(Self { basis: reader.basis, bureaus: reader.bureaus, figures, listed: lister.spool.into() })
+        let claimed = earliest_claimed(reader, accepted.start).await?..UnixMillis(u64::MAX);
+        Self::read(reader, &claimed, Some(accepted), selection).await
     }
 
     /// Visits the listed findings in order.
@@ -243,8 +341,12 @@ async fn earliest_claimed(reader: &Reader<'_>, since: UnixMillis) -> anyhow::Res
         Kind::TABLE.iter().map(|row| row.kind).filter(|kind| kind.is_submitted()).collect();
     let question = Question { accepted: Some(Period { from_ms, to_ms: 0 }), ..of_kinds(&kinds) };
     scan_until(reader.source, question, reader.basis.end, &mut visit).await?;
-    let corrected: BTreeSet<_> =
-        corrections.all().filter(|(_, it)| it.accepted_at.0 >= from_ms).map(|(leaf, _)| leaf).collect();
+    let corrected: BTreeSet<_> = corrections
+        .all()
+        .filter(|(_, it)| it.accepted_at.0 >= from_ms)
+        .map(|(leaf, _)| leaf)
+        .chain(reader.context.follow_up.decided_since(since))
+        .collect();
     Reader::get_each(reader.source, corrected, &mut visit).await?;
     Ok(UnixMillis(earliest_ms))
 }

@@ -73,7 +73,16 @@ fn honest_figures(report: &Value) -> Vec<&Value> {
 fn check_no_fact_vanishes(earlier: &Value, later: &Value, seed: u64) {
     let sum = |report: &Value, bureau: u32| -> u64 {
         let row = report["facts"].as_array().into_iter().flatten().find(|it| it["bureau"] == bureau);
-        let facts = ["outside_grant", "attempt", "over_quota", "form", "corrected_away"];
+        let facts = [
+            "outside_grant",
+            "attempt",
+            "over_quota",
+            "form",
+            "accepted",
+            "upheld",
+            "corrected_away",
+            "retracted",
+        ];
         row.map_or(0, |row| facts.iter().map(|fact| row[fact].as_u64().unwrap()).sum())
     };
     for bureau in [HEFEI, BOZHOU, WUHU] {
@@ -88,7 +97,11 @@ fn check_no_fact_vanishes(earlier: &Value, later: &Value, seed: u64) {
 
 /// What identifies a finding in any output.
 fn key(finding: &Value) -> String {
-    json!(["leaf", "type", "standing", "bureau", "claimant"].map(|field| &finding[field])).to_string()
+    json!(
+        ["leaf", "type", "standing", "established_by", "bureau", "claimant", "reply"]
+            .map(|field| &finding[field])
+    )
+    .to_string()
 }
 
 fn check_inboxes(run: &impl Run, findings: &[Value], seed: u64) {
@@ -117,14 +130,17 @@ fn check_inboxes(run: &impl Run, findings: &[Value], seed: u64) {
 
 fn check_agreement(report: &Value, findings: &[Value], views: &[Value], seed: u64) {
     let keys = |all: &mut dyn Iterator<Item = &Value>, standing: &str| -> BTreeSet<String> {
-        all.filter(|it| it["standing"] == standing && it["type"] != "missing" && it["type"] != "differs")
-            .map(key)
-            .collect()
+        all.filter(|it| {
+            it["standing"] == standing
+                && (standing != "claim" || it["type"] != "missing" && it["type"] != "differs")
+        })
+        .map(key)
+        .collect()
     };
     let of_views = |standing| keys(&mut views.iter().flat_map(|view| list(&view["findings"])), standing);
     assert_eq!(keys(&mut findings.iter(), "fact"), of_views("fact"), "seed {seed}");
     // A list has a repeated claim once, and a fact that was only moved as a fact.
-    for standing in ["claim", "corrected_away"] {
+    for standing in ["claim", "corrected_away", "retracted"] {
         assert!(keys(&mut findings.iter(), standing).is_subset(&of_views(standing)), "seed {seed}");
     }
     let listed: BTreeSet<String> = findings.iter().map(key).collect();
@@ -137,7 +153,9 @@ fn check_agreement(report: &Value, findings: &[Value], views: &[Value], seed: u6
                 line["status"] != "third_party"
                     || list(&view["findings"])
                         .iter()
-                        .all(|it| it["standing"] == "corrected_away" || it["type"] == "form"),
+                        .all(|it| it["standing"] != "claim" && it["established_by"] != "own_record"
+                            || it["standing"] == "corrected_away"
+                            || it["type"] == "form"),
                 "seed {seed}: {view}"
             );
         }
@@ -151,12 +169,17 @@ fn check_agreement(report: &Value, findings: &[Value], views: &[Value], seed: u6
         };
         assert_eq!(row["count"], count(&is_same), "seed {seed}: {row}");
     }
-    for (row, fact) in list(&report["facts"])
-        .iter()
-        .flat_map(|row| ["outside_grant", "attempt", "over_quota", "form"].map(|it| (row, it)))
-    {
-        let is_same =
-            |it: &Value| it["standing"] == "fact" && it["type"] == fact && it["bureau"] == row["bureau"];
+    for (row, fact) in list(&report["facts"]).iter().flat_map(|row| {
+        ["outside_grant", "attempt", "over_quota", "form", "accepted", "upheld"].map(|it| (row, it))
+    }) {
+        let is_same = |it: &Value| {
+            let column = match it["established_by"].as_str() {
+                Some("acceptance") => json!("accepted"),
+                Some("case") => json!("upheld"),
+                _ => it["type"].clone(),
+            };
+            it["standing"] == "fact" && column == fact && it["bureau"] == row["bureau"]
+        };
         assert_eq!(row[fact], count(&is_same), "seed {seed}: {row}");
     }
 }

@@ -3,10 +3,12 @@
 // Lets clippy treat the helpers as test code, which may unwrap.
 #![cfg(test)]
 
+mod cases;
 mod corrections;
 mod invariants;
 mod model;
 mod quotas;
+mod replies;
 mod review;
 mod samples;
 mod search;

@@ -12,7 +12,7 @@ use muniment_core::cosignature::CosigningKey;
 use muniment_core::founding::{Founder, Founding};
 use muniment_core::keys::SigningKey;
 use muniment_core::leaf::Content;
-use muniment_core::v1::{Question, Record};
+use muniment_core::v1::{LicenceUsed, Question, Record};
 use muniment_core::{
     Blind, BureauNumber, Hash, LeafIndex, NodeId, RulesVersion, Stub, Suite, UnixMillis, Verdict, record,
 };
@@ -20,13 +20,13 @@ use muniment_findings::reports::{Findings, Listed, Reconciliation, Selection};
 use muniment_findings::{Basis, Directory, Reader, Source, Visit};
 use muniment_ledger::replay::{Deviation, Replay, Submitted};
 use muniment_ledger::state::StateView;
-use muniment_ledger::{MayRead, may_read};
+use muniment_ledger::{Leaves, may_read_among};
 use prost::Message as _;
 use prost_reflect::{DescriptorPool, DynamicMessage, MessageDescriptor};
 use serde_json::{Value, json};
 
 use crate::invariants::Run;
-use crate::samples::{AUDITOR, DAY, record};
+use crate::samples::{AUDITOR, DAY, roles};
 
 const ORIGIN: &str = "example.org/ledger";
 
@@ -58,7 +58,7 @@ static FOUNDING: LazyLock<Founding> = LazyLock::new(|| {
         },
     };
     let founders = (1..).zip(["hefei", "bozhou", "wuhu", "auditor"]).map(founder).collect();
-    Founding { origin: ORIGIN.to_owned(), suite: Suite::Blake3, rules: RulesVersion::PARTIES, founders }
+    Founding { origin: ORIGIN.to_owned(), suite: Suite::Blake3, rules: RulesVersion::NEWEST, founders }
 });
 
 pub(crate) struct Model {
@@ -72,7 +72,7 @@ pub(crate) struct Model {
 }
 
 impl Model {
-    /// A ledger whose fourth bureau is an auditor.
+    /// A ledger whose fourth bureau is a supervisor.
     pub(crate) fn new(now: u64) -> Self {
         let mut model = Self {
             replay: Replay::new(&FOUNDING.clone().into()),
@@ -80,8 +80,7 @@ impl Model {
             now,
             later: Self::LATER_MS,
         };
-        let appointed = json!({"number": AUDITOR, "name": "Audit Office", "region": "gbt2260:340100", "roles": ["ROLE_AUDITOR"]});
-        model.adopt(&record("bureau_updated", now, appointed));
+        model.adopt(&roles(now, AUDITOR, &["ROLE_SUPERVISOR"]));
         model
     }
 
@@ -101,14 +100,38 @@ impl Run for Model {
     const LATER_MS: u64 = 2 * DAY;
 
     fn submit(&mut self, bureau: u32, json: &Value) -> Option<u64> {
-        let mut record: Record =
-            DynamicMessage::deserialize(RECORD.clone(), json).unwrap().transcode_to().unwrap();
+        self.append(
+            bureau,
+            DynamicMessage::deserialize(RECORD.clone(), json).unwrap().transcode_to().unwrap(),
+        )
+    }
+
+    fn reconcile(&self, caller: u32, period: &Range<u64>) -> Value {
+        let listed = Listed { matched: true, involving: None, count: usize::MAX };
+        let period = UnixMillis(period.start)..UnixMillis(period.end);
+        json!(block_on(Reconciliation::read(&self.caller(caller), &period, listed)).unwrap())
+    }
+
+    fn findings(&self, caller: u32, bureau: Option<u32>) -> Vec<Value> {
+        self.findings_since(caller, bureau, 0)
+    }
+
+    fn views(&self, caller: u32) -> Vec<Value> {
+        let source = self.caller(caller);
+        let records: Vec<_> = self.records.iter().flatten().map(|found| source.shown(found)).collect();
+        let mut reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+        block_on(reader.views(&records)).unwrap().iter().map(|view| view.to_json(&reader.bureaus)).collect()
+    }
+}
+
+impl Model {
+    pub(crate) fn append(&mut self, bureau: u32, mut record: Record) -> Option<u64> {
         (record.schema_version, record.submitter) = (1, bureau);
         self.now += 1;
         let (kind, time, zero) = (record::kind(&record)?, record.occurred_at?, Hash([0; 32]));
         let mut stub = Stub {
             kind: kind.number(),
-            rules: RulesVersion::PARTIES,
+            rules: RulesVersion::NEWEST,
             class: kind.row().class,
             historic: record.historic,
             confidential: record::is_confidential(&record),
@@ -141,31 +164,12 @@ impl Run for Model {
         Some(leaf.0)
     }
 
-    fn reconcile(&self, caller: u32, period: &Range<u64>) -> Value {
-        let listed = Listed { matched: true, involving: None, count: usize::MAX };
-        let period = UnixMillis(period.start)..UnixMillis(period.end);
-        json!(block_on(Reconciliation::read(&self.caller(caller), &period, listed)).unwrap())
-    }
-
-    fn findings(&self, caller: u32, bureau: Option<u32>) -> Vec<Value> {
-        self.findings_since(caller, bureau, 0)
-    }
-
-    fn views(&self, caller: u32) -> Vec<Value> {
-        let source = self.caller(caller);
-        let records: Vec<_> = self.records.iter().flatten().map(|found| source.shown(found)).collect();
-        let mut reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
-        block_on(reader.views(&records)).unwrap().iter().map(|view| view.to_json(&reader.bureaus)).collect()
-    }
-}
-
-impl Model {
     pub(crate) fn findings_since(&self, caller: u32, bureau: Option<u32>, since_ms: u64) -> Vec<Value> {
         let (source, selection) =
             (self.caller(caller), Selection { bureau: bureau.map(BureauNumber), ..Selection::default() });
-        let reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+        let mut reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
         let found = block_on(Findings::of_acceptance(
-            reader,
+            &mut reader,
             &(UnixMillis(since_ms)..UnixMillis(u64::MAX)),
             &selection,
         ))
@@ -182,28 +186,36 @@ pub(crate) struct Caller<'a> {
 }
 
 impl Caller<'_> {
-    /// `steps` is how many corrections may lie between a record and its original, as in a member.
-    fn may_read(&self, found: &LedgerRecord, steps: usize) -> bool {
-        match may_read(found.record.as_ref().unwrap(), found.leaf, self.bureau, &self.state) {
-            MayRead::Yes | MayRead::IfIssuedBefore(_) => true,
-            MayRead::No => false,
-            MayRead::IfMayReadTarget(target) => self.at(target).is_some_and(|target| {
-                steps > 0 && target.stub.submitter == found.stub.submitter && self.may_read(target, steps - 1)
-            }),
-        }
-    }
-
     fn at(&self, leaf: LeafIndex) -> Option<&LedgerRecord> {
         self.model.records.get(usize::try_from(leaf.0).ok()?)?.as_ref()
     }
 
     fn shown(&self, found: &LedgerRecord) -> LedgerRecord {
-        if self.may_read(found, 4) {
+        if may_read_among(self, found.record.as_ref().unwrap(), found.leaf, self.bureau, &self.state)
+            == Ok(true)
+        {
             return found.clone();
         }
         let content =
             Content::Withheld { record_digest: found.record_digest, terms_digest: found.record_digest };
         LedgerRecord { content, record: None, ..*found }
+    }
+}
+
+/// A gap cannot be read.
+impl Leaves for Caller<'_> {
+    type Error = ();
+
+    fn stub(&self, leaf: LeafIndex) -> Result<Stub, ()> {
+        self.at(leaf).map(|it| it.stub).ok_or(())
+    }
+
+    fn record(&self, leaf: LeafIndex, _: &Stub) -> Result<Option<Record>, ()> {
+        self.at(leaf).map(|it| it.record.clone()).ok_or(())
+    }
+
+    fn is_issued_before(&self, _: &LicenceUsed, _: LeafIndex) -> Result<bool, ()> {
+        Ok(true)
     }
 }
 

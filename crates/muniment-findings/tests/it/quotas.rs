@@ -27,7 +27,7 @@ fn rows_that_are_accessed_and_delivered_count_once() {
     model.exchange("a", &rows(grant, 60));
     let delivered = json!({"exchange": "a", "provider": HEALTH, "consumer": CLINIC, "data_set": DATA_SET});
     let leaf = model.add(HEFEI, &record("data_delivered", THEN, with(rows(grant, 60), delivered)));
-    assert_eq!(model.meaning(BOZHOU, leaf), "A09 not confirmed by recount");
+    assert_eq!(model.meaning(BOZHOU, leaf), "");
 }
 
 #[test]
@@ -39,12 +39,10 @@ fn a_correction_of_rows_changes_the_recount() {
     model.add(BOZHOU, &correction(NOW, mistyped, "rows", 4));
     let after = model.add(BOZHOU, &report("c"));
     let away = "over-quota by bozhou: corrected away | A09 not confirmed by recount";
-    assert_eq!(
-        [mistyped, before, after].map(|leaf| model.meaning(AUDITOR, leaf)),
-        [away, away, "A09 not confirmed by recount"]
-    );
+    assert_eq!([mistyped, before, after].map(|leaf| model.meaning(AUDITOR, leaf)), [away, away, ""]);
     model.add(BOZHOU, &correction(NOW, before, "rows", 50_000));
-    assert_eq!(model.meaning(AUDITOR, before), FACT);
+    let next = model.add(BOZHOU, &report("d"));
+    assert_eq!([before, next].map(|leaf| model.meaning(AUDITOR, leaf)), [FACT; 2]);
 }
 
 #[test]
@@ -55,7 +53,7 @@ fn a_grantor_that_is_its_own_processor_cannot_put_the_grantee_over_the_quota() {
         &access("consumer", "a", THEN, with(rows(grant, 99), json!({"consumer": "bureau:hefei"}))),
     );
     let leaf = model.add(BOZHOU, &access("consumer", "b", THEN, rows(grant, 2)));
-    assert_eq!(model.meaning(AUDITOR, leaf), "A09 not confirmed by recount");
+    assert_eq!(model.meaning(AUDITOR, leaf), "");
 }
 
 #[test]
@@ -68,4 +66,13 @@ fn a_correction_of_an_earlier_retry_hides_no_excess() {
         model.add(BOZHOU, &correction(NOW, retry, field, value));
         assert!(model.meaning(AUDITOR, leaf).starts_with(FACT), "{field}");
     }
+}
+
+#[test]
+fn a_flag_that_the_counter_cannot_take_back_is_no_finding() {
+    let (mut model, grant) = granted(json!({"quota_rows": 100}));
+    let mistyped = model.add(BOZHOU, &access("consumer", "a", THEN, rows(grant, 99)));
+    model.add(BOZHOU, &correction(NOW, mistyped, "outcome", "failed"));
+    let leaf = model.add(BOZHOU, &access("consumer", "b", THEN, rows(grant, 2)));
+    assert_eq!(model.meaning(AUDITOR, leaf), "A09 not confirmed by recount");
 }

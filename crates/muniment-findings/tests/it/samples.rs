@@ -87,3 +87,28 @@ pub(crate) fn licence(kind: &str, at_ms: u64, issuer: &str, more: Value) -> Valu
     };
     record(kind, at_ms, with(with(body, json!({"licence": "licence:food/1", "issuer": issuer})), more))
 }
+
+/// `what` is such as `deny missing`.
+pub(crate) fn reply(at_ms: u64, what: &str, target: u64, references: &[u64]) -> Value {
+    let body = json!({"target": {"index": target}, "note": format!("muniment/v1/reply {what}: Why")});
+    with(record("annotated", at_ms, body), json!({"references": references}))
+}
+
+/// A case whose reply is due on 2026-12-25.
+pub(crate) fn case(at_ms: u64, against: u32, kind: &str, leaves: &[u64]) -> Value {
+    let ground = format!("muniment/v1/case against {against} {kind} answer-by 2026-12-25T00:00:00Z: Ground");
+    record("case_opened", at_ms, json!({"leaves": leaves, "ground": ground}))
+}
+
+pub(crate) fn closing(at_ms: u64, case: u64, result: &str, references: &[u64]) -> Value {
+    let body = json!({"case": {"index": case}, "result": format!("RESULT_{}", result.to_uppercase())});
+    with(record("case_closed", at_ms, body), json!({"references": references}))
+}
+
+pub(crate) fn roles(at_ms: u64, bureau: u32, roles: &[&str]) -> Value {
+    record(
+        "bureau_updated",
+        at_ms,
+        json!({"number": bureau, "name": "Audit Office", "region": "gbt2260:340100", "roles": roles}),
+    )
+}

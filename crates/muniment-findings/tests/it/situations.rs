@@ -42,7 +42,7 @@ impl Model {
         let period = UnixMillis(DECEMBER.start)..UnixMillis(DECEMBER.end);
         let listed = Listed { matched: false, involving: None, count: 0 };
         let lines = block_on(Reconciliation::read(&self.caller(AUDITOR), &period, listed)).unwrap().summary();
-        lines.into_iter().filter(|line| line.contains("own records") || line.contains("claimed")).collect()
+        lines.into_iter().filter(|line| line.contains("by its") || line.contains("claimed")).collect()
     }
 
     /// Both sides' reports of an access. Returns the consumer's leaf.

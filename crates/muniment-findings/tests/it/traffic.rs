@@ -1,4 +1,5 @@
-//! Seeded traffic: Hefei and Bozhou report honestly but make mistakes, and Wuhu submits anything.
+//! Seeded traffic: Hefei and Bozhou report honestly but make mistakes, and Wuhu submits anything. All
+//! reply at random, and the supervisor decides at random.
 
 use muniment_synthetic::specimen::{Draw, submitted_kinds};
 use prost::Message as _;
@@ -42,6 +43,8 @@ pub(crate) struct Traffic {
     to_wuhu: u64,
     /// Its records so far, with their submitters.
     leaves: Vec<(u32, u64)>,
+    /// Those of them that are corrections.
+    corrections: Vec<u64>,
 }
 
 /// Adopts the party lists, and returns the honest bureaus' traffic and the rival's.
@@ -66,12 +69,50 @@ pub(crate) fn set_up(run: &mut impl Run, seed: u64, now: u64) -> [Traffic; 2] {
         grants: [open, limited, cargo, other],
         to_wuhu,
         leaves: Vec::new(),
+        corrections: Vec::new(),
     })
 }
 
 impl Traffic {
     fn submit(&mut self, run: &mut impl Run, bureau: u32, record: &Value) {
-        self.leaves.extend(run.submit(bureau, record).map(|leaf| (bureau, leaf)));
+        let leaf = run.submit(bureau, record);
+        self.leaves.extend(leaf.map(|leaf| (bureau, leaf)));
+        self.corrections.extend(leaf.filter(|_| record["corrected"].is_object()));
+    }
+
+    /// A reply by one of some bureaus, or a case against it, about one of this side's records or `other`.
+    fn follow_up(&mut self, run: &mut impl Run, bureaus: &[u32], other: Option<u64>) {
+        let leaves: Vec<u64> = self.leaves.iter().map(|it| it.1).chain(other).collect();
+        if leaves.is_empty() {
+            return;
+        }
+        let (bureau, mut target) = (self.random.pick(bureaus), self.random.pick(&leaves));
+        let kind = self.random.pick(&[
+            "outside-grant",
+            "outside-grant",
+            "missing",
+            "differs",
+            "over-quota",
+            "attempt",
+        ]);
+        let case = (self.random.below(3) == 0)
+            .then(|| run.submit(AUDITOR, &case(self.now, bureau, kind, &[target])).unwrap());
+        target = case.unwrap_or(target);
+        for _ in 0..self.random.pick(&[1, 1, 2]) {
+            let verb = self.random.pick(&["accept", "accept", "accept", "deny", "explain", "deny-all"]);
+            let seen = self.random.pick(&[&self.corrections[..], &[]]);
+            let record = reply(self.now, &format!("{verb} {kind}"), target, seen);
+            run.submit(bureau, &if self.random.below(9) == 0 { confidential(record) } else { record })
+                .unwrap();
+        }
+        if let Some(case) = case {
+            let result = self.random.pick(&["upheld", "upheld", "dismissed"]);
+            run.submit(
+                AUDITOR,
+                &closing(self.now, case, result, self.random.pick(&[&self.corrections[..], &[]])),
+            )
+            .unwrap();
+        }
     }
 
     fn time(&mut self) -> u64 {
@@ -80,6 +121,9 @@ impl Traffic {
 
     /// An exchange, the use of a licence, or a correction.
     pub(crate) fn honest(&mut self, run: &mut impl Run, step: u64) {
+        if step % 2 == 1 {
+            self.follow_up(run, &[HEFEI, BOZHOU, BOZHOU], None);
+        }
         let (at, id) = (self.time(), format!("x-{step}"));
         match self.random.below(8) {
             0 | 1 if !self.leaves.is_empty() => {
@@ -133,6 +177,10 @@ impl Traffic {
         let stated = with(parties.clone(), json!({"exchange": id, "rows": self.random.pick(&[4, 40, 400])}));
         let cited = self.random.pick(&[json!({}), cites(cited), cites(cited)]);
         let latest = self.leaves.last().map_or(0, |(_, leaf)| *leaf);
+        if self.random.below(4) == 0 {
+            let any = self.random.below(latest + 1);
+            self.follow_up(run, &[WUHU], Some(any));
+        }
         let record = match self.random.below(16) {
             0 | 1 => {
                 let own =

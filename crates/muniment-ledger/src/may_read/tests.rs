@@ -345,7 +345,9 @@ fn recording_an_object_opens_no_earlier_record_and_only_confidential_ones_citing
     for row in Kind::TABLE.iter().filter(|row| row.kind.is_submitted() && row.nature != Nature::Governance) {
         let (body, parties) = sample(row.kind);
         let found = |leaf, visibility| {
-            may_read(&record(body.clone(), visibility), leaf, BureauNumber(STRANGER), &state) != MayRead::No
+            let record = record(body.clone(), visibility);
+            let right = may_read(&record, leaf, BureauNumber(STRANGER), &state);
+            !matches!(right, MayRead::No | MayRead::IfReply | MayRead::IfAccusedIn(_))
         };
         if parties != EVERYBODY {
             assert!(!found(LeafIndex(1), v1::Visibility::Unspecified), "an earlier {}", row.name);

@@ -152,7 +152,7 @@ impl ReadState for GrantState<'_> {
         E::of(self.grant?.objects.get(&encode_key::<E>(key))?)
     }
 
-    /// The rules that run here hash nothing.
+    /// No result here depends on a hash.
     fn suite(&self) -> Suite {
         Suite::Blake3
     }

@@ -11,6 +11,7 @@ use muniment_core::{Hash, LedgerId, Tree};
 use thiserror::Error;
 
 use super::LedgerState;
+use super::counted::CountedIndex;
 use super::entities::{Bureau, Head};
 use super::exchanges::{EXCHANGE_SIDES_MAX, ExchangeSide, ExchangeWindow, SideName, SideReport};
 use super::layout::{Layout, LayoutError};
@@ -85,6 +86,7 @@ struct Collected {
     sides: Vec<(SideName, ExchangeSide)>,
     streams: Streams,
     names: Arc<Names>,
+    counted: CountedIndex,
 }
 
 impl LedgerState {
@@ -151,6 +153,7 @@ impl Collected {
             sides: Vec::with_capacity(dump_bytes / SIDE_BYTES),
             streams: Streams::default(),
             names: Arc::default(),
+            counted: CountedIndex::default(),
         }
     }
 
@@ -183,6 +186,7 @@ impl Collected {
                     self.streams.update(read(key, 1).map_err(layout)?, None, stream);
                 }
                 Names::update(&mut self.names, key, &object);
+                self.counted.update(&self.objects, key, &object);
                 self.objects.put_encoded(key.to_vec(), object);
             }
         }
@@ -225,6 +229,7 @@ impl Collected {
             exchanges,
             streams: self.streams,
             names: self.names,
+            counted: self.counted,
         })
     }
 }

@@ -4,6 +4,7 @@ use muniment_core::reader::Reader;
 use muniment_core::{BureauNumber, LeafIndex, NodeId, UnixMillis};
 
 use super::changes::Changes;
+use super::counted::{CountedReport, CountedRing};
 use super::entities::{
     AdmissionKey, Adopted, Application, Approval, Authorisation, Bureau, CatalogueEntry, Certificate,
     Dispute, Licence, Matter, Node, Objection, Proposal,
@@ -139,6 +140,10 @@ entities! {
     0x1b StreamClock(StreamClock): StreamName,
     /// By the bureau that owns its names.
     0x1c PartyList(PartyList): BureauNumber,
+    /// By submitter.
+    0x1d CountedRing(CountedRing): BureauNumber,
+    /// By submitter and position in its ring.
+    0x1e CountedReport(CountedReport): (BureauNumber, u64),
 }
 
 /// Declares a type of object over a shared layout.
@@ -372,5 +377,8 @@ mod tests {
         check(&RequestKey { submitter: BureauNumber(1), request_id: RequestId([2; 16]), content: 1 });
         check(&Request { first_leaf: LeafIndex(1), count: 2, digest: [3; 16], absent: vec![1] });
         check(&ExchangeSide { number: 1, content: [2; 16] });
+        let side =
+            crate::state::counted::CountedSide { grant: LeafIndex(1), is_consumer: true, exchange: [2; 16] };
+        check(&CountedReport { leaf: LeafIndex(3), side, is_delivery: false, rows: 4 });
     }
 }

@@ -14,4 +14,5 @@ mod misuse;
 mod names;
 mod oversight;
 mod parties;
+mod quotas;
 mod restore;

@@ -84,7 +84,7 @@ pub(super) async fn use_licence(stage: &mut Stage) -> anyhow::Result<()> {
     ))
 }
 
-/// Scene 3: revokes the grant. The next use must be appended, flagged A03 only, and correctly explained.
+/// Scene 3: revokes the grant. The next use must be appended, flagged A03 only, explained and followed up.
 pub(super) async fn use_after_revocation(stage: &mut Stage) -> anyhow::Result<()> {
     let story = stage.scenario.licence;
     let story = story.ok_or_else(|| {
@@ -123,7 +123,7 @@ pub(super) async fn use_after_revocation(stage: &mut Stage) -> anyhow::Result<()
     if !is_revoked || explanation.version != Some(grant) {
         bail!("unexpected explanation of the flag: {explanation:?}");
     }
-    Ok(())
+    Box::pin(super::follow_up::follow(stage, place.leaf)).await
 }
 
 /// Why a record is flagged, according to the ledger.

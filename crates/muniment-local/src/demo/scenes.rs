@@ -11,7 +11,7 @@ use super::{damage, failover, import, licence, members, membership, offline};
 const TITLES: [&str; 8] = [
     "Start three members, each with its own bureau and CA",
     "Use a licence under an authorisation",
-    "Use it again after the grant is revoked",
+    "Use it again after the grant is revoked, and answer for it",
     "Import another system's log",
     "Stop the cluster and verify offline",
     "Kill the leader under load",

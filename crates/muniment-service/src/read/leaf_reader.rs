@@ -5,16 +5,13 @@ use std::ops::Range;
 use muniment_core::digest::{content_digest, record_digest};
 use muniment_core::leaf::leaf_terms_digest;
 use muniment_core::{Blind, BureauNumber, Hash, Kind, LeafIndex, Reason, Stub, UnixMillis, v1 as records};
-use muniment_ledger::{MayRead, may_read};
+use muniment_ledger::{Leaves, may_read_among};
 use muniment_proto::v1;
 use muniment_raft::LedgerView;
 use prost::Message as _;
 
 use super::secondary_index::SecondaryIndex;
 use crate::refused::{ApiResult, Refused};
-
-/// A correction can correct a correction. Read rights pass along this many, which bounds a read's cost.
-const CORRECTIONS_FOLLOWED_MAX: usize = 4;
 
 pub(crate) struct LeafReader<'a> {
     pub(crate) view: &'a LedgerView,
@@ -96,26 +93,7 @@ impl<'a> LeafReader<'a> {
     /// Whether the caller may read a leaf's body. Leaves that the ledger writes itself have no record, and
     /// everyone may read them. Blocks.
     pub(crate) fn may_read(&self, leaf: LeafIndex, record: Option<&records::Record>) -> ApiResult<bool> {
-        record.map_or(Ok(true), |record| self.may_read_within(CORRECTIONS_FOLLOWED_MAX, leaf, record))
-    }
-
-    /// Follows at most `steps` corrections to their targets.
-    fn may_read_within(&self, steps: usize, leaf: LeafIndex, record: &records::Record) -> ApiResult<bool> {
-        match may_read(record, leaf, self.caller, &self.view.state) {
-            MayRead::Yes => Ok(true),
-            MayRead::No => Ok(false),
-            MayRead::IfIssuedBefore(used) => {
-                self.index.licence_issues().issued_before(self.index, self.view, leaf, used)
-            }
-            MayRead::IfMayReadTarget(target) => {
-                let stub = self.stub(target)?;
-                if steps == 0 || stub.submitter.0 != record.submitter {
-                    return Ok(false);
-                }
-                let corrected = self.body(target, &stub)?.record;
-                corrected.map_or(Ok(false), |corrected| self.may_read_within(steps - 1, target, &corrected))
-            }
-        }
+        record.map_or(Ok(true), |record| may_read_among(self, record, leaf, self.caller, &self.view.state))
     }
 
     /// A leaf's blind, bytes and record. Only the checksum of its frame is verified.
@@ -147,6 +125,22 @@ impl<'a> LeafReader<'a> {
             return Err(unreadable(leaf, "its record does not match its stub"));
         }
         Ok(Body { blind, bytes, record, record_digest, terms_digest })
+    }
+}
+
+impl Leaves for LeafReader<'_> {
+    type Error = Refused;
+
+    fn stub(&self, leaf: LeafIndex) -> ApiResult<Stub> {
+        Self::stub(self, leaf)
+    }
+
+    fn record(&self, leaf: LeafIndex, stub: &Stub) -> ApiResult<Option<records::Record>> {
+        Ok(self.body(leaf, stub)?.record)
+    }
+
+    fn is_issued_before(&self, used: &records::LicenceUsed, leaf: LeafIndex) -> ApiResult<bool> {
+        self.index.licence_issues().issued_before(self.index, self.view, leaf, used)
     }
 }
 

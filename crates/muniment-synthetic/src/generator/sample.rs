@@ -4,6 +4,7 @@
 //! Only the last minutes' reports and a few late ones are not, and only they have a reporting delay.
 
 mod findings;
+mod follow_up;
 mod month;
 mod names;
 mod stories;
@@ -82,7 +83,8 @@ impl Sample {
         &self.omissions
     }
 
-    /// Fills a ledger. `submit` appends records, each bureau's in order, and returns their leaves.
+    /// Fills a ledger. `submit` appends records, each bureau's in order, and returns their leaves. The last
+    /// bureau must be a supervisor.
     ///
     /// # Errors
     /// The first error of `submit`.
@@ -126,7 +128,10 @@ impl Sample {
         for misuse in &mut misuses {
             misuse.record.occurred_at = later;
         }
-        submit(misuses.map(story).into()).await.map(drop)
+        let misuses = submit(misuses.map(story).into()).await?;
+        let cases = submit(self.opened_cases(&disputed, misuses[1], now())).await?;
+        submit(self.replies(&disputed, &cases, now())).await?;
+        submit(vec![self.closing(cases[0], now())]).await.map(drop)
     }
 
     /// The city of the second bureau, or of the only one.

@@ -6,6 +6,7 @@ use muniment_core::{LeafIndex, UnixMillis};
 use muniment_findings::reports::{Review, ReviewOptions, Terms, grants};
 use muniment_findings::{Proof, state_at, stated_state_at};
 use muniment_io::{console, now, utc};
+use muniment_proto::v1::AuthorisationState;
 use serde_json::json;
 
 use super::listing::print_json;
@@ -142,6 +143,7 @@ async fn show(client: &Client, arguments: &ShowArguments) -> anyhow::Result<Exit
         );
         lines.push(("version", text));
     }
+    lines.push(("rows used", rows_used(&state)));
     for suspension in &state.suspensions {
         let (from, to) = suspension.period.map_or((0, 0), |period| (period.from_ms, period.to_ms));
         let period = format!("[{}, {})", utc(UnixMillis(from)), view::end(to));
@@ -153,4 +155,15 @@ async fn show(client: &Client, arguments: &ShowArguments) -> anyhow::Result<Exit
     let state = proto_json::to_json("muniment.v1.AuthorisationState", &state)?;
     print_one(arguments.output, &lines, &json!({"state": now, "authorisation": state}))?;
     Ok(Exit::Ok)
+}
+
+/// Each side's counter beside today's quota. They are one member's word.
+pub(super) fn rows_used(state: &AuthorisationState) -> String {
+    let current = state.versions.iter().rfind(|it| it.effective_ms <= now().0).or(state.versions.first());
+    let quota = current.map(|it| it.quota_rows).filter(|rows| *rows > 0);
+    let quota = quota.map_or_else(|| "no quota".to_owned(), |rows| format!("quota {rows} for each"));
+    format!(
+        "provider {}, consumer {}; {quota} (today's counters, not proven)",
+        state.provider_rows, state.consumer_rows
+    )
 }

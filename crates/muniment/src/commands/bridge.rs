@@ -37,9 +37,7 @@ pub(super) async fn run(
     log.with_writer(std::io::stderr).try_init().map_err(|error| anyhow!("start logging: {error}"))?;
     let mut terminated = signal(SignalKind::terminate())?;
     let config = Config::read(&arguments.file).map_err(|error| UsageError(error.to_string()))?;
-    let bureau = client.bureau().ok_or_else(|| {
-        UsageError("the context has no bureau: run `muniment context set NAME --bureau NUMBER`".to_owned())
-    })?;
+    let bureau = super::follow_up::own_bureau(client)?;
     let certificate = crate::contexts::certificate(connection)?;
     let keys = Keys { certificate, import_key: key_file.to_owned(), is_new: arguments.new_key };
     let bridge = Bridge::start(&config, (client, bureau), keys, &read_mapping).await.map_err(|error| {

@@ -11,6 +11,8 @@ use muniment_proto::header::Freshness;
 use crate::cli::Command;
 
 use super::bureau::BureauCommand;
+use super::case::CaseCommand;
+use super::finding::FindingCommand;
 use super::party::PartyCommand;
 use super::record::RecordCommand;
 use super::tag::{TagArguments, TagCommand};
@@ -38,7 +40,8 @@ pub(super) const fn applies_to(command: &Command) -> bool {
             | Command::Party(PartyCommand::List(_))
             | Command::Tag(TagArguments { command: Some(TagCommand::Usage(_)), .. })
             | Command::Flag(_)
-            | Command::Finding(_)
+            | Command::Finding(FindingCommand::List(_))
+            | Command::Case(CaseCommand::List(_) | CaseCommand::Show(_))
     )
 }
 

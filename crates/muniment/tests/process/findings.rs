@@ -1,5 +1,6 @@
 //! Facts and claims on a running ledger: the invariants, searches by bureau, and the access review.
 
+mod follow_up;
 mod review;
 pub(crate) mod search;
 
@@ -10,6 +11,7 @@ use serde_json::Value;
 use crate::invariants::{self, Run, list};
 use crate::ledger::{Ledger, json, now_ms};
 use crate::queries::run;
+use crate::samples::{AUDITOR, roles};
 
 const CONTEXTS: [&str; 4] = ["hefei", "bozhou", "wuhu", "auditor"];
 
@@ -73,6 +75,9 @@ impl Run for Running {
 fn the_invariants_hold_on_a_running_ledger() {
     for seed in [7, 83, 500] {
         let mut running = Running(Ledger::of_members("4 --auditor"));
+        for bureau in 1..=3 {
+            running.submit(bureau, &roles(now_ms(), AUDITOR, &["ROLE_SUPERVISOR"])).unwrap();
+        }
         invariants::check(seed, now_ms(), &mut running);
         running.0.stop();
     }

@@ -10,14 +10,19 @@ use muniment_raft::{Environment as _, Handle, SystemEnvironment};
 
 use super::submit::submit;
 
-/// Makes the last founder an auditor. `members` are the founders' nodes.
-pub(super) async fn appoint(members: &[&Handle<SystemEnvironment>], name: &str) -> anyhow::Result<()> {
+/// Gives the last founder some roles. `members` are the founders' nodes.
+pub(super) async fn appoint(
+    members: &[&Handle<SystemEnvironment>],
+    name: &str,
+    roles: &[Role],
+) -> anyhow::Result<()> {
     let roster = members.first().context("a member")?.roster();
     let number = roster.founding().founders.last().context("a founder")?.number;
     let appointed = |entry: &mut BureauUpdated| {
-        if !entry.roles.contains(&Role::Auditor.into()) {
-            entry.roles.push(Role::Auditor.into());
+        if roles.iter().any(|role| !entry.roles.contains(&i32::from(*role))) {
+            entry.roles.extend(roles.iter().copied().map(i32::from));
             entry.roles.sort_unstable();
+            entry.roles.dedup();
             entry.name.extend(entry.name.is_empty().then_some(name));
         }
     };

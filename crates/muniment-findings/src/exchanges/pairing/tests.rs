@@ -129,7 +129,10 @@ fn report(record: &LedgerRecord, context: &mut Context) -> Option<Report> {
 
 /// The exchanges that a caller finds, sorted by first leaf. A `None` caller can read everything.
 fn reconcile(first_leaf: u64, drafts: &[Draft], caller: Option<u32>) -> Vec<Exchange> {
-    let (mut context, mut pairing) = (Context::new(owners(), Corrections::default()), Pairing::new());
+    let (mut context, mut pairing) = (
+        Context::new(owners(), Corrections::default(), crate::follow_up::FollowUp::default()),
+        Pairing::new(),
+    );
     let is_readable = |it: &Draft| caller.is_none_or(|caller| caller == it.submitter);
     let records: Vec<_> =
         (first_leaf..).zip(drafts).map(|(leaf, it)| it.at_leaf(leaf, is_readable(it))).collect();
@@ -410,7 +413,7 @@ fn a_side_and_a_time_can_be_corrected_but_a_value_cannot_be_taken_back() {
 fn an_exact_repetition_counts_only_if_it_was_corrected() {
     let mut repeated = provided(HEFEI, BETWEEN, 5).at_leaf(2, true);
     repeated.stub.verdict = repeated.stub.verdict.with(muniment_core::Flag::S04);
-    let mut context = Context::new(owners(), Corrections::default());
+    let mut context = Context::new(owners(), Corrections::default(), crate::follow_up::FollowUp::default());
     assert!(report(&repeated, &mut context).is_none());
     context.corrections.add(&correction(HEFEI, 2, "exchange", "y").at_leaf(3, true));
     assert_eq!(report(&repeated, &mut context).unwrap().exchange, "y");

@@ -9,6 +9,7 @@ use crate::applied::Rejection;
 use crate::judge::{Accepted, Candidate, Effects};
 use crate::rules::v1::refuse;
 use crate::rules::v1::usage::{DataUse, check_terms, covered};
+use crate::rules::v4;
 use crate::state::entities::{Authorisation, AuthorisationVersion, CatalogueEntry};
 use crate::state::history::{Consent, Consents, RowsUsed, Withdrawal};
 use crate::state::period::Period;
@@ -19,12 +20,13 @@ const CONSENTS_MAX: usize = 1_000;
 const VERSION_FLAGS: [Flag; 6] = [Flag::A03, Flag::A04, Flag::A05, Flag::A06, Flag::A07, Flag::A08];
 
 /// What an access or a delivery states.
-struct Transfer<'a> {
+pub(in crate::rules) struct Transfer<'a> {
+    pub(in crate::rules) exchange: &'a str,
     cited: Option<v1::Leaf>,
     provider: &'a str,
     data_set: &'a String,
-    side: v1::Side,
-    rows: u64,
+    pub(in crate::rules) side: v1::Side,
+    pub(in crate::rules) rows: u64,
     used: DataUse<'a>,
 }
 
@@ -32,16 +34,17 @@ impl<'a> Transfer<'a> {
     fn of(body: &'a Body) -> Option<Self> {
         match body {
             Body::AccessExecuted(access) => {
-                let v1::AccessExecuted { provider, consumer, data_set, items, purpose, .. } = access;
+                let v1::AccessExecuted { exchange, provider, consumer, data_set, items, purpose, .. } =
+                    access;
                 let (cited, side, rows) = (access.authorisation, access.side(), access.rows);
                 let used = DataUse { data_set, consumer, items, purpose };
-                Some(Self { cited, provider, data_set, side, rows, used })
+                Some(Self { exchange, cited, provider, data_set, side, rows, used })
             }
             Body::DataDelivered(delivery) => {
-                let v1::DataDelivered { provider, consumer, data_set, .. } = delivery;
+                let v1::DataDelivered { exchange, provider, consumer, data_set, .. } = delivery;
                 let (cited, side, rows) = (delivery.authorisation, v1::Side::Provider, delivery.rows);
                 let used = DataUse { data_set, consumer, items: &[], purpose: "" };
-                Some(Self { cited, provider, data_set, side, rows, used })
+                Some(Self { exchange, cited, provider, data_set, side, rows, used })
             }
             _ => None,
         }
@@ -86,7 +89,11 @@ pub(in crate::rules) fn judge(state: &impl ReadState, candidate: &Candidate<'_>,
     let is_onward = transfer.is_onward(state, known);
     // An onward transfer takes no more rows from the grantor, and nor does a repeated report.
     let takes_rows = transfer.rows > 0 && !is_onward && !accepted.verdict.has(Flag::S04);
-    let total = takes_rows.then(|| count(state, candidate, (leaf, known), &transfer, &mut accepted.effects));
+    let total = if takes_rows && state.rules() >= RulesVersion::FOLLOW_UP {
+        v4::count(state, candidate, (leaf, known), &transfer, &mut accepted.effects)
+    } else {
+        takes_rows.then(|| count(state, candidate, (leaf, known), &transfer, &mut accepted.effects))
+    };
     let exceeds = |version: &AuthorisationVersion| version.quota_rows > 0 && total > Some(version.quota_rows);
     if !is_onward && !known.versions.iter().any(|version| exceeds(version)) {
         return;

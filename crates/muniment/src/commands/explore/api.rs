@@ -31,6 +31,8 @@ pub(super) fn routes(client: Client, context: String) -> Router {
         .route("/api/reconcile", post(results::reconcile))
         .route("/api/effectiveness", post(results::effectiveness))
         .route("/api/findings", post(results::findings))
+        .route("/api/inbox", post(results::inbox))
+        .route("/api/cases", post(results::cases))
         .route("/api/views", post(results::views))
         .route("/api/bureau-names", post(results::bureau_names))
         .route("/api/corrected-matches", post(results::corrected_matches))

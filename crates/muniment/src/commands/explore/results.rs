@@ -15,7 +15,7 @@ use muniment_findings::reports::{
     Effectiveness, Findings, Listed, Reconciliation, Review, ReviewOptions, Selection, TERMINALS,
 };
 use muniment_findings::search::{BureauNames, EXAMINED_MAX, corrected_since};
-use muniment_findings::{Ledger, Parties, Reader, Source as _};
+use muniment_findings::{Basis, Ledger, Parties, Reader, Source as _};
 use muniment_io::{UsageError, now};
 use prost::Message as _;
 use serde::{Deserialize, Serialize};
@@ -88,6 +88,29 @@ pub(super) async fn findings(State(api): Shared, body: Bytes) -> Result<Response
     let [bureau, claimant] = [request.bureau, request.claimant].map(|number| number.map(BureauNumber));
     let selection = Selection { bureau, claimant, ..Selection::default() };
     respond(&Box::pin(Findings::of_period(&ledger, &request.period()?, &selection, request.count())).await?)
+}
+
+/// What concerns a bureau, by the time of acceptance.
+pub(super) async fn inbox(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+    let (request, ledger) = Request::parse(&api, &body)?;
+    let bureau = request.bureau.map(BureauNumber).ok_or_else(|| invalid("it needs a bureau"))?;
+    let (period, selection) = (request.period()?, Selection { bureau: Some(bureau), ..Selection::default() });
+    let mut reader = Reader::open(&ledger, UnixMillis(0)).await?;
+    respond(
+        &Box::pin(Findings::of_acceptance(&mut reader, &period, &selection)).await?.inbox(request.count())?,
+    )
+}
+
+/// The JSON of `muniment case list`.
+pub(super) async fn cases(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+    let (request, ledger) = Request::parse(&api, &body)?;
+    let (mut reader, bureau) =
+        (Reader::open(&ledger, UnixMillis(0)).await?, request.bureau.map(BureauNumber));
+    let cases = reader.judged_cases(|it| bureau.is_none() || it.accused() == bureau).await?;
+    let basis = Basis { records: cases.len(), ..reader.basis };
+    respond(
+        &json!({"basis": basis, "cases": cases.iter().map(|it| it.to_json(&reader.bureaus)).collect::<Value>()}),
+    )
 }
 
 /// The views of some leaves.

@@ -13,6 +13,7 @@ use super::super::view::{self, cited, meaning};
 use super::super::views;
 use super::ExplainArguments;
 use super::disclosures;
+use crate::commands::authorisation::rows_used;
 use crate::commands::stale;
 use crate::exit::Exit;
 use crate::rows::print_one;
@@ -100,6 +101,7 @@ async fn explain_authorisation(
         lines.push(("valid", format!("[{}, {})", utc(UnixMillis(from)), view::end(to))));
         lines.push(("covers", covers(version)));
     }
+    lines.push(("rows used", rows_used(&state)));
     for suspension in &state.suspensions {
         let (from, to) = suspension.period.map_or((0, 0), |period| (period.from_ms, period.to_ms));
         let by = suspension.leaf_index;

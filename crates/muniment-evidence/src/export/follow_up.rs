@@ -1,0 +1,59 @@
+//! Finds the replies and cases that belong beside a package's records.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use muniment_client::{Client, Error};
+use muniment_core::{BureauNumber, LeafIndex, RulesVersion, UnixMillis};
+use muniment_findings::{Ledger, Proof, Reader};
+
+use super::Options;
+
+/// Some replies, cases and closings. None is private or confidential, since a package is made to be passed on.
+#[derive(Debug, Default)]
+pub(super) struct FollowUp {
+    /// Each with its submitter, and a record that it is about.
+    pub(super) leaves: BTreeMap<LeafIndex, (BureauNumber, LeafIndex)>,
+    /// The targets of the replies for all. A verifier needs only their stubs, which name the submitter.
+    pub(super) targets: BTreeMap<LeafIndex, BureauNumber>,
+}
+
+impl FollowUp {
+    /// `selected` are the leaves with their submitters, and none was accepted before `since`.
+    pub(super) async fn read(
+        client: &Client,
+        options: &Options<'_>,
+        (selected, since): (&BTreeMap<LeafIndex, BureauNumber>, UnixMillis),
+    ) -> anyhow::Result<Self> {
+        let mut found = Self::default();
+        match client.parties(options.freshness).await {
+            Ok(state) if state.rules >= RulesVersion::FOLLOW_UP.0.into() => {}
+            Ok(_) | Err(Error::Foreign { .. }) => return Ok(found),
+            Err(error) => return Err(error.into()),
+        }
+        let proof = if options.is_stale() { Proof::List } else { Proof::Quorum };
+        let ledger = Ledger { client, freshness: options.freshness, proof };
+        for view in Reader::open(&ledger, since).await?.followed_up(selected).await? {
+            let (open, secret): (Vec<_>, Vec<_>) =
+                view.cases.iter().partition(|it| it.ground.is_some() && !it.is_confidential);
+            let secret: BTreeSet<LeafIndex> = secret.iter().map(|it| it.leaf).collect();
+            for case in open {
+                let closing = case.closing.as_ref().filter(|it| !it.is_confidential).map(|it| it.leaf);
+                found.leaves.extend(
+                    closing
+                        .into_iter()
+                        .chain([case.leaf])
+                        .map(|leaf| (leaf, (BureauNumber(case.supervisor), view.leaf))),
+                );
+            }
+            for reply in view.replies.iter().filter(|it| !it.is_confidential && !secret.contains(&it.target))
+            {
+                found.leaves.insert(reply.leaf, (BureauNumber(reply.bureau), view.leaf));
+                found
+                    .targets
+                    .extend(reply.note.is_for_all.then_some((reply.target, BureauNumber(view.submitter))));
+            }
+        }
+        found.leaves.retain(|leaf, _| !selected.contains_key(leaf));
+        Ok(found)
+    }
+}

@@ -1,0 +1,89 @@
+//! The replies and cases in a package, by the records that they are about.
+//!
+//! A package does not show who owned a name, and so whose reply counts. Each is only its submitter's statement.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use muniment_core::follow_up::{CaseGround, ReplyNote};
+use muniment_core::v1::record::Body;
+use muniment_core::verify::Proven;
+use muniment_core::{BureauNumber, LeafIndex, v1};
+
+use super::Row;
+
+#[derive(Debug)]
+pub(crate) enum Stated {
+    Reply(ReplyNote),
+    Case(CaseGround, Vec<u64>),
+    /// The case's leaf, its result and the reasons.
+    Closing(LeafIndex, v1::Result, String),
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct FollowUp {
+    stated: BTreeMap<LeafIndex, Stated>,
+    about: BTreeMap<LeafIndex, BTreeSet<LeafIndex>>,
+    /// The replies for all with their targets, by the target's submitter.
+    for_all: BTreeMap<BureauNumber, Vec<(LeafIndex, LeafIndex)>>,
+}
+
+impl FollowUp {
+    /// `earlier` are the package's records before this one.
+    pub(super) fn add(&mut self, proven: &Proven, earlier: &BTreeMap<LeafIndex, Row>) {
+        let (leaf, Some(record)) = (proven.index, &proven.record) else { return };
+        let (stated, named) = match (
+            &record.body,
+            ReplyNote::of(leaf, &proven.stub, record),
+            CaseGround::of(&proven.stub, record),
+        ) {
+            (_, Some((note, target)), _) if note.is_for_all => {
+                let submitter = earlier.get(&target).map(|it| it.submitter);
+                submitter.into_iter().for_each(|it| self.for_all.entry(it).or_default().push((leaf, target)));
+                (Stated::Reply(note), Vec::new())
+            }
+            (_, Some((note, target)), _) => {
+                (Stated::Reply(note), [&record.references[..], &[target.0]].concat())
+            }
+            (Some(Body::CaseOpened(it)), _, Some(ground)) => {
+                (Stated::Case(ground, it.leaves.clone()), it.leaves.clone())
+            }
+            (Some(Body::CaseClosed(it)), ..) => {
+                let case = LeafIndex(it.case.unwrap_or_default().index);
+                (Stated::Closing(case, it.result(), it.finding.clone()), vec![case.0])
+            }
+            _ => return,
+        };
+        for named in named.into_iter().map(LeafIndex) {
+            // What answers or closes a case also belongs beside that case's records.
+            let through = match (self.stated.get(&named), &stated) {
+                (Some(Stated::Case(_, leaves)), Stated::Reply(_) | Stated::Closing(..)) => &leaves[..],
+                _ => &[],
+            };
+            for about in
+                through.iter().copied().map(LeafIndex).chain([named]).filter(|it| earlier.contains_key(it))
+            {
+                self.about.entry(about).or_default().insert(leaf);
+            }
+        }
+        self.stated.insert(leaf, stated);
+    }
+
+    /// The records about a leaf, oldest first. `submitter` is given if a reply for all can mean it.
+    pub(crate) fn about(
+        &self,
+        leaf: LeafIndex,
+        submitter: Option<BureauNumber>,
+    ) -> Vec<(LeafIndex, &Stated)> {
+        let for_all = submitter.and_then(|it| self.for_all.get(&it)).into_iter().flatten();
+        let mut leaves: Vec<_> =
+            for_all.filter(|(_, target)| leaf <= *target).map(|(reply, _)| *reply).collect();
+        leaves.extend(self.about.get(&leaf).into_iter().flatten());
+        leaves.sort_unstable();
+        leaves.into_iter().map(|it| (it, &self.stated[&it])).collect()
+    }
+
+    /// Whether a leaf opens a case against a bureau.
+    pub(crate) fn is_case(&self, leaf: LeafIndex) -> bool {
+        matches!(self.stated.get(&leaf), Some(Stated::Case(..)))
+    }
+}

@@ -1,0 +1,124 @@
+//! The replies and cases beside a record. Each is shown as its submitter's statement.
+
+use muniment_core::follow_up::{Answer, FindingType};
+use muniment_core::verify::Proven;
+use muniment_core::{Kind, LeafIndex, Verdict, v1};
+
+use super::bureaus::Directory;
+use super::fields;
+use super::html::{Html, Table};
+use crate::Package;
+use crate::package::follow_up::Stated;
+
+/// How many of the latest replies, and of the latest cases and closings, stand beside one record.
+const SHOWN_MAX: usize = 10;
+/// How much of a text is repeated there. Its own record has all of it.
+const EXCERPT_CHARS: usize = 200;
+/// The kinds about which a claim can be made without a flag.
+const REPORTS: [Kind; 4] =
+    [Kind::AccessExecuted, Kind::DataDelivered, Kind::DeliveryAcknowledged, Kind::LicenceUsed];
+
+type About<'a> = Vec<(LeafIndex, &'a Stated)>;
+
+/// A record's replies, and its cases with their closings.
+fn about<'a>(package: &'a Package, proven: &Proven) -> (About<'a>, About<'a>) {
+    let is_report = REPORTS.iter().any(|it| it.number() == proven.stub.kind);
+    let may_be_meant = !proven.body_withheld && (is_report || proven.stub.verdict != Verdict::NONE);
+    let all = package.follow_up.about(proven.index, may_be_meant.then_some(proven.stub.submitter));
+    all.into_iter().partition(|(_, it)| matches!(it, Stated::Reply(_)))
+}
+
+/// Adds the rows of a record's section. The exporter may have left a reply out, so none is "unanswered".
+pub(super) fn add(table: &mut Table, (package, directory): (&Package, &Directory<'_>), proven: &Proven) {
+    let (replies, cases) = about(package, proven);
+    let lines = |all: &About<'_>| {
+        let earlier = all.len().saturating_sub(SHOWN_MAX);
+        let more = (earlier > 0).then(|| {
+            Html::both(format_args!("另有 {earlier} 条更早的记录"), format_args!("{earlier} earlier ones"))
+        });
+        let line = |(leaf, stated): &(LeafIndex, &Stated)| {
+            let (what, text) = in_words(stated, directory);
+            let mut excerpt: String = text.chars().take(EXCERPT_CHARS).collect();
+            excerpt.extend((excerpt.len() < text.len()).then_some('…'));
+            let who = fields::record(leaf.0).then(&directory.states(package.records[leaf].submitter));
+            who.then(&what.warning()).then(&Html::text(excerpt).within("div", ""))
+        };
+        Html::lines(more.into_iter().chain(all[earlier..].iter().map(line)))
+    };
+    if !replies.is_empty() {
+        table.row("答复", "Replies", lines(&replies));
+    } else if proven.stub.verdict != Verdict::NONE
+        || !cases.is_empty()
+        || package.follow_up.is_case(proven.index)
+    {
+        table.row("答复", "Replies", Html::both("证据包中没有答复", "no reply in this package"));
+    }
+    if !cases.is_empty() {
+        table.row("案件", "Cases", lines(&cases));
+    }
+}
+
+/// Points to the last reply and the last case or closing, for the table of records.
+pub(super) fn remarks(package: &Package, proven: &Proven) -> impl Iterator<Item = Html> {
+    let (replies, cases) = about(package, proven);
+    let see = |all: About<'_>, chinese, english| {
+        all.last().map(|(leaf, _)| {
+            Html::both(format_args!("见{chinese} {leaf}"), format_args!("see {english} {leaf}")).warning()
+        })
+    };
+    see(replies, "答复", "reply").into_iter().chain(see(cases, "案件记录", "case record"))
+}
+
+fn in_words<'a>(stated: &'a Stated, directory: &Directory<'_>) -> (Html, &'a str) {
+    match stated {
+        Stated::Reply(note) => {
+            let (chinese, english) = match note.answer {
+                Answer::Accept => ("承认", "it accepts"),
+                Answer::Explain => ("说明", "it explains"),
+                Answer::Deny => ("否认", "it denies"),
+            };
+            let (kind, label) = (chinese_name(note.kind), note.kind.label());
+            let what = if note.is_for_all {
+                Html::both(
+                    format_args!("对其尚未答复的“{kind}”（如有）一并{chinese}"),
+                    format_args!("{english} any unanswered {label} that concerns it"),
+                )
+            } else {
+                Html::both(format_args!("{chinese}“{kind}”"), format_args!("{english} {label}"))
+            };
+            (what, &note.text)
+        }
+        Stated::Case(ground, _) => {
+            let (kind, label) = (chinese_name(ground.kind), ground.kind.label());
+            let what = Html::both(
+                format_args!("就“{kind}”立案，针对"),
+                format_args!("it opens a case of {label} against"),
+            );
+            let due = Html::both("答复期限", "reply due by").then(&Html::short_time(ground.answer_by));
+            (what.then(&directory.full(ground.bureau)).then(&due), &ground.text)
+        }
+        Stated::Closing(case, result, text) => {
+            let (chinese, english) = match result {
+                v1::Result::Upheld => ("成立", "upheld"),
+                v1::Result::PartlyUpheld => ("部分成立", "partly upheld"),
+                v1::Result::Dismissed | v1::Result::Unspecified => ("不成立", "dismissed"),
+            };
+            (
+                Html::both(format_args!("案件 {case} {chinese}"), format_args!("case {case} is {english}")),
+                text,
+            )
+        }
+    }
+}
+
+const fn chinese_name(kind: FindingType) -> &'static str {
+    [
+        "超出授权使用",
+        "越权尝试被拒绝",
+        "超出配额使用",
+        "使用已失效或未获同意的证照、数据集",
+        "缺少报告",
+        "双方报告不一致",
+        "报告瑕疵",
+    ][kind as usize]
+}

@@ -1,0 +1,309 @@
+//! A supervisor's case, with its replies and its closing.
+
+use std::sync::Arc;
+
+use muniment_client::LedgerRecord;
+use muniment_core::follow_up::CaseGround;
+use muniment_core::v1::{self, CaseClosed, CaseOpened, Record};
+use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
+use serde_json::{Value, json};
+
+use super::reply::{Reply, quoted};
+use crate::names::Bureaus;
+use crate::words::time;
+
+/// How far a case has come.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration)]
+#[repr(i32)]
+pub enum CaseState {
+    /// The accused may still reply in time.
+    Open = 0,
+    /// It has replied, perhaps late.
+    Answered = 1,
+    /// It has not replied, and its deadline has passed.
+    Overdue = 2,
+    /// The supervisor has decided.
+    Closed = 3,
+}
+
+impl CaseState {
+    /// All states.
+    pub const ALL: [Self; 4] = [Self::Open, Self::Answered, Self::Overdue, Self::Closed];
+
+    /// Its name in JSON and tables.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        ["open", "answered", "overdue", "closed"][self as usize]
+    }
+}
+
+/// Why a closing decides nothing, and is only the supervisor's claim.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration)]
+#[repr(i32)]
+pub enum Doubt {
+    /// The supervisor is a party to the record.
+    Party = 0,
+    /// It no longer had its role.
+    LostRole = 1,
+    /// The accused cannot read the case or the closing.
+    Confidential = 2,
+}
+
+impl Doubt {
+    const fn name(self) -> &'static str {
+        ["party", "lost_role", "confidential"][self as usize]
+    }
+
+    const fn in_words(self) -> &'static str {
+        ["the supervisor is a party", "the supervisor had lost its role", "the accused cannot read it"]
+            [self as usize]
+    }
+}
+
+/// A case.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Case {
+    /// The leaf that opened it.
+    pub leaf: LeafIndex,
+    /// The bureau that opened it.
+    pub supervisor: u32,
+    /// `None` for a private case, which counts against nobody.
+    pub ground: Option<CaseGround>,
+    /// The records that it is about.
+    pub leaves: Vec<LeafIndex>,
+    /// Whether only auditors and supervisors may read it.
+    pub is_confidential: bool,
+    /// How far it has come.
+    pub state: CaseState,
+    /// The accused's replies, oldest first.
+    pub replies: Vec<Arc<Reply>>,
+    /// The supervisor's decision.
+    pub closing: Option<Closing>,
+    text: String,
+    opened_at: UnixMillis,
+    /// The supervisor's own deadline, or 0.
+    due_ms: u64,
+}
+
+/// The record that closed a case.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Closing {
+    /// Its leaf.
+    pub leaf: LeafIndex,
+    /// Whether only auditors and supervisors may read it.
+    pub is_confidential: bool,
+    /// Why it is only a claim, if it is.
+    pub doubt: Option<Doubt>,
+    pub(super) outcome: v1::Result,
+    pub(super) accepted_at: UnixMillis,
+    /// The corrections that it covers. They ascend.
+    pub(super) references: Vec<u64>,
+    text: String,
+}
+
+/// A case, as it is shown beside a finding.
+#[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
+pub struct CaseMark {
+    #[prost(uint64, tag = "1")]
+    pub(crate) leaf: u64,
+    #[prost(enumeration = "CaseState", tag = "2")]
+    state: i32,
+    #[prost(enumeration = "v1::Result", tag = "3")]
+    outcome: i32,
+    #[prost(enumeration = "Doubt", optional, tag = "4")]
+    doubt: Option<i32>,
+    #[prost(int32, tag = "5")]
+    pub(crate) kind: i32,
+    #[prost(uint32, optional, tag = "6")]
+    pub(crate) bureau: Option<u32>,
+}
+
+impl CaseMark {
+    fn outcome_name(self) -> Option<&'static str> {
+        match self.outcome() {
+            v1::Result::Upheld => Some("upheld"),
+            v1::Result::PartlyUpheld => Some("partly_upheld"),
+            v1::Result::Dismissed => Some("dismissed"),
+            v1::Result::Unspecified => None,
+        }
+    }
+
+    /// Its state, or its outcome if it has one.
+    fn result(self) -> String {
+        let result = self.outcome_name().unwrap_or_else(|| self.state().name()).replace('_', " ");
+        match self.doubt.map(|_| self.doubt()) {
+            Some(doubt) => format!("{result} (only a claim: {})", doubt.in_words()),
+            None => result,
+        }
+    }
+
+    pub(crate) fn in_words(self) -> String {
+        format!("case {} {}", self.leaf, self.result())
+    }
+
+    pub(crate) fn to_json(self) -> Value {
+        let doubt = self.doubt.map(|_| self.doubt().name());
+        json!({"leaf": self.leaf, "state": self.state().name(), "outcome": self.outcome_name(), "only_a_claim": doubt})
+    }
+}
+
+impl Case {
+    /// The headings of [`Self::cells`].
+    pub const COLUMNS: &'static [&'static str] = &[
+        "case",
+        "opened_at",
+        "supervisor",
+        "against",
+        "type",
+        "state",
+        "answer_by",
+        "outcome",
+        "leaves",
+        "ground",
+    ];
+
+    pub(super) fn opened(
+        found: &LedgerRecord,
+        record: &Record,
+        opened: &CaseOpened,
+        now: UnixMillis,
+    ) -> Self {
+        let (stub, ground) = (&found.stub, CaseGround::of(&found.stub, record));
+        let is_overdue = !stub.confidential && ground.as_ref().is_some_and(|it| it.answer_by < now);
+        Self {
+            leaf: found.leaf,
+            supervisor: stub.submitter.0,
+            text: ground.as_ref().map_or(&opened.ground, |it| &it.text).clone(),
+            ground,
+            leaves: opened.leaves.iter().copied().map(LeafIndex).collect(),
+            is_confidential: stub.confidential,
+            state: if is_overdue { CaseState::Overdue } else { CaseState::Open },
+            replies: Vec::new(),
+            closing: None,
+            opened_at: stub.accepted_at,
+            due_ms: opened.due_ms,
+        }
+    }
+
+    /// Keeps a reply if it is the accused's, and returns whether it is.
+    pub(super) fn add_reply(&mut self, reply: &Arc<Reply>) -> bool {
+        let counts = self.accused() == Some(BureauNumber(reply.bureau));
+        if counts {
+            self.replies.push(Arc::clone(reply));
+            self.state = if self.closing.is_some() { CaseState::Closed } else { CaseState::Answered };
+        }
+        counts
+    }
+
+    pub(super) fn close(
+        &mut self,
+        found: &LedgerRecord,
+        record: &Record,
+        closed: &CaseClosed,
+        has_role: bool,
+    ) {
+        let is_confidential = self.is_confidential || found.stub.confidential;
+        let doubt = (!has_role).then_some(Doubt::LostRole).or(is_confidential.then_some(Doubt::Confidential));
+        self.state = CaseState::Closed;
+        self.closing = Some(Closing {
+            leaf: found.leaf,
+            is_confidential,
+            doubt: doubt.filter(|_| self.ground.is_some()),
+            outcome: closed.result(),
+            accepted_at: found.stub.accepted_at,
+            references: record.references.clone(),
+            text: closed.finding.clone(),
+        });
+    }
+
+    /// Its ground and closing, unless it is private, open or in doubt.
+    pub(super) fn decided(&self) -> Option<(&Self, &CaseGround, &Closing)> {
+        Some((self, self.ground.as_ref()?, self.closing.as_ref().filter(|it| it.doubt.is_none())?))
+    }
+
+    /// The bureau that it is against.
+    #[must_use]
+    pub fn accused(&self) -> Option<BureauNumber> {
+        self.ground.as_ref().map(|it| it.bureau)
+    }
+
+    /// Whether the accused can read it, and has not replied.
+    #[must_use]
+    pub const fn awaits_reply(&self) -> bool {
+        self.ground.is_some()
+            && !self.is_confidential
+            && matches!(self.state, CaseState::Open | CaseState::Overdue)
+    }
+
+    pub(crate) fn mark(&self) -> CaseMark {
+        CaseMark {
+            leaf: self.leaf.0,
+            state: self.state.into(),
+            outcome: self.closing.as_ref().map_or(0, |it| it.outcome.into()),
+            doubt: self.closing.as_ref().and_then(|it| it.doubt).map(i32::from),
+            kind: self.ground.as_ref().map_or(-1, |it| it.kind.into()),
+            bureau: self.accused().map(|it| it.0),
+        }
+    }
+
+    fn against(&self, bureaus: &Bureaus) -> String {
+        let accused = self.accused().map_or_else(|| "nobody".to_owned(), |it| bureaus.label(it.0));
+        if self.is_confidential { accused + " (confidential)" } else { accused }
+    }
+
+    /// Its row in a table or a CSV file.
+    #[must_use]
+    pub fn cells(&self, bureaus: &Bureaus) -> Vec<String> {
+        vec![
+            self.leaf.to_string(),
+            time(self.opened_at),
+            bureaus.label(self.supervisor),
+            self.against(bureaus),
+            self.ground.as_ref().map(|it| it.kind.label()).unwrap_or_default(),
+            self.state.name().to_owned(),
+            self.ground.as_ref().map(|it| time(it.answer_by)).unwrap_or_default(),
+            self.closing.as_ref().map(|_| self.mark().result()).unwrap_or_default(),
+            self.leaves.iter().map(LeafIndex::to_string).collect::<Vec<_>>().join(" "),
+            self.text.clone(),
+        ]
+    }
+
+    /// The case as a sentence.
+    #[must_use]
+    pub fn in_words(&self, bureaus: &Bureaus) -> String {
+        let (who, whom) = (bureaus.label(self.supervisor), self.against(bureaus));
+        let about = self.ground.as_ref().map(|it| format!(" about {}", it.kind.label())).unwrap_or_default();
+        let result = self.closing_in_words().unwrap_or_else(|| self.state.name().to_owned());
+        format!("case {} by {who} against {whom}{about}{}; {result}", self.leaf, quoted(&self.text))
+    }
+
+    /// The closing as a sentence.
+    #[must_use]
+    pub fn closing_in_words(&self) -> Option<String> {
+        self.closing
+            .as_ref()
+            .map(|it| format!("{} in leaf {}{}", self.mark().result(), it.leaf, quoted(&it.text)))
+    }
+
+    /// The case as JSON.
+    #[must_use]
+    pub fn to_json(&self, bureaus: &Bureaus) -> Value {
+        let closing = self.closing.as_ref().map(|it| {
+            json!({
+                "leaf": it.leaf.0, "outcome": self.mark().outcome_name(), "text": it.text,
+                "accepted_at_ms": it.accepted_at.0, "only_a_claim": it.doubt.map(Doubt::name),
+            })
+        });
+        let (ground, accused) = (self.ground.as_ref(), self.accused());
+        json!({
+            "leaf": self.leaf.0, "supervisor": self.supervisor,
+            "supervisor_name": bureaus.name(BureauNumber(self.supervisor)),
+            "bureau": accused.map(|it| it.0), "bureau_name": accused.map(|it| bureaus.name(it)),
+            "type": ground.map(|it| it.kind.name()), "leaves": self.leaves.iter().map(|it| it.0).collect::<Value>(),
+            "ground": self.text, "opened_at_ms": self.opened_at.0, "answer_by_ms": ground.map(|it| it.answer_by.0),
+            "due_ms": Some(self.due_ms).filter(|it| *it > 0), "confidential": self.is_confidential,
+            "state": self.state.name(), "replies": self.replies.iter().map(|it| it.to_json(bureaus)).collect::<Value>(),
+            "closing": closing,
+        })
+    }
+}

@@ -1,0 +1,94 @@
+//! A bureau's reply to findings, or to a case.
+
+use muniment_client::LedgerRecord;
+use muniment_core::follow_up::{Answer, FindingType, ReplyNote};
+use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
+use serde_json::{Value, json};
+
+use crate::names::Bureaus;
+
+/// A reply's record.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Reply {
+    /// Its leaf.
+    pub leaf: LeafIndex,
+    /// Its submitter.
+    pub bureau: u32,
+    /// What it says.
+    pub note: ReplyNote,
+    /// The leaf whose readers may read it.
+    pub target: LeafIndex,
+    /// Whether only auditors and supervisors may read it instead.
+    pub is_confidential: bool,
+    pub(crate) accepted_at: UnixMillis,
+    /// Further leaves that it answers, and the corrections that it covers. They ascend.
+    pub(crate) references: Vec<u64>,
+}
+
+/// The reply that counts for a finding.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub struct Replied {
+    /// Its leaf.
+    #[prost(uint64, tag = "1")]
+    pub leaf: u64,
+    /// An [`Answer`].
+    #[prost(enumeration = "Answer", tag = "2")]
+    pub answer: i32,
+    /// The bureau's own words.
+    #[prost(string, tag = "3")]
+    pub text: String,
+}
+
+impl Reply {
+    pub(super) fn of(found: &LedgerRecord) -> Option<Self> {
+        let (LedgerRecord { leaf, stub, .. }, record) = (found, found.record.as_ref()?);
+        let (note, target) = ReplyNote::of(*leaf, stub, record)?;
+        Some(Self {
+            leaf: *leaf,
+            bureau: stub.submitter.0,
+            note,
+            target,
+            is_confidential: stub.confidential,
+            accepted_at: stub.accepted_at,
+            references: record.references.iter().copied().filter(|it| *it < leaf.0).collect(),
+        })
+    }
+
+    pub(super) fn named(&self) -> impl Iterator<Item = LeafIndex> {
+        self.references.iter().copied().map(LeafIndex).filter(|it| *it != self.target).chain([self.target])
+    }
+
+    /// Whether it names a leaf itself, and not only that leaf's case.
+    pub(super) fn names(&self, leaf: LeafIndex) -> bool {
+        self.named().any(|it| it == leaf)
+    }
+
+    pub(super) fn is_about(&self, bureau: u32, kind: FindingType) -> bool {
+        (self.bureau, self.note.kind) == (bureau, kind)
+    }
+
+    pub(crate) fn replied(&self) -> Replied {
+        Replied { leaf: self.leaf.0, answer: self.note.answer.into(), text: self.note.text.clone() }
+    }
+
+    /// The reply as a sentence, such as `bozhou denied missing in leaf 9: "We never called"`.
+    #[must_use]
+    pub fn in_words(&self, bureaus: &Bureaus) -> String {
+        let ReplyNote { answer, is_for_all, kind, text } = &self.note;
+        let (who, any) = (bureaus.label(self.bureau), if *is_for_all { "any " } else { "" });
+        format!("{who} {} {any}{} in leaf {}{}", answer.name(), kind.label(), self.leaf, quoted(text))
+    }
+
+    pub(crate) fn to_json(&self, bureaus: &Bureaus) -> Value {
+        json!({
+            "leaf": self.leaf.0, "bureau": self.bureau, "bureau_name": bureaus.name(BureauNumber(self.bureau)),
+            "answer": self.note.answer.name(), "type": self.note.kind.name(), "text": self.note.text,
+            "for_all": self.note.is_for_all, "accepted_at_ms": self.accepted_at.0,
+        })
+    }
+}
+
+/// A bureau's words after a sentence, in quotes which they cannot close.
+pub(super) fn quoted(text: &str) -> String {
+    if text.is_empty() { String::new() } else { format!(": {}", json!(text)) }
+}

@@ -1,0 +1,281 @@
+//! Turns what a bureau wants to say into as few replies as the format allows. It writes nothing.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use muniment_client::LedgerRecord;
+use muniment_core::follow_up::{Answer, FindingType, ReplyNote};
+use muniment_core::limits::REPEATED_MAX;
+use muniment_core::v1::Record;
+use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
+use muniment_io::UsageError;
+
+use crate::finding::Finding;
+use crate::read::Reader;
+use crate::reports::{Entry, Findings, Selection, arose_in};
+
+const ALWAYS: Range<UnixMillis> = UnixMillis(0)..UnixMillis(u64::MAX);
+
+/// What a bureau wants to say.
+#[derive(Clone, Debug)]
+pub struct Replying {
+    /// The bureau.
+    pub bureau: BureauNumber,
+    /// Its answer.
+    pub answer: Answer,
+    /// Its own words.
+    pub text: String,
+    /// Whether an explanation or denial may replace an acceptance.
+    pub retract: bool,
+    /// The last correction that it has seen. It accepts no record that has a later one.
+    pub seen: Option<LeafIndex>,
+}
+
+/// One reply.
+#[derive(Clone, Debug)]
+pub struct Draft {
+    /// The type that it answers.
+    pub kind: FindingType,
+    /// The records or the case that it answers.
+    pub leaves: Vec<LeafIndex>,
+    /// Its body and references.
+    pub record: Record,
+}
+
+/// The type, the submitter and the claimant. All who have a claim in a reply can then read it.
+type Group = (FindingType, u32, Option<u32>);
+type Groups = BTreeMap<Group, BTreeSet<LeafIndex>>;
+
+impl Replying {
+    /// The replies to some cases, and to the findings in some records. The reader must cover all time.
+    ///
+    /// # Errors
+    /// If one of them does not concern the bureau, or a call fails.
+    pub async fn to_leaves(
+        &self,
+        reader: &mut Reader<'_>,
+        leaves: &BTreeSet<LeafIndex>,
+        selection: &Selection,
+    ) -> anyhow::Result<Vec<Draft>> {
+        let (cases, leaves): (Vec<LeafIndex>, Vec<_>) =
+            leaves.iter().partition(|it| reader.case(**it).is_ok());
+        let (mut drafts, records) = (Vec::new(), reader.get_all(leaves).await?);
+        for case in cases {
+            drafts.push(self.to_case(reader, case).await?);
+        }
+        let selection = Selection { bureau: Some(self.bureau), ..selection.clone() };
+        let mut types: BTreeMap<LeafIndex, BTreeMap<FindingType, Group>> =
+            records.iter().map(|it| (it.leaf, BTreeMap::new())).collect();
+        for Entry { finding, submitter, .. } in Findings::of_records(reader, &records, &selection).await? {
+            let kind = finding.kind();
+            types
+                .entry(LeafIndex(finding.leaf))
+                .or_default()
+                .insert(kind, (kind, submitter, finding.claimant));
+        }
+        let mut groups = Groups::new();
+        for (leaf, mut found) in types {
+            if found.len() > 1 && selection.types.is_empty() {
+                found.remove(&FindingType::Form);
+            }
+            self.check_types(reader, leaf, &found, &selection)?;
+            found.into_values().for_each(|group| groups.entry(group).or_default().extend([leaf]));
+        }
+        drafts.extend(self.drafts(reader, groups).await?);
+        Ok(drafts)
+    }
+
+    fn check_types(
+        &self,
+        reader: &Reader<'_>,
+        leaf: LeafIndex,
+        found: &BTreeMap<FindingType, Group>,
+        selection: &Selection,
+    ) -> Result<(), UsageError> {
+        let (name, types) =
+            (reader.bureaus.label(self.bureau.0), Vec::from_iter(found.keys().map(|it| it.label())));
+        let such = if selection.types.is_empty() && selection.claimant.is_none() { "" } else { "such " };
+        match types.len() {
+            0 => Err(UsageError(format!(
+                "leaf {leaf} has no {such}finding that concerns {name}, and is no case against it: see `muniment \
+                 finding list` and `muniment case list`"
+            ))),
+            2.. if self.answer == Answer::Accept && selection.types.is_empty() => Err(UsageError(format!(
+                "leaf {leaf} has the findings {}: name those that you accept with --type",
+                types.join(" and ")
+            ))),
+            _ => Ok(()),
+        }
+    }
+
+    async fn to_case(&self, reader: &Reader<'_>, leaf: LeafIndex) -> anyhow::Result<Draft> {
+        let case = reader.case(leaf)?;
+        let Some(ground) = case.ground.as_ref().filter(|it| it.bureau == self.bureau) else {
+            let name = reader.bureaus.label(self.bureau.0);
+            return Err(UsageError(format!("case {leaf} is not against {name}, and only the accused can reply: see `muniment case show {leaf}`")).into());
+        };
+        let mut references = BTreeSet::new();
+        for found in reader.get_all(case.leaves.clone()).await? {
+            references.extend(self.references(reader, &found, ground.kind, false)?);
+        }
+        Ok(self.draft(ground.kind, vec![leaf], checked(leaf, references)?))
+    }
+
+    /// The replies to the selected findings that arose in a period and have none. The reader must cover all
+    /// time. A flood gets one reply, if that covers nothing else.
+    ///
+    /// # Errors
+    /// If a call fails.
+    pub async fn to_unanswered(
+        &self,
+        reader: &mut Reader<'_>,
+        accepted: &Range<UnixMillis>,
+        selection: &Selection,
+    ) -> anyhow::Result<Vec<Draft>> {
+        let own = Selection { bureau: Some(self.bureau), ..Selection::default() };
+        let mut period = accepted;
+        let (mut groups, others) = loop {
+            let (mut groups, mut others) = (Groups::new(), Groups::new());
+            Findings::of_acceptance(reader, period, &own).await?.each(|entry| {
+                let (finding, kind) = (&entry.finding, entry.finding.kind());
+                if finding.awaits_reply() || kind == FindingType::Form && finding.reply.is_none() {
+                    let is_selected = is_selected(finding, selection) && arose_in(finding, accepted);
+                    let all = if is_selected { &mut groups } else { &mut others };
+                    all.entry((kind, entry.submitter, finding.claimant))
+                        .or_default()
+                        .insert(LeafIndex(finding.leaf));
+                }
+                Ok(())
+            })?;
+            // Only the whole inbox shows what else a reply for all would cover.
+            if *period == ALWAYS || !groups.values().any(|it| self.is_flood(it)) {
+                break (groups, others);
+            }
+            period = &ALWAYS;
+        };
+        let firsts: Vec<(Group, LeafIndex)> =
+            groups.iter().chain(&others).filter_map(|(group, it)| Some((*group, *it.first()?))).collect();
+        let covers_no_other = |group: &Group, leaves: &BTreeSet<LeafIndex>| {
+            let same = firsts.iter().filter(|(other, _)| (other.0, other.1) == (group.0, group.1));
+            same.filter(|(_, first)| Some(first) <= leaves.last()).count() == 1
+        };
+        let floods: Vec<_> = groups
+            .extract_if(.., |group, leaves| self.is_flood(leaves) && covers_no_other(group, leaves))
+            .collect();
+        let mut drafts = self.drafts(reader, groups).await?;
+        for ((kind, ..), leaves) in floods {
+            let body =
+                leaves.last().map(|last| ReplyNote { is_for_all: true, ..self.note(kind) }.about(*last));
+            drafts.push(Draft {
+                kind,
+                leaves: leaves.into_iter().collect(),
+                record: Record { body, ..Record::default() },
+            });
+        }
+        Ok(drafts)
+    }
+
+    fn is_flood(&self, leaves: &BTreeSet<LeafIndex>) -> bool {
+        self.answer != Answer::Accept && leaves.len() > REPEATED_MAX + 1
+    }
+
+    /// Replies that name each record, and the corrections that they need.
+    async fn drafts(&self, reader: &Reader<'_>, groups: Groups) -> anyhow::Result<Vec<Draft>> {
+        let mut drafts = Vec::new();
+        for ((kind, ..), leaves) in groups {
+            let (mut named, mut references) = (Vec::new(), BTreeSet::new());
+            for found in reader.get_all(leaves).await? {
+                let needed =
+                    checked(found.leaf, self.references(reader, &found, kind, true)?.into_iter().collect())?;
+                if !named.is_empty() && references.len() + needed.len() >= REPEATED_MAX {
+                    drafts.push(self.draft(
+                        kind,
+                        std::mem::take(&mut named),
+                        std::mem::take(&mut references),
+                    ));
+                }
+                references.extend(needed.into_iter().chain(named.first().map(|_| found.leaf)));
+                named.push(found.leaf);
+            }
+            drafts.push(self.draft(kind, named, references));
+        }
+        Ok(drafts)
+    }
+
+    /// The corrections of a record to which the reply refers. A denial that refers to the last one leaves the
+    /// acceptance of an earlier version standing.
+    fn references(
+        &self,
+        reader: &Reader<'_>,
+        found: &LedgerRecord,
+        kind: FindingType,
+        is_direct: bool,
+    ) -> Result<Vec<LeafIndex>, UsageError> {
+        if self.answer == Answer::Accept {
+            return reader.seen_corrections(found, self.seen);
+        }
+        let (leaf, corrections) = (found.leaf, reader.context.open_corrections(found));
+        let mut standing = reader.context.follow_up.decisions(leaf, &corrections);
+        standing.retain(|it| {
+            (it.bureau, it.kind, it.is_retracted) == (self.bureau.0, kind, false)
+                && it.is_replaced_by(leaf, &[], is_direct)
+        });
+        if self.retract || standing.is_empty() {
+            return Ok(Vec::new());
+        }
+        let last = Vec::from_iter(corrections.last().copied());
+        match standing.iter().find(|it| it.is_replaced_by(leaf, &last, is_direct)) {
+            None => Ok(last),
+            Some(it) => Err(UsageError(format!(
+                "you accepted leaf {leaf} in leaf {}: add --retract to take that back, or accept it again with \
+                 another --text",
+                it.leaf
+            ))),
+        }
+    }
+
+    fn note(&self, kind: FindingType) -> ReplyNote {
+        ReplyNote { answer: self.answer, is_for_all: false, kind, text: self.text.clone() }
+    }
+
+    fn draft(&self, kind: FindingType, leaves: Vec<LeafIndex>, references: BTreeSet<LeafIndex>) -> Draft {
+        let (body, references) =
+            (Some(self.note(kind).about(leaves[0])), references.into_iter().map(|it| it.0).collect());
+        Draft { kind, leaves, record: Record { references, body, ..Record::default() } }
+    }
+}
+
+/// A finding about a record's form needs no reply, and gets one only if its type is named.
+fn is_selected(finding: &Finding, selection: &Selection) -> bool {
+    selection.has(finding) && (finding.kind() != FindingType::Form || !selection.types.is_empty())
+}
+
+fn checked(leaf: LeafIndex, corrections: BTreeSet<LeafIndex>) -> Result<BTreeSet<LeafIndex>, UsageError> {
+    if corrections.len() > REPEATED_MAX {
+        return Err(UsageError(format!(
+            "leaf {leaf} has over {REPEATED_MAX} corrections, which no acceptance can cover: explain it instead"
+        )));
+    }
+    Ok(corrections)
+}
+
+impl Reader<'_> {
+    /// The corrections that an acceptance or a closing covers. Another bureau could correct its record just
+    /// before, so the user must have seen its last correction.
+    pub(crate) fn seen_corrections(
+        &self,
+        found: &LedgerRecord,
+        seen: Option<LeafIndex>,
+    ) -> Result<Vec<LeafIndex>, UsageError> {
+        let (leaf, corrections) = (found.leaf, self.context.open_corrections(found));
+        match corrections.last() {
+            Some(last) if Some(*last) > seen && Some(found.stub.submitter) != self.source.caller() => {
+                Err(UsageError(format!(
+                    "leaf {leaf} was corrected by leaf {last}: read it with `muniment record explain {leaf}`, and add \
+                 --corrections-until {last} to include that"
+                )))
+            }
+            _ => Ok(corrections),
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! Who reads a case, and when its closing makes a fact.
+
+use futures::executor::block_on;
+use muniment_core::follow_up::Answer;
+use muniment_core::{LeafIndex, UnixMillis};
+use muniment_findings::reports::Selection;
+use muniment_findings::{Reader, Source as _};
+use serde_json::json;
+
+use crate::NOW;
+use crate::model::Model;
+use crate::replies::saying;
+use crate::samples::*;
+use crate::situations::{THEN, granted};
+
+const CLAIM: &str = "outside_grant claim unanswered 4";
+const UPHELD: &str = "outside_grant fact null 4";
+
+impl Model {
+    /// Each case that a caller reads, as its state and why its closing is only a claim.
+    fn cases(&self, caller: u32) -> Vec<String> {
+        let source = self.caller(caller);
+        let mut reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+        let cases = block_on(reader.judged_cases(|_| true)).unwrap();
+        let all = cases.iter().map(|it| it.to_json(&reader.bureaus));
+        all.map(|it| format!("{} {}", it["state"], it["closing"]["only_a_claim"]).replace('"', "")).collect()
+    }
+
+    fn decide(&mut self, supervisor: u32, leaf: u64, result: &str) {
+        let case = self.add(supervisor, &case(NOW, BOZHOU, "outside-grant", &[leaf]));
+        self.add(supervisor, &closing(NOW, case, result, &[]));
+    }
+}
+
+#[test]
+fn a_case_is_open_then_overdue_then_answered_then_closed() {
+    let (mut model, claim) = Model::claimed();
+    let case = model.add(AUDITOR, &case(NOW, BOZHOU, "outside-grant", &[claim]));
+    assert_eq!(model.cases(BOZHOU), ["open null"]);
+    model.add(HEFEI, &reply(NOW, "explain outside-grant", case, &[]));
+    model.later = 6 * DAY;
+    assert_eq!(model.cases(BOZHOU), ["overdue null"]);
+    model.say(&saying(Answer::Deny), &[case], &Selection::default()).unwrap();
+    model.later = 0;
+    assert_eq!(
+        (model.cases(AUDITOR), model.inbox(AUDITOR)),
+        (vec!["answered null".to_owned()], vec!["outside_grant claim denied 4".to_owned()])
+    );
+    model.add(AUDITOR, &closing(NOW, case, "upheld", &[]));
+    assert_eq!(model.cases(BOZHOU), ["closed null"]);
+    assert_eq!(model.inbox(BOZHOU), ["outside_grant fact denied 4"]);
+    assert_eq!(model.summary(), ["bozhou, by its replies and by cases: 1 upheld"]);
+    assert_eq!([model.cases(HEFEI), model.cases(WUHU)], [[""; 0]; 2]);
+}
+
+#[test]
+fn a_private_or_confidential_case_stays_so_and_counts_against_nobody() {
+    let (mut model, claim) = Model::claimed();
+    let private = record("case_opened", NOW, json!({"leaves": [claim], "ground": "against 2"}));
+    let cases = [private, confidential(case(NOW, BOZHOU, "outside-grant", &[claim]))]
+        .map(|it| model.add(AUDITOR, &it));
+    model.later = 6 * DAY;
+    assert_eq!(model.cases(AUDITOR), ["open null"; 2]);
+    model.later = 0;
+    let closings = cases.map(|case| model.add(AUDITOR, &closing(NOW, case, "upheld", &[])));
+    for leaf in cases.into_iter().chain(closings) {
+        assert!(block_on(model.caller(BOZHOU).get(LeafIndex(leaf))).unwrap().is_withheld());
+    }
+    assert_eq!(model.cases(AUDITOR), ["closed null", "closed confidential"]);
+    assert_eq!(model.inbox(AUDITOR), [CLAIM]);
+}
+
+#[test]
+fn a_supervisor_that_upholds_its_own_claim_or_has_lost_its_role_makes_no_fact() {
+    let (mut model, claim) = Model::claimed();
+    model.adopt(&roles(NOW, HEFEI, &["ROLE_SUPERVISOR"]));
+    model.decide(HEFEI, claim, "upheld");
+    let opened = model.add(AUDITOR, &case(NOW, BOZHOU, "outside-grant", &[claim]));
+    model.adopt(&roles(NOW, AUDITOR, &["ROLE_AUDITOR"]));
+    model.add(AUDITOR, &closing(NOW, opened, "upheld", &[]));
+    model.adopt(&roles(NOW, AUDITOR, &["ROLE_SUPERVISOR"]));
+    assert_eq!(model.cases(BOZHOU), ["closed party", "closed lost_role"]);
+    assert_eq!(model.inbox(BOZHOU), [CLAIM]);
+    model.decide(AUDITOR, claim, "upheld");
+    model.adopt(&roles(NOW, AUDITOR, &["ROLE_AUDITOR"]));
+    assert_eq!(model.inbox(BOZHOU), [UPHELD], "it had the role when it decided");
+}
+
+#[test]
+fn a_closing_covers_no_later_correction_and_its_supervisor_can_take_it_back() {
+    let (mut model, claim) = Model::claimed();
+    model.decide(AUDITOR, claim, "partly_upheld");
+    assert!(model.meaning(BOZHOU, claim).contains(&format!("unanswered; case {} partly upheld", claim + 1)));
+    model.decide(AUDITOR, claim, "upheld");
+    model.add(HEFEI, &correction(NOW, claim, "rows", 50_000));
+    assert_eq!(model.inbox(BOZHOU), [UPHELD, "outside_grant claim unanswered 50000"]);
+    model.decide(AUDITOR, claim, "dismissed");
+    assert_eq!(model.inbox(BOZHOU)[0], "outside_grant retracted null 4");
+}
+
+#[test]
+fn a_supervisor_can_find_a_misuse_that_has_no_flag_but_doubles_no_fact() {
+    let (mut model, grant) = granted(json!({}));
+    let unflagged = model.add(BOZHOU, &licence("licence_used", THEN, HEALTH, cites(grant)));
+    let flagged = model.add(BOZHOU, &access("consumer", "a", THEN, json!({})));
+    [unflagged, flagged].into_iter().for_each(|leaf| model.decide(AUDITOR, leaf, "upheld"));
+    assert_eq!(
+        model.summary()[..2],
+        ["bozhou, by its own records: 1 outside-grant", "bozhou, by its replies and by cases: 1 upheld"]
+    );
+}
+
+#[test]
+fn explaining_a_case_leaves_an_acceptance_standing() {
+    let (mut model, claim) = Model::claimed();
+    model.add(BOZHOU, &reply(NOW, "accept outside-grant", claim, &[]));
+    let case = model.add(AUDITOR, &case(NOW, BOZHOU, "outside-grant", &[claim]));
+    model.say(&saying(Answer::Explain), &[case], &Selection::default()).unwrap();
+    assert_eq!(model.inbox(AUDITOR), ["outside_grant fact accepted 4"]);
+}

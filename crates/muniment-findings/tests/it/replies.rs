@@ -1,0 +1,206 @@
+//! What a reply changes, who reads it, and which records the commands write.
+
+use futures::executor::block_on;
+use muniment_core::follow_up::Answer;
+use muniment_core::v1::{Record, Time};
+use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
+use muniment_findings::reports::Selection;
+use muniment_findings::{Draft, Reader, Replying, Waiting};
+use serde_json::json;
+
+use crate::NOW;
+use crate::invariants::Run as _;
+use crate::model::Model;
+use crate::samples::*;
+use crate::situations::{THEN, granted};
+
+pub(crate) fn saying(answer: Answer) -> Replying {
+    Replying { bureau: BureauNumber(BOZHOU), answer, text: "Why".to_owned(), retract: false, seen: None }
+}
+
+impl Model {
+    /// A ledger on which no half is missing yet, and Hefei's claim that Bozhou got 4 rows without a grant.
+    pub(crate) fn claimed() -> (Self, u64) {
+        let (mut model, _) = granted(json!({}));
+        model.later = 0;
+        let claim = model.add(HEFEI, &access("provider", "a", THEN, json!({"rows": 4})));
+        (model, claim)
+    }
+
+    /// Writes the replies to some leaves, or else to all unanswered findings. Returns how many each answers.
+    pub(crate) fn say(
+        &mut self,
+        replying: &Replying,
+        leaves: &[u64],
+        selection: &Selection,
+    ) -> Result<Vec<usize>, String> {
+        let source = self.caller(replying.bureau.0);
+        let mut reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+        let drafts = if leaves.is_empty() {
+            block_on(replying.to_unanswered(&mut reader, &(UnixMillis(1)..UnixMillis(u64::MAX)), selection))
+        } else {
+            block_on(replying.to_leaves(
+                &mut reader,
+                &leaves.iter().copied().map(LeafIndex).collect(),
+                selection,
+            ))
+        };
+        let write = |Draft { leaves, record, .. }| {
+            assert!(record.references.len() <= 64 && record.references.is_sorted());
+            self.append(
+                replying.bureau.0,
+                Record { occurred_at: Some(Time::at(UnixMillis(self.now))), ..record },
+            )
+            .unwrap();
+            leaves.len()
+        };
+        Ok(drafts.map_err(|it| it.to_string())?.into_iter().map(write).collect())
+    }
+
+    /// Bozhou's findings as a caller sees them, each as its type, standing, answer and rows.
+    pub(crate) fn inbox(&self, caller: u32) -> Vec<String> {
+        let line = |it: &serde_json::Value| {
+            format!("{} {} {} {}", it["type"], it["standing"], it["answer"], it["rows"])
+        };
+        self.findings(caller, Some(BOZHOU)).iter().map(|it| line(it).replace('"', "")).collect()
+    }
+}
+
+#[test]
+fn only_the_concerned_bureau_s_latest_reply_counts() {
+    let (mut model, claim) = Model::claimed();
+    [HEFEI, WUHU]
+        .into_iter()
+        .for_each(|other| _ = model.add(other, &reply(NOW, "accept outside-grant", claim, &[])));
+    model.add(BOZHOU, &reply(NOW, "deny attempt", claim, &[]));
+    assert_eq!(model.meaning(AUDITOR, claim), "outside-grant against bozhou: claimed by hefei; unanswered");
+    model.add(BOZHOU, &reply(NOW, "deny outside-grant", claim, &[]));
+    let last = model.add(BOZHOU, &reply(NOW, "explain outside-grant", claim, &[]));
+    let meaning = model.meaning(HEFEI, claim);
+    assert!(
+        meaning.starts_with(&format!(
+            "outside-grant against bozhou: claimed by hefei; explained in leaf {last} |"
+        )),
+        "{meaning}"
+    );
+    assert!(
+        meaning.ends_with(&format!("bozhou explained outside-grant in leaf {last}: \"Why\"")),
+        "{meaning}"
+    );
+    assert_eq!(model.summary(), ["outside-grant against bozhou: 1 claimed by hefei; explained"]);
+}
+
+#[test]
+fn a_reply_that_the_claimant_cannot_read_is_not_called_missing() {
+    let (mut model, claim) = Model::claimed();
+    model.add(BOZHOU, &confidential(reply(NOW, "deny outside-grant", claim, &[])));
+    assert_eq!(
+        model.meaning(HEFEI, claim),
+        "outside-grant against bozhou: claimed by hefei; no reply that you may read"
+    );
+    assert_eq!(model.inbox(AUDITOR), ["outside_grant claim denied 4"]);
+}
+
+#[test]
+fn an_acceptance_covers_no_later_correction_and_is_retracted_only_on_purpose() {
+    let ((mut model, claim), all) = (Model::claimed(), Selection::default());
+    model.say(&saying(Answer::Accept), &[claim], &all).unwrap();
+    assert_eq!(model.inbox(HEFEI), ["outside_grant fact accepted 4"]);
+    assert!(model.say(&saying(Answer::Explain), &[claim], &all).unwrap_err().contains("add --retract"));
+    let corrected = model.add(HEFEI, &correction(NOW, claim, "rows", 50_000));
+    assert_eq!(
+        model.inbox(BOZHOU),
+        ["outside_grant fact accepted 4", "outside_grant claim unanswered 50000"]
+    );
+    let unseen = model.say(&saying(Answer::Accept), &[claim], &all).unwrap_err();
+    assert!(unseen.ends_with(&format!("--corrections-until {corrected} to include that")), "{unseen}");
+    model.say(&saying(Answer::Deny), &[], &all).unwrap();
+    assert_eq!(model.inbox(AUDITOR), ["outside_grant fact accepted 4", "outside_grant claim denied 50000"]);
+    model.say(&Replying { retract: true, ..saying(Answer::Deny) }, &[claim], &all).unwrap();
+    assert_eq!(model.summary()[0], "bozhou, by its replies and by cases: 1 retracted");
+    model
+        .say(&Replying { seen: Some(LeafIndex(corrected)), ..saying(Answer::Accept) }, &[claim], &all)
+        .unwrap();
+    assert_eq!(model.inbox(AUDITOR), ["outside_grant fact accepted 50000"]);
+}
+
+#[test]
+fn an_accepted_claim_is_corrected_away_if_its_claimant_withdraws_it() {
+    let (mut model, claim) = Model::claimed();
+    model.add(BOZHOU, &reply(NOW, "accept outside-grant", claim, &[]));
+    model.add(HEFEI, &correction(NOW, claim, "authorisation", claim - 1));
+    assert_eq!(model.inbox(AUDITOR), ["outside_grant corrected_away accepted 4"]);
+}
+
+#[test]
+fn an_accepted_missing_half_stays_a_fact_when_it_arrives() {
+    let (mut model, grant) = granted(json!({}));
+    let claim = model.add(HEFEI, &access("provider", "a", THEN, cites(grant)));
+    model.say(&saying(Answer::Accept), &[claim], &Selection::default()).unwrap();
+    assert_eq!(model.inbox(AUDITOR), ["missing fact accepted 1"]);
+    model.add(BOZHOU, &access("consumer", "a", THEN, with(cites(grant), json!({"rows": 2}))));
+    assert_eq!(model.inbox(AUDITOR), ["missing fact accepted 1", "differs claim unanswered 1"]);
+}
+
+#[test]
+fn a_reply_to_what_does_not_concern_the_bureau_is_refused() {
+    let ((mut model, claim), all) = (Model::claimed(), Selection::default());
+    let by_wuhu = Replying { bureau: BureauNumber(WUHU), ..saying(Answer::Deny) };
+    assert!(model.say(&by_wuhu, &[claim], &all).unwrap_err().contains("has no finding that concerns wuhu"));
+    assert!(model.say(&saying(Answer::Deny), &[claim, claim - 1], &all).is_err());
+    model.later = 2 * DAY;
+    assert!(
+        model.say(&saying(Answer::Accept), &[claim], &all).unwrap_err().contains("outside-grant and missing")
+    );
+}
+
+#[test]
+fn a_flood_gets_one_reply_unless_that_would_cover_more() {
+    let (mut model, first) = Model::claimed();
+    (0..70).for_each(|at| _ = model.add(HEFEI, &access("provider", &format!("f{at}"), THEN, json!({}))));
+    let source = model.caller(BOZHOU);
+    let mut reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+    let without_first = UnixMillis(model.now - 69)..UnixMillis(u64::MAX);
+    let drafts =
+        block_on(saying(Answer::Deny).to_unanswered(&mut reader, &without_first, &Selection::default()));
+    assert_eq!(Vec::from_iter(drafts.unwrap().iter().map(|it| it.leaves.len())), [65, 5]);
+    model.add(BOZHOU, &reply(NOW, "explain outside-grant", first, &[]));
+    assert_eq!(model.say(&saying(Answer::Deny), &[], &Selection::default()), Ok(vec![70]));
+    model.add(HEFEI, &correction(NOW, first + 1, "rows", 9));
+    model.add(HEFEI, &access("provider", "later", THEN, json!({})));
+    let said = "outside-grant against bozhou:";
+    assert_eq!(
+        model.summary(),
+        [(2, "unanswered"), (1, "explained"), (69, "denied")]
+            .map(|(count, it)| format!("{said} {count} claimed by hefei; {it}"))
+    );
+}
+
+#[test]
+fn reading_from_the_cursor_gives_what_reading_everything_does() {
+    let (mut model, grant) = granted(json!({}));
+    let mut cursor = UnixMillis(0);
+    let mut step = |model: &mut Model, days: u64| {
+        (model.now, model.later) = (model.now + days * DAY, 0);
+        model.add(
+            WUHU,
+            &record("annotated", model.now, json!({"target": {"index": 0}, "note": "Time passes"})),
+        );
+        let read = |from| block_on(Waiting::read(&model.caller(BOZHOU), BureauNumber(BOZHOU), from)).unwrap();
+        let waiting = read(cursor);
+        assert_eq!(waiting, read(UnixMillis(0)));
+        cursor = waiting.cursor;
+        (waiting.findings.values().sum::<usize>(), cursor.0 == model.now)
+    };
+    assert_eq!(step(&mut model, 0), (0, true));
+    let month = json!({"occurred_at": {"from_ms": NOW, "until_ms": NOW + 30 * DAY}});
+    let claim = model.add(HEFEI, &with(access("provider", "a", NOW, cites(grant)), month));
+    assert_eq!(
+        [3, 3, 26, 3].map(|days| step(&mut model, days)),
+        [(0, false), (0, false), (1, false), (1, false)]
+    );
+    model.add(BOZHOU, &reply(model.now, "deny missing", claim, &[]));
+    assert_eq!([3, 3].map(|days| step(&mut model, days)), [(0, true); 2]);
+    model.add(HEFEI, &correction(model.now, claim, "purpose", "marketing"));
+    assert_eq!([0, 3].map(|days| step(&mut model, days)), [(1, false), (2, false)]);
+}

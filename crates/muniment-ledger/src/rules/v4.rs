@@ -1,0 +1,155 @@
+//! Rules version 4: version 3, with quotas that count an exchange once, follow corrections, and cannot be used
+//! up by a processor.
+//!
+//! Version 2's code decides which reports take rows, and from this version on has [`count`] count them.
+
+use muniment_core::founding::Founding;
+use muniment_core::v1::record::Body;
+use muniment_core::{BureauNumber, LeafIndex, RulesVersion, v1};
+
+use super::v2::transfer::Transfer;
+use super::v3::V3;
+use crate::judge::{Candidate, Effects, Judgement, Rules};
+use crate::state::LedgerState;
+use crate::state::counted::{COUNTED_MAX, CountedReport, CountedRing, CountedSide, Sums};
+use crate::state::entities::Authorisation;
+use crate::state::history::RowsUsed;
+use crate::state::read_state::ReadState;
+use crate::state::stream::short_digest;
+
+const EXCHANGE: &[u8] = b"muniment/v1/counted\0";
+/// Look-ups of one row are most of all traffic, and would displace the reports that matter.
+const KEPT_ROWS_MIN: u64 = 2;
+
+/// Rules version 4.
+#[derive(Clone, Debug)]
+pub struct V4(V3);
+
+impl V4 {
+    /// The rules for the ledger of a founding file.
+    #[must_use]
+    pub fn new(founding: &Founding) -> Self {
+        Self(V3::new(founding))
+    }
+}
+
+impl Rules for V4 {
+    fn version(&self) -> RulesVersion {
+        RulesVersion::FOLLOW_UP
+    }
+
+    fn judge(&self, state: &LedgerState, candidate: &Candidate<'_>) -> Judgement {
+        let mut accepted = self.0.judge(state, candidate)?;
+        if let Body::Corrected(corrected) = candidate.body {
+            correct(state, candidate.submitter, corrected, &mut accepted.effects);
+        }
+        Ok(accepted)
+    }
+}
+
+/// The side's total rows, with this report's. `None` if it adds none, because its exchange has been counted.
+pub(super) fn count(
+    state: &impl ReadState,
+    candidate: &Candidate<'_>,
+    (grant, known): (LeafIndex, &Authorisation),
+    transfer: &Transfer<'_>,
+    effects: &mut Effects,
+) -> Option<u64> {
+    let (submitter, is_consumer) = (candidate.submitter, transfer.side == v1::Side::Consumer);
+    let (is_counted, mut added) = (uses_side(state, known, is_consumer, submitter), transfer.rows);
+    if is_counted && known.versions.iter().any(|version| version.quota_rows > 0) {
+        let exchange = short_digest(&state.suite().hash(&[EXCHANGE, transfer.exchange.as_bytes()]));
+        let report = CountedReport {
+            leaf: candidate.leaf,
+            side: CountedSide { grant, is_consumer, exchange },
+            is_delivery: matches!(candidate.body, Body::DataDelivered(_)),
+            rows: transfer.rows,
+        };
+        [_, added] = change(state.counted(submitter, report.side), &report, 0);
+        if report.rows >= KEPT_ROWS_MIN {
+            let number = state.object::<CountedRing>(&submitter).map_or(0, |ring| ring.reports);
+            effects.put(&(submitter, number % COUNTED_MAX), report);
+            effects.put(&submitter, CountedRing { reports: number + 1 });
+        }
+    }
+    let (used, total) = adjusted(state, grant, is_consumer, [0, added]);
+    if is_counted {
+        effects.put(&grant, used);
+    }
+    (added > 0).then_some(total)
+}
+
+/// Whether a bureau's reports use up a side. A processor's do not, because the grantor chooses it alone.
+fn uses_side(state: &impl ReadState, known: &Authorisation, is_consumer: bool, bureau: BureauNumber) -> bool {
+    let is_grantor = state.names().owner(&known.grantor).unwrap_or(known.submitter) == bureau;
+    match state.names().owner(&known.grantee) {
+        _ if !is_consumer => is_grantor,
+        Some(owner) => owner == bureau,
+        None => is_grantor || known.applicant == Some(bureau),
+    }
+}
+
+/// Follows a correction of the rows of a report in the submitter's ring. Any other correction gives `None`.
+fn correct(
+    state: &LedgerState,
+    submitter: BureauNumber,
+    corrected: &v1::Corrected,
+    effects: &mut Effects,
+) -> Option<()> {
+    let kind = corrected.field.strip_suffix("rows")?;
+    let digits =
+        Some(corrected.value.trim_matches(' ')).filter(|it| it.bytes().all(|it| it.is_ascii_digit()));
+    let rows = digits?.parse().ok()?;
+    let (position, stated) = find(state, submitter, LeafIndex(corrected.target?.index))?;
+    let CountedSide { grant, is_consumer, .. } = stated.side;
+    let own_kind = if stated.is_delivery { "data_delivered." } else { "access_executed." };
+    // A bureau that has lost the name must not use up its successor's rows.
+    let may_add = || state.get(&grant).is_some_and(|known| uses_side(state, known, is_consumer, submitter));
+    if !kind.is_empty() && kind != own_kind || rows > stated.rows && !may_add() {
+        return None;
+    }
+    let report = CountedReport { rows, ..stated.clone() };
+    let changed = change(state.counted(submitter, report.side), &report, stated.rows);
+    effects.put(&grant, adjusted(state, grant, is_consumer, changed).0);
+    effects.put(&(submitter, position), report);
+    Some(())
+}
+
+/// A report and its position in a bureau's ring. The leaves ascend with the reports' numbers.
+fn find(state: &LedgerState, bureau: BureauNumber, leaf: LeafIndex) -> Option<(u64, &CountedReport)> {
+    let mut end = state.get::<CountedRing>(&bureau)?.reports;
+    let mut start = end.saturating_sub(COUNTED_MAX);
+    while start < end {
+        let middle = start.midpoint(end);
+        let report = state.get::<CountedReport>(&(bureau, middle % COUNTED_MAX))?;
+        match report.leaf.cmp(&leaf) {
+            std::cmp::Ordering::Less => start = middle + 1,
+            std::cmp::Ordering::Equal => return Some((middle % COUNTED_MAX, report)),
+            std::cmp::Ordering::Greater => end = middle,
+        }
+    }
+    None
+}
+
+/// How many rows an exchange loses and gains if a report had `previous` rows. An exchange counts the rows of
+/// its accesses or those of its deliveries, whichever are more.
+fn change(sums: Sums, report: &CountedReport, previous: u64) -> [u64; 2] {
+    let (own, other) = (sums[usize::from(report.is_delivery)], sums[usize::from(!report.is_delivery)]);
+    let (before, after) =
+        (own.max(other), (own.saturating_sub(previous.into()) + u128::from(report.rows)).max(other));
+    [before.saturating_sub(after), after.saturating_sub(before)].map(|it| it.try_into().unwrap_or(u64::MAX))
+}
+
+/// A grant's counters after one side has lost and gained rows, and that side's total.
+fn adjusted(
+    state: &impl ReadState,
+    grant: LeafIndex,
+    is_consumer: bool,
+    [lost, gained]: [u64; 2],
+) -> (RowsUsed, u64) {
+    let mut used = state.object::<RowsUsed>(&grant).cloned().unwrap_or_default();
+    let side = if is_consumer { &mut used.by_consumer } else { &mut used.by_provider };
+    let total = side.saturating_sub(lost).saturating_add(gained);
+    *side = total;
+    (used, total)
+}

@@ -1,0 +1,85 @@
+//! Each bureau's last reports that counted against a quota. Rules version 4 needs them to count an exchange
+//! once, and to follow a correction.
+//!
+//! A bureau's reports are objects in a ring of its own, so no other bureau can evict them.
+
+use std::collections::BTreeMap;
+
+use muniment_core::reader::Reader;
+use muniment_core::{BureauNumber, LeafIndex};
+
+use super::layout::{Layout as _, layout};
+use super::object::{Entity as _, Object};
+use super::objects::Objects;
+
+/// How many reports of one bureau are kept.
+pub const COUNTED_MAX: u64 = 16_384;
+
+layout! {
+    /// One side of an exchange under one grant.
+    #[derive(Copy, PartialOrd, Ord)]
+    pub struct CountedSide {
+        /// The leaf of the grant.
+        pub grant: LeafIndex,
+        /// Whether it is the consumer's side.
+        pub is_consumer: bool,
+        /// The first 16 bytes of H("muniment/v1/counted" 00 exchange).
+        pub exchange: [u8; 16],
+    }
+}
+
+layout! {
+    /// A report in a bureau's ring.
+    pub struct CountedReport {
+        /// Its leaf.
+        pub leaf: LeafIndex,
+        /// What it reports.
+        pub side: CountedSide,
+        /// Whether it is a delivery, and not an access.
+        pub is_delivery: bool,
+        /// Its rows, as last corrected.
+        pub rows: u64,
+    }
+}
+
+layout! {
+    /// The position of a bureau's ring.
+    pub struct CountedRing {
+        /// How many reports it has ever had. Each is at its number modulo [`COUNTED_MAX`].
+        pub reports: u64,
+    }
+}
+
+/// The rows of an exchange's accesses, and those of its deliveries.
+pub(crate) type Sums = [u128; 2];
+
+/// An index of the rings by exchange. It is computed from them, not stored.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CountedIndex(BTreeMap<(BureauNumber, CountedSide), Sums>);
+
+impl CountedIndex {
+    pub(crate) fn sums(&self, bureau: BureauNumber, side: CountedSide) -> Sums {
+        self.0.get(&(bureau, side)).copied().unwrap_or_default()
+    }
+
+    /// Updates the index for an object that is about to be stored in `objects` under an encoded key.
+    pub(crate) fn update(&mut self, objects: &Objects, key: &[u8], object: &Object) {
+        let Some(added) = CountedReport::of(object) else { return };
+        let key = <(BureauNumber, u64)>::take(&mut Reader::new(&key[1..]))
+            .expect("an object is stored under a key of its type");
+        if let Some(replaced) = objects.get::<CountedReport>(&key) {
+            self.change(key.0, replaced, u128::saturating_sub);
+        }
+        self.change(key.0, added, u128::saturating_add);
+    }
+
+    fn change(&mut self, bureau: BureauNumber, report: &CountedReport, by: fn(u128, u128) -> u128) {
+        let (mut sums, at) = (self.sums(bureau, report.side), usize::from(report.is_delivery));
+        sums[at] = by(sums[at], report.rows.into());
+        if sums == Sums::default() {
+            self.0.remove(&(bureau, report.side));
+        } else {
+            self.0.insert((bureau, report.side), sums);
+        }
+    }
+}

@@ -1,0 +1,160 @@
+//! Rules version 4: how quotas are counted.
+
+use muniment_core::founding::Founding;
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{self, Side};
+use muniment_core::{LeafIndex, RulesVersion, Suite};
+use muniment_ledger::state::counted::COUNTED_MAX;
+use muniment_ledger::state::history::RowsUsed;
+use muniment_ledger::{Ledger, Outcome};
+
+use crate::fixture::*;
+
+const GRANTOR: &str = "bureau:hefei";
+const GRANTEE: &str = "bureau:bozhou";
+
+/// Hefei's grant to Bozhou.
+struct Quota {
+    scene: Scene,
+    grant: LeafIndex,
+}
+
+impl Quota {
+    fn new(rules: u8, quota_rows: u64, processor: &str) -> Self {
+        let mut scene = Scene::of(Founding { rules: RulesVersion(rules), ..founding(Suite::Blake3) });
+        scene.append(HEFEI, v1::CataloguePublished { provider: GRANTOR.to_owned(), ..published(DATA_SET) });
+        let [grantor, grantee, processor] = [GRANTOR, GRANTEE, processor].map(str::to_owned);
+        let terms =
+            v1::AuthorisationGranted { grantor, grantee, processor, quota_rows, ..grant(&[DATA_SET], 0, 0) };
+        Self { grant: scene.append(HEFEI, terms), scene }
+    }
+
+    fn access(&self, side: Side, id: &str, rows: u64) -> v1::AccessExecuted {
+        let [provider, consumer] = [GRANTOR, GRANTEE].map(str::to_owned);
+        v1::AccessExecuted { side: side.into(), provider, consumer, rows, ..access(id, Some(self.grant)) }
+    }
+
+    fn delivery(&self, id: &str, rows: u64) -> v1::DataDelivered {
+        let [exchange, provider, consumer, data_set] = [id, GRANTOR, GRANTEE, DATA_SET].map(str::to_owned);
+        v1::DataDelivered {
+            exchange,
+            provider,
+            consumer,
+            data_set,
+            rows,
+            authorisation: at(self.grant),
+            ..Default::default()
+        }
+    }
+
+    /// The record's leaf and flags.
+    fn add(&mut self, bureau: u32, body: impl Into<BodyOf>) -> (LeafIndex, String) {
+        let Outcome::Appended { leaf, verdict, .. } = self.scene.outcome(bureau, body) else { panic!() };
+        (leaf, verdict.to_string())
+    }
+
+    fn correct(&mut self, bureau: u32, target: LeafIndex, field: &str, value: &str) {
+        let (field, value) = (field.to_owned(), value.to_owned());
+        self.add(
+            bureau,
+            Body::Corrected(v1::Corrected { target: at(target), field, value, reason: String::new() }),
+        );
+    }
+
+    fn flood(&mut self, bureau: u32, side: Side, count: u64) {
+        let report =
+            |at| self.scene.record(bureau, self.access(side, &format!("f{at}-{}", self.scene.log_index), 2));
+        let records: Vec<_> = (0..count).map(report).collect();
+        records.chunks(1_000).for_each(|chunk| drop(self.scene.submit(bureau, chunk)));
+    }
+
+    /// The provider's and the consumer's counter.
+    fn used(&self) -> [u64; 2] {
+        self.scene
+            .ledger
+            .state()
+            .get::<RowsUsed>(&self.grant)
+            .map_or([0; 2], |it| [it.by_provider, it.by_consumer])
+    }
+
+    fn restart(&mut self) {
+        self.scene.ledger = Ledger::restore(&self.scene.founding, &self.scene.dump()).unwrap();
+    }
+}
+
+#[test]
+fn an_access_and_its_delivery_count_once_with_the_larger_rows() {
+    for (rules, used, flags) in [(3, 120, "A09"), (4, 60, "")] {
+        let mut quota = Quota::new(rules, 100, "");
+        quota.add(HEFEI, quota.access(Side::Provider, "a", 60));
+        quota.restart();
+        assert_eq!((quota.add(HEFEI, quota.delivery("a", 60)).1.as_str(), quota.used()), (flags, [used, 0]));
+    }
+    let mut quota = Quota::new(4, 100, "");
+    let (delivered, _) = quota.add(HEFEI, quota.delivery("a", 30));
+    quota.add(HEFEI, quota.access(Side::Provider, "a", 50));
+    quota.add(HEFEI, quota.access(Side::Provider, "b", 40));
+    assert_eq!(quota.used(), [90, 0]);
+    assert_eq!(
+        quota.add(HEFEI, quota.access(Side::Provider, "a", 20)).1,
+        "A09 S03",
+        "a reused ID hides no rows"
+    );
+    assert_eq!(quota.add(HEFEI, quota.delivery("b", 40)).1, "", "these rows were within the quota");
+    quota.correct(HEFEI, delivered, "data_delivered.rows", "75");
+    assert_eq!(quota.used(), [115, 0]);
+}
+
+#[test]
+fn only_its_submitter_s_correction_of_rows_to_a_number_adjusts_a_counter() {
+    let mut quota = Quota::new(4, 100, "");
+    let (mistyped, flags) = quota.add(BOZHOU, quota.access(Side::Consumer, "a", 400));
+    assert_eq!(flags, "A09");
+    for (bureau, field, value) in [
+        (HEFEI, "rows", "4"),
+        (BOZHOU, "subjects", "4"),
+        (BOZHOU, "data_delivered.rows", "4"),
+        (BOZHOU, "rows", "four"),
+        (BOZHOU, "rows", "-4"),
+        (BOZHOU, "rows", ""),
+    ] {
+        quota.correct(bureau, mistyped, field, value);
+        assert_eq!(quota.used(), [0, 400], "{field} {value}");
+    }
+    quota.restart();
+    quota.correct(BOZHOU, mistyped, "rows", "4");
+    assert_eq!(
+        (quota.add(BOZHOU, quota.access(Side::Consumer, "b", 6)).1.as_str(), quota.used()),
+        ("", [0, 10])
+    );
+    quota.correct(BOZHOU, mistyped, "access_executed.rows", "94");
+    assert_eq!(quota.add(BOZHOU, quota.access(Side::Consumer, "c", 1)).1, "A09");
+}
+
+#[test]
+fn a_grantor_that_names_itself_processor_uses_none_of_the_grantee_s_rows() {
+    for (rules, flags) in [(3, "A09"), (4, "")] {
+        let mut quota = Quota::new(rules, 100, GRANTOR);
+        quota.add(
+            HEFEI,
+            v1::AccessExecuted { consumer: GRANTOR.to_owned(), ..quota.access(Side::Consumer, "a", 99) },
+        );
+        assert_eq!(quota.add(BOZHOU, quota.access(Side::Consumer, "b", 2)).1, flags);
+    }
+}
+
+#[test]
+fn only_a_bureau_s_own_reports_displace_its_earlier_ones() {
+    let mut quota = Quota::new(4, u64::MAX, "");
+    let [oldest, next] = ["a", "b"].map(|id| quota.add(BOZHOU, quota.access(Side::Consumer, id, 400)).0);
+    quota.flood(HEFEI, Side::Provider, COUNTED_MAX + 1);
+    quota.add(BOZHOU, quota.access(Side::Consumer, "one row", 1));
+    quota.flood(BOZHOU, Side::Consumer, COUNTED_MAX - 2);
+    let flooded = 1 + 2 * (COUNTED_MAX - 2);
+    quota.correct(BOZHOU, oldest, "rows", "300");
+    assert_eq!(quota.used()[1] - flooded, 700);
+    quota.flood(BOZHOU, Side::Consumer, 1);
+    quota.restart();
+    [oldest, next].into_iter().for_each(|leaf| quota.correct(BOZHOU, leaf, "rows", "4"));
+    assert_eq!(quota.used()[1] - flooded, 300 + 4 + 2, "the oldest has left the window");
+}

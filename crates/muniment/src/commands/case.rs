@@ -1,0 +1,200 @@
+//! `muniment case`: a supervisor's cases against bureaus.
+
+use clap::{Args, Subcommand};
+use muniment_client::Client;
+use muniment_core::follow_up::CaseGround;
+use muniment_core::v1::{self, Record, Visibility};
+use muniment_core::{LeafIndex, UnixMillis};
+use muniment_findings::words::time;
+use muniment_findings::{Case, CaseState, FindingType, Reader};
+use muniment_io::{UsageError, console, now};
+use serde_json::{Value, json};
+
+use super::finding::one_of;
+use super::listing::print_json;
+use super::{follow_up, sheet, stale};
+use crate::cli::RowsFormat;
+use crate::exit::Exit;
+use crate::options::OutputFormat;
+use crate::rows::print_one;
+use crate::time_input::deadline;
+
+const OUTCOMES: [v1::Result; 3] = [v1::Result::Upheld, v1::Result::PartlyUpheld, v1::Result::Dismissed];
+
+/// Commands of `muniment case`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum CaseCommand {
+    /// List the cases that you may read, oldest first: those against your bureau, or all for an auditor.
+    List(ListArguments),
+    /// Show a case with its records' findings, its replies and its outcome.
+    ///
+    /// The accused replies with `muniment finding accept`, `explain` or `deny`, and the case's leaf.
+    Show(ShowArguments),
+    /// Open a case against a bureau, which can read it. Requires the supervisor's role.
+    Open(OpenArguments),
+    /// Close a case that your bureau opened. If it is upheld, its findings become facts.
+    Close(CloseArguments),
+}
+
+/// Arguments of `muniment case list`.
+#[derive(Debug, Args)]
+pub(crate) struct ListArguments {
+    /// Select the cases against this bureau.
+    #[arg(long, value_name = "BUREAU")]
+    bureau: Option<String>,
+    /// Select this state. May be repeated.
+    #[arg(long = "state", value_name = "STATE", value_parser = one_of(&CaseState::ALL, CaseState::name))]
+    states: Vec<CaseState>,
+    /// Read from one node, without proof that no record is missing.
+    #[arg(long)]
+    unproven: bool,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
+    output: RowsFormat,
+}
+
+/// Arguments of `muniment case show`.
+#[derive(Debug, Args)]
+pub(crate) struct ShowArguments {
+    /// The leaf that opened it.
+    #[arg(value_name = "CASE")]
+    case: u64,
+    /// Read from one node, without proof that no record is missing.
+    #[arg(long)]
+    unproven: bool,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+    output: OutputFormat,
+}
+
+/// Arguments of `muniment case open`.
+#[derive(Debug, Args)]
+pub(crate) struct OpenArguments {
+    /// The records that it is about, at most 64.
+    #[arg(value_name = "LEAF", required = true)]
+    leaves: Vec<u64>,
+    /// The accused bureau.
+    #[arg(long, value_name = "BUREAU")]
+    against: String,
+    /// What it is accused of.
+    #[arg(long = "type", value_name = "TYPE", value_parser = one_of(&FindingType::ALL, FindingType::name))]
+    kind: FindingType,
+    /// When its reply is due, such as 2027-01-15. A day means its end.
+    #[arg(long, value_name = "TIME", value_parser = deadline)]
+    answer_by: UnixMillis,
+    /// The reasons. They are permanent: name no person.
+    #[arg(long, value_name = "TEXT", value_parser = follow_up::one_line)]
+    ground: String,
+    /// Keep it from the accused. It is then never overdue, and its closing makes no fact.
+    #[arg(long)]
+    confidential: bool,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+    output: OutputFormat,
+}
+
+/// Arguments of `muniment case close`.
+#[derive(Debug, Args)]
+pub(crate) struct CloseArguments {
+    /// The leaf that opened it.
+    #[arg(value_name = "CASE")]
+    case: u64,
+    /// The decision.
+    #[arg(long, value_parser = one_of(&OUTCOMES, |it| ["", "upheld", "partly-upheld", "dismissed"][it as usize]))]
+    outcome: v1::Result,
+    /// The reasons. They are permanent: name no person.
+    #[arg(long, value_parser = follow_up::one_line)]
+    text: String,
+    /// To uphold a case about corrected records: the last correction that you have read.
+    #[arg(long, value_name = "LEAF")]
+    corrections_until: Option<u64>,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+    output: OutputFormat,
+}
+
+pub(crate) async fn run(client: &Client, command: CaseCommand) -> anyhow::Result<Exit> {
+    let unproven = match &command {
+        CaseCommand::List(ListArguments { unproven, .. })
+        | CaseCommand::Show(ShowArguments { unproven, .. }) => *unproven,
+        CaseCommand::Open(_) | CaseCommand::Close(_) => {
+            follow_up::check_rules(client).await.map(|()| false)?
+        }
+    };
+    let ledger = stale::reported(client, unproven);
+    let mut reader = Reader::open(&ledger, UnixMillis(0)).await?;
+    match command {
+        CaseCommand::List(arguments) => Box::pin(list(&mut reader, &arguments)).await,
+        CaseCommand::Show(arguments) => Box::pin(show(&mut reader, &arguments)).await,
+        CaseCommand::Open(arguments) => Box::pin(open(client, &mut reader, arguments)).await,
+        CaseCommand::Close(CloseArguments { case, outcome, text, corrections_until, output }) => {
+            let record =
+                reader.closing(LeafIndex(case), (outcome, text), corrections_until.map(LeafIndex)).await?;
+            write(client, record, output).await
+        }
+    }
+    .map(|()| Exit::Ok)
+}
+
+async fn list(reader: &mut Reader<'_>, arguments: &ListArguments) -> anyhow::Result<()> {
+    let (bureau, states) =
+        (arguments.bureau.as_ref().map(|it| reader.bureaus.find(it)).transpose()?, &arguments.states);
+    let is_wanted = |it: &Case| {
+        (bureau.is_none() || it.accused() == bureau) && (states.is_empty() || states.contains(&it.state))
+    };
+    let (cases, bureaus) = (reader.judged_cases(is_wanted).await?, &reader.bureaus);
+    if arguments.output == RowsFormat::Json {
+        print_json(&cases.iter().map(|it| it.to_json(bureaus)).collect::<Value>())?;
+    } else {
+        sheet::print_each(
+            Case::COLUMNS,
+            |visit| cases.iter().try_for_each(|it| visit(it.cells(bureaus))),
+            arguments.output,
+        )?;
+    }
+    Ok(console::note(&reader.basis.extent)?)
+}
+
+async fn show(reader: &mut Reader<'_>, arguments: &ShowArguments) -> anyhow::Result<()> {
+    let leaf = reader.case(LeafIndex(arguments.case))?.leaf;
+    for case in reader.judged_cases(|it| it.leaf == leaf).await? {
+        let (findings, bureaus) = (reader.findings_of_case(&case).await?, &reader.bureaus);
+        let cells = Case::COLUMNS.iter().copied().zip(case.cells(bureaus));
+        let mut lines: Vec<_> = cells.filter(|(name, cell)| !cell.is_empty() && *name != "outcome").collect();
+        lines.extend(
+            findings.iter().map(|it| ("finding", format!("leaf {}: {}", it.leaf, it.in_words(bureaus)))),
+        );
+        lines.extend(case.replies.iter().map(|it| ("reply", it.in_words(bureaus))));
+        lines.extend(case.closing_in_words().map(|it| ("outcome", it)));
+        print_one(arguments.output, &lines, &case.to_json(bureaus))?;
+    }
+    Ok(())
+}
+
+async fn open(client: &Client, reader: &mut Reader<'_>, arguments: OpenArguments) -> anyhow::Result<()> {
+    let OpenArguments { leaves, against, kind, answer_by, ground: text, confidential, output } = arguments;
+    if answer_by <= now() {
+        return Err(UsageError(format!(
+            "--answer-by is {}, which has passed: give a later time",
+            time(answer_by)
+        ))
+        .into());
+    }
+    let ground = CaseGround { bureau: reader.bureaus.find(&against)?, kind, answer_by, text };
+    let (mut record, is_party) =
+        reader.opening(&ground, &leaves.into_iter().map(LeafIndex).collect()).await?;
+    if confidential {
+        (record.visibility, record.supervisor) =
+            (Visibility::Hidden.into(), follow_up::own_bureau(client)?.0);
+    }
+    write(client, record, output).await?;
+    if is_party {
+        console::note("your bureau is a party to these records, so its closing will only be a claim")?;
+    }
+    Ok(())
+}
+
+async fn write(client: &Client, record: Record, output: OutputFormat) -> anyhow::Result<()> {
+    let leaf = follow_up::submit(client, &follow_up::prepare(client, record)?).await?;
+    print_one(output, &[("leaf", leaf.to_string())], &json!({"leaf": leaf.0}))
+}

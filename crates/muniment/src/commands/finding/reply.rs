@@ -1,0 +1,109 @@
+//! `muniment finding accept`, `explain` and `deny`.
+
+use std::collections::BTreeSet;
+
+use anyhow::Context as _;
+use clap::{ArgGroup, Args};
+use muniment_client::Client;
+use muniment_core::follow_up::Answer;
+use muniment_core::{LeafIndex, UnixMillis};
+use muniment_findings::{Draft, Reader, Replying};
+use muniment_io::{UsageError, console};
+use serde_json::json;
+
+use super::{Filters, note_cases};
+use crate::cli::RowsFormat;
+use crate::commands::{follow_up, stale};
+use crate::exit::Exit;
+use crate::rows::Rows;
+
+/// How many leaves a table's row names.
+const NAMED_MAX: usize = 8;
+
+/// Arguments of the commands that reply.
+#[derive(Debug, Args)]
+#[command(group(
+    ArgGroup::new("which").required(true).multiple(true).args(["leaves", "all", "since", "until", "claimant", "types", "standings"])
+))]
+pub(crate) struct ReplyArguments {
+    /// The record of a finding, or a case. Without one, the options select among the unanswered findings.
+    #[arg(value_name = "LEAF", conflicts_with_all = ["all", "since", "until"])]
+    leaves: Vec<u64>,
+    #[command(flatten)]
+    filters: Filters,
+    /// Select all unanswered findings.
+    #[arg(long)]
+    all: bool,
+    /// Your bureau's words, which only an acceptance may lack. They are permanent, and all who can read the
+    /// record or the case can read them. Name no person.
+    #[arg(long, value_parser = follow_up::one_line)]
+    text: Option<String>,
+    /// To accept a corrected record: the last correction that you have read.
+    #[arg(long, value_name = "LEAF")]
+    corrections_until: Option<u64>,
+    /// Let an explanation or a denial take back your acceptance. That is counted as retracted.
+    #[arg(long)]
+    retract: bool,
+    /// Print what would be answered, and write nothing.
+    #[arg(long)]
+    dry_run: bool,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
+    output: RowsFormat,
+}
+
+pub(super) async fn run(client: &Client, answer: Answer, arguments: ReplyArguments) -> anyhow::Result<Exit> {
+    let ReplyArguments { leaves, filters, text, corrections_until, retract, dry_run, output, .. } = arguments;
+    if answer != Answer::Accept && text.is_none() {
+        return Err(UsageError("add --text with your bureau's reasons".to_owned()).into());
+    }
+    let (bureau, period) = (follow_up::own_bureau(client)?, filters.period()?);
+    follow_up::check_rules(client).await?;
+    let ledger = stale::reported(client, false);
+    let mut reader = Reader::open(&ledger, UnixMillis(0)).await?;
+    let selection = filters.selection(&reader.bureaus)?;
+    let replying = Replying {
+        bureau,
+        answer,
+        text: text.unwrap_or_default(),
+        retract,
+        seen: corrections_until.map(LeafIndex),
+    };
+    let leaves: BTreeSet<LeafIndex> = leaves.into_iter().map(LeafIndex).collect();
+    let drafts = if leaves.is_empty() {
+        Box::pin(replying.to_unanswered(&mut reader, &period, &selection)).await?
+    } else {
+        Box::pin(replying.to_leaves(&mut reader, &leaves, &selection)).await?
+    };
+    let records = drafts
+        .iter()
+        .map(|it| follow_up::prepare(client, it.record.clone()))
+        .collect::<Result<Vec<_>, _>>()?;
+    let mut rows = Rows::new(&["reply", "answer", "type", "count", "leaves"]);
+    for (done, (draft, record)) in drafts.iter().zip(&records).enumerate() {
+        let leaf = if dry_run {
+            None
+        } else {
+            let written = || format!("{done} of {} replies were written", records.len());
+            Some(follow_up::submit(client, record).await.with_context(written)?)
+        };
+        let answered: Vec<u64> = draft.leaves.iter().map(|it| it.0).collect();
+        rows.push(
+            cells(leaf, answer, draft),
+            json!({"leaf": leaf.map(|it| it.0), "type": draft.kind.name(), "leaves": answered}),
+        );
+    }
+    rows.print(output)?;
+    if drafts.is_empty() {
+        console::note("no unanswered finding is selected, so nothing was written")?;
+    }
+    note_cases(&reader, bureau, &Vec::from_iter(leaves))?;
+    Ok(Exit::Ok)
+}
+
+fn cells(leaf: Option<LeafIndex>, answer: Answer, Draft { kind, leaves, .. }: &Draft) -> Vec<String> {
+    let mut named: Vec<String> = leaves.iter().take(NAMED_MAX).map(LeafIndex::to_string).collect();
+    named.extend(leaves.iter().skip(NAMED_MAX).next_back().map(|last| format!("... {last}")));
+    let leaf = leaf.map_or_else(|| "(dry run)".to_owned(), |it| it.to_string());
+    vec![leaf, answer.name().to_owned(), kind.label(), leaves.len().to_string(), named.join(" ")]
+}

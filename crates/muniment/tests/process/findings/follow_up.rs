@@ -1,0 +1,128 @@
+//! Replies and cases through the commands, with the members' real read rights.
+
+use serde_json::{Value, json};
+
+use super::{Running, printed};
+use crate::invariants::{Run as _, list};
+use crate::ledger::{Ledger, json, now_ms};
+use crate::queries::run;
+use crate::samples::*;
+
+const FLOOD: usize = 10_000;
+
+/// A ledger whose fourth bureau is a supervisor.
+fn supervised() -> Ledger {
+    let mut running = Running(Ledger::of_members("4 --auditor"));
+    for bureau in 1..=3 {
+        running.submit(bureau, &roles(now_ms(), AUDITOR, &["ROLE_SUPERVISOR"])).unwrap();
+    }
+    running.0
+}
+
+/// Hefei's report that it served Bozhou without a grant.
+fn claim(id: &str) -> Value {
+    access("provider", id, now_ms(), json!({"provider": "bureau:hefei", "consumer": "bureau:bozhou"}))
+}
+
+fn is_withheld(ledger: &Ledger, context: &str, leaf: &Value) -> bool {
+    printed(ledger, context, &format!("record explain {leaf}"))["withheld"] == true
+}
+
+/// The court report of a package, which the auditor exports.
+fn report(ledger: &Ledger, name: &str, leaf: &Value) -> String {
+    let [package, page] = ["zip", "html"].map(|it| ledger.config().with_file_name(format!("{name}.{it}")));
+    run(ledger, "auditor", &format!("evidence export {} --leaf {leaf}", package.display())).expect_code(0);
+    let trust = ledger.config().with_file_name("trust.json");
+    run(
+        ledger,
+        "auditor",
+        &format!("verify {} --trust {} --report {}", package.display(), trust.display(), page.display()),
+    )
+    .expect_code(0);
+    std::fs::read_to_string(page).unwrap()
+}
+
+#[test]
+fn one_record_denies_a_flood_and_only_the_claimant_reads_it() {
+    let ledger = supervised();
+    let flood: Vec<String> = (0..FLOOD).map(|at| claim(&format!("flood-{at}")).to_string()).collect();
+    ledger.run_with("hefei", &["record", "submit", "-"], &flood.join("\n")).expect_code(0);
+    let replies = printed(&ledger, "bozhou", "finding deny --claimant hefei --text <b>Never</b>");
+    let [reply] = list(&replies) else { panic!("{replies}") };
+    assert_eq!(list(&reply["leaves"]).len(), FLOOD);
+    let claims = &printed(&ledger, "hefei", "report reconcile")["claims"];
+    assert_eq!([&claims[0]["denied"], &claims[0]["unanswered"]], [FLOOD, 0]);
+    assert_eq!(["hefei", "wuhu"].map(|it| is_withheld(&ledger, it, &reply["leaf"])), [false, true]);
+    let page = report(&ledger, "flood", &reply["leaves"][17]);
+    assert!(
+        page.contains("it denies any unanswered outside-grant") && page.contains("&lt;b&gt;Never"),
+        "{page}"
+    );
+    assert!(!page.contains(&format!("flood-{}", FLOOD - 1)), "the reply's target is only a stub");
+    ledger.stop();
+}
+
+#[test]
+fn the_accused_reads_and_answers_its_case_but_no_other() {
+    let ledger = supervised();
+    let leaf = ledger.submit("hefei", &claim("a"))["leaf"].clone();
+    assert!(report(&ledger, "before", &leaf).contains("no reply in this package"));
+    let open = |more: &str| {
+        run(&ledger, "auditor", &format!("case open {leaf} --type outside-grant -o json {more}"))
+    };
+    for (more, cause) in [
+        ("--against bozhou --ground Why --answer-by 2999-02-30", "expected a day or a time"),
+        ("--against bozhou --ground Why --answer-by 2020-01-01", "has passed"),
+        ("--against wuhu --ground Why --answer-by 2999-01-01", "names none of its parties"),
+    ] {
+        let refused = open(more).expect_code(2).stderr;
+        assert!(refused.contains(cause), "{refused}");
+    }
+    let refused = run(&ledger, "wuhu", &format!("finding deny {leaf} --text No")).expect_code(2).stderr;
+    assert!(refused.contains("has no finding that concerns wuhu"), "{refused}");
+    assert_eq!(printed(&ledger, "auditor", "query --kind annotated --kind case_opened"), json!([]));
+
+    let private = ledger
+        .submit("auditor", &record("case_opened", now_ms(), json!({"leaves": [leaf], "ground": "Secret"})));
+    let [secret, case] = ["Secret --confidential", "Uncited"].map(|ground| {
+        json(&open(&format!("--against bozhou --answer-by 2999-01-01 --ground {ground}")).expect_code(0))
+                ["leaf"]
+                .clone()
+    });
+    printed(&ledger, "bozhou", &format!("finding explain {case} --text Migration"));
+    let [closing, secret_closing] = [&case, &secret].map(|case| {
+        printed(&ledger, "auditor", &format!("case close {case} --outcome upheld --text Proven"))["leaf"]
+            .clone()
+    });
+    let cases = printed(&ledger, "bozhou", "case list");
+    assert_eq!((list(&cases).len(), &cases[0]["closing"]["outcome"]), (1, &json!("upheld")));
+    for (context, leaf) in
+        [("bozhou", &private["leaf"]), ("bozhou", &secret_closing), ("hefei", &case), ("wuhu", &closing)]
+    {
+        assert!(is_withheld(&ledger, context, leaf), "{context} {leaf}");
+    }
+    let shown = run(&ledger, "bozhou", &format!("case show {case}")).expect_code(0).stdout;
+    assert!(shown.contains("outside-grant by bozhou: claimed by hefei; established; explained"), "{shown}");
+    let page = report(&ledger, "after", &leaf);
+    for words in ["it opens a case of outside-grant", "Migration", &format!("case {case} is upheld")] {
+        assert!(page.contains(words), "{words}: {page}");
+    }
+    assert!(!page.contains("Secret"), "{page}");
+    ledger.stop();
+}
+
+#[test]
+fn a_quota_is_shown_with_its_rows_and_follows_a_correction() {
+    let (ledger, now) = (Ledger::of_members("1"), now_ms());
+    ledger.submit("hefei", &published(now, DATA_SET, HEALTH));
+    let grant =
+        ledger.submit("hefei", &record("authorisation_granted", now, terms(json!({"quota_rows": 100}))));
+    let cited = with(cites(grant["leaf"].as_u64().unwrap()), json!({"rows": 40}));
+    let leaf = ledger.submit("hefei", &access("provider", "a", now, cited))["leaf"].as_u64().unwrap();
+    ledger.submit("hefei", &correction(now, leaf, "rows", 4));
+    for command in [format!("authorisation show {}", grant["leaf"]), format!("record explain {leaf}")] {
+        let shown = run(&ledger, "hefei", &command).expect_code(0).stdout;
+        assert!(shown.contains("provider 4, consumer 0; quota 100 for each"), "{shown}");
+    }
+    ledger.stop();
+}
