@@ -42,7 +42,7 @@ export const EFFECTIVENESS_TEXT = table(
     notBoth: "Exchanges that only one bureau reported",
     notAnswered: "Findings not yet answered",
     lastDay:
-      "Each side has 24 hours to report, so the latest days can still change. An answer counts on the day of its finding.",
+      "Each side has 24 hours to report, so the latest days can still change. An answer counts on the day of its finding, and an upheld claim counts as answered.",
     overTime: "Day by day",
     day: "Day",
     downloadDays: "Download the days as CSV",
@@ -126,7 +126,8 @@ export const EFFECTIVENESS_TEXT = table(
     },
     notBoth: "仅一个单位报告的交换",
     notAnswered: "尚未答复的问题",
-    lastDay: "双方各有 24 小时的报告期限，因此最后几天的数字仍可能变化。答复计入问题发生的当天。",
+    lastDay:
+      "双方各有 24 小时的报告期限，因此最后几天的数字仍可能变化。答复计入问题发生的当天，认定成立的主张计为已答复。",
     overTime: "每日情况",
     day: "日期",
     downloadDays: "导出每日数据 CSV",

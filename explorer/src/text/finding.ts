@@ -28,7 +28,7 @@ export const FINDING_TEXT = table(
       retracted: "the supervisor retracted its decision",
     },
     claimed: (source: string) => `Claimed by ${source}`,
-    and: "; ",
+    joined: (phrases: readonly string[]) => phrases.join("; ").replace(/^./, (first) => first.toUpperCase()),
     answers: {
       unanswered: "unanswered",
       confirmed: "confirmed by the bureau’s own record",
@@ -64,7 +64,7 @@ export const FINDING_TEXT = table(
       decision_stands:
         "The ledger and its checks still follow the original. Only a new decision changes that.",
     },
-    local: "Findings and corrections.",
+    local: "Findings, corrections, replies and cases.",
     alone:
       "The other side’s record may confirm a claim, which is not shown here. The Findings page compares the two.",
     loading: "Looking for findings and corrections…",
@@ -94,7 +94,7 @@ export const FINDING_TEXT = table(
       retracted: "监督单位已撤回认定",
     },
     claimed: (source) => `${source}主张`,
-    and: "；",
+    joined: (phrases) => phrases.join("；"),
     answers: {
       unanswered: "尚未答复",
       confirmed: "已由所涉单位自身记录印证",
@@ -127,7 +127,7 @@ export const FINDING_TEXT = table(
       unseen_correction: "有一项更正指向无权查看该更正的单位，因此不构成主张。",
       decision_stands: "账本及其检查仍以原记录为准，须作出新的决定才能改变。",
     },
-    local: "问题与更正。",
+    local: "问题、更正、答复与案件。",
     alone: "此处不显示主张是否已获对方记录印证。双方记录的比对结果见“问题”页。",
     loading: "正在查找问题与更正…",
     failed: "未能加载问题与更正",

@@ -6,8 +6,10 @@ import type { Leaf } from "./leaf";
 const FIRST_RULES = 4;
 
 const TYPE = "(outside-grant|attempt|over-quota|withdrawn|missing|differs|form)";
-const REPLY = new RegExp(`^muniment/v1/reply (accept|(?:explain|deny)(?:-all)?) ${TYPE}: ?(.*)`, "s");
-const CASE = new RegExp(`^muniment/v1/case against (\\d{1,9}) ${TYPE} answer-by (\\S+?):(?: |$)(.*)`, "s");
+const TIME = String.raw`(\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d))`;
+const TEXT = ":(?: |$)(.*)";
+const REPLY = new RegExp(`^muniment/v1/reply (accept|(?:explain|deny)(?:-all)?) ${TYPE}${TEXT}`, "s");
+const CASE = new RegExp(`^muniment/v1/case against ([1-9]\\d{0,8}) ${TYPE} answer-by ${TIME}${TEXT}`, "s");
 
 interface Stated {
   /** A type of finding, as in JSON: `outside_grant`. */
@@ -41,7 +43,7 @@ export function statedCase({ stub, record }: Leaf): StatedCase | undefined {
   if (stub.rules < FIRST_RULES || record?.body.case !== "caseOpened") return undefined;
   const { leaves, ground } = record.body.value;
   const [, bureau, type = "", time = "", text = ""] = CASE.exec(ground) ?? [];
-  const answerByMs = /^\d{4}-\d\d-\d\dT/i.test(time) ? Date.parse(time) : NaN;
+  const answerByMs = Date.parse(time);
   if (Number.isNaN(answerByMs)) return undefined;
   return { bureau: Number(bureau), type: type.replace("-", "_"), answerByMs, text, leaves };
 }

@@ -20,6 +20,8 @@ for (const { locale, lang, colorScheme, width } of SETTINGS) {
         reconciliation: ".totals",
         effectiveness: ".plot",
         findings: ".questions",
+        "inbox?bureau=2": ".findings",
+        cases: ".cases",
         review: ".grants",
         [`licence/${LICENCE}`]: ".timeline",
         "record/99999999": "[role=alert]",
@@ -65,7 +67,7 @@ test("the keyboard reaches the content, and focus follows navigation", async ({ 
   await expect(heading).toBeFocused();
 
   await page.getByRole("link", { name: "Overview" }).focus();
-  await press("Tab", "Tab", "Enter");
+  await press("Tab", "Tab", "Tab", "Tab", "Enter");
   await expect(heading).toHaveText("Search");
   await expect(heading).toBeFocused();
   await press("Tab", "Tab");

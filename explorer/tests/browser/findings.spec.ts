@@ -28,27 +28,27 @@ test("the overview and the findings page tell facts from claims, and each count 
     factsFile.rows.map((row) => [row.Bureau, row["Use outside an authorisation"], row["Corrected away"]]),
   ).toEqual(facts.map((row) => [name(row.bureau), String(row.outside_grant), String(row.corrected_away)]));
 
-  const [claim] = claims.filter((row) => row.type === "outside_grant" && row.unanswered > 0);
+  const [claim] = claims.filter((row) => row.type === "outside_grant" && row.denied > 0);
   const [claimant, accused] = [name(claim.claimant), name(claim.bureau)];
   await summary
     .getByRole("listitem")
-    .filter({ hasText: `Use outside an authorisation, concerning ${accused}: ${claim.unanswered} record` })
-    .filter({ hasText: `claimed by ${claimant}; unanswered` })
+    .filter({ hasText: `Use outside an authorisation, concerning ${accused}: ${claim.denied} record` })
+    .filter({ hasText: `claimed by ${claimant}; denied` })
     .getByRole("link")
     .click();
-  const claimed = `Claimed by ${claimant}; unanswered`;
-  await expect(card(page, "Claims").locator("tbody .status")).toHaveText(
-    Array(claim.unanswered).fill(claimed),
+  const claimed = `Claimed by ${claimant}; denied`;
+  await expect(card(page, "Claims").locator("tbody .status:first-child")).toHaveText(
+    Array(claim.denied).fill(claimed),
   );
   const { rows } = await downloadCsv(page, "Download this list as CSV");
-  expect(rows).toMatchObject(Array(claim.unanswered).fill({ Status: claimed, Concerns: accused }));
+  expect(rows).toMatchObject(Array(claim.denied).fill({ Status: claimed, Concerns: accused }));
   await listed(card(page, "Claims")).getByRole("link").first().click();
   await expect(card(page, "Statement")).toContainText(`${claimant} states: `);
   await expect(card(page, "Findings and corrections")).toContainText(`concerning ${accused}. ${claimed}.`);
 
   const [corrector] = facts.filter((row) => row.corrected_away > 0);
   await open("findings");
-  await card(page, "Facts: what each bureau’s own records show")
+  await card(page, "Facts: what is established about each bureau")
     .getByRole("row", { name: name(corrector.bureau) })
     .locator("[data-name='Corrected away'] a")
     .click();
@@ -66,7 +66,7 @@ test("no page or CSV file ranks bureaus, or sums the claims against one", async 
   const downloaded = new Set<string>();
   for (const route of ["findings", "reconciliation?status=one_sided", "effectiveness"]) {
     await open(route);
-    const facts = card(page, "Facts: what each bureau’s own records show");
+    const facts = card(page, "Facts: what is established about each bureau");
     await expect(listed(facts.locator("> table"))).toHaveText(BUREAUS);
     await expect(page.getByRole("main")).not.toContainText(ranking);
     await expect(page.locator("figcaption", { hasText: "Data Bureau" })).toHaveCount(0);
@@ -92,7 +92,15 @@ test("no page or CSV file ranks bureaus, or sums the claims against one", async 
 
 test("a list says when earlier findings are left out, and its CSV file has them", async ({ page, open }) => {
   const finding = { type: "missing", standing: "claim", bureau: 2, claimant: 1, answer: "unanswered" };
-  const rest = { name: "", flags: [], other_leaf: null, occurred_at_ms: 0, submitter: 1, what: "" };
+  const rest = {
+    name: "",
+    flags: [],
+    other_leaf: null,
+    occurred_at_ms: 0,
+    accepted_at_ms: 0,
+    submitter: 1,
+    what: "",
+  };
   await page.route("**/api/findings", (route) => {
     const length = Math.min(route.request().postDataJSON().listed, 250);
     const findings = Array.from({ length }, (_, leaf) => ({ ...finding, ...rest, leaf }));

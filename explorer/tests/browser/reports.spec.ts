@@ -69,6 +69,7 @@ test("the effectiveness page has the report's figures, in words", async ({ page,
     served_established: "Misuse that went ahead: established",
     served_claimed: "Misuse that went ahead: only claimed",
     refused_established: "Misuse that was refused: established",
+    findings_answered: "Findings answered",
   };
   const days = (await downloadCsv(page, "Download the days as CSV")).rows;
   for (const [key, name] of Object.entries(measures) as [keyof typeof measures, string][]) {

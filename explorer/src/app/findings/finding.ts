@@ -40,7 +40,7 @@ export interface Finding {
   readonly reply_withheld: boolean;
   /** Whether it was accepted or upheld as the record stood before a later correction. */
   readonly outdated: boolean;
-  /** The latest case about it. */
+  /** The case that upheld it, or else the latest case about it. */
   readonly case: CaseSummary | null;
   /** The other side's report of the same exchange. */
   readonly other_leaf: number | null;

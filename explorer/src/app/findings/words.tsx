@@ -30,19 +30,21 @@ export function useFindingWords(): Words {
       bureau === null ? (records ?? claimant(bureau)) : text.restingOn(claimant(bureau), records),
     );
   };
-  const basis = (finding: Finding): string[] => {
-    const { standing, established_by: ground, outdated } = finding;
-    if (standing === "claim" || ground === null) return [claimed(finding)];
-    if (ground === "own_record") return [text.ownRecord[standing === "fact" ? standing : "corrected_away"]];
-    return [claimed(finding), text[ground][standing] + (outdated ? text.outdated : "")];
-  };
   const reply = ({ answer, reply_withheld, established_by }: Finding): string[] => {
     if (reply_withheld) return [text.replyWithheld];
     const isSaid = answer === "accepted" && established_by === "acceptance";
     return answer === null || isSaid ? [] : [text.answers[answer]];
   };
+  const phrases = (finding: Finding): string[] => {
+    const { standing, established_by: ground, outdated } = finding;
+    if (standing === "claim" || ground === null) return [claimed(finding), ...reply(finding)];
+    if (ground === "own_record")
+      return [text.ownRecord[standing === "fact" ? standing : "corrected_away"], ...reply(finding)];
+    const source = finding.claimant !== null || finding.claimed_as !== null ? [claimed(finding)] : [];
+    return [...source, ...reply(finding), text[ground][standing] + (outdated ? text.outdated : "")];
+  };
   const standing = (finding: Finding): string =>
-    [...basis(finding), ...reply(finding)].join(text.and) + (finding.not_rechecked ? text.notRechecked : "");
+    text.joined(phrases(finding)) + (finding.not_rechecked ? text.notRechecked : "");
   const line = (finding: Finding): string =>
     text.line(text.types[finding.type], concerned(finding.bureau), standing(finding));
   return { concerned, claimant, standing, line };

@@ -6,7 +6,6 @@ import { FINDING_TEXT } from "../../text/finding";
 import { FINDINGS_TEXT } from "../../text/findings";
 import { INBOX_TEXT } from "../../text/inbox";
 import { grouped } from "../../text/table";
-import { useBureauName } from "../../ui/inline";
 import { Card } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Table } from "../../ui/table";
@@ -18,6 +17,7 @@ import { Computed } from "../computed";
 import type { ListedFinding } from "../findings/finding";
 import { FindingList } from "../findings/list";
 import type { Scope } from "../findings/read";
+import { useFindingWords } from "../findings/words";
 import { pageHref } from "../route";
 import { periodOptions, ReplyCommands, typeOption } from "./commands";
 import { readInbox } from "./inbox";
@@ -63,8 +63,12 @@ export function AwaitingCard({
   scope,
   canReply,
 }: Props & { inbox: Inbox }): JSX.Element {
-  const [text, { types }, { finding }] = [useText(INBOX_TEXT), useText(FINDING_TEXT), useText(FINDINGS_TEXT)];
-  const bureauName = useBureauName();
+  const [text, { types, claimed }, { finding }] = [
+    useText(INBOX_TEXT),
+    useText(FINDING_TEXT),
+    useText(FINDINGS_TEXT),
+  ];
+  const words = useFindingWords();
   // Without a claimant, the options would also select the other lines of that type.
   const commands = ({ type, claimant }: Awaiting): JSX.Element | false =>
     canReply &&
@@ -74,8 +78,9 @@ export function AwaitingCard({
         selectors={[typeOption(type), `--claimant ${claimant}`, ...periodOptions(scope)]}
       />
     );
-  const source = ({ claimant }: Awaiting): string =>
-    claimant === null ? text.ownRecords : text.claimedBy(bureauName(claimant));
+  // Only a withdrawal can be claimed in a name without an owner, and it never rests on the bureau's own record.
+  const source = ({ type, claimant }: Awaiting): string =>
+    claimant === null && type !== "withdrawn" ? text.ownRecords : claimed(words.claimant(claimant));
   const columns: Column<Awaiting>[] = [
     { name: finding, cell: ({ type }) => types[type] },
     { name: text.source, cell: (row) => [source(row), commands(row)], isWide: true },
@@ -87,7 +92,7 @@ export function AwaitingCard({
         <>
           <Table columns={columns} rows={awaiting} rowKey={({ type, claimant }) => [type, claimant].join()} />
           <p class="muted">
-            {text.notSummed} {!canReply && text.notOwn(bureauName(bureau))}
+            {text.notSummed} {!canReply && text.notOwn(words.concerned(bureau))}
           </p>
         </>
       ) : (
