@@ -80,7 +80,7 @@ impl Reader<'_> {
         let (records, accused) = (self.get_all(leaves.iter().copied()).await?, ground.bureau.0);
         self.read_cited(&records).await?;
         let is_concerned =
-            |it: &&LedgerRecord| it.stub.submitter.0 == accused || self.context.may_read(accused, it);
+            |it: &LedgerRecord| self.context.is_named(accused, it) || self.context.may_read(accused, it);
         if let Some(other) = records.iter().find(|it| !is_concerned(it)) {
             let (leaf, name) = (other.leaf, self.bureaus.label(accused));
             let what = format!(

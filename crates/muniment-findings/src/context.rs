@@ -100,8 +100,15 @@ impl Context {
         // The grants of other records may not have been read.
         let is_corrected = || self.corrections.of(found).next().is_some();
         let is_party = || matches!(self.grants.cited(stated.cited, found.leaf), Cited::Open(it) if it.is_party(bureau, &self.owners.today));
-        stated.parties.iter().any(|name| self.owners.is_owner(BureauNumber(bureau), name))
-            || is_corrected() && is_party()
+        self.is_named(bureau, found) || is_corrected() && is_party()
+    }
+
+    /// Whether a bureau submitted a record, or owns one of its stated parties. All its readers agree on that,
+    /// whichever grants they can read.
+    pub(crate) fn is_named(&self, bureau: u32, found: &LedgerRecord) -> bool {
+        let mut parties = found.record.as_ref().and_then(Statement::of).into_iter().flat_map(|it| it.parties);
+        found.stub.submitter.0 == bureau
+            || parties.any(|name| self.owners.is_owner(BureauNumber(bureau), name))
     }
 
     /// Whether a record only repeats an earlier report, also after its corrections.

@@ -90,7 +90,7 @@ pub(crate) struct Report {
     /// Whether it says that the call failed, so that the other side may never have seen it.
     #[prost(bool, tag = "16")]
     pub(crate) is_failed: bool,
-    /// Whether the bureau that answers for the other side cannot read it.
+    /// Whether the bureau that answers for the other side may be unable to read it.
     #[prost(bool, tag = "17")]
     pub(crate) is_unseen: bool,
     /// The misuses in its view. Its exchange takes them over.
@@ -135,7 +135,7 @@ impl Report {
             let (leaf, field, value) = (it.leaf.0, field.to_owned(), it.value.clone());
             report.corrections.push(Corrected { leaf, field, was, value });
         }
-        report.is_unseen = report.other().owner.is_some_and(|bureau| !context.may_read(bureau, found));
+        report.is_unseen = report.other().owner.is_some_and(|bureau| !context.is_named(bureau, found));
         Some(report)
     }
 

@@ -299,11 +299,10 @@ fn rules_are_raised_one_by_one_when_every_member_knows_them() {
     scene.agree(adopted(2));
     assert_eq!(scene.ledger.state().head().rules.0, 2);
     for bureau in [HEFEI, BOZHOU, WUHU] {
-        scene.append(bureau, capabilities(bureau.into(), 4));
+        scene.append(bureau, capabilities(bureau.into(), 5));
     }
-    scene.agree(adopted(3));
-    scene.agree(adopted(4));
-    // This build does not know version 4, so it halts before the next entry, whatever version that states.
+    (3..=5).for_each(|rules| _ = scene.agree(adopted(rules)));
+    // This build does not know version 5, so it halts before the next entry, whatever version that states.
     let batch =
         verify_batch(&scene.ledger.context(), encode_batch(&scene.header(), &[] as &[Vec<u8>]).into());
     let log_index = LogIndex(scene.log_index + 1);

@@ -1,6 +1,7 @@
 //! The ledger of `munimentd dev --sample` shows what its generator put in, and nothing else.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::process::Command;
 
 use muniment_core::v1::Side;
 use muniment_core::{LedgerId, UnixMillis};
@@ -8,6 +9,7 @@ use muniment_synthetic::generator::Sample;
 use serde_json::{Value, json};
 
 use crate::ledger::{Ledger, json, now_ms};
+use crate::muniment::ended;
 use crate::queries::run;
 
 const DAY_MS: u64 = 86_400_000;
@@ -132,8 +134,11 @@ fn check_findings(ledger: &Ledger) {
     let text = |command: &str| run(ledger, "auditor", command).expect_code(0).stdout;
     let records = text("query --data-set dataset:insurance-claims");
     for (words, count) in [
-        ("[outside-grant against bozhou: claimed by hefei; unanswered]", 3),
-        ("[attempt by bozhou: established by its own record]", 1),
+        ("[attempt against bozhou: claimed by hefei; unanswered]", 1),
+        ("[outside-grant against bozhou: claimed by hefei; denied in leaf", 1),
+        ("[outside-grant by bozhou: claimed by hefei; established; accepted in leaf", 1),
+        ("[outside-grant by bozhou: claimed by hefei; established; explained in leaf", 1),
+        ("[attempt by bozhou: established by its own record; explained in leaf", 1),
         ("[wuhu states; the name org:social-assistance is bozhou's; no finding]", 1),
         ("[rechecked: no flag; outside-grant by bozhou: corrected away]", 1),
     ] {
@@ -148,7 +153,26 @@ fn check_findings(ledger: &Ledger) {
         assert!(!facts.contains("MISSING") && claims.contains("CLAIMED BY  AGAINST"), "{table}");
     }
     assert!(!text("report reconcile --by consumer").contains("MISSING"));
+    check_manual(ledger);
+}
+
+/// Runs the manual's commands. `$LEAF` is Bozhou's last unanswered misuse, and `$CASE` the last case.
+fn check_manual(ledger: &Ledger) {
+    let states = || Vec::from_iter(list(&audit(ledger, "case list")).iter().map(|it| it["state"].clone()));
+    assert_eq!(states(), ["closed", "answered", "open", "overdue"]);
+    let last = |command: &str| list(&audit(ledger, command)).last().unwrap()["leaf"].to_string();
+    let leaf = last("finding list --bureau bozhou --unanswered --standing fact --type outside-grant");
     let manual = include_str!("../../../../docs/findings.md");
-    let commands = manual.lines().filter_map(|line| line.strip_prefix("muniment "));
-    assert_eq!(commands.filter(|command| !text(command).is_empty()).count(), 7);
+    let commands =
+        manual.lines().filter(|line| line.starts_with("muniment ") && !line.contains("finding watch"));
+    let run = |line: &str| {
+        let mut shell = Command::new("sh");
+        let program = format!("muniment() {{ '{}' \"$@\"; }}", env!("CARGO_BIN_EXE_muniment"));
+        shell.args(["-c", &format!("{program}; {line}")]).env("LEAF", &leaf);
+        shell.env("MUNIMENT_CONFIG", ledger.config()).env("MUNIMENT_CONTEXT", "auditor");
+        shell.envs(line.contains("$CASE").then(|| ("CASE", last("case list"))));
+        ended(&mut shell).expect_code(0).stdout
+    };
+    assert_eq!(commands.filter(|line| !run(line).is_empty()).count(), 15);
+    assert_eq!(states(), ["closed", "answered", "open", "overdue", "closed"]);
 }

@@ -9,6 +9,20 @@ use crate::queries::run;
 use crate::samples::*;
 
 const FLOOD: usize = 10_000;
+const MAPPING: &str = r#"
+name = "flood"
+format = "csv"
+kind = "access_executed"
+record = { occurred_at = { field = "time" }, actor = { system = { constant = "system:test" } } }
+
+[body]
+side = { constant = "provider" }
+exchange = { field = "id" }
+provider = { constant = "bureau:hefei" }
+consumer = { constant = "bureau:bozhou" }
+data_set = { constant = "dataset:vaccinations" }
+outcome = { constant = "succeeded" }
+"#;
 
 /// A ledger whose fourth bureau is a supervisor.
 fn supervised() -> Ledger {
@@ -45,8 +59,13 @@ fn report(ledger: &Ledger, name: &str, leaf: &Value) -> String {
 #[test]
 fn one_record_denies_a_flood_and_only_the_claimant_reads_it() {
     let ledger = supervised();
-    let flood: Vec<String> = (0..FLOOD).map(|at| claim(&format!("flood-{at}")).to_string()).collect();
-    ledger.run_with("hefei", &["record", "submit", "-"], &flood.join("\n")).expect_code(0);
+    let (log, mapping) =
+        (ledger.config().with_file_name("flood.csv"), ledger.config().with_file_name("flood.toml"));
+    let rows = (0..FLOOD).map(|at| format!("flood-{at},{}\n", muniment_io::utc(muniment_io::now())));
+    std::fs::write(&log, std::iter::once("id,time\n".to_owned()).chain(rows).collect::<String>()).unwrap();
+    std::fs::write(&mapping, MAPPING).unwrap();
+    run(&ledger, "hefei", &format!("record import {} --mapping {}", log.display(), mapping.display()))
+        .expect_code(0);
     let replies = printed(&ledger, "bozhou", "finding deny --claimant hefei --text <b>Never</b>");
     let [reply] = list(&replies) else { panic!("{replies}") };
     assert_eq!(list(&reply["leaves"]).len(), FLOOD);
