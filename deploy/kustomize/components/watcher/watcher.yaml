@@ -25,9 +25,9 @@ spec:
           image: muniment
           imagePullPolicy: IfNotPresent
           command: [/usr/bin/muniment]
-          args: [--config, /etc/muniment/client/contexts.toml, finding, watch, --metrics, "0.0.0.0:7453", --cache, /tmp/findings]
+          args: [--config, /etc/muniment/client/contexts.toml, finding, watch, --metrics, "0.0.0.0:9466", --cache, /tmp/findings]
           ports:
-            - { name: internal, containerPort: 7453 }
+            - { name: internal, containerPort: 9466 }
           # Both succeed without a majority, which a restart would not restore. MunimentWatcherFailing reports that.
           livenessProbe:
             httpGet: { path: /metrics, port: internal }
