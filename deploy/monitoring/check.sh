@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# Checks alerts and dashboard, against a member's, a replica's and a bridge's /metrics in one file: check.sh METRICS_FILE
+# Checks alerts and dashboard, against the /metrics of a member, a replica, a bridge and a watcher in one file: check.sh METRICS_FILE
+# With --prepare it only installs Prometheus.
 set -uo pipefail
 
-metrics=$(realpath -e "${1:?the text of a /metrics}") || exit 2
+[ "${1:-}" = --prepare ] || metrics=$(realpath -e "${1:?the text of a /metrics}") || exit 2
 cd "$(dirname "$0")" || exit 2
 root=$(realpath ../..)
 work=$(mktemp -d) || exit 2
@@ -22,11 +23,13 @@ check() { # TITLE COMMAND...
 # Debian's package, unpacked instead of installed: that would start a Prometheus.
 install_prometheus() {
     mkdir -p "$root/target/tools/bin"
-    (cd "$work" && apt-get -q update && apt-get -q download prometheus &&
+    # Only root can update the lists, but any user can download.
+    (cd "$work" && { apt-get -q update || true; } && apt-get -q download prometheus &&
         dpkg-deb -x prometheus_*.deb . && mv usr/bin/prom* "$root/target/tools/bin/") >&2
 }
 PATH=$PATH:$root/target/tools/bin
 command -v promtool >/dev/null || install_prometheus || exit 2
+[ "$1" != --prepare ] || exit 0
 
 # The dashboard's expressions as rules, so that promtool reads them, too. JSON is YAML.
 panels_as_rules() {

@@ -1,4 +1,4 @@
-# A Prometheus that scrapes members and replicas; test.sh fills in $TOOLS, where Debian's program is. It does not know Kubernetes,
+# A Prometheus that scrapes nodes and a watcher; test.sh fills in $TOOLS, where Debian's program is. It does not know Kubernetes,
 # and finds pods by their names. The members' image has the C library that it needs.
 apiVersion: v1
 kind: Namespace
@@ -27,6 +27,9 @@ data:
       - job_name: muniment-replica
         dns_sd_configs:
           - { type: A, port: 7445, names: [replicas.hefei.svc.cluster.local] }
+      - job_name: muniment-watcher
+        dns_sd_configs:
+          - { type: A, port: 9466, names: [muniment-watcher.hefei.svc.cluster.local] }
 ---
 apiVersion: v1
 kind: Pod

@@ -385,10 +385,31 @@ example() {
 }
 
 monitoring=$root/deploy/monitoring tools=$root/target/tools/bin
+# The watcher finds a use without a grant in hefei's own record. Its metrics lack that series until there is one.
+start_watcher() {
+  report without-grant | sed 's/SIDE_PROVIDER/SIDE_CONSUMER/; s/org:b/bureau:hefei/' >"$work/misuse.json"
+  muniment --context hefei record submit "$work/misuse.json" --receipt "$work/misuse.txt"
+  overlay hefei "$VERSION" watcher
+  typed kubernetes.md watcher hefei
+  overlay hefei "$VERSION"
+  kubectl --namespace hefei expose deployment muniment-watcher --port 9466 --cluster-ip None
+  eventually 60 watcher_has_finding
+}
+watcher_has_finding() {
+  local address
+  address=$(kubectl --namespace hefei get endpointslices --selector kubernetes.io/service-name=muniment-watcher \
+    --output 'jsonpath={.items[0].endpoints[?(@.conditions.ready==true)].addresses[0]}')
+  "$lab" node curl --silent --show-error --max-time 5 "http://$address:9466/metrics" >"$work/watcher.metrics" &&
+    grep '^muniment_findings_unanswered{' "$work/watcher.metrics"
+}
+watcher_alerts() {
+  eventually 60 holds 'ALERTS{alertname="MunimentFindingUnanswered", alertstate="firing", concerns="hefei"}'
+  kubectl --namespace hefei delete deployment/muniment-watcher --wait=false
+}
 monitoring_fits() {
   get hefei muniment-0 7445 /metrics >"$work/metrics"
   get hefei muniment-replica-0 7445 /metrics >>"$work/metrics"
-  cat "$work/bridge.metrics" >>"$work/metrics"
+  cat "$work"/{bridge,watcher}.metrics >>"$work/metrics"
   "$monitoring/check.sh" "$work/metrics"
 }
 prometheus() {
@@ -471,8 +492,10 @@ check "  an API server's audit webhook delivers events to the ledger" deliver_au
 check "  after a restart, neither a redelivery nor an import writes them again" redeliver_audit_events
 check "  a gateway's pod gets a verdict from its sidecar" check_in_gateway
 check "  both are removed" remove_bridge
+check "the bureau adds the watcher, which reads its member" start_watcher
 check "alerts, dashboard and runbooks fit the members' metrics" monitoring_fits
 check "a Prometheus finds and scrapes the members" prometheus
+check "  and the watcher, whose finding raises an alert" watcher_alerts
 check "a lost majority is told everywhere, and ends without a hand" lose_majority
 check "a second replica, which would be the same member twice, never starts" second_replica
 check "a process is killed: the member comes back" kill_process

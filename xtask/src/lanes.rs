@@ -61,6 +61,7 @@ const LANES: &[Lane] = &[
                 "go",
                 "archive",
                 "compat-clients",
+                "monitoring",
                 "gateway",
             ]),
         ],

@@ -22,6 +22,7 @@ mod image;
 mod kubernetes;
 mod lanes;
 mod lints;
+mod monitoring;
 mod outbox;
 mod part;
 mod release;

@@ -5,8 +5,8 @@ use std::process::ExitCode;
 
 use crate::part::Outcome;
 use crate::{
-    advisories, applications, clients, compat, explorer, gateway, kubernetes, lanes, lints, outbox, rust,
-    scenarios, tools, verifier, version,
+    advisories, applications, clients, compat, explorer, gateway, kubernetes, lanes, lints, monitoring,
+    outbox, rust, scenarios, tools, verifier, version,
 };
 
 /// A part that can be run by its name.
@@ -47,6 +47,7 @@ const PARTS: &[Part] = &[
     part("scenarios", scenarios::test, "the retry policy's scenarios against all three libraries"),
     part("outbox", outbox::test, "the Go and Java outboxes against PostgreSQL and real members"),
     part("gateway", gateway::test, "the bridge, alone and with nginx, Traefik and syslog-ng"),
+    part("monitoring", monitoring::test, "the alerts about findings and cases, with watchers and Prometheus"),
     part("compat-clients", compat::libraries, "releases' Go and Java programs with the current libraries"),
     part(
         "web-sources",

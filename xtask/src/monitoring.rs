@@ -1,0 +1,15 @@
+//! The tests in `tests/monitoring`, which run the shipped alerts in a real Prometheus.
+
+use std::path::Path;
+
+use crate::part::Outcome;
+use crate::{compat, tools};
+
+/// Runs the tests, which install Prometheus if it is missing.
+pub(crate) fn test(root: &Path) -> Outcome {
+    let paths = [("PYTHONPATH", root.join("tests/monitoring"))];
+    match tools::tests() {
+        Ok(programs) => compat::unittest(root, "python3", &["test_alerts"], &programs, &paths),
+        Err(error) => Outcome::broken(&error),
+    }
+}
