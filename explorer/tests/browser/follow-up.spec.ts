@@ -101,7 +101,7 @@ test("replies and closings stand beside their records as text, and only a valid 
     page.getByRole("row").filter({ has: page.getByRole("link", { name: `Record ${leaf}`, exact: true }) });
   const onlyClaim = "“upheld” is only the supervisor’s claim: the supervisor is a party to the records";
 
-  await open("inbox", bozhou);
+  await open("inbox?since=2020-01-01", bozhou);
   await expect(card(page, "Awaiting a reply").locator("tbody td:not(:first-child)")).toContainText([
     "Claimed by hefei",
     /^\d$/,
@@ -118,9 +118,20 @@ test("replies and closings stand beside their records as text, and only a valid 
   await expect(page.getByRole("table").filter({ hasText: "own record" })).toHaveCount(0);
 
   await row(waiting).getByText("How to reply").click();
+  await page.getByText("How to reply to all").first().click();
   await audit(page, ".commands[open]");
-  const command = await row(waiting).getByText("muniment finding explain").innerText();
-  await ledger.run("bozhou", ...command.split(" --text ")[0].split(" ").slice(1), "--text", "A drill.");
+  const commands = await page
+    .locator(".commands[open]")
+    .getByText("muniment finding explain")
+    .allInnerTexts();
+  expect(commands).toHaveLength(2);
+  for (const command of commands) {
+    const words = command.split(" --text ")[0].split(" ").slice(1);
+    const options = command === commands[0] ? ["--dry-run"] : [];
+    expect(await ledger.json("bozhou", ...words, "--text", "A drill.", ...options)).toMatchObject([
+      { leaves: [Number(waiting)] },
+    ]);
+  }
   await page.reload();
   await expect(row(waiting)).toContainText("Claimed by hefei; explained");
 

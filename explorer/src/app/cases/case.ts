@@ -37,6 +37,8 @@ export interface CaseSummary {
   readonly state: CaseState;
   readonly outcome: Decision["outcome"] | null;
   readonly only_a_claim: Decision["only_a_claim"];
+  /** A finding's own case never is. */
+  readonly isPrivate?: boolean;
 }
 
 export interface Case {
@@ -63,8 +65,14 @@ export interface Cases {
   readonly cases: readonly Case[];
 }
 
-export function summaryOf({ leaf, state, closing }: Case): CaseSummary {
-  return { leaf, state, outcome: closing?.outcome ?? null, only_a_claim: closing?.only_a_claim ?? null };
+export function summaryOf({ leaf, state, closing, bureau }: Case): CaseSummary {
+  return {
+    leaf,
+    state,
+    outcome: closing?.outcome ?? null,
+    only_a_claim: closing?.only_a_claim ?? null,
+    isPrivate: bureau === null,
+  };
 }
 
 /** The most urgent state first. Within a state, the latest case is first. */

@@ -71,7 +71,7 @@ function CaseItem({ of, children }: { of: Case; children: ComponentChildren }): 
         <h3>
           <a href={targetHref("record", String(of.leaf))}>{`${text.case} ${of.leaf}`}</a>
         </h3>
-        <Status tone={of.bureau === null ? "plain" : caseTone(summary)}>{words.state(summary)}</Status>
+        <Status tone={caseTone(summary)}>{words.state(summary)}</Status>
       </div>
       <div class="columns">
         <CaseFacts of={of} />

@@ -24,12 +24,14 @@ export function useCaseWords(): Words {
   const [text, { types }, bureauName] = [useText(CASES_TEXT), useText(FINDING_TEXT), useBureauName()];
   const reply = ({ bureau, answer, type, for_all }: Reply): string =>
     text.reply(bureauName(bureau), text.verbs[answer], types[type]) + (for_all ? text.forAll : "");
-  const state = ({ state, outcome, only_a_claim: doubt }: CaseSummary): string => {
+  const plainState = ({ state, outcome, only_a_claim: doubt }: CaseSummary): string => {
     if (!outcome) return text.states[state];
     return doubt
       ? text.claimed(text.outcomes[outcome], text.doubts[doubt])
       : text.closed(text.outcomes[outcome]);
   };
+  const state = (summary: CaseSummary): string =>
+    plainState(summary) + (summary.isPrivate ? text.isPrivate : "");
   return {
     reply,
     wholeReply: (each) => text.wholeReply(reply(each), each.leaf, each.text),
@@ -39,7 +41,8 @@ export function useCaseWords(): Words {
 }
 
 /** An outcome that decides nothing looks like any other claim. */
-export function caseTone({ state, outcome, only_a_claim }: CaseSummary): Tone {
+export function caseTone({ state, outcome, only_a_claim, isPrivate }: CaseSummary): Tone {
+  if (isPrivate) return "plain";
   if (only_a_claim || state === "open") return "warning";
   return state === "overdue" || outcome === "upheld" ? "bad" : "plain";
 }

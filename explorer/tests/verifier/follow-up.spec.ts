@@ -1,0 +1,33 @@
+import { create } from "@bufbuild/protobuf";
+import { expect, test } from "@playwright/test";
+
+import { RecordSchema } from "../../src/gen/muniment/v1/record_pb";
+import { FollowUps } from "../../src/package/follow-ups";
+import type { Row } from "../../src/package/row";
+import { statedReply } from "../../src/verifier";
+import type { Leaf } from "../../src/verifier";
+
+function remark(note: string, rules = 4): Leaf {
+  const record = create(RecordSchema, {
+    body: { case: "annotated", value: { target: { index: 2n }, note } },
+  });
+  return { index: 9n, stub: { submitter: 2, rules }, record } as Leaf;
+}
+
+test("only the exact form is a reply, and only from rules version 4", () => {
+  const note = "muniment/v1/reply deny outside-grant: a: b\nc";
+  expect(statedReply(remark(note))).toMatchObject({ verb: "deny", type: "outside_grant", text: "a: b\nc" });
+  expect(statedReply(remark(note, 3))).toBeUndefined();
+  for (const rest of ["accept-all missing: x", "deny missing", "deny missing:x", "deny other: x"])
+    expect(statedReply(remark(`muniment/v1/reply ${rest}`)), rest).toBeUndefined();
+});
+
+test("a reply to all claims stands beside one submitter's records, up to its target", () => {
+  const rows = [1, 3, 1, 1].map((submitter, index) => ({ index: BigInt(index), stub: { submitter } }) as Row);
+  const followUps = new FollowUps();
+  followUps.add(
+    remark("muniment/v1/reply deny-all missing: x"),
+    new Map(rows.map((row) => [row.index, row])),
+  );
+  expect(rows.map((row) => followUps.hasReply(row))).toEqual([true, false, true, false]);
+});
