@@ -119,6 +119,7 @@ pods = {
     "replica": specs["StatefulSet", "muniment-replica"]["template"],
     "backup": specs["CronJob", "muniment-backup"]["jobTemplate"]["spec"]["template"],
     "bridge": specs["StatefulSet", "muniment-bridge"]["template"],
+    "watcher": specs["Deployment", "muniment-watcher"]["template"],
 }
 
 def selected(selector):
@@ -135,10 +136,10 @@ for selector, expected in [
     (specs["PodDisruptionBudget", "muniment"]["selector"], {"member"}),
     (specs["PodDisruptionBudget", "muniment-replica"]["selector"], {"replica"}),
     (specs["NetworkPolicy", "muniment"]["podSelector"], {"member"}),
-    (specs["NetworkPolicy", "muniment-replica"]["podSelector"], {"replica", "backup"}),
+    (specs["NetworkPolicy", "muniment-replica"]["podSelector"], {"replica", "backup", "watcher"}),
     ({"matchLabels": specs["Service", "muniment-bridge"]["selector"]}, {"bridge"}),
     (specs["NetworkPolicy", "muniment-bridge"]["podSelector"], {"bridge"}),
-    (specs["PodMonitor", "muniment"]["selector"], {"member", "replica", "bridge"}),
+    (specs["PodMonitor", "muniment"]["selector"], {"member", "replica", "bridge", "watcher"}),
 ]:
     assert selected(selector) == expected, f"{selector} selects {selected(selector)}, not {expected}"
 

@@ -32,6 +32,12 @@ impl Reader<'_> {
         self.context.follow_up.cases.get(&leaf).ok_or_else(unknown)
     }
 
+    /// The upheld cases that a case retracts, as far as their records are the same, unless it is upheld too.
+    pub fn reviewed_by(&self, leaf: LeafIndex) -> impl Iterator<Item = LeafIndex> {
+        let review = self.case(leaf).ok();
+        self.cases().filter(move |it| review.is_some_and(|review| review.reviews(it))).map(|it| it.leaf)
+    }
+
     /// Some cases. A closing is in doubt if its supervisor is a party to any of the records.
     ///
     /// # Errors
@@ -89,7 +95,8 @@ impl Reader<'_> {
             return Err(UsageError(what).into());
         }
         let caller = self.source.caller().map_or(0, |it| it.0);
-        let is_party = caller == accused || records.iter().any(|it| self.context.is_party(caller, it));
+        let is_party = caller == accused
+            || records.iter().any(|it| self.context.is_party(caller, it, LeafIndex(u64::MAX)));
         let body = Some(ground.about(records.iter().map(|it| it.leaf.0).collect()));
         Ok((Record { body, ..Record::default() }, is_party))
     }

@@ -77,8 +77,8 @@ pub(crate) const PILOT: [(&str, &str); 9] = [
 
 type Pilot = [usize; PILOT.len()];
 
-/// What became of a claim.
-const ANSWERS: [&str; 4] = ["unanswered", "confirmed", "explained", "denied"];
+/// What became of a claim. The last is that a reply may be among the records that are withheld.
+const ANSWERS: [&str; 5] = ["unanswered", "confirmed", "explained", "denied", "withheld"];
 
 /// Rows of cells under their headings.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -114,6 +114,7 @@ impl Figures {
                 let counts = self.claims.entry((finding.claimant, finding.bureau, kind)).or_default();
                 let answer = match finding.reply.as_ref().map(Replied::answer) {
                     _ if finding.is_confirmed => 1,
+                    _ if finding.is_reply_withheld => 4,
                     None | Some(Answer::Accept) => 0,
                     Some(Answer::Explain) => 2,
                     Some(Answer::Deny) => 3,
@@ -285,6 +286,7 @@ impl Figures {
                 .zip(counts)
                 .filter(|(answer, count)| *answer != "confirmed" && **count > 0);
             counts.map(move |(answer, count)| {
+                let answer = if answer == "withheld" { "no reply that you may read" } else { answer };
                 format!("{} {against}: {count} claimed {by}; {answer}", kind.label())
             })
         });

@@ -140,6 +140,7 @@ impl Finding {
         self.bureau.is_some()
             && self.kind() != FindingType::Form
             && !self.is_confirmed
+            && (!self.is_decided() || self.claimant.is_some())
             && matches!(self.standing(), Standing::Fact | Standing::Claim)
     }
 
@@ -202,6 +203,7 @@ impl Finding {
         let answer = match &self.reply {
             _ if self.is_confirmed => Some("confirmed"),
             Some(reply) => Some(reply.answer().name()),
+            None if is_claim && self.is_reply_withheld => Some("withheld"),
             None => is_claim.then_some("unanswered"),
         };
         Json {

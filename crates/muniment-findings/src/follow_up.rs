@@ -155,12 +155,21 @@ impl FollowUp {
 
     /// Gives a finding its reply. `changed` is its record's last correction that the accused can read, or the
     /// record itself: a reply says nothing about what another bureau has changed since.
-    pub(crate) fn answer(&self, finding: &mut Finding, submitter: u32, changed: LeafIndex) {
+    pub(crate) fn answer(
+        &self,
+        finding: &mut Finding,
+        submitter: u32,
+        (changed, changed_at): (LeafIndex, UnixMillis),
+    ) {
         let (Some(bureau), kind, leaf) = (finding.bureau, finding.kind(), LeafIndex(finding.leaf)) else {
             return;
         };
         let (since, is_claim) =
             (if submitter == bureau { leaf } else { changed }, finding.standing() == Standing::Claim);
+        if is_claim && submitter != bureau {
+            // Also a correction that changes no value asks for a new reply, and must reach the accused.
+            finding.accepted_ms = finding.accepted_ms.max(changed_at.0);
+        }
         // An acceptance that covered a claim would have made it a fact.
         let counts = |it: &&Arc<Reply>| {
             it.is_about(bureau, kind) && it.leaf > since && !(is_claim && it.note.answer == Answer::Accept)
@@ -177,23 +186,23 @@ impl FollowUp {
         let among = |references: &[u64]| -> Vec<LeafIndex> {
             corrections.iter().copied().filter(|it| references.binary_search(&it.0).is_ok()).collect()
         };
-        // By bureau, type, corrections, and whether it names the record itself. The latest of each suffices.
+        // By bureau, type, corrections, and the case that it answers. The latest of each suffices.
         let mut accepted = BTreeMap::<_, Decision>::new();
         for reply in self.replies_to(leaf) {
             let (Reply { bureau, leaf: own, accepted_at, .. }, kind) = (&**reply, reply.note.kind);
-            let (covered, is_direct) = (among(&reply.references), reply.names(leaf));
+            let (covered, through) = (among(&reply.references), reply.through(leaf));
             if reply.note.answer == Answer::Accept {
                 let (source, key) =
-                    (DecidedBy::Acceptance(Arc::clone(reply)), (*bureau, kind, covered.clone(), is_direct));
+                    (DecidedBy::Acceptance(Arc::clone(reply)), (*bureau, kind, covered.clone(), through));
                 let (bureau, leaf, accepted_at) = (*bureau, *own, *accepted_at);
                 accepted.insert(
                     key,
                     Decision { kind, bureau, leaf, accepted_at, covered, source, is_retracted: false },
                 );
             } else {
-                let same = accepted.range_mut((*bureau, kind, Vec::new(), false)..).map(|(_, it)| it);
+                let same = accepted.range_mut((*bureau, kind, Vec::new(), None)..).map(|(_, it)| it);
                 for earlier in same.take_while(|it| reply.is_about(it.bureau, it.kind)) {
-                    earlier.is_retracted |= earlier.is_replaced_by(leaf, &covered, is_direct);
+                    earlier.is_retracted |= earlier.is_replaced_by(leaf, &covered, through);
                 }
             }
         }
@@ -207,11 +216,9 @@ impl FollowUp {
             covered: among(&closing.references),
             source: DecidedBy::Case { supervisor: case.supervisor, mark: case.mark() },
             // There is no appeal, so this is how a supervisor takes back a mistake.
-            is_retracted: closed.iter().any(|(other, about, later)| {
-                (other.supervisor, about.bureau, about.kind) == (case.supervisor, ground.bureau, ground.kind)
-                    && later.leaf > closing.leaf
-                    && later.outcome != v1::Result::Upheld
-            }),
+            is_retracted: closed
+                .iter()
+                .any(|(other, _, later)| other.reviews(case) && later.outcome != v1::Result::Upheld),
         });
         accepted.into_values().chain(upheld).collect()
     }
@@ -219,10 +226,15 @@ impl FollowUp {
 
 impl Decision {
     /// Whether its bureau retracts it by an explanation or denial that refers to these corrections of `leaf`.
-    /// One that refers to a further correction answers only the new claim, and one to a case leaves the
-    /// acceptance of a record alone.
-    pub(crate) fn is_replaced_by(&self, leaf: LeafIndex, corrections: &[LeafIndex], is_direct: bool) -> bool {
-        matches!(&self.source, DecidedBy::Acceptance(it) if is_direct || !it.names(leaf))
+    /// One that refers to a further correction answers only the new claim, and one `through` a case replaces only
+    /// the acceptance of that case.
+    pub(crate) fn is_replaced_by(
+        &self,
+        leaf: LeafIndex,
+        corrections: &[LeafIndex],
+        through: Option<LeafIndex>,
+    ) -> bool {
+        matches!(&self.source, DecidedBy::Acceptance(it) if through.is_none() || through == it.through(leaf))
             && corrections.iter().all(|it| self.covered.contains(it))
     }
 

@@ -1,7 +1,7 @@
 //! Recounts the rows of one authorisation against its quota.
 //!
-//! The ledger's counters cannot establish a misuse: they count an exchange twice if it was accessed and
-//! delivered, they ignore corrections, and several bureaus may add to one. Here each submitter's side has a
+//! The ledger's counters cannot establish a misuse: they follow only some corrections, and before rules
+//! version 4 none; they may count an exchange twice; and several bureaus may add to one. Here each submitter's side has a
 //! total of its own, and a correction changes that total when it is recorded.
 
 use std::collections::{BTreeMap, BTreeSet};

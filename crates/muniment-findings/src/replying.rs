@@ -11,6 +11,7 @@ use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_io::UsageError;
 
 use crate::finding::Finding;
+use crate::follow_up::Decision;
 use crate::read::Reader;
 use crate::reports::{Entry, Findings, Selection, arose_in};
 
@@ -38,6 +39,8 @@ pub struct Draft {
     pub kind: FindingType,
     /// The records or the case that it answers.
     pub leaves: Vec<LeafIndex>,
+    /// The records of that case which stay accepted, although this explains or denies it.
+    pub still_accepted: Vec<LeafIndex>,
     /// Its body and references.
     pub record: Record,
 }
@@ -61,7 +64,7 @@ impl Replying {
             leaves.iter().partition(|it| reader.case(**it).is_ok());
         let (mut drafts, records) = (Vec::new(), reader.get_all(leaves).await?);
         for case in cases {
-            drafts.push(self.to_case(reader, case).await?);
+            drafts.extend(self.to_case(reader, case, selection).await?);
         }
         let selection = Selection { bureau: Some(self.bureau), ..selection.clone() };
         let mut types: BTreeMap<LeafIndex, BTreeMap<FindingType, Group>> =
@@ -98,7 +101,7 @@ impl Replying {
         match types.len() {
             0 => Err(UsageError(format!(
                 "leaf {leaf} has no {such}finding that concerns {name}, and is no case against it: see `muniment \
-                 finding list` and `muniment case list`"
+                 finding list` and `muniment case list`. A claim is in its claimant's leaf"
             ))),
             2.. if self.answer == Answer::Accept && selection.types.is_empty() => Err(UsageError(format!(
                 "leaf {leaf} has the findings {}: name those that you accept with --type",
@@ -108,17 +111,45 @@ impl Replying {
         }
     }
 
-    async fn to_case(&self, reader: &Reader<'_>, leaf: LeafIndex) -> anyhow::Result<Draft> {
+    /// The reply to a case. A retraction of its records gets replies of its own, which the claimant can read.
+    async fn to_case(
+        &self,
+        reader: &Reader<'_>,
+        leaf: LeafIndex,
+        selection: &Selection,
+    ) -> anyhow::Result<Vec<Draft>> {
         let case = reader.case(leaf)?;
-        let Some(ground) = case.ground.as_ref().filter(|it| it.bureau == self.bureau) else {
+        let Some(kind) = case.ground.as_ref().filter(|it| it.bureau == self.bureau).map(|it| it.kind) else {
             let name = reader.bureaus.label(self.bureau.0);
-            return Err(UsageError(format!("case {leaf} is not against {name}, and only the accused can reply: see `muniment case show {leaf}`")).into());
+            let what = format!(
+                "case {leaf} is not against {name}, and only the accused can reply: see `muniment case list`"
+            );
+            return Err(UsageError(what).into());
         };
-        let mut references = BTreeSet::new();
-        for found in reader.get_all(case.leaves.clone()).await? {
-            references.extend(self.references(reader, &found, ground.kind, false)?);
+        if selection.types.iter().any(|it| *it != kind)
+            || selection.claimant.is_some()
+            || !selection.standings.is_empty()
+        {
+            let what = format!(
+                "case {leaf} is about {} as a whole: leave out the filters, or name its records",
+                kind.label()
+            );
+            return Err(UsageError(what).into());
         }
-        Ok(self.draft(ground.kind, vec![leaf], checked(leaf, references)?))
+        let (mut references, mut accepted) = (BTreeSet::new(), Vec::new());
+        for found in reader.get_all(case.leaves.clone()).await? {
+            references.extend(self.references(reader, &found, kind, Some(leaf))?);
+            let standing = self.acceptances(reader, &found, kind, None);
+            let is_other = standing.iter().any(|it| !it.is_replaced_by(found.leaf, &[], Some(leaf)));
+            accepted.extend(Some(found.leaf).filter(|_| is_other && self.answer != Answer::Accept));
+        }
+        let draft = self.draft(kind, vec![leaf], checked(leaf, references)?);
+        if !self.retract {
+            return Ok(vec![Draft { still_accepted: accepted, ..draft }]);
+        }
+        Ok(std::iter::once(draft)
+            .chain(accepted.into_iter().map(|it| self.draft(kind, vec![it], BTreeSet::new())))
+            .collect())
     }
 
     /// The replies to the selected findings that arose in a period and have none. The reader must cover all
@@ -169,6 +200,7 @@ impl Replying {
             drafts.push(Draft {
                 kind,
                 leaves: leaves.into_iter().collect(),
+                still_accepted: Vec::new(),
                 record: Record { body, ..Record::default() },
             });
         }
@@ -186,7 +218,7 @@ impl Replying {
             let (mut named, mut references) = (Vec::new(), BTreeSet::new());
             for found in reader.get_all(leaves).await? {
                 let needed =
-                    checked(found.leaf, self.references(reader, &found, kind, true)?.into_iter().collect())?;
+                    checked(found.leaf, self.references(reader, &found, kind, None)?.into_iter().collect())?;
                 if !named.is_empty() && references.len() + needed.len() >= REPEATED_MAX {
                     drafts.push(self.draft(
                         kind,
@@ -209,22 +241,17 @@ impl Replying {
         reader: &Reader<'_>,
         found: &LedgerRecord,
         kind: FindingType,
-        is_direct: bool,
+        through: Option<LeafIndex>,
     ) -> Result<Vec<LeafIndex>, UsageError> {
         if self.answer == Answer::Accept {
             return reader.seen_corrections(found, self.seen);
         }
-        let (leaf, corrections) = (found.leaf, reader.context.open_corrections(found));
-        let mut standing = reader.context.follow_up.decisions(leaf, &corrections);
-        standing.retain(|it| {
-            (it.bureau, it.kind, it.is_retracted) == (self.bureau.0, kind, false)
-                && it.is_replaced_by(leaf, &[], is_direct)
-        });
+        let (leaf, standing) = (found.leaf, self.acceptances(reader, found, kind, through));
         if self.retract || standing.is_empty() {
             return Ok(Vec::new());
         }
-        let last = Vec::from_iter(corrections.last().copied());
-        match standing.iter().find(|it| it.is_replaced_by(leaf, &last, is_direct)) {
+        let last = Vec::from_iter(reader.context.open_corrections(found).pop());
+        match standing.iter().find(|it| it.is_replaced_by(leaf, &last, through)) {
             None => Ok(last),
             Some(it) => Err(UsageError(format!(
                 "you accepted leaf {leaf} in leaf {}: add --retract to take that back, or accept it again with \
@@ -234,6 +261,22 @@ impl Replying {
         }
     }
 
+    /// The bureau's acceptances of a record that a reply could retract.
+    fn acceptances(
+        &self,
+        reader: &Reader<'_>,
+        found: &LedgerRecord,
+        kind: FindingType,
+        through: Option<LeafIndex>,
+    ) -> Vec<Decision> {
+        let mut all = reader.context.follow_up.decisions(found.leaf, &reader.context.open_corrections(found));
+        all.retain(|it| {
+            (it.bureau, it.kind, it.is_retracted) == (self.bureau.0, kind, false)
+                && it.is_replaced_by(found.leaf, &[], through)
+        });
+        all
+    }
+
     fn note(&self, kind: FindingType) -> ReplyNote {
         ReplyNote { answer: self.answer, is_for_all: false, kind, text: self.text.clone() }
     }
@@ -241,7 +284,12 @@ impl Replying {
     fn draft(&self, kind: FindingType, leaves: Vec<LeafIndex>, references: BTreeSet<LeafIndex>) -> Draft {
         let (body, references) =
             (Some(self.note(kind).about(leaves[0])), references.into_iter().map(|it| it.0).collect());
-        Draft { kind, leaves, record: Record { references, body, ..Record::default() } }
+        Draft {
+            kind,
+            leaves,
+            still_accepted: Vec::new(),
+            record: Record { references, body, ..Record::default() },
+        }
     }
 }
 

@@ -23,6 +23,17 @@ pub struct Waiting {
 }
 
 impl Waiting {
+    /// That of an empty ledger.
+    #[must_use]
+    pub fn none(bureau: String) -> Self {
+        Self {
+            cases: [(bureau.clone(), [0; 2])].into(),
+            bureau,
+            findings: BTreeMap::new(),
+            cursor: UnixMillis(0),
+        }
+    }
+
     /// Reads the findings from the last read's `cursor`, or from 0, and all cases.
     ///
     /// # Errors
@@ -39,7 +50,7 @@ impl Waiting {
             Findings::of_acceptance(&mut reader, &(cursor.min(latest)..UnixMillis(u64::MAX)), &selection)
                 .await?;
         let name = |number: u32| reader.bureaus.name(BureauNumber(number));
-        let (mut findings, mut cases) = (BTreeMap::new(), BTreeMap::from([(name(bureau.0), [0; 2])]));
+        let Self { mut findings, mut cases, .. } = Self::none(name(bureau.0));
         for ((kind, claimant), count) in &found.awaiting {
             *findings.entry((*kind, claimant.map(name).unwrap_or_default())).or_default() += count;
         }

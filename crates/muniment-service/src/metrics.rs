@@ -397,7 +397,8 @@ mod tests {
 Members and [read replicas](../operate/replicas.md) serve these at `/metrics` on `internal.listen`, in the
 OpenMetrics text format. Series with a `bureau` or `grpc_` label appear with their first event. `port` is `client`
 or `peer`. `deploy/monitoring` has alerts and a dashboard for them; each alert has a
-[runbook](../operate/runbooks/README.md).
+[runbook](../operate/runbooks/README.md). The watcher of findings has
+[its own](../operate/README.md#findings-and-cases).
 
 | Metric | Type | Labels | Only on | Description |
 |---|---|---|---|---|

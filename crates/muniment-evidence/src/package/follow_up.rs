@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use muniment_core::follow_up::{CaseGround, ReplyNote};
+use muniment_core::follow_up::{Answer, CaseGround, ReplyNote};
 use muniment_core::v1::record::Body;
 use muniment_core::verify::Proven;
 use muniment_core::{BureauNumber, LeafIndex, v1};
@@ -13,7 +13,8 @@ use super::Row;
 
 #[derive(Debug)]
 pub(crate) enum Stated {
-    Reply(ReplyNote),
+    /// With its target.
+    Reply(ReplyNote, LeafIndex),
     Case(CaseGround, Vec<u64>),
     /// The case's leaf, its result and the reasons.
     Closing(LeafIndex, v1::Result, String),
@@ -22,6 +23,8 @@ pub(crate) enum Stated {
 #[derive(Debug, Default)]
 pub(crate) struct FollowUp {
     stated: BTreeMap<LeafIndex, Stated>,
+    /// The references of each acceptance and closing.
+    covered: BTreeMap<LeafIndex, Vec<u64>>,
     about: BTreeMap<LeafIndex, BTreeSet<LeafIndex>>,
     /// The replies for all with their targets, by the target's submitter.
     for_all: BTreeMap<BureauNumber, Vec<(LeafIndex, LeafIndex)>>,
@@ -39,10 +42,10 @@ impl FollowUp {
             (_, Some((note, target)), _) if note.is_for_all => {
                 let submitter = earlier.get(&target).map(|it| it.submitter);
                 submitter.into_iter().for_each(|it| self.for_all.entry(it).or_default().push((leaf, target)));
-                (Stated::Reply(note), Vec::new())
+                (Stated::Reply(note, target), Vec::new())
             }
             (_, Some((note, target)), _) => {
-                (Stated::Reply(note), [&record.references[..], &[target.0]].concat())
+                (Stated::Reply(note, target), [&record.references[..], &[target.0]].concat())
             }
             (Some(Body::CaseOpened(it)), _, Some(ground)) => {
                 (Stated::Case(ground, it.leaves.clone()), it.leaves.clone())
@@ -56,7 +59,7 @@ impl FollowUp {
         for named in named.into_iter().map(LeafIndex) {
             // What answers or closes a case also belongs beside that case's records.
             let through = match (self.stated.get(&named), &stated) {
-                (Some(Stated::Case(_, leaves)), Stated::Reply(_) | Stated::Closing(..)) => &leaves[..],
+                (Some(Stated::Case(_, leaves)), Stated::Reply(..) | Stated::Closing(..)) => &leaves[..],
                 _ => &[],
             };
             for about in
@@ -64,6 +67,13 @@ impl FollowUp {
             {
                 self.about.entry(about).or_default().insert(leaf);
             }
+        }
+        if matches!(
+            stated,
+            Stated::Reply(ReplyNote { answer: Answer::Accept, .. }, _)
+                | Stated::Closing(_, v1::Result::Upheld, _)
+        ) {
+            self.covered.insert(leaf, record.references.clone());
         }
         self.stated.insert(leaf, stated);
     }
@@ -80,6 +90,11 @@ impl FollowUp {
         leaves.extend(self.about.get(&leaf).into_iter().flatten());
         leaves.sort_unstable();
         leaves.into_iter().map(|it| (it, &self.stated[&it])).collect()
+    }
+
+    /// Whether a reply, case or closing covers a correction of its record.
+    pub(crate) fn covers(&self, leaf: LeafIndex, correction: LeafIndex) -> bool {
+        correction < leaf && self.covered.get(&leaf).is_none_or(|all| all.contains(&correction.0))
     }
 
     /// Whether a leaf opens a case against a bureau.

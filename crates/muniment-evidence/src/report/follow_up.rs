@@ -1,5 +1,7 @@
 //! The replies and cases beside a record. Each is shown as its submitter's statement.
 
+use std::collections::BTreeMap;
+
 use muniment_core::follow_up::{Answer, FindingType};
 use muniment_core::verify::Proven;
 use muniment_core::{Kind, LeafIndex, Verdict, v1};
@@ -10,8 +12,8 @@ use super::html::{Html, Table};
 use crate::Package;
 use crate::package::follow_up::Stated;
 
-/// How many of the latest replies, and of the latest cases and closings, stand beside one record.
-const SHOWN_MAX: usize = 10;
+/// How many of each bureau's latest replies, and of its cases and closings, stand beside one record.
+const SHOWN_MAX: usize = 6;
 /// How much of a text is repeated there. Its own record has all of it.
 const EXCERPT_CHARS: usize = 200;
 /// The kinds about which a claim can be made without a flag.
@@ -23,16 +25,30 @@ type About<'a> = Vec<(LeafIndex, &'a Stated)>;
 /// A record's replies, and its cases with their closings.
 fn about<'a>(package: &'a Package, proven: &Proven) -> (About<'a>, About<'a>) {
     let is_report = REPORTS.iter().any(|it| it.number() == proven.stub.kind);
-    let may_be_meant = !proven.body_withheld && (is_report || proven.stub.verdict != Verdict::NONE);
+    let may_be_meant = is_report || proven.stub.verdict != Verdict::NONE;
     let all = package.follow_up.about(proven.index, may_be_meant.then_some(proven.stub.submitter));
-    all.into_iter().partition(|(_, it)| matches!(it, Stated::Reply(_)))
+    all.into_iter().partition(|(_, it)| matches!(it, Stated::Reply(..)))
+}
+
+/// Each bureau's latest ones, so that none can displace another's.
+fn latest<'a>(package: &Package, all: &About<'a>, count: usize) -> About<'a> {
+    let mut counts = BTreeMap::new();
+    let is_kept = |(leaf, _): &(LeafIndex, &Stated)| {
+        let seen = counts.entry(package.records[leaf].submitter).or_insert(0);
+        *seen += 1;
+        *seen <= count
+    };
+    let mut kept: About<'a> = all.iter().rev().copied().filter(is_kept).collect();
+    kept.reverse();
+    kept
 }
 
 /// Adds the rows of a record's section. The exporter may have left a reply out, so none is "unanswered".
 pub(super) fn add(table: &mut Table, (package, directory): (&Package, &Directory<'_>), proven: &Proven) {
     let (replies, cases) = about(package, proven);
     let lines = |all: &About<'_>| {
-        let earlier = all.len().saturating_sub(SHOWN_MAX);
+        let shown = latest(package, all, SHOWN_MAX);
+        let earlier = all.len() - shown.len();
         let more = (earlier > 0).then(|| {
             Html::both(format_args!("另有 {earlier} 条更早的记录"), format_args!("{earlier} earlier ones"))
         });
@@ -41,9 +57,22 @@ pub(super) fn add(table: &mut Table, (package, directory): (&Package, &Directory
             let mut excerpt: String = text.chars().take(EXCERPT_CHARS).collect();
             excerpt.extend((excerpt.len() < text.len()).then_some('…'));
             let who = fields::record(leaf.0).then(&directory.states(package.records[leaf].submitter));
-            who.then(&what.warning()).then(&Html::text(excerpt).within("div", ""))
+            let case = match stated {
+                Stated::Reply(_, case) if package.follow_up.is_case(*case) => Some(Html::both(
+                    format_args!("（答复案件 {case}）"),
+                    format_args!("(in reply to case {case})"),
+                )),
+                _ => None,
+            };
+            let corrections = &package.records[&proven.index].corrected_by;
+            let uncovered = corrections.iter().find(|it| !package.follow_up.covers(*leaf, **it)).map(|it| {
+                Html::both(format_args!("不涉及更正 {it}"), format_args!("It does not cover correction {it}"))
+                    .warning()
+            });
+            Html::joined([who, what.warning()].into_iter().chain(case).chain(uncovered), " ")
+                .then(&Html::text(excerpt).within("div", ""))
         };
-        Html::lines(more.into_iter().chain(all[earlier..].iter().map(line)))
+        Html::lines(more.into_iter().chain(shown.iter().map(line)))
     };
     if !replies.is_empty() {
         table.row("答复", "Replies", lines(&replies));
@@ -58,20 +87,27 @@ pub(super) fn add(table: &mut Table, (package, directory): (&Package, &Directory
     }
 }
 
-/// Points to the last reply and the last case or closing, for the table of records.
+/// Points to each bureau's last reply and case, for the table of records. A reply for all is only the fallback
+/// of a flagged record.
 pub(super) fn remarks(package: &Package, proven: &Proven) -> impl Iterator<Item = Html> {
-    let (replies, cases) = about(package, proven);
-    let see = |all: About<'_>, chinese, english| {
-        all.last().map(|(leaf, _)| {
-            Html::both(format_args!("见{chinese} {leaf}"), format_args!("see {english} {leaf}")).warning()
+    let (mut replies, cases) = about(package, proven);
+    let is_named = |(_, it): &(LeafIndex, &Stated)| matches!(it, Stated::Reply(note, _) if !note.is_for_all);
+    if proven.stub.verdict == Verdict::NONE || replies.iter().any(is_named) {
+        replies.retain(is_named);
+    }
+    let see = |all: &About<'_>, chinese, english| {
+        let leaves =
+            Vec::from_iter(latest(package, all, 1).iter().map(|(leaf, _)| leaf.to_string())).join(", ");
+        (!all.is_empty()).then(|| {
+            Html::both(format_args!("见{chinese} {leaves}"), format_args!("see {english} {leaves}")).warning()
         })
     };
-    see(replies, "答复", "reply").into_iter().chain(see(cases, "案件记录", "case record"))
+    see(&replies, "答复", "reply").into_iter().chain(see(&cases, "案件记录", "case record"))
 }
 
 fn in_words<'a>(stated: &'a Stated, directory: &Directory<'_>) -> (Html, &'a str) {
     match stated {
-        Stated::Reply(note) => {
+        Stated::Reply(note, _) => {
             let (chinese, english) = match note.answer {
                 Answer::Accept => ("承认", "it accepts"),
                 Answer::Explain => ("说明", "it explains"),

@@ -9,9 +9,10 @@ use muniment_client::LedgerRecord;
 use muniment_core::follow_up::FindingType;
 use muniment_core::terms::cited;
 use muniment_core::v1::Record;
-use muniment_core::{BureauNumber, LeafIndex};
+use muniment_core::{LeafIndex, UnixMillis};
 
 use super::Context;
+use crate::corrections::with_corrections;
 use crate::finding::{Established, Finding, Standing};
 use crate::follow_up::{Case, DecidedBy, Decision, Doubt};
 use crate::grants::Cited;
@@ -26,6 +27,12 @@ impl Context {
     /// The corrections of a record that all its readers can read.
     pub(crate) fn open_corrections(&self, found: &LedgerRecord) -> Vec<LeafIndex> {
         self.corrections.of(found).filter(|it| !it.is_hidden).map(|it| it.leaf).collect()
+    }
+
+    /// The last of those and its acceptance, or else the record's.
+    fn last_change(&self, found: &LedgerRecord) -> (LeafIndex, UnixMillis) {
+        let last = self.corrections.of(found).filter(|it| !it.is_hidden).last();
+        last.map_or((found.leaf, found.stub.accepted_at), |it| (it.leaf, it.accepted_at))
     }
 
     /// The findings that decisions make, each with its version of the record. Takes the claims that they
@@ -66,9 +73,16 @@ impl Context {
         found: &LedgerRecord,
         current: &View,
         decision: Decision,
-        is_outdated: bool,
+        mut is_outdated: bool,
     ) -> Option<(Finding, Record)> {
-        let version = self.follow(found, None, |it| decision.covered.contains(&it.leaf));
+        let mut version = self.follow(found, None, |it| decision.covered.contains(&it.leaf));
+        // The accused must not escape a case by correcting its own name out of its record.
+        if decision.established() == Established::Case
+            && decision.bureau == version.submitter
+            && claim_in(found, &version, &decision).is_none()
+        {
+            (version, is_outdated) = (self.follow(found, None, |_| false), true);
+        }
         let (claim, record) = (claim_in(found, &version, &decision)?, version.current(found)?.clone());
         let is_withdrawn = !OF_PAIRS.contains(&decision.kind)
             && decision.bureau != version.submitter
@@ -85,7 +99,7 @@ impl Context {
         match decision.source {
             DecidedBy::Acceptance(reply) => finding.reply = Some(reply.replied()),
             DecidedBy::Case { supervisor, .. }
-                if supervisor == decision.bureau || self.is_party(supervisor, found) =>
+                if supervisor == decision.bureau || self.is_party(supervisor, found, decision.leaf) =>
             {
                 return None;
             }
@@ -94,27 +108,31 @@ impl Context {
         Some((finding, record))
     }
 
-    /// Whether a bureau submitted a record, or answers for a name in it or in its grant. Only the stated record
-    /// counts, so that its submitter cannot disqualify a supervisor by a correction.
-    pub(crate) fn is_party(&mut self, bureau: u32, found: &LedgerRecord) -> bool {
-        let grant = match self.grants.cited(found.record.as_ref().and_then(cited), found.leaf) {
-            Cited::Open(history) => Some(history.latest.authorisation()),
-            _ => None,
+    /// Whether a bureau submitted a record or its grant, or answers for a name in them: as the record was stated,
+    /// or as it was corrected before a leaf.
+    pub(crate) fn is_party(&mut self, bureau: u32, found: &LedgerRecord, before: LeafIndex) -> bool {
+        let earlier = self.corrections.of(found).filter(|it| !it.is_hidden && it.leaf < before);
+        let corrected = with_corrections(found, earlier);
+        let mut is_party_of = |record: &Record| {
+            let grant = match self.grants.cited(cited(record), found.leaf) {
+                Cited::Open(history) => Some(history.latest.authorisation()),
+                _ => None,
+            };
+            let granted = grant.into_iter().flat_map(|it| [it.grantor.as_str(), &it.grantee]);
+            grant.is_some_and(|it| it.submitter.0 == bureau)
+                || Statement::of(record).into_iter().flat_map(|it| it.parties).chain(granted).any(|name| {
+                    let party = self.owners.party(name.to_owned(), found.leaf, found.stub.occurred_at);
+                    [party.owner, party.owner_then].contains(&Some(bureau))
+                })
         };
-        let granted = grant.into_iter().flat_map(|it| [it.grantor.as_str(), &it.grantee]);
-        let stated = found.record.as_ref().and_then(Statement::of).into_iter().flat_map(|it| it.parties);
-        found.stub.submitter == BureauNumber(bureau)
-            || stated.chain(granted).any(|name| {
-                let party = self.owners.party(name.to_owned(), found.leaf, found.stub.occurred_at);
-                [party.owner, party.owner_then].contains(&Some(bureau))
-            })
+        found.stub.submitter.0 == bureau || found.record.iter().chain(&corrected).any(&mut is_party_of)
     }
 
     /// A case as it stands for one of its records.
     pub(crate) fn judged_case(&mut self, mut case: Case, found: &LedgerRecord) -> Case {
         let (accused, supervisor) = (case.accused(), case.supervisor);
         if let Some((closing, accused)) = case.closing.as_mut().zip(accused)
-            && (accused.0 == supervisor || self.is_party(supervisor, found))
+            && (accused.0 == supervisor || self.is_party(supervisor, found, closing.leaf))
         {
             closing.doubt.get_or_insert(Doubt::Party);
         }
@@ -136,11 +154,11 @@ impl Context {
         view.cases = cases.into_iter().map(|case| self.judged_case(case, found)).collect();
         view.cases.extend(self.follow_up.cases.get(&found.leaf).cloned());
         let (leaf, submitter) = (found.leaf, view.submitter);
-        let changed = if view.corrections.is_empty() { None } else { self.open_corrections(found).pop() };
+        let changed = self.last_change(found);
         let marks: Vec<_> = view.cases.iter().map(Case::mark).collect();
         for finding in &mut view.findings {
             if finding.established() != Established::Acceptance || finding.standing() == Standing::Retracted {
-                self.follow_up.answer(finding, submitter, changed.unwrap_or(leaf));
+                self.follow_up.answer(finding, submitter, changed);
             }
             finding.mark_case(&marks);
         }
@@ -148,7 +166,7 @@ impl Context {
         let of_pairs = other.into_iter().flat_map(|bureau| OF_PAIRS.map(|kind| (bureau, kind)));
         let concerned = view.findings.iter().filter_map(|it| Some((it.bureau?, it.kind()))).chain(of_pairs);
         let for_all = concerned.clone().filter_map(|(bureau, kind)| {
-            let since = changed.filter(|_| bureau != submitter).unwrap_or(leaf);
+            let since = if bureau == submitter { leaf } else { changed.0 };
             self.follow_up.for_all((submitter, bureau, kind), leaf, since)
         });
         let named = self
@@ -172,15 +190,10 @@ impl Context {
 fn claim_in(found: &LedgerRecord, version: &View, decision: &Decision) -> Option<Finding> {
     let Decision { kind, bureau, .. } = *decision;
     let mut same = version.findings.iter().filter(|it| it.key() == (kind.into(), Some(bureau)));
-    // A recount's fact can be corrected away by another record, and must then not return as a decided one.
-    if same
-        .clone()
-        .any(|it| it.is_own_fact() || kind == FindingType::OverQuota && it.standing() != Standing::Claim)
-    {
-        return None;
-    }
-    if let Some(claim) = same.find(|it| it.standing() == Standing::Claim) {
-        return Some(claim.clone());
+    if let Some(stated) = same.find(|it| matches!(it.standing(), Standing::Fact | Standing::Claim)) {
+        // Accepting its own fact adds nothing. An upheld one is counted apart, where no correction removes it.
+        let adds = stated.standing() == Standing::Claim || decision.established() == Established::Case;
+        return Some(stated.clone()).filter(|_| adds && kind != FindingType::Form);
     }
     let (record, (parties, _)) = (version.current(found)?, version.parties.as_ref()?);
     let (statement, is_own) = (Statement::of(record)?, bureau == version.submitter);

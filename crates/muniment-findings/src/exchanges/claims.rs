@@ -83,7 +83,7 @@ impl Claims {
         for claim in &mut claims {
             let Some(report) = exchange.reports.iter().find(|it| it.leaf == claim.leaf) else { continue };
             let changed = report.corrections.last().map_or(report.leaf, |it| it.leaf);
-            follow_up.answer(claim, report.submitter, LeafIndex(changed));
+            follow_up.answer(claim, report.submitter, (LeafIndex(changed), UnixMillis(report.corrected_ms)));
             claim.mark_case(&report.cases);
         }
         findings.append(&mut claims);

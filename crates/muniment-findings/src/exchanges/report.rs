@@ -99,6 +99,9 @@ pub(crate) struct Report {
     /// The cases about it.
     #[prost(message, repeated, tag = "19")]
     pub(crate) cases: Vec<CaseMark>,
+    /// When the ledger accepted its last correction, also one that changes no value; or 0.
+    #[prost(uint64, tag = "20")]
+    pub(crate) corrected_ms: u64,
 }
 
 impl Report {
@@ -132,6 +135,7 @@ impl Report {
         for it in context.corrections.of(found) {
             let field = it.field_in(found).trim_end_matches(".index");
             let was = report.correct(&mut names, field, it).unwrap_or_default();
+            report.corrected_ms = it.accepted_at.0;
             let (leaf, field, value) = (it.leaf.0, field.to_owned(), it.value.clone());
             report.corrections.push(Corrected { leaf, field, was, value });
         }

@@ -221,6 +221,15 @@ impl Case {
         Some((self, self.ground.as_ref()?, self.closing.as_ref().filter(|it| it.doubt.is_none())?))
     }
 
+    /// Whether its supervisor opened it about the same accusation, after upholding `earlier`. A case that was
+    /// opened twice by mistake is no such review.
+    pub(crate) fn reviews(&self, earlier: &Self) -> bool {
+        let about = |case: &Self| (case.supervisor, case.ground.as_ref().map(|it| (it.bureau, it.kind)));
+        earlier.decided().is_some_and(|(.., it)| it.outcome == v1::Result::Upheld && it.leaf < self.leaf)
+            && about(self) == about(earlier)
+            && self.leaves.iter().any(|it| earlier.leaves.contains(it))
+    }
+
     /// The bureau that it is against.
     #[must_use]
     pub fn accused(&self) -> Option<BureauNumber> {

@@ -58,9 +58,9 @@ impl Reply {
         self.references.iter().copied().map(LeafIndex).filter(|it| *it != self.target).chain([self.target])
     }
 
-    /// Whether it names a leaf itself, and not only that leaf's case.
-    pub(super) fn names(&self, leaf: LeafIndex) -> bool {
-        self.named().any(|it| it == leaf)
+    /// The case through which it is about a leaf, unless it names that leaf itself.
+    pub(super) fn through(&self, leaf: LeafIndex) -> Option<LeafIndex> {
+        Some(self.target).filter(|_| self.named().all(|it| it != leaf))
     }
 
     pub(super) fn is_about(&self, bureau: u32, kind: FindingType) -> bool {

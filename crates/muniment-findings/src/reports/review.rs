@@ -247,8 +247,7 @@ impl Review {
                 "at {}: {unused} with no use reported in {unused_days} days, {expiring} expiring within {expiring_days} days",
                 utc(UnixMillis(at_ms))
             ),
-            "the rows are one member's counters of today, and are NOT PROVEN; they ignore corrections"
-                .to_owned(),
+            "the rows are one member's counters of today, and are NOT PROVEN".to_owned(),
             format!("grants: {}", self.basis),
         ]
     }

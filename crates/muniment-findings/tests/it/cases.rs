@@ -4,7 +4,7 @@ use futures::executor::block_on;
 use muniment_core::follow_up::Answer;
 use muniment_core::{LeafIndex, UnixMillis};
 use muniment_findings::reports::Selection;
-use muniment_findings::{Reader, Source as _};
+use muniment_findings::{FindingType, Reader, Replying, Source as _};
 use serde_json::json;
 
 use crate::NOW;
@@ -99,14 +99,14 @@ fn a_closing_covers_no_later_correction_and_its_supervisor_can_take_it_back() {
 }
 
 #[test]
-fn a_supervisor_can_find_a_misuse_that_has_no_flag_but_doubles_no_fact() {
+fn a_supervisor_can_find_a_misuse_that_has_no_flag() {
     let (mut model, grant) = granted(json!({}));
     let unflagged = model.add(BOZHOU, &licence("licence_used", THEN, HEALTH, cites(grant)));
     let flagged = model.add(BOZHOU, &access("consumer", "a", THEN, json!({})));
     [unflagged, flagged].into_iter().for_each(|leaf| model.decide(AUDITOR, leaf, "upheld"));
     assert_eq!(
         model.summary()[..2],
-        ["bozhou, by its own records: 1 outside-grant", "bozhou, by its replies and by cases: 1 upheld"]
+        ["bozhou, by its own records: 1 outside-grant", "bozhou, by its replies and by cases: 2 upheld"]
     );
 }
 
@@ -117,4 +117,49 @@ fn explaining_a_case_leaves_an_acceptance_standing() {
     let case = model.add(AUDITOR, &case(NOW, BOZHOU, "outside-grant", &[claim]));
     model.say(&saying(Answer::Explain), &[case], &Selection::default()).unwrap();
     assert_eq!(model.inbox(AUDITOR), ["outside_grant fact accepted 4"]);
+    model.say(&Replying { retract: true, ..saying(Answer::Deny) }, &[case], &Selection::default()).unwrap();
+    assert_eq!(model.inbox(HEFEI), ["outside_grant claim denied 4", "outside_grant retracted denied 4"]);
+}
+
+#[test]
+fn a_reply_to_a_case_is_about_that_case_alone_and_as_a_whole() {
+    let ((mut model, claim), all) = (Model::claimed(), Selection::default());
+    let [first, second] = [0; 2].map(|_| model.add(AUDITOR, &case(NOW, BOZHOU, "outside-grant", &[claim])));
+    let other_type = Selection { types: vec![FindingType::Differs], ..Selection::default() };
+    assert!(model.say(&saying(Answer::Accept), &[first], &other_type).unwrap_err().contains("as a whole"));
+    model.say(&saying(Answer::Accept), &[first], &all).unwrap();
+    model.say(&saying(Answer::Deny), &[second], &all).unwrap();
+    assert_eq!(model.inbox(AUDITOR), ["outside_grant fact accepted 4"]);
+    model.add(AUDITOR, &closing(NOW, first, "upheld", &[]));
+    model.add(AUDITOR, &closing(NOW, second, "dismissed", &[]));
+    assert_eq!(
+        model.summary(),
+        ["bozhou, by its replies and by cases: 1 upheld"],
+        "a duplicate retracts nothing"
+    );
+}
+
+#[test]
+fn the_accused_cannot_correct_an_upheld_case_away() {
+    let (mut model, grant) = granted(json!({}));
+    let [before, after] = ["a", "b"].map(|id| model.add(BOZHOU, &access("consumer", id, THEN, json!({}))));
+    let opened = model.add(AUDITOR, &case(NOW, BOZHOU, "outside-grant", &[before, after]));
+    let escape = model.add(BOZHOU, &correction(NOW, before, "consumer", "org:nobody"));
+    model.add(AUDITOR, &closing(NOW, opened, "upheld", &[escape]));
+    model.add(BOZHOU, &correction(NOW, after, "authorisation", grant));
+    assert_eq!(model.summary()[1], "bozhou, by its replies and by cases: 2 upheld");
+}
+
+#[test]
+fn a_supervisor_is_a_party_to_its_grant_in_an_unowned_name_and_to_a_corrected_record() {
+    let (mut model, _) = granted(json!({}));
+    model.add(AUDITOR, &published(NOW, "dataset:other", "org:nobody"));
+    let other = terms(json!({"grantor": "org:nobody", "data_sets": ["dataset:other"]}));
+    let grant = model.add(AUDITOR, &record("authorisation_granted", NOW, other));
+    let [cited, corrected] = [("a", cites(grant)), ("b", json!({}))]
+        .map(|(id, more)| model.add(BOZHOU, &access("consumer", id, THEN, more)));
+    model.add(BOZHOU, &correction(NOW, corrected, "provider", "bureau:auditor"));
+    [cited, corrected].into_iter().for_each(|leaf| model.decide(AUDITOR, leaf, "upheld"));
+    assert_eq!(model.cases(BOZHOU), ["closed party"; 2]);
+    assert!(!model.summary().concat().contains("upheld"));
 }

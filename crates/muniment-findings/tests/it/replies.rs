@@ -18,6 +18,10 @@ pub(crate) fn saying(answer: Answer) -> Replying {
     Replying { bureau: BureauNumber(BOZHOU), answer, text: "Why".to_owned(), retract: false, seen: None }
 }
 
+fn check_references(record: &Record) {
+    assert!(record.references.len() <= 64 && record.references.is_sorted());
+}
+
 impl Model {
     /// A ledger on which no half is missing yet, and Hefei's claim that Bozhou got 4 rows without a grant.
     pub(crate) fn claimed() -> (Self, u64) {
@@ -46,7 +50,7 @@ impl Model {
             ))
         };
         let write = |Draft { leaves, record, .. }| {
-            assert!(record.references.len() <= 64 && record.references.is_sorted());
+            check_references(&record);
             self.append(
                 replying.bureau.0,
                 Record { occurred_at: Some(Time::at(UnixMillis(self.now))), ..record },
@@ -99,6 +103,8 @@ fn a_reply_that_the_claimant_cannot_read_is_not_called_missing() {
         "outside-grant against bozhou: claimed by hefei; no reply that you may read"
     );
     assert_eq!(model.inbox(AUDITOR), ["outside_grant claim denied 4"]);
+    let claims = &model.reconcile(HEFEI, &(0..u64::MAX))["claims"][0];
+    assert_eq!([&claims["withheld"], &claims["unanswered"]], [1, 0]);
 }
 
 #[test]
@@ -203,4 +209,9 @@ fn reading_from_the_cursor_gives_what_reading_everything_does() {
     assert_eq!([3, 3].map(|days| step(&mut model, days)), [(0, true); 2]);
     model.add(HEFEI, &correction(model.now, claim, "purpose", "marketing"));
     assert_eq!([0, 3].map(|days| step(&mut model, days)), [(1, false), (2, false)]);
+    model.later = 0;
+    model.say(&saying(Answer::Deny), &[], &Selection::default()).unwrap();
+    assert_eq!(step(&mut model, 3), (0, true));
+    model.add(HEFEI, &correction(model.now, claim, "no_such_field", 1));
+    assert_eq!(step(&mut model, 0), (2, false));
 }

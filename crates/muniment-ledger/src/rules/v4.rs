@@ -4,8 +4,9 @@
 //! Version 2's code decides which reports take rows, and from this version on has [`count`] count them.
 
 use muniment_core::founding::Founding;
+use muniment_core::terms::cited;
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, LeafIndex, RulesVersion, v1};
+use muniment_core::{BureauNumber, Flag, LeafIndex, RulesVersion, v1};
 
 use super::v2::transfer::Transfer;
 use super::v3::V3;
@@ -41,7 +42,9 @@ impl Rules for V4 {
     fn judge(&self, state: &LedgerState, candidate: &Candidate<'_>) -> Judgement {
         let mut accepted = self.0.judge(state, candidate)?;
         if let Body::Corrected(corrected) = candidate.body {
-            correct(state, candidate.submitter, corrected, &mut accepted.effects);
+            correct(state, candidate, corrected, &mut accepted.effects);
+        } else if accepted.verdict.has(Flag::S04) {
+            repeat(state, candidate, &mut accepted.effects);
         }
         Ok(accepted)
     }
@@ -58,18 +61,10 @@ pub(super) fn count(
     let (submitter, is_consumer) = (candidate.submitter, transfer.side == v1::Side::Consumer);
     let (is_counted, mut added) = (uses_side(state, known, is_consumer, submitter), transfer.rows);
     if is_counted && known.versions.iter().any(|version| version.quota_rows > 0) {
-        let exchange = short_digest(&state.suite().hash(&[EXCHANGE, transfer.exchange.as_bytes()]));
-        let report = CountedReport {
-            leaf: candidate.leaf,
-            side: CountedSide { grant, is_consumer, exchange },
-            is_delivery: matches!(candidate.body, Body::DataDelivered(_)),
-            rows: transfer.rows,
-        };
+        let report = stated(state, candidate, grant, transfer);
         [_, added] = change(state.counted(submitter, report.side), &report, 0);
         if report.rows >= KEPT_ROWS_MIN {
-            let number = state.object::<CountedRing>(&submitter).map_or(0, |ring| ring.reports);
-            effects.put(&(submitter, number % COUNTED_MAX), report);
-            effects.put(&submitter, CountedRing { reports: number + 1 });
+            keep(state, submitter, report, effects);
         }
     }
     let (used, total) = adjusted(state, grant, is_consumer, [0, added]);
@@ -77,6 +72,39 @@ pub(super) fn count(
         effects.put(&grant, used);
     }
     (added > 0).then_some(total)
+}
+
+fn stated(
+    state: &impl ReadState,
+    candidate: &Candidate<'_>,
+    grant: LeafIndex,
+    transfer: &Transfer<'_>,
+) -> CountedReport {
+    let exchange = short_digest(&state.suite().hash(&[EXCHANGE, transfer.exchange.as_bytes()]));
+    CountedReport {
+        leaf: candidate.leaf,
+        side: CountedSide { grant, is_consumer: transfer.side == v1::Side::Consumer, exchange },
+        is_delivery: matches!(candidate.body, Body::DataDelivered(_)),
+        rows: transfer.rows,
+        is_moved: false,
+        leads_to: None,
+    }
+}
+
+/// Adds an entry to a bureau's ring. Its position replaces any earlier effect's.
+fn keep(state: &impl ReadState, bureau: BureauNumber, entry: CountedReport, effects: &mut Effects) {
+    let number = state.object::<CountedRing>(&bureau).map_or(0, |ring| ring.reports);
+    effects.put(&(bureau, number % COUNTED_MAX), entry);
+    effects.put(&bureau, CountedRing { reports: number + 1 });
+}
+
+/// Keeps a retry of a report in the ring, since its leaf may be the only one that its submitter knows.
+fn repeat(state: &LedgerState, candidate: &Candidate<'_>, effects: &mut Effects) -> Option<()> {
+    let transfer = Transfer::of(candidate.body).filter(|it| it.rows >= KEPT_ROWS_MIN)?;
+    let retry = stated(state, candidate, cited(candidate.record)?, &transfer);
+    let first = state.counted.first(candidate.submitter, retry.side, retry.is_delivery)?;
+    keep(state, candidate.submitter, CountedReport { leads_to: Some((first, false)), ..retry }, effects);
+    Some(())
 }
 
 /// Whether a bureau's reports use up a side. A processor's do not, because the grantor chooses it alone.
@@ -89,29 +117,45 @@ fn uses_side(state: &impl ReadState, known: &Authorisation, is_consumer: bool, b
     }
 }
 
-/// Follows a correction of the rows of a report in the submitter's ring. Any other correction gives `None`.
+/// Follows a correction of the rows or the citation of a report in the submitter's ring. Any other correction
+/// gives `None`.
 fn correct(
     state: &LedgerState,
-    submitter: BureauNumber,
+    candidate: &Candidate<'_>,
     corrected: &v1::Corrected,
     effects: &mut Effects,
 ) -> Option<()> {
-    let kind = corrected.field.strip_suffix("rows")?;
-    let digits =
-        Some(corrected.value.trim_matches(' ')).filter(|it| it.bytes().all(|it| it.is_ascii_digit()));
-    let rows = digits?.parse().ok()?;
-    let (position, stated) = find(state, submitter, LeafIndex(corrected.target?.index))?;
-    let CountedSide { grant, is_consumer, .. } = stated.side;
-    let own_kind = if stated.is_delivery { "data_delivered." } else { "access_executed." };
+    let submitter = candidate.submitter;
+    let named = find(state, submitter, LeafIndex(corrected.target?.index))?;
+    let (position, report) =
+        named.1.leads_to.map_or(Some(named), |(first, _)| find(state, submitter, first))?;
+    let kind = if report.is_delivery { "data_delivered." } else { "access_executed." };
+    let (field, value) =
+        (corrected.field.strip_prefix(kind).unwrap_or(&corrected.field), corrected.value.trim_matches(' '));
+    let number =
+        Some(value).filter(|it| it.bytes().all(|it| it.is_ascii_digit())).and_then(|it| it.parse().ok());
+    let CountedSide { grant, is_consumer, .. } = report.side;
+    let is_rows = field == "rows"
+        || matches!((field, named.1.leads_to), ("value" | "corrected.value", Some((_, true))));
+    let changed = match field {
+        _ if is_rows => CountedReport { rows: number.unwrap_or(report.rows), ..report.clone() },
+        "authorisation" | "authorisation.index" if number.is_some() || value.is_empty() => {
+            CountedReport { is_moved: number != Some(grant.0), ..report.clone() }
+        }
+        _ => return None,
+    };
     // A bureau that has lost the name must not use up its successor's rows.
     let may_add = || state.get(&grant).is_some_and(|known| uses_side(state, known, is_consumer, submitter));
-    if !kind.is_empty() && kind != own_kind || rows > stated.rows && !may_add() {
+    if changed.counted() > report.counted() && !may_add() {
         return None;
     }
-    let report = CountedReport { rows, ..stated.clone() };
-    let changed = change(state.counted(submitter, report.side), &report, stated.rows);
-    effects.put(&grant, adjusted(state, grant, is_consumer, changed).0);
-    effects.put(&(submitter, position), report);
+    let rows = change(state.counted(submitter, report.side), &changed, report.counted());
+    effects.put(&grant, adjusted(state, grant, is_consumer, rows).0);
+    effects.put(&(submitter, position), changed);
+    if is_rows {
+        let leads_to = Some((report.leaf, true));
+        keep(state, submitter, CountedReport { leaf: candidate.leaf, leads_to, ..report.clone() }, effects);
+    }
     Some(())
 }
 
@@ -136,7 +180,7 @@ fn find(state: &LedgerState, bureau: BureauNumber, leaf: LeafIndex) -> Option<(u
 fn change(sums: Sums, report: &CountedReport, previous: u64) -> [u64; 2] {
     let (own, other) = (sums[usize::from(report.is_delivery)], sums[usize::from(!report.is_delivery)]);
     let (before, after) =
-        (own.max(other), (own.saturating_sub(previous.into()) + u128::from(report.rows)).max(other));
+        (own.max(other), (own.saturating_sub(previous.into()) + u128::from(report.counted())).max(other));
     [before.saturating_sub(after), after.saturating_sub(before)].map(|it| it.try_into().unwrap_or(u64::MAX))
 }
 

@@ -3,7 +3,7 @@
 //!
 //! A bureau's reports are objects in a ring of its own, so no other bureau can evict them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_core::reader::Reader;
 use muniment_core::{BureauNumber, LeafIndex};
@@ -39,6 +39,18 @@ layout! {
         pub is_delivery: bool,
         /// Its rows, as last corrected.
         pub rows: u64,
+        /// Whether it was corrected to cite another grant, or none.
+        pub is_moved: bool,
+        /// If this entry only leads to an earlier report: that report, and whether this is a correction of its
+        /// rows, and not a retry.
+        pub leads_to: Option<(LeafIndex, bool)>,
+    }
+}
+
+impl CountedReport {
+    /// The rows that it adds to its exchange.
+    pub(crate) const fn counted(&self) -> u64 {
+        if self.is_moved || self.leads_to.is_some() { 0 } else { self.rows }
     }
 }
 
@@ -55,11 +67,26 @@ pub(crate) type Sums = [u128; 2];
 
 /// An index of the rings by exchange. It is computed from them, not stored.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct CountedIndex(BTreeMap<(BureauNumber, CountedSide), Sums>);
+pub(crate) struct CountedIndex {
+    sums: BTreeMap<(BureauNumber, CountedSide), Sums>,
+    /// Each report with its `is_delivery` and its leaf.
+    reports: BTreeSet<(BureauNumber, CountedSide, bool, LeafIndex)>,
+}
 
 impl CountedIndex {
     pub(crate) fn sums(&self, bureau: BureauNumber, side: CountedSide) -> Sums {
-        self.0.get(&(bureau, side)).copied().unwrap_or_default()
+        self.sums.get(&(bureau, side)).copied().unwrap_or_default()
+    }
+
+    /// The first of a bureau's accesses or deliveries of an exchange.
+    pub(crate) fn first(
+        &self,
+        bureau: BureauNumber,
+        side: CountedSide,
+        is_delivery: bool,
+    ) -> Option<LeafIndex> {
+        let key = |leaf| (bureau, side, is_delivery, LeafIndex(leaf));
+        self.reports.range(key(0)..=key(u64::MAX)).next().map(|(.., leaf)| *leaf)
     }
 
     /// Updates the index for an object that is about to be stored in `objects` under an encoded key.
@@ -69,17 +96,24 @@ impl CountedIndex {
             .expect("an object is stored under a key of its type");
         if let Some(replaced) = objects.get::<CountedReport>(&key) {
             self.change(key.0, replaced, u128::saturating_sub);
+            self.reports.remove(&(key.0, replaced.side, replaced.is_delivery, replaced.leaf));
         }
         self.change(key.0, added, u128::saturating_add);
+        self.reports.extend(added.leads_to.is_none().then_some((
+            key.0,
+            added.side,
+            added.is_delivery,
+            added.leaf,
+        )));
     }
 
     fn change(&mut self, bureau: BureauNumber, report: &CountedReport, by: fn(u128, u128) -> u128) {
         let (mut sums, at) = (self.sums(bureau, report.side), usize::from(report.is_delivery));
-        sums[at] = by(sums[at], report.rows.into());
+        sums[at] = by(sums[at], report.counted().into());
         if sums == Sums::default() {
-            self.0.remove(&(bureau, report.side));
+            self.sums.remove(&(bureau, report.side));
         } else {
-            self.0.insert((bureau, report.side), sums);
+            self.sums.insert((bureau, report.side), sums);
         }
     }
 }

@@ -379,6 +379,13 @@ mod tests {
         check(&ExchangeSide { number: 1, content: [2; 16] });
         let side =
             crate::state::counted::CountedSide { grant: LeafIndex(1), is_consumer: true, exchange: [2; 16] };
-        check(&CountedReport { leaf: LeafIndex(3), side, is_delivery: false, rows: 4 });
+        check(&CountedReport {
+            leaf: LeafIndex(3),
+            side,
+            is_delivery: false,
+            rows: 4,
+            is_moved: true,
+            leads_to: Some((LeafIndex(2), true)),
+        });
     }
 }

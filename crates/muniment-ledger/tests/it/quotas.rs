@@ -53,12 +53,13 @@ impl Quota {
         (leaf, verdict.to_string())
     }
 
-    fn correct(&mut self, bureau: u32, target: LeafIndex, field: &str, value: &str) {
+    fn correct(&mut self, bureau: u32, target: LeafIndex, field: &str, value: &str) -> LeafIndex {
         let (field, value) = (field.to_owned(), value.to_owned());
         self.add(
             bureau,
             Body::Corrected(v1::Corrected { target: at(target), field, value, reason: String::new() }),
-        );
+        )
+        .0
     }
 
     fn flood(&mut self, bureau: u32, side: Side, count: u64) {
@@ -153,8 +154,25 @@ fn only_a_bureau_s_own_reports_displace_its_earlier_ones() {
     let flooded = 1 + 2 * (COUNTED_MAX - 2);
     quota.correct(BOZHOU, oldest, "rows", "300");
     assert_eq!(quota.used()[1] - flooded, 700);
-    quota.flood(BOZHOU, Side::Consumer, 1);
     quota.restart();
-    [oldest, next].into_iter().for_each(|leaf| quota.correct(BOZHOU, leaf, "rows", "4"));
-    assert_eq!(quota.used()[1] - flooded, 300 + 4 + 2, "the oldest has left the window");
+    [oldest, next].into_iter().for_each(|leaf| _ = quota.correct(BOZHOU, leaf, "rows", "4"));
+    assert_eq!(quota.used()[1] - flooded, 300 + 4, "the first correction has displaced the oldest");
+}
+
+#[test]
+fn a_counter_follows_corrections_of_retries_of_corrections_and_of_citations() {
+    let mut quota = Quota::new(4, 1_000, "");
+    let [first, retry] = [0; 2].map(|_| quota.add(BOZHOU, quota.access(Side::Consumer, "a", 400)).0);
+    let mistyped = quota.correct(BOZHOU, retry, "rows", "forty");
+    quota.restart();
+    let again = quota.correct(BOZHOU, mistyped, "value", "40");
+    assert_eq!(quota.used(), [0, 40]);
+    quota.correct(BOZHOU, again, "value", "4");
+    quota.correct(BOZHOU, retry, "value", "5");
+    assert_eq!(quota.used(), [0, 4]);
+    quota.correct(BOZHOU, first, "authorisation", "99");
+    quota.correct(BOZHOU, first, "rows", "6");
+    assert_eq!(quota.used(), [0, 0]);
+    quota.correct(BOZHOU, first, "authorisation", &quota.grant.to_string());
+    assert_eq!(quota.used(), [0, 6]);
 }

@@ -130,7 +130,11 @@ pub(crate) async fn run(client: &Client, command: CaseCommand) -> anyhow::Result
         CaseCommand::Close(CloseArguments { case, outcome, text, corrections_until, output }) => {
             let record =
                 reader.closing(LeafIndex(case), (outcome, text), corrections_until.map(LeafIndex)).await?;
-            write(client, record, output).await
+            write(client, record, output).await?;
+            let mut reviewed = reader.reviewed_by(LeafIndex(case)).filter(|_| outcome != v1::Result::Upheld);
+            Ok(reviewed.try_for_each(|it| {
+                console::note(format_args!("this retracts case {it} for the same records"))
+            })?)
         }
     }
     .map(|()| Exit::Ok)

@@ -3,8 +3,8 @@
 use anyhow::Context as _;
 use muniment_client::{Client, Error, Prepared};
 use muniment_core::v1::{Actor, Record, Time};
-use muniment_core::{BureauNumber, LeafIndex, RulesVersion};
-use muniment_io::{UsageError, now};
+use muniment_core::{BureauNumber, LeafIndex, RulesVersion, Verdict};
+use muniment_io::{UsageError, console, now};
 use muniment_proto::header::Freshness;
 use muniment_proto::submission::Level;
 
@@ -44,5 +44,13 @@ pub(super) fn prepare(client: &Client, record: Record) -> Result<Prepared, Error
 
 /// Waits until the record is cosigned, so that the next command's answer has it.
 pub(super) async fn submit(client: &Client, record: &Prepared) -> anyhow::Result<LeafIndex> {
-    Ok(client.submit(record, Level::Cosigned).await?.place.context("the response has no leaf index")?.leaf)
+    let place =
+        client.submit(record, Level::Cosigned).await?.place.context("the response has no leaf index")?;
+    if place.verdict != Verdict::NONE {
+        console::note(format_args!(
+            "leaf {} counts, but is flagged {}: check this machine's clock",
+            place.leaf, place.verdict
+        ))?;
+    }
+    Ok(place.leaf)
 }

@@ -45,7 +45,12 @@ export function ClaimsCard({ totals: { claims, pilot }, basis, scope }: TotalsPr
       <h3>{title}</h3>
       {rows.length > 0 ? (
         <Table
-          columns={[...pair.map(([name, cell]) => ({ name, cell })), ...answers.map(count)]}
+          columns={[
+            ...pair.map(([name, cell]) => ({ name, cell })),
+            ...answers
+              .filter((answer) => answer !== "withheld" || rows.some((row) => row.withheld > 0))
+              .map(count),
+          ]}
           rows={rows}
           rowKey={({ claimant, bureau, type }) => [claimant, bureau, type].join()}
         />

@@ -14,7 +14,7 @@ export const GROUNDS = ["own_record", "acceptance", "case"] as const;
 export type Ground = (typeof GROUNDS)[number];
 
 /** The answers that leave a claim on its claimant's word alone. */
-export const UNCONFIRMED = ["unanswered", "explained", "denied"] as const;
+export const UNCONFIRMED = ["unanswered", "explained", "denied", "withheld"] as const;
 export const ANSWERS = [...UNCONFIRMED, "confirmed"] as const;
 export type ClaimAnswer = (typeof ANSWERS)[number];
 

@@ -31,7 +31,7 @@ export function useFindingWords(): Words {
     );
   };
   const reply = ({ answer, reply_withheld, established_by }: Finding): string[] => {
-    if (reply_withheld) return [text.replyWithheld];
+    if (reply_withheld) return [text.answers.withheld];
     const isSaid = answer === "accepted" && established_by === "acceptance";
     return answer === null || isSaid ? [] : [text.answers[answer]];
   };

@@ -31,7 +31,7 @@ pub(in crate::rules) struct Transfer<'a> {
 }
 
 impl<'a> Transfer<'a> {
-    fn of(body: &'a Body) -> Option<Self> {
+    pub(in crate::rules) fn of(body: &'a Body) -> Option<Self> {
         match body {
             Body::AccessExecuted(access) => {
                 let v1::AccessExecuted { exchange, provider, consumer, data_set, items, purpose, .. } =

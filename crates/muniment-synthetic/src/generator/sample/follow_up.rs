@@ -9,7 +9,7 @@ use super::{DAY_MS, Sample};
 use crate::generator::Submission;
 
 impl Sample {
-    /// A case to be upheld, one to be answered, an open one, and one that is overdue after a second. `disputed`
+    /// A case to be upheld, one to be answered, an open one, and one that is overdue at once. `disputed`
     /// are the leaves of [`Self::disputed_uses`], and `misuse` is a use after a revocation.
     pub(super) fn opened_cases(
         &self,
@@ -32,7 +32,7 @@ impl Sample {
                 10 * DAY_MS,
                 "The provider reports a use that the consumer denies",
             ),
-            (misuse, FindingType::OutsideGrant, 1_000, "Data was used after the grant had been revoked"),
+            (misuse, FindingType::OutsideGrant, 0, "Data was used after the grant had been revoked"),
         ];
         let open = |(leaf, kind, within_ms, text): (LeafIndex, _, u64, &str)| {
             let ground =

@@ -94,6 +94,9 @@ pub(super) async fn run(client: &Client, answer: Answer, arguments: ReplyArgumen
         );
     }
     rows.print(output)?;
+    for leaf in drafts.iter().flat_map(|it| &it.still_accepted) {
+        console::note(format_args!("your acceptance of leaf {leaf} stands: add --retract to take it back"))?;
+    }
     if drafts.is_empty() {
         console::note("no unanswered finding is selected, so nothing was written")?;
     }

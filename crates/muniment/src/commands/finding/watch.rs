@@ -87,6 +87,17 @@ async fn follow(
     let (ledger, mut cursor) = (stale::reported(client, false), UnixMillis(stored.unwrap_or(0)));
     loop {
         match Box::pin(Waiting::read(&ledger, bureau, cursor)).await {
+            // An empty ledger answers no query.
+            Err(_)
+                if Box::pin(client.statistics(ledger.freshness))
+                    .await
+                    .is_ok_and(|it| it.header.is_some_and(|it| it.tree_size == 0)) =>
+            {
+                *page.lock() = exposition(
+                    &Waiting::none(Bureaus::of_trust(&client.current_trust()).name(bureau)),
+                    now(),
+                );
+            }
             Ok(waiting) => {
                 if std::mem::replace(&mut cursor, waiting.cursor) != waiting.cursor
                     && let Err(error) = std::fs::write(cache, format!("{head}{}\n", cursor.0))

@@ -1,8 +1,13 @@
 //! Replies and cases through the commands, with the members' real read rights.
 
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::TcpStream;
+use std::process::Stdio;
+
 use serde_json::{Value, json};
 
 use super::{Running, printed};
+use crate::bureaus::wait_until;
 use crate::invariants::{Run as _, list};
 use crate::ledger::{Ledger, json, now_ms};
 use crate::queries::run;
@@ -122,8 +127,12 @@ fn the_accused_reads_and_answers_its_case_but_no_other() {
     }
     let shown = run(&ledger, "bozhou", &format!("case show {case}")).expect_code(0).stdout;
     assert!(shown.contains("outside-grant by bozhou: claimed by hefei; established; explained"), "{shown}");
+    let corrected = ledger.submit("hefei", &correction(now_ms(), leaf.as_u64().unwrap(), "rows", 50_000));
     let page = report(&ledger, "after", &leaf);
-    for words in ["it opens a case of outside-grant", "Migration", &format!("case {case} is upheld")] {
+    let uncovered = format!("It does not cover correction {}", corrected["leaf"]);
+    for words in
+        [&uncovered, "it opens a case of outside-grant", "Migration", &format!("case {case} is upheld")]
+    {
         assert!(page.contains(words), "{words}: {page}");
     }
     assert!(!page.contains("Secret"), "{page}");
@@ -143,5 +152,25 @@ fn a_quota_is_shown_with_its_rows_and_follows_a_correction() {
         let shown = run(&ledger, "hefei", &command).expect_code(0).stdout;
         assert!(shown.contains("provider 4, consumer 0; quota 100 for each"), "{shown}");
     }
+    ledger.stop();
+}
+
+#[test]
+fn the_watcher_succeeds_on_an_empty_ledger() {
+    let ledger = Ledger::of_members("1");
+    let mut command = ledger.command("hefei");
+    let mut watcher = command
+        .args(["finding", "watch", "--metrics", "127.0.0.1:0"])
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let line = BufReader::new(watcher.stdout.take().unwrap()).lines().next().unwrap().unwrap();
+    wait_until("the first success", || {
+        let mut stream = TcpStream::connect(line.strip_prefix("metrics ").unwrap()).unwrap();
+        stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").unwrap();
+        std::io::read_to_string(stream).unwrap().contains("muniment_cases_open{concerns=\"hefei\"} 0")
+    });
+    watcher.kill().unwrap();
+    watcher.wait().unwrap();
     ledger.stop();
 }
