@@ -16,8 +16,8 @@ use crate::read::Reader;
 use crate::reports::{Findings, Selection};
 
 impl Reader<'_> {
-    /// The cases that the caller may read, oldest first. Only [`Self::judged_cases`] knows whether a supervisor
-    /// is a party.
+    /// The cases that the caller may read, oldest first. Only [`Self::judged_cases`] knows whether a
+    /// supervisor is a party.
     pub fn cases(&self) -> impl Iterator<Item = &Case> {
         self.context.follow_up.cases.values()
     }

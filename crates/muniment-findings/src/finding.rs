@@ -170,6 +170,9 @@ impl Finding {
         let source = source.then(|| self.source(bureaus));
         let standing = match self.standing() {
             Standing::Fact if self.kind() == FindingType::Form => "no misuse".to_owned(),
+            Standing::Fact if self.established() == Established::Case => {
+                "established by a supervisor".to_owned()
+            }
             Standing::Fact if self.is_decided() => "established".to_owned(),
             Standing::Fact => "established by its own record".to_owned(),
             Standing::CorrectedAway => "corrected away".to_owned(),

@@ -226,8 +226,8 @@ impl FollowUp {
 
 impl Decision {
     /// Whether its bureau retracts it by an explanation or denial that refers to these corrections of `leaf`.
-    /// One that refers to a further correction answers only the new claim, and one `through` a case replaces only
-    /// the acceptance of that case.
+    /// One that refers to a further correction answers only the new claim, and one `through` a case replaces
+    /// only the acceptance of that case.
     pub(crate) fn is_replaced_by(
         &self,
         leaf: LeafIndex,

@@ -4,9 +4,9 @@
 //! exchanges; the reports, the access review and a citizen's list. Programs only print these results. A
 //! [`Reader`] feeds the records of a [`Source`] to a core that has no network and no clock.
 //!
-//! Guarantees: a fact about a bureau comes only from its own records or a supervisor's decision. A claim names
-//! its source, and the accused can read it. No later record makes a fact vanish: it becomes "corrected away" or
-//! "retracted". What cannot be read or rechecked is said.
+//! Guarantees: a fact about a bureau comes only from its own records or a supervisor's decision. A claim
+//! names its source, and the accused can read it. No later record makes a fact vanish: it becomes "corrected
+//! away" or "retracted". What cannot be read or rechecked is said.
 //!
 //! Must never: rank bureaus, sum claims by accused, write to a ledger, or print.
 

@@ -1,8 +1,8 @@
 //! Recounts the rows of one authorisation against its quota.
 //!
 //! The ledger's counters cannot establish a misuse: they follow only some corrections, and before rules
-//! version 4 none; they may count an exchange twice; and several bureaus may add to one. Here each submitter's side has a
-//! total of its own, and a correction changes that total when it is recorded.
+//! version 4 none; they may count an exchange twice; and several bureaus may add to one. Here each
+//! submitter's side has a total of its own, and a correction changes that total when it is recorded.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -4,8 +4,8 @@
 //! objects that it refers to, and auditors and supervisors. Decisions about the ledger itself concern every
 //! bureau, and handovers show them to every verifier anyway. All others get the stub and the proof, which
 //! still verify. A bureau's correction of its own earlier record also has that record's readers, unless the
-//! correction is confidential. Likewise a reply has its target's readers, and the accused reads its case and that
-//! case's closing. Every bureau may read an anchor that is not confidential.
+//! correction is confidential. Likewise a reply has its target's readers, and the accused reads its case and
+//! that case's closing. Every bureau may read an anchor that is not confidential.
 //!
 //! A bureau can record objects alone, so two limits keep it from gaining access to others' records that way:
 //!
@@ -26,7 +26,8 @@ use crate::state::entities::{
 };
 use crate::state::object::{Case, Entity, Hold};
 
-/// A correction can correct a correction. Read rights pass along this many records, which bounds a read's cost.
+/// A correction can correct a correction. Read rights pass along this many records, which bounds a read's
+/// cost.
 const FOLLOWED_MAX: usize = 4;
 
 /// Whether a bureau may read a record's body.

@@ -8,7 +8,8 @@ use muniment_findings::{Ledger, Proof, Reader};
 
 use super::Options;
 
-/// Some replies, cases and closings. None is private or confidential, since a package is made to be passed on.
+/// Some replies, cases and closings. None is private or confidential, since a package is made to be passed
+/// on.
 #[derive(Debug, Default)]
 pub(super) struct FollowUp {
     /// Each with its submitter, and a record that it is about.

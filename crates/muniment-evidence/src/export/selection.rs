@@ -64,9 +64,9 @@ impl Selection {
     }
 
     /// Adds the decisions about licences whose use is flagged, the cited grants, the changes of all grants in
-    /// the selection, the corrections of all these, and their replies and cases. The question for grants and corrections names only
-    /// kinds, so any bureau may ask it, and it tells members nothing about the case. Returns warnings about
-    /// what is left out.
+    /// the selection, the corrections of all these, and their replies and cases. The question for grants and
+    /// corrections names only kinds, so any bureau may ask it, and it tells members nothing about the case.
+    /// Returns warnings about what is left out.
     pub(super) async fn add_related(
         &mut self,
         client: &Client,

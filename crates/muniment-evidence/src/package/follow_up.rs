@@ -1,6 +1,7 @@
 //! The replies and cases in a package, by the records that they are about.
 //!
-//! A package does not show who owned a name, and so whose reply counts. Each is only its submitter's statement.
+//! A package does not show who owned a name, and so whose reply counts. Each is only its submitter's
+//! statement.
 
 use std::collections::{BTreeMap, BTreeSet};
 

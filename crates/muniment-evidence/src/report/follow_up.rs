@@ -70,9 +70,10 @@ pub(super) fn add(table: &mut Table, (package, directory): (&Package, &Directory
                     .warning()
             });
             Html::joined([who, what.warning()].into_iter().chain(case).chain(uncovered), " ")
-                .then(&Html::text(excerpt).within("div", ""))
+                .then(&Html::text(excerpt).within("q", ""))
+                .within("div", "stated")
         };
-        Html::lines(more.into_iter().chain(shown.iter().map(line)))
+        Html::joined(more.into_iter().chain(shown.iter().map(line)), "")
     };
     if !replies.is_empty() {
         table.row("答复", "Replies", lines(&replies));
@@ -87,8 +88,8 @@ pub(super) fn add(table: &mut Table, (package, directory): (&Package, &Directory
     }
 }
 
-/// Points to each bureau's last reply and case, for the table of records. A reply for all is only the fallback
-/// of a flagged record.
+/// Points to each bureau's last reply and case, for the table of records. A reply for all is only the
+/// fallback of a flagged record.
 pub(super) fn remarks(package: &Package, proven: &Proven) -> impl Iterator<Item = Html> {
     let (mut replies, cases) = about(package, proven);
     let is_named = |(_, it): &(LeafIndex, &Stated)| matches!(it, Stated::Reply(note, _) if !note.is_for_all);

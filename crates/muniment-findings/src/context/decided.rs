@@ -108,8 +108,8 @@ impl Context {
         Some((finding, record))
     }
 
-    /// Whether a bureau submitted a record or its grant, or answers for a name in them: as the record was stated,
-    /// or as it was corrected before a leaf.
+    /// Whether a bureau submitted a record or its grant, or answers for a name in them: as the record was
+    /// stated, or as it was corrected before a leaf.
     pub(crate) fn is_party(&mut self, bureau: u32, found: &LedgerRecord, before: LeafIndex) -> bool {
         let earlier = self.corrections.of(found).filter(|it| !it.is_hidden && it.leaf < before);
         let corrected = with_corrections(found, earlier);
@@ -191,7 +191,8 @@ fn claim_in(found: &LedgerRecord, version: &View, decision: &Decision) -> Option
     let Decision { kind, bureau, .. } = *decision;
     let mut same = version.findings.iter().filter(|it| it.key() == (kind.into(), Some(bureau)));
     if let Some(stated) = same.find(|it| matches!(it.standing(), Standing::Fact | Standing::Claim)) {
-        // Accepting its own fact adds nothing. An upheld one is counted apart, where no correction removes it.
+        // Accepting its own fact adds nothing. An upheld one is counted apart, where no correction removes
+        // it.
         let adds = stated.standing() == Standing::Claim || decision.established() == Established::Case;
         return Some(stated.clone()).filter(|_| adds && kind != FindingType::Form);
     }

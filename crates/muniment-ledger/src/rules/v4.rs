@@ -1,5 +1,5 @@
-//! Rules version 4: version 3, with quotas that count an exchange once, follow corrections, and cannot be used
-//! up by a processor.
+//! Rules version 4: version 3, with quotas that count an exchange once, follow corrections, and cannot be
+//! used up by a processor.
 //!
 //! Version 2's code decides which reports take rows, and from this version on has [`count`] count them.
 

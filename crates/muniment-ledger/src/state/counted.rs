@@ -41,8 +41,8 @@ layout! {
         pub rows: u64,
         /// Whether it was corrected to cite another grant, or none.
         pub is_moved: bool,
-        /// If this entry only leads to an earlier report: that report, and whether this is a correction of its
-        /// rows, and not a retry.
+        /// If this entry only leads to an earlier report: that report, and whether this is a correction of
+        /// its rows, and not a retry.
         pub leads_to: Option<(LeafIndex, bool)>,
     }
 }

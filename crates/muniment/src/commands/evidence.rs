@@ -23,8 +23,8 @@ pub(crate) enum EvidenceCommand {
     ///
     /// Select the records as for `muniment query`, or with --leaf. The package also gets their corrections,
     /// the grants that they cite, the changes of those grants, the decisions about licences whose use is
-    /// flagged, their replies and cases, and the bureaus' official names. Each receipt is made under the first time-stamped checkpoint
-    /// that covers it. `muniment verify PACKAGE` checks it.
+    /// flagged, their replies and cases, and the bureaus' official names. Each receipt is made under the
+    /// first time-stamped checkpoint that covers it. `muniment verify PACKAGE` checks it.
     ///
     /// With --stale, one node's copy is exported, such as the archive of a lost ledger. Nothing then proves
     /// that the selection is complete.

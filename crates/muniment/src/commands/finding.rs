@@ -46,8 +46,8 @@ pub(crate) enum FindingCommand {
 /// The options that select findings.
 #[derive(Debug, Args)]
 pub(crate) struct Filters {
-    /// Select findings whose record, correction or decision was accepted at or after TIME, such as 2026-12, and
-    /// halves that have gone missing since then. The time that a record claims does not matter.
+    /// Select findings whose record, correction or decision was accepted at or after TIME, such as 2026-12,
+    /// and halves that have gone missing since then. The time that a record claims does not matter.
     #[arg(long, value_name = "TIME", value_parser = first_time)]
     since: Option<UnixMillis>,
     /// Select findings whose record, correction or decision was accepted before TIME.

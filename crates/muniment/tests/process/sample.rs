@@ -137,7 +137,7 @@ fn check_findings(ledger: &Ledger) {
         ("[attempt against bozhou: claimed by hefei; unanswered]", 1),
         ("[outside-grant against bozhou: claimed by hefei; denied in leaf", 1),
         ("[outside-grant by bozhou: claimed by hefei; established; accepted in leaf", 1),
-        ("[outside-grant by bozhou: claimed by hefei; established; explained in leaf", 1),
+        ("[outside-grant by bozhou: claimed by hefei; established by a supervisor; explained in leaf", 1),
         ("[attempt by bozhou: established by its own record; explained in leaf", 1),
         ("[wuhu states; the name org:social-assistance is bozhou's; no finding]", 1),
         ("[rechecked: no flag; outside-grant by bozhou: corrected away]", 1),

@@ -33,7 +33,8 @@ pub(crate) struct WatchArguments {
     /// The pause between two reads, such as 30s, 5m or 1h.
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = interval)]
     interval: Duration,
-    /// The file that remembers where to start reading. It may be deleted. Default: beside the context's files.
+    /// The file that remembers where to start reading. It may be deleted. Default: beside the context's
+    /// files.
     #[arg(long, value_name = "FILE")]
     cache: Option<PathBuf>,
 }

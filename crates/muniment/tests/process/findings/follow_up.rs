@@ -126,7 +126,10 @@ fn the_accused_reads_and_answers_its_case_but_no_other() {
         assert!(is_withheld(&ledger, context, leaf), "{context} {leaf}");
     }
     let shown = run(&ledger, "bozhou", &format!("case show {case}")).expect_code(0).stdout;
-    assert!(shown.contains("outside-grant by bozhou: claimed by hefei; established; explained"), "{shown}");
+    assert!(
+        shown.contains("outside-grant by bozhou: claimed by hefei; established by a supervisor; explained"),
+        "{shown}"
+    );
     let corrected = ledger.submit("hefei", &correction(now_ms(), leaf.as_u64().unwrap(), "rows", 50_000));
     let page = report(&ledger, "after", &leaf);
     let uncovered = format!("It does not cover correction {}", corrected["leaf"]);
