@@ -18,7 +18,8 @@ pub struct Waiting {
     pub findings: BTreeMap<(FindingType, String), usize>,
     /// The open and the overdue cases against it, and those that it opened, by the accused.
     pub cases: BTreeMap<String, [usize; 2]>,
-    /// No finding that arose before this time awaits a reply, or will. The next read can start there.
+    /// No finding from before this time awaits a reply, unless a later record changes it. The next read can
+    /// start there.
     pub cursor: UnixMillis,
 }
 
@@ -46,9 +47,7 @@ impl Waiting {
             None => UnixMillis(0),
         };
         let selection = Selection { bureau: Some(bureau), unanswered: true, ..Selection::default() };
-        let found =
-            Findings::of_acceptance(&mut reader, &(cursor.min(latest)..UnixMillis(u64::MAX)), &selection)
-                .await?;
+        let found = Findings::touched_since(&mut reader, cursor.min(latest), &selection).await?;
         let name = |number: u32| reader.bureaus.name(BureauNumber(number));
         let Self { mut findings, mut cases, .. } = Self::none(name(bureau.0));
         for ((kind, claimant), count) in &found.awaiting {

@@ -205,7 +205,14 @@ a ledger returns, and the [glossary](../glossary.md) for terms.
             assert!(lines.lines().all(|line| line.len() <= 78), "{lines}");
             for example in lines.replace("\\\n", "").lines() {
                 assert!(example.contains(path), "{example}");
-                let parsed = root.clone().try_get_matches_from(example.split_whitespace());
+                let parts = example.split('\'').zip([false, true].into_iter().cycle());
+                let words =
+                    parts.flat_map(
+                        |(part, is_quoted)| {
+                            if is_quoted { vec![part] } else { part.split_whitespace().collect() }
+                        },
+                    );
+                let parsed = root.clone().try_get_matches_from(words);
                 parsed.unwrap_or_else(|error| panic!("{example}: {error}"));
             }
         }

@@ -77,7 +77,7 @@ impl Answer {
 
     /// Its word in a reply.
     #[must_use]
-    pub const fn verb(self) -> &'static str {
+    pub const fn word(self) -> &'static str {
         ["accept", "explain", "deny"][self as usize]
     }
 
@@ -107,9 +107,9 @@ impl ReplyNote {
     #[must_use]
     pub fn parse(note: &str) -> Option<Self> {
         let (head, text) = split(note.strip_prefix(REPLY)?)?;
-        let (verb, kind) = head.split_once(' ')?;
-        let (verb, is_for_all) = verb.strip_suffix("-all").map_or((verb, false), |verb| (verb, true));
-        let answer = Answer::ALL.into_iter().find(|it| it.verb() == verb)?;
+        let (word, kind) = head.split_once(' ')?;
+        let (word, is_for_all) = word.strip_suffix("-all").map_or((word, false), |word| (word, true));
+        let answer = Answer::ALL.into_iter().find(|it| it.word() == word)?;
         let note = Self { answer, is_for_all, kind: finding_type(kind)?, text: text.to_owned() };
         (!is_for_all || answer != Answer::Accept).then_some(note)
     }
@@ -131,7 +131,7 @@ impl ReplyNote {
 impl fmt::Display for ReplyNote {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let all = if self.is_for_all { "-all" } else { "" };
-        write!(f, "{REPLY}{}{all} {}: {}", self.answer.verb(), self.kind.label(), self.text)
+        write!(f, "{REPLY}{}{all} {}: {}", self.answer.word(), self.kind.label(), self.text)
     }
 }
 

@@ -302,6 +302,17 @@ impl Findings {
         Self::read(reader, &claimed, Some(accepted), selection).await
     }
 
+    /// The findings that arose at or after a time, and the older ones that a record since then may have
+    /// changed.
+    pub(crate) async fn touched_since(
+        reader: &mut Reader<'_>,
+        since: UnixMillis,
+        selection: &Selection,
+    ) -> anyhow::Result<Self> {
+        let claimed = earliest_claimed(reader, since).await?..UnixMillis(u64::MAX);
+        Self::read(reader, &claimed, None, selection).await
+    }
+
     /// Visits the listed findings in order.
     ///
     /// # Errors

@@ -214,4 +214,9 @@ fn reading_from_the_cursor_gives_what_reading_everything_does() {
     assert_eq!(step(&mut model, 3), (0, true));
     model.add(HEFEI, &correction(model.now, claim, "no_such_field", 1));
     assert_eq!(step(&mut model, 0), (2, false));
+    model.say(&saying(Answer::Deny), &[], &Selection::default()).unwrap();
+    let half = model.exchange("b", &cites(grant));
+    assert_eq!(step(&mut model, 3), (0, true));
+    model.add(BOZHOU, &correction(model.now, half, "exchange", "c"));
+    assert_eq!([0, 3].map(|days| step(&mut model, days)), [(1, false); 2], "an old report has lost its half");
 }

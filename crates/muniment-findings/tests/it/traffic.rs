@@ -99,9 +99,9 @@ impl Traffic {
             .then(|| run.submit(AUDITOR, &case(self.now, bureau, kind, &[target])).unwrap());
         target = case.unwrap_or(target);
         for _ in 0..self.random.pick(&[1, 1, 2]) {
-            let verb = self.random.pick(&["accept", "accept", "accept", "deny", "explain", "deny-all"]);
+            let word = self.random.pick(&["accept", "accept", "accept", "deny", "explain", "deny-all"]);
             let seen = self.random.pick(&[&self.corrections[..], &[]]);
-            let record = reply(self.now, &format!("{verb} {kind}"), target, seen);
+            let record = reply(self.now, &format!("{word} {kind}"), target, seen);
             run.submit(bureau, &if self.random.below(9) == 0 { confidential(record) } else { record })
                 .unwrap();
         }

@@ -19,7 +19,7 @@ use crate::state::read_state::ReadState;
 use crate::state::stream::short_digest;
 
 const EXCHANGE: &[u8] = b"muniment/v1/counted\0";
-/// Look-ups of one row are most of all traffic, and would displace the reports that matter.
+/// Reads of one row are most of all traffic, and would displace the reports that matter.
 const KEPT_ROWS_MIN: u64 = 2;
 
 /// Rules version 4.
