@@ -12,15 +12,13 @@ use super::v2::transfer::Transfer;
 use super::v3::V3;
 use crate::judge::{Candidate, Effects, Judgement, Rules};
 use crate::state::LedgerState;
-use crate::state::counted::{COUNTED_MAX, CountedReport, CountedRing, CountedSide, Sums};
+use crate::state::counted::{COUNTED_MAX, CountedReport, CountedRing, CountedSide, Ring, Sums};
 use crate::state::entities::Authorisation;
 use crate::state::history::RowsUsed;
 use crate::state::read_state::ReadState;
 use crate::state::stream::short_digest;
 
 const EXCHANGE: &[u8] = b"muniment/v1/counted\0";
-/// Reads of one row are most of all traffic, and would displace the reports that matter.
-const KEPT_ROWS_MIN: u64 = 2;
 
 /// Rules version 4.
 #[derive(Clone, Debug)]
@@ -63,9 +61,7 @@ pub(super) fn count(
     if is_counted && known.versions.iter().any(|version| version.quota_rows > 0) {
         let report = stated(state, candidate, grant, transfer);
         [_, added] = change(state.counted(submitter, report.side), &report, 0);
-        if report.rows >= KEPT_ROWS_MIN {
-            keep(state, submitter, report, effects);
-        }
+        keep(state, submitter, report, effects);
     }
     let (used, total) = adjusted(state, grant, is_consumer, [0, added]);
     if is_counted {
@@ -91,16 +87,17 @@ fn stated(
     }
 }
 
-/// Adds an entry to a bureau's ring. Its position replaces any earlier effect's.
+/// Adds an entry to one of a bureau's rings. Its position replaces any earlier effect's.
 fn keep(state: &impl ReadState, bureau: BureauNumber, entry: CountedReport, effects: &mut Effects) {
-    let number = state.object::<CountedRing>(&bureau).map_or(0, |ring| ring.reports);
-    effects.put(&(bureau, number % COUNTED_MAX), entry);
-    effects.put(&bureau, CountedRing { reports: number + 1 });
+    let ring = (bureau, entry.rows == 1);
+    let number = state.object::<CountedRing>(&ring).map_or(0, |it| it.reports);
+    effects.put(&(ring, number % COUNTED_MAX), entry);
+    effects.put(&ring, CountedRing { reports: number + 1 });
 }
 
 /// Keeps a retry of a report in the ring, since its leaf may be the only one that its submitter knows.
 fn repeat(state: &LedgerState, candidate: &Candidate<'_>, effects: &mut Effects) -> Option<()> {
-    let transfer = Transfer::of(candidate.body).filter(|it| it.rows >= KEPT_ROWS_MIN)?;
+    let transfer = Transfer::of(candidate.body)?;
     let retry = stated(state, candidate, cited(candidate.record)?, &transfer);
     let first = state.counted.first(candidate.submitter, retry.side, retry.is_delivery)?;
     keep(state, candidate.submitter, CountedReport { leads_to: Some((first, false)), ..retry }, effects);
@@ -151,7 +148,7 @@ fn correct(
     }
     let rows = change(state.counted(submitter, report.side), &changed, report.counted());
     effects.put(&grant, adjusted(state, grant, is_consumer, rows).0);
-    effects.put(&(submitter, position), changed);
+    effects.put(&position, changed);
     if is_rows {
         let leads_to = Some((report.leaf, true));
         keep(state, submitter, CountedReport { leaf: candidate.leaf, leads_to, ..report.clone() }, effects);
@@ -159,16 +156,21 @@ fn correct(
     Some(())
 }
 
-/// A report and its position in a bureau's ring. The leaves ascend with the reports' numbers.
-fn find(state: &LedgerState, bureau: BureauNumber, leaf: LeafIndex) -> Option<(u64, &CountedReport)> {
-    let mut end = state.get::<CountedRing>(&bureau)?.reports;
+/// A report and its key, in either of a bureau's rings.
+fn find(state: &LedgerState, bureau: BureauNumber, leaf: LeafIndex) -> Option<((Ring, u64), &CountedReport)> {
+    [false, true].into_iter().find_map(|is_single| find_in(state, (bureau, is_single), leaf))
+}
+
+/// The leaves of a ring ascend with the reports' numbers.
+fn find_in(state: &LedgerState, ring: Ring, leaf: LeafIndex) -> Option<((Ring, u64), &CountedReport)> {
+    let mut end = state.get::<CountedRing>(&ring)?.reports;
     let mut start = end.saturating_sub(COUNTED_MAX);
     while start < end {
         let middle = start.midpoint(end);
-        let report = state.get::<CountedReport>(&(bureau, middle % COUNTED_MAX))?;
+        let report = state.get::<CountedReport>(&(ring, middle % COUNTED_MAX))?;
         match report.leaf.cmp(&leaf) {
             std::cmp::Ordering::Less => start = middle + 1,
-            std::cmp::Ordering::Equal => return Some((middle % COUNTED_MAX, report)),
+            std::cmp::Ordering::Equal => return Some(((ring, middle % COUNTED_MAX), report)),
             std::cmp::Ordering::Greater => end = middle,
         }
     }

@@ -1,7 +1,8 @@
 //! Each bureau's last reports that counted against a quota. Rules version 4 needs them to count an exchange
 //! once, and to follow a correction.
 //!
-//! A bureau's reports are objects in a ring of its own, so no other bureau can evict them.
+//! A bureau's reports are objects in rings of its own, so no other bureau can evict them. Reports of one row
+//! are most of all traffic, and have a second ring, so that they do not displace the larger ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +13,7 @@ use super::layout::{Layout as _, layout};
 use super::object::{Entity as _, Object};
 use super::objects::Objects;
 
-/// How many reports of one bureau are kept.
+/// How many reports one ring holds.
 pub const COUNTED_MAX: u64 = 16_384;
 
 layout! {
@@ -55,12 +56,15 @@ impl CountedReport {
 }
 
 layout! {
-    /// The position of a bureau's ring.
+    /// The position of a ring.
     pub struct CountedRing {
         /// How many reports it has ever had. Each is at its number modulo [`COUNTED_MAX`].
         pub reports: u64,
     }
 }
+
+/// A bureau, and whether this is its ring for reports of one row.
+pub type Ring = (BureauNumber, bool);
 
 /// The rows of an exchange's accesses, and those of its deliveries.
 pub(crate) type Sums = [u128; 2];
@@ -92,15 +96,15 @@ impl CountedIndex {
     /// Updates the index for an object that is about to be stored in `objects` under an encoded key.
     pub(crate) fn update(&mut self, objects: &Objects, key: &[u8], object: &Object) {
         let Some(added) = CountedReport::of(object) else { return };
-        let key = <(BureauNumber, u64)>::take(&mut Reader::new(&key[1..]))
+        let key @ ((bureau, _), _) = <(Ring, u64)>::take(&mut Reader::new(&key[1..]))
             .expect("an object is stored under a key of its type");
         if let Some(replaced) = objects.get::<CountedReport>(&key) {
-            self.change(key.0, replaced, u128::saturating_sub);
-            self.reports.remove(&(key.0, replaced.side, replaced.is_delivery, replaced.leaf));
+            self.change(bureau, replaced, u128::saturating_sub);
+            self.reports.remove(&(bureau, replaced.side, replaced.is_delivery, replaced.leaf));
         }
-        self.change(key.0, added, u128::saturating_add);
+        self.change(bureau, added, u128::saturating_add);
         self.reports.extend(added.leads_to.is_none().then_some((
-            key.0,
+            bureau,
             added.side,
             added.is_delivery,
             added.leaf,

@@ -4,7 +4,7 @@ use muniment_core::reader::Reader;
 use muniment_core::{BureauNumber, LeafIndex, NodeId, UnixMillis};
 
 use super::changes::Changes;
-use super::counted::{CountedReport, CountedRing};
+use super::counted::{CountedReport, CountedRing, Ring};
 use super::entities::{
     AdmissionKey, Adopted, Application, Approval, Authorisation, Bureau, CatalogueEntry, Certificate,
     Dispute, Licence, Matter, Node, Objection, Proposal,
@@ -140,10 +140,10 @@ entities! {
     0x1b StreamClock(StreamClock): StreamName,
     /// By the bureau that owns its names.
     0x1c PartyList(PartyList): BureauNumber,
-    /// By submitter.
-    0x1d CountedRing(CountedRing): BureauNumber,
-    /// By submitter and position in its ring.
-    0x1e CountedReport(CountedReport): (BureauNumber, u64),
+    /// By ring.
+    0x1d CountedRing(CountedRing): Ring,
+    /// By ring and position.
+    0x1e CountedReport(CountedReport): (Ring, u64),
 }
 
 /// Declares a type of object over a shared layout.

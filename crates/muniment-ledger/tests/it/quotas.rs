@@ -176,3 +176,15 @@ fn a_counter_follows_corrections_of_retries_of_corrections_and_of_citations() {
     quota.correct(BOZHOU, first, "authorisation", &quota.grant.to_string());
     assert_eq!(quota.used(), [0, 6]);
 }
+
+#[test]
+fn a_report_of_one_row_counts_once_with_its_delivery_and_follows_a_correction() {
+    let mut quota = Quota::new(4, 100, "");
+    quota.add(HEFEI, quota.access(Side::Provider, "a", 1));
+    let (single, _) = quota.add(BOZHOU, quota.access(Side::Consumer, "a", 1));
+    quota.restart();
+    assert_eq!(quota.add(HEFEI, quota.delivery("a", 100)).1, "");
+    quota.correct(BOZHOU, single, "rows", "100");
+    assert_eq!(quota.used(), [100, 100]);
+    assert_eq!(quota.add(BOZHOU, quota.access(Side::Consumer, "b", 99)).1, "A09");
+}
