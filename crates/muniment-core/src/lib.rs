@@ -108,6 +108,6 @@ pub use records::{
     spelling, tag, terms,
 };
 pub use trees::stub::{Stub, StubError};
-pub use trees::suite::{Hash, HashInputs, HashSuite, Suite, Tree};
+pub use trees::suite::{Hash, HashInputs, HashSuite, LeafHasher, Suite, Tree};
 pub use trees::{index, leaf, tree};
 pub use verification::{conflict, format_8001, receipt, trust, verify};

@@ -1,6 +1,7 @@
 //! Hash suites: one per ledger, fixed in its founding file, named in every artefact.
 
 mod inputs;
+mod leaf_hasher;
 mod simd;
 
 use std::fmt;
@@ -9,6 +10,7 @@ use std::sync::LazyLock;
 use sha2::Digest as _;
 
 pub use self::inputs::HashInputs;
+pub use self::leaf_hasher::LeafHasher;
 use crate::numbers::byte_id;
 
 byte_id!(
