@@ -23,7 +23,7 @@ use std::time::{Duration, Instant};
 
 use muniment_core::v1::{self, Record, Stream};
 use muniment_core::{BureauNumber, LeafIndex, NodeId, Stub, Suite, Verdict, record};
-use muniment_ledger::{Ledger, verify_batch};
+use muniment_ledger::{Keep, Ledger, verify_batch};
 use muniment_raft::standalone::{Machine, log_id};
 use muniment_store::ledger::{self, BackgroundSync, RecoveryPointJob, StateDump};
 use muniment_store::{FileDisk, Identity, StorageError};
@@ -111,8 +111,9 @@ impl Member {
     /// Sends a recovery point to the syncing thread, optionally with a state dump.
     fn recovery_point(&mut self, with_dump: bool) -> Outcome<()> {
         let (state, ledger_id) = (self.machine.ledger.view(), self.machine.ledger.ledger_id());
-        let dump = with_dump
-            .then(|| Box::new(move |out: &mut dyn FnMut(&[u8])| state.dump(&ledger_id, out)) as StateDump);
+        let dump = with_dump.then(|| {
+            Box::new(move |out: &mut dyn FnMut(&[u8])| state.dump_memory(&ledger_id, out)) as StateDump
+        });
         let meta = self.machine.recovery_point_meta().ok_or("an entry was applied")?;
         let job = self.machine.writer.prepare_recovery_point(meta, dump)?;
         Ok(self.syncs.send(Sync::RecoveryPoint(Box::new(job)))?)
@@ -219,7 +220,7 @@ fn reopen(scene: &Scene, dir: &Path, identity: &Identity) -> Outcome<()> {
     let (suite, start) = (identity.suite, Instant::now());
     let opened = ledger::open(Arc::new(FileDisk), dir, identity)?;
     let dumped = opened.state.ok_or("the recovery point has a state dump")?;
-    let restored = Ledger::restore(&scene.founding, &dumped.state)?;
+    let restored = Ledger::restore(&scene.founding, dumped.reader(), Keep::InMemory)?;
     let took = start.elapsed().as_secs_f64();
     println!("{suite}: open files and state of {} leaves: {took:.2} s", restored.state().head().size);
     Ok(())

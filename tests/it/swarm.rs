@@ -163,6 +163,36 @@ fn snapshot_installs_in_a_swarm_break_no_invariant() {
     assert!(caught_up > 0 || !is_sweep, "no member caught up by files: the runs are void");
 }
 
+/// The states spill, and reads of their stores fail. With every other seed, logs are purged, so that snapshots
+/// are dumped from stores and installed into new ones.
+#[test]
+fn spilled_states_in_a_swarm_agree_with_one_in_memory() {
+    let (mut broken, mut rebuilt, mut flagged, mut caught_up) = (Vec::new(), 0, 0, 0);
+    for seed in seeds_or(FEW_SEEDS + 2) {
+        let setup = if seed % 2 == 0 { Setup::honest } else { Setup::purging };
+        let run = Scenario::swarm(Setup { spills: true, ..setup(3) }).run(seed);
+        report(&run);
+        broken.extend(run.violations.first().map(|_| seed));
+        caught_up += run.history.catch_up_count();
+        for (_, event) in &run.history.events {
+            match event {
+                Event::Alarm { text, .. } if text.starts_with("STATE_DIGEST_CONFLICT") => broken.push(seed),
+                Event::Alarm { text, .. } => rebuilt += usize::from(text.starts_with("STATE_STORE_REBUILT")),
+                Event::Acknowledged { reported, .. } => {
+                    let is_l01 = |it: &&RecordOutcome| matches!(it, RecordOutcome::Appended { verdict, .. } if verdict.has(muniment_core::Flag::L01));
+                    flagged += reported.iter().filter(is_l01).count();
+                }
+                _ => {}
+            }
+        }
+    }
+    println!(
+        "{rebuilt} stores rebuilt, {flagged} uses of revoked licences, caught up by files {caught_up} times"
+    );
+    assert_eq!(broken, [0; 0], "seeds with violations");
+    assert!(rebuilt > 0 && flagged > 0 && caught_up > 0 || seeds().count() == 1, "the runs tested nothing");
+}
+
 /// Bureaus join, leave and replace their nodes under the same faults. With every other seed, logs are purged,
 /// so that new nodes install a snapshot.
 #[test]

@@ -14,7 +14,7 @@ use harness::synthetic::{self, SyntheticEntry};
 use muniment_core::{LogIndex, RaftTerm, Suite, TreeSize};
 use muniment_store::disk::Disk;
 use muniment_store::fsck::fsck;
-use muniment_store::ledger::{self, CheckpointAges, EntryPosition, OpenLedger, RecoveryPointMeta, StateDump};
+use muniment_store::ledger::{self, CheckpointAges, EntryPosition, OpenLedger, RecoveryPointMeta};
 use muniment_store::{DataDir, StorageError};
 
 use crate::crash::{Outcome, context, identity};
@@ -59,10 +59,13 @@ fn note(size: u64) -> Vec<u8> {
 fn recovery_point(opened: &OpenLedger, size: u64, is_snapshot: bool) -> Result<(), StorageError> {
     let position = EntryPosition { log_index: LogIndex(size), raft_term: RaftTerm(1) };
     let meta = RecoveryPointMeta { position, membership: Vec::new() };
-    let dump = is_snapshot.then(|| Box::new(|sink: &mut dyn FnMut(&[u8])| sink(b"world")) as StateDump);
-    let job = opened.writer.prepare_recovery_point(meta, dump)?;
-    let job = if is_snapshot { job.as_snapshot() } else { job };
-    job.run().map(drop)
+    let mut job = opened.writer.prepare_recovery_point(meta, None)?;
+    let snapshot = is_snapshot.then(|| job.snapshot());
+    job.run()?;
+    let Some(snapshot) = snapshot else { return Ok(()) };
+    let mut writer = snapshot.begin(0)?;
+    writer.write(b"world")?;
+    writer.keep_pending()
 }
 
 /// Continues from the current size. Replayed entries get no new note, as a node never signs a size twice.

@@ -9,15 +9,17 @@ use muniment_core::checkpoint::Checkpoint;
 use muniment_core::roster::Roster;
 use muniment_core::{Hash, LeafIndex, Stub, TreeSize};
 use muniment_raft::standalone::{RAFT_DIR, replay_whole_log, root_at};
-use muniment_raft::{LedgerView, StartError, stored_roster};
+use muniment_raft::{LedgerView, stored_roster};
+use muniment_state::STATE_DIR;
 use muniment_store::disk::Disk;
 use muniment_store::fsck::{check_leaves, fsck};
 use muniment_store::{DataDir, FileDisk, Identity, OpenError, ReadOnlyDisk, SEGMENT_BYTES, StorageError};
 
 use crate::backup::Backup;
 use crate::error::CopyError;
-use crate::local_copy::{LocalCopy, open_dir, store_roster};
+use crate::local_copy::{LocalCopy, open_dir, state_dir, store_roster};
 use crate::progress::Progress;
+use crate::restore::Sizes;
 use crate::salvage::losses::{Losses, LostPart};
 
 /// The entries of a data directory that an archive does not need.
@@ -39,29 +41,42 @@ impl Archive {
     /// Copies an intact backup to the new directory `dir`.
     pub(super) fn of_backup(
         source: &Path,
-        dir: &Path,
+        (dir, spill_bytes): (&Path, u64),
         roster: &Roster,
         progress: &Progress,
     ) -> Result<Self, CopyError> {
         let identity = Identity::of_replica(roster.founding());
-        Backup::open(source)?.restore((dir, &identity), roster, SEGMENT_BYTES, progress)?;
-        Self::open(dir, roster, Losses::default())
+        Backup::open(source)?.restore(
+            (dir, &identity),
+            roster,
+            Sizes { log_segment_bytes: SEGMENT_BYTES, spill_bytes },
+            progress,
+        )?;
+        Self::open((dir, spill_bytes), roster, Losses::default())
     }
 
     /// Copies the intact data directory of a stopped member or replica to the new directory `dir`. A member's
     /// whole Raft log is applied, since a client may have had an acknowledgement without its knowledge.
-    pub(super) fn of_data_dir(source: &Path, dir: &Path, roster: &Roster) -> Result<Self, CopyError> {
-        convert(source, dir, roster)?;
+    pub(super) fn of_data_dir(
+        source: &Path,
+        (dir, spill_bytes): (&Path, u64),
+        roster: &Roster,
+    ) -> Result<Self, CopyError> {
+        convert(source, (dir, spill_bytes), roster)?;
         match fsck(&(Arc::new(FileDisk) as Arc<dyn Disk>), dir, &check_leaves)?.findings.first() {
             Some(finding) => Err(CopyError::Invalid(finding.to_string())),
-            None => Self::open(dir, roster, Losses::default()),
+            None => Self::open((dir, spill_bytes), roster, Losses::default()),
         }
     }
 
-    pub(super) fn open(dir: &Path, roster: &Roster, losses: Losses) -> Result<Self, CopyError> {
+    pub(super) fn open(
+        (dir, spill_bytes): (&Path, u64),
+        roster: &Roster,
+        losses: Losses,
+    ) -> Result<Self, CopyError> {
         let (data_dir, roster) =
             (open_dir(dir, roster.founding())?, stored_roster(roster.clone(), &FileDisk, dir)?);
-        let copy = LocalCopy::open(&data_dir, roster.founding(), None)?;
+        let copy = LocalCopy::open((&data_dir, &state_dir(dir, spill_bytes)), roster.founding(), None)?;
         Ok(Self { checkpoint: copy.checkpoint(&roster)?, data_dir, copy, roster, losses })
     }
 
@@ -108,8 +123,8 @@ impl Archive {
     }
 }
 
-/// Copies a data directory, opens the copy as its node would, and keeps the evidence files.
-fn convert(source: &Path, dir: &Path, roster: &Roster) -> Result<(), CopyError> {
+/// Copies a data directory, opens the copy as its node would, and keeps the evidence files and the state.
+fn convert(source: &Path, (dir, spill_bytes): (&Path, u64), roster: &Roster) -> Result<(), CopyError> {
     // Any other failure means a read-only disk, on which no node runs.
     let lock = FileDisk.lock(&source.join("LOCK"));
     if lock.as_ref().is_err_and(|error| error.kind() == ErrorKind::WouldBlock) {
@@ -124,16 +139,24 @@ fn convert(source: &Path, dir: &Path, roster: &Roster) -> Result<(), CopyError> 
     let work = dir.join("work");
     copy_dir(source, &work)?;
     let mut opened = DataDir::open(Arc::new(FileDisk), &work, &identity)?;
-    if !identity.is_replica() {
-        let (machine, checkpoints) = replay_whole_log(&mut opened, roster.founding())?;
-        LocalCopy { machine, checkpoints }.sync(None).map_err(StartError::from)?;
-    }
+    let state_dir = state_dir(&work, spill_bytes);
+    let copy = if identity.is_replica() {
+        LocalCopy::open((&opened, &state_dir), roster.founding(), None)?
+    } else {
+        let (machine, checkpoints) = replay_whole_log(&mut opened, &state_dir, roster.founding())?;
+        LocalCopy { machine, checkpoints }
+    };
+    // This also reads every object, so a damaged store is found here.
+    copy.sync_whole(None)?;
+    drop(copy);
     let roster = stored_roster(roster.clone(), &FileDisk, &work)?;
     drop(opened);
-    let moved = match fs::rename(work.join("ledger"), dir.join("ledger")) {
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
-        moved => moved,
-    };
+    let moved = ["ledger", STATE_DIR].into_iter().try_for_each(|name| {
+        match fs::rename(work.join(name), dir.join(name)) {
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+            moved => moved,
+        }
+    });
     moved.and_then(|()| fs::remove_dir_all(&work)).map_err(|error| CopyError::io("move", &work, &error))?;
     Ok(store_roster(&open_dir(dir, roster.founding())?, &roster)?)
 }

@@ -13,11 +13,12 @@ use muniment_core::checkpoint::Checkpoint;
 use muniment_core::reader::Reader;
 use muniment_core::roster::Roster;
 use muniment_core::{Suite, TreeSize, UnixMillis};
-use muniment_ledger::Ledger;
+use muniment_ledger::{Keep, Ledger};
 use muniment_raft::standalone::{Certified, Request};
 use muniment_raft::{Environment as _, Feed, SystemEnvironment};
 use muniment_store::disk::{Disk, DiskLock};
 use muniment_store::fsck::{Finding, Report};
+use muniment_store::ledger::DumpedState;
 use muniment_store::manifest::Manifest;
 use muniment_store::snapshot_dir::{SnapshotDir, held_bytes};
 use muniment_store::{FileDisk, Identity, ReadOnlyDisk, StorageError};
@@ -333,9 +334,9 @@ fn check(
     progress: &Progress,
 ) -> Result<Report, StorageError> {
     let manifest = &offer.manifest;
-    let restore = |dump: Vec<u8>| -> Result<Ledger, Finding> {
+    let restore = |dump: DumpedState| -> Result<Ledger, Finding> {
         let file = manifest.dump_name().unwrap_or_default();
-        let restored = offer.restore(roster.founding(), &dump);
+        let restored = offer.restore(roster.founding(), || dump.reader(), Keep::AdmissionKeys);
         restored.map_err(|error| Finding { file, offset: 0, length: 0, what: error.to_string() })
     };
     let mut report = match files.state(manifest)?.and_then(restore) {

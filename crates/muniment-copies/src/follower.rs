@@ -13,13 +13,16 @@ use futures::future::{BoxFuture, Either, select};
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::roster::Roster;
 use muniment_core::{Hash, TreeSize};
+use muniment_ledger::StoreFault;
 use muniment_raft::standalone::{ApplyError, Entries, Lifecycle, RaftEntry, Request, panic_message, root_at};
 use muniment_raft::{AlarmCode, Feed, StartError, stored_roster};
+use muniment_state::StateDir;
+use muniment_store::ledger::RecoveryPointJob;
 use muniment_store::{DataDir, FileDisk, StorageError};
 use tokio::sync::mpsc;
 
 use crate::error::CopyError;
-use crate::local_copy::{LocalCopy, open_dir, store_roster};
+use crate::local_copy::{LocalCopy, open_dir, state_dir, store_roster};
 use crate::replica::{Replica, ReplicaOptions, Shared};
 use crate::snapshot::{Snapshot, merged, verified_checkpoint};
 use crate::transfer::{Source, request_snapshot};
@@ -36,6 +39,7 @@ struct Follower {
     shared: Arc<Shared>,
     feed: Stoppable,
     data_dir: DataDir,
+    state_dir: StateDir,
     copy: LocalCopy,
     /// The checkpoint that the entries being applied must lead to.
     target: Option<Checkpoint>,
@@ -81,10 +85,11 @@ fn start(mut options: ReplicaOptions) -> Result<Arc<Shared>, CopyError> {
     let founding = options.roster.founding().clone();
     let mut data_dir = open_dir(&options.data_dir, &founding)?;
     options.roster = stored_roster(options.roster, &FileDisk, &options.data_dir)?;
-    let mut copy = match LocalCopy::open(&data_dir, &founding, None) {
+    let state_dir = state_dir(&options.data_dir, options.spill_bytes);
+    let mut copy = match LocalCopy::open((&data_dir, &state_dir), &founding, None) {
         Err(StartError::Storage(damage @ StorageError::Corrupt { .. })) if options.feed.is_some() => {
             discard(&mut data_dir, &damage.to_string())?;
-            LocalCopy::open(&data_dir, &founding, None)?
+            LocalCopy::open((&data_dir, &state_dir), &founding, None)?
         }
         opened => opened?,
     };
@@ -108,13 +113,20 @@ fn start(mut options: ReplicaOptions) -> Result<Arc<Shared>, CopyError> {
         let _running = running;
         let Some(feed) = feed else {
             // An offline replica only keeps its directory locked until it stops.
-            block_on(lifecycle.stopped());
-            return drop(data_dir);
+            while !lifecycle.has_stopped() {
+                if let Err(fault) = copy.machine.ledger.poll_store() {
+                    state_dir.clear();
+                    lifecycle.fail(format!("the object store failed: {fault}; a restart rebuilds it"));
+                }
+                thread::sleep(RETRY_DELAY);
+            }
+            return drop((copy, data_dir));
         };
         let follower = Follower {
             shared: followed,
             feed: Stoppable(feed, lifecycle.clone()),
             data_dir,
+            state_dir,
             copy,
             target: None,
             min_snapshot: TreeSize(1),
@@ -160,7 +172,13 @@ impl Follower {
                     moved.map_or_else(|error| error.to_string(), |()| "a restart fetches it again".into());
                 return lifecycle.fail(format!("the replica's copy is damaged: {damage}; {next}"));
             }
-            match self.sync_if_due().map_err(CopyError::from).and_then(|()| self.step()) {
+            let synced = self.tend_store().and_then(|()| Ok(self.sync_if_due()?));
+            match synced.and_then(|()| self.step()) {
+                Err(CopyError::State(StartError::Store(fault)))
+                    if self.copy.machine.ledger.poll_store().is_err() =>
+                {
+                    return self.abandon_store(&fault);
+                }
                 Ok(()) => {}
                 Err(CopyError::Member(fault)) => self.pause(fault, RETRY_DELAY),
                 Err(CopyError::Invalid(fault)) => {
@@ -177,6 +195,41 @@ impl Follower {
         if let Err(error) = synced {
             lifecycle.fail(format!("cannot write a recovery point: {error}"));
         }
+    }
+
+    /// Frees the memory of a spill that has ended, and starts the one that is due. That may be between two
+    /// checkpoints. A restart from there serves nothing until it has reached the next.
+    fn tend_store(&mut self) -> Result<(), CopyError> {
+        self.copy.machine.ledger.poll_store().map_err(StartError::from)?;
+        let is_spill_due = self.copy.machine.ledger.is_spill_due();
+        let is_due = is_spill_due || muniment_state::is_dump_due(&self.copy.machine.ledger);
+        let Some(meta) = is_due.then(|| self.copy.machine.recovery_point_meta()).flatten() else {
+            return Ok(());
+        };
+        self.finish_sync()?;
+        let spill = is_spill_due.then(|| self.copy.machine.ledger.begin_spill(meta.position.log_index));
+        let spill = spill.transpose().map_err(StartError::from)?.flatten();
+        let (job, next) = (self.copy.prepare_sync(self.served().as_deref())?, self.next_sync);
+        let write = move || {
+            job.map(RecoveryPointJob::run).transpose()?;
+            spill.into_iter().for_each(|spill| spill.run());
+            Ok(next)
+        };
+        self.syncing = Some(thread::spawn(write));
+        Ok(())
+    }
+
+    /// Fails without a recovery point, because the state may have a part of an entry.
+    fn abandon_store(&mut self, fault: &StoreFault) {
+        self.finish_sync().ok();
+        // A store that only ran out of space is still valid.
+        let remedy = if self.data_dir.ensure_space(0).is_ok() {
+            self.state_dir.clear();
+            "a restart fetches the state again"
+        } else {
+            "free some space, then restart"
+        };
+        self.shared.lifecycle.fail(format!("the replica's object store failed: {fault}; {remedy}"));
     }
 
     fn pause(&self, fault: String, pause: Duration) {
@@ -260,6 +313,7 @@ impl Follower {
             match self.copy.machine.apply_entry(entry) {
                 Ok(()) => {}
                 Err(ApplyError::Storage(error)) => return Err(error.into()),
+                Err(ApplyError::Store(fault)) => return Err(StartError::from(fault).into()),
                 Err(halt) => self.shared.lifecycle.halt(AlarmCode::ApplyHalted, halt.to_string()),
             }
             // Keep the target until it is reached: a slow replica would never catch a moving one.
@@ -269,6 +323,7 @@ impl Follower {
             } else {
                 self.reach(target)?;
             }
+            self.tend_store()?;
         }
         if self.copy.machine.size() >= latest.body.size && self.shared.cosigned.size() < latest.body.size {
             self.reach(latest.clone())?;
@@ -360,11 +415,16 @@ impl Follower {
             self.min_snapshot = later;
             return Ok(());
         }
-        let installed = Source::Member(&self.feed).install(&self.data_dir, &snapshot, &self.shared.progress);
+        let installed = Source::Member(&self.feed).install(
+            (&self.data_dir, &self.state_dir),
+            &snapshot,
+            &self.shared.progress,
+        );
         if matches!(installed, Err(CopyError::Invalid(_))) {
             self.min_snapshot = later;
         }
-        self.copy = LocalCopy::open(&self.data_dir, snapshot.roster.founding(), Some(installed?))?;
+        self.copy =
+            LocalCopy::open((&self.data_dir, &self.state_dir), snapshot.roster.founding(), Some(installed?))?;
         self.target = None;
         if let Some(checkpoint) = snapshot.checkpoint {
             self.copy.sync(Some(&checkpoint))?;

@@ -23,6 +23,6 @@ pub use backup::{Backup, BackupCheck};
 pub use error::CopyError;
 pub use progress::Progress;
 pub use replica::{Following, Replica, ReplicaOptions};
-pub use restore::has_been_used;
+pub use restore::{Sizes, has_been_used};
 pub use salvage::losses::{Gap, Losses, LostPart};
 pub use salvage::{Salvage, Salvaged};

@@ -1,6 +1,6 @@
 //! A data directory without a Raft log.
 //!
-//! There is no log to replay, so each of its recovery points has a state dump.
+//! There is no log to replay, so each of its recovery points has a state dump, full or partial.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -10,8 +10,9 @@ use muniment_core::founding::Founding;
 use muniment_core::roster::Roster;
 use muniment_ledger::Ledger;
 use muniment_raft::StartError;
-use muniment_raft::standalone::Machine;
-use muniment_store::ledger::{Checkpoints, OpenLedger, RecoveryPointJob, StateDump};
+use muniment_raft::standalone::{Machine, resume};
+use muniment_state::{StateDir, StateOptions};
+use muniment_store::ledger::{Checkpoints, OpenLedger, RecoveryPointJob};
 use muniment_store::{DataDir, FileDisk, Identity, SideFile, StorageError};
 
 use crate::error::CopyError;
@@ -28,6 +29,11 @@ pub(crate) fn open_dir(path: &Path, founding: &Founding) -> Result<DataDir, Copy
     Ok(DataDir::open(Arc::new(FileDisk), path, &Identity::of_replica(founding))?)
 }
 
+/// The object stores of a directory.
+pub(crate) fn state_dir(parent: &Path, spill_bytes: u64) -> StateDir {
+    StateDir::new(Arc::new(FileDisk), parent, StateOptions::new(spill_bytes))
+}
+
 /// Stores the later epochs that a roster has, if any.
 pub(crate) fn store_roster(data_dir: &DataDir, roster: &Roster) -> Result<(), StorageError> {
     if roster.epoch() == 0 { Ok(()) } else { data_dir.store(SideFile::Members, &roster.encode()) }
@@ -36,24 +42,33 @@ pub(crate) fn store_roster(data_dir: &DataDir, roster: &Roster) -> Result<(), St
 impl LocalCopy {
     /// Opens the files at their recovery point. `restored` is the state there, if the caller has it.
     pub(crate) fn open(
-        data_dir: &DataDir,
+        (data_dir, state_dir): (&DataDir, &StateDir),
         founding: &Founding,
         restored: Option<Ledger>,
     ) -> Result<Self, StartError> {
-        let dir = data_dir.ledger_dir();
+        let (dir, (partial, restored)) =
+            (data_dir.ledger_dir(), resume((data_dir, state_dir), founding, restored)?);
+        let is_resumed = partial.is_some();
         let OpenLedger { writer, view, checkpoints, state } =
-            muniment_store::ledger::open(data_dir.disk(), &dir, data_dir.identity())?;
+            muniment_store::ledger::open_from(data_dir.disk(), &dir, data_dir.identity(), partial)?;
         let point = view.recovery_point();
         if state.as_ref().map(|dumped| dumped.reference.position) != point.position {
-            let what = "the state dump of the recovery point is damaged or missing".to_owned();
+            let what =
+                "the state dump of the recovery point, or its object store, is damaged or missing".to_owned();
             return Err(StorageError::Corrupt { path: dir.join("world"), offset: 0, what }.into());
         }
-        let ledger = match (restored, state) {
-            (Some(restored), _) => restored,
-            (None, Some(dumped)) => Ledger::restore(founding, &dumped.state)?,
-            (None, None) => Ledger::found(founding),
+        if !is_resumed {
+            state_dir.clear();
+        }
+        let ledger = match restored {
+            Some(restored) => restored,
+            None => state_dir.restore(founding, state.map(|dumped| dumped.reader()))?,
         };
-        Ok(Self { machine: Machine::at_recovery_point(ledger, writer, view)?, checkpoints })
+        let copy = Self { machine: Machine::at_recovery_point(ledger, writer, view)?, checkpoints };
+        if muniment_state::is_dump_due(&copy.machine.ledger) {
+            copy.sync(None)?;
+        }
+        Ok(copy)
     }
 
     pub(crate) fn checkpoint(&self, roster: &Roster) -> Result<Option<Checkpoint>, CopyError> {
@@ -72,9 +87,24 @@ impl LocalCopy {
             self.checkpoints.append(checkpoint.body.size, checkpoint.to_note().as_bytes())?;
         }
         let is_dumped = files.recovery_point().dump.is_some_and(|dump| dump.position == meta.position);
-        let (state, ledger_id) = (ledger.view(), ledger.ledger_id());
-        let dump: StateDump = Box::new(move |out| state.dump(&ledger_id, out));
-        writer.prepare_recovery_point(meta, (!is_dumped).then_some(dump)).map(Some)
+        match is_dumped && ledger.store().is_none() {
+            true => writer.prepare_recovery_point(meta, None).map(Some),
+            false => muniment_state::with_dump(writer, meta, ledger).map(Some),
+        }
+    }
+
+    /// Like `sync`, but with a full dump, so that `ledger/` is complete without `state/`.
+    pub(crate) fn sync_whole(&self, checkpoint: Option<&Checkpoint>) -> Result<(), StartError> {
+        let Some(mut point) = self.prepare_sync(checkpoint)? else { return Ok(()) };
+        let (snapshot, ledger) =
+            (self.machine.ledger.store().map(|_| point.snapshot()), &self.machine.ledger);
+        let point = point.run()?;
+        if let Some(snapshot) = snapshot.filter(|_| point.dump.map(|dump| dump.position) != point.position) {
+            let mut writer = snapshot.begin(0)?;
+            ledger.view().dump::<StartError>(&ledger.ledger_id(), &mut |bytes| Ok(writer.write(bytes)?))?;
+            writer.keep_uncertified()?;
+        }
+        Ok(())
     }
 
     /// Like `prepare_sync`, but writes the recovery point at once.

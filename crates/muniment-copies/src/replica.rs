@@ -31,6 +31,8 @@ const OFFLINE: &str = "it runs offline, without a member";
 pub struct ReplicaOptions {
     /// Its directory, which is created if needed.
     pub data_dir: PathBuf,
+    /// The memory of changed objects at which they move to the object store.
+    pub spill_bytes: u64,
     /// The founding file, or a later roster.
     pub roster: Roster,
     /// Its bureau's member. Responses carry this ID.

@@ -10,9 +10,18 @@ use muniment_store::{DataDir, FileDisk, Identity, SideFile};
 
 use crate::backup::Backup;
 use crate::error::CopyError;
-use crate::local_copy::{LocalCopy, store_roster};
+use crate::local_copy::{LocalCopy, state_dir, store_roster};
 use crate::progress::Progress;
 use crate::transfer::Source;
+
+/// The settings of the node that will use a restored directory.
+#[derive(Clone, Copy, Debug)]
+pub struct Sizes {
+    /// The bytes of one Raft log segment.
+    pub log_segment_bytes: u64,
+    /// The memory of changed objects at which they move to the object store.
+    pub spill_bytes: u64,
+}
 
 /// Whether a member has run on a data directory, or it has leaves.
 #[must_use]
@@ -24,7 +33,7 @@ pub fn has_been_used(dir: &Path) -> bool {
 
 impl Backup {
     /// Checks the backup's files while it copies them into an unused data directory, a member's or a
-    /// replica's. `log_segment_bytes` is the member's setting.
+    /// replica's.
     ///
     /// # Errors
     /// [`CopyError`]. The directory then has no leaves, and the call can be repeated.
@@ -32,7 +41,7 @@ impl Backup {
         &self,
         (dir, identity): (&Path, &Identity),
         roster: &Roster,
-        log_segment_bytes: u64,
+        Sizes { log_segment_bytes, spill_bytes }: Sizes,
         progress: &Progress,
     ) -> Result<(), CopyError> {
         let refused = |what: String| Err(CopyError::Refused(what));
@@ -54,8 +63,9 @@ impl Backup {
         }
         let data_dir = DataDir::open(Arc::new(FileDisk), dir, identity)?;
         store_roster(&data_dir, &roster)?;
-        let state = Source::Backup(self.files().source()).install(&data_dir, &self.snapshot, progress)?;
-        LocalCopy::open(&data_dir, roster.founding(), Some(state))?.sync(Some(self.checkpoint()))?;
+        let dirs = (&data_dir, &state_dir(dir, spill_bytes));
+        let state = Source::Backup(self.files().source()).install(dirs, &self.snapshot, progress)?;
+        LocalCopy::open(dirs, roster.founding(), Some(state))?.sync(Some(self.checkpoint()))?;
         if !identity.is_replica() {
             let may_have_voted = roster.standing(identity.node_id) != Some(Standing::Invited);
             begin_restored_log(&data_dir, log_segment_bytes, may_have_voted)?;

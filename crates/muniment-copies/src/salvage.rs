@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::roster::Roster;
 use muniment_core::{Tree, TreeSize};
-use muniment_ledger::Ledger;
+use muniment_ledger::{Keep, Ledger};
 use muniment_raft::standalone::{CheckedOffer, Offer, RAFT_DIR, root_at};
 use muniment_raft::stored_roster;
 use muniment_store::ledger::{DumpedState, Remains};
@@ -31,6 +31,7 @@ use self::rebuild::{Rebuild, Rebuilt, State};
 use crate::archive::Archive;
 use crate::backup::{Backup, EVIDENCE};
 use crate::error::CopyError;
+use crate::local_copy::state_dir;
 use crate::progress::Progress;
 use crate::snapshot::merged;
 
@@ -38,6 +39,7 @@ use crate::snapshot::merged;
 pub struct Salvage {
     source: PathBuf,
     dir: PathBuf,
+    spill_bytes: u64,
     layout: Layout,
     copied: Option<Archive>,
     /// Its checkpoints, not verified, with the preferred one first.
@@ -64,16 +66,22 @@ pub struct Salvaged {
 }
 
 impl Salvage {
-    /// Reads a source, and copies it to the new directory `dir` if it is intact.
+    /// Reads a source, and copies it to the new directory `dir` if it is intact. Its state keeps
+    /// `spill_bytes` of changed objects in memory.
     ///
     /// # Errors
     /// [`CopyError::Refused`] if it is unreadable or not this ledger's; others if it is in use or `dir` full.
-    pub fn begin(source: &Path, dir: &Path, roster: &Roster, progress: &Progress) -> Result<Self, CopyError> {
-        let mut salvage = Self::identify(source, dir, roster)?;
+    pub fn begin(
+        source: &Path,
+        (dir, spill_bytes): (&Path, u64),
+        roster: &Roster,
+        progress: &Progress,
+    ) -> Result<Self, CopyError> {
+        let mut salvage = Self::identify(source, (dir, spill_bytes), roster)?;
         let copy = dir.join("copy");
         let copied = match salvage.layout {
-            Layout::Backup(_) => Archive::of_backup(source, &copy, roster, progress),
-            Layout::Member | Layout::Replica => Archive::of_data_dir(source, &copy, roster),
+            Layout::Backup(_) => Archive::of_backup(source, (&copy, spill_bytes), roster, progress),
+            Layout::Member | Layout::Replica => Archive::of_data_dir(source, (&copy, spill_bytes), roster),
         };
         match copied {
             Ok(archive) => (salvage.roster, salvage.copied) = (archive.roster.clone(), Some(archive)),
@@ -103,7 +111,7 @@ impl Salvage {
     }
 
     /// Determines the kind of source, from whichever of its small files are left.
-    fn identify(source: &Path, dir: &Path, roster: &Roster) -> Result<Self, CopyError> {
+    fn identify(source: &Path, (dir, spill_bytes): (&Path, u64), roster: &Roster) -> Result<Self, CopyError> {
         let founding = roster.founding();
         let foreign = |origin: &str| CopyError::Refused(format!("it belongs to another ledger, {origin}"));
         let (layout, notes, roster) = if Backup::is_at(source)? {
@@ -143,6 +151,7 @@ impl Salvage {
         Ok(Self {
             source: source.to_owned(),
             dir: dir.to_owned(),
+            spill_bytes,
             layout,
             copied: None,
             notes,
@@ -206,7 +215,8 @@ impl Salvage {
             self.copied.iter_mut().for_each(|archive| archive.checkpoint.clone_from(&found));
             return Ok(Salvaged { archive: self.copied, unused: Vec::new() });
         }
-        let rebuild = Rebuild { dir: &dir, roster, copies: &copies, roots: &roots, progress };
+        let state_dir = state_dir(&self.dir, self.spill_bytes);
+        let rebuild = Rebuild { dir: &dir, state_dir, roster, copies: &copies, roots: &roots, progress };
         let has_log = matches!(self.layout, Layout::Member) && copied.is_none();
         let from_log = if has_log { self.with_log(&rebuild, checkpoints, proven)? } else { None };
         let is_log_lost = has_log && from_log.is_none();
@@ -220,7 +230,8 @@ impl Salvage {
         let mut unused = unused(is_log_lost, cosigned..proven, size..held);
         unused.extend(rebuilt.wrong_signer.iter().map(|what| format!("an admission is invalid: {what}")));
         let has_stub = (0..size).any(|leaf| rebuilt.losses.of(leaf) != Some(LostPart::Stub));
-        let archive = has_stub.then(|| rebuilt.finish(checkpoint.as_ref(), roster)).transpose()?;
+        let archive =
+            has_stub.then(|| rebuilt.finish(checkpoint.as_ref(), roster, self.spill_bytes)).transpose()?;
         Ok(Salvaged { archive, unused })
     }
 
@@ -240,8 +251,12 @@ impl Salvage {
         let founding = rebuild.roster.founding();
         let restore = |dump: DumpedState| {
             let ledger = match self.layout {
-                Layout::Backup(_) => offer?.restore(founding, &dump.state).ok(),
-                Layout::Member | Layout::Replica => Ledger::restore(founding, &dump.state).ok(),
+                Layout::Backup(_) => offer?
+                    .restore(founding, || dump.reader(), Keep::InStore(rebuild.state_dir.storage()))
+                    .ok(),
+                Layout::Member | Layout::Replica => {
+                    rebuild.state_dir.restore(founding, Some(dump.reader())).ok()
+                }
             };
             Some((ledger?, Some(dump.reference.position)))
         };
@@ -268,10 +283,14 @@ impl Salvage {
             dumps.filter(|dump| dump.reference.position.log_index.0 + 1 >= log.first.0).filter_map(|dump| {
                 Some((
                     dump.reference.size.0,
-                    (Ledger::restore(founding, &dump.state).ok()?, Some(dump.reference.position)),
+                    (
+                        rebuild.state_dir.restore(founding, Some(dump.reader())).ok()?,
+                        Some(dump.reference.position),
+                    ),
                 ))
             });
-        let empty = (log.first.0 == 0).then(|| (0, (Ledger::found(founding), None)));
+        let empty = (log.first.0 == 0)
+            .then(|| (0, (Ledger::found(founding).with_storage(rebuild.state_dir.storage(), None), None)));
         let Some((size, state)) = empty.or_else(|| states.next()) else { return Ok(None) };
         let mut rebuilt = rebuild.write(size, Some(state))?;
         if rebuilt.copy.machine.size().0 < size || !log.apply_to(&mut rebuilt.copy)? {

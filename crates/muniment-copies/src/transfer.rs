@@ -8,9 +8,10 @@ use futures::FutureExt as _;
 use futures::executor::block_on;
 use futures::future::BoxFuture;
 use muniment_core::TreeSize;
-use muniment_ledger::Ledger;
+use muniment_ledger::{Keep, Ledger, RestoreError};
 use muniment_raft::Feed;
-use muniment_raft::standalone::{Certified, Request};
+use muniment_raft::standalone::{Certified, OfferError, Request};
+use muniment_state::StateDir;
 use muniment_store::install::{Incoming, IncomingFile, fetched_name};
 use muniment_store::manifest::{DirectorySource, FileSource as _};
 use muniment_store::{DataDir, StorageError};
@@ -23,8 +24,10 @@ use crate::snapshot::Snapshot;
 const RANGES_AHEAD: usize = 8;
 /// The interval between requests for a snapshot that the members are still making.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// How long the members may take to make a snapshot.
+/// How long the members may take to make a snapshot of a small ledger.
 const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(300);
+/// They get a second more for this many leaves. Each may be an object in the dump, and they rest between dumps.
+const LEAVES_PER_SECOND: u64 = 10_000;
 
 pub(crate) enum Source<'a> {
     Member(&'a dyn Feed),
@@ -82,7 +85,7 @@ impl Source<'_> {
     /// Copies, checks and installs what a snapshot has beyond the recovery point. Returns its state.
     pub(crate) fn install(
         &self,
-        data_dir: &DataDir,
+        (data_dir, state_dir): (&DataDir, &StateDir),
         Snapshot { roster, offer, .. }: &Snapshot,
         progress: &Progress,
     ) -> Result<Ledger, CopyError> {
@@ -103,7 +106,15 @@ impl Source<'_> {
             progress.add_bytes(file.fetched_bytes());
             self.copy(&about.name, file, progress)?;
         }
-        let state = offer.restore(roster.founding(), &incoming.state().map_err(damaged)?);
+        let dump = incoming.state().map_err(damaged)?;
+        let state =
+            match offer.restore(roster.founding(), || dump.reader(), Keep::InStore(state_dir.storage())) {
+                // That is this disk's fault, and not the source's.
+                Err(OfferError::Dump(RestoreError::Store(fault))) => {
+                    return Err(CopyError::State(fault.into()));
+                }
+                state => state,
+            };
         let check = state.as_ref().map(|state| progress.check(size.0.saturating_sub(held), state.view()));
         let check = check.as_ref().map(|check| check as _).map_err(ToString::to_string);
         incoming.finish(check).map_err(damaged)?.install(data_dir)?;
@@ -117,8 +128,9 @@ pub(crate) fn request_snapshot(
     held: TreeSize,
     min_size: TreeSize,
 ) -> Result<Certified, CopyError> {
-    let began = Instant::now();
-    while began.elapsed() < SNAPSHOT_TIMEOUT {
+    let (began, timeout) =
+        (Instant::now(), SNAPSHOT_TIMEOUT + Duration::from_secs(min_size.0 / LEAVES_PER_SECOND));
+    while began.elapsed() < timeout {
         let response = block_on(feed.call(Request::Snapshot { held, min_size }.encode()));
         let response = response.map_err(CopyError::Member)?;
         if !response.is_empty() {
@@ -129,7 +141,7 @@ pub(crate) fn request_snapshot(
     Err(CopyError::Member(format!(
         "the members certified no snapshot of {min_size} leaves within {} s; that takes as many signatures as a \
          checkpoint",
-        SNAPSHOT_TIMEOUT.as_secs()
+        timeout.as_secs()
     )))
 }
 

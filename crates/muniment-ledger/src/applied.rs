@@ -237,10 +237,13 @@ pub enum Alarm {
     },
 }
 
-/// The node must stop before this entry: nothing of it was applied.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+/// Why an entry has no result.
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum Halt {
-    /// The entry needs rules that this build does not have.
+    /// The object store failed. The state may have a part of the entry, and must be rebuilt.
+    #[error("the object store failed: {0}")]
+    Store(#[from] crate::StoreFault),
+    /// The entry needs rules that this build does not have. Nothing of it was applied.
     #[error(
         "log index {log_index} needs rules version {needed}; this build knows {known}: \
          halted before applying it, install a newer build"

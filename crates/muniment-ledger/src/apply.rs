@@ -12,7 +12,7 @@ use muniment_core::{LogIndex, RaftTerm, TreeSize};
 pub use self::admission::untimely;
 use crate::Ledger;
 use crate::applied::{Alarm, Applied, EntryPosition, Halt, PartOutcome};
-use crate::verify::{VerifiedBatch, VerifiedContent};
+use crate::verify::{VerifiedBatch, VerifiedContent, VerifiedPart};
 
 /// A batch that crosses a multiple of this many leaves is sealed even if the leader did not request it.
 const SEAL_EVERY_LEAVES: u64 = 65_536;
@@ -31,6 +31,8 @@ pub(crate) fn apply(ledger: &mut Ledger, at: EntryPosition, batch: &VerifiedBatc
     if needed > known {
         return Err(Halt::UnknownRules { log_index, needed, known });
     }
+    // This refuses a state that an earlier fault left half changed.
+    ledger.state.settle(log_index)?;
     let mut run = BatchRun::new(ledger, log_index);
     match &batch.content {
         Err(error) => run.alarm(Alarm::NoBatch { log_index, error: *error }),
@@ -39,10 +41,11 @@ pub(crate) fn apply(ledger: &mut Ledger, at: EntryPosition, batch: &VerifiedBatc
         }
         Ok((header, parts)) => {
             run.begin(header, raft_term);
+            run.ledger.state.prefetch(parts.iter().flat_map(VerifiedPart::records));
             for (part, content) in (0..).zip(parts) {
                 let outcome = match &content.0 {
                     VerifiedContent::Admission(admission) => {
-                        PartOutcome::Admission(run.admission(part, admission))
+                        PartOutcome::Admission(run.admission(part, admission)?)
                     }
                     VerifiedContent::Derived(statement) => {
                         PartOutcome::Derived(run.snapshot_statement(part, statement))

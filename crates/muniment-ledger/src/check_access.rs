@@ -10,7 +10,7 @@ use thiserror::Error;
 use crate::applied::Rejection;
 use crate::judge::Candidate;
 use crate::rules::{V1, V2, V3};
-use crate::state::StateView;
+use crate::state::Reading;
 use crate::state::period::Period;
 
 /// Why there is no verdict.
@@ -29,7 +29,7 @@ pub enum CheckAccessError {
 /// # Errors
 /// [`CheckAccessError`].
 pub fn check_access(
-    state: &StateView,
+    state: &Reading<'_>,
     record: &v1::Record,
     body: &Body,
     submitter: BureauNumber,

@@ -72,7 +72,7 @@ impl LedgerState {
             let is_bureau = Bureau::of(&object).is_some();
             Names::update(&mut self.names, &key, &object);
             self.counted.update(&self.objects, &key, &object);
-            let is_new = self.objects.put_encoded(key, object);
+            let is_new = self.objects.put_encoded(&key, object);
             self.bureaus += usize::from(is_bureau && is_new);
         }
         if let Some(side) = side {

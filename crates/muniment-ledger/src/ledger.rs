@@ -1,18 +1,20 @@
 //! The state machine: batches in the order of the log go in, leaves and outcomes come out.
 
+use std::io::Read;
 use std::sync::Arc;
 
 use muniment_core::founding::Founding;
 use muniment_core::signatures::HeldSignatures;
 use muniment_core::state_digest::StateDigest;
-use muniment_core::{Hash, LedgerId, terms};
+use muniment_core::{Hash, LedgerId, LogIndex, terms};
 
 use crate::applied::{Applied, EntryPosition, Halt};
 use crate::apply;
 use crate::judge::Rules;
 use crate::rules::{V1, V2, V3, V4};
-use crate::state::dump::RestoreError;
-use crate::state::{LedgerState, StateView};
+use crate::state::dump::{Keep, RestoreError};
+use crate::state::store::{Storage, Store, StoreFault, StoreSnapshot};
+use crate::state::{LedgerState, Spill, StateView};
 use crate::verify::{VerifiedBatch, VerifyContext};
 
 const VERDICT_BITS: usize = 64;
@@ -29,7 +31,7 @@ pub struct Ledger {
 }
 
 impl Ledger {
-    /// A ledger before its first entry.
+    /// A ledger before its first entry. Its whole state stays in memory, unless it gets a store.
     #[must_use]
     pub fn found(founding: &Founding) -> Self {
         Self::with_state(founding, LedgerState::found(founding))
@@ -39,24 +41,25 @@ impl Ledger {
     ///
     /// # Errors
     /// [`RestoreError`]: nothing was changed; restore another dump, or replay the log from the start.
-    pub fn restore(founding: &Founding, dump: &[u8]) -> Result<Self, RestoreError> {
-        Ok(Self::with_state(founding, LedgerState::restore(founding, dump)?))
+    pub fn restore(founding: &Founding, mut dump: impl Read, keep: Keep) -> Result<Self, RestoreError> {
+        Ok(Self::with_state(founding, LedgerState::restore(founding, &mut dump, keep)?))
     }
 
     /// Restores a ledger from another member's state dump, if it matches the signed state digest. A dump with
-    /// another hash is not decoded.
+    /// another hash is not decoded, so `dump` is called twice, and must give the same bytes.
     ///
     /// # Errors
     /// [`RestoreError::DigestMismatch`] if it is another state; otherwise as [`Ledger::restore`].
-    pub fn restore_certified(
+    pub fn restore_certified<R: Read>(
         founding: &Founding,
-        dump: &[u8],
+        dump: impl Fn() -> R,
         state_digest: &StateDigest,
+        keep: Keep,
     ) -> Result<Self, RestoreError> {
-        if LedgerState::digest_of_dump(founding, dump)? != state_digest.state_digest {
+        if LedgerState::digest_of_dump(founding, &mut dump())? != state_digest.state_digest {
             return Err(RestoreError::DigestMismatch("the world state"));
         }
-        let ledger = Self::restore(founding, dump)?;
+        let ledger = Self::restore(founding, dump(), keep)?;
         let state = ledger.view();
         if state.members().digest(founding.suite) != state_digest.members_digest {
             return Err(RestoreError::DigestMismatch("the member list"));
@@ -65,6 +68,51 @@ impl Ledger {
             return Err(RestoreError::DigestMismatch("the rules version"));
         }
         Ok(ledger)
+    }
+
+    /// Gives the state a store. `snapshot` is the store's content, if the state was restored from a partial
+    /// dump. Otherwise the store must be empty.
+    #[must_use]
+    pub fn with_storage(mut self, storage: Storage, snapshot: Option<Arc<dyn StoreSnapshot>>) -> Self {
+        self.state.objects.attach(storage, snapshot);
+        self
+    }
+
+    /// The object store, once the state has begun to use it.
+    #[must_use]
+    pub fn store(&self) -> Option<&Arc<dyn Store>> {
+        self.state.objects.store()
+    }
+
+    /// Whether the changed objects take enough memory for a spill.
+    #[must_use]
+    pub fn is_spill_due(&self) -> bool {
+        self.state.objects.is_spill_due()
+    }
+
+    /// Whether the objects of a spill are still in memory.
+    #[must_use]
+    pub const fn is_spilling(&self) -> bool {
+        self.state.objects.is_spilling()
+    }
+
+    /// Sets the changed objects aside after the entry `upto`. The caller runs the spill in the background.
+    /// This waits for the previous one. `None` without a store.
+    ///
+    /// # Errors
+    /// If the previous spill failed.
+    pub fn begin_spill(&mut self, upto: LogIndex) -> Result<Option<Arc<Spill>>, StoreFault> {
+        self.state.objects.begin_spill(Some(upto))
+    }
+
+    /// Frees the memory of a spill, if one has ended. Returns whether it did.
+    ///
+    /// # Errors
+    /// The store's first fault, whichever thread met it.
+    pub fn poll_store(&mut self) -> Result<bool, StoreFault> {
+        let objects = &mut self.state.objects;
+        objects.storage.as_ref().and_then(|storage| storage.store.fault()).map_or(Ok(()), Err)?;
+        if objects.has_spill_ended() { objects.end_spill().map(|()| true) } else { Ok(false) }
     }
 
     /// Replaces this build's rules, for an auditor's what-if analysis and for tests of failing rules.
@@ -128,7 +176,7 @@ impl Ledger {
     /// Applies the next entry. Deterministic: it reads only the entry and the state.
     ///
     /// # Errors
-    /// [`Halt`]: nothing of the entry was applied, and no later one may be.
+    /// [`Halt`]: the entry has no result, and no later one may be applied to this state.
     pub fn apply(&mut self, at: EntryPosition, batch: &VerifiedBatch) -> Result<Applied, Halt> {
         apply::apply(self, at, batch)
     }

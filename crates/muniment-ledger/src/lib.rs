@@ -5,10 +5,10 @@
 //!
 //! Guarantees: the same entries in the same order give the same leaves, outcomes, alarms and state on every
 //! node, at any time, whatever views are held. Bad input is a typed refusal. A rule that fails flags its
-//! record and stops nothing.
+//! record and stops nothing. A failed read of the object store is an error, and never a result.
 //!
-//! Must never: do I/O, read a clock, the environment or configuration, make random numbers, run async code,
-//! or let the order of a hash map, the number of threads or a float affect a result.
+//! Must never: do I/O of its own, read a clock, the environment or configuration, make random numbers, run
+//! async code, or let the order of a hash map, the number of threads or a float affect a result.
 
 mod applied;
 mod apply;
@@ -30,10 +30,11 @@ pub use applied::{
 };
 pub use apply::untimely;
 pub use check_access::{CheckAccessError, check_access};
-pub use holdings::Holding;
+pub use holdings::{Count, Holding};
 pub use ledger::Ledger;
 pub use may_read::{Leaves, MayAsk, MayRead, may_ask, may_read, may_read_among, may_read_authorisation};
 pub use record_terms::{RecordTerms, term_checksum};
-pub use state::dump::RestoreError;
-pub use state::{LedgerState, StateView};
+pub use state::dump::{Keep, RestoreError};
+pub use state::store::StoreFault;
+pub use state::{LedgerState, Reading, StateView};
 pub use verify::{DecodedBatch, VerifiedBatch, VerifiedPart, VerifyContext, verify_batch};

@@ -20,7 +20,7 @@ use muniment_core::follow_up::{CaseGround, ReplyNote};
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, LeafIndex, Nature, Stub, record, v1};
 
-use crate::state::StateView;
+use crate::state::Reading;
 use crate::state::entities::{
     Application, Authorisation, Bureau, CatalogueEntry, Dispute, Licence, Objection,
 };
@@ -88,7 +88,7 @@ pub fn may_read<'a>(
     record: &'a v1::Record,
     leaf: LeafIndex,
     caller: BureauNumber,
-    state: &StateView,
+    state: &Reading<'_>,
 ) -> MayRead<'a> {
     let reader = Reader { caller, state, leaf, is_confidential: record::is_confidential(record) };
     let Some(bureau) = state.get::<Bureau>(&caller) else { return MayRead::No };
@@ -124,7 +124,7 @@ pub fn may_read_among<L: Leaves>(
     record: &v1::Record,
     mut leaf: LeafIndex,
     caller: BureauNumber,
-    state: &StateView,
+    state: &Reading<'_>,
 ) -> Result<bool, L::Error> {
     let mut record = Cow::Borrowed(record);
     for _ in 0..=FOLLOWED_MAX {
@@ -158,7 +158,7 @@ pub fn may_read_among<L: Leaves>(
 pub fn may_read_authorisation(
     authorisation: &Authorisation,
     caller: BureauNumber,
-    state: &StateView,
+    state: &Reading<'_>,
 ) -> bool {
     let Some(bureau) = state.get::<Bureau>(&caller) else { return false };
     is_overseer(bureau) || Reader::of_state(caller, state).is_party_of(authorisation)
@@ -167,7 +167,7 @@ pub fn may_read_authorisation(
 /// Whether the bureau `caller` may ask a question: it may read every match, or matching looks only at stubs.
 /// Verifiers rely on that, and reject any other answer with a withheld record.
 #[must_use]
-pub fn may_ask(question: &v1::Question, caller: BureauNumber, state: &StateView) -> MayAsk {
+pub fn may_ask(question: &v1::Question, caller: BureauNumber, state: &Reading<'_>) -> MayAsk {
     fn only<T>(values: &[T], is_own: impl Fn(&T) -> bool) -> bool {
         !values.is_empty() && values.iter().all(is_own)
     }
@@ -194,14 +194,14 @@ fn is_overseer(bureau: &Bureau) -> bool {
 #[derive(Clone, Copy)]
 struct Reader<'a> {
     caller: BureauNumber,
-    state: &'a StateView,
+    state: &'a Reading<'a>,
     leaf: LeafIndex,
     is_confidential: bool,
 }
 
 impl<'a> Reader<'a> {
     /// A reader of the current state, with the same rights as for a non-confidential record after all others.
-    const fn of_state(caller: BureauNumber, state: &'a StateView) -> Self {
+    const fn of_state(caller: BureauNumber, state: &'a Reading<'a>) -> Self {
         Self { caller, state, leaf: LeafIndex(u64::MAX), is_confidential: false }
     }
 

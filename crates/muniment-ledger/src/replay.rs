@@ -11,6 +11,7 @@ use crate::judge::{Accepted, Candidate};
 use crate::side::{push_side, side_of};
 use crate::state::StateView;
 use crate::state::period::Period;
+use crate::state::store::{Storage, StoreFault};
 use crate::state::stream::{SequenceStatus, Stream, StreamContent, short_digest};
 use crate::state::streams::stream_name;
 
@@ -66,6 +67,19 @@ impl Replay {
         Self { ledger: Ledger::found(roster.founding()), epochs }
     }
 
+    /// Lets the state move objects to an empty store, so that it need not fit in memory.
+    #[must_use]
+    pub fn with_storage(self, storage: Storage) -> Self {
+        Self { ledger: self.ledger.with_storage(storage, None), ..self }
+    }
+
+    /// The state, without what would begin at the end of the last leaf's batch.
+    #[must_use]
+    pub fn into_ledger(mut self) -> Ledger {
+        (self.ledger.state.next_members, self.ledger.state.next_rules) = (None, None);
+        self.ledger
+    }
+
     /// A view of the current state.
     #[must_use]
     pub fn view(&self) -> StateView {
@@ -78,20 +92,27 @@ impl Replay {
     /// I01 is taken from the stub, because request IDs are not replayed. So is X01, which a fault raised.
     ///
     /// # Errors
-    /// [`Deviation`].
-    pub fn leaf(&mut self, stub: &Stub, submitted: Option<Submitted<'_>>) -> Result<(), Deviation> {
+    /// If the object store fails. That says nothing about the leaf, and no later one can be judged.
+    pub fn leaf(
+        &mut self,
+        stub: &Stub,
+        submitted: Option<Submitted<'_>>,
+    ) -> Result<Result<(), Deviation>, StoreFault> {
         let begun = self.begin(stub);
         let judged = submitted.map_or(Ok(Verdict::NONE), |submitted| self.judge(stub, submitted));
         let head = &mut self.ledger.state.head;
         head.size = TreeSize::after(head.size.next_leaf());
-        match begun.and(judged)? {
-            computed if computed == stub.verdict => Ok(()),
-            computed => Err(Deviation::Verdict { stated: stub.verdict, computed }),
-        }
+        let log_index = head.log_index;
+        self.ledger.state.settle(log_index)?;
+        Ok(begun.and(judged).and_then(|computed| match computed == stub.verdict {
+            true => Ok(()),
+            false => Err(Deviation::Verdict { stated: stub.verdict, computed }),
+        }))
     }
 
     /// Applies a governance record, and skips the leaves before it. Governance depends on no other records,
     /// so a ledger's governance records alone give its bureaus and party lists. Flags are not compared.
+    /// The replay must have no store.
     ///
     /// # Errors
     /// [`Deviation`].

@@ -1,22 +1,31 @@
 //! The state machine state: everything that apply reads besides the current entry.
 //!
-//! It lives in memory, depends only on the log, and has a deterministic encoding. The ledger's derived leaves
-//! commit to its digest, and a restart begins with its dump.
+//! It depends only on the log, and has a deterministic encoding. The ledger's derived leaves commit to its
+//! digest, and a restart begins with its dump. Whatever one bureau can make grow moves to an object store
+//! (`docs/internals/state.md`).
 
+mod base;
+mod cells;
 pub mod changes;
 pub mod counted;
 pub mod dump;
+mod encode;
 pub mod entities;
 pub mod exchanges;
 pub mod history;
 pub mod layout;
+mod loaded;
 pub mod names;
 pub mod object;
 pub(crate) mod objects;
 mod opaque_map;
 pub mod period;
+mod prefetch;
 pub(crate) mod read_state;
+mod reading;
 pub mod requests;
+mod spill;
+pub mod store;
 pub mod stream;
 pub mod streams;
 mod view;
@@ -27,14 +36,20 @@ use muniment_core::founding::Founding;
 use muniment_core::members::MemberList;
 use muniment_core::{BureauNumber, LeafIndex, LogIndex, RaftTerm, RulesVersion, Suite, TreeSize, UnixMillis};
 
+pub(crate) use self::cells::BUCKETS;
 use self::counted::CountedIndex;
+pub use self::encode::Sink;
 use self::entities::{AdmissionKey, Bureau, Head, Node};
 use self::exchanges::ExchangeWindow;
 use self::history::StreamClock;
+use self::loaded::Loaded;
 use self::names::Names;
 use self::object::{BureauCode, Entity, Proposals};
 use self::objects::{Located, Objects};
+pub use self::reading::Reading;
 use self::requests::RequestWindow;
+pub use self::spill::Spill;
+use self::store::StoreFault;
 use self::stream::{Stream, StreamContent};
 use self::streams::{StreamName, Streams};
 pub use self::view::StateView;
@@ -60,6 +75,8 @@ pub struct LedgerState {
     pub(crate) names: Arc<Names>,
     /// An index of the counted reports in `objects`.
     pub(crate) counted: CountedIndex,
+    /// The stored objects that the current record has read.
+    loaded: Loaded,
 }
 
 impl LedgerState {
@@ -101,6 +118,7 @@ impl LedgerState {
             streams: Streams::default(),
             names: Arc::new(names),
             counted: CountedIndex::default(),
+            loaded: Loaded::default(),
         }
     }
 
@@ -185,10 +203,20 @@ impl LedgerState {
         self.next_members.as_ref().unwrap_or(&self.members)
     }
 
-    /// The object of a key.
+    /// The object of a key. If it cannot be read, it seems absent, and [`Self::settle`] fails.
     #[must_use]
-    pub fn get<E: Entity>(&self, key: &E::Key) -> Option<&E> {
-        self.objects.get(key)
+    pub(crate) fn get<E: Entity>(&self, key: &E::Key) -> Option<&E> {
+        self.objects.load(key, &self.loaded)
+    }
+
+    /// Ends the work on one record of the entry `log_index`, and makes room in memory for the next.
+    ///
+    /// After a fault, this state and all results since the last call must be dropped. They may rest on an
+    /// object that only seemed absent. Nothing of them reaches the store, and every later call fails too.
+    pub(crate) fn settle(&mut self, log_index: LogIndex) -> Result<(), StoreFault> {
+        self.loaded.clear();
+        self.loaded.check()?;
+        self.objects.make_room(Some(log_index))
     }
 
     /// The bureaus' names and party lists.
@@ -211,7 +239,7 @@ impl LedgerState {
 
     /// The bureau whose admissions a key may sign at `now`; `None` if unknown, retired, expired or revoked.
     #[must_use]
-    pub fn signer(&self, public_key: &[u8; 32], now: UnixMillis) -> Option<BureauNumber> {
+    pub(crate) fn signer(&self, public_key: &[u8; 32], now: UnixMillis) -> Option<BureauNumber> {
         read_state::signer(self, public_key, now)
     }
 

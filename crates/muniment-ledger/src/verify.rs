@@ -242,6 +242,17 @@ impl DecodedBatch {
     }
 }
 
+impl VerifiedPart {
+    /// Its valid records.
+    pub(crate) fn records(&self) -> impl Iterator<Item = &v1::Record> {
+        let records = match &self.0 {
+            VerifiedContent::Admission(VerifiedAdmission { content: Ok(signed), .. }) => &signed.records[..],
+            _ => &[],
+        };
+        records.iter().filter_map(|record| Some(&record.content.as_ref().ok()?.record))
+    }
+}
+
 impl VerifiedBatch {
     /// An entry that is not a batch. It has no effect on any node.
     #[must_use]

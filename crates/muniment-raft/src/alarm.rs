@@ -2,6 +2,10 @@
 
 use std::fmt;
 
+/// The text of a `STORAGE_LOW` alarm.
+pub(crate) const NO_ROOM_FOR_DUMP: &str =
+    "no space for a state dump, so the Raft log cannot be compacted; free space or grow the disk";
+
 /// Declares [`AlarmCode`]. Each row gives variant, code, meaning and action; `docs/reference/alarms.md` is
 /// generated from them.
 macro_rules! alarm_codes {
@@ -94,6 +98,13 @@ alarm_codes! {
         "A file that is not replicated was damaged at start. The member used its second copy, an older file \
          or the Raft log instead."
         "Nothing to repair. Check the disk; `damaged/` keeps what was damaged.",
+    StateStoreFailed "STATE_STORE_FAILED"
+        "The object store in `state/` cannot be read or written, or gave a wrong state digest. The member \
+         rebuilds it from a state dump and its Raft log. Meanwhile it votes, but neither signs nor serves reads."
+        "Wait for `STATE_STORE_REBUILT`, and check the disk.",
+    StateStoreRebuilt "STATE_STORE_REBUILT"
+        "The member has rebuilt its object store."
+        "None.",
     SnapshotDamaged "SNAPSHOT_DAMAGED"
         "The state dump of this member's certified snapshot is damaged. The member requests a new snapshot."
         "Check the disk. A new snapshot needs as many signatures as a checkpoint.",

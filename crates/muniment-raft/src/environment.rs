@@ -1,9 +1,11 @@
 //! The services that a node needs from its machine: a runtime, a clock and workers.
 
 use std::future::Future;
+use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use muniment_core::UnixMillis;
+use muniment_state::{Engine, Fjall};
 use openraft::AsyncRuntime;
 use openraft::async_runtime::Instant as _;
 use openraft_rt_tokio::TokioRuntime;
@@ -22,6 +24,11 @@ pub trait Environment: Clone + Send + Sync + 'static {
     ///
     /// A worker awaits nothing but channels, so it needs no reactor.
     fn spawn_worker(&self, name: &'static str, work: impl Future<Output = ()> + Send + 'static);
+
+    /// The engine of the object store. The default cannot use a simulated disk.
+    fn engine(&self) -> Arc<dyn Engine> {
+        Arc::new(Fjall)
+    }
 }
 
 /// Production: tokio, the machine's clock, OS threads.

@@ -25,6 +25,8 @@ struct Counters {
     vote_took_ms: AtomicU64,
     /// Whether a snapshot was requested and is not marked in the log yet.
     snapshot_wanted: AtomicBool,
+    /// The uptime in milliseconds before which this node marks no snapshot on request.
+    next_snapshot_ms: AtomicU64,
 }
 
 impl Gauges {
@@ -106,6 +108,14 @@ impl Gauges {
 
     pub(crate) fn snapshot_marked(&self) {
         self.0.snapshot_wanted.store(false, Ordering::Relaxed);
+    }
+
+    pub(crate) fn next_snapshot_ms(&self) -> u64 {
+        self.0.next_snapshot_ms.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_next_snapshot_ms(&self, uptime_ms: u64) {
+        self.0.next_snapshot_ms.store(uptime_ms, Ordering::Relaxed);
     }
 
     /// How long the oldest unsigned mark has waited, in milliseconds.

@@ -2,12 +2,14 @@
 
 use std::any::Any;
 use std::fmt;
+use std::io::{self, Read};
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use futures::FutureExt as _;
 use futures::future::Either;
+use muniment_state::STATE_DIR;
 use muniment_store::fsck::Finding;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, mpsc};
@@ -198,6 +200,11 @@ impl Lifecycle {
                     AlarmCode::RaftLogLost,
                     format!("{}; signing is suspended until they are fetched from the leader", finding.what),
                 );
+            } else if finding.file == STATE_DIR {
+                self.alarm(
+                    AlarmCode::StateStoreFailed,
+                    format!("{}; rebuilding the object store", finding.what),
+                );
             } else {
                 self.alarm(
                     AlarmCode::EvidenceDamaged,
@@ -216,6 +223,8 @@ impl Lifecycle {
                 AlarmCode::RaftLogRestored,
                 "this member has fetched what it lost with its Raft log".to_owned(),
             );
+        } else if was.iter().any(|finding| finding.file == STATE_DIR) {
+            self.alarm(AlarmCode::StateStoreRebuilt, "this member has rebuilt its object store".to_owned());
         } else {
             tracing::info!("evidence files are repaired");
         }
@@ -324,6 +333,21 @@ impl Lifecycle {
     /// Completes when the node has failed or was stopped.
     pub async fn stopped(&self) {
         wait_until(&self.shared.changed, || self.has_stopped().then_some(())).await;
+    }
+
+    /// A reader that fails once the node has stopped, so that a long restore does not delay a shutdown.
+    pub(crate) fn until_stopped<R: Read>(&self, reader: R) -> impl Read + use<R> {
+        struct Stoppable<R>(R, Lifecycle);
+        impl<R: Read> Read for Stoppable<R> {
+            fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+                if self.1.has_stopped() {
+                    Err(io::Error::other("the node has stopped"))
+                } else {
+                    self.0.read(out)
+                }
+            }
+        }
+        io::BufReader::with_capacity(64 * 1024, Stoppable(reader, self.clone()))
     }
 
     /// The next message; `None` once the channel is closed or the node has stopped.

@@ -7,9 +7,10 @@ use bytes::Bytes;
 use muniment_core::checkpoint::CheckpointBody;
 use muniment_core::state_digest::{SnapshotSignature, SnapshotStatement, StateDigest};
 use muniment_core::{BureauNumber, LeafIndex, LogIndex, NodeId, RaftTerm, TreeSize};
-use muniment_ledger::{VerifiedBatch, VerifyContext};
+use muniment_ledger::state::Spill;
+use muniment_ledger::{StateView, VerifiedBatch, VerifyContext};
 use muniment_store::StorageError;
-use muniment_store::ledger::{BackgroundSync, Checkpoints, RecoveryPointJob, View};
+use muniment_store::ledger::{BackgroundSync, Checkpoints, RecoveryPointJob, SnapshotJob, View};
 use openraft::AsyncRuntime;
 use openraft::storage::ApplyResponder;
 use parking_lot::Mutex;
@@ -117,7 +118,9 @@ pub(crate) enum SyncTask {
     /// Flushes what was written, so that dirty pages don't pile up.
     Background(BackgroundSync),
     /// A derived leaf is in the ledger. Its snapshot is kept for others, and the log up to it may be purged.
-    Confirm { files: View, leaf: LeafIndex },
+    Confirm { files: View, at: LogIndex, leaf: LeafIndex },
+    /// Writes changed objects to the object store. The recovery point with their partial dump comes first.
+    Spill(Arc<Spill>),
     /// Signals when all earlier tasks are done.
     Barrier(oneshot::Sender<()>),
     RecoveryPoint {
@@ -125,6 +128,24 @@ pub(crate) enum SyncTask {
         /// Notified when it is durable.
         done: Option<oneshot::Sender<Result<(), StorageError>>>,
     },
+}
+
+pub(crate) enum SnapshotTask {
+    /// The log has a snapshot mark. A later one empties the slot if the worker has not taken it yet.
+    Mark(MarkSlot),
+    /// A derived leaf is cosigned. If its digest is that of the pending snapshot, that is certified.
+    Check { files: View, leaf: LeafIndex },
+}
+
+pub(crate) type MarkSlot = Arc<Mutex<Option<SnapshotMark>>>;
+
+/// A state whose digest is to be signed.
+pub(crate) struct SnapshotMark {
+    pub(crate) state: StateView,
+    /// Writes its dump. `None` if the disk has no room for one.
+    pub(crate) job: Option<SnapshotJob>,
+    /// Notified when its recovery point is durable.
+    pub(crate) synced: oneshot::Receiver<Result<(), StorageError>>,
 }
 
 pub(crate) type RootPrefix = [u8; 8];
@@ -184,9 +205,14 @@ pub(crate) enum Missing {
     Log(LogIndex),
 }
 
-/// A request to repair the apply worker's files. The worker writes nothing until `done`.
-pub(crate) struct RepairRequest {
-    pub(crate) missing: Missing,
-    /// Receives whether all files were checked, not only those known to be damaged.
-    pub(crate) done: oneshot::Sender<bool>,
+/// A request of the apply worker. The node neither leads nor campaigns until the work is done.
+pub(crate) enum RepairRequest {
+    /// Repair the worker's files. It writes nothing until `done`.
+    Files {
+        missing: Missing,
+        /// Receives whether all files were checked, not only those known to be damaged.
+        done: oneshot::Sender<bool>,
+    },
+    /// The worker rebuilds its object store by itself, and drops the sender when it has finished.
+    Store(oneshot::Receiver<()>),
 }

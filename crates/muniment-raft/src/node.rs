@@ -6,6 +6,7 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use muniment_core::signatures::HeldSignatures;
+use muniment_state::StateDir;
 use muniment_store::SideFile;
 use muniment_store::ledger::Checkpoints;
 use openraft::{Config, SnapshotPolicy};
@@ -21,8 +22,8 @@ use crate::apply::start_error::StartError;
 use crate::apply::state_machine::{RaftOf, StateMachine};
 use crate::apply::sync_worker::SyncWorker;
 use crate::apply::verify_stage::VerifyStage;
-use crate::catch_up::derive::{self, DeriveWorker};
-use crate::catch_up::{fetch, retention};
+use crate::catch_up::snapshot_worker::SnapshotWorker;
+use crate::catch_up::{derive, fetch, retention};
 use crate::change::{driver, roster_exchange};
 use crate::environment::{Environment, SystemEnvironment, UptimeClock};
 use crate::gauges::Gauges;
@@ -153,6 +154,7 @@ fn prepare<R: Environment>(options: Options<R>, mode: SnapshotMode) -> Result<Pr
     members.update_from(&published.view().state).map_err(|error| StartError::Replay(error.to_string()))?;
     let parts = Parts {
         membership: Arc::new(members),
+        state_dir: recovered.state_dir,
         options,
         lifecycle,
         clock,
@@ -173,12 +175,13 @@ fn prepare<R: Environment>(options: Options<R>, mode: SnapshotMode) -> Result<Pr
     parts.start_sealing(&workers, &mut queues, &checkpoints, log_files.last_intent())?;
     parts.start_apply(&workers, &mut queues, opened, verify_stage)?;
     parts.start_sync(&workers, &mut queues);
-    parts.start_deriving(&workers, &mut queues);
+    parts.start_snapshots(&workers, &mut queues);
     Ok((parts, state_machine, queues))
 }
 
 /// The parts that [`Node::start`] has put together so far.
 struct Parts<R: Environment> {
+    state_dir: StateDir,
     options: Options<R>,
     membership: Arc<Membership>,
     lifecycle: Lifecycle,
@@ -260,12 +263,13 @@ impl<R: Environment> Parts<R> {
             seals: queues.seals.sender(),
             syncs: queues.syncs.sender(),
             divergences: queues.divergences.sender(),
-            derive: queues.views.sender(),
+            snapshots: queues.snapshots.sender(),
             tasks: queues.seals.sender(),
         };
         let commands = queues.apply.take_receiver();
         let reopening = Reopening {
             data_dir: Arc::clone(&workers.data_dir),
+            state_dir: self.state_dir.clone(),
             founding: self.options.roster.founding().clone(),
             rules: self.options.rules.clone(),
             ages: self.options.timings.checkpoints,
@@ -296,6 +300,7 @@ impl<R: Environment> Parts<R> {
                 limits,
                 clock,
                 schedule: RecoveryPointSchedule::default(),
+                last_mark: Arc::default(),
                 aborts,
                 build,
                 reopening,
@@ -324,16 +329,21 @@ impl<R: Environment> Parts<R> {
         workers.start("sync", sync.run());
     }
 
-    fn start_deriving(&self, workers: &Workers<R>, queues: &mut Queues<R>) {
-        let worker = DeriveWorker {
-            views: queues.views.take_receiver(),
-            membership: Arc::clone(&self.membership),
-            notary: Arc::clone(&self.options.notary),
+    fn start_snapshots(&self, workers: &Workers<R>, queues: &mut Queues<R>) {
+        let worker = SnapshotWorker {
+            tasks: queues.snapshots.take_receiver(),
+            digests: queues.derive.sender(),
+            syncs: queues.syncs.sender(),
+            founding: self.options.roster.founding().clone(),
             key: self.options.keys.admission.clone(),
             lifecycle: self.lifecycle.clone(),
-            tasks: queues.derive.sender(),
+            published: self.published.clone(),
+            gauges: self.gauges.clone(),
+            clock: self.clock,
+            reserve_bytes: self.options.limits.disk_reserve_bytes / 2,
+            last: None,
         };
-        workers.start("derive", worker.run());
+        workers.start("snapshot", worker.run());
     }
 
     async fn start_raft(&self, state_machine: StateMachine<R::Runtime>) -> Result<RaftOf<R>, StartError> {
@@ -410,6 +420,7 @@ impl<R: Environment> Parts<R> {
             limits: options.limits,
             tail,
             current: self.current,
+            state_dir: self.state_dir,
             snapshots,
             answering: Answering::new(options.keys.admission.clone()),
             space,

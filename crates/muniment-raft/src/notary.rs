@@ -1,12 +1,12 @@
 //! Decides when a node signs, and what: only what it computed from its own state, never what a peer claims.
 
 use muniment_core::checkpoint::CheckpointBody;
-use muniment_core::index::root_of_no_runs;
+
 use muniment_core::members::MemberList;
-use muniment_core::state_digest::StateDigest;
+
 use muniment_core::tree::{HashReader, ProveError, TreeAt};
 use muniment_core::{Hash, Suite, Tree, TreeSize};
-use muniment_ledger::StateView;
+
 use muniment_store::StorageError;
 use muniment_store::ledger::View;
 
@@ -44,11 +44,6 @@ pub trait Notary: Send + Sync + 'static {
             members_epoch: context.members.epoch,
             members_digest: context.members.digest(context.suite),
         })
-    }
-
-    /// Computes the digest of this node's own state (leaf kind 200). It hashes the whole state.
-    fn state_digest(&self, context: &CheckpointContext, state: &StateView) -> StateDigest {
-        state.state_digest(root_of_no_runs(context.suite))
     }
 }
 

@@ -135,7 +135,9 @@ pub struct Limits {
     pub recovery_point_bytes: u64,
     /// Bytes applied between state dumps.
     pub world_dump_bytes: u64,
-    /// Leaves between certified snapshots.
+    /// The memory of changed objects at which they move to the object store.
+    pub spill_bytes: u64,
+    /// Leaves between certified snapshots. A state with an object store may need more.
     pub derived_leaves: u64,
     /// Record bytes between certified snapshots.
     pub derived_bytes: u64,
@@ -143,7 +145,8 @@ pub struct Limits {
     pub log_keep_bytes: u64,
     /// The least bytes of log that a leader keeps while an absent member would catch up faster by snapshot.
     pub short_log_bytes: u64,
-    /// The most bytes of Raft log kept for a member that is fetching the snapshot before them.
+    /// The most bytes of Raft log kept for a member that is fetching the snapshot before them, unless that
+    /// snapshot's state dump is larger.
     pub log_keep_for_peer_bytes: u64,
     /// Bytes of one Raft log segment.
     pub log_segment_bytes: u64,
@@ -164,6 +167,7 @@ impl Default for Limits {
             disk_reserve_bytes: 256 * MIB,
             recovery_point_bytes: 64 * MIB,
             world_dump_bytes: 128 * MIB,
+            spill_bytes: muniment_state::SPILL_BYTES,
             derived_leaves: 1 << 20,
             derived_bytes: 1024 * MIB,
             log_keep_bytes: 1024 * MIB,

@@ -1,11 +1,11 @@
 //! The queues between the parts of a node.
 
-use muniment_ledger::StateView;
 use tokio::sync::mpsc;
 
 use crate::environment::Environment;
 use crate::messages::{
-    ApplyCommand, DeriveTask, Divergence, FetchRequest, Proposal, RepairRequest, SealTask, SyncTask, Waiting,
+    ApplyCommand, DeriveTask, Divergence, FetchRequest, Proposal, RepairRequest, SealTask, SnapshotTask,
+    SyncTask, Waiting,
 };
 use crate::peers::peer_messages::SignedBody;
 
@@ -27,8 +27,8 @@ pub(crate) struct Queues<R: Environment> {
     pub(crate) gossip: Queue<SignedBody>,
     pub(crate) submissions: Queue<Waiting>,
     pub(crate) proposals: Queue<Proposal>,
-    /// States whose digest is to be computed, from the apply worker to the derive worker.
-    pub(crate) views: Queue<StateView>,
+    /// From the apply worker to the snapshot worker.
+    pub(crate) snapshots: Queue<SnapshotTask>,
     /// State digests signed by this node and by others.
     pub(crate) derive: Queue<DeriveTask>,
     /// Snapshots to fetch from a peer.
@@ -63,7 +63,7 @@ impl<R: Environment> Queues<R> {
             gossip: Queue::new(),
             submissions: Queue::new(),
             proposals: Queue::new(),
-            views: Queue::new(),
+            snapshots: Queue::new(),
             derive: Queue::new(),
             fetches: Queue::new(),
             repairs: Queue::new(),

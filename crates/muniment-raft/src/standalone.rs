@@ -4,12 +4,13 @@
 //! | Purpose | Items |
 //! |---|---|
 //! | Applying entries | [`Machine`], [`decode_entry`] |
-//! | Opening and seeding a member's files | [`replay_whole_log`], [`begin_restored_log`] |
+//! | Opening and seeding a member's files | [`resume`], [`replay_whole_log`], [`begin_restored_log`] |
 //! | Calling a member's [`Feed`](crate::Feed) | [`Request`], [`Entries`], [`Certified`] |
 //! | Checking a snapshot | [`Offer`], [`StateCheck`], [`root_at`] |
 //! | Serving reads | [`Lifecycle`], [`Published`], [`Cosigned`], [`prove`] |
 
 use muniment_core::founding::Founding;
+use muniment_state::StateDir;
 use muniment_store::ledger::{CheckpointAges, Checkpoints};
 use muniment_store::{DataDir, SEGMENT_BYTES};
 
@@ -18,6 +19,7 @@ pub use crate::apply::own_log::begin_restored_log;
 use crate::apply::own_log::open_own_log;
 pub use crate::apply::published::Published;
 use crate::apply::recovery::open_machine;
+pub use crate::apply::recovery::resume;
 use crate::apply::start_error::StartError;
 pub use crate::catch_up::offer::{CheckedOffer, Offer, OfferError};
 pub use crate::feed::messages::{Certified, Entries, Request};
@@ -39,13 +41,14 @@ pub const READ_BYTES: usize = 8 * 1024 * 1024;
 /// If the log or the files are damaged, or an entry cannot be applied.
 pub fn replay_whole_log(
     data_dir: &mut DataDir,
+    state_dir: &StateDir,
     founding: &Founding,
 ) -> Result<(Machine, Checkpoints), StartError> {
     let replay = |error: &dyn std::fmt::Display| StartError::Replay(error.to_string());
     // Open it as a node without peers, which refuses a damaged log instead of dropping entries.
     let log = open_own_log(data_dir, SEGMENT_BYTES, false)?;
     let (mut machine, checkpoints) =
-        open_machine(data_dir, founding, None, &log.tail, CheckpointAges::DEFAULT, None)?;
+        open_machine((data_dir, state_dir), founding, None, &log.tail, CheckpointAges::DEFAULT, None)?;
     loop {
         let next = machine.next_index().0;
         let entries = log.tail.read(next..u64::MAX, READ_BYTES).map_err(|error| replay(&error))?;

@@ -178,7 +178,7 @@ fn check_signature(
     let view = service.node.view()?;
     let now = view.state.head().accepted_at;
     // A key that this node does not know yet may be bound in an entry that it has not applied: apply decides.
-    match view.state.signer(&admission.public_key, now) {
+    match view.state.signer(&admission.public_key, now)? {
         Some(signer) if signer != bureau => {
             Err(bad(format!("its key is bound to bureau {signer}, not to the caller's bureau {bureau}")))
         }

@@ -58,6 +58,7 @@ async fn metrics(State(internal): State<Internal>) -> Response {
     service.metrics.log_lines_dropped((internal.log_lines_dropped)());
     service.metrics.revocations(&service.restart.trust);
     let indexed = (service.index.size().0, service.index.indexed());
+    service.node.view().into_iter().for_each(|view| service.metrics.observe_state(&view));
     match service.metrics.text(&status, indexed, &internal.public, internal.peer.as_ref()) {
         Ok(text) => ([(CONTENT_TYPE, OPEN_METRICS)], text).into_response(),
         Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),

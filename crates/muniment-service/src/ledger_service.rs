@@ -170,7 +170,7 @@ impl LedgerService for LedgerApi {
         request: Request<v1::CountHoldingsRequest>,
     ) -> GrpcResult<v1::CountHoldingsResponse> {
         let call = call_of(&request)?;
-        result(parties::count_holdings(&self.0, &call, request.into_inner()).await)
+        result(crate::read::holdings::count_holdings(&self.0, &call, request.into_inner()).await)
     }
 
     async fn list_proposals(

@@ -83,6 +83,8 @@ pub(crate) struct Metrics {
     damaged_places: Gauge,
     signs: Gauge,
     lookup_size: Gauge,
+    state_store: Gauge,
+    state_unspilled: Gauge,
     indexed_leaves: Gauge,
     runs: Gauge,
     clock_unsynced: Gauge,
@@ -132,6 +134,8 @@ impl Metrics {
             damaged_places: Gauge::default(),
             signs: Gauge::default(),
             lookup_size: Gauge::default(),
+            state_store: Gauge::default(),
+            state_unspilled: Gauge::default(),
             indexed_leaves: Gauge::default(),
             runs: Gauge::default(),
             clock_unsynced: Gauge::default(),
@@ -220,6 +224,16 @@ impl Metrics {
             ),
             ("process_start_time_seconds", "Unix time at which the node started", &self.started),
             ("muniment_alarms", "Alarms raised since the node started", &self.alarms),
+            (
+                "muniment_state_store_bytes",
+                "Size of the object store; 0 while the state fits in memory",
+                &self.state_store,
+            ),
+            (
+                "muniment_state_unspilled_bytes",
+                "Estimated memory of the objects that are not in the object store yet",
+                &self.state_unspilled,
+            ),
             ("muniment_lookup_size", "Leaves covered by the secondary index", &self.lookup_size),
             ("muniment_indexed_leaves", "Leaves that queries need not scan", &self.indexed_leaves),
         ];
@@ -325,6 +339,11 @@ impl Metrics {
 
     pub(crate) fn rate_limited(&self, bureau: BureauNumber) {
         self.rate_limited.get_or_create(&BureauLabel { bureau: bureau.0 }).inc();
+    }
+
+    pub(crate) fn observe_state(&self, view: &muniment_raft::LedgerView) {
+        self.state_store.set(i64::try_from(view.store_bytes()).unwrap_or(i64::MAX));
+        self.state_unspilled.set(i64::try_from(view.state.unspilled_bytes()).unwrap_or(i64::MAX));
     }
 
     /// Encodes all metrics in the OpenMetrics text format.

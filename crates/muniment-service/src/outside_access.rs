@@ -33,12 +33,20 @@ impl OutsideAccess {
         let Some(certificate) = caller.outside_certificate() else { return Ok(()) };
         self.check_in(&self.node.view()?.state, caller.bureau, certificate).map_err(|reason| {
             let message = format!("the outside certificate of bureau {} {reason}", caller.bureau);
-            Refused::new(Reason::Unauthenticated, message)
+            Refused::new(
+                if matches!(reason, NotPinned::Undecided) {
+                    Reason::Damaged
+                } else {
+                    Reason::Unauthenticated
+                },
+                message,
+            )
         })
     }
 
     fn check_in(&self, state: &StateView, bureau: BureauNumber, certificate: Hash) -> Result<(), NotPinned> {
-        let bound = state.get::<Certificate>(&(bureau, certificate.0)).ok_or(NotPinned::NotBound)?;
+        let bound = state.read(|state| state.get::<Certificate>(&(bureau, certificate.0)).cloned());
+        let bound = bound.map_err(|_| NotPinned::Undecided)?.ok_or(NotPinned::NotBound)?;
         // Revocations are dated by the ledger's time, so a slow local clock must not delay them.
         let now = state.head().accepted_at.max(Service::now());
         if self.has_had_member(state, bureau) {

@@ -4,6 +4,7 @@ pub(crate) mod authorisation;
 pub(crate) mod bureau;
 pub(crate) mod check_access;
 pub(crate) mod get_record;
+pub(crate) mod holdings;
 pub(crate) mod leaf_reader;
 pub(crate) mod licence_issues;
 pub(crate) mod list_records;
@@ -17,6 +18,11 @@ pub(crate) mod secondary_index;
 pub(crate) mod statistics;
 pub(crate) mod watch_records;
 
+use std::sync::Arc;
+
+use muniment_ledger::Reading;
+use muniment_raft::LedgerView;
+
 use crate::refused::{ApiResult, Refused};
 
 /// Runs a read on a thread that may wait for the disk.
@@ -25,4 +31,14 @@ pub(crate) async fn blocking<T: Send + 'static>(
 ) -> ApiResult<T> {
     let done = tokio::task::spawn_blocking(work).await;
     done.map_err(|error| Refused::internal(format!("the read failed: {error}")))?
+}
+
+/// Runs a read of stored objects. It leaves the async thread once those may be on disk.
+pub(crate) async fn read_state<T: Send + 'static>(
+    view: Arc<LedgerView>,
+    read: impl FnOnce(&Reading<'_>) -> ApiResult<T> + Send + 'static,
+) -> ApiResult<T> {
+    let is_in_memory = view.state.store().is_none();
+    let work = move || view.state.read(read)?;
+    if is_in_memory { work() } else { blocking(work).await }
 }

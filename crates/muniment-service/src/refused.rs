@@ -175,6 +175,12 @@ impl From<StorageError> for Refused {
     }
 }
 
+impl From<muniment_ledger::StoreFault> for Refused {
+    fn from(fault: muniment_ledger::StoreFault) -> Self {
+        ReadError::from(fault).into()
+    }
+}
+
 impl From<ReceiptError> for Refused {
     fn from(error: ReceiptError) -> Self {
         match error {

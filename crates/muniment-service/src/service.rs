@@ -44,6 +44,7 @@ pub(crate) struct Service {
     /// Evaluates other members' questions for as long as the server runs.
     _evaluator: Arc<dyn Evaluator>,
     pub(crate) queries: Arc<Semaphore>,
+    pub(crate) counts: crate::read::holdings::Counts,
     pub(crate) receipt_proofs: ReceiptProofs,
     pub(crate) metrics: Metrics,
     pub(crate) status_cache: StatusCache,
@@ -85,6 +86,7 @@ impl Service {
         }
         Some(Arc::new(Self {
             _evaluator: evaluator,
+            counts: Default::default(),
             queries: Arc::new(Semaphore::new(QUERIES_MAX)),
             receipt_proofs: ReceiptProofs::default(),
             ledger_id: founding.ledger_id(),

@@ -24,7 +24,7 @@ use crate::fsck::{LeafCheck, Report, check_beyond};
 use crate::identity::Identity;
 use crate::ledger::current::Current;
 use crate::ledger::cursor::Cursors;
-use crate::ledger::{StateDumpRef, check_dump, directories};
+use crate::ledger::{DumpedState, StateDumpRef, check_dump, directories};
 use crate::manifest::{FileSource, Manifest, ManifestFile, RANGE_BYTES, ranges};
 use crate::overlay::Overlay;
 use crate::put_in_place::{INCOMING, Plan, put_in_place};
@@ -149,18 +149,18 @@ impl Incoming {
         IncomingFile::resume(&*self.disk, &self.dir, expected, self.plan.start(&expected.name))
     }
 
-    /// Returns the state in the state dump, once that file is fetched. Other files may still be incomplete.
+    /// Checks and returns the state dump, once that file is fetched. Other files may still be incomplete.
     ///
     /// # Errors
     /// [`StorageError::Corrupt`] if the dump does not match the manifest; all fetched data is then discarded.
     /// Otherwise a disk error.
-    pub fn state(&self) -> Result<Vec<u8>, StorageError> {
+    pub fn state(&self) -> Result<DumpedState, StorageError> {
         let dump = check_dump(&self.joined(), &self.ledger_dir, self.identity.ledger_id, self.dump());
-        let (cursors, state) = self.discard_if_corrupt(dump.map_err(|error| match error {
+        let state = self.discard_if_corrupt(dump.map_err(|error| match error {
             StorageError::Corrupt { offset, what, .. } => self.dump_error(offset, what),
             other => other,
         }))?;
-        self.dump_cursors.get_or_init(|| cursors);
+        self.dump_cursors.get_or_init(|| state.cursors);
         Ok(state)
     }
 

@@ -13,7 +13,7 @@ use crate::disk::Disk;
 use crate::error::{At, StorageError};
 use crate::ledger::current::{CURRENT_FILE, Current};
 use crate::ledger::snapshots::DERIVED_FILE;
-use crate::ledger::{EntryPosition, LedgerFile, check_dump};
+use crate::ledger::{DumpedState, EntryPosition, LedgerFile, open_dump};
 
 /// The most bytes in one request.
 ///
@@ -126,13 +126,13 @@ impl Manifest {
         self.current.point.dump.map(|dump| format!("world/{}", dump.file_name()))
     }
 
-    /// Verifies the whole state dump of a manifest that describes this node's files.
+    /// Opens the state dump of a manifest that describes this node's files. Its reader verifies it.
     ///
     /// # Errors
     /// [`StorageError::Corrupt`] if the dump is damaged, or a disk error.
-    pub fn check_dump(&self, disk: &dyn Disk, ledger_dir: &Path) -> Result<(), StorageError> {
+    pub fn open_dump(&self, disk: &dyn Disk, ledger_dir: &Path) -> Result<Option<DumpedState>, StorageError> {
         let Current { ledger_id, point, .. } = &self.current;
-        point.dump.as_ref().map_or(Ok(()), |dump| check_dump(disk, ledger_dir, *ledger_id, dump).map(drop))
+        point.dump.as_ref().map(|dump| open_dump(disk, ledger_dir, *ledger_id, dump)).transpose()
     }
 
     /// The files, with their lengths at the recovery point.

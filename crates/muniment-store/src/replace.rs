@@ -48,6 +48,15 @@ pub(crate) fn exists(disk: &dyn Disk, path: &Path) -> Result<bool, StorageError>
     }
 }
 
+/// Creates a directory and up to two missing ancestors, and makes their names durable.
+pub(crate) fn create_dirs(disk: &dyn Disk, dir: &Path) -> Result<(), StorageError> {
+    // A directory that exists may have been created just before a crash of the process, so flush in any case.
+    const LEVELS_MAX: usize = 3;
+    disk.create_dir_all(dir).at("create", dir)?;
+    let mut above = dir.ancestors().skip(1).take(LEVELS_MAX).filter(|dir| !dir.as_os_str().is_empty());
+    above.try_for_each(|dir| disk.sync_dir(dir).at("flush directory", dir))
+}
+
 /// Makes every name below a directory durable.
 pub(crate) fn sync_dirs(disk: &dyn Disk, dir: &Path) -> Result<(), StorageError> {
     for entry in disk.list(dir).at("list", dir)?.into_iter().filter(|entry| entry.is_dir) {

@@ -13,7 +13,7 @@ use crate::fsck::{Finding, LeafCheck, Report, check_beyond, drop_findings_in_mis
 use crate::identity::Identity;
 use crate::install::IncomingFile;
 use crate::ledger::current::Current;
-use crate::ledger::{LedgerFile, check_dump, directories, dump_names, list};
+use crate::ledger::{DumpedState, LedgerFile, check_dump, directories, dump_names, list};
 use crate::manifest::{DirectorySource, Manifest, ManifestFile};
 use crate::replace::{replace_file, sync_dirs};
 
@@ -80,18 +80,18 @@ impl SnapshotDir {
         IncomingFile::extend(&*self.disk, &self.dir, file, held_bytes(base, &file.name))
     }
 
-    /// The state that the manifest's dump contains, or what is wrong with that file.
+    /// The manifest's state dump, or what is wrong with that file.
     ///
     /// # Errors
     /// If disk I/O fails.
-    pub fn state(&self, manifest: &Manifest) -> Result<Result<Vec<u8>, Finding>, StorageError> {
+    pub fn state(&self, manifest: &Manifest) -> Result<Result<DumpedState, Finding>, StorageError> {
         let Current { point, cursors, .. } = &manifest.current;
         let dump = point.dump.filter(|dump| Some(dump.position) == point.position);
         let dump = dump.ok_or_else(|| StorageError::refused("the snapshot has no state dump"))?;
         let read = check_dump(&*self.disk, &self.dir, self.identity.ledger_id, &dump);
-        let read = read.and_then(|(dump_cursors, state)| {
+        let read = read.and_then(|state| {
             let what = "its end offsets do not match the manifest";
-            (dump_cursors == *cursors).then_some(state).ok_or(StorageError::corrupt(
+            (state.cursors == *cursors).then_some(state).ok_or(StorageError::corrupt(
                 &dump.path(&self.dir),
                 0,
                 what,

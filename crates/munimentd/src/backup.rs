@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, bail, ensure};
 use clap::{Args, Subcommand};
-use muniment_copies::{Backup, BackupCheck, has_been_used};
+use muniment_copies::{Backup, BackupCheck, Sizes, has_been_used};
 use muniment_core::trust::TrustFile;
 use muniment_core::verify::verify_checkpoint;
 use muniment_store::{FileDisk, Identity, SEGMENT_BYTES};
@@ -184,18 +184,22 @@ fn summary(backup: &Backup) -> String {
 fn restore(
     RestoreArguments { dir, given, replica, if_needed }: &RestoreArguments,
 ) -> anyhow::Result<Outcome> {
-    let (data, roster, identity, log_segment_bytes) = if *replica {
-        let ReplicaConfig { data, link, .. } = ReplicaConfig::read(&given.layers()?)?;
+    let (data, roster, identity, sizes) = if *replica {
+        let ReplicaConfig { data, link, spill_bytes, .. } = ReplicaConfig::read(&given.layers()?)?;
         let LinkFiles { roster, .. } = LinkFiles::of_replica(&link, &data)?;
         let identity = Identity::of_replica(roster.founding());
-        (data, roster, identity, SEGMENT_BYTES)
+        (data, roster, identity, Sizes { log_segment_bytes: SEGMENT_BYTES, spill_bytes })
     } else {
         let config = given.config().context("for a replica's configuration, add --replica")?;
         let roster = founding::read(&config.founding)?;
         let found = Identity::load(&FileDisk, &config.data)?;
         let incarnation = found.map_or_else(init::new_incarnation, |found| Ok(found.incarnation))?;
         let identity = init::identity(&roster, &config, incarnation)?;
-        (config.data, roster, identity, config.limits.log_segment_bytes)
+        let sizes = Sizes {
+            log_segment_bytes: config.limits.log_segment_bytes,
+            spill_bytes: config.limits.spill_bytes,
+        };
+        (config.data, roster, identity, sizes)
     };
     access::check_owner(&data)?;
     if *if_needed && has_been_used(&data) {
@@ -208,7 +212,7 @@ fn restore(
         dir.display()
     );
     let backup = Backup::open(dir)?;
-    with_progress(|progress| backup.restore((&data, &identity), &roster, log_segment_bytes, progress))
+    with_progress(|progress| backup.restore((&data, &identity), &roster, sizes, progress))
         .context("nothing was restored")?;
     let next = match replica {
         true => "the replica fetches the rest from its member",

@@ -248,6 +248,7 @@ fn limits(layers: &Layers) -> anyhow::Result<Limits> {
         log_segment_bytes,
         log_keep_bytes,
         short_log_bytes: layers.parse("disk.short_log_bytes")?,
+        spill_bytes: spill_bytes(layers)?,
         world_dump_bytes: default.world_dump_bytes.min(between),
         derived_bytes: default.derived_bytes.min(between),
         bureau_rates: RateLimits {
@@ -257,6 +258,13 @@ fn limits(layers: &Layers) -> anyhow::Result<Limits> {
         },
         ..default
     })
+}
+
+fn spill_bytes(layers: &Layers) -> anyhow::Result<u64> {
+    const LEAST: u64 = 4_096;
+    let bytes = layers.parse("state.spill_bytes")?;
+    anyhow::ensure!(bytes >= LEAST, "state.spill_bytes = {bytes}: must be at least {LEAST}");
+    Ok(bytes)
 }
 
 fn accept(layers: &Layers) -> anyhow::Result<AcceptOptions> {

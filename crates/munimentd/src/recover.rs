@@ -45,6 +45,9 @@ pub(crate) struct Arguments {
     /// A new directory for the results. It needs space for a copy of each source.
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
+    /// Memory for each source's changed objects before they move to disk; up to three times as much is used.
+    #[arg(long, value_name = "BYTES", default_value_t = muniment_state::SPILL_BYTES, value_parser = clap::value_parser!(u64).range(4_096..))]
+    spill_bytes: u64,
     #[command(flatten)]
     output: Output,
 }
@@ -52,7 +55,7 @@ pub(crate) struct Arguments {
 /// Writes the results, and prints the report. Fails if the new origin is the old one, or no source has a
 /// cosigned checkpoint.
 pub(crate) fn run(
-    Arguments { sources, founding, new_origin, out, output }: &Arguments,
+    Arguments { sources, founding, new_origin, out, spill_bytes, output }: &Arguments,
 ) -> anyhow::Result<ExitCode> {
     let roster = founding::read(founding)?;
     ensure!(
@@ -66,7 +69,7 @@ pub(crate) fn run(
         anyhow::bail!("{} does not exist", missing.display());
     }
     let work = out.join("work");
-    let recovered = recover(sources, roster, new_origin, (out, &work));
+    let recovered = recover(sources, roster, new_origin, (out, &work), *spill_bytes);
     if work.exists() {
         fs::remove_dir_all(&work).with_context(|| format!("cannot remove {}", work.display()))?;
     }
@@ -86,9 +89,10 @@ fn recover(
     roster: Roster,
     new_origin: &str,
     (out, work): (&Path, &Path),
+    spill_bytes: u64,
 ) -> anyhow::Result<(String, bool)> {
     let Sources { roster, archives, checkpoints, mut leaves, lines, unused } =
-        Sources::read(paths, roster, work)?;
+        Sources::read(paths, roster, (work, spill_bytes))?;
     let founding = roster.founding();
     let mut report = format!("Ledger {}, ID {}\n\nSources\n", founding.origin, founding.ledger_id());
     lines.iter().try_for_each(|line| writeln!(report, "  {line}"))?;
@@ -112,8 +116,9 @@ fn recover(
             None => "it cannot be served without a checkpoint of its leaves",
         };
         writeln!(report, "  {name}/data: {usage}")?;
-        let decisions = decisions::of(&history.archive, &leaves, SystemEnvironment.now());
-        report.push_str(&resubmit::write_files(decisions, &roster, (out, &name))?);
+        let mut files = resubmit::Files::new(&roster, (out, &name));
+        decisions::each(&history.archive, &leaves, SystemEnvironment.now(), |decision| files.add(decision))?;
+        report.push_str(&files.finish()?);
         save_history(history, &roster, &out.join(name))?;
     }
     write(&out.join(TRUST_FILE), roster.trust_file().to_json())?;

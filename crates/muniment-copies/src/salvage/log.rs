@@ -44,6 +44,7 @@ impl Log {
                 match copy.machine.apply_entry(entry) {
                     Ok(()) => {}
                     Err(ApplyError::Storage(error)) => return Err(error.into()),
+                    Err(ApplyError::Store(fault)) => return Err(CopyError::State(fault.into())),
                     Err(_) => return Ok(false),
                 }
             }

@@ -8,10 +8,11 @@ use std::sync::atomic::Ordering;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::roster::Roster;
 use muniment_core::{Blind, LeafIndex, Stub, TreeSize, Verdict};
-use muniment_ledger::Ledger;
 use muniment_ledger::replay::{Deviation, Replay, Submitted};
+use muniment_ledger::{Ledger, StoreFault};
 use muniment_raft::StartError;
 use muniment_raft::standalone::{Machine, log_id};
+use muniment_state::StateDir;
 use muniment_store::DataDir;
 use muniment_store::ledger::{EntryPosition, OpenLedger, Remains};
 
@@ -25,6 +26,9 @@ use crate::progress::Progress;
 
 pub(super) struct Rebuild<'a> {
     pub(super) dir: &'a Path,
+    /// The stores of the states that are tried. They are outside `dir`, which each attempt replaces.
+    pub(super) state_dir: StateDir,
+
     pub(super) roster: &'a Roster,
     /// The source's files, then those of the others.
     pub(super) copies: &'a [Remains],
@@ -53,7 +57,8 @@ impl Rebuild<'_> {
         let data_dir = open_dir(self.dir, founding)?;
         let OpenLedger { mut writer, view, checkpoints, .. } =
             muniment_store::ledger::open(data_dir.disk(), &data_dir.ledger_dir(), data_dir.identity())?;
-        let mut judge = Judge { replay: Replay::new(self.roster), previous: None };
+        let mut judge =
+            Judge { replay: Replay::new(self.roster).with_storage(self.state_dir.storage()), previous: None };
         let (mut losses, mut signers) = (Losses::default(), BTreeMap::new());
         self.progress.begin(TreeSize(size), 0);
         let done = self.progress.check(size, judge.replay.view()).checked_leaves;
@@ -75,7 +80,7 @@ impl Rebuild<'_> {
                 if let Some(signed) = signer.zip(stub.map(|stub| stub.submitter)) {
                     signers.entry(signed).or_insert(LeafIndex(index));
                 }
-                if state.is_none() && !judge.apply(stub, found) {
+                if state.is_none() && !judge.apply(stub, found).map_err(StartError::from)? {
                     losses.not_in_state.insert(stub.map(|stub| stub.kind), LeafIndex(index));
                 }
             }
@@ -84,10 +89,11 @@ impl Rebuild<'_> {
             done.store(writer.size().0, Ordering::Relaxed);
         }
         writer.publish();
-        let (ledger, position) = state.map_or_else(|| judge.state(self.roster), Ok)?;
+        let (ledger, position) = state.unwrap_or_else(|| judge.into_state());
         let state = ledger.view();
-        let wrong_signer =
-            signers.iter().find_map(|((key, bureau), leaf)| state.check_signer(*leaf, *bureau, key).err());
+        let checked = signers.iter().map(|((key, bureau), leaf)| state.check_signer(*leaf, *bureau, key));
+        let checked = checked.collect::<Result<Vec<_>, _>>().map_err(StartError::from)?;
+        let wrong_signer = checked.into_iter().find_map(Result::err);
         let position = position.map(|at| log_id(at.raft_term.0, at.log_index.0));
         let machine = Machine::after(ledger, writer, view, position);
         Ok(Rebuilt { data_dir, copy: LocalCopy { machine, checkpoints }, losses, wrong_signer })
@@ -100,13 +106,14 @@ impl Rebuilt {
         self,
         checkpoint: Option<&Checkpoint>,
         roster: &Roster,
+        spill_bytes: u64,
     ) -> Result<Archive, CopyError> {
         let Self { data_dir, copy, losses, .. } = self;
         store_roster(&data_dir, roster)?;
-        copy.sync(checkpoint)?;
+        copy.sync_whole(checkpoint)?;
         let dir = data_dir.path().to_owned();
         drop((copy, data_dir));
-        Archive::open(&dir, roster, losses)
+        Archive::open((&dir, spill_bytes), roster, losses)
     }
 }
 
@@ -118,7 +125,7 @@ struct Judge {
 
 impl Judge {
     /// Judges the next leaf, and returns whether the state has its effect.
-    fn apply(&mut self, stub: Option<Stub>, found: &Found) -> bool {
+    fn apply(&mut self, stub: Option<Stub>, found: &Found) -> Result<bool, StoreFault> {
         let record = found.leaf.payload.get(size_of::<Blind>()..).zip(found.checked.as_ref());
         let submitted = record.and_then(|(bytes, checked)| {
             Some(Submitted { record: checked.record.as_ref()?, bytes, digest: &checked.record_digest })
@@ -126,8 +133,8 @@ impl Judge {
         // A leaf without a stub must still take its index. Only its time and rules version matter for that.
         let stub = stub.or(self.previous).unwrap_or_else(|| self.first_stub());
         self.previous = Some(stub);
-        let judged = self.replay.leaf(&stub, submitted);
-        record.is_some() && !matches!(judged, Err(Deviation::Refused(_) | Deviation::Duplicate))
+        let judged = self.replay.leaf(&stub, submitted)?;
+        Ok(record.is_some() && !matches!(judged, Err(Deviation::Refused(_) | Deviation::Duplicate)))
     }
 
     fn first_stub(&self) -> Stub {
@@ -148,10 +155,10 @@ impl Judge {
     }
 
     /// The rebuilt state. Leaves do not record their log position, so it claims the first position.
-    fn state(&self, roster: &Roster) -> Result<State, StartError> {
-        let (founding, view, mut dump) = (roster.founding(), self.replay.view(), Vec::new());
-        view.dump(&founding.ledger_id(), &mut |bytes| dump.extend_from_slice(bytes));
-        let position = EntryPosition { log_index: view.head().log_index, raft_term: view.head().raft_term };
-        Ok((Ledger::restore(founding, &dump)?, Some(position)))
+    fn into_state(self) -> State {
+        let ledger = self.replay.into_ledger();
+        let head = ledger.state().head();
+        let position = EntryPosition { log_index: head.log_index, raft_term: head.raft_term };
+        (ledger, Some(position))
     }
 }

@@ -144,7 +144,11 @@ impl Model {
         };
         let (leaf, bytes) = (LeafIndex(self.records.len() as u64), record.encode_to_vec());
         let digest = Suite::Blake3.hash(&[&bytes]);
-        match self.replay.leaf(&stub, Some(Submitted { record: &record, bytes: &bytes, digest: &digest })) {
+        match self
+            .replay
+            .leaf(&stub, Some(Submitted { record: &record, bytes: &bytes, digest: &digest }))
+            .unwrap()
+        {
             Ok(()) => {}
             Err(Deviation::Verdict { computed, .. }) => stub.verdict = computed,
             Err(_) => {
@@ -191,8 +195,9 @@ impl Caller<'_> {
     }
 
     fn shown(&self, found: &LedgerRecord) -> LedgerRecord {
-        if may_read_among(self, found.record.as_ref().unwrap(), found.leaf, self.bureau, &self.state)
-            == Ok(true)
+        if self.state.read(|state| {
+            may_read_among(self, found.record.as_ref().unwrap(), found.leaf, self.bureau, state)
+        }) == Ok(Ok(true))
         {
             return found.clone();
         }

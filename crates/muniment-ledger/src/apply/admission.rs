@@ -19,6 +19,7 @@ use crate::state::entities::{AdmissionKey, Bureau};
 use crate::state::objects::Located;
 use crate::state::period::Period;
 use crate::state::requests::{Request, RequestKey, RequestStatus};
+use crate::state::store::StoreFault;
 use crate::state::stream::{CONTENTS_PER_NAME_MAX, SequenceStatus, Stream, StreamContent, short_digest};
 use crate::state::streams::{StreamName, stream_name};
 use crate::verify::{CheckedRecord, SignedRecords, VerifiedAdmission, VerifiedRecord, submission_digest};
@@ -60,13 +61,18 @@ struct Source<'a> {
 }
 
 impl BatchRun<'_> {
-    pub(super) fn admission(&mut self, part: u32, admission: &VerifiedAdmission) -> AdmissionOutcome {
+    pub(super) fn admission(
+        &mut self,
+        part: u32,
+        admission: &VerifiedAdmission,
+    ) -> Result<AdmissionOutcome, StoreFault> {
         let log_index = self.log_index;
         if admission.fault {
             self.alarm(Alarm::VerifyFault { log_index, part });
         }
         let signed = admission.content.as_ref().map_err(Clone::clone);
         let signed = signed.and_then(|signed| Ok((signed, self.signer(admission, signed.name)?)));
+        self.ledger.state.settle(log_index)?;
         let (SignedRecords { name, records, groups }, signer) = match signed {
             Ok(signer) => signer,
             Err(rejection) => {
@@ -74,7 +80,7 @@ impl BatchRun<'_> {
                 let count =
                     usize::try_from(admission.admission.record_count()).expect("at most 2,048 records");
                 let outcomes = vec![Outcome::Rejected(rejection.clone()); count];
-                return AdmissionOutcome { outcomes, dropped: Some(rejection) };
+                return Ok(AdmissionOutcome { outcomes, dropped: Some(rejection) });
             }
         };
         let records = &*within_rules(records, self.ledger.state.head.rules);
@@ -83,7 +89,7 @@ impl BatchRun<'_> {
         let leaves_before = self.applied.leaves.len();
         let mut outcomes = Vec::with_capacity(records.len());
         for (submission, range) in admission.submissions() {
-            self.submission(signer, submission, range, records, part, &mut outcomes);
+            self.submission(signer, submission, range, records, part, &mut outcomes)?;
         }
         // Remember the refusals that depend on the state, because a resend could succeed. Invalid bytes stay
         // invalid, and a record that was refused for overload was not judged.
@@ -114,7 +120,7 @@ impl BatchRun<'_> {
             let kept = KeptAdmission::Admission { admission, absent, groups: groups.clone() };
             self.applied.admissions.push(kept.encode());
         }
-        AdmissionOutcome { outcomes, dropped: None }
+        Ok(AdmissionOutcome { outcomes, dropped: None })
     }
 
     /// The signer of an admission, if its signature is timely and its key is valid now.
@@ -137,7 +143,7 @@ impl BatchRun<'_> {
         records: &[VerifiedRecord],
         part: u32,
         outcomes: &mut Vec<Outcome>,
-    ) {
+    ) -> Result<(), StoreFault> {
         let Submission { request_id, count } = submission;
         let first = u32::try_from(range.start).expect("at most 2,048 records");
         let records = &records[range];
@@ -156,12 +162,13 @@ impl BatchRun<'_> {
                 Err(rejection) => Outcome::Rejected(rejection.clone()),
                 Ok(checked) => self.record(&source, record, checked),
             };
+            self.ledger.state.settle(self.log_index)?;
             outcomes.push(outcome);
         }
         if let Some(leaf) = self.applied.leaves.get_mut(leaves_before) {
             leaf.first_of = Some(request_id);
         }
-        let (SubmissionStatus::New(content), Some(digest)) = (status, digest) else { return };
+        let (SubmissionStatus::New(content), Some(digest)) = (status, digest) else { return Ok(()) };
         let appended = |outcome: &Outcome| matches!(outcome, Outcome::Appended { .. });
         let outcomes = &outcomes[first_outcome..];
         let any = outcomes
@@ -174,6 +181,7 @@ impl BatchRun<'_> {
             let key = RequestKey { submitter: signer.bureau, request_id, content };
             self.ledger.state.requests.insert(key, Request { first_leaf, count, digest, absent });
         }
+        Ok(())
     }
 
     fn status(&self, bureau: BureauNumber, id: RequestId, count: u32, digest: &[u8; 16]) -> SubmissionStatus {

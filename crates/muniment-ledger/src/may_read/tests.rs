@@ -6,11 +6,11 @@ use muniment_core::v1::Role;
 use muniment_core::{Suite, UnixMillis};
 
 use super::*;
-use crate::LedgerState;
 use crate::judge::Effects;
 use crate::state::entities::{ApplicationState, AuthorisationVersion, CatalogueVersion, Matter};
 use crate::state::object::BureauCode;
 use crate::state::period::Period;
+use crate::{LedgerState, StateView};
 
 const SUBMITTER: u32 = 1;
 /// The provider, grantor and issuer, which also answers objections.
@@ -34,7 +34,7 @@ const HOLD: u64 = 60;
 const LATER: LeafIndex = LeafIndex(100);
 
 fn reads(record: &v1::Record, caller: u32, state: &StateView) -> bool {
-    may_read(record, LATER, BureauNumber(caller), state) == MayRead::Yes
+    state.read(|state| may_read(record, LATER, BureauNumber(caller), state)) == Ok(MayRead::Yes)
 }
 
 fn code(bureau: u32) -> String {
@@ -295,8 +295,9 @@ fn an_unknown_bureau_reads_nothing_and_a_bureau_may_have_two_names() {
 fn only_parties_and_overseers_read_an_authorisations_state() {
     for caller in [PROVIDER, CONSUMER, PROCESSOR, STRANGER] {
         for role in [Role::Provider, Role::Auditor] {
-            let found =
-                may_read_authorisation(&authorisation(), BureauNumber(caller), &state(caller, &[role]));
+            let found = state(caller, &[role])
+                .read(|state| may_read_authorisation(&authorisation(), BureauNumber(caller), state))
+                .unwrap();
             assert_eq!(found, caller != STRANGER || role == Role::Auditor, "{caller} {role:?}");
         }
     }
@@ -346,7 +347,7 @@ fn recording_an_object_opens_no_earlier_record_and_only_confidential_ones_citing
         let (body, parties) = sample(row.kind);
         let found = |leaf, visibility| {
             let record = record(body.clone(), visibility);
-            let right = may_read(&record, leaf, BureauNumber(STRANGER), &state);
+            let right = state.read(|state| may_read(&record, leaf, BureauNumber(STRANGER), state)).unwrap();
             !matches!(right, MayRead::No | MayRead::IfReply | MayRead::IfAccusedIn(_))
         };
         if parties != EVERYBODY {

@@ -18,7 +18,7 @@ use muniment_core::{Flag, Nature, Reason, RulesVersion, Verdict};
 
 use crate::applied::Rejection;
 use crate::judge::{Accepted, Candidate, Effects, Judgement, Rules};
-use crate::state::{LedgerState, StateView};
+use crate::state::{LedgerState, Reading};
 
 /// Rules version 1.
 #[derive(Clone, Copy, Debug)]
@@ -46,7 +46,7 @@ impl Rules for V1 {
 impl V1 {
     /// The flags of a fact that follow from its times and from the authorisation that it cites: the same code
     /// as in [`Rules::judge`], on a view.
-    pub(crate) fn check_use(state: &StateView, candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
+    pub(crate) fn check_use(state: &Reading<'_>, candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
         let times = time::judge(candidate)?;
         Ok(Verdict(times.0 | usage::judge(state, candidate).0))
     }

@@ -18,7 +18,7 @@ use crate::applied::Rejection;
 use crate::judge::{Accepted, Candidate, Judgement, Rules};
 #[cfg(doc)]
 use crate::state::read_state::ReadState;
-use crate::state::{LedgerState, StateView};
+use crate::state::{LedgerState, Reading};
 
 /// Rules version 3.
 #[derive(Clone, Debug)]
@@ -32,7 +32,7 @@ impl V3 {
     }
 
     /// As [`V2::check_use`], with this version's flags.
-    pub(crate) fn check_use(state: &StateView, candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
+    pub(crate) fn check_use(state: &Reading<'_>, candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
         Ok(without_file_order(candidate, V2::check_use(state, candidate)?))
     }
 }

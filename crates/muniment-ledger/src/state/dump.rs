@@ -1,34 +1,42 @@
 //! Restores the state from a dump. Every byte is checked, and dumping the result gives the same bytes.
 
 use std::collections::BTreeSet;
+use std::io::{self, Read};
 use std::sync::Arc;
 
 use muniment_core::founding::Founding;
 use muniment_core::members::{MemberList, MembersError};
-use muniment_core::reader::{Reader, ShapeError};
-use muniment_core::tree::root_of;
-use muniment_core::{Hash, LedgerId, Tree};
+use muniment_core::reader::Reader;
+use muniment_core::{Hash, LedgerId};
 use thiserror::Error;
 
 use super::LedgerState;
+use super::cells::{BUCKETS, bucket_of};
 use super::counted::CountedIndex;
-use super::entities::{Bureau, Head};
+use super::encode::{DUMP_TITLE, Digest};
+use super::entities::{AdmissionKey, Bureau, Head};
 use super::exchanges::{EXCHANGE_SIDES_MAX, ExchangeSide, ExchangeWindow, SideName, SideReport};
 use super::layout::{Layout, LayoutError};
+use super::loaded::Loaded;
 use super::names::Names;
-use super::object::{Entity as _, Object, PREFIX_EXCHANGE, PREFIX_HEAD, PREFIX_MEMBERS, PREFIX_REQUEST};
-use super::objects::{BUCKETS, Objects, bucket_of};
+use super::object::{
+    Entity as _, Object, PREFIX_EXCHANGE, PREFIX_HEAD, PREFIX_MEMBERS, PREFIX_REQUEST, is_stored,
+};
+use super::objects::Objects;
 use super::requests::{REFUSED, Request, RequestKey, RequestWindow};
+use super::store::{Storage, StoreFault};
 use super::stream::Stream;
 use super::streams::Streams;
-use super::view::DUMP_TITLE;
 
 /// Why bytes are not a dump of this ledger's state. Nothing changed; restore another dump or replay the log.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum RestoreError {
-    /// Too few or too many bytes.
+    /// It ends too early or too late, or cannot be read.
     #[error("state dump: {0}")]
-    Shape(#[from] ShapeError),
+    Read(String),
+    /// The objects cannot be written to the store. This says nothing about the dump.
+    #[error("cannot fill the object store: {0}")]
+    Store(#[from] StoreFault),
     /// It is another kind of file, or another version.
     #[error("state dump: it does not start with {:?}", String::from_utf8_lossy(DUMP_TITLE))]
     Title,
@@ -73,10 +81,30 @@ pub enum RestoreError {
     Contradiction(&'static str),
 }
 
-/// Bytes of an exchange's side in a dump: two lengths, prefix, name, number, content.
-const SIDE_BYTES: usize = 4 + 4 + 1 + 16 + 8 + 16;
+impl From<io::Error> for RestoreError {
+    fn from(error: io::Error) -> Self {
+        match error.kind() {
+            io::ErrorKind::UnexpectedEof => Self::Read("it is truncated".to_owned()),
+            _ => Self::Read(error.to_string()),
+        }
+    }
+}
+
+/// What a restored state does with the objects of the stored types.
+#[derive(Clone, Debug)]
+pub enum Keep {
+    /// They stay in memory.
+    InMemory,
+    /// They move to an empty store, if they are too many for memory.
+    InStore(Storage),
+    /// Only admission keys are kept. Such a state can check signers, and nothing else.
+    AdmissionKeys,
+    /// None is kept, because a store has them all.
+    Nothing,
+}
 
 struct Collected {
+    keep: Keep,
     head: Option<Head>,
     members: Option<MemberList>,
     bureaus: usize,
@@ -91,66 +119,113 @@ struct Collected {
 
 impl LedgerState {
     /// The state that a dump holds.
-    ///
-    /// # Errors
-    /// [`RestoreError`] says what is wrong and in which bucket.
-    pub fn restore(founding: &Founding, dump: &[u8]) -> Result<Self, RestoreError> {
-        let mut reader = skip_header(founding, dump)?;
-        let mut collected = Collected::new(founding, dump.len());
+    pub(crate) fn restore(
+        founding: &Founding,
+        dump: &mut dyn Read,
+        keep: Keep,
+    ) -> Result<Self, RestoreError> {
+        skip_header(founding, dump)?;
+        let mut collected = Collected::new(founding, keep);
+        let (mut before, mut key, mut value) = (Vec::new(), Vec::new(), Vec::new());
         for bucket in 0..BUCKETS {
-            let mut before: Option<&[u8]> = None;
-            for _ in 0..reader.u32()? {
-                let (key, value) = (reader.block()?, reader.block()?);
-                if before.is_some_and(|before| before >= key) || bucket_of(founding.suite, key) != bucket {
+            for position in 0..u32::from_be_bytes(array(dump)?) {
+                read_block(dump, &mut key)?;
+                read_block(dump, &mut value)?;
+                if position > 0 && before >= key || bucket_of(founding.suite, &key) != bucket {
                     return Err(RestoreError::Order { bucket });
                 }
-                before = Some(key);
-                collected.take(bucket, key, value)?;
+                collected.take(bucket, &key, &value)?;
+                std::mem::swap(&mut before, &mut key);
             }
         }
-        reader.end()?;
+        check_end(dump)?;
         collected.finish(founding)
     }
 
-    /// The [`digest`](super::StateView::digest) of the state in a dump, which has the digest's inputs in
-    /// order, so nothing is restored. Fails if the bytes are not in the shape of a dump of this ledger.
-    pub(crate) fn digest_of_dump(founding: &Founding, dump: &[u8]) -> Result<Hash, RestoreError> {
-        let mut reader = skip_header(founding, dump)?;
-        let mut leaves = Vec::with_capacity(BUCKETS);
+    /// The [`digest`](super::StateView::digest) of the state in a full dump. The dump has the digest's inputs
+    /// in order, so nothing is restored or held in memory.
+    ///
+    /// # Errors
+    /// If the bytes are not in the shape of a dump of this ledger.
+    pub fn digest_of_dump(founding: &Founding, dump: &mut dyn Read) -> Result<Hash, RestoreError> {
+        const PIECE_BYTES: usize = 64 * 1024;
+        skip_header(founding, dump)?;
+        let (mut digest, mut piece) = (Digest::new(founding.suite), Vec::new());
         for _ in 0..BUCKETS {
-            let objects = reader.u32()?;
-            let mut bucket = reader.clone();
-            for _ in 0..2 * u64::from(objects) {
-                reader.block()?;
+            digest.begin_bucket();
+            for _ in 0..2 * u64::from(u32::from_be_bytes(array(dump)?)) {
+                let length = array(dump)?;
+                piece.extend_from_slice(&length);
+                let mut left = u32::from_be_bytes(length) as usize;
+                while left > 0 || piece.len() >= PIECE_BYTES {
+                    let (start, taken) = (piece.len(), left.min(PIECE_BYTES));
+                    piece.resize(start + taken, 0);
+                    dump.read_exact(&mut piece[start..])?;
+                    left -= taken;
+                    // Hashing is several times faster in large pieces.
+                    if piece.len() >= PIECE_BYTES {
+                        digest.update(&piece);
+                        piece.clear();
+                    }
+                }
             }
-            leaves.push(founding.suite.leaf(Tree::World, bucket.take(bucket.left() - reader.left())?));
+            digest.update(&piece);
+            piece.clear();
         }
-        reader.end()?;
-        Ok(root_of(founding.suite, Tree::World, leaves))
+        check_end(dump)?;
+        Ok(digest.finish())
     }
 }
 
 /// Reads a dump of this ledger up to its first bucket.
-fn skip_header<'a>(founding: &Founding, dump: &'a [u8]) -> Result<Reader<'a>, RestoreError> {
-    let mut reader = Reader::new(dump);
-    if reader.take(DUMP_TITLE.len())? != DUMP_TITLE {
+fn skip_header(founding: &Founding, dump: &mut dyn Read) -> Result<(), RestoreError> {
+    if array::<{ DUMP_TITLE.len() }>(dump)? != DUMP_TITLE {
         return Err(RestoreError::Title);
     }
-    let (found, expected) = (LedgerId(reader.array()?), founding.ledger_id());
-    if found == expected { Ok(reader) } else { Err(RestoreError::OtherLedger { found, expected }) }
+    let (found, expected) = (LedgerId(array(dump)?), founding.ledger_id());
+    if found == expected { Ok(()) } else { Err(RestoreError::OtherLedger { found, expected }) }
+}
+
+fn array<const N: usize>(dump: &mut dyn Read) -> io::Result<[u8; N]> {
+    let mut bytes = [0; N];
+    dump.read_exact(&mut bytes).map(|()| bytes)
+}
+
+/// Reads a length-prefixed block. The length is not trusted: memory grows only with what arrives.
+fn read_block(dump: &mut dyn Read, block: &mut Vec<u8>) -> io::Result<()> {
+    const STEP_BYTES: usize = 1024 * 1024;
+    let length = u32::from_be_bytes(array(dump)?) as usize;
+    block.clear();
+    while block.len() < length {
+        let start = block.len();
+        block.resize(length.min(start + STEP_BYTES), 0);
+        dump.read_exact(&mut block[start..])?;
+    }
+    Ok(())
+}
+
+fn check_end(dump: &mut dyn Read) -> Result<(), RestoreError> {
+    match dump.read(&mut [0])? {
+        0 => Ok(()),
+        _ => Err(RestoreError::Read("it has bytes after its last bucket".to_owned())),
+    }
 }
 
 impl Collected {
-    fn new(founding: &Founding, dump_bytes: usize) -> Self {
+    fn new(founding: &Founding, keep: Keep) -> Self {
+        let mut objects = Objects::new(founding.suite);
+        if let Keep::InStore(storage) = &keep {
+            objects.attach(storage.clone(), None);
+        }
         Self {
+            keep,
             head: None,
             members: None,
             bureaus: 0,
-            objects: Objects::new(founding.suite),
+            objects,
             requests: RequestWindow::new(),
             contents: BTreeSet::new(),
-            // A large dump consists mostly of exchange sides.
-            sides: Vec::with_capacity(dump_bytes / SIDE_BYTES),
+            sides: Vec::new(),
             streams: Streams::default(),
             names: Arc::default(),
             counted: CountedIndex::default(),
@@ -178,6 +253,7 @@ impl Collected {
             PREFIX_EXCHANGE => {
                 self.sides.push((read(key, 1).map_err(layout)?, read(value, 0).map_err(layout)?));
             }
+            prefix if is_stored(prefix) && !self.keeps(prefix) => {}
             prefix => {
                 let object = Object::read(key, value).map_err(layout)?;
                 let object = object.ok_or(RestoreError::Prefix { bucket, prefix })?;
@@ -187,10 +263,19 @@ impl Collected {
                 }
                 Names::update(&mut self.names, key, &object);
                 self.counted.update(&self.objects, key, &object);
-                self.objects.put_encoded(key.to_vec(), object);
+                self.objects.put_encoded(key, object);
+                self.objects.make_room(None)?;
             }
         }
         Ok(())
+    }
+
+    const fn keeps(&self, prefix: u8) -> bool {
+        match self.keep {
+            Keep::InMemory | Keep::InStore(_) => true,
+            Keep::AdmissionKeys => prefix == AdmissionKey::PREFIX,
+            Keep::Nothing => false,
+        }
     }
 
     fn finish(mut self, founding: &Founding) -> Result<LedgerState, RestoreError> {
@@ -217,7 +302,12 @@ impl Collected {
         }
         let sides = self.sides.into_iter().map(|(name, side)| SideReport { name, content: side.content });
         let exchanges = ExchangeWindow::restored(first, sides);
+        // Only a spill with a position makes the store usable after a restart.
+        if self.objects.base.is_some() {
+            self.objects.spill_now(Some(head.log_index))?;
+        }
         Ok(LedgerState {
+            loaded: Loaded::default(),
             suite: founding.suite,
             head,
             members: Arc::new(members),

@@ -54,7 +54,15 @@ pub trait Layout: Sized {
     /// # Errors
     /// [`LayoutError`] with the offset.
     fn take(reader: &mut Reader<'_>) -> Result<Self, LayoutError>;
+
+    /// An estimate of the memory that the value owns outside itself.
+    fn heap_bytes(&self) -> usize {
+        0
+    }
 }
+
+/// What an allocation costs beyond its content, on average.
+pub(super) const ALLOCATION_BYTES: usize = 16;
 
 /// Declares a struct whose layout is its fields in order.
 macro_rules! layout {
@@ -74,6 +82,10 @@ macro_rules! layout {
                 reader: &mut muniment_core::reader::Reader<'_>,
             ) -> Result<Self, $crate::state::layout::LayoutError> {
                 Ok(Self { $($field: $crate::state::layout::Layout::take(reader)?),* })
+            }
+
+            fn heap_bytes(&self) -> usize {
+                0 $(+ $crate::state::layout::Layout::heap_bytes(&self.$field))*
             }
         }
     };
@@ -189,6 +201,10 @@ impl<T: Layout> Layout for Option<T> {
 }
 
 impl Layout for String {
+    fn heap_bytes(&self) -> usize {
+        ALLOCATION_BYTES + self.capacity()
+    }
+
     fn put(&self, out: &mut Vec<u8>) {
         put_count(self.len(), out);
         out.extend_from_slice(self.as_bytes());
@@ -201,6 +217,10 @@ impl Layout for String {
 }
 
 impl<T: Layout> Layout for Vec<T> {
+    fn heap_bytes(&self) -> usize {
+        ALLOCATION_BYTES + self.capacity() * size_of::<T>() + self.iter().map(T::heap_bytes).sum::<usize>()
+    }
+
     fn put(&self, out: &mut Vec<u8>) {
         put_count(self.len(), out);
         self.iter().for_each(|value| value.put(out));
@@ -214,6 +234,10 @@ impl<T: Layout> Layout for Vec<T> {
 
 /// An `Arc` lets a changed object share its large unchanged parts with earlier states.
 impl<T: Layout> Layout for Arc<T> {
+    fn heap_bytes(&self) -> usize {
+        2 * ALLOCATION_BYTES + size_of::<T>() + T::heap_bytes(self)
+    }
+
     fn put(&self, out: &mut Vec<u8>) {
         T::put(self, out);
     }

@@ -10,7 +10,7 @@ use super::entities::{
     Dispute, Licence, Matter, Node, Objection, Proposal,
 };
 use super::history::{Consents, HistoryStart, LicenceHistory, RowsUsed, StreamClock, Withdrawal};
-use super::layout::{Layout, LayoutError};
+use super::layout::{ALLOCATION_BYTES, Layout, LayoutError};
 use super::names::PartyList;
 use super::stream::Stream;
 use super::streams::StreamName;
@@ -32,16 +32,47 @@ pub trait Entity: Layout + Clone {
     fn of_mut(object: &mut Object) -> Option<&mut Self>;
 }
 
-/// Declares the append-only table of key prefixes.
+/// A type whose objects are bounded or need a majority. They are always in memory, so reading one cannot fail.
+pub trait Resident: Entity {}
+
+/// Implements [`Resident`] for the types that the table marks.
+macro_rules! kept {
+    (resident $type:ty) => {
+        impl Resident for $type {}
+    };
+    (stored $type:ty) => {};
+    (resident) => {
+        false
+    };
+    (stored) => {
+        true
+    };
+}
+
+/// Declares the append-only table of key prefixes. No object of a `stored` type is ever removed.
 macro_rules! entities {
-    ($($(#[$doc:meta])* $prefix:literal $variant:ident($type:ty): $key:ty),+ $(,)?) => {
+    ($($(#[$doc:meta])* $prefix:literal $kept:ident $variant:ident($type:ty): $key:ty),+ $(,)?) => {
         /// An object of the state.
         #[derive(Clone, Debug, PartialEq, Eq)]
         pub enum Object {
             $($(#[$doc])* $variant($type)),+
         }
 
+        /// Whether the objects with a key prefix move to the object store.
+        pub(super) const fn is_stored(prefix: u8) -> bool {
+            match prefix {
+                $($prefix => kept!($kept),)+
+                _ => false,
+            }
+        }
+
+        $(kept!($kept $type);)+
+
         impl Object {
+            fn heap_bytes(&self) -> usize {
+                match self { $(Self::$variant(value) => value.heap_bytes()),+ }
+            }
+
             pub(crate) fn put(&self, out: &mut Vec<u8>) {
                 match self { $(Self::$variant(value) => value.put(out)),+ }
             }
@@ -89,61 +120,61 @@ pub(crate) const PREFIX_EXCHANGE: u8 = 0x41;
 
 entities! {
     /// By number.
-    0x03 Bureau(Bureau): BureauNumber,
+    0x03 resident Bureau(Bureau): BureauNumber,
     /// By scheme-qualified code.
-    0x04 BureauCode(BureauCode): String,
+    0x04 resident BureauCode(BureauCode): String,
     /// By public key.
-    0x05 AdmissionKey(AdmissionKey): [u8; 32],
+    0x05 stored AdmissionKey(AdmissionKey): [u8; 32],
     /// By bureau and SHA-256 fingerprint.
-    0x06 Certificate(Certificate): (BureauNumber, [u8; 32]),
+    0x06 stored Certificate(Certificate): (BureauNumber, [u8; 32]),
     /// By node ID.
-    0x07 Node(Node): NodeId,
+    0x07 resident Node(Node): NodeId,
     /// By code of the data set.
-    0x08 CatalogueEntry(CatalogueEntry): String,
+    0x08 stored CatalogueEntry(CatalogueEntry): String,
     /// By leaf.
-    0x09 Application(Application): LeafIndex,
+    0x09 stored Application(Application): LeafIndex,
     /// By leaf of the grant.
-    0x0a Authorisation(Authorisation): LeafIndex,
+    0x0a stored Authorisation(Authorisation): LeafIndex,
     /// By issuer and licence, scheme-qualified.
-    0x0b Licence(Licence): (String, String),
+    0x0b stored Licence(Licence): (String, String),
     /// By submitter and a digest of the stream ID.
-    0x0c Stream(Stream): StreamName,
+    0x0c resident Stream(Stream): StreamName,
     /// The one policy.
-    0x0d Policy(Policy): (),
+    0x0d resident Policy(Policy): (),
     /// By year.
-    0x0e Calendar(Calendar): u32,
+    0x0e resident Calendar(Calendar): u32,
     /// By name.
-    0x0f Vocabulary(Vocabulary): String,
+    0x0f resident Vocabulary(Vocabulary): String,
     /// By leaf.
-    0x10 Objection(Objection): LeafIndex,
+    0x10 stored Objection(Objection): LeafIndex,
     /// By leaf.
-    0x11 Dispute(Dispute): LeafIndex,
+    0x11 stored Dispute(Dispute): LeafIndex,
     /// By leaf.
-    0x12 Case(Case): LeafIndex,
+    0x12 stored Case(Case): LeafIndex,
     /// By leaf.
-    0x13 Hold(Hold): LeafIndex,
+    0x13 stored Hold(Hold): LeafIndex,
     /// All proposals of the last 30 days.
-    0x14 Proposals(Proposals): (),
+    0x14 resident Proposals(Proposals): (),
     /// All membership changes; absent before the first invitation or removal.
-    0x15 Changes(Changes): (),
+    0x15 resident Changes(Changes): (),
     /// The start of version 2's history; a single object.
-    0x16 HistoryStart(HistoryStart): (),
+    0x16 resident HistoryStart(HistoryStart): (),
     /// By code of the data set.
-    0x17 Withdrawal(Withdrawal): String,
+    0x17 stored Withdrawal(Withdrawal): String,
     /// By issuer and licence.
-    0x18 LicenceHistory(LicenceHistory): (String, String),
+    0x18 stored LicenceHistory(LicenceHistory): (String, String),
     /// By leaf of the grant.
-    0x19 RowsUsed(RowsUsed): LeafIndex,
+    0x19 stored RowsUsed(RowsUsed): LeafIndex,
     /// By leaf of the grant and recipient.
-    0x1a Consents(Consents): (LeafIndex, String),
+    0x1a stored Consents(Consents): (LeafIndex, String),
     /// By the key of its stream.
-    0x1b StreamClock(StreamClock): StreamName,
+    0x1b resident StreamClock(StreamClock): StreamName,
     /// By the bureau that owns its names.
-    0x1c PartyList(PartyList): BureauNumber,
+    0x1c resident PartyList(PartyList): BureauNumber,
     /// By ring.
-    0x1d CountedRing(CountedRing): Ring,
+    0x1d resident CountedRing(CountedRing): Ring,
     /// By ring and position.
-    0x1e CountedReport(CountedReport): (Ring, u64),
+    0x1e resident CountedReport(CountedReport): (Ring, u64),
 }
 
 /// Declares a type of object over a shared layout.
@@ -210,6 +241,13 @@ impl Proposals {
         self.0.retain(|proposal| !proposal.approvals.is_empty());
         self
     }
+}
+
+/// An estimate of the memory that an object, or its absence, takes in a table.
+pub(super) fn memory_bytes(key: &[u8], object: Option<&Object>) -> u64 {
+    const SLOT_BYTES: usize = 64;
+    let own = object.map_or(0, |object| ALLOCATION_BYTES + size_of::<Object>() + object.heap_bytes());
+    (SLOT_BYTES + ALLOCATION_BYTES + key.len() + own) as u64
 }
 
 /// Encodes an object's key, after its type's prefix.

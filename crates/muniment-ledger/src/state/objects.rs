@@ -1,40 +1,33 @@
-//! The state's objects, in 4,096 buckets of small copy-on-write cells.
-//!
-//! A view shares every cell with the state that it was taken from. The next change of a cell copies only that
-//! cell and the two tables above it, a few hundred pointers. So apply never waits for a view.
+//! The state's objects. Those of the [`Resident`] types are in memory. The others are in up to three layers,
+//! of which the newest that has a key decides: the changed objects, those of a spill, and the object store.
 
-use std::collections::BTreeMap;
 use std::marker::PhantomData;
 use std::sync::Arc;
 
-use muniment_core::Suite;
+use muniment_core::{LogIndex, Suite};
 
-use super::object::{Entity, Object, encode_key};
+use super::base::Base;
+use super::cells::{CellId, Cells};
+use super::loaded::Loaded;
+use super::object::{Entity, Object, Resident, encode_key, is_stored, memory_bytes};
+use super::spill::Spill;
+use super::store::{Storage, Store, StoreFault, StoreSnapshot};
 
-/// Buckets: the first 12 bits of H(key).
-pub(crate) const BUCKETS: usize = 4_096;
-/// Buckets of one group.
-const GROUP: usize = 64;
-/// Cells of one bucket: the next 4 bits of H(key).
-const CELLS: usize = 16;
-
-pub(crate) type Cell = BTreeMap<Arc<[u8]>, Arc<Object>>;
-
-#[derive(Clone, Debug)]
-struct Bucket {
-    cells: [Arc<Cell>; CELLS],
-}
-
-#[derive(Clone, Debug)]
-struct Group {
-    buckets: Vec<Arc<Bucket>>,
-}
+/// At this many times [`Storage::spill_bytes`], a change waits for the store. One spill in the background and
+/// the changes for the next stay below it.
+const SPILLS_IN_MEMORY_MAX: u64 = 3;
 
 /// The state's objects. A clone is a view, which later changes do not affect.
 #[derive(Clone, Debug)]
 pub(crate) struct Objects {
-    suite: Suite,
-    groups: Vec<Arc<Group>>,
+    pub(super) suite: Suite,
+    resident: Cells,
+    changed: Cells,
+    changed_bytes: u64,
+    pub(super) spill: Option<Arc<Spill>>,
+    pub(super) base: Option<Arc<Base>>,
+    /// Without it, all objects stay in memory.
+    pub(crate) storage: Option<Storage>,
 }
 
 /// A key with its cell, which saves hashing the key on each access.
@@ -45,115 +38,153 @@ pub(crate) struct Located<E> {
     entity: PhantomData<E>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct CellId {
-    bucket: usize,
-    cell: usize,
-}
-
-impl CellId {
-    fn of(suite: Suite, key: &[u8]) -> Self {
-        let hash = suite.hash(&[key]).0;
-        let bucket = usize::from(hash[0]) << 4 | usize::from(hash[1] >> 4);
-        Self { bucket, cell: usize::from(hash[1] & 0x0f) }
-    }
-}
-
-/// The bucket of an encoded key: the first 12 bits of H(key).
-#[must_use]
-pub(crate) fn bucket_of(suite: Suite, key: &[u8]) -> usize {
-    CellId::of(suite, key).bucket
-}
-
 impl Objects {
     #[must_use]
     pub(crate) fn new(suite: Suite) -> Self {
-        let cell = Arc::new(Cell::new());
-        let bucket = Arc::new(Bucket { cells: std::array::from_fn(|_| Arc::clone(&cell)) });
-        let group = Arc::new(Group { buckets: vec![bucket; GROUP] });
-        Self { suite, groups: vec![group; BUCKETS / GROUP] }
+        let (resident, changed) = (Cells::new(), Cells::new());
+        Self { suite, resident, changed, changed_bytes: 0, spill: None, base: None, storage: None }
     }
 
     #[must_use]
-    pub(crate) fn get<E: Entity>(&self, key: &E::Key) -> Option<&E> {
+    pub(crate) fn get<E: Resident>(&self, key: &E::Key) -> Option<&E> {
         let key = encode_key::<E>(key);
-        self.cell(CellId::of(self.suite, &key)).get(key.as_slice()).and_then(|object| E::of(object))
+        self.resident.get(CellId::of(self.suite, &key), &key).and_then(E::of)
+    }
+
+    /// An object of any type. `loaded` keeps it if it comes from the store, and records a fault.
+    pub(super) fn load<'a, E: Entity>(&'a self, key: &E::Key, loaded: &'a Loaded) -> Option<&'a E> {
+        let key = encode_key::<E>(key);
+        let cell_id = CellId::of(self.suite, &key);
+        if !is_stored(E::PREFIX) {
+            return self.resident.get(cell_id, &key).and_then(E::of);
+        }
+        let from_store = || {
+            let base = self.base.as_ref()?;
+            loaded.get_or_load(&key, || base.get(cell_id.bucket, &key))
+        };
+        self.unspilled(cell_id, &key).or_else(from_store).and_then(E::of)
+    }
+
+    /// An object of a stored type, if memory has a newer version than the store.
+    pub(super) fn unspilled(&self, cell_id: CellId, key: &[u8]) -> Option<&Object> {
+        self.changed.get(cell_id, key).or_else(|| self.spill.as_ref()?.cells.get(cell_id, key))
     }
 
     /// Finds the cell of a key, whether or not its object exists.
-    pub(crate) fn locate<E: Entity>(&self, key: &E::Key) -> Located<E> {
+    pub(crate) fn locate<E: Resident>(&self, key: &E::Key) -> Located<E> {
         let key = encode_key::<E>(key);
         let cell_id = CellId::of(self.suite, &key);
         Located { key: key.into(), cell_id, entity: PhantomData }
     }
 
-    pub(crate) fn get_located<E: Entity>(&self, located: &Located<E>) -> Option<&E> {
-        self.cell(located.cell_id).get(&located.key).and_then(|object| E::of(object))
+    pub(crate) fn get_located<E: Resident>(&self, located: &Located<E>) -> Option<&E> {
+        self.resident.get(located.cell_id, &located.key).and_then(E::of)
     }
 
     pub(crate) fn put<E: Entity>(&mut self, key: &E::Key, entity: E) {
-        self.put_encoded(encode_key::<E>(key), entity.into_object());
+        self.put_encoded(&encode_key::<E>(key), entity.into_object());
     }
 
-    /// Sets the object of an encoded key, and returns whether it is new.
-    pub(crate) fn put_encoded(&mut self, key: Vec<u8>, object: Object) -> bool {
-        let cell_id = CellId::of(self.suite, &key);
-        self.cell_mut(cell_id).insert(key.into(), Arc::new(object)).is_none()
+    /// Sets the object of an encoded key, and returns whether it is a new resident one.
+    pub(crate) fn put_encoded(&mut self, key: &[u8], object: Object) -> bool {
+        let cell_id = CellId::of(self.suite, key);
+        if !is_stored(key[0]) {
+            return self.resident.cell_mut(cell_id).insert(key.into(), Arc::new(object)).is_none();
+        }
+        self.changed_bytes += memory_bytes(key, Some(&object));
+        if let Some(replaced) = self.changed.cell_mut(cell_id).insert(key.into(), Arc::new(object)) {
+            self.changed_bytes -= memory_bytes(key, Some(&replaced));
+        }
+        false
     }
 
-    pub(crate) fn remove<E: Entity>(&mut self, key: &E::Key) {
+    pub(crate) fn remove<E: Resident>(&mut self, key: &E::Key) {
         let key = encode_key::<E>(key);
-        let cell_id = CellId::of(self.suite, &key);
-        self.cell_mut(cell_id).remove(key.as_slice());
+        self.resident.cell_mut(CellId::of(self.suite, &key)).remove(key.as_slice());
     }
 
     /// Changes a key's object in place, starting from the default if absent. Copies only if a view holds it.
-    pub(crate) fn update<E: Entity + Default>(&mut self, located: &Located<E>, change: impl FnOnce(&mut E)) {
-        let cell = self.cell_mut(located.cell_id);
+    pub(crate) fn update<E: Resident + Default>(
+        &mut self,
+        located: &Located<E>,
+        change: impl FnOnce(&mut E),
+    ) {
+        let cell = self.resident.cell_mut(located.cell_id);
         let key = Arc::clone(&located.key);
         let object = cell.entry(key).or_insert_with(|| Arc::new(E::default().into_object()));
         change(E::of_mut(Arc::make_mut(object)).expect("a key's prefix is that of its object's type"));
     }
 
-    /// Keys and objects of one bucket, in no order.
-    pub(crate) fn bucket(&self, bucket: usize) -> impl Iterator<Item = (&[u8], &Object)> {
-        let bucket = &self.groups[bucket / GROUP].buckets[bucket % GROUP];
-        bucket.cells.iter().flat_map(|cell| cell.iter()).map(|(key, object)| (key.as_ref(), object.as_ref()))
+    /// The keys and objects of one bucket that are in memory, ascending by key.
+    pub(super) fn in_memory(&self, bucket: usize) -> Vec<(&[u8], &Object)> {
+        let spilling = self.spill.iter().flat_map(|spill| spill.cells.bucket(bucket));
+        let mut objects: Vec<_> =
+            self.resident.bucket(bucket).chain(self.changed.bucket(bucket)).chain(spilling).collect();
+        // The sort is stable, so the newer of two versions is kept.
+        objects.sort_by_key(|(key, _)| *key);
+        objects.dedup_by_key(|(key, _)| *key);
+        objects
     }
 
-    fn cell(&self, cell_id: CellId) -> &Cell {
-        &self.groups[cell_id.bucket / GROUP].buckets[cell_id.bucket % GROUP].cells[cell_id.cell]
+    /// The memory of the objects that the store does not have yet.
+    pub(super) fn unspilled_bytes(&self) -> u64 {
+        self.changed_bytes + self.spill.as_ref().map_or(0, |spill| spill.bytes)
     }
 
-    fn cell_mut(&mut self, cell_id: CellId) -> &mut Cell {
-        let group = Arc::make_mut(&mut self.groups[cell_id.bucket / GROUP]);
-        let bucket = Arc::make_mut(&mut group.buckets[cell_id.bucket % GROUP]);
-        Arc::make_mut(&mut bucket.cells[cell_id.cell])
+    pub(crate) fn store(&self) -> Option<&Arc<dyn Store>> {
+        self.storage
+            .as_ref()
+            .filter(|_| self.spill.is_some() || self.base.is_some())
+            .map(|storage| &storage.store)
     }
-}
 
-#[cfg(test)]
-mod tests {
-    use muniment_core::{BureauNumber, LeafIndex};
+    pub(crate) fn is_spill_due(&self) -> bool {
+        self.storage.as_ref().is_some_and(|storage| self.changed_bytes >= storage.spill_bytes)
+    }
 
-    use super::*;
-    use crate::state::entities::Matter;
-    use crate::state::object::Case;
+    /// Sets the changed objects aside for the store, after waiting for the previous spill.
+    pub(crate) fn begin_spill(&mut self, upto: Option<LogIndex>) -> Result<Option<Arc<Spill>>, StoreFault> {
+        self.end_spill()?;
+        let Some(Storage { store, .. }) = &self.storage else { return Ok(None) };
+        let changed =
+            (std::mem::replace(&mut self.changed, Cells::new()), std::mem::take(&mut self.changed_bytes));
+        self.spill = Some(Arc::new(Spill::new(changed, store, upto)));
+        Ok(self.spill.clone())
+    }
 
-    #[test]
-    fn a_view_keeps_its_objects_and_shares_the_rest() {
-        let mut objects = Objects::new(Suite::Blake3);
-        let matter = |ended| Case(Matter { submitter: BureauNumber(1), ended });
-        (0..5_000).for_each(|leaf| objects.put(&LeafIndex(leaf), matter(None)));
-        let view = objects.clone();
-        objects.put(&LeafIndex(17), matter(Some(LeafIndex(18))));
-        assert_eq!(view.get::<Case>(&LeafIndex(17)), Some(&matter(None)));
-        assert_eq!(objects.get::<Case>(&LeafIndex(17)), Some(&matter(Some(LeafIndex(18)))));
-        let copied = (0..BUCKETS / GROUP)
-            .filter(|group| !Arc::ptr_eq(&view.groups[*group], &objects.groups[*group]))
-            .count();
-        assert_eq!(copied, 1, "one change copies one group");
-        let found: usize = (0..BUCKETS).map(|bucket| objects.bucket(bucket).count()).sum();
-        assert_eq!(found, 5_000);
+    /// Drops the objects of a spill from memory, after running it or waiting for it.
+    pub(crate) fn end_spill(&mut self) -> Result<(), StoreFault> {
+        if let Some(spill) = &self.spill {
+            self.base = Some(Arc::new(Base::new(&spill.store, spill.ingest().clone()?)));
+            self.spill = None;
+        }
+        Ok(())
+    }
+
+    pub(crate) const fn is_spilling(&self) -> bool {
+        self.spill.is_some()
+    }
+
+    pub(crate) fn has_spill_ended(&self) -> bool {
+        self.spill.as_ref().is_some_and(|spill| spill.has_ended())
+    }
+
+    /// Spills at once, on this thread.
+    pub(super) fn spill_now(&mut self, upto: Option<LogIndex>) -> Result<(), StoreFault> {
+        self.begin_spill(upto)?;
+        self.end_spill()
+    }
+
+    /// Spills at once if the objects in memory have reached their limit.
+    pub(super) fn make_room(&mut self, upto: Option<LogIndex>) -> Result<(), StoreFault> {
+        let limit =
+            self.storage.as_ref().map(|storage| storage.spill_bytes.saturating_mul(SPILLS_IN_MEMORY_MAX));
+        if limit.is_some_and(|limit| self.unspilled_bytes() >= limit) { self.spill_now(upto) } else { Ok(()) }
+    }
+
+    /// Continues with a store that has the objects that memory lacks.
+    pub(crate) fn attach(&mut self, storage: Storage, snapshot: Option<Arc<dyn StoreSnapshot>>) {
+        self.base = snapshot.map(|snapshot| Arc::new(Base::new(&storage.store, snapshot)));
+        self.storage = Some(storage);
     }
 }

@@ -6,7 +6,7 @@ use super::counted::{CountedSide, Sums};
 use super::entities::{AdmissionKey, Certificate, Licence};
 use super::names::Names;
 use super::object::Entity;
-use super::{LedgerState, StateView};
+use super::{LedgerState, Reading};
 
 pub(crate) trait ReadState {
     fn object<E: Entity>(&self, key: &E::Key) -> Option<&E>;
@@ -68,7 +68,7 @@ impl ReadState for LedgerState {
     }
 }
 
-impl ReadState for StateView {
+impl ReadState for Reading<'_> {
     fn suite(&self) -> Suite {
         self.suite
     }

@@ -2,7 +2,6 @@
 
 use muniment_core::v1::{Record, Stream};
 use muniment_core::{RequestId, Suite, UnixMillis};
-use muniment_ledger::Ledger;
 
 use muniment_ledger::state::streams::{ACTIVE_MAX, STREAMS_MAX};
 
@@ -151,7 +150,7 @@ fn a_refused_decision_stays_refused_when_its_signed_bytes_are_resent() {
     let again = "DECISION_REFUSED request_id";
     assert_eq!(resend(&mut scene), [again, "duplicate of 0", again], "now the rules would allow it");
     // A member that was restored from a dump remembers it, too.
-    scene.ledger = Ledger::restore(&scene.founding, &scene.dump()).expect("its own dump");
+    scene.ledger = restored_from(&scene.founding, &scene.dump()).expect("its own dump");
     scene.now += 2 * MINUTE;
     assert_eq!(resend(&mut scene), [again, "duplicate of 0", again]);
     scene.now += 1;
@@ -345,7 +344,7 @@ fn streams_become_dormant_expire_after_a_year_and_leave_other_bureaus_their_shar
     assert_eq!(describe_all(&scene.submit(BOZHOU, &[known])), ["leaf A01"], "streams that there are go on");
     let theirs = Record { submitter: WUHU, ..streamed(&scene, "file", 0, "f") };
     assert_eq!(describe_all(&scene.submit(WUHU, &[theirs])), ["leaf A01"], "others have their share");
-    let restored = muniment_ledger::Ledger::restore(&scene.founding, &scene.dump()).unwrap();
+    let restored = restored_from(&scene.founding, &scene.dump()).unwrap();
     assert_eq!(restored.view().digest(), scene.ledger.view().digest());
 
     let full = scene.dump().len();

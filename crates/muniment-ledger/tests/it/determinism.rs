@@ -9,7 +9,10 @@ use muniment_ledger::{EntryPosition, Ledger, StateView, verify_batch};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
+use muniment_ledger::{Keep, StoreFault};
+
 use crate::fixture::*;
+use crate::memory_store::MemoryStore;
 
 /// One step of a synthetic log. Its small numbers collide often, causing retries, reuses, gaps and refusals.
 #[derive(Clone, Debug)]
@@ -144,7 +147,7 @@ fn entries(suite: Suite, log: &[Vec<Submitted>]) -> (Founding, Vec<bytes::Bytes>
 }
 
 fn derived(guide: &Scene, signers: u8) -> Vec<u8> {
-    let derived = guide.ledger.view().state_digest(guide.founding.suite.empty(Tree::Runs));
+    let derived = state_digest_of(&guide.ledger, guide.founding.suite.empty(Tree::Runs));
     let signers = (1..=3_u32).filter(|bureau| signers >> (bureau - 1) & 1 == 1);
     let mut signatures: Vec<_> = signers.map(|bureau| derived.sign(ORIGIN, &admission_key(bureau))).collect();
     signatures.sort_unstable_by_key(|signature| signature.public_key);
@@ -158,7 +161,11 @@ fn apply(ledger: &mut Ledger, log_index: u64, entry: &bytes::Bytes) -> muniment_
 
 fn dump(founding: &Founding, view: &StateView) -> Vec<u8> {
     let mut dump = Vec::new();
-    view.dump(&founding.ledger_id(), &mut |bytes| dump.extend_from_slice(bytes));
+    view.dump::<StoreFault>(&founding.ledger_id(), &mut |bytes| {
+        dump.extend_from_slice(bytes);
+        Ok(())
+    })
+    .unwrap();
     dump
 }
 
@@ -170,24 +177,28 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 64, ..ProptestConfig::default() })]
 
     #[test]
-    fn views_and_restores_change_nothing(
+    fn views_spills_and_restores_change_nothing(
         suite in suites(),
         log in vec(vec((step(), proptest::option::of(0_u8..4)), 0..5), 1..16),
     ) {
         let (founding, entries) = entries(suite, &log);
         let mut plain = Ledger::found(&founding);
-        let mut viewed = Ledger::found(&founding);
+        let mut viewed = Ledger::found(&founding).with_storage(MemoryStore::storage(500), None);
         let mut restored = Ledger::found(&founding);
         let mut views = Vec::new();
         for (log_index, entry) in (1..).zip(&entries) {
             let expected = apply(&mut plain, log_index, entry);
             prop_assert_eq!(&apply(&mut viewed, log_index, entry), &expected);
+            // A spill that nobody runs stays between the changed objects and the store.
+            if viewed.is_spill_due() {
+                viewed.begin_spill(LogIndex(log_index)).unwrap();
+            }
             let view = viewed.view();
             let bytes = dump(&founding, &view);
             views.push((view, bytes));
             let before = dump(&founding, &restored.view());
-            let derived = restored.view().state_digest(Hash([0; 32]));
-            restored = Ledger::restore_certified(&founding, &before, &derived).unwrap();
+            let derived = state_digest_of(&restored, Hash([0; 32]));
+            restored = Ledger::restore_certified(&founding, || &before[..], &derived, Keep::InStore(MemoryStore::storage(1_000))).unwrap();
             prop_assert_eq!(dump(&founding, &restored.view()), before, "a dump restores to itself");
             prop_assert_eq!(&apply(&mut restored, log_index, entry), &expected);
         }
@@ -216,13 +227,14 @@ proptest! {
         scene.submit(BOZHOU, &[row]);
         let good = scene.dump();
         let end = cut.index(good.len());
-        prop_assert!(Ledger::restore(&scene.founding, &good[..end]).is_err(), "cut at {}", end);
+        prop_assert!(restored_from(&scene.founding, &good[..end]).is_err(), "cut at {}", end);
         let mut bad = good.clone();
         let place = place.index(bad.len());
         bad[place] ^= flip;
-        let derived = scene.ledger.view().state_digest(Hash([0; 32]));
-        prop_assert!(Ledger::restore_certified(&scene.founding, &bad, &derived).is_err(), "byte {}", place);
-        if let Ok(other) = Ledger::restore(&scene.founding, &bad) {
+        let derived = state_digest_of(&scene.ledger, Hash([0; 32]));
+        let certified = Ledger::restore_certified(&scene.founding, || &bad[..], &derived, Keep::InMemory);
+        prop_assert!(certified.is_err(), "byte {}", place);
+        if let Ok(other) = restored_from(&scene.founding, &bad) {
             prop_assert_eq!(dump(&scene.founding, &other.view()), bad, "byte {}: one dump a state", place);
             prop_assert_ne!(other.view().digest(), scene.ledger.view().digest());
         }

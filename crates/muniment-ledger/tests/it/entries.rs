@@ -283,7 +283,7 @@ fn a_rule_that_panics_flags_its_record_and_stops_nothing() {
 }
 
 fn statement(scene: &Scene, signers: &[u32]) -> SnapshotStatement {
-    let state_digest = scene.ledger.view().state_digest(scene.founding.suite.empty(Tree::Runs));
+    let state_digest = state_digest_of(&scene.ledger, scene.founding.suite.empty(Tree::Runs));
     let mut signatures: Vec<_> =
         signers.iter().map(|bureau| state_digest.sign(ORIGIN, &admission_key(*bureau))).collect();
     signatures.sort_unstable_by_key(|signature| signature.public_key);

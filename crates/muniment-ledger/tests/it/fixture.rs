@@ -44,6 +44,21 @@ pub(crate) struct Scene {
     ids: u64,
 }
 
+pub(crate) fn restored_from(
+    founding: &Founding,
+    dump: &[u8],
+) -> Result<Ledger, muniment_ledger::RestoreError> {
+    Ledger::restore(founding, dump, muniment_ledger::Keep::InMemory)
+}
+
+pub(crate) fn state_digest_of(
+    ledger: &Ledger,
+    index_root: muniment_core::Hash,
+) -> muniment_core::state_digest::StateDigest {
+    let view = ledger.view();
+    view.state_digest(view.digest().unwrap(), index_root)
+}
+
 pub(crate) fn admission_key(bureau: u32) -> SigningKey {
     SigningKey::from_seed(&[0xa0 + u8::try_from(bureau).unwrap(); 32])
 }
@@ -258,7 +273,8 @@ impl Scene {
             let (record, bytes, digest) =
                 (record::decode(&leaf.record, None).ok(), &leaf.record, &leaf.record_digest);
             let submitted = record.as_ref().map(|record| Submitted { record, bytes, digest });
-            let replayed = self.replay.as_mut().map_or(Ok(()), |replay| replay.leaf(&leaf.stub, submitted));
+            let replayed =
+                self.replay.as_mut().map_or(Ok(()), |replay| replay.leaf(&leaf.stub, submitted).unwrap());
             assert_eq!(replayed, Ok(()), "{record:?}");
         }
         applied
@@ -273,7 +289,9 @@ impl Scene {
 
     pub(crate) fn dump(&self) -> Vec<u8> {
         let mut dump = Vec::new();
-        self.ledger.view().dump(&self.founding.ledger_id(), &mut |bytes| dump.extend_from_slice(bytes));
+        self.ledger
+            .view()
+            .dump_memory(&self.founding.ledger_id(), &mut |bytes| dump.extend_from_slice(bytes));
         dump
     }
 }

@@ -54,7 +54,7 @@ fn withdrawn(leaf: u64) -> v1::ProposalWithdrawn {
 }
 
 fn roles(scene: &Scene, bureau: u32) -> Vec<u32> {
-    scene.ledger.state().get::<Bureau>(&BureauNumber(bureau)).expect("a bureau").roles.clone()
+    scene.ledger.view().get::<Bureau>(&BureauNumber(bureau)).expect("a bureau").roles.clone()
 }
 
 /// An attempted takeover: one bureau tries to make itself auditor and remove the others.

@@ -1,6 +1,10 @@
 //! The state machine from outside: bytes in, leaves and outcomes out.
 
-#![expect(clippy::unwrap_used, reason = "tests: the fixture unwraps as its tests do")]
+#![expect(
+    clippy::unwrap_used,
+    clippy::panic_in_result_fn,
+    reason = "tests: their helpers unwrap and assert as they do"
+)]
 
 mod decisions;
 mod deduplication;
@@ -10,9 +14,11 @@ mod facts;
 mod fixture;
 mod governance;
 mod membership;
+mod memory_store;
 mod misuse;
 mod names;
 mod oversight;
 mod parties;
 mod quotas;
 mod restore;
+mod stored;

@@ -6,7 +6,7 @@ use muniment_core::cosignature::CosigningKey;
 use muniment_core::invitation::{Invitation, JoinRequest, MembershipDocument, NodeEntry};
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Hash, NodeId, Suite, v1};
-use muniment_ledger::Ledger;
+
 use muniment_ledger::rules::draft_invitation;
 
 use crate::fixture::*;
@@ -100,7 +100,7 @@ fn a_bureau_joins_by_majority_and_changes_follow_one_another() {
     assert!(nodes(&scene) == [1, 2, 3, 4] && writes(&mut scene, FUYANG, 4));
 
     let mut restored = scene.clone();
-    restored.ledger = Ledger::restore(&scene.founding, &scene.dump()).unwrap();
+    restored.ledger = restored_from(&scene.founding, &scene.dump()).unwrap();
     for scene in [&mut scene, &mut restored] {
         let steps: Vec<TestStep> = vec![
             ("without the new quorum", HEFEI, completion(scene, &[1, 2]).into(), DOCUMENT),

@@ -4,7 +4,7 @@
 use muniment_core::founding::Founding;
 use muniment_core::v1::{self, Period, Record, Time};
 use muniment_core::{BureauNumber, Flag, LeafIndex, RulesVersion, Suite, UnixMillis, Verdict};
-use muniment_ledger::{Ledger, Outcome, check_access};
+use muniment_ledger::{Outcome, check_access};
 
 use crate::fixture::*;
 
@@ -18,8 +18,11 @@ fn scene() -> Scene {
 /// The flags of a fact, without those of repeated exchanges and gaps, which `check_access` does not judge.
 pub(crate) fn flags_of(scene: &mut Scene, record: Record) -> String {
     let (submitter, body) = (record.submitter, record.body.clone().unwrap());
-    let checked =
-        check_access(&scene.ledger.view(), &record, &body, BureauNumber(submitter), UnixMillis(scene.now));
+    let checked = scene
+        .ledger
+        .view()
+        .read(|state| check_access(state, &record, &body, BureauNumber(submitter), UnixMillis(scene.now)))
+        .unwrap();
     let Outcome::Appended { verdict, .. } = scene.submit(submitter, &[record]).remove(0) else { panic!() };
     let verdict = Verdict(verdict.0 & !Verdict::NONE.with(Flag::S01).with(Flag::S03).0);
     assert_eq!(checked, Ok(verdict), "before the fact");
@@ -279,6 +282,6 @@ fn version_1_raises_none_of_them_and_version_2_judges_only_the_history_that_it_h
             "after {after} ms"
         );
     }
-    let restored = Ledger::restore(&scene.founding, &scene.dump()).unwrap();
+    let restored = restored_from(&scene.founding, &scene.dump()).unwrap();
     assert_eq!(restored.view().digest(), scene.ledger.view().digest());
 }

@@ -238,7 +238,7 @@ fn a_view_checks_whose_leaves_a_key_may_have_signed() {
     let leaf = scene.append(HEFEI, published(DATA_SET));
     let view = scene.ledger.view();
     let key = |bureau| admission_key(bureau).public_key().to_bytes();
-    let may_sign = |leaf, bureau, key| view.check_signer(leaf, BureauNumber(bureau), &key);
+    let may_sign = |leaf, bureau, key| view.check_signer(leaf, BureauNumber(bureau), &key).unwrap();
     may_sign(leaf, HEFEI, key(HEFEI)).unwrap();
     assert!(
         may_sign(leaf, HEFEI, key(BOZHOU)).unwrap_err().contains("bureau 2 signed for leaf 0 of bureau 1")

@@ -3,7 +3,7 @@
 use muniment_core::admission::Submission;
 use muniment_core::v1::{self, Period, Record, Time};
 use muniment_core::{BureauNumber, LeafIndex, RulesVersion, Suite, UnixMillis, record};
-use muniment_ledger::{Holding, Ledger, MayAsk, MayRead, Outcome, may_ask, may_read};
+use muniment_ledger::{Count, Holding, Ledger, MayAsk, MayRead, Outcome, may_ask, may_read};
 
 use crate::fixture::*;
 use crate::misuse::{flags_of, issued, used};
@@ -58,7 +58,7 @@ fn flags(scene: &mut Scene, bureau: u32, body: impl Into<BodyOf>) -> String {
 }
 
 fn owner(scene: &Scene, name: &str) -> Option<u32> {
-    let restored = Ledger::restore(&scene.founding, &scene.dump()).unwrap();
+    let restored = restored_from(&scene.founding, &scene.dump()).unwrap();
     assert_eq!(restored.state().names().owner(name), scene.ledger.state().names().owner(name), "restored");
     restored.state().names().owner(name).map(|bureau| bureau.0)
 }
@@ -150,11 +150,14 @@ fn an_owner_alone_acts_in_a_name_takes_over_its_objects_and_reads_its_records() 
     let question = v1::Question { providers: vec![CLINIC.to_owned()], ..Default::default() };
     let rights = |scene: &Scene, bureau| {
         let (state, bureau) = (scene.ledger.view(), BureauNumber(bureau));
-        let reads = |record| may_read(record, LeafIndex(99), bureau, &state) == MayRead::Yes;
-        [reads(&misuse), reads(&granted), may_ask(&question, bureau, &state) == MayAsk::Yes]
+        let rights = state.read(|state| {
+            let reads = |record| may_read(record, LeafIndex(99), bureau, state) == MayRead::Yes;
+            [reads(&misuse), reads(&granted), may_ask(&question, bureau, state) == MayAsk::Yes]
+        });
+        rights.unwrap()
     };
     let (assigned, now) = (list(HEFEI, 1, &[CLINIC, "org:hefei-*"]), UnixMillis(scene.now));
-    assert_eq!(Holding::moved_by(&scene.ledger.view(), &assigned, now), None, "nobody has proposed it");
+    assert!(Count::moved_by(&scene.ledger.view(), &assigned, now).is_none(), "nobody has proposed it");
     scene.append(HEFEI, assigned.clone());
     assert_eq!(
         [rights(&scene, HEFEI), rights(&scene, WUHU)],
@@ -162,11 +165,12 @@ fn an_owner_alone_acts_in_a_name_takes_over_its_objects_and_reads_its_records() 
         "one approval"
     );
     let held = Holding { data_sets: 1, authorisations: 1, ..Holding::default() };
-    let moved = Holding::moved_by(&scene.ledger.view(), &assigned, now).unwrap();
+    let moved =
+        counted(Count::moved_by(&scene.ledger.view(), &assigned, now).unwrap(), &scene.ledger, now).holdings;
     assert_eq!(Vec::from_iter(moved), [([BureauNumber(WUHU), BureauNumber(HEFEI)], held)]);
     scene.append(BOZHOU, assigned);
     assert_eq!([rights(&scene, HEFEI), rights(&scene, WUHU)], [[true; 3], [false; 3]]);
-    assert_eq!(Holding::of_bureau(&scene.ledger.view(), BureauNumber(HEFEI), now), (held, [].into()));
+    assert_eq!(held_by(&scene.ledger, HEFEI, now), (held, vec![]));
 
     for name in [CLINIC, "org:hefei-water"] {
         let applied = v1::SharingApplied { applicant: name.to_owned(), ..application(&[DATA_SET]) };
@@ -286,8 +290,7 @@ fn a_suspended_bureau_s_names_and_list_can_move_to_a_successor() {
     let inherited = list(HEFEI, 1, &[wuhu[0], wuhu[1], "org:wuhu-port"]);
     assert_eq!(describe(&scene.outcome(HEFEI, inherited.clone())), REFUSED);
     let held = Holding { data_sets: 2, authorisations: 1, ..Holding::default() };
-    let (state, now) = (scene.ledger.view(), UnixMillis(scene.now));
-    assert_eq!(Holding::of_bureau(&state, BureauNumber(WUHU), now), (held, [CLINIC].into()));
+    assert_eq!(held_by(&scene.ledger, WUHU, UnixMillis(scene.now)), (held, vec![CLINIC.to_owned()]));
 
     scene.agree(suspension(WUHU));
     assert!(describe(&scene.outcome(HEFEI, revocation(leaf))).starts_with("DECISION_REFUSED"));
@@ -360,4 +363,16 @@ fn a_serial_with_a_resident_number_s_check_digit_is_accepted_from_version_3() {
     assert_eq!([submit(3, &serial).0, submit(3, resident).0], [vec![true], vec![]]);
     // Builds without version 3 reject it as malformed, and all members must reach the same state.
     assert_eq!(submit(2, &serial), submit(2, resident));
+}
+
+fn counted(mut count: Count, ledger: &Ledger, now: UnixMillis) -> Count {
+    let state = ledger.view();
+    while !count.step(&state, now).unwrap() {}
+    count
+}
+
+/// What a bureau holds, and the first two of its unowned names.
+pub(crate) fn held_by(ledger: &Ledger, bureau: u32, now: UnixMillis) -> (Holding, Vec<String>) {
+    let count = counted(Count::of_bureau(BureauNumber(bureau), 2), ledger, now);
+    (count.holdings.into_values().next().unwrap_or_default(), count.unowned_names.into_iter().collect())
 }

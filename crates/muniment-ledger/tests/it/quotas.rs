@@ -4,9 +4,9 @@ use muniment_core::founding::Founding;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, Side};
 use muniment_core::{LeafIndex, RulesVersion, Suite};
+use muniment_ledger::Outcome;
 use muniment_ledger::state::counted::COUNTED_MAX;
 use muniment_ledger::state::history::RowsUsed;
-use muniment_ledger::{Ledger, Outcome};
 
 use crate::fixture::*;
 
@@ -73,13 +73,14 @@ impl Quota {
     fn used(&self) -> [u64; 2] {
         self.scene
             .ledger
-            .state()
-            .get::<RowsUsed>(&self.grant)
+            .view()
+            .read(|state| state.get::<RowsUsed>(&self.grant).cloned())
+            .unwrap()
             .map_or([0; 2], |it| [it.by_provider, it.by_consumer])
     }
 
     fn restart(&mut self) {
-        self.scene.ledger = Ledger::restore(&self.scene.founding, &self.scene.dump()).unwrap();
+        self.scene.ledger = restored_from(&self.scene.founding, &self.scene.dump()).unwrap();
     }
 }
 

@@ -77,7 +77,7 @@ fn check(name: &str, expected: &str, change: impl FnOnce(&mut Vec<Vec<Object>>))
     let mut parts = buckets(&dump);
     assert_eq!(joined(&dump[..HEADER], &parts), dump);
     change(&mut parts);
-    let error = Ledger::restore(&scene.founding, &joined(&dump[..HEADER], &parts)).map(|_| ()).unwrap_err();
+    let error = restored_from(&scene.founding, &joined(&dump[..HEADER], &parts)).map(|_| ()).unwrap_err();
     assert!(error.to_string().contains(expected), "{name}: {error}");
 }
 
@@ -125,11 +125,11 @@ fn objects_that_are_missing_doubled_moved_or_unknown_are_refused() {
 fn a_dump_of_another_ledger_or_of_something_else_is_refused() {
     let scene = Scene::new(Suite::Blake3);
     let other = founding(Suite::Sm3);
-    let refused = Ledger::restore(&other, &scene.dump()).map(|_| ()).unwrap_err();
+    let refused = restored_from(&other, &scene.dump()).map(|_| ()).unwrap_err();
     let (found, expected) = (scene.founding.ledger_id(), other.ledger_id());
     assert_eq!(refused, RestoreError::OtherLedger { found, expected });
     let something = [b'x'; 100];
-    assert_eq!(Ledger::restore(&other, &something).map(|_| ()), Err(RestoreError::Title));
+    assert_eq!(restored_from(&other, &something).map(|_| ()), Err(RestoreError::Title));
 }
 
 /// The member that serves a dump could otherwise substitute a bureau's key or omit a revocation.
@@ -138,9 +138,10 @@ fn only_the_state_that_matches_the_signed_digest_is_restored() {
     let mut scene = Scene::new(Suite::Blake3);
     let earlier = scene.dump();
     scene.granted();
-    let state_digest = scene.ledger.view().state_digest(Hash([0; 32]));
+    let state_digest = state_digest_of(&scene.ledger, Hash([0; 32]));
     let restore = |dump: &[u8], state_digest| {
-        Ledger::restore_certified(&scene.founding, dump, &state_digest).map(|_| ())
+        Ledger::restore_certified(&scene.founding, || dump, &state_digest, muniment_ledger::Keep::InMemory)
+            .map(|_| ())
     };
     assert_eq!(restore(&scene.dump(), state_digest), Ok(()));
     assert_eq!(restore(&earlier, state_digest), Err(RestoreError::DigestMismatch("the world state")));

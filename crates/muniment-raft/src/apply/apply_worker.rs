@@ -3,15 +3,18 @@
 //! openraft's state machine task only queues entries for it. So the node keeps acknowledging entries and
 //! heartbeats, whatever happens here.
 
+mod recovery_points;
+
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use muniment_core::{LeafIndex, LogIndex};
-use muniment_ledger::{StateView, VerifiedBatch};
-use muniment_store::ledger::{Checkpoints, EntryPosition, RecoveryPointMeta};
+use muniment_core::LogIndex;
+use muniment_ledger::{StateView, StoreFault, VerifiedBatch};
+use muniment_store::ledger::Checkpoints;
 use muniment_store::{Aborts, StorageError};
 use tokio::sync::{mpsc, oneshot};
 
+use self::recovery_points::Dump;
 use crate::alarm::AlarmCode;
 use crate::apply::machine::{ApplyError, Machine, Step};
 use crate::apply::published::Published;
@@ -23,11 +26,11 @@ use crate::environment::{Environment, UptimeClock};
 use crate::gauges::Gauges;
 use crate::lifecycle::{Lifecycle, panic_message};
 use crate::log::outcome::EntryOutcome;
-use crate::log::snapshot::{SnapshotData, encode_raft_state};
+use crate::log::snapshot::SnapshotData;
 use crate::log::type_config::{EntryResponse, RaftEntry, RaftLogId, RaftStoredMembership};
 use crate::messages::{
-    ApplyCommand, Backlog, BacklogExtent, CommittedEntry, Content, Divergence, Missing, SealMark, SealTask,
-    SyncTask,
+    ApplyCommand, Backlog, BacklogExtent, CommittedEntry, Content, Divergence, MarkSlot, Missing, SealMark,
+    SealTask, SnapshotTask, SyncTask,
 };
 use crate::notary::Notary;
 use crate::options::{Limits, Timings};
@@ -37,14 +40,15 @@ use crate::peers::membership::Membership;
 const BACKLOG_BYTES: usize = 8 * 1024 * 1024;
 /// After this many panics at one entry, the node stays up without applying it.
 const ABORTS_MAX: u32 = 2;
+/// After this many new object stores have failed at one entry, the node fails.
+const REBUILDS_MAX: u32 = 3;
 
 /// The queues to which the apply worker sends its results.
 pub(crate) struct ApplyOutputs {
     pub(crate) seals: mpsc::UnboundedSender<SealTask>,
     pub(crate) syncs: mpsc::UnboundedSender<SyncTask>,
     pub(crate) divergences: mpsc::UnboundedSender<Divergence>,
-    /// States whose state digest is to be computed.
-    pub(crate) derive: mpsc::UnboundedSender<StateView>,
+    pub(crate) snapshots: mpsc::UnboundedSender<SnapshotTask>,
     /// Notifies the seal worker when the files are reopened.
     pub(crate) tasks: mpsc::UnboundedSender<SealTask>,
 }
@@ -70,6 +74,8 @@ pub(crate) struct ApplyWorker<R: Environment> {
     pub(crate) build: &'static str,
     /// The total record bytes at the newest snapshot.
     pub(crate) snapshot_bytes: u64,
+    /// The newest snapshot mark, until the snapshot worker takes it.
+    pub(crate) last_mark: MarkSlot,
     pub(crate) reopening: Reopening,
 }
 
@@ -85,7 +91,7 @@ impl<R: Environment> ApplyWorker<R> {
                     None => Ok(()),
                 },
                 ApplyCommand::Tick => match self.repair_if_damaged().await {
-                    Ok(()) => self.sync_if_due(),
+                    Ok(()) => self.tend_state().await,
                     failed => failed,
                 },
                 ApplyCommand::RecoveryPoint(done) => self.sync(Dump::Write, Some(done)),
@@ -110,6 +116,7 @@ impl<R: Environment> ApplyWorker<R> {
                 }
                 // Apply nothing more to the half-changed state: the next entry would be blamed for the panic.
                 Err(ApplyError::Panicked) => return,
+                Err(error @ ApplyError::Store(_)) => return self.lifecycle.fail(error.to_string()),
                 Err(error @ ApplyError::Storage(_)) => {
                     self.lifecycle.fail(format!("evidence files: {error}"));
                     return;
@@ -189,16 +196,39 @@ impl<R: Environment> ApplyWorker<R> {
         if let Some(aborts) = self.aborts.as_ref().filter(crashed_twice) {
             return Err(ApplyError::Aborted(aborts.clone()));
         }
-        // The rules catch their own panics. Any other panic must not leave a half-applied state in service.
-        let applied = catch_unwind(AssertUnwindSafe(|| self.apply(log_id, batch)));
-        let outcome = applied.unwrap_or_else(|panic| {
-            self.abort(index, &panic_message(&*panic));
-            Err(ApplyError::Panicked)
-        })?;
+        let mut rebuilds = 0;
+        let outcome = loop {
+            // The rules catch their own panics. Any other panic must not leave a half-applied state in service.
+            match catch_unwind(AssertUnwindSafe(|| self.apply(log_id, batch.as_ref()))) {
+                Ok(Err(ApplyError::Store(fault))) if rebuilds < REBUILDS_MAX => self.rebuild(&fault)?,
+                Ok(applied) => break applied?,
+                Err(panic) => {
+                    self.abort(index, &panic_message(&*panic));
+                    return Err(ApplyError::Panicked);
+                }
+            }
+            rebuilds += 1;
+        };
         if let Some(responder) = responder {
             responder.send(EntryResponse(outcome.map(Arc::new)));
         }
-        self.sync_if_due()
+        self.tend_state().await
+    }
+
+    /// Replaces a state whose object store has failed.
+    fn rebuild(&mut self, fault: &StoreFault) -> Result<(), StoreFault> {
+        let rebuilt = self.reopening.rebuild(&mut self.machine, fault);
+        rebuilt.map_err(|error| StoreFault(format!("{fault}; it cannot be rebuilt: {error}")))?;
+        self.published.publish(self.machine.publish());
+        self.lifecycle.clear_damage();
+        Ok(())
+    }
+
+    /// Waits until the sync worker has done all that it was given. Returns false if it has stopped.
+    async fn await_syncs(&self) -> bool {
+        let (done, idle) = oneshot::channel();
+        drop(self.outputs.syncs.send(SyncTask::Barrier(done)));
+        idle.await.is_ok()
     }
 
     /// Handles a panic outside the rules: records the log index in `ABORTED` and fails the node.
@@ -215,15 +245,15 @@ impl<R: Environment> ApplyWorker<R> {
     fn apply(
         &mut self,
         log_id: RaftLogId,
-        batch: Option<(usize, VerifiedBatch)>,
+        batch: Option<&(usize, VerifiedBatch)>,
     ) -> Result<Option<EntryOutcome>, ApplyError> {
-        let Some((bytes, batch)) = batch else {
+        let Some(&(bytes, ref batch)) = batch else {
             self.machine.position = Some(log_id);
             self.published.publish(self.machine.publish());
             return Ok(None);
         };
         let now = self.clock.elapsed();
-        let Step { mut applied, background_sync, diverged } = self.machine.apply(log_id, &batch)?;
+        let Step { mut applied, background_sync, diverged } = self.machine.apply(log_id, batch)?;
         self.gauges.sub_unapplied(bytes);
         self.machine.recent.push(std::mem::take(&mut applied.leaves), applied.size);
         let view = self.machine.publish();
@@ -247,7 +277,7 @@ impl<R: Environment> ApplyWorker<R> {
             drop(self.outputs.seals.send(SealTask::Mark(mark)));
         }
         if applied.derive {
-            self.derive()?;
+            self.mark_snapshot()?;
         }
         self.gauges
             .set_since_snapshot_bytes(self.machine.writer.record_bytes().saturating_sub(self.snapshot_bytes));
@@ -269,42 +299,13 @@ impl<R: Environment> ApplyWorker<R> {
         }
     }
 
-    fn sync_if_due(&mut self) -> Result<(), ApplyError> {
-        let now = self.clock.elapsed();
-        let (limits, timings) = (&self.limits, &self.timings);
-        let dump = self.schedule.since_dump.is_due(limits.world_dump_bytes, timings.state_dump, now);
-        let sync = self.schedule.since_sync.is_due(limits.recovery_point_bytes, timings.recovery_point, now);
-        if dump {
-            return self.sync(Dump::Write, None);
-        }
-        if sync { self.sync(Dump::Reuse, None) } else { Ok(()) }
-    }
-
-    /// Starts a snapshot. Its files are kept, and the derive worker computes and signs its state digest.
-    fn derive(&mut self) -> Result<(), ApplyError> {
-        self.sync(Dump::WriteAndKeep, None)?;
-        self.snapshot_bytes = self.machine.writer.record_bytes();
-        // Fails only if the node has stopped.
-        self.outputs.derive.send(self.machine.ledger.view()).ok();
-        Ok(())
-    }
-
-    /// Offers the snapshot of a derived leaf, once the leaf and a checkpoint covering it are within a
-    /// recovery point. After a crash nothing beyond that point is applied until a majority has responded, and
-    /// that majority may need the member that waits for the offer.
-    fn offer(&mut self, leaf: LeafIndex) -> Result<(), ApplyError> {
-        self.sync(Dump::Reuse, None)?;
-        // Fails only if the node has stopped.
-        drop(self.outputs.syncs.send(SyncTask::Confirm { files: self.machine.files.clone(), leaf }));
-        Ok(())
-    }
-
     /// Installs another node's snapshot, of which every byte is checked, and continues from it.
     async fn install(&mut self, data: &SnapshotData) -> Result<(), String> {
         // Jobs on the old files must finish before those files are replaced.
-        let (done, idle) = oneshot::channel();
-        drop(self.outputs.syncs.send(SyncTask::Barrier(done)));
-        idle.await.map_err(|_| "the sync worker has stopped".to_owned())?;
+        if !self.await_syncs().await {
+            return Err("the sync worker has stopped".to_owned());
+        }
+        self.machine.files.abandon_snapshots();
         let (machine, checkpoints) = self.reopening.install(data)?;
         self.switch_to(machine, checkpoints).await
     }
@@ -358,6 +359,7 @@ impl<R: Environment> ApplyWorker<R> {
         if let Ok(made) = made.await {
             made?;
         }
+        self.machine.files.abandon_snapshots();
         let Some((machine, checkpoints)) = self.reopening.repair_and_open(Missing::Bytes).await else {
             return Ok(());
         };
@@ -367,74 +369,9 @@ impl<R: Environment> ApplyWorker<R> {
         }
         Ok(())
     }
-
-    /// Whether a state dump as large as the last would leave half of the disk reserve for the log and the
-    /// evidence files. Skipping a dump is safe, because the log is kept from the last dump on.
-    fn has_room_for_dump(&self) -> bool {
-        let data_dir = &self.reopening.data_dir;
-        let last_bytes = self.machine.files.recovery_point().dump.map_or(0, |dump| dump.bytes);
-        let needed_bytes = last_bytes.saturating_add(self.limits.disk_reserve_bytes / 2);
-        // If the free space is unknown, try the write.
-        let available_bytes = data_dir.disk().available_bytes(data_dir.path()).unwrap_or(u64::MAX);
-        // Below the reserve, `STORAGE_FULL` is raised instead.
-        if (self.limits.disk_reserve_bytes..needed_bytes).contains(&available_bytes) {
-            self.lifecycle.alarm(
-                AlarmCode::StorageLow,
-                "no space for a state dump, so the Raft log cannot be compacted; free space or grow the disk"
-                    .to_owned(),
-            );
-        }
-        available_bytes >= needed_bytes
-    }
-
-    /// Prepares a recovery point of the current state, which the sync worker then writes.
-    fn sync(
-        &mut self,
-        dump: Dump,
-        done: Option<oneshot::Sender<Result<(), StorageError>>>,
-    ) -> Result<(), ApplyError> {
-        let Some(log_id) = self.machine.position else {
-            if let Some(done) = done {
-                drop(done.send(Ok(())));
-            }
-            return Ok(());
-        };
-        self.schedule.synced();
-        if dump != Dump::Reuse {
-            self.schedule.dumped();
-        }
-        let dump = if dump == Dump::Reuse || self.has_room_for_dump() { dump } else { Dump::Reuse };
-        let state = (dump != Dump::Reuse).then(|| {
-            let (state, ledger_id) = (self.machine.ledger.view(), self.machine.ledger.ledger_id());
-            Box::new(move |out: &mut dyn FnMut(&[u8])| state.dump(&ledger_id, out))
-                as muniment_store::ledger::StateDump
-        });
-        let position = EntryPosition {
-            log_index: LogIndex(log_id.index),
-            raft_term: muniment_core::RaftTerm(log_id.leader_id.term),
-        };
-        let membership = encode_raft_state(&log_id, &self.machine.membership);
-        let mut job =
-            self.machine.writer.prepare_recovery_point(RecoveryPointMeta { position, membership }, state)?;
-        if dump == Dump::WriteAndKeep {
-            job = job.as_snapshot();
-        }
-        let job = Box::new(job);
-        drop(self.outputs.syncs.send(SyncTask::RecoveryPoint { job, done }));
-        Ok(())
-    }
 }
 
 /// The error for a committed entry that cannot be read back from the log.
 fn unreadable(index: u64, error: &dyn std::fmt::Display) -> ApplyError {
     StorageError::Refused { what: format!("cannot read entry {index} of the Raft log: {error}") }.into()
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Dump {
-    /// Refers to the existing dump.
-    Reuse,
-    Write,
-    /// Writes a new dump, and keeps it with the recovery point as a snapshot to be certified.
-    WriteAndKeep,
 }

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use muniment_core::batch::BatchHeader;
 use muniment_core::{LogIndex, RaftTerm, TreeSize};
-use muniment_ledger::{Applied, EntryPosition, Halt, Ledger, VerifiedBatch, verify_batch};
+use muniment_ledger::{Applied, EntryPosition, Halt, Ledger, StoreFault, VerifiedBatch, verify_batch};
 use muniment_store::ledger::{AppendBatch, AppendLeaf, BackgroundSync, RecoveryPointMeta, View, Writer};
 use muniment_store::{Aborts, StorageError};
 use thiserror::Error;
@@ -25,7 +25,10 @@ const PREFIXES_MAX: usize = 4096;
 pub enum ApplyError {
     /// The entry needs another build.
     #[error(transparent)]
-    Halt(#[from] Halt),
+    Halt(Halt),
+    /// The object store failed. The files are unchanged, but the state must be rebuilt.
+    #[error("the object store failed: {0}")]
+    Store(#[from] StoreFault),
     /// Applying this entry has crashed the node before. The node stays up for reads and diagnosis instead.
     #[error(
         "applying log index {} crashed this node {} times; it serves reads but does not vote; install a \
@@ -39,6 +42,15 @@ pub enum ApplyError {
     /// Reading or writing the evidence files failed.
     #[error(transparent)]
     Storage(#[from] StorageError),
+}
+
+impl From<Halt> for ApplyError {
+    fn from(halt: Halt) -> Self {
+        match halt {
+            Halt::Store(fault) => Self::Store(fault),
+            halt @ Halt::UnknownRules { .. } => Self::Halt(halt),
+        }
+    }
 }
 
 /// The result of applying a batch.

@@ -4,6 +4,7 @@ pub(crate) mod apply_worker;
 pub(crate) mod machine;
 pub(crate) mod own_log;
 pub(crate) mod published;
+mod rebuild;
 pub(crate) mod recent_leaves;
 pub(crate) mod recovery;
 pub(crate) mod recovery_point_schedule;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muniment_core::{Hash, LogIndex, RaftTerm, TreeSize};
-use muniment_ledger::StateView;
+use muniment_ledger::{StateView, StoreFault};
 use muniment_store::ledger::View;
 use parking_lot::Mutex;
 use thiserror::Error;
@@ -34,14 +34,22 @@ pub struct LedgerView {
     pub recent: RecentLeaves,
 }
 
+impl LedgerView {
+    /// The length of the object store's files; 0 while the whole state is in memory.
+    #[must_use]
+    pub fn store_bytes(&self) -> u64 {
+        muniment_state::disk_bytes(&self.state)
+    }
+}
+
 /// Why a read was not served.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ReadError {
     /// The node is recovering, or has stopped.
     #[error("this node does not serve reads: {0}")]
     NotReadable(String),
-    /// The read needs evidence files that this node is repairing.
-    #[error("this node is repairing damaged evidence files: {0}; use another member")]
+    /// The read needs files that this node is repairing.
+    #[error("this node is repairing damaged files: {0}; use another member")]
     Damaged(String),
     /// This node's disk has no space for the entries that a majority has.
     #[error("{0}; use another member")]
@@ -60,6 +68,14 @@ pub enum ReadError {
         /// How long the node waited.
         waited: Duration,
     },
+}
+
+impl From<StoreFault> for ReadError {
+    fn from(fault: StoreFault) -> Self {
+        // File paths go only to the log, for operators.
+        tracing::error!(%fault, "cannot read the object store");
+        Self::Damaged("the object store cannot be read".to_owned())
+    }
 }
 
 /// Holds the newest view and wakes the tasks that wait for it. Cheap to clone.

@@ -12,9 +12,10 @@ use muniment_core::roster::Roster;
 use muniment_core::{LogIndex, RaftTerm, TreeSize};
 use muniment_ledger::judge::Rules;
 use muniment_ledger::{Ledger, VerifyContext, verify_batch};
+use muniment_state::{StateDir, StateOptions};
 use muniment_store::disk::Disk;
 use muniment_store::fsck::Finding;
-use muniment_store::ledger::{CheckpointAges, Checkpoints, OpenLedger, RecoveryPoint, View};
+use muniment_store::ledger::{CheckpointAges, Checkpoints, DumpedState, OpenLedger, RecoveryPoint, View};
 use muniment_store::raft_log::{LogReader, LogWriter};
 use muniment_store::{DataDir, Identity, SideFile, StorageError, check_log_start};
 
@@ -23,6 +24,7 @@ use crate::apply::own_log::{OwnLog, open_own_log};
 use crate::apply::published::LedgerView;
 use crate::apply::recent_leaves::RecentLeaves;
 use crate::apply::start_error::StartError;
+use crate::environment::Environment;
 use crate::lifecycle::RAFT_DIR;
 use crate::log::codec::CodecError;
 use crate::log::log_tail::LogTail;
@@ -36,6 +38,7 @@ const REPLAY_BYTES: usize = 8 * 1024 * 1024;
 /// An opened directory, replayed to its recovery point.
 pub(crate) struct Recovered {
     pub(crate) data_dir: Arc<DataDir>,
+    pub(crate) state_dir: StateDir,
     /// The configured roster, merged with the stored one.
     pub(crate) roster: Roster,
     pub(crate) own: NodeEntry,
@@ -101,7 +104,7 @@ impl Opened {
 
 /// Opens the directory and replays the log. Evidence files that are damaged, lost, or ahead of a lost log are
 /// left for the repair task. The node accepts entries meanwhile.
-pub(crate) fn recover<R>(options: &Options<R>) -> Result<Recovered, StartError> {
+pub(crate) fn recover<R: Environment>(options: &Options<R>) -> Result<Recovered, StartError> {
     let (identity, own) = identity(options)?;
     let mut data_dir = DataDir::open(Arc::clone(&options.disk), &options.data_dir, &identity)?;
     let mut roster = stored_roster(options.roster.clone(), &*options.disk, &options.data_dir)?;
@@ -110,12 +113,15 @@ pub(crate) fn recover<R>(options: &Options<R>) -> Result<Recovered, StartError> 
         roster.voting_lists().iter().flat_map(MemberList::node_ids).any(|id| id != options.node_id);
     let log = open_own_log(&mut data_dir, options.limits.log_segment_bytes, has_peers)?;
     let OwnLog { writer: log_writer, files: log_files, tail } = log;
+    let state =
+        StateOptions { engine: options.environment.engine(), spill_bytes: options.limits.spill_bytes };
+    let state_dir = StateDir::new(data_dir.disk(), data_dir.path(), state);
     let open = |data_dir: &DataDir| {
         if let Some(upto) = awaited_entry(data_dir, &tail)? {
             return Err(StartError::LogLost(upto));
         }
         let ages = options.timings.checkpoints;
-        open_machine(data_dir, roster.founding(), options.rules.as_ref(), &tail, ages, None)
+        open_machine((data_dir, &state_dir), roster.founding(), options.rules.as_ref(), &tail, ages, None)
     };
     let machine = match open(&data_dir) {
         // The log may continue from an older state or the beginning. Otherwise another member has a state.
@@ -135,6 +141,7 @@ pub(crate) fn recover<R>(options: &Options<R>) -> Result<Recovered, StartError> 
     let data_dir = Arc::new(data_dir);
     Ok(Recovered {
         data_dir,
+        state_dir,
         roster,
         own,
         log_writer,
@@ -230,7 +237,24 @@ pub(crate) fn repairable_damage(data_dir: &DataDir, error: &StartError) -> Optio
 ///
 /// Returns [`StartError::NoState`] if no remaining state dump reaches the start of the log.
 pub(crate) fn open_machine(
-    data_dir: &DataDir,
+    dirs: (&DataDir, &StateDir),
+    founding: &Founding,
+    rules: Option<&Arc<dyn Rules>>,
+    tail: &LogTail,
+    ages: CheckpointAges,
+    restored: Option<Ledger>,
+) -> Result<(Machine, Checkpoints), StartError> {
+    match open_once(dirs, founding, rules, tail, ages, restored) {
+        Err(StartError::Store(fault)) => {
+            tracing::warn!(%fault, "the object store failed during replay; building a new one");
+            open_once(dirs, founding, rules, tail, ages, None)
+        }
+        opened => opened,
+    }
+}
+
+fn open_once(
+    (data_dir, state_dir): (&DataDir, &StateDir),
     founding: &Founding,
     rules: Option<&Arc<dyn Rules>>,
     tail: &LogTail,
@@ -243,7 +267,17 @@ pub(crate) fn open_machine(
         lost @ StorageError::Corrupt { .. } => StartError::NoState(lost),
         error => error.into(),
     })?;
-    let opened = muniment_store::ledger::open(disk, &ledger_dir, data_dir.identity())?;
+    let (partial, restored) = match resume((data_dir, state_dir), founding, restored)? {
+        (Some(partial), ledger)
+            if purged.is_none_or(|purged| partial.reference.position.log_index >= purged) =>
+        {
+            (Some(partial), ledger)
+        }
+        (Some(_), _) => (None, None),
+        (None, ledger) => (None, ledger),
+    };
+    let is_resumed = partial.is_some();
+    let opened = muniment_store::ledger::open_from(disk, &ledger_dir, data_dir.identity(), partial)?;
     let OpenLedger { writer, view, checkpoints, state } = opened;
     checkpoints.set_ages(ages);
     let dumped_at = state.as_ref().map(|dumped| dumped.reference.position.log_index);
@@ -255,11 +289,14 @@ pub(crate) fn open_machine(
         let path = ledger_dir.join("CURRENT");
         return Err(StartError::NoState(StorageError::Corrupt { path, offset: 0, what }));
     }
-    let ledger = match (state, restored) {
-        (Some(_), Some(ledger)) if Some(ledger.state().head().log_index) == dumped_at => ledger,
-        (Some(dumped), _) => Ledger::restore(founding, &dumped.state)?,
-        (None, _) => Ledger::found(founding),
-    };
+    if !is_resumed {
+        state_dir.clear();
+    }
+    let ledger =
+        match restored.filter(|ledger| is_resumed || Some(ledger.state().head().log_index) == dumped_at) {
+            Some(ledger) => ledger,
+            None => state_dir.restore(founding, state.map(|dumped| dumped.reader()))?,
+        };
     let ledger = match rules {
         Some(rules) => ledger.judged_by(Arc::clone(rules)),
         None => ledger,
@@ -268,7 +305,11 @@ pub(crate) fn open_machine(
     let repairs = view.repairs().join(". ");
     let mut machine = Machine::new(ledger, writer, view, None, membership);
     if let Some(log_id) = log_id {
-        replay(&mut machine, tail, dumped_at, log_id).map_err(|error| match error {
+        let replayed = replay(&mut machine, tail, dumped_at, log_id);
+        if matches!(replayed, Err(StartError::Store(_))) {
+            muniment_state::discard(&machine.ledger.view());
+        }
+        replayed.map_err(|error| match error {
             StartError::Replay(what) if !repairs.is_empty() => {
                 StartError::Replay(format!("{what}. {repairs}"))
             }
@@ -277,6 +318,29 @@ pub(crate) fn open_machine(
         machine.position = Some(log_id);
     }
     Ok((machine, checkpoints))
+}
+
+/// The state to open the files with, unless it must be read from their full dump: `restored`, or else that of
+/// the object store, with its partial dump.
+///
+/// # Errors
+/// If the disk fails.
+pub fn resume(
+    (data_dir, state_dir): (&DataDir, &StateDir),
+    founding: &Founding,
+    restored: Option<Ledger>,
+) -> Result<(Option<DumpedState>, Option<Ledger>), StorageError> {
+    let Some(point) = data_dir.recovery_point()?.filter(|_| restored.is_none()) else {
+        return Ok((None, restored));
+    };
+    let resumed = state_dir.resume(founding, &point).unwrap_or_else(|reason| {
+        tracing::warn!(
+            reason,
+            "cannot use the object store; building a new one, which may take many minutes"
+        );
+        None
+    });
+    Ok(resumed.map(|resumed| (resumed.dump, resumed.ledger)).unzip())
 }
 
 fn identity<R>(options: &Options<R>) -> Result<(Identity, NodeEntry), StartError> {
@@ -304,6 +368,7 @@ fn replay(
 ) -> Result<(), StartError> {
     let failed = |error: ApplyError| match error {
         ApplyError::Storage(error) => StartError::Storage(error),
+        ApplyError::Store(fault) => StartError::Store(fault),
         halt @ (ApplyError::Halt(_) | ApplyError::Aborted(_) | ApplyError::Panicked) => {
             StartError::Replay(halt.to_string())
         }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use muniment_core::founding::Founding;
 use muniment_ledger::Ledger;
 use muniment_ledger::judge::Rules;
+use muniment_state::StateDir;
 use muniment_store::fsck::check_leaves;
 use muniment_store::ledger::{CheckpointAges, Checkpoints};
 use muniment_store::manifest::{DirectorySource, Manifest};
@@ -22,6 +23,7 @@ use crate::messages::{Missing, RepairRequest};
 /// Everything needed to reopen the evidence files. The apply worker owns it, as nothing else may write then.
 pub(crate) struct Reopening {
     pub(crate) data_dir: Arc<DataDir>,
+    pub(crate) state_dir: StateDir,
     pub(crate) founding: Founding,
     pub(crate) rules: Option<Arc<dyn Rules>>,
     pub(crate) ages: CheckpointAges,
@@ -60,7 +62,7 @@ impl Reopening {
     async fn repair(&self, missing: Missing) -> Option<bool> {
         let (done, repaired) = oneshot::channel();
         // Fails only if the node has stopped.
-        self.repairs.send(RepairRequest { missing, done }).ok()?;
+        self.repairs.send(RepairRequest::Files { missing, done }).ok()?;
         let stopped = std::pin::pin!(self.lifecycle.stopped());
         match futures::future::select(repaired, stopped).await {
             futures::future::Either::Left((all_checked, _)) => all_checked.ok(),
@@ -70,7 +72,7 @@ impl Reopening {
 
     fn open(&self, restored: Option<Ledger>) -> Result<(Machine, Checkpoints), StartError> {
         let opened = open_machine(
-            &self.data_dir,
+            (&self.data_dir, &self.state_dir),
             &self.founding,
             self.rules.as_ref(),
             &self.tail,

@@ -1,7 +1,7 @@
 //! Errors that prevent a node from starting.
 
 use muniment_core::LogIndex;
-use muniment_ledger::RestoreError;
+use muniment_ledger::{RestoreError, StoreFault};
 use muniment_store::{OpenError, StorageError};
 use thiserror::Error;
 
@@ -22,6 +22,9 @@ pub enum StartError {
     /// The state dump cannot be restored.
     #[error(transparent)]
     Restore(#[from] RestoreError),
+    /// The object store failed while it was being filled.
+    #[error("cannot build the object store: {0}; check the disk and its free space")]
+    Store(#[from] StoreFault),
     /// No state is left from which the log continues. Other members have a later one.
     #[error(transparent)]
     NoState(StorageError),

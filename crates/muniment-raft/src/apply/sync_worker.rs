@@ -2,9 +2,7 @@
 
 use std::sync::Arc;
 
-use muniment_core::LeafIndex;
-use muniment_core::reader::Reader;
-use muniment_core::state_digest::StateDigest;
+use muniment_core::{LeafIndex, LogIndex};
 use muniment_store::StorageError;
 use muniment_store::ledger::{RecoveryPointJob, View};
 use tokio::sync::mpsc;
@@ -30,7 +28,12 @@ impl SyncWorker {
         while let Some(task) = self.lifecycle.next(&mut self.tasks).await {
             let result = match task {
                 SyncTask::Background(job) => job.run(),
-                SyncTask::Confirm { files, leaf } => self.confirm(&files, leaf),
+                SyncTask::Confirm { files, at, leaf } => self.confirm(&files, at, leaf),
+                SyncTask::Spill(spill) => {
+                    // The apply worker learns of a fault from the store.
+                    spill.run();
+                    Ok(())
+                }
                 SyncTask::Barrier(done) => {
                     // The caller may have stopped waiting.
                     done.send(()).ok();
@@ -59,15 +62,8 @@ impl SyncWorker {
         self.current.note_recovery_point(&point).map_err(unreadable)
     }
 
-    fn confirm(&self, files: &View, leaf: LeafIndex) -> Result<(), StorageError> {
-        let (_, record) = match files.record(leaf) {
-            // The view has recorded the damage. The next derived leaf gives another chance.
-            Err(StorageError::Corrupt { .. }) => return Ok(()),
-            record => record?,
-        };
-        let state_digest = StateDigest::read(&mut Reader::new(&record));
-        let state_digest = state_digest.map_err(|error| StorageError::Refused { what: error.to_string() })?;
-        if let Some(snapshot) = files.certify_snapshot(state_digest.log_index, leaf)? {
+    fn confirm(&self, files: &View, at: LogIndex, leaf: LeafIndex) -> Result<(), StorageError> {
+        if let Some(snapshot) = files.certify_snapshot(at, leaf)? {
             self.current.set(&snapshot).map_err(unreadable)?;
             self.snapshot_made.notify_one();
         }

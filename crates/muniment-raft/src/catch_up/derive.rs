@@ -8,20 +8,19 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use muniment_core::batch::Part;
-use muniment_core::keys::{PUBLIC_KEY_LENGTH, SigningKey};
+use muniment_core::keys::PUBLIC_KEY_LENGTH;
 use muniment_core::reader::Reader;
 use muniment_core::state_digest::{SnapshotSignature, SnapshotStatement, StateDigest};
 use muniment_core::{BureauNumber, LogIndex, TreeSize};
-use muniment_ledger::StateView;
+
 use openraft::AsyncRuntime;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::alarm::AlarmCode;
 use crate::environment::Environment;
-use crate::lifecycle::Lifecycle;
+
 use crate::messages::DeriveTask;
-use crate::notary::Notary;
-use crate::peers::membership::Membership;
+
 use crate::peers::peer_messages::Kind;
 use crate::peers::transport::Lane;
 use crate::shared::core::Core;
@@ -31,30 +30,6 @@ use crate::submission::{PartResult, SignedPart, Wait};
 const SNAPSHOTS_MAX: usize = 16;
 /// The interval at which signatures are resent to the other members.
 const RESEND_INTERVAL: Duration = Duration::from_millis(500);
-
-/// Computes and signs state digests on a worker of its own, because hashing a whole state takes seconds.
-pub(crate) struct DeriveWorker {
-    pub(crate) views: mpsc::UnboundedReceiver<StateView>,
-    pub(crate) membership: Arc<Membership>,
-    pub(crate) notary: Arc<dyn Notary>,
-    pub(crate) key: SigningKey,
-    pub(crate) lifecycle: Lifecycle,
-    pub(crate) tasks: mpsc::UnboundedSender<DeriveTask>,
-}
-
-impl DeriveWorker {
-    pub(crate) async fn run(mut self) {
-        while let Some(view) = self.lifecycle.next(&mut self.views).await {
-            let state_digest = self.notary.state_digest(&self.membership.context_at(view.head().size), &view);
-            if !self.lifecycle.may_sign() {
-                continue;
-            }
-            let signature = state_digest.sign(self.membership.origin(), &self.key);
-            // Fails only if the node has stopped.
-            drop(self.tasks.send(DeriveTask::Own(state_digest, signature)));
-        }
-    }
-}
 
 /// A state digest that this node computed, with the signatures over it.
 struct OwnDigest {

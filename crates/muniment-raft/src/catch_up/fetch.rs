@@ -15,9 +15,10 @@ use futures::future::Either;
 use futures::stream::FuturesOrdered;
 use muniment_core::founding::Founding;
 use muniment_core::{LogIndex, NodeId, TreeSize};
-use muniment_ledger::Ledger;
+use muniment_ledger::{Keep, Ledger, RestoreError};
 use muniment_store::fsck::LeafCheck;
 use muniment_store::install::{Incoming, IncomingFile, fetched_name};
+use muniment_store::ledger::DumpedState;
 use muniment_store::manifest::{DirectorySource, FileSource as _, ManifestFile};
 use muniment_store::{DataDir, StorageError};
 use openraft::AsyncRuntime;
@@ -175,6 +176,10 @@ async fn fetch_and_check<R: Environment>(
     let restored = restored.await;
     fetched?;
     let restored = restored.map_err(|_| FetchError::Stopped)?;
+    // The fetched files are not at fault, so the next attempt keeps them.
+    if let Err(OfferError::Dump(error @ RestoreError::Store(_))) = &restored {
+        return Err(FetchError::Storage(StorageError::Refused { what: error.to_string() }));
+    }
     let incoming = Arc::into_inner(incoming).expect("every job that had it has ended");
     let check = restored.as_ref().map(|state| meter.state_check(state.view())).map_err(ToString::to_string);
     let checked = on_disk(core, move |_| {
@@ -185,17 +190,20 @@ async fn fetch_and_check<R: Environment>(
     meter.track_check(size.0.saturating_sub(held.0), checked).await
 }
 
-/// Restores an offer's state dump on a worker of its own, which touches no file.
+/// Restores an offer's state dump into a new object store, on a worker of its own.
 fn restore<R: Environment>(
     core: &Core<R>,
     founding: &Founding,
     offer: &CheckedOffer,
-    dump: Vec<u8>,
+    dump: DumpedState,
 ) -> oneshot::Receiver<Result<Ledger, OfferError>> {
     let (done, restored) = oneshot::channel();
     let (founding, offer) = (founding.clone(), offer.clone());
+    let (lifecycle, keep) = (core.lifecycle.clone(), Keep::InStore(core.state_dir.storage()));
     // The receiver is gone only if the node has stopped.
-    let work = async move { drop(done.send(offer.restore(&founding, &dump))) };
+    let work = async move {
+        drop(done.send(offer.restore(&founding, || lifecycle.until_stopped(dump.reader()), keep)))
+    };
     core.time.environment.spawn_worker("restore", core.lifecycle.clone().guard("restore", work));
     restored
 }

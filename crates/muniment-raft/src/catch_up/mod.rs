@@ -6,3 +6,4 @@ pub(crate) mod meter;
 pub(crate) mod offer;
 pub(crate) mod retention;
 pub(crate) mod snapshot_server;
+pub(crate) mod snapshot_worker;

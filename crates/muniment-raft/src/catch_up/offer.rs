@@ -15,7 +15,7 @@ use muniment_core::tree::TreeAt;
 use muniment_core::trust::TrustFile;
 use muniment_core::{Hash, Kind, LeafIndex, Tree, TreeSize, verify};
 use muniment_ledger::state::changes::Changes;
-use muniment_ledger::{Ledger, RestoreError};
+use muniment_ledger::{Keep, Ledger, RestoreError};
 use muniment_store::StorageError;
 use muniment_store::ledger::EntryPosition;
 use muniment_store::manifest::Manifest;
@@ -177,8 +177,13 @@ impl CheckedOffer {
     ///
     /// # Errors
     /// If the dump is invalid, or does not match.
-    pub fn restore(&self, founding: &Founding, dump: &[u8]) -> Result<Ledger, OfferError> {
-        let ledger = Ledger::restore_certified(founding, dump, &self.state_digest)?;
+    pub fn restore<D: std::io::Read>(
+        &self,
+        founding: &Founding,
+        dump: impl Fn() -> D,
+        keep: Keep,
+    ) -> Result<Ledger, OfferError> {
+        let ledger = Ledger::restore_certified(founding, dump, &self.state_digest, keep)?;
         let state = ledger.view();
         let outgoing = state.get::<Changes>(&()).and_then(Changes::outgoing);
         let lists: Vec<MemberList> = outgoing.into_iter().chain([state.members().clone()]).collect();

@@ -67,7 +67,9 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
 fn must_keep_snapshot<R: Environment>(core: &Core<R>) -> bool {
     let limits = &core.limits;
     let fits = |kept: LogIndex| core.current.index().is_none_or(|snapshot| snapshot >= kept);
-    let kept = core.tail.first_index_kept(limits.log_keep_for_peer_bytes, limits.log_segment_bytes);
+    let kept = core
+        .tail
+        .first_index_kept(limits.log_keep_for_peer_bytes.max(core.dump_bytes()), limits.log_segment_bytes);
     let now = core.time.uptime.now_ms();
     // A peer that is healthy again has caught up, from whichever member.
     let fetches = |peer: &NodeId| !core.peers.reports.is_healthy(*peer, now);

@@ -7,6 +7,7 @@ use muniment_core::checkpoint::Checkpoint;
 use muniment_core::reader::Reader;
 use muniment_core::tree::TreeAt;
 use muniment_core::{LeafIndex, LogIndex, NodeId, Tree, TreeSize};
+use muniment_store::StorageError;
 use muniment_store::fsck::Finding;
 use muniment_store::manifest::{DirectorySource, FileSource as _, Manifest, RANGE_BYTES};
 use openraft::AsyncRuntime;
@@ -71,12 +72,34 @@ fn checkpoint_over<R: Environment>(
     core.cosigned.latest().filter(fits).or_else(|| first().filter(fits))
 }
 
-/// Checks the offered snapshot's state dump. Nothing else reads it until a member needs it, and by then
-/// there may be no quorum to certify another snapshot.
+/// Checks the offered snapshot's state dump, and stops serving it if it is damaged. Nothing else reads it until
+/// a member needs it, and by then there may be no quorum to certify another snapshot.
 pub(crate) async fn check_snapshot<R: Environment>(core: &Core<R>) {
-    if let Some(name) = core.current.manifest().ok().and_then(|manifest| manifest.dump_name()) {
-        may_serve(core, &name).await;
+    let Ok(manifest) = core.current.manifest() else { return };
+    let Some(name) = manifest.dump_name().filter(|name| !core.snapshots.is_damaged(name)) else { return };
+    let Some(Err(error)) = read_through(core, manifest).await else { return };
+    // A newer snapshot may have replaced it meanwhile.
+    if core.current.manifest().is_ok_and(|now| now.dump_name().as_ref() == Some(&name)) {
+        let text = format!(
+            "{error}. Lagging members cannot fetch this snapshot; requesting a new one, which needs a \
+             signing quorum without them"
+        );
+        core.lifecycle.alarm(AlarmCode::SnapshotDamaged, text);
+        core.snapshots.note_damage(name);
     }
+}
+
+/// Reads a dump in many short jobs, so that the files worker serves peers meanwhile. `None` if the node stops.
+async fn read_through<R: Environment>(
+    core: &Core<R>,
+    manifest: Manifest,
+) -> Option<Result<(), StorageError>> {
+    let opened = core.workers.files.run(move |data| manifest.open_dump(&*data.disk(), &data.ledger_dir()));
+    let mut next = opened.await?.map(|dump| dump.map(|dump| dump.reader()));
+    while let Ok(Some(mut reader)) = next {
+        next = core.workers.files.run(move |_| Ok(reader.advance()?.then_some(reader))).await?;
+    }
+    Some(next.map(drop))
 }
 
 /// Whether this node has no snapshot that others could install, although its log starts after one.
@@ -89,26 +112,6 @@ pub(crate) fn lacks_snapshot<R: Environment>(core: &Core<R>) -> bool {
     core.current.is_placeholder()
         || core.current.index() < purged
         || core.snapshots.has_damage() && offers_damaged()
-}
-
-/// Whether a file may be served. Only the offered snapshot's state dump is checked here: nothing else reads
-/// it, and a peer would fetch a damaged one repeatedly. If it is damaged, a new snapshot is requested.
-async fn may_serve<R: Environment>(core: &Core<R>, name: &str) -> bool {
-    let Ok(manifest) = core.current.manifest() else { return true };
-    if manifest.dump_name().as_deref() != Some(name) {
-        return true;
-    }
-    let checked = core.workers.files.run(move |data| manifest.check_dump(&*data.disk(), &data.ledger_dir()));
-    let Some(Err(error)) = checked.await else { return true };
-    core.lifecycle.alarm(
-        AlarmCode::SnapshotDamaged,
-        format!(
-            "{error}. Lagging members cannot fetch this snapshot; requesting a new one, which needs a \
-         signing quorum without them"
-        ),
-    );
-    core.snapshots.note_damage(name.to_owned());
-    false
 }
 
 /// Whether a range has known damage. Damage of unknown extent is assumed to span a few sectors. Otherwise
@@ -147,7 +150,7 @@ pub(crate) async fn file_range<R: Environment>(
     let name = read_text(reader)?;
     let (offset, length) = (reader.u64()?, u64::from(reader.u32()?));
     reader.end()?;
-    if core.snapshots.is_damaged(&name) || offset == 0 && !may_serve(core, &name).await {
+    if core.snapshots.is_damaged(&name) {
         core.snapshots.leases.release(to);
         return Ok(None);
     }

@@ -26,6 +26,8 @@ pub const LONG_POLL: Duration = Duration::from_secs(1);
 const ENTRY_BYTES_MAX: usize = 2 * 1024 * 1024;
 /// A caller that lacks this many leaves of the snapshot catches up faster with it than with the log.
 const SNAPSHOT_LEAVES_MIN: u64 = 65_536;
+/// The log bytes of a typical leaf. A snapshot is slower than a log that is shorter than its state dump.
+const LEAF_BYTES: u64 = 256;
 /// The interval before a snapshot is requested again, if the first request produced none.
 const SNAPSHOT_RETRY_INTERVAL: Duration = Duration::from_secs(20);
 /// The most concurrent disk reads, for all callers together.
@@ -138,7 +140,9 @@ fn entries(core: &Member, next: LogIndex, size: TreeSize, known: (u64, u64)) -> 
     let is_purged = || core.tail.purged().is_some_and(|purged| purged.index >= next.0);
     let entries = if checkpoint.as_ref().is_none_or(|checkpoint| checkpoint.body.size <= size) {
         Some(Vec::new())
-    } else if is_purged() || offered.saturating_sub(size.0) >= SNAPSHOT_LEAVES_MIN {
+    } else if is_purged()
+        || offered.saturating_sub(size.0) >= SNAPSHOT_LEAVES_MIN.max(core.dump_bytes() / LEAF_BYTES)
+    {
         None
     } else {
         let applied = view.log_index.map_or(0, |index| index.0 + 1);

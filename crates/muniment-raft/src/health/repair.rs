@@ -79,9 +79,17 @@ pub(crate) async fn run<R: Environment>(
     founding: Founding,
     mut requests: mpsc::UnboundedReceiver<RepairRequest>,
 ) {
-    while let Some(RepairRequest { missing, done }) = core.lifecycle.next(&mut requests).await {
+    while let Some(request) = core.lifecycle.next(&mut requests).await {
         core.voting.abstain(Abstention::Damaged, true);
         step_down(&core).await;
+        let (missing, done) = match request {
+            RepairRequest::Files { missing, done } => (missing, done),
+            RepairRequest::Store(ended) => {
+                ended.await.ok();
+                core.voting.abstain(Abstention::Damaged, false);
+                continue;
+            }
+        };
         let repaired = repair(&core, &founding, missing).await;
         core.snapshots.set_repair(None);
         if let Some(all_checked) = repaired {
@@ -105,6 +113,13 @@ async fn repair<R: Environment>(core: &Core<R>, founding: &Founding, missing: Mi
             }
             Missing::Log(upto) => await_log(core, founding, upto).await.map(|()| false),
         };
+        // The checks need the state, which the waiting apply worker cannot rebuild.
+        if let Some(fault) = core.published.view().state.fault().filter(|_| attempt.is_err()) {
+            core.state_dir.clear();
+            core.lifecycle
+                .fail(format!("the object store failed during a repair: {fault}; a restart rebuilds it"));
+            return None;
+        }
         match attempt {
             Ok(all_checked) => return Some(all_checked),
             Err(RepairError::Transient(reason)) => {

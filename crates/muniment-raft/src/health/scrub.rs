@@ -14,6 +14,7 @@ use crate::alarm::AlarmCode;
 use crate::catch_up::snapshot_server;
 use crate::environment::Environment;
 use crate::shared::core::Core;
+use crate::shared::snapshots::Suspect;
 
 /// The interval between checks for whether a repair has finished.
 const REPAIR_POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -87,7 +88,8 @@ async fn check_suspects<R: Environment>(core: &Core<R>, time: Duration) {
         // Poll the pause first, so that a peer that keeps reporting files cannot starve the other checks.
         match futures::future::select(pause.as_mut(), next).await {
             Either::Left(_) => return,
-            Either::Right((file, _)) => check_until_intact(core, file).await,
+            Either::Right((Suspect::File(file), _)) => check_until_intact(core, file).await,
+            Either::Right((Suspect::Dump, _)) => snapshot_server::check_snapshot(core).await,
         }
     }
 }

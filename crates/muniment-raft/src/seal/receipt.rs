@@ -12,7 +12,7 @@ use muniment_ledger::state::entities::{AdmissionKey, Certificate};
 use muniment_store::ledger::View;
 
 use crate::alarm::AlarmCode;
-use crate::apply::published::LedgerView;
+use crate::apply::published::{LedgerView, ReadError};
 use crate::lifecycle::Lifecycle;
 use crate::notary::TreeReader;
 use crate::seal::admission_proof::{ReceiptError, admission_proof};
@@ -86,11 +86,14 @@ fn binding(
     let unreadable = |what: String| ReceiptError::Unreadable { leaf, what };
     let statement = AdmissionStatement::decode(&admission.statement);
     let key = statement.map_err(|error| unreadable(error.to_string()))?.public_key;
-    let certificate = |key: &AdmissionKey| Some((key.bureau, key.certificate?));
-    let Some(certificate) = view.state.get::<AdmissionKey>(&key).and_then(certificate) else {
+    if view.state.members().by_admission_key(&key).is_some() {
         return Ok(None);
-    };
-    let bound = view.state.get::<Certificate>(&certificate).map(|certificate| certificate.leaf);
+    }
+    let bound = view.state.read(|state| {
+        let key = state.get::<AdmissionKey>(&key)?;
+        Some(state.get::<Certificate>(&(key.bureau, key.certificate?)).map(|certificate| certificate.leaf))
+    });
+    let Some(bound) = bound.map_err(ReadError::from)? else { return Ok(None) };
     let bound = bound.ok_or_else(|| unreadable("the certificate of its key is not known".to_owned()))?;
     let admission = admission_proof(suite, &view.files, bound)?;
     let admission = admission.ok_or_else(|| unreadable(format!("leaf {bound} has no admission")))?;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muniment_core::NodeId;
+use muniment_state::StateDir;
 use openraft::AsyncRuntime;
 
 use crate::apply::published::Published;
@@ -44,6 +45,7 @@ pub(crate) struct Core<R: Environment> {
     pub(crate) limits: Limits,
     pub(crate) tail: LogTail,
     pub(crate) current: CurrentSnapshot,
+    pub(crate) state_dir: StateDir,
     pub(crate) snapshots: Snapshots,
     pub(crate) answering: Answering,
     pub(crate) space: DiskSpace,
@@ -55,8 +57,12 @@ impl<R: Environment> Core<R> {
     /// files is faster than applying their records again. But a snapshot also needs a whole state to be
     /// fetched and restored, which takes about as long as replaying a log of that size.
     pub(crate) fn quick_log_bytes(&self) -> u64 {
-        let dump_bytes = self.published.view().files.recovery_point().dump.map_or(0, |dump| dump.bytes);
-        dump_bytes.max(self.limits.short_log_bytes)
+        self.dump_bytes().max(self.limits.short_log_bytes)
+    }
+
+    /// The length of the newest full state dump.
+    pub(crate) fn dump_bytes(&self) -> u64 {
+        self.published.view().files.recovery_point().dump.map_or(0, |dump| dump.bytes)
     }
 
     pub(crate) fn spawn(&self, name: &'static str, work: impl Future<Output = ()> + Send + 'static) {

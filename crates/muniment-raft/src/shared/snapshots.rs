@@ -70,10 +70,17 @@ impl Snapshots {
 
 const SUSPECTS_MAX: usize = 64;
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Suspect {
+    File(LedgerFile),
+    /// The state dump of the offered snapshot.
+    Dump,
+}
+
 /// Files to check next, because a peer fetched damaged bytes of them, perhaps from this node. Cheap to clone.
 #[derive(Clone, Default)]
 pub(crate) struct Suspects {
-    files: Arc<Mutex<BTreeSet<LedgerFile>>>,
+    files: Arc<Mutex<BTreeSet<Suspect>>>,
     added: Arc<Notify>,
 }
 
@@ -81,7 +88,8 @@ impl Suspects {
     /// Queues a file, unless it is not replicated. If the queue is full, the file waits for the scrub.
     pub(crate) fn add(&self, name: &str) {
         let mut files = self.files.lock();
-        if let Some(file) = LedgerFile::parse(name).filter(|file| file.is_common())
+        let evidence = LedgerFile::parse(name).filter(|file| file.is_common()).map(Suspect::File);
+        if let Some(file) = evidence.or(name.starts_with("world/").then_some(Suspect::Dump))
             && files.len() < SUSPECTS_MAX
         {
             files.insert(file);
@@ -89,7 +97,7 @@ impl Suspects {
         }
     }
 
-    pub(crate) async fn next(&self) -> LedgerFile {
+    pub(crate) async fn next(&self) -> Suspect {
         loop {
             let file = self.files.lock().pop_first();
             match file {

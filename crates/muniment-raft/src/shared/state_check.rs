@@ -30,6 +30,9 @@ impl CheckLeaf for StateCheck {
         submitter: BureauNumber,
         public_key: &[u8; PUBLIC_KEY_LENGTH],
     ) -> Result<(), String> {
-        self.state.check_signer(leaf, submitter, public_key)
+        // A leaf that cannot be checked is not accepted.
+        self.state
+            .check_signer(leaf, submitter, public_key)
+            .unwrap_or_else(|fault| Err(format!("leaf {leaf} cannot be checked: {fault}")))
     }
 }

@@ -29,7 +29,8 @@ pub(crate) fn charge(
         let sender = sender.filter(|_| from != me);
         return sender.map(|bureau| (Payer { bureau, is_relayed: false }, records));
     };
-    let signer = state.signer(&admission.public_key, state.head().accepted_at);
+    // If the key cannot be read, the sender pays.
+    let signer = state.signer(&admission.public_key, state.head().accepted_at).ok().flatten();
     // A part from this node itself was already verified by its request validation.
     let is_genuine = |signer: &BureauNumber| {
         from == me || sender == Some(*signer) || admission.verify_signature(suite, origin).is_ok()

@@ -288,15 +288,19 @@ impl<R: Environment> Proposer<R> {
         let derived_size = view.state.head().derived_size;
         let leaves = view.size.0.saturating_sub(derived_size.0);
         let bytes = self.core.gauges.since_snapshot_bytes();
-        let is_wanted = self.core.gauges.is_snapshot_wanted()
-            || leaves >= self.core.limits.derived_leaves
-            || bytes >= self.core.limits.derived_bytes
-            || self.snapshot_helps_member(bytes);
-        let now = self.core.time.uptime.elapsed();
-        let has_ended =
-            |(last, size)| derived_size > size || now.saturating_sub(last) >= self.core.timings.derive_again;
+        let limits = &self.core.limits;
+        // A dump rewrites the whole state. Waiting for half as many bytes of records bounds its cost per record.
+        let has_grown = (leaves >= limits.derived_leaves || bytes >= limits.derived_bytes)
+            && (view.state.store().is_none() || bytes >= self.core.dump_bytes() / 2);
+        let is_wanted =
+            has_grown || self.core.gauges.is_snapshot_wanted() || self.snapshot_helps_member(bytes);
+        let (now, last) = (self.core.time.uptime.elapsed(), self.pace.last_snapshot);
+        let is_certified = last.is_none_or(|(_, size)| derived_size > size);
         // A new snapshot before the last one's derived leaf would replace it, and none would ever be offered.
-        is_wanted && self.pace.last_snapshot.is_none_or(has_ended)
+        let has_ended = is_certified
+            || last.is_some_and(|(at, _)| now.saturating_sub(at) >= self.core.timings.derive_again);
+        let has_rested = self.core.time.uptime.now_ms() >= self.core.gauges.next_snapshot_ms();
+        has_grown && is_certified || is_wanted && has_ended && has_rested
     }
 
     /// Whether a member is away that would catch up faster with a new snapshot. `bytes` are the record bytes

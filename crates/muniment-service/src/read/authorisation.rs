@@ -1,12 +1,13 @@
 //! `GetAuthorisation`: an authorisation as the rules see it.
 
-use muniment_core::{LeafIndex, Reason, UnixMillis, v1 as records};
-use muniment_ledger::may_read_authorisation;
+use muniment_core::{BureauNumber, LeafIndex, Reason, UnixMillis, v1 as records};
 use muniment_ledger::state::entities::{Authorisation, AuthorisationVersion, Suspension};
 use muniment_ledger::state::history::RowsUsed;
 use muniment_ledger::state::period::Period;
+use muniment_ledger::{Reading, may_read_authorisation};
 use muniment_proto::v1;
 
+use crate::read::read_state;
 use crate::refused::{ApiResult, Refused};
 use crate::request_validator::Call;
 use crate::service::Service;
@@ -17,19 +18,29 @@ pub(crate) async fn get_authorisation(
     call: &Call,
     request: v1::GetAuthorisationRequest,
 ) -> ApiResult<v1::GetAuthorisationResponse> {
-    let leaf = LeafIndex(request.leaf_index);
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
-    let authorisation = view.state.get::<Authorisation>(&leaf);
+    let (header, caller) = (Some(service.header_at(view.size)), call.caller.bureau);
+    let response = read_state(view, move |state| page(state, caller, &request)).await?;
+    Ok(v1::GetAuthorisationResponse { header, ..response })
+}
+
+fn page(
+    state: &Reading<'_>,
+    caller: BureauNumber,
+    request: &v1::GetAuthorisationRequest,
+) -> ApiResult<v1::GetAuthorisationResponse> {
+    let leaf = LeafIndex(request.leaf_index);
+    let authorisation = state.get::<Authorisation>(&leaf);
     let authorisation = authorisation
         .ok_or_else(|| Refused::not_found(format!("leaf {leaf} is not an authorisation grant")))?;
-    if !may_read_authorisation(authorisation, call.caller.bureau, &view.state) {
+    if !may_read_authorisation(authorisation, caller, state) {
         return Err(not_a_party());
     }
     // Versions are only ever appended, so a position stays valid between calls.
     let (all, first) = (&authorisation.versions, request.first_version as usize);
     let count = if request.page_size == 0 { all.len() } else { request.page_size as usize };
     let next_version = if first + count < all.len() { request.first_version + request.page_size } else { 0 };
-    let used = view.state.get::<RowsUsed>(&leaf).cloned().unwrap_or_default();
+    let used = state.get::<RowsUsed>(&leaf).cloned().unwrap_or_default();
     let state = v1::AuthorisationState {
         leaf_index: leaf.0,
         submitter: authorisation.submitter.0,
@@ -41,8 +52,7 @@ pub(crate) async fn get_authorisation(
         provider_rows: used.by_provider,
         consumer_rows: used.by_consumer,
     };
-    let header = Some(service.header_at(view.size));
-    Ok(v1::GetAuthorisationResponse { header, authorisation: Some(state), next_version })
+    Ok(v1::GetAuthorisationResponse { header: None, authorisation: Some(state), next_version })
 }
 
 /// The error for a caller that may not read an authorisation.

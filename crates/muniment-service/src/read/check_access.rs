@@ -10,6 +10,7 @@ use muniment_proto::v1;
 use muniment_proto::v1::check_access_request::Access;
 
 use crate::read::authorisation::not_a_party;
+use crate::read::read_state;
 use crate::refused::ApiResult;
 use crate::request_validator::Call;
 use crate::service::Service;
@@ -65,16 +66,20 @@ pub(crate) async fn check_access(
         Body::LicenceUsed(body) => body.authorisation,
         _ => None,
     };
-    // Otherwise anyone could learn the authorisation's terms from the flags of repeated checks.
-    let known = cited.and_then(|leaf| view.state.get::<Authorisation>(&LeafIndex(leaf.index)));
-    if known.is_some_and(|known| !may_read_authorisation(known, call.caller.bureau, &view.state)) {
-        return Err(not_a_party());
-    }
-    let verdict = muniment_ledger::check_access(&view.state, &record, &body, call.caller.bureau, now)?;
+    let (header, rules, caller) =
+        (Some(service.header_at(view.size)), view.state.head().rules, call.caller.bureau);
+    let verdict = read_state(view, move |state| {
+        // Otherwise anyone could learn the authorisation's terms from the flags of repeated checks.
+        let known = cited.and_then(|leaf| state.get::<Authorisation>(&LeafIndex(leaf.index)));
+        if known.is_some_and(|known| !may_read_authorisation(known, caller, state)) {
+            return Err(not_a_party());
+        }
+        Ok(muniment_ledger::check_access(state, &record, &body, caller, now)?)
+    });
     Ok(v1::CheckAccessResponse {
-        header: Some(service.header_at(view.size)),
-        verdict: Some(verdict.into()),
-        rules: u32::from(view.state.head().rules.0),
+        header,
+        verdict: Some(verdict.await?.into()),
+        rules: u32::from(rules.0),
         judged_at_ms,
     })
 }

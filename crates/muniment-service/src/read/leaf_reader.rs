@@ -93,7 +93,9 @@ impl<'a> LeafReader<'a> {
     /// Whether the caller may read a leaf's body. Leaves that the ledger writes itself have no record, and
     /// everyone may read them. Blocks.
     pub(crate) fn may_read(&self, leaf: LeafIndex, record: Option<&records::Record>) -> ApiResult<bool> {
-        record.map_or(Ok(true), |record| may_read_among(self, record, leaf, self.caller, &self.view.state))
+        record.map_or(Ok(true), |record| {
+            self.view.state.read(|state| may_read_among(self, record, leaf, self.caller, state))?
+        })
     }
 
     /// A leaf's blind, bytes and record. Only the checksum of its frame is verified.

@@ -13,15 +13,12 @@ use super::search::search;
 use super::secondary_index::SecondaryIndex;
 use crate::refused::ApiResult;
 
-/// A cache of the licence issues below some leaf. Each is read once per process, when first needed.
-#[derive(Default)]
-pub(crate) struct LicenceIssues(Mutex<IssueCache>);
+/// The cache is emptied at this many licences.
+const CACHED_MAX: usize = 65_536;
 
+/// The leaves of the issues that were needed recently. Locked only to read or add one.
 #[derive(Default)]
-struct IssueCache {
-    size: u64,
-    leaves: HashMap<Hash, LeafIndex>,
-}
+pub(crate) struct LicenceIssues(Mutex<HashMap<Hash, LeafIndex>>);
 
 impl LicenceIssues {
     /// Whether the licence that the record at `leaf` uses was issued before it. It blocks.
@@ -32,33 +29,50 @@ impl LicenceIssues {
         leaf: LeafIndex,
         used: &v1::LicenceUsed,
     ) -> ApiResult<bool> {
-        let key = key(&used.issuer, &used.licence);
-        let mut cache = self.0.lock();
-        while !cache.leaves.contains_key(&key) && cache.size < leaf.0 {
-            cache.extend(index, view, leaf)?;
+        let (issuer, licence) = (&used.issuer, &used.licence);
+        let key = Suite::Blake3.hash(&[&issuer.len().to_be_bytes(), issuer.as_bytes(), licence.as_bytes()]);
+        let cached = self.0.lock().get(&key).copied();
+        if let Some(issued) = cached {
+            return Ok(issued < leaf);
         }
-        Ok(cache.leaves.get(&key).is_some_and(|issued| *issued < leaf))
+        let kinds = vec![Kind::LicenceIssued.number().into()];
+        let of_issuer = v1::Question { kinds, providers: vec![issuer.clone()], ..Default::default() };
+        let by_number = v1::Question { licences: vec![licence.clone()], ..of_issuer.clone() };
+        // A confidential issue has no index term for its licence.
+        let found = match find(index, view, &by_number, used)? {
+            None => find(index, view, &of_issuer, used)?,
+            found => found,
+        };
+        let Some(issued) = found else { return Ok(false) };
+        let mut cache = self.0.lock();
+        if cache.len() >= CACHED_MAX {
+            cache.clear();
+        }
+        cache.insert(key, issued);
+        Ok(issued < leaf)
     }
 }
 
-impl IssueCache {
-    /// Reads one more page of the issues below `until`.
-    fn extend(&mut self, index: &SecondaryIndex, view: &LedgerView, until: LeafIndex) -> ApiResult<()> {
-        let issues = v1::Question { kinds: vec![Kind::LicenceIssued.number().into()], ..Default::default() };
-        let limits = ScanLimits { records: usize::MAX, bytes: usize::MAX };
-        let found = search(index, view, &issues, LeafIndex(self.size)..until, limits)?;
-        let reader = LeafReader::of_node(view, index);
+/// The issue of a licence among the matches of a question.
+fn find(
+    index: &SecondaryIndex,
+    view: &LedgerView,
+    question: &v1::Question,
+    used: &v1::LicenceUsed,
+) -> ApiResult<Option<LeafIndex>> {
+    let (reader, mut range) = (LeafReader::of_node(view, index), LeafIndex(0)..view.size.next_leaf());
+    while range.start < range.end {
+        let found =
+            search(index, view, question, range.clone(), ScanLimits { records: 1_000, bytes: usize::MAX })?;
         for leaf in found.leaves {
             let (_, _, record) = reader.decoded(leaf, &reader.stub(leaf)?)?;
-            if let Some(Body::LicenceIssued(issued)) = record.and_then(|record| record.body) {
-                self.leaves.insert(key(&issued.issuer, &issued.licence), leaf);
+            if let Some(Body::LicenceIssued(issued)) = record.and_then(|record| record.body)
+                && (&issued.issuer, &issued.licence) == (&used.issuer, &used.licence)
+            {
+                return Ok(Some(leaf));
             }
         }
-        self.size = found.until.0;
-        Ok(())
+        range.start = found.until;
     }
-}
-
-fn key(issuer: &str, licence: &str) -> Hash {
-    Suite::Blake3.hash(&[&issuer.len().to_be_bytes(), issuer.as_bytes(), licence.as_bytes()])
+    Ok(None)
 }

@@ -15,11 +15,11 @@ use muniment_raft::{LedgerView, Matches, Unsigned};
 use tokio::time::timeout_at;
 use tracing::instrument;
 
-use super::blocking;
 use super::leaf_reader::LeafReader;
 use super::list_records::ScanLimits;
 use super::proofs::{not_cosigned, prove_error, view_at_size};
 use super::search::search;
+use super::{blocking, read_state};
 use crate::refused::{ApiResult, Refused};
 use crate::request_validator::Call;
 use crate::service::Service;
@@ -36,7 +36,11 @@ pub(crate) async fn query(
     let (question, suite) = (checked_question(service, &request)?, service.suite());
     let (view, size, checkpoint) = pin(service, call, &request).await?;
     let is_open = request.by_days && question.is_by_days();
-    let may_ask = if is_open { MayAsk::Yes } else { may_ask(&question, call.caller.bureau, &view.state) };
+    let (asked, caller) = (question.clone(), call.caller.bureau);
+    let may_ask = read_state(Arc::clone(&view), move |state| {
+        Ok(if is_open { MayAsk::Yes } else { may_ask(&asked, caller, state) })
+    })
+    .await?;
     if may_ask == MayAsk::No {
         let message = "only auditors and supervisors may ask this. Restrict the question to your own bureau as \
                        provider, consumer or submitter, or to authorisations that it is a party to";
@@ -56,7 +60,7 @@ pub(crate) async fn query(
     };
     let tree = TreeAt { suite, tree: Tree::Ledger, size };
     let (index, own_view, task_permit) = (service.index.clone(), Arc::clone(&view), Arc::clone(&permit));
-    let (requested, caller) = (question.clone(), call.caller.bureau);
+    let requested = question.clone();
     let (root, mut matches) = blocking(move || {
         let (_permit, limits) = (task_permit, ScanLimits { records, bytes: RECORDS_BYTES_MAX });
         let root = tree.root(&own_view.files).map_err(prove_error)?;

@@ -148,7 +148,7 @@ pub(crate) fn check_ledger(
     for name in dump_names(disk, dir)?.into_iter().filter(|name| log_index_of(name).is_some()) {
         let file = format!("world/{name}");
         let is_known = report.findings.iter().any(|found| found.file == file);
-        match read_dump(disk, &dumps(dir).join(name), identity.ledger_id, None) {
+        match read_dump(disk, &dumps(dir).join(name), identity.ledger_id) {
             Err(StorageError::Corrupt { offset, what, .. }) if !is_known => {
                 report.find(file, offset, 0, what)
             }

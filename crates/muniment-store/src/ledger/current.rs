@@ -8,6 +8,7 @@ use muniment_core::{Hash, LeafIndex, LedgerId, Stub, Tree, TreeSize};
 
 use super::address::ADDRESS_LENGTH;
 use super::cursor::Cursors;
+use super::dump_writer::DumpHeader;
 use super::entry_position::{EntryPosition, read_position, write_position};
 use super::file::LedgerFile;
 use super::lengths;
@@ -67,6 +68,12 @@ impl Current {
         };
         let (ledger_id, cursors) = (identity.ledger_id, Cursors::default());
         Self { ledger_id, point, cursors, lengths: BTreeMap::new() }
+    }
+
+    /// The header of a state dump at this point.
+    pub(super) fn dump_header(&self) -> DumpHeader {
+        let (size, position) = (self.point.size, self.point.position.unwrap_or_default());
+        DumpHeader { ledger_id: self.ledger_id, size, position, cursors: self.cursors }
     }
 
     /// Removes the files that are local to each node.

@@ -5,20 +5,21 @@ use std::path::Path;
 use std::sync::Arc;
 
 use muniment_core::tree::Frontier;
-use muniment_core::{Tree, TreeSize};
+use muniment_core::{LedgerId, Tree, TreeSize};
 
 use super::checkpoint_segments::live_segments;
 use super::checkpoints::Checkpoints;
 use super::current::{Current, RecoveryPoint, record_bytes};
-use super::cursor::Cursors;
+
 use super::damage::Finding;
+use super::dump_reader::DumpedState;
 use super::extents::Extents;
 use super::file::{LedgerFile, directories};
 use super::files::list;
 use super::open_notes::open_notes;
 use super::shared::Shared;
 use super::snapshots::Snapshots;
-use super::state_dump::{DumpedState, check_dump, older_dump};
+use super::state_dump::{StateDumpRef, check_dump, older_dump};
 use super::thinning::Tier;
 use super::view::View;
 use super::writer::Writer;
@@ -47,6 +48,20 @@ pub struct OpenLedger {
 /// [`StorageError::Corrupt`] if `CURRENT` is damaged or an evidence file is shorter than it says, or a disk
 /// error. [`View::repairs`] reports other damage.
 pub fn open(disk: Arc<dyn Disk>, dir: &Path, identity: &Identity) -> Result<OpenLedger, StorageError> {
+    open_from(disk, dir, identity, None)
+}
+
+/// As [`open`], but starts from a partial dump if one is given. The full dump is then not read. The partial
+/// one must be no older than that, and no newer than the recovery point.
+///
+/// # Errors
+/// As [`open`].
+pub fn open_from(
+    disk: Arc<dyn Disk>,
+    dir: &Path,
+    identity: &Identity,
+    partial: Option<DumpedState>,
+) -> Result<OpenLedger, StorageError> {
     let mut repairs = Vec::new();
     make_directories(&*disk, dir, &mut repairs)?;
     let mut current = match Current::load(&*disk, dir)? {
@@ -62,14 +77,20 @@ pub fn open(disk: Arc<dyn Disk>, dir: &Path, identity: &Identity) -> Result<Open
     let snapshots = Snapshots::load(&*disk, dir)?;
     let (files, notes) = open_notes(&disk, dir, &mut current, &snapshots.sizes(), &mut repairs)?;
     truncate_files(&*disk, dir, &current)?;
-    let dump = load_valid_dump(&*disk, dir, &current, &mut repairs)?;
-    current.point.dump = dump.as_ref().map(|(_, dumped)| dumped.reference);
-    let size = current.point.dump.map_or(TreeSize(0), |reference| reference.size);
-    let (cursors, state) = dump.unzip();
-    let cursors = cursors.unwrap_or_default();
+    let state = match partial {
+        Some(partial) => Some(partial),
+        None => {
+            let full = load_valid_dump(&*disk, dir, (current.ledger_id, current.point.dump), &mut repairs)?;
+            current.point.dump = full.as_ref().map(|dumped| dumped.reference);
+            full
+        }
+    };
+    let size = state.as_ref().map_or(TreeSize(0), |dumped| dumped.reference.size);
+    let cursors = state.as_ref().map(|dumped| dumped.cursors).unwrap_or_default();
     let point = current.point.clone();
     let shared = Shared::new(files, identity.ledger_id, point, snapshots, (notes, repairs));
-    let shared = Arc::new(shared);
+    let restart_bytes = state.as_ref().map_or(0, |dumped| dumped.reference.bytes).into();
+    let shared = Arc::new(Shared { restart_bytes, ..shared });
     // Unreferenced dumps are removed only at the next recovery point, so that a failed start leaves them all.
     shared.find_older_dump()?;
     let checkpoints = Checkpoints::new(Arc::clone(&shared));
@@ -137,22 +158,22 @@ fn create_current(disk: &dyn Disk, dir: &Path, identity: &Identity) -> Result<Cu
 
 /// Loads the recovery point's state dump, or an older one if that is damaged; replay then reaches the same
 /// state. Without any dump, replay starts at the first entry.
-fn load_valid_dump(
+pub(super) fn load_valid_dump(
     disk: &dyn Disk,
     dir: &Path,
-    current: &Current,
+    (ledger_id, reference): (LedgerId, Option<StateDumpRef>),
     repairs: &mut Vec<String>,
-) -> Result<Option<(Cursors, DumpedState)>, StorageError> {
-    let Some(reference) = current.point.dump else { return Ok(None) };
-    let error = match check_dump(disk, dir, current.ledger_id, &reference) {
-        Ok((cursors, state)) => return Ok(Some((cursors, DumpedState { reference, state }))),
+) -> Result<Option<DumpedState>, StorageError> {
+    let Some(reference) = reference else { return Ok(None) };
+    let error = match check_dump(disk, dir, ledger_id, &reference) {
+        Ok(dumped) => return Ok(Some(dumped)),
         Err(error) => error,
     };
     let Some(found) = Finding::from_error(dir, &error) else { return Err(error) };
-    let older = older_dump(disk, dir, current.ledger_id, &reference)?;
+    let older = older_dump(disk, dir, ledger_id, &reference)?;
     let instead = older.as_ref().map_or_else(
         || "all entries are replayed".to_owned(),
-        |(_, dumped)| format!("entries after {} are replayed", dumped.reference.position.log_index),
+        |dumped| format!("entries after {} are replayed", dumped.reference.position.log_index),
     );
     repairs.push(format!("ledger/{found}; {instead}"));
     Ok(older)

@@ -12,9 +12,10 @@ use std::path::{Path, PathBuf};
 use muniment_core::{Hash, LeafIndex, LedgerId, RetentionClass, Stub};
 
 use super::address::{ADDRESS_LENGTH, Address};
+use super::dump_reader::DumpedState;
 use super::extents::locate_row;
 use super::file::{LedgerFile, ROWS_PER_FILE};
-use super::state_dump::{DumpedState, directory, names, read_dump};
+use super::state_dump::{directory, names, read_dump};
 use super::thinning::Tier;
 use crate::frame::{FRAME_HEADER, FrameHeader};
 use crate::read_only_disk::ReadOnlyDisk;
@@ -158,9 +159,8 @@ impl Remains {
 
     /// The state dumps whose digests match, the oldest first.
     pub fn dumps(&self, ledger_id: LedgerId) -> impl Iterator<Item = DumpedState> {
-        let read =
-            move |name| read_dump(&ReadOnlyDisk, &directory(&self.dir).join(name), ledger_id, None).ok();
-        names(&ReadOnlyDisk, &self.dir).unwrap_or_default().into_iter().filter_map(read).map(|(_, dump)| dump)
+        let read = move |name| read_dump(&ReadOnlyDisk, &directory(&self.dir).join(name), ledger_id).ok();
+        names(&ReadOnlyDisk, &self.dir).unwrap_or_default().into_iter().filter_map(read)
     }
 
     fn row<const WIDTH: usize>(&self, file: impl FnOnce(u32) -> LedgerFile, row: u64) -> Option<[u8; WIDTH]> {

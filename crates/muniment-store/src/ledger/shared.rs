@@ -1,14 +1,16 @@
 //! The state that the writer, views and jobs of one ledger directory share.
 
+use std::sync::atomic::{AtomicBool, AtomicU64};
+
 use parking_lot::Mutex;
 
 use muniment_core::{Hash, LedgerId, TreeSize};
 
 use super::checkpoint_notes::CheckpointNotes;
-use super::current::RecoveryPoint;
+use super::current::{Current, RecoveryPoint};
 use super::files::Files;
 use super::snapshots::Snapshots;
-use super::state_dump::{StateDumpRef, directory, names};
+use super::state_dump::{StateDumpRef, directory, log_index_of, names};
 use super::upper_nodes::UpperNodes;
 use crate::error::{At, StorageError};
 
@@ -23,8 +25,13 @@ pub(super) struct Shared {
     /// Checkpoint notes. Locked while one is appended or read, or while they are thinned.
     pub(super) checkpoints: Mutex<CheckpointNotes>,
     pub(super) upper_nodes: UpperNodes,
-    /// Held while a recovery point is written.
-    pub(super) recovery_point_lock: Mutex<()>,
+    /// The `CURRENT` that was written last since opening. Locked while it or a snapshot is replaced.
+    pub(super) written: Mutex<Option<Current>>,
+    /// The name of the file that a snapshot is writing.
+    pub(super) unfinished_dump: Mutex<Option<String>>,
+    pub(super) are_snapshots_abandoned: AtomicBool,
+    /// The length of the newest dump that a recovery point wrote, or else of the one that was opened.
+    pub(super) restart_bytes: AtomicU64,
     /// One message for each damaged file that opening recovered from.
     pub(super) repairs: Vec<String>,
     /// The name of the state dump that a start falls back to if the newest is damaged.
@@ -47,7 +54,10 @@ impl Shared {
             snapshots: Mutex::new(snapshots),
             checkpoints: Mutex::new(checkpoints),
             upper_nodes: UpperNodes::default(),
-            recovery_point_lock: Mutex::new(()),
+            written: Mutex::default(),
+            unfinished_dump: Mutex::default(),
+            are_snapshots_abandoned: AtomicBool::new(false),
+            restart_bytes: AtomicU64::new(0),
             repairs,
             older_dump: Mutex::default(),
         }
@@ -72,7 +82,9 @@ impl Shared {
     pub(super) fn find_older_dump(&self) -> Result<(), StorageError> {
         let newest = self.recovery_point().dump.as_ref().map(StateDumpRef::file_name);
         let mut names = names(&*self.files.disk, &self.files.dir)?;
-        names.retain(|name| newest.as_ref().is_some_and(|newest| name < newest));
+        names.retain(|name| {
+            log_index_of(name).is_some() && newest.as_ref().is_some_and(|newest| name < newest)
+        });
         *self.older_dump.lock() = names.pop_last();
         Ok(())
     }
@@ -87,12 +99,17 @@ impl Shared {
         let Snapshots { certified, pending } = self.snapshots.lock().clone();
         let points = [Some(recovery_point), certified, pending].into_iter().flatten();
         let referenced = points.filter_map(|point| point.dump.as_ref().map(StateDumpRef::file_name));
-        for name in referenced.chain(before) {
+        let unfinished = self.unfinished_dump.lock().clone();
+        for name in referenced.chain(before).chain(unfinished) {
             others.remove(&name);
         }
         for name in others {
             let path = directory(dir).join(name);
-            disk.remove_file(&path).at("remove", &path)?;
+            match disk.remove_file(&path) {
+                // A snapshot that failed has removed its file meanwhile.
+                Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
+                removed => removed.at("remove", &path)?,
+            }
         }
         Ok(())
     }

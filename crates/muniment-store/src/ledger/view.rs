@@ -56,6 +56,21 @@ impl View {
         &self.shared.repairs
     }
 
+    /// The length of the dump that a start would read: the newest partial or periodic one.
+    #[must_use]
+    pub fn restart_dump_bytes(&self) -> u64 {
+        self.shared.restart_bytes.load(std::sync::atomic::Ordering::Relaxed)
+    }
+
+    /// The newest full state dump of the recovery point that is intact. It reads every byte.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
+    pub fn intact_dump(&self) -> Result<Option<super::DumpedState>, StorageError> {
+        let (files, dump) = (&self.shared.files, self.recovery_point().dump);
+        super::open::load_valid_dump(&*files.disk, &files.dir, (self.shared.ledger_id, dump), &mut Vec::new())
+    }
+
     /// The last entry that a start does not need, even if the newest state dump is damaged. `None` while the
     /// whole log is needed.
     #[must_use]

@@ -7,6 +7,7 @@ use muniment_core::tree::Frontier;
 use muniment_core::{Blind, Hash, LeafIndex, RetentionClass, Stub, Suite, Tree, TreeSize};
 
 use super::address::Address;
+use super::current::{Current, RecoveryPoint, record_bytes};
 use super::cursor::{Cursors, Sequence};
 use super::extents::{Extent, Extents};
 use super::file::LedgerFile;
@@ -147,14 +148,22 @@ impl Writer {
             let what = format!("no recovery point at size {size}: replay has not reached {target}");
             return Err(StorageError::refused(what));
         }
-        Ok(RecoveryPointJob {
-            shared: Arc::clone(&self.shared),
-            meta,
+        let (RecoveryPointMeta { position, membership }, lengths) = (meta, self.lengths.clone());
+        let point = RecoveryPoint {
+            position: Some(position),
+            membership,
             size: self.size(),
             root: self.root(),
-            cursors: self.cursors,
-            lengths: self.lengths.clone(),
+            record_bytes: record_bytes(&lengths),
+            dump: None,
+            leaf: None,
+        };
+        let point = Current { ledger_id: self.shared.ledger_id, point, cursors: self.cursors, lengths };
+        Ok(RecoveryPointJob {
+            shared: Arc::clone(&self.shared),
+            point,
             dump,
+            partial_dump: None,
             is_snapshot: false,
         })
     }

@@ -73,7 +73,7 @@ fn only_a_peers_newer_bytes_are_installed_and_local_checkpoints_stay() {
     );
     let opened = open_ledger(&our_node).unwrap();
     assert_eq!(opened.view.tree_head(), head);
-    assert_eq!(opened.state.unwrap().state, state_after(9));
+    assert_eq!(crate::support::content(&opened.state.unwrap()), state_after(9));
     assert_eq!(opened.checkpoints.latest().unwrap(), Some((TreeSize(2), b"own note".to_vec())));
 }
 

@@ -73,7 +73,7 @@ fn replay_from_the_dump_compares_then_writes_and_ends_in_the_same_bytes() {
     let mut opened = open(cut.path(), suite);
     assert_eq!(opened.view.size(), TreeSize(100), "cut back to the recovery point");
     let state = opened.state.unwrap();
-    assert_eq!((state.state, state.reference.size), (state_after(10), TreeSize(50)));
+    assert_eq!((crate::support::content(&state), state.reference.size), (state_after(10), TreeSize(50)));
     assert_eq!(opened.writer.size(), TreeSize(50), "replay starts at the dump");
     for number in 11..=30 {
         append(&mut opened.writer, &batch(suite, number, 5)).unwrap();

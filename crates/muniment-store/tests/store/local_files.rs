@@ -7,9 +7,7 @@ use muniment_core::Suite;
 use muniment_store::ledger::{CheckpointAges, OpenLedger};
 use muniment_store::{DataDir, SideFile};
 
-use crate::support::{
-    append, batch, check_all, data_dir, flip, meta, open_ledger, recovery_point, state_after,
-};
+use crate::support::{append, batch, check_all, data_dir, flip, open_ledger, recovery_point, state_after};
 
 const SUITE: Suite = Suite::Blake3;
 const BATCHES: u64 = 30;
@@ -21,9 +19,12 @@ const SIDE_FILES: [(SideFile, &[u8]); 2] =
 /// Opens the ledger and replays the batches after its state dump.
 fn open(data: &DataDir) -> OpenLedger {
     let mut opened = open_ledger(data).unwrap();
-    let dumped = opened.state.as_ref().map(|dumped| (dumped.reference.position.log_index.0, &dumped.state));
-    if let Some((number, state)) = dumped {
-        assert_eq!(*state, state_after(number));
+    let dumped = opened
+        .state
+        .as_ref()
+        .map(|dumped| (dumped.reference.position.log_index.0, crate::support::content(dumped)));
+    if let Some((number, state)) = dumped.clone() {
+        assert_eq!(state, state_after(number));
     }
     let first = dumped.map_or(1, |(number, _)| number + 1);
     for number in first..=BATCHES {
@@ -44,9 +45,7 @@ fn build(dir: &Path) {
         append(&mut opened.writer, &batch(SUITE, number, 2)).unwrap();
         opened.checkpoints.append(opened.writer.size(), &crate::thinning::note_of(number)).unwrap();
         if number == DUMPS[0] {
-            let state = Box::new(move |sink: &mut dyn FnMut(&[u8])| sink(&state_after(number)));
-            let job = opened.writer.prepare_recovery_point(meta(number), Some(state)).unwrap();
-            job.as_snapshot().run().unwrap();
+            crate::support::snapshot(&opened.writer, number, true);
         } else {
             recovery_point(&opened.writer, number, DUMPS.contains(&number)).unwrap();
         }

@@ -178,6 +178,24 @@ pub(crate) fn recovery_point(
     writer.prepare_recovery_point(meta(number), dump)?.run()
 }
 
+/// Writes a recovery point after batch `number`, and makes it the pending snapshot.
+pub(crate) fn snapshot(writer: &Writer, number: u64, dump: bool) {
+    let state = move |sink: &mut dyn FnMut(&[u8])| sink(&state_after(number));
+    let dump = dump.then(|| Box::new(state) as ledger::StateDump);
+    let mut point = writer.prepare_recovery_point(meta(number), dump).unwrap();
+    let snapshot = point.snapshot();
+    point.run().unwrap();
+    let mut dump = snapshot.begin(0).unwrap();
+    dump.write(&state_after(number)).unwrap();
+    dump.keep_pending().unwrap();
+}
+
+pub(crate) fn content(dumped: &ledger::DumpedState) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    std::io::Read::read_to_end(&mut dumped.reader(), &mut bytes).unwrap();
+    bytes
+}
+
 /// The stand-in for the state after batch `number`.
 pub(crate) fn state_after(number: u64) -> Vec<u8> {
     [b"world after ".as_slice(), &number.to_be_bytes()].concat()

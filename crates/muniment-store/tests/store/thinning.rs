@@ -14,9 +14,7 @@ use muniment_store::manifest::{DirectorySource, Manifest};
 use muniment_store::repair::{Checked, Repair};
 use muniment_store::{DataDir, FileDisk};
 
-use crate::support::{
-    ORIGIN, append, batch, check_all, check_leaves, data_dir, meta, open_ledger, recovery_point, state_after,
-};
+use crate::support::{ORIGIN, append, batch, check_all, check_leaves, data_dir, open_ledger, recovery_point};
 
 const SUITE: Suite = Suite::Blake3;
 const AGES: CheckpointAges = CheckpointAges { all_s: 60, minute_s: 10, minutes_s: 600, hour_s: 100 };
@@ -73,9 +71,7 @@ fn grow(opened: &mut OpenLedger, until: u64) {
             opened.checkpoints.append(TreeSize(size), &note_of(size)).unwrap();
         }
         if SNAPSHOTS.contains(&size) {
-            let state = Box::new(move |sink: &mut dyn FnMut(&[u8])| sink(&state_after(size)));
-            let job = opened.writer.prepare_recovery_point(meta(size), Some(state)).unwrap();
-            job.as_snapshot().run().unwrap();
+            crate::support::snapshot(&opened.writer, size, false);
         }
         if size.is_multiple_of(NOTES_PER_POINT) || size == until {
             recovery_point(&opened.writer, size, false).unwrap();

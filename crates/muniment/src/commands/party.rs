@@ -14,7 +14,6 @@ use muniment_core::v1::{VocabularyAdopted, Word};
 use muniment_core::{BureauNumber, RulesVersion, personal_data, spelling};
 use muniment_findings::{Bureaus, Parties, Table};
 use muniment_io::{UsageError, console};
-use muniment_proto::header::Freshness;
 use muniment_proto::v1::count_holdings_request::Of;
 use serde_json::json;
 
@@ -202,7 +201,7 @@ async fn inherited(
         let remedy = format!("a majority first approves `muniment bureau suspend {name}`");
         return Err(UsageError(format!("{name} is not suspended, so it keeps its names: {remedy}")).into());
     };
-    let unowned = client.holdings(Of::Bureau(former.0), Freshness::Linearizable).await?.unowned_names;
+    let unowned = change::holdings(client, Of::Bureau(former.0)).await?.unowned_names;
     let own = state.own_names.iter().map(|code| Word { code: code.clone(), label: name.clone() });
     let unowned = unowned.into_iter().map(|code| Word { code, label: String::new() });
     let mut words = Vec::new();

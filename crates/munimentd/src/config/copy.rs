@@ -7,7 +7,9 @@ use muniment_core::NodeId;
 use muniment_peer::tls::{AcceptOptions, ListFiles};
 use muniment_service::ServiceLimits;
 
-use super::{Layers, Listener, LogFormat, accept, address, collide, crls, listener, log_format, service};
+use super::{
+    Layers, Listener, LogFormat, accept, address, collide, crls, listener, log_format, service, spill_bytes,
+};
 
 /// The settings needed to reach a bureau's member.
 #[derive(Clone, Debug)]
@@ -31,6 +33,7 @@ pub(crate) struct ReplicaConfig {
     pub(crate) listen: SocketAddr,
     pub(crate) accept: AcceptOptions,
     pub(crate) service: ServiceLimits,
+    pub(crate) spill_bytes: u64,
     pub(crate) internal: SocketAddr,
     pub(crate) log: LogFormat,
 }
@@ -72,6 +75,7 @@ impl ReplicaConfig {
             listen,
             accept: accept(layers)?,
             service: service(layers)?,
+            spill_bytes: spill_bytes(layers)?,
             internal,
             log: log_format(layers)?,
         })

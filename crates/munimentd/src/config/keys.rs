@@ -230,6 +230,13 @@ pub(crate) const KEYS: &[Key] = &[
          that is larger. Beyond that, a snapshot is faster than the log.",
     ),
     key(
+        "state.spill_bytes",
+        Form::Number,
+        Some("67108864"),
+        "The memory of changed licences, grants and other objects at which they move to `state/` on disk; at \
+         least 4096. They take up to three times as much. A smaller value saves memory and writes more.",
+    ),
+    key(
         "rate.records_per_second",
         Form::Number,
         Some("200000"),

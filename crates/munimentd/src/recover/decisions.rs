@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use muniment_copies::Archive;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, Record};
-use muniment_core::{BureauNumber, Kind, LeafIndex, Stub, UnixMillis, record};
-use muniment_ledger::StateView;
+use muniment_core::{BureauNumber, Hash, Kind, LeafIndex, Stub, Suite, UnixMillis, record};
+use muniment_ledger::Reading;
 use muniment_ledger::state::entities::{Authorisation, CatalogueEntry, Licence, Suspension};
 use prost::Message as _;
 
@@ -34,62 +34,78 @@ pub(super) fn read(archive: &Archive, leaf: LeafIndex) -> Option<Record> {
     Record::decode(&archive.record(leaf)?[..]).ok()
 }
 
-/// Lists decisions that have not ended, in leaf order. The archive may lack `proven`, those of other sources.
-pub(super) fn of(archive: &Archive, proven: &[Named<ProvenLeaf>], now: UnixMillis) -> Vec<Decision> {
+/// Passes on the decisions that have not ended, in leaf order. The archive may lack `proven`, those of other
+/// sources.
+pub(super) fn each(
+    archive: &Archive,
+    proven: &[Named<ProvenLeaf>],
+    now: UnixMillis,
+    mut take: impl FnMut(Decision) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
     let is_creating = |stub: &Stub| CREATING_KINDS.iter().any(|kind| kind.number() == stub.kind);
     let (view, mut missing) = (archive.view(), MissingRecords::about(archive, proven));
-    let (mut found, mut licence_changes) = (Vec::new(), BTreeMap::new());
-    for leaf in (0..view.size.0).map(LeafIndex) {
-        match archive.stub(leaf) {
-            Some(stub) if is_creating(&stub) => found.push((leaf, stub.submitter)),
-            Some(stub) if stub.kind != Kind::LicenceChanged.number() => {}
-            _ => match read(archive, leaf).and_then(|record| record.body) {
+    let (leaves, mut licence_changes) = ((0..view.size.0).map(LeafIndex), BTreeMap::new());
+    for leaf in leaves.clone() {
+        if archive.stub(leaf).is_none_or(|stub| stub.kind == Kind::LicenceChanged.number()) {
+            match read(archive, leaf).and_then(|record| record.body) {
                 Some(Body::LicenceChanged(it)) => {
-                    drop(licence_changes.insert((it.issuer.clone(), it.licence.clone()), it))
+                    _ = licence_changes.insert(name(&it.issuer, &it.licence), leaf)
                 }
                 _ => missing.add_licence_change(leaf),
-            },
-        }
-    }
-    let terms = LatestTerms { archive, state: &view.state, licence_changes, now };
-    let mut decisions = Vec::new();
-    for (leaf, submitter) in found {
-        let (mut record, mut reasons) = (read(archive, leaf), Vec::new());
-        match record.as_mut().map(|record| terms.update(leaf, record, &mut reasons)) {
-            Some(true) => decisions.push(Decision { leaf, submitter, record, reasons }),
-            None if !missing.lacking.iter().any(|(_, it)| it.index == leaf) => {
-                decisions.push(Decision {
-                    leaf,
-                    submitter,
-                    record,
-                    reasons: vec!["its record is damaged".to_owned()],
-                });
             }
-            _ => {}
         }
     }
-    for (source, ProvenLeaf { index, stub, record }) in
-        missing.lacking.iter().filter(|(_, it)| is_creating(&it.stub))
-    {
-        let reasons = vec![format!("only {source} has it, so its later changes are unknown")];
-        decisions.push(Decision { leaf: *index, submitter: stub.submitter, record: record.clone(), reasons });
+    let mut finish = |mut decision: Decision| {
+        if let Some(record) = &decision.record {
+            decision.reasons.extend(record::is_confidential(record).then(|| "it is confidential".to_owned()));
+            decision.reasons.extend(missing.reasons(decision.leaf, record));
+        }
+        take(decision)
+    };
+    let elsewhere = missing.lacking.iter().filter(|(_, it)| is_creating(&it.stub));
+    let mut elsewhere = elsewhere
+        .map(|(source, ProvenLeaf { index, stub, record })| {
+            let reasons = vec![format!("only {source} has it, so its later changes are unknown")];
+            Decision { leaf: *index, submitter: stub.submitter, record: record.clone(), reasons }
+        })
+        .peekable();
+    for (leaf, stub) in leaves.filter_map(|leaf| Some((leaf, archive.stub(leaf).filter(is_creating)?))) {
+        while let Some(earlier) = elsewhere.next_if(|it| it.leaf < leaf) {
+            finish(earlier)?;
+        }
+        let (mut record, mut reasons) = (read(archive, leaf), Vec::new());
+        let is_listed = match &mut record {
+            Some(record) => view.state.read(|state| {
+                LatestTerms { archive, state, licence_changes: &licence_changes, now }.update(
+                    leaf,
+                    record,
+                    &mut reasons,
+                )
+            })?,
+            None => {
+                reasons.push("its record is damaged".to_owned());
+                !missing.lacking.iter().any(|(_, it)| it.index == leaf)
+            }
+        };
+        if is_listed {
+            finish(Decision { leaf, submitter: stub.submitter, record, reasons })?;
+        }
     }
-    for Decision { leaf, record, reasons, .. } in &mut decisions {
-        let Some(record) = record else { continue };
-        reasons.extend(record::is_confidential(record).then(|| "it is confidential".to_owned()));
-        reasons.extend(missing.reasons(*leaf, record));
-    }
-    decisions.sort_by_key(|decision| decision.leaf);
-    decisions
+    elsewhere.try_for_each(finish)
+}
+
+/// Identifies a licence in less memory than its issuer and number take.
+fn name(issuer: &str, licence: &str) -> Hash {
+    Suite::Blake3.hash(&[&issuer.len().to_be_bytes(), issuer.as_bytes(), licence.as_bytes()])
 }
 
 /// Finds the latest terms of decisions. Each method updates a decision's record, adds the reasons for a
 /// review, and returns false if the decision has ended.
 struct LatestTerms<'a> {
     archive: &'a Archive,
-    state: &'a StateView,
-    /// The last change of each licence, by issuer and number.
-    licence_changes: BTreeMap<(String, String), v1::LicenceChanged>,
+    state: &'a Reading<'a>,
+    /// The last change of each licence, by its [`name`].
+    licence_changes: &'a BTreeMap<Hash, LeafIndex>,
     now: UnixMillis,
 }
 
@@ -164,7 +180,10 @@ impl LatestTerms<'_> {
     }
 
     fn licence(&self, state: &Licence, issued: &mut v1::LicenceIssued, reasons: &mut Vec<String>) -> bool {
-        if let Some(change) = self.licence_changes.get(&(issued.issuer.clone(), issued.licence.clone())) {
+        let changed_at = self.licence_changes.get(&name(&issued.issuer, &issued.licence));
+        if let Some(Body::LicenceChanged(change)) =
+            changed_at.and_then(|leaf| self.latest(*leaf, reasons)?.body)
+        {
             (issued.valid, issued.consent_required) = (change.valid, change.consent_required);
             issued.digest.clone_from(&change.digest);
         }

@@ -1,7 +1,10 @@
 //! The files of records for the successor.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::fmt::Write as _;
+use std::fs::File;
+use std::io::{BufWriter, Write as _};
 use std::path::Path;
 use std::sync::LazyLock;
 
@@ -17,39 +20,75 @@ use crate::setup::write;
 /// The most decisions under review that the report lists for each file.
 const NAMED_MAX: usize = 20;
 
-/// Writes `resubmit/CODE.jsonl` and `review/CODE.jsonl` for each bureau into the directory `history` of
-/// `out`, and returns the report's lines about them.
-pub(super) fn write_files(
-    decisions: Vec<Decision>,
-    roster: &Roster,
-    (out, history): (&Path, &str),
-) -> anyhow::Result<String> {
-    let mut files = BTreeMap::<(bool, String), Vec<Decision>>::new();
-    for decision in decisions {
-        let bureau = roster.nodes().find(|node| node.number == decision.submitter);
+/// Writes `resubmit/CODE.jsonl` and `review/CODE.jsonl` for each bureau.
+pub(super) struct Files<'a> {
+    roster: &'a Roster,
+    out: &'a Path,
+    history: &'a str,
+    /// By whether they need a review, and the bureau's code.
+    files: BTreeMap<(bool, String), Lines>,
+}
+
+struct Lines {
+    name: String,
+    file: BufWriter<File>,
+    count: usize,
+    /// The report's lines about the first decisions to review.
+    named: String,
+}
+
+impl<'a> Files<'a> {
+    /// The files go into the directory `history` of `out`.
+    pub(super) const fn new(roster: &'a Roster, (out, history): (&'a Path, &'a str)) -> Self {
+        Self { roster, out, history, files: BTreeMap::new() }
+    }
+
+    pub(super) fn add(&mut self, decision: Decision) -> anyhow::Result<()> {
+        let bureau = self.roster.nodes().find(|node| node.number == decision.submitter);
         let code =
             bureau.map_or_else(|| format!("bureau-{}", decision.submitter.0), |node| node.code.clone());
-        files.entry((!decision.reasons.is_empty(), code)).or_default().push(decision);
-    }
-    let mut report = String::new();
-    for ((needs_review, code), decisions) in files {
-        let (dir, count) = (if needs_review { "review" } else { "resubmit" }, decisions.len());
-        let name = format!("{history}/{dir}/{code}.jsonl");
-        if needs_review {
-            writeln!(
-                report,
-                "  {name}: {count} decisions to review, which must NOT be submitted as they stand"
-            )?;
-            for Decision { leaf, reasons, .. } in decisions.iter().take(NAMED_MAX) {
-                writeln!(report, "    leaf {leaf}: {}", reasons.join("; "))?;
+        let needs_review = !decision.reasons.is_empty();
+        let lines = match self.files.entry((needs_review, code.clone())) {
+            Entry::Occupied(lines) => lines.into_mut(),
+            Entry::Vacant(slot) => {
+                let name = format!(
+                    "{}/{}/{code}.jsonl",
+                    self.history,
+                    if needs_review { "review" } else { "resubmit" }
+                );
+                let path = self.out.join(&name);
+                write(&path, "")?;
+                let file = File::options()
+                    .append(true)
+                    .open(&path)
+                    .with_context(|| format!("cannot write {name}"))?;
+                slot.insert(Lines { name, file: BufWriter::new(file), count: 0, named: String::new() })
             }
-        } else {
-            writeln!(report, "  {name}: {count} decisions in force")?;
+        };
+        lines.count += 1;
+        if needs_review && lines.count <= NAMED_MAX {
+            writeln!(lines.named, "    leaf {}: {}", decision.leaf, decision.reasons.join("; "))?;
         }
-        let lines = decisions.into_iter().map(|decision| decision_line(decision, &code));
-        write(&out.join(name), lines.collect::<anyhow::Result<String>>()?)?;
+        let written = lines.file.write_all(decision_line(decision, &code)?.as_bytes());
+        written.with_context(|| format!("cannot write {}", lines.name))
     }
-    Ok(report)
+
+    /// Flushes the files, and returns the report's lines about them.
+    pub(super) fn finish(self) -> anyhow::Result<String> {
+        let mut report = String::new();
+        for ((needs_review, _), Lines { name, mut file, count, named }) in self.files {
+            file.flush()
+                .and_then(|()| file.get_ref().sync_all())
+                .with_context(|| format!("cannot write {name}"))?;
+            let what = if needs_review {
+                "to review, which must NOT be submitted as they stand"
+            } else {
+                "in force"
+            };
+            write!(report, "  {name}: {count} decisions {what}\n{named}")?;
+        }
+        Ok(report)
+    }
 }
 
 /// Strips the fields tied to the old ledger. The successor has other leaves, and may renumber the bureaus.

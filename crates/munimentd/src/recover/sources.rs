@@ -32,7 +32,11 @@ pub(super) struct Sources {
 impl Sources {
     /// Copies the directories below `work`, and reads the files. Fails if a node still runs on a source, or
     /// `work` cannot be written: going on would report too little.
-    pub(super) fn read(paths: &[PathBuf], roster: Roster, work: &Path) -> anyhow::Result<Self> {
+    pub(super) fn read(
+        paths: &[PathBuf],
+        roster: Roster,
+        (work, spill_bytes): (&Path, u64),
+    ) -> anyhow::Result<Self> {
         let (archives, checkpoints, leaves, lines, unused) = Default::default();
         let mut sources = Self { roster, archives, checkpoints, leaves, lines, unused };
         fs::create_dir_all(work).with_context(|| format!("cannot create {}", work.display()))?;
@@ -41,7 +45,9 @@ impl Sources {
         let mut salvages = Vec::new();
         for (number, path) in dirs.into_iter().enumerate() {
             let (name, dir) = (path.display().to_string(), work.join(number.to_string()));
-            match with_progress(|progress| Salvage::begin(path, &dir, &sources.roster, progress)) {
+            match with_progress(|progress| {
+                Salvage::begin(path, (&dir, spill_bytes), &sources.roster, progress)
+            }) {
                 Ok(salvage) => {
                     sources.roster = salvage.roster.clone();
                     salvages.push((name, salvage));

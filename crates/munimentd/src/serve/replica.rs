@@ -31,7 +31,13 @@ impl RunningReplica {
         let link = (!is_offline).then(|| files.connect(tokio::runtime::Handle::current())).transpose()?;
         let LinkFiles { roster, member, trust, credentials, .. } = files;
         let feed = link.clone().map(|link| link as Arc<dyn Feed>);
-        let options = ReplicaOptions { data_dir: config.data.clone(), roster, member: member.node_id, feed };
+        let options = ReplicaOptions {
+            data_dir: config.data.clone(),
+            spill_bytes: config.spill_bytes,
+            roster,
+            member: member.node_id,
+            feed,
+        };
         let replica = tokio::task::spawn_blocking(|| Replica::start(options)).await??;
         let public = Server::start(ServerOptions {
             node: Node::Replica(replica.clone(), link),

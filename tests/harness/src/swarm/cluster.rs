@@ -149,6 +149,12 @@ impl SimCluster {
         self.setup.limits.log_segment_bytes
     }
 
+    /// See [`Setup::spills`].
+    #[must_use]
+    pub const fn spills(&self) -> bool {
+        self.setup.spills
+    }
+
     /// Starts every node and bootstraps the ledger. On failure, records an event and returns false.
     pub async fn bootstrap(self: &Arc<Self>) -> bool {
         for node in self.nodes() {
@@ -224,7 +230,10 @@ impl SimCluster {
             build: "test",
             rules: self.setup.rules.map(|rules| rules(machine)),
             timings: self.setup.timings.clone(),
-            limits: self.setup.limits.clone(),
+            limits: match self.spills() && node != NodeId(1) {
+                true => muniment_raft::Limits { spill_bytes: 4_096, ..self.setup.limits.clone() },
+                false => self.setup.limits.clone(),
+            },
         }
     }
 
@@ -358,6 +367,7 @@ impl SimCluster {
         for node in self.nodes() {
             let machine = self.machine(node);
             machine.stall_apply(false);
+            machine.fail_read(false);
             machine.skew_clock(0);
         }
         self.observe();

@@ -34,6 +34,8 @@ pub struct Machine {
     is_apply_stalled: AtomicBool,
     /// The next verify worker that is polled ends instead.
     loses_verify_worker: AtomicBool,
+    /// The next read of the object store fails.
+    fails_read: AtomicBool,
     clock_skew_ms: AtomicI64,
     /// How long a flush of the Raft log takes.
     flush: Duration,
@@ -63,6 +65,7 @@ impl Machine {
             is_off: AtomicBool::new(false),
             is_apply_stalled: AtomicBool::new(false),
             loses_verify_worker: AtomicBool::new(false),
+            fails_read: AtomicBool::new(false),
             clock_skew_ms: AtomicI64::new(0),
             flush,
             workers: AtomicU64::new(0),
@@ -98,6 +101,19 @@ impl Machine {
     #[must_use]
     pub fn is_apply_stalled(&self) -> bool {
         self.is_apply_stalled.load(Ordering::Relaxed)
+    }
+
+    /// Makes the next read of the object store fail, or cancels that.
+    pub fn fail_read(&self, fails: bool) {
+        self.fails_read.store(fails, Ordering::Relaxed);
+    }
+
+    pub(crate) fn read_object_store(&self) -> std::io::Result<()> {
+        if self.fails_read.swap(false, Ordering::Relaxed) {
+            Err(std::io::Error::other("a read failed"))
+        } else {
+            Ok(())
+        }
     }
 
     /// Ends one of the verify workers silently, as if its thread had never started.
@@ -139,6 +155,10 @@ impl Environment for SimEnvironment {
             self.machine.landed.note(FaultKind::WrongClock);
         }
         self.machine.wall_clock()
+    }
+
+    fn engine(&self) -> Arc<dyn muniment_state::Engine> {
+        Arc::new(super::sorted_file::SortedFile(Arc::clone(&self.machine)))
     }
 
     fn spawn_worker(&self, name: &'static str, work: impl Future<Output = ()> + Send + 'static) {

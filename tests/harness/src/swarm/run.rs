@@ -22,6 +22,7 @@ use crate::swarm::landed::FaultKind;
 use crate::swarm::machine::{now, sleep};
 use crate::swarm::nemesis::Nemesis;
 use crate::swarm::reader::Reader;
+use crate::swarm::registry;
 use crate::swarm::setup::Setup;
 use crate::swarm::stream_writer;
 use crate::swarm::timed_faults::TimedFaults;
@@ -160,6 +161,9 @@ async fn run(scenario: Scenario, seed: u64) -> Run {
     if cluster.bootstrap().await {
         load(&scenario, &sender, &random).await;
         recover(&sender, random.fork(20)).await;
+        if cluster.spills() {
+            registry::compare_states(&cluster);
+        }
         Reader { cluster: Arc::clone(&cluster), random: random.fork(21) }.read_at_the_end().await;
     }
     let (end, unreadable) = disk_inspection::examine(&cluster).await;
@@ -195,6 +199,9 @@ async fn load(scenario: &Scenario, sender: &Sender, random: &Random) {
             pause_ms: scenario.pause_ms,
         };
         tasks.push(SimRuntime::spawn(client.run(Arc::clone(&stop))));
+    }
+    if cluster.spills() {
+        tasks.push(SimRuntime::spawn(registry::run(sender.clone(), random.fork(80), Arc::clone(&stop))));
     }
     for number in 0..READERS {
         let reader = Reader { cluster: Arc::clone(cluster), random: random.fork(70 + number) };

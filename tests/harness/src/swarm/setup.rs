@@ -35,6 +35,9 @@ pub struct Setup {
     pub timings: Timings,
     /// The nodes' limits.
     pub limits: Limits,
+    /// Whether the nodes spill at 4 KiB, clients also write licences, and reads of the object stores fail. Node 1
+    /// keeps its state in memory, for comparison.
+    pub spills: bool,
     /// Least delay of a message, one way.
     pub network_delay: Duration,
     /// How long a flush of the Raft log takes.
@@ -54,6 +57,7 @@ impl Setup {
             notary: |_| Arc::new(OwnState),
             timings: timings(),
             limits: limits(),
+            spills: false,
             network_delay: Duration::from_micros(250),
             flush: Duration::from_micros(300),
         }

@@ -21,7 +21,9 @@ impl LeafHasher {
     pub fn new(suite: Suite, tree: Tree) -> Self {
         let prefix = [tree.leaf_prefix()];
         Self(match suite {
-            Suite::Blake3 => Hasher::Blake3(blake3::Hasher::new_keyed(&BLAKE3_KEYS[tree.position()].0).into()),
+            Suite::Blake3 => {
+                Hasher::Blake3(blake3::Hasher::new_keyed(&BLAKE3_KEYS[tree.position()].0).into())
+            }
             Suite::Sha256 => Hasher::Sha256(sha2::Sha256::new_with_prefix(prefix)),
             Suite::Sm3 => Hasher::Sm3(sm3::Sm3::new_with_prefix(prefix)),
         })

@@ -1,7 +1,10 @@
 //! The audit itself. It receives the leaves in order, from the network or from a directory.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
+use std::sync::Arc;
 
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use muniment_core::checkpoint::Checkpoint;
@@ -13,6 +16,8 @@ use muniment_core::{Hash, LeafIndex, RulesVersion, Stub, Tree, TreeSize, v1};
 use muniment_io::{UsageError, console};
 use muniment_ledger::StateView;
 use muniment_ledger::replay::{Replay, Submitted};
+use muniment_state::{StateDir, StateOptions};
+use muniment_store::FileDisk;
 use serde::Serialize;
 
 use super::AuditArguments;
@@ -61,15 +66,31 @@ pub(super) struct Auditor {
     answers: Vec<SavedAnswer>,
     report: Report,
     bar: ProgressBar,
+    /// Holds the replay's object store, so it is dropped after that.
+    _work_dir: tempfile::TempDir,
 }
 
 impl Auditor {
     /// Starts an audit of `size` leaves, and reads the checkpoints and answers given in `arguments`.
     pub(super) fn new(roster: Roster, size: TreeSize, arguments: &AuditArguments) -> anyhow::Result<Self> {
         let style = ProgressStyle::with_template("auditing {wide_bar} {pos} of {len} leaves, {eta} left")?;
+        let parent = arguments.work_dir.clone().unwrap_or_else(std::env::temp_dir);
+        let work_dir = tempfile::Builder::new()
+            .prefix("muniment-audit-")
+            .permissions(Permissions::from_mode(0o700))
+            .tempdir_in(&parent);
+        let work_dir = work_dir.map_err(|error| {
+            UsageError(format!(
+                "cannot write to {}: {error}; name another directory with --work-dir",
+                parent.display()
+            ))
+        })?;
+        let state_dir =
+            StateDir::new(Arc::new(FileDisk), work_dir.path(), StateOptions::new(arguments.spill_bytes));
         let mut auditor = Self {
+            _work_dir: work_dir,
             tree: Frontier::new(roster.founding().suite, Tree::Ledger),
-            replay: Replay::new(&roster),
+            replay: Replay::new(&roster).with_storage(state_dir.storage()),
             is_judging: true,
             expected: BTreeMap::new(),
             answers: Vec::new(),
@@ -173,14 +194,16 @@ impl Auditor {
 
     fn judge(&mut self, stub: &Stub, submitted: Option<Submitted<'_>>) {
         let leaf = self.next();
+        let judged = match self.replay.leaf(stub, submitted) {
+            Ok(judged) => judged,
+            Err(fault) => {
+                return self
+                    .stop_judging(&format!("{fault}; check the free space, or name another --work-dir"));
+            }
+        };
         self.report.verdicts += 1;
-        let mut found: Vec<String> = self
-            .replay
-            .leaf(stub, submitted)
-            .err()
-            .map(|it| format!("leaf {leaf}: {it}"))
-            .into_iter()
-            .collect();
+        let mut found: Vec<String> =
+            judged.err().map(|it| format!("leaf {leaf}: {it}")).into_iter().collect();
         for answer in self.answers.iter_mut().filter(|answer| leaf.0 < answer.size.0) {
             let matches = answer.question.matches(stub, submitted.map(|submitted| submitted.record));
             if matches && !answer.leaves.remove(&leaf) {

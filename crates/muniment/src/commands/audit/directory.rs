@@ -54,7 +54,13 @@ pub(in crate::commands) fn run(dir: &Path, arguments: &AuditArguments) -> anyhow
     drop(lock);
     let report = fsck(&(Arc::new(FileDisk) as Arc<dyn Disk>), dir, &SignerCheck(auditor.state()))?;
     report.findings.iter().for_each(|finding| auditor.deviation(finding.to_string()));
-    auditor.verified_admissions(report.counts.admissions);
+    match auditor.state().fault() {
+        None => auditor.verified_admissions(report.counts.admissions),
+        Some(fault) => {
+            auditor.stop_judging("the work directory failed");
+            auditor.not_recomputed(format!("whose keys signed the admissions: {fault}"));
+        }
+    }
     auditor.finish(arguments.output)
 }
 
@@ -110,6 +116,7 @@ impl CheckLeaf for SignerCheck {
     }
 
     fn signer(&self, leaf: LeafIndex, submitter: BureauNumber, public_key: &[u8; 32]) -> Result<(), String> {
-        self.0.check_signer(leaf, submitter, public_key)
+        // A failed read is no deviation. The caller reports it.
+        self.0.check_signer(leaf, submitter, public_key).unwrap_or(Ok(()))
     }
 }

@@ -52,7 +52,7 @@ impl Change {
             lines.extend(entries.iter().map(|(code, title)| (label, format!("{code}  {title}"))));
             json[label] = entries.iter().map(|(code, title)| json!({"name": code, "title": title})).collect();
         }
-        let moved = client.holdings(Of::Proposed(list.clone()), Freshness::Linearizable).await?.holdings;
+        let moved = holdings(client, Of::Proposed(list.clone())).await?.holdings;
         let bureaus = Bureaus::read(client, stale::freshness()).await?;
         for it in &moved {
             let (from, to) = (bureaus.label(it.bureau), bureaus.label(it.new_bureau));
@@ -72,6 +72,26 @@ impl Change {
     }
 }
 
+/// Counts holdings. A member needs several calls for a large state, and continues where it stopped.
+pub(super) async fn holdings(
+    client: &Client,
+    of: Of,
+) -> Result<muniment_proto::v1::CountHoldingsResponse, Error> {
+    const WAIT_MAX: std::time::Duration = std::time::Duration::from_secs(3_600);
+    let began = std::time::Instant::now();
+    loop {
+        match client.holdings(of.clone(), Freshness::Linearizable).await {
+            Err(error)
+                if error.reason() == Some(muniment_core::Reason::Overloaded)
+                    && began.elapsed() < WAIT_MAX =>
+            {
+                muniment_io::console::note(format_args!("still counting: {error}")).ok();
+            }
+            counted => return counted,
+        }
+    }
+}
+
 /// Describes what a leaving bureau has in force, and how to name a successor. `None` if the member's release
 /// lacks the call.
 pub(in crate::commands) async fn left_behind(
@@ -79,7 +99,7 @@ pub(in crate::commands) async fn left_behind(
     bureau: BureauNumber,
     code: &str,
 ) -> Result<Option<String>, Error> {
-    let held = match client.holdings(Of::Bureau(bureau.0), Freshness::Linearizable).await {
+    let held = match holdings(client, Of::Bureau(bureau.0)).await {
         Err(Error::Foreign { .. }) => return Ok(None),
         counted => counted?.holdings,
     };

@@ -1,0 +1,92 @@
+//! Loads the stored objects that a batch names, in parallel, before its records are judged one by one.
+//!
+//! It only fills the cache. A key that it misses, because the state decides which one a record needs, is read
+//! when it is needed.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use muniment_core::terms::cited;
+use muniment_core::v1::record::Body;
+use muniment_core::{BureauNumber, LeafIndex, v1};
+
+use super::LedgerState;
+use super::base::GENERATION_BYTES;
+use super::cells::CellId;
+use super::entities::{Authorisation, CatalogueEntry, Certificate, Licence};
+use super::history::{LicenceHistory, RowsUsed};
+use super::object::{encode_key, memory_bytes};
+use super::read_state::ReadState as _;
+
+/// An encoded key, and one that is needed only if the first has an object.
+type Wanted = (Vec<u8>, Option<Vec<u8>>);
+
+impl LedgerState {
+    pub(crate) fn prefetch<'a>(&self, records: impl Iterator<Item = &'a v1::Record>) {
+        let Some(base) = &self.objects.base else { return };
+        let cell_of = |key: &[u8]| CellId::of(self.suite, key);
+        let is_warm = |key: &[u8]| base.is_cached(key) || self.objects.unspilled(cell_of(key), key).is_some();
+        let mut wanted = self.wanted(records);
+        wanted.retain(|(key, _)| !is_warm(key));
+        let bytes = AtomicU64::new(0);
+        // A fault is permanent, so the record that needs the object gets it again.
+        let load = |key: &[u8]| {
+            let found = base.get(cell_of(key).bucket, key).ok().flatten();
+            bytes.fetch_add(memory_bytes(key, found.as_deref()), Ordering::Relaxed);
+            found.is_some()
+        };
+        base.snapshot.in_parallel(wanted.len(), &|number| {
+            let (key, then) = &wanted[number];
+            // More would evict what was loaded.
+            if bytes.load(Ordering::Relaxed) < GENERATION_BYTES
+                && load(key)
+                && let Some(then) = then
+            {
+                load(then);
+            }
+        });
+    }
+
+    fn wanted<'a>(&self, records: impl Iterator<Item = &'a v1::Record>) -> Vec<Wanted> {
+        let mut wanted = Vec::new();
+        let (mut grants, mut data_sets, mut certificates) =
+            (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+        let mut add_licence = |issuer: &str, licence: &String| {
+            for key in self.names_of_party(issuer).map(|name| (name.to_owned(), licence.clone())) {
+                wanted.push((encode_key::<Licence>(&key), Some(encode_key::<LicenceHistory>(&key))));
+            }
+        };
+        for record in records {
+            match &record.body {
+                Some(
+                    Body::AccessExecuted(v1::AccessExecuted { data_set, .. })
+                    | Body::DataDelivered(v1::DataDelivered { data_set, .. }),
+                ) => {
+                    data_sets.insert(data_set);
+                    grants.extend(cited(record));
+                }
+                Some(Body::LicenceUsed(used)) => {
+                    add_licence(&used.issuer, &used.licence);
+                    grants.extend(cited(record));
+                }
+                Some(
+                    Body::LicenceIssued(v1::LicenceIssued { issuer, licence, .. })
+                    | Body::LicenceChanged(v1::LicenceChanged { issuer, licence, .. })
+                    | Body::LicenceSuspended(v1::LicenceSuspended { issuer, licence, .. })
+                    | Body::LicenceRevoked(v1::LicenceRevoked { issuer, licence, .. }),
+                ) => {
+                    add_licence(issuer, licence);
+                }
+                _ => {}
+            }
+            let certificate = record.actor.as_ref().and_then(|actor| actor.certificate[..].try_into().ok());
+            certificates.extend(certificate.map(|it: [u8; 32]| (BureauNumber(record.submitter), it)));
+        }
+        let grant =
+            |leaf: &LeafIndex| (encode_key::<Authorisation>(leaf), Some(encode_key::<RowsUsed>(leaf)));
+        wanted.extend(grants.iter().map(grant));
+        wanted.extend(data_sets.into_iter().map(|data_set| (encode_key::<CatalogueEntry>(data_set), None)));
+        wanted.extend(certificates.iter().map(|key| (encode_key::<Certificate>(key), None)));
+        wanted
+    }
+}

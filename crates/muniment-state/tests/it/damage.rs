@@ -1,0 +1,82 @@
+//! A flipped bit in any file of `state/` gives an error or changes nothing.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::os::unix::fs::FileExt as _;
+use std::path::{Path, PathBuf};
+
+use muniment_core::Suite;
+use muniment_ledger::state::entities::Licence;
+
+use crate::fixture::PROVIDER;
+use crate::member::{Member, copy_dir, files_below};
+
+/// Flips for each kind of file. `MUNIMENT_FLIPS` sets another number.
+const FLIPS: u64 = 12;
+
+fn kind_of(path: &Path) -> String {
+    let shape = |part: &str| {
+        if part.ends_with(|it: char| it.is_ascii_digit()) && !part.starts_with('v') {
+            "N".to_owned()
+        } else {
+            part.replace(|it: char| it.is_ascii_digit(), "")
+        }
+    };
+    let parts: Vec<&str> = path.iter().map(|part| part.to_str().unwrap()).collect();
+    // fjall's own keyspace is number 0.
+    let is_meta = parts.windows(2).any(|pair| pair == ["keyspaces", "0"]);
+    let last = if parts.contains(&"dumps") { "dump".to_owned() } else { shape(parts[parts.len() - 1]) };
+    format!("{}{last}", if is_meta { "meta " } else { "" })
+}
+
+#[test]
+fn a_flipped_bit_never_changes_an_object_or_the_digest() {
+    let flips = std::env::var("MUNIMENT_FLIPS").map_or(FLIPS, |flips| flips.parse().unwrap());
+    let mut member = Member::new();
+    for _ in 0..3 {
+        member.apply();
+        member.spill(true, true);
+    }
+    member.restart();
+    member.ledger = None;
+    let (state, digest, expected) =
+        (member.dir.path().join("state"), member.digest(), member.scene.ledger.view());
+    let mut kinds = BTreeMap::<String, Vec<PathBuf>>::new();
+    for file in files_below(&state).into_iter().filter(|file| fs::metadata(file).unwrap().len() > 0) {
+        let file = file.strip_prefix(member.dir.path()).unwrap().to_owned();
+        kinds.entry(kind_of(&file)).or_default().push(file);
+    }
+    for kind in ["dump", "N", "current", "v", "meta N", "meta current", "meta v", "version"] {
+        assert!(kinds.contains_key(kind), "no {kind} in {kinds:?}");
+    }
+    let mut errors = 0;
+    for (kind, files, flip) in
+        kinds.iter().flat_map(|(kind, files)| (0..flips).map(move |flip| (kind, files, flip)))
+    {
+        let copy = tempfile::tempdir().unwrap();
+        copy_dir(&state, &copy.path().join("state"));
+        let random = Suite::Blake3.hash(&[kind.as_bytes(), &flip.to_be_bytes()]).0;
+        let name = &files[usize::from(random[0]) % files.len()];
+        let file = fs::File::options().read(true).write(true).open(copy.path().join(name)).unwrap();
+        // Every other flip is near the end, where a table has its index and its table of contents.
+        let length = file.metadata().unwrap().len();
+        let range = if flip % 2 == 0 { length } else { length.min(400) };
+        let (offset, mut byte) =
+            (length - 1 - u64::from_be_bytes(*random.last_chunk().unwrap()) % range, [0]);
+        file.read_exact_at(&mut byte, offset).unwrap();
+        file.write_all_at(&[byte[0] ^ 1 << (random[1] % 8)], offset).unwrap();
+
+        let Ok(resumed) = member.resume_in(copy.path()) else {
+            errors += 1;
+            continue;
+        };
+        let (view, place) = (resumed.unwrap().ledger.view(), format!("byte {offset} of {}", name.display()));
+        for key in (0..610).map(|licence| (PROVIDER.to_owned(), format!("licence:food/{licence}"))) {
+            let [found, expected] =
+                [&view, &expected].map(|view| view.read(|state| state.get::<Licence>(&key).cloned()));
+            assert!(found.is_err() || found == expected, "{place}: {found:?}");
+        }
+        errors += u64::from(view.digest().inspect(|found| assert_eq!(*found, digest, "{place}")).is_err());
+    }
+    assert!(errors > flips, "only {errors} flips were noticed");
+}

@@ -1,0 +1,10 @@
+//! Object stores on real files: damage, and the conditions for a start.
+
+#![expect(clippy::unwrap_used, reason = "tests: the fixture unwraps as its tests do")]
+
+mod damage;
+#[path = "../../../muniment-ledger/tests/it/fixture.rs"]
+#[expect(dead_code, reason = "shared with the ledger's tests")]
+mod fixture;
+mod member;
+mod starts;
