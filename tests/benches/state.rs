@@ -2,8 +2,9 @@
 //! `cargo xtask bench state`.
 //!
 //! It issues licences in batches of 2,048 and spills as a member does, then checks single licences, digests
-//! the state, and applies a batch of uses while each read of the store takes a millisecond more. Only applying
-//! is timed, not building and verifying the batches. A number sets the licences (6 GB of disk for 10^8).
+//! the state, and applies a batch of uses while each read of the store takes a millisecond more. Only
+//! applying is timed, not building and verifying the batches. A number sets the licences (6 GB of disk for
+//! 10^8).
 
 #![expect(clippy::print_stdout, reason = "a benchmark's result is what it prints")]
 #![expect(clippy::cast_precision_loss, reason = "printed figures are not exact to the last digit")]

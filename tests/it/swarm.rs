@@ -163,14 +163,16 @@ fn snapshot_installs_in_a_swarm_break_no_invariant() {
     assert!(caught_up > 0 || !is_sweep, "no member caught up by files: the runs are void");
 }
 
-/// The states spill, and reads of their stores fail. With every other seed, logs are purged, so that snapshots
-/// are dumped from stores and installed into new ones.
+/// The states spill, and reads of their stores fail. With every other seed, logs are purged, so that
+/// snapshots are dumped from stores and installed into new ones.
 #[test]
 fn spilled_states_in_a_swarm_agree_with_one_in_memory() {
     let (mut broken, mut rebuilt, mut flagged, mut caught_up) = (Vec::new(), 0, 0, 0);
     for seed in seeds_or(FEW_SEEDS + 2) {
-        let setup = if seed % 2 == 0 { Setup::honest } else { Setup::purging };
-        let run = Scenario::swarm(Setup { spills: true, ..setup(3) }).run(seed);
+        let mut setup = if seed % 2 == 0 { Setup::honest(3) } else { Setup::purging(3) };
+        // A segment must have room for the largest entry.
+        setup.limits.log_segment_bytes = setup.limits.log_segment_bytes.max(96 * 1024);
+        let run = Scenario::swarm(Setup { spills: true, ..setup }).run(seed);
         report(&run);
         broken.extend(run.violations.first().map(|_| seed));
         caught_up += run.history.catch_up_count();

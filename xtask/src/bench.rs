@@ -59,10 +59,10 @@ pub(crate) fn run(options: &Options) -> Result<(), String> {
     files::remove_dir(&bench.dir)
 }
 
-/// The command that measures one member, and one that catches up, in a single process.
-pub(crate) fn ledger() -> Command {
+/// The command for a benchmark of `tests/benches`, which runs in a single process.
+pub(crate) fn in_process(name: &str) -> Command {
     let mut cargo = tools::cargo(&["bench", "--profile", tools::RELEASE_PROFILE, "--locked"]);
-    cargo.args(["--package=muniment-tests", "--features=jemalloc", "--bench=ledger", "--"]);
+    cargo.args(["--package=muniment-tests", "--features=jemalloc", "--bench", name, "--"]);
     cargo
 }
 

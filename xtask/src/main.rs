@@ -81,7 +81,7 @@ fn main() -> ExitCode {
         ["bench", "links", ref options @ ..] => run(scenarios::measure(&tools::root()), options),
         ["bench", "gateway", ref options @ ..] => run(gateway::measure(&tools::root()), options),
         ["bench", "explorer"] => explorer::bench(&tools::root()).map(|()| ExitCode::SUCCESS),
-        ["bench", "ledger", ref options @ ..] => run(Ok(bench::ledger()), options),
+        ["bench", name @ ("ledger" | "state"), ref options @ ..] => run(Ok(bench::in_process(name)), options),
         ["bench", .., "--help" | "-h"] => help(bench::USAGE),
         ["bench", ref options @ ..] => match bench::Options::parse(options) {
             Ok(options) => bench::run(&options).map(|()| ExitCode::SUCCESS),

@@ -48,7 +48,7 @@ impl LocalCopy {
     ) -> Result<Self, StartError> {
         let (dir, (partial, restored)) =
             (data_dir.ledger_dir(), resume((data_dir, state_dir), founding, restored)?);
-        let is_resumed = partial.is_some();
+        let is_resumed = matches!(partial, Ok(Some(_)));
         let OpenLedger { writer, view, checkpoints, state } =
             muniment_store::ledger::open_from(data_dir.disk(), &dir, data_dir.identity(), partial)?;
         let point = view.recovery_point();

@@ -26,7 +26,8 @@ const RANGES_AHEAD: usize = 8;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long the members may take to make a snapshot of a small ledger.
 const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(300);
-/// They get a second more for this many leaves. Each may be an object in the dump, and they rest between dumps.
+/// They get a second more for this many leaves. Each may be an object in the dump, and they rest between
+/// dumps.
 const LEAVES_PER_SECOND: u64 = 10_000;
 
 pub(crate) enum Source<'a> {

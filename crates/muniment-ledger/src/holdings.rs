@@ -33,7 +33,8 @@ struct Held<'a> {
     count: fn(&mut Holding) -> &mut u64,
 }
 
-/// A count of holdings. It reads the whole state, so it proceeds in steps, each of which may use a later view.
+/// A count of holdings. It reads the whole state, so it proceeds in steps, each of which may use a later
+/// view.
 #[derive(Clone, Debug)]
 pub struct Count {
     of: Counted,

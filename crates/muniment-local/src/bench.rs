@@ -6,6 +6,7 @@ mod copies;
 mod disk;
 mod distance;
 mod load;
+mod mix;
 mod queries;
 mod records;
 mod relay;
@@ -156,7 +157,8 @@ async fn measure(
     let window = Duration::from_secs(arguments.window);
     let warm_up = Duration::from_secs(arguments.warm_up);
     let record_bytes = usize::try_from(arguments.record_bytes).context("the size of a record")?;
-    for load in loads {
+    let (mixes, accesses): (Vec<&Load>, Vec<&Load>) = loads.iter().partition(|load| load.is_mix());
+    let run = async |load: &Load, processes: &Processes, leader: usize, report: &mut Report| {
         console::note(format_args!("{} ...", load.name))?;
         let row =
             load::run(load, processes, leader, record_bytes, (warm_up, window), report.round_trip).await?;
@@ -164,6 +166,10 @@ async fn measure(
             bail!("{}: the leader changed; the machine is too busy to measure", load.name);
         }
         report.loads.push(row);
+        Ok(())
+    };
+    for load in accesses {
+        run(load, processes, leader, report).await?;
     }
     if arguments.leaves > 0 {
         report.tree = Some(tree::measure(processes, leader, arguments.leaves, record_bytes).await?);
@@ -176,6 +182,10 @@ async fn measure(
     }
     if arguments.copies {
         report.copies = Some(copies::measure(processes, leader, record_bytes, window).await?);
+    }
+    // Its licences would change the memory and the times of the parts above.
+    for load in mixes {
+        run(load, processes, processes.leader(&members, READY_TIMEOUT).await?, report).await?;
     }
     Ok(())
 }

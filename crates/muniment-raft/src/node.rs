@@ -384,6 +384,7 @@ impl<R: Environment> Parts<R> {
             options.disk,
             options.data_dir,
             options.limits.disk_reserve_bytes,
+            self.published.clone(),
             self.lifecycle.clone(),
         );
         let peers = Arc::new(PeerHealth::new(

@@ -3,7 +3,7 @@
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::{fmt, io, thread};
 
@@ -43,6 +43,8 @@ pub(crate) struct ObjectStore {
     pub(crate) dumped_at: Mutex<Option<LogIndex>>,
     /// Held during an ingestion, and while a snapshot is matched with its position.
     writing: Mutex<()>,
+    /// As of the last ingestion. Asking the table could wait for one.
+    disk_bytes: AtomicU64,
     fault: OnceLock<StoreFault>,
     /// Whether a start may need the directory. Otherwise it is removed with the last view of the store.
     pub(crate) is_kept: AtomicBool,
@@ -65,6 +67,7 @@ impl ObjectStore {
             position: Mutex::default(),
             dumped_at: Mutex::default(),
             writing: Mutex::default(),
+            disk_bytes: AtomicU64::new(0),
             fault: OnceLock::new(),
             is_kept: AtomicBool::new(false),
         })
@@ -84,7 +87,7 @@ impl ObjectStore {
     }
 
     pub(crate) fn disk_bytes(&self) -> u64 {
-        self.table.get().map_or(0, |table| table.disk_bytes())
+        self.disk_bytes.load(Ordering::Relaxed)
     }
 
     /// Opens the table that an earlier run wrote, and returns its content. `None` if that is empty.
@@ -129,6 +132,7 @@ impl ObjectStore {
     }
 
     fn snapshot(&self, rows: Box<dyn TableSnapshot>, position: Position) -> Arc<dyn StoreSnapshot> {
+        self.disk_bytes.store(self.table.get().map_or(0, |table| table.disk_bytes()), Ordering::Relaxed);
         let store = self.this.upgrade().expect("a store is used through its `Arc`");
         Arc::new(Snapshot { rows, number: position.number, store })
     }

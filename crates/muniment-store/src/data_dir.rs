@@ -17,10 +17,7 @@ use crate::ledger::snapshots::{DERIVED_FILE, DERIVING_FILE};
 use crate::ledger::{EntryPosition, RecoveryPoint, dumps, list};
 use crate::put_in_place::{self, INCOMING, clear_placing};
 use crate::side_files::SideFile;
-
-/// The bytes that a node keeps free in addition to its preallocated segments. They suffice to apply, flush
-/// and finish the work in progress once new submissions are refused.
-pub const RESERVE_BYTES: u64 = 32 * 1024 * 1024;
+use crate::space::ensure_space;
 
 /// A locked data directory that belongs to this node.
 #[derive(Debug)]
@@ -308,24 +305,6 @@ fn sync_ancestors(disk: &dyn Disk, path: &Path) -> Result<(), StorageError> {
             Err(error) if error.kind() == io::ErrorKind::PermissionDenied => break,
             other => other.at("flush directory", dir)?,
         }
-    }
-    Ok(())
-}
-
-/// [`DataDir::ensure_space`] without the directory's lock.
-///
-/// # Errors
-/// [`StorageError::Full`] with the available and the needed bytes.
-pub fn ensure_space(disk: &dyn Disk, path: &Path, bytes: u64) -> Result<(), StorageError> {
-    let available = disk.available_bytes(path).at("get the free space of", path)?;
-    let needed = RESERVE_BYTES.saturating_add(bytes);
-    if available < needed {
-        return Err(StorageError::Full {
-            action: "accept more data in",
-            path: path.to_owned(),
-            available,
-            needed,
-        });
     }
     Ok(())
 }

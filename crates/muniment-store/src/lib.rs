@@ -33,10 +33,11 @@ mod replace;
 mod segment;
 mod side_files;
 pub mod snapshot_dir;
+mod space;
 mod unused;
 
 pub use aborts::Aborts;
-pub use data_dir::{DataDir, OpenError, RESERVE_BYTES, ensure_space};
+pub use data_dir::{DataDir, OpenError};
 pub use error::{Health, StorageError};
 pub use file_disk::FileDisk;
 pub use identity::Identity;
@@ -44,4 +45,5 @@ pub use log_end::{check_log_end, check_log_start};
 pub use read_only_disk::ReadOnlyDisk;
 pub use segment::{FORMAT_VERSION, SEGMENT_BYTES};
 pub use side_files::SideFile;
+pub use space::{RESERVE_BYTES, ensure_space};
 pub use unused::clear_unused;

@@ -207,7 +207,7 @@ impl Repair {
         };
         let files: Vec<ManifestFile> = files.into_iter().filter_map(entry).collect();
         let bytes = files.iter().fold(0_u64, |bytes, file| bytes.saturating_add(file.bytes));
-        crate::data_dir::ensure_space(&*self.disk, &self.data_dir, bytes)?;
+        crate::space::ensure_space(&*self.disk, &self.data_dir, bytes)?;
         Ok(files)
     }
 

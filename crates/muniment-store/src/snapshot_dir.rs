@@ -6,7 +6,6 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::data_dir::ensure_space;
 use crate::disk::Disk;
 use crate::error::{At as _, StorageError};
 use crate::fsck::{Finding, LeafCheck, Report, check_beyond, drop_findings_in_missing_files};
@@ -16,6 +15,7 @@ use crate::ledger::current::Current;
 use crate::ledger::{DumpedState, LedgerFile, check_dump, directories, dump_names, list};
 use crate::manifest::{DirectorySource, Manifest, ManifestFile};
 use crate::replace::{replace_file, sync_dirs};
+use crate::space::ensure_space;
 
 /// A directory with the files of a snapshot.
 #[derive(Debug)]

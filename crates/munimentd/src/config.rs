@@ -1,7 +1,8 @@
 //! What the node is told: flag before environment before file before default, key by key.
 //!
-//! Every key stands once, in [`KEYS`]: its name, its form, its default, what it means. Flags, environment variables, the
-//! check of a file, the printed default file and the reference page all follow from that table.
+//! Every key stands once, in [`KEYS`]: its name, its form, its default, what it means. Flags, environment
+//! variables, the check of a file, the printed default file and the reference page all follow from that
+//! table.
 
 mod copy;
 mod keys;
@@ -31,7 +32,8 @@ pub(crate) use layers::{Layers, default_file};
 
 /// Least milliseconds for a call or a handshake: two ways there and back between distant bureaus.
 const PATIENCE_MIN_MS: u64 = 500;
-/// Least bytes that a member keeps free: it still votes, and writes down what it stopped at, when other programs took the rest.
+/// Least bytes that a member keeps free: it still votes, and writes down what it stopped at, when other
+/// programs took the rest.
 const RESERVE_BYTES_MIN: u64 = 16 * 1024 * 1024;
 /// With a longer one, a leader that is gone would not be missed before its followers report a lost majority.
 const ELECTION_TIMEOUT_MAX: Duration = Duration::from_secs(4);
@@ -153,8 +155,8 @@ impl Config {
         Ok(())
     }
 
-    /// Insists that this machine has the addresses of all ports, lets this user open them, and allows as many connections. The member may run,
-    /// and use its `own` ones.
+    /// Insists that this machine has the addresses of all ports, lets this user open them, and allows as many
+    /// connections. The member may run, and use its `own` ones.
     ///
     /// # Errors
     /// Names the key, and what the machine answers.
@@ -317,7 +319,8 @@ fn addresses(layers: &Layers) -> anyhow::Result<BTreeMap<NodeId, String>> {
     Ok(addresses)
 }
 
-/// The files of revocation lists. A running node follows the configuration file, unless something overrides it.
+/// The files of revocation lists. A running node follows the configuration file, unless something overrides
+/// it.
 ///
 /// # Errors
 /// If a bureau's number is none.

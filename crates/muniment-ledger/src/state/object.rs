@@ -32,7 +32,8 @@ pub trait Entity: Layout + Clone {
     fn of_mut(object: &mut Object) -> Option<&mut Self>;
 }
 
-/// A type whose objects are bounded or need a majority. They are always in memory, so reading one cannot fail.
+/// A type whose objects are bounded or need a majority. They are always in memory, so reading one cannot
+/// fail.
 pub trait Resident: Entity {}
 
 /// Implements [`Resident`] for the types that the table marks.

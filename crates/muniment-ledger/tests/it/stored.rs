@@ -175,7 +175,8 @@ fn the_objects_that_a_batch_names_are_all_prefetched() {
     let accesses = [BodyOf::from(access("a", Some(LeafIndex(1))))];
     let expected = log.submit(BOZHOU, (0..100).map(|licence| use_of(licence).into()).chain(accesses)).clone();
     assert_eq!(apply(&mut ledger, 4, &log.entries[3].0), Ok(expected));
-    // Each licence with its history, the grant with its rows, and the data set. Only the signer's key is late.
+    // Each licence with its history, the grant with its rows, and the data set. Only the signer's key is
+    // late.
     assert_eq!([&store.0.prefetched, &store.0.reads].map(|count| count.load(Relaxed)), [203, 204]);
 }
 

@@ -12,6 +12,7 @@ use tokio::task::JoinSet;
 
 use super::disk::ms;
 use super::distance::{Latency, RoundTrip};
+use super::mix::{Mix, ensure_unflagged};
 use super::records::Records;
 use super::resource_usage as cost;
 use crate::Processes;
@@ -25,6 +26,8 @@ enum Shape {
     Single(Level),
     /// This many records a call, at level `Committed`.
     Batch(usize),
+    /// The same, with the records of a [`Mix`] instead of accesses that cite nothing.
+    Mix(usize),
     /// One stream, its records acknowledged one by one.
     Stream,
 }
@@ -61,6 +64,7 @@ pub(super) const LOADS: &[Load] = &[
     Load { name: "batch-256x8", workers: 8, shape: Shape::Batch(256), target: Target::Leader },
     Load { name: "stream-1", workers: 1, shape: Shape::Stream, target: Target::Leader },
     Load { name: "stream-4", workers: 4, shape: Shape::Stream, target: Target::Leader },
+    Load { name: "mix-256x8", workers: 8, shape: Shape::Mix(256), target: Target::Leader },
 ];
 
 /// The loads for members with a round trip between them.
@@ -98,10 +102,12 @@ pub(super) struct Row {
 }
 
 /// One connection, which workers share.
+#[derive(Clone)]
 struct Caller {
     member: usize,
     client: Client,
     records: Arc<Records>,
+    mix: Option<Arc<Mix>>,
 }
 
 /// What one worker counted in the window.
@@ -128,14 +134,13 @@ pub(super) async fn run(
     round_trip: Option<RoundTrip>,
 ) -> anyhow::Result<Row> {
     let (worker_count, members) = load.workers_and_members(processes.len(), leader);
-    let callers = callers(&members, processes, record_bytes)?;
+    let callers = callers(load, &members, processes, record_bytes).await?;
     let from = Instant::now() + warm_up;
     let span = Window { from, until: from + window };
     let mut workers = JoinSet::new();
     for worker in 0..worker_count {
-        let Caller { member, client, records } = &callers[worker % callers.len()];
-        let (is_at_leader, samples) =
-            (*member == leader, work(load.shape, client.clone(), Arc::clone(records), span));
+        let caller = &callers[worker % callers.len()];
+        let (is_at_leader, samples) = (caller.member == leader, work(load.shape, caller.clone(), span));
         workers.spawn(async move { samples.await.map(|samples| (is_at_leader, samples)) });
     }
     tokio::time::sleep_until(span.from.into()).await;
@@ -173,6 +178,9 @@ pub(super) async fn run(
 }
 
 impl Load {
+    pub(super) const fn is_mix(&self) -> bool {
+        matches!(self.shape, Shape::Mix(_))
+    }
     /// Returns the number of workers, and the member that each of their connections goes to.
     fn workers_and_members(&self, members: usize, leader: usize) -> (usize, Vec<usize>) {
         let followers: Vec<usize> = (0..members).filter(|member| *member != leader).collect();
@@ -188,21 +196,33 @@ impl Load {
 }
 
 /// Returns a client and a record generator for each of `members`. The workers share them round-robin.
-fn callers(members: &[usize], processes: &Processes, record_bytes: usize) -> anyhow::Result<Vec<Caller>> {
+async fn callers(
+    load: &Load,
+    members: &[usize],
+    processes: &Processes,
+    record_bytes: usize,
+) -> anyhow::Result<Vec<Caller>> {
     let mut run = [0; 8];
     getrandom::fill(&mut run).context("generate a random number")?;
-    let caller = |(&member, connection): (&usize, u64)| {
+    let mut callers = Vec::new();
+    for (&member, connection) in members.iter().zip(0..) {
         // A node signs for its own bureau's clients only, so each bureau's clients call its own node.
         let client = processes.client(member, &[member])?;
         let region = &processes.founding.founders[member].region;
         let run = u64::from_be_bytes(run).wrapping_add(connection);
         let records = Arc::new(Records::new(&client, region, record_bytes, run)?);
-        Ok(Caller { member, client, records })
-    };
-    members.iter().zip(0..).map(caller).collect()
+        let mix = if load.is_mix() {
+            Some(Mix::prepare(&client, Arc::clone(&records), run).await?.into())
+        } else {
+            None
+        };
+        callers.push(Caller { member, client, records, mix });
+    }
+    Ok(callers)
 }
 
-async fn work(shape: Shape, client: Client, records: Arc<Records>, span: Window) -> anyhow::Result<Samples> {
+async fn work(shape: Shape, caller: Caller, span: Window) -> anyhow::Result<Samples> {
+    let Caller { client, records, mix, .. } = caller;
     let mut samples = Samples::default();
     while Instant::now() < span.until {
         let (begun, sent) = match shape {
@@ -212,12 +232,13 @@ async fn work(shape: Shape, client: Client, records: Arc<Records>, span: Window)
                 client.submit(&prepared, level).await?;
                 (begun, 1)
             }
-            Shape::Batch(size) => {
-                let batch = client.prepare_batch((0..size).map(|_| records.next()))?;
+            Shape::Batch(size) | Shape::Mix(size) => {
+                let next = |_| mix.as_ref().map_or_else(|| records.next(), |mix| mix.next());
+                let batch = client.prepare_batch((0..size).map(next))?;
                 let begun = Instant::now();
                 let results = client.submit_batch(&batch, Level::Committed).await?;
                 for result in results {
-                    result?;
+                    ensure_unflagged(result?.place.map(|place| place.verdict).filter(|_| mix.is_some()))?;
                 }
                 (begun, u64::try_from(size)?)
             }

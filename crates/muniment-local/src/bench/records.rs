@@ -80,6 +80,10 @@ impl Records {
             response_digest: vec![0x52; 32],
             ..AccessExecuted::default()
         };
+        self.envelope(Body::AccessExecuted(body), stream)
+    }
+
+    pub(super) fn envelope(&self, body: Body, stream: Option<Stream>) -> Record {
         Record {
             schema_version: record::SCHEMA_VERSION,
             ledger_id: self.ledger_id.0.to_vec(),
@@ -88,7 +92,7 @@ impl Records {
             actor: Some(Actor { system: "system:muniment-bench".to_owned(), ..Actor::default() }),
             occurred_at: Some(Time::at(now())),
             stream,
-            body: Some(Body::AccessExecuted(body)),
+            body: Some(body),
             ..Record::default()
         }
     }

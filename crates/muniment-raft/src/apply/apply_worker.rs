@@ -198,9 +198,10 @@ impl<R: Environment> ApplyWorker<R> {
         }
         let mut rebuilds = 0;
         let outcome = loop {
-            // The rules catch their own panics. Any other panic must not leave a half-applied state in service.
+            // The rules catch their own panics. Any other panic must not leave a half-applied state in
+            // service.
             match catch_unwind(AssertUnwindSafe(|| self.apply(log_id, batch.as_ref()))) {
-                Ok(Err(ApplyError::Store(fault))) if rebuilds < REBUILDS_MAX => self.rebuild(&fault)?,
+                Ok(Err(ApplyError::Store(fault))) if rebuilds < REBUILDS_MAX => self.rebuild(&fault).await?,
                 Ok(applied) => break applied?,
                 Err(panic) => {
                     self.abort(index, &panic_message(&*panic));
@@ -216,7 +217,12 @@ impl<R: Environment> ApplyWorker<R> {
     }
 
     /// Replaces a state whose object store has failed.
-    fn rebuild(&mut self, fault: &StoreFault) -> Result<(), StoreFault> {
+    async fn rebuild(&mut self, fault: &StoreFault) -> Result<(), StoreFault> {
+        // The store may only have run out of space. A new one would too, and the old one is still valid. And
+        // a partial dump that is being written must not lose its directory.
+        if !self.has_room(0) || !self.await_syncs().await {
+            return Err(StoreFault(format!("{fault}; check the disk and its free space, then restart")));
+        }
         let rebuilt = self.reopening.rebuild(&mut self.machine, fault);
         rebuilt.map_err(|error| StoreFault(format!("{fault}; it cannot be rebuilt: {error}")))?;
         self.published.publish(self.machine.publish());

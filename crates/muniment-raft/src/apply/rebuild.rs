@@ -24,8 +24,6 @@ impl Reopening {
     /// Replaces a machine's state with one from its full dump and the log. It blocks, and Raft continues. The
     /// caller publishes the state, and then clears the node's damage.
     pub(crate) fn rebuild(&self, machine: &mut Machine, fault: &StoreFault) -> Result<(), StartError> {
-        // The store may only have run out of space. A new one would too, and the old one is still valid.
-        self.data_dir.ensure_space(0)?;
         let (_rebuilding, ended) = oneshot::channel();
         // Fails only if the node has stopped.
         self.repairs.send(RepairRequest::Store(ended)).ok();

@@ -12,7 +12,7 @@ use muniment_core::roster::Roster;
 use muniment_core::{LogIndex, RaftTerm, TreeSize};
 use muniment_ledger::judge::Rules;
 use muniment_ledger::{Ledger, VerifyContext, verify_batch};
-use muniment_state::{StateDir, StateOptions};
+use muniment_state::{STATE_DIR, StateDir, StateOptions};
 use muniment_store::disk::Disk;
 use muniment_store::fsck::Finding;
 use muniment_store::ledger::{CheckpointAges, Checkpoints, DumpedState, OpenLedger, RecoveryPoint, View};
@@ -267,16 +267,12 @@ fn open_once(
         lost @ StorageError::Corrupt { .. } => StartError::NoState(lost),
         error => error.into(),
     })?;
-    let (partial, restored) = match resume((data_dir, state_dir), founding, restored)? {
-        (Some(partial), ledger)
-            if purged.is_none_or(|purged| partial.reference.position.log_index >= purged) =>
-        {
-            (Some(partial), ledger)
-        }
-        (Some(_), _) => (None, None),
-        (None, ledger) => (None, ledger),
-    };
-    let is_resumed = partial.is_some();
+    let (mut partial, restored) = resume((data_dir, state_dir), founding, restored)?;
+    // Without the log after it, the files are opened at their full dump, which is no newer. That fails below.
+    partial
+        .iter_mut()
+        .for_each(|it| drop(it.take_if(|dump| purged > Some(dump.reference.position.log_index))));
+    let is_resumed = matches!(partial, Ok(Some(_)));
     let opened = muniment_store::ledger::open_from(disk, &ledger_dir, data_dir.identity(), partial)?;
     let OpenLedger { writer, view, checkpoints, state } = opened;
     checkpoints.set_ages(ages);
@@ -291,6 +287,9 @@ fn open_once(
     }
     if !is_resumed {
         state_dir.clear();
+    }
+    if let Some(bytes) = state.as_ref().map(|dumped| dumped.reference.bytes).filter(|_| restored.is_none()) {
+        tracing::info!(bytes, "restoring the state from its full dump");
     }
     let ledger =
         match restored.filter(|ledger| is_resumed || Some(ledger.state().head().log_index) == dumped_at) {
@@ -329,19 +328,24 @@ pub fn resume(
     (data_dir, state_dir): (&DataDir, &StateDir),
     founding: &Founding,
     restored: Option<Ledger>,
-) -> Result<(Option<DumpedState>, Option<Ledger>), StorageError> {
+) -> Result<(Partial, Option<Ledger>), StorageError> {
     let Some(point) = data_dir.recovery_point()?.filter(|_| restored.is_none()) else {
-        return Ok((None, restored));
+        return Ok((Ok(None), restored));
     };
-    let resumed = state_dir.resume(founding, &point).unwrap_or_else(|reason| {
-        tracing::warn!(
-            reason,
-            "cannot use the object store; building a new one, which may take many minutes"
-        );
-        None
-    });
-    Ok(resumed.map(|resumed| (resumed.dump, resumed.ledger)).unzip())
+    Ok(match state_dir.resume(founding, &point) {
+        Ok(Some(resumed)) => (Ok(Some(resumed.dump)), Some(resumed.ledger)),
+        Ok(None) => (Ok(None), None),
+        Err(reason) => {
+            let text = format!("{STATE_DIR}: {reason}; the object store is rebuilt");
+            // The alarm is raised only afterwards.
+            tracing::warn!("{text}, which may take many minutes");
+            (Err(text), None)
+        }
+    })
 }
+
+/// A partial dump, or why the one that exists cannot be used.
+type Partial = Result<Option<DumpedState>, String>;
 
 fn identity<R>(options: &Options<R>) -> Result<(Identity, NodeEntry), StartError> {
     let founding = options.roster.founding();

@@ -72,8 +72,8 @@ fn checkpoint_over<R: Environment>(
     core.cosigned.latest().filter(fits).or_else(|| first().filter(fits))
 }
 
-/// Checks the offered snapshot's state dump, and stops serving it if it is damaged. Nothing else reads it until
-/// a member needs it, and by then there may be no quorum to certify another snapshot.
+/// Checks the offered snapshot's state dump, and stops serving it if it is damaged. Nothing else reads it
+/// until a member needs it, and by then there may be no quorum to certify another snapshot.
 pub(crate) async fn check_snapshot<R: Environment>(core: &Core<R>) {
     let Ok(manifest) = core.current.manifest() else { return };
     let Some(name) = manifest.dump_name().filter(|name| !core.snapshots.is_damaged(name)) else { return };
@@ -89,7 +89,8 @@ pub(crate) async fn check_snapshot<R: Environment>(core: &Core<R>) {
     }
 }
 
-/// Reads a dump in many short jobs, so that the files worker serves peers meanwhile. `None` if the node stops.
+/// Reads a dump in many short jobs, so that the files worker serves peers meanwhile. `None` if the node
+/// stops.
 async fn read_through<R: Environment>(
     core: &Core<R>,
     manifest: Manifest,

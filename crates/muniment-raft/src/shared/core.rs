@@ -101,7 +101,7 @@ impl<R: Environment> Core<R> {
     pub(crate) fn capacity(&self) -> Capacity {
         Capacity {
             unapplied_bytes: self.gauges.unapplied_bytes(),
-            spare_bytes: self.space.available_bytes().saturating_sub(self.limits.disk_reserve_bytes),
+            spare_bytes: self.space.available_bytes().saturating_sub(self.space.reserve_bytes()),
         }
     }
 }

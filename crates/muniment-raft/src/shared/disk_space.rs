@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use muniment_store::disk::Disk;
 
 use crate::alarm::AlarmCode;
+use crate::apply::published::Published;
 use crate::lifecycle::Lifecycle;
 
 /// The disk that holds the data directory.
@@ -14,6 +15,7 @@ pub(crate) struct DiskSpace {
     disk: Arc<dyn Disk>,
     data_dir: PathBuf,
     reserve_bytes: u64,
+    published: Published,
     lifecycle: Lifecycle,
     /// Whether the disk was below the reserve at the last check.
     was_full: AtomicBool,
@@ -24,23 +26,30 @@ impl DiskSpace {
         disk: Arc<dyn Disk>,
         data_dir: PathBuf,
         reserve_bytes: u64,
+        published: Published,
         lifecycle: Lifecycle,
     ) -> Self {
-        Self { disk, data_dir, reserve_bytes, lifecycle, was_full: AtomicBool::new(false) }
+        Self { disk, data_dir, reserve_bytes, published, lifecycle, was_full: AtomicBool::new(false) }
     }
 
     pub(crate) fn data_dir(&self) -> &Path {
         &self.data_dir
     }
 
+    /// The configured reserve, and room for the object store to compact its tables.
+    pub(crate) fn reserve_bytes(&self) -> u64 {
+        const COMPACTION_BYTES_MAX: u64 = 1024 * 1024 * 1024;
+        self.reserve_bytes.saturating_add(self.published.view().store_bytes().min(COMPACTION_BYTES_MAX))
+    }
+
     /// Whether this node accepts no entries for lack of disk space.
     pub(crate) fn is_stalled(&self) -> bool {
-        is_stalled(self.available_bytes(), self.reserve_bytes)
+        is_stalled(self.available_bytes(), self.reserve_bytes())
     }
 
     /// A message with a remedy, if this node's disk is at its reserve.
     pub(crate) fn full(&self) -> Option<String> {
-        let (available, reserve) = (self.available_bytes(), self.reserve_bytes);
+        let (available, reserve) = (self.available_bytes(), self.reserve_bytes());
         let effect = if is_stalled(available, reserve) {
             "this member accepts no entries, so replication is stalled"
         } else {
@@ -57,7 +66,7 @@ impl DiskSpace {
     /// The free bytes on the disk, or 0 if unknown. Raises an alarm when they fall below the reserve.
     pub(crate) fn available_bytes(&self) -> u64 {
         let available = self.disk.available_bytes(&self.data_dir).unwrap_or(0);
-        let reserve = self.reserve_bytes;
+        let reserve = self.reserve_bytes();
         let is_full = available < reserve;
         if is_full && !self.was_full.swap(is_full, Ordering::Relaxed) {
             self.lifecycle.alarm(

@@ -187,7 +187,7 @@ fn filter_entries<R: Environment>(
             return None;
         }
     }
-    let reserve = core.limits.disk_reserve_bytes;
+    let reserve = core.space.reserve_bytes();
     let available = core.space.available_bytes();
     if available < reserve {
         request.entries.truncate(fitting(&request, core.tail.last(), available, reserve));

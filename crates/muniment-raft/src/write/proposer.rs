@@ -289,7 +289,8 @@ impl<R: Environment> Proposer<R> {
         let leaves = view.size.0.saturating_sub(derived_size.0);
         let bytes = self.core.gauges.since_snapshot_bytes();
         let limits = &self.core.limits;
-        // A dump rewrites the whole state. Waiting for half as many bytes of records bounds its cost per record.
+        // A dump rewrites the whole state. Waiting for half as many bytes of records bounds its cost per
+        // record.
         let has_grown = (leaves >= limits.derived_leaves || bytes >= limits.derived_bytes)
             && (view.state.store().is_none() || bytes >= self.core.dump_bytes() / 2);
         let is_wanted =

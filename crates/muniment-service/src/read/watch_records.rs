@@ -95,7 +95,7 @@ impl Watch {
             // A cut-off node sends no progress message, which would wrongly claim that nothing is new.
             let progress = is_due && cut_off.is_none();
             let delivered = match newest {
-                Some(newest) => self.deliver_up_to(&newest, progress, outbox).await,
+                Some(newest) => self.deliver_up_to(newest, progress, outbox).await,
                 None if progress => self.send_empty_progress(outbox).await,
                 None => Ok(true),
             };
@@ -135,7 +135,7 @@ impl Watch {
     /// Returns false if the reader disconnected.
     async fn deliver_up_to(
         &mut self,
-        sealed: &CosignedView,
+        mut sealed: CosignedView,
         progress: bool,
         outbox: &Outbox<v1::WatchRecordsResponse>,
     ) -> ApiResult<bool> {
@@ -145,6 +145,11 @@ impl Watch {
             if self.service.is_stopping() {
                 return Err(Service::stopping_error());
             }
+            // A slow reader must not hold an old view: that keeps its objects in memory, and its tables on
+            // disk.
+            if let Some(newest) = &*self.service.cosigned_view.borrow() {
+                sealed.view = Arc::clone(&newest.view);
+            }
             let limits = ScanLimits { records: MESSAGE_RECORDS_MAX, bytes: MESSAGE_BYTES_MAX };
             let scan = self.scan.clone().in_background(Arc::clone(&sealed.view), self.next..until, limits);
             let scanned = scan.await?;
@@ -153,13 +158,13 @@ impl Watch {
             if scanned.records.is_empty() && self.next < until {
                 continue;
             }
-            if !self.send_records(sealed, scanned.records, outbox).await? {
+            if !self.send_records(&sealed, scanned.records, outbox).await? {
                 return Ok(false);
             }
             sent_nothing = false;
         }
         if sent_nothing && progress {
-            return self.send_records(sealed, Vec::new(), outbox).await;
+            return self.send_records(&sealed, Vec::new(), outbox).await;
         }
         Ok(true)
     }

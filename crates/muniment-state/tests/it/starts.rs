@@ -18,14 +18,12 @@ fn a_state_that_never_spills_has_no_directory() {
 #[test]
 fn a_crash_at_each_step_of_a_spill_leaves_the_state() {
     let mut member = Member::new();
-    for ingests in [false, true, true, false, true] {
+    // The first ingestion is not used, because its partial dump has the whole state.
+    for (ingests, is_spilled) in [(false, false), (true, false), (true, true), (false, false), (true, true)] {
         member.apply();
         member.spill(true, ingests);
         member.restart();
-        assert_eq!(
-            member.ledger.as_ref().unwrap().view().unspilled_bytes() == 0,
-            ingests && member.scene.log_index > 2
-        );
+        assert_eq!(member.ledger.as_ref().unwrap().view().unspilled_bytes() == 0, is_spilled);
         assert!(!is_dump_due(member.ledger.as_ref().unwrap()));
     }
     member.apply();

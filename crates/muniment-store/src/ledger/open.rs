@@ -48,11 +48,12 @@ pub struct OpenLedger {
 /// [`StorageError::Corrupt`] if `CURRENT` is damaged or an evidence file is shorter than it says, or a disk
 /// error. [`View::repairs`] reports other damage.
 pub fn open(disk: Arc<dyn Disk>, dir: &Path, identity: &Identity) -> Result<OpenLedger, StorageError> {
-    open_from(disk, dir, identity, None)
+    open_from(disk, dir, identity, Ok(None))
 }
 
 /// As [`open`], but starts from a partial dump if one is given. The full dump is then not read. The partial
-/// one must be no older than that, and no newer than the recovery point.
+/// one must be no older than that, and no newer than the recovery point. An error in its place is added to
+/// [`View::repairs`].
 ///
 /// # Errors
 /// As [`open`].
@@ -60,7 +61,7 @@ pub fn open_from(
     disk: Arc<dyn Disk>,
     dir: &Path,
     identity: &Identity,
-    partial: Option<DumpedState>,
+    partial: Result<Option<DumpedState>, String>,
 ) -> Result<OpenLedger, StorageError> {
     let mut repairs = Vec::new();
     make_directories(&*disk, dir, &mut repairs)?;
@@ -78,8 +79,9 @@ pub fn open_from(
     let (files, notes) = open_notes(&disk, dir, &mut current, &snapshots.sizes(), &mut repairs)?;
     truncate_files(&*disk, dir, &current)?;
     let state = match partial {
-        Some(partial) => Some(partial),
-        None => {
+        Ok(Some(partial)) => Some(partial),
+        unusable => {
+            repairs.extend(unusable.err());
             let full = load_valid_dump(&*disk, dir, (current.ledger_id, current.point.dump), &mut repairs)?;
             current.point.dump = full.as_ref().map(|dumped| dumped.reference);
             full

@@ -16,9 +16,9 @@ use super::shared::Shared;
 use super::snapshots::{DERIVED_FILE, DERIVING_FILE, Snapshots};
 use super::state_dump::{FULL, StateDumpRef, directory, file_name, open_dump};
 use super::view::View;
-use crate::data_dir::ensure_space;
 use crate::duplicated::remove_both;
 use crate::error::StorageError;
+use crate::space::ensure_space;
 
 /// The snapshot of a recovery point. It may begin once that point is durable.
 #[derive(Debug)]
@@ -116,11 +116,14 @@ impl Shared {
         self.files.health.check().map(|()| guard)
     }
 
-    /// Makes a dump the one that a start replays from, unless `CURRENT` has a newer one.
+    /// Makes a dump the one that a start replays from, or falls back to if `CURRENT` has a newer one.
     fn start_from(&self, written: &mut Option<Current>, dump: StateDumpRef) -> Result<(), StorageError> {
-        let is_older =
-            |current: &&mut Current| current.point.dump.is_none_or(|own| own.position < dump.position);
-        let Some(current) = written.as_mut().filter(is_older) else { return Ok(()) };
+        let Some(current) = written else { return Ok(()) };
+        if let Some(own) = current.point.dump.filter(|own| own.position >= dump.position) {
+            let mut older = self.older_dump.lock();
+            *older = older.take().max((own.position > dump.position).then(|| dump.file_name()));
+            return Ok(());
+        }
         current.point.dump = Some(dump);
         current.store(&*self.files.disk, &self.files.dir)?;
         self.set_recovery_point(current.point.clone());

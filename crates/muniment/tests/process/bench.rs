@@ -84,6 +84,26 @@ fn a_short_run_gives_consistent_figures_and_leaves_nothing_behind() {
     assert_eq!(fs::read_dir(dir.path()).expect("listed").count(), 0, "nothing is left behind");
 }
 
+/// The benchmark fails if a record of the mix is refused or flagged.
+#[test]
+fn the_realistic_mix_runs_without_a_flag() {
+    let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory beside the build");
+    let run = || {
+        bench(&["--dir", dir.path().to_str().expect("UTF-8"), "-o", "json", "--only", "mix", "--leaves", "0"])
+    };
+    // On a busy machine, a window of one second may end before a call does.
+    let is_measured = |ended: &Ended| {
+        !ended.stderr.contains("too busy to measure") && !ended.stdout.contains("\"calls\": 0")
+    };
+    let report =
+        json(&(0..TRIES).map(|_| run()).find(is_measured).expect("a run on a quiet machine").expect_code(0));
+    let [load] = &report["loads"].as_array().expect("loads")[..] else { panic!("one load: {report}") };
+    assert!(
+        load["name"] == "mix-256x8" && number(load, "records_per_s") == 256.0 * number(load, "calls"),
+        "{load}"
+    );
+}
+
 #[test]
 fn callers_at_five_distant_members_wait_at_least_the_round_trips_they_need() {
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory beside the build");

@@ -16,6 +16,8 @@ use crate::config::LogFormat;
 /// openraft's log target. Its INFO lines are only for debugging: a member that is cut off logs 40 per second.
 /// The node itself logs leader changes, failed connections and alarms, once each.
 const RAFT: &str = "openraft";
+/// The targets of the object store's engine, which logs every ingestion at INFO.
+const ENGINE: [&str; 2] = ["fjall", "lsm_tree"];
 /// The openraft targets that log every undelivered message: ten lines per second while a member is down.
 const REPETITIVE: [&str; 4] = [
     "openraft::core::heartbeat",
@@ -48,7 +50,7 @@ fn start_with(format: LogFormat, level: LevelFilter) -> WorkerGuard {
     let requested = std::env::var("RUST_LOG").ok().map(|text| text.parse::<Targets>());
     let defaults = Targets::new()
         .with_default(level)
-        .with_targets([(RAFT, LevelFilter::WARN.min(level))])
+        .with_targets([RAFT, ENGINE[0], ENGINE[1]].map(|target| (target, LevelFilter::WARN.min(level))))
         .with_targets(REPETITIVE.map(|target| (target, LevelFilter::ERROR)));
     let (filter, parse_error) = match requested {
         None => (defaults, None),

@@ -35,8 +35,8 @@ pub struct Setup {
     pub timings: Timings,
     /// The nodes' limits.
     pub limits: Limits,
-    /// Whether the nodes spill at 4 KiB, clients also write licences, and reads of the object stores fail. Node 1
-    /// keeps its state in memory, for comparison.
+    /// Whether the nodes spill at 4 KiB, clients also write licences, and reads of the object stores fail.
+    /// Node 1 keeps its state in memory, for comparison.
     pub spills: bool,
     /// Least delay of a message, one way.
     pub network_delay: Duration,

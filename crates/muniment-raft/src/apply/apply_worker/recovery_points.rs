@@ -36,7 +36,7 @@ impl<R: Environment> ApplyWorker<R> {
             // The published view would keep the spilled objects in memory.
             Ok(true) => self.published.publish(self.machine.publish()),
             Ok(false) => {}
-            Err(fault) => self.rebuild(&fault)?,
+            Err(fault) => self.rebuild(&fault).await?,
         }
         if let Some(meta) =
             self.machine.ledger.is_spill_due().then(|| self.machine.recovery_point_meta()).flatten()
@@ -117,7 +117,7 @@ impl<R: Environment> ApplyWorker<R> {
 
     /// Whether a state dump of this size would leave half of the disk reserve for the log and the evidence
     /// files. Skipping a dump is safe, because the log is kept from the last full one on.
-    fn has_room(&self, dump_bytes: u64) -> bool {
+    pub(super) fn has_room(&self, dump_bytes: u64) -> bool {
         let data_dir = &self.reopening.data_dir;
         let needed_bytes = dump_bytes.saturating_add(self.limits.disk_reserve_bytes / 2);
         // If the free space is unknown, try the write.

@@ -56,6 +56,8 @@ impl Indexer {
     pub(super) fn run(mut self) {
         let Some(view) = self.first_view() else { return };
         self.open(&view);
+        // An old view keeps its objects in memory, and its tables on disk.
+        drop(view);
         while !self.shared.is_stopping() {
             let wait = match self.step() {
                 Ok(true) => Duration::ZERO,
