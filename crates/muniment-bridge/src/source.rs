@@ -61,7 +61,10 @@ impl Source {
         };
         let is_transfer = matches!(mapping.kind(), Kind::AccessExecuted | Kind::DataDelivered);
         let faults = [
-            (!is_transfer, "its `kind` must be access_executed or data_delivered"),
+            (
+                !is_transfer,
+                "its `kind` must be access_executed or data_delivered: load other kinds with `record import`",
+            ),
             (
                 mapping.reads_csv(),
                 "it reads CSV, whose rows need their header: log JSON, or use `record import`",

@@ -8,6 +8,7 @@ use anyhow::Context as _;
 use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
 use muniment_core::leaf::Content;
+use muniment_core::v1::record::Body;
 use muniment_core::v1::{Record, Stream};
 use muniment_core::{BureauNumber, LeafIndex, Stub};
 use muniment_intake::event;
@@ -132,6 +133,10 @@ impl Cache {
 
     /// Counts a record's event, and marks its row's position and its persons.
     fn record_event(&self, mut record: Record, content: &Content, events: &mut Events) -> io::Result<()> {
+        // Licences are recognised without the cache, and a registry would add gigabytes to it.
+        if matches!(record.body, Some(Body::LicenceIssued(_))) {
+            return Ok(());
+        }
         let has_id = event::has_id(&mut record);
         let (event, cited) = self.key.event(&mut record);
         if let Content::Open { blind, .. } = content {

@@ -9,6 +9,11 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use muniment_core::{Hash, Suite};
+use muniment_intake::Rows;
+use parking_lot::Mutex;
+
+use crate::problems::{Problems, identity};
+use crate::{Job, Unusable};
 
 /// The number of bytes at a file's start that are compared.
 const BEGINNING_BYTES: u64 = 16 * 1024;
@@ -26,8 +31,25 @@ impl InputFile {
         Self { path: path.to_owned(), bytes, beginning: beginning(path, bytes) }
     }
 
+    /// Opens the file, and reports it if it was replaced.
+    pub(crate) fn open(&self, job: &Job, problems: &Mutex<Problems>) -> anyhow::Result<Rows> {
+        let path = self.path.as_path();
+        let rows = Rows::open(path, &job.mapping, job.import.clone())?.growing(!job.complete);
+        let is_rejects = |rejects: &PathBuf| identity(rejects) == identity(path);
+        if !rows.is_rejects_file() && job.rejects.as_ref().is_some_and(is_rejects) {
+            let what = "--rejects would overwrite this log: choose another file";
+            return Err(Unusable(format!("{}: {what}", path.display())).into());
+        }
+        if self.was_replaced() {
+            let what = "the file was rotated or rewritten after the import began; import it again, together with \
+                 the rotated file";
+            problems.lock().bad_file(format_args!("{}: {what}", path.display()))?;
+        }
+        Ok(rows)
+    }
+
     /// Whether the path no longer leads to the same rows.
-    pub(crate) fn was_replaced(&self) -> bool {
+    fn was_replaced(&self) -> bool {
         size(&self.path) < self.bytes || beginning(&self.path, self.bytes) != self.beginning
     }
 }

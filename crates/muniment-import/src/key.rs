@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::Context as _;
-use muniment_core::v1::Record;
+use muniment_core::v1::{LicenceIssued, Record};
 use muniment_core::{Hash, Suite};
 use muniment_intake::event::{self, GENERATED, WITHHELD};
 use prost::Message as _;
@@ -101,8 +101,18 @@ impl ImportKey {
         std::array::from_fn(|at| name[at])
     }
 
+    /// Salts a licence's digest, so that nobody can confirm a guess of the value that it was made from.
+    pub(crate) fn salt(&self, issue: &mut LicenceIssued) {
+        let input = [&issue.digest, issue.licence.as_bytes()].concat();
+        issue.digest = self.hash(b"licence digest", &input).0.to_vec();
+    }
+
+    fn hash(&self, label: &[u8], input: &[u8]) -> Hash {
+        Suite::Blake3.hash(&[b"muniment/v1/import ", label, b"\0", &self.0, input])
+    }
+
     pub(crate) fn name(&self, label: &[u8], input: &[u8]) -> Name {
-        let digest = Suite::Blake3.hash(&[b"muniment/v1/import ", label, b"\0", &self.0, input]);
+        let digest = self.hash(label, input);
         let mut name = [0; 16];
         name.copy_from_slice(&digest.0[..16]);
         name

@@ -11,7 +11,7 @@ use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
 use muniment_core::record::is_import_stream;
 use muniment_core::v1::Record;
-use muniment_core::{BureauNumber, LeafIndex};
+use muniment_core::{BureauNumber, Kind, LeafIndex};
 use muniment_intake::event::{self, WITHHELD};
 use muniment_io::draft::{write_new, write_public};
 use muniment_io::read_small;
@@ -59,6 +59,28 @@ pub async fn open_key(
         write_public(&dir.join(ACCEPTED), &mark)?;
     }
     Ok(key)
+}
+
+/// Refuses to create a key if the bureau has issued licences, whose digests would all differ under it.
+///
+/// # Errors
+/// [`Unusable`] with the remedy, or a [`muniment_client::Error`].
+pub async fn check_licence_key(client: &Client, bureau: BureauNumber, key_file: &Path) -> anyhow::Result<()> {
+    if key_file.exists() {
+        return Ok(());
+    }
+    let kinds = vec![Kind::LicenceIssued.number().into()];
+    let filter = Some(RecordFilter { submitter: Some(bureau.0), kinds, ..RecordFilter::default() });
+    let mut issues = std::pin::pin!(client.list(ListOptions { filter, ..ListOptions::default() }));
+    // A concurrent first import may have created the key meanwhile.
+    let Some(found) = issues.try_next().await?.filter(|_| !key_file.exists()) else { return Ok(()) };
+    Err(Unusable(format!(
+        "the import key {} is missing, and this bureau has issued licences, such as leaf {}: copy the key that \
+         imported them to that path. If they were not imported, or the key is lost, pass --new-key once",
+        key_file.display(),
+        found.leaf
+    ))
+    .into())
 }
 
 /// Refuses a key, or the lack of one, under which rows of earlier imports would be written again. A key that

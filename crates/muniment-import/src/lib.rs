@@ -11,6 +11,7 @@ mod grants;
 mod input_file;
 mod key;
 mod key_check;
+mod licences;
 mod neighbours;
 mod origin;
 mod owners;
@@ -34,7 +35,7 @@ use thiserror::Error;
 pub use self::event::{Event, Identity, Reading};
 pub use self::grants::{GRANT_KINDS, query_grants, read_grants, read_rules};
 pub use self::key::ImportKey;
-pub use self::key_check::open_key;
+pub use self::key_check::{check_licence_key, open_key};
 pub use self::owners::Owners;
 pub use self::problems::check_rejects;
 pub use self::quotas::Quotas;
@@ -107,6 +108,10 @@ pub struct Report {
     pub counts: Counts,
     /// Rows that were written.
     pub appended: u64,
+    /// Records that were written for licences. A row can give an issue and its end.
+    pub licence_records: u64,
+    /// Rows that contradict what the ledger has about their licence.
+    pub conflicts: u64,
     /// Rows that a concurrent import wrote instead.
     pub duplicates: u64,
     /// Rows that a concurrent import wrote too.
@@ -133,7 +138,7 @@ impl Report {
     /// Whether every row is in the ledger.
     #[must_use]
     pub const fn is_whole(&self) -> bool {
-        self.unreadable + self.refused + self.doubtful + self.bad_files == 0
+        self.unreadable + self.conflicts + self.refused + self.doubtful + self.bad_files == 0
     }
 }
 

@@ -9,12 +9,12 @@ use std::sync::Arc;
 
 use anyhow::Context as _;
 use muniment_core::Suite;
-use muniment_intake::{KEPT, KEPT_AS_IS, KEPT_OF_CONTAINER, Writing};
+use muniment_intake::{FileError, KEPT, KEPT_AS_IS, KEPT_OF_CONTAINER, RowError, RowFault, Rows, Writing};
 use muniment_io::draft::{Draft, Readers};
 use tempfile::NamedTempFile;
 
-use crate::reader::Source;
-use crate::spool::Text;
+use crate::reader::{Source, no_rows_message};
+use crate::spool::{Spool, Text};
 use crate::tally::Tally;
 use crate::{Observer, Unusable};
 
@@ -22,6 +22,29 @@ use crate::{Observer, Unusable};
 pub(crate) struct RowText {
     pub(crate) writing: Writing,
     pub(crate) text: Text,
+}
+
+impl RowText {
+    /// Keeps the current row.
+    pub(crate) fn new(rows: &Rows, spool: &mut Spool) -> anyhow::Result<Self> {
+        let row = rows.for_rejects();
+        let text = spool.put(&row).with_context(|| format!("buffer a row in {}", spool.dir().display()))?;
+        Ok(Self { writing: rows.writing().of_row(&row), text })
+    }
+}
+
+/// Whether a bad row belongs in a rejects file. It does not if it needs its log to be completed or
+/// interpreted, or was too long to read.
+pub(crate) const fn can_save(fault: &RowFault) -> bool {
+    !matches!(
+        fault,
+        RowFault::Unfinished
+            | RowFault::IncompleteLine
+            | RowFault::AmbiguousLine
+            | RowFault::OpenQuoteAtEnd
+            | RowFault::LongRow { .. }
+            | RowFault::FarTooLarge
+    )
 }
 
 pub(crate) struct Problems {
@@ -93,9 +116,39 @@ impl Problems {
         written.with_context(|| format!("write {}", rejects.display()))
     }
 
-    /// Records that all rows of a rejects file were retried.
-    pub(crate) fn retried(&mut self, path: &Path) {
-        self.retried.extend(identity(path));
+    /// Reports a row that gives no record. That ends a strict import.
+    pub(crate) fn bad_row(&mut self, error: &RowError, strict: bool) -> anyhow::Result<()> {
+        if strict {
+            return Err(Unusable(error.to_string()).into());
+        }
+        self.unreadable += 1;
+        self.report(error)
+    }
+
+    pub(crate) fn bad_file(&mut self, what: impl Display) -> anyhow::Result<()> {
+        self.files += 1;
+        self.report(what)
+    }
+
+    /// Reports the error that ended a file, or returns it if it ends the import.
+    pub(crate) fn failed_file(&mut self, error: anyhow::Error, strict: bool) -> anyhow::Result<()> {
+        // An error in the mapping or the arguments affects every file.
+        let ends_all = matches!(error.downcast_ref(), Some(FileError::Citation { .. }));
+        if strict || ends_all || !error.is::<FileError>() {
+            return Err(error);
+        }
+        self.bad_file(&error)
+    }
+
+    /// Reports on a file that was read to its end. If it is a rejects file, all its rows were retried.
+    pub(crate) fn finished_file(&mut self, path: &Path, rows: &Rows) -> anyhow::Result<()> {
+        if rows.is_rejects_file() {
+            self.retried.extend(identity(path));
+        }
+        if let Some(what) = no_rows_message(path, rows) {
+            self.bad_file(what)?;
+        }
+        rows.warnings().iter().try_for_each(|warning| self.report(warning))
     }
 
     /// Moves the rejects files into place, one for each header. An existing file with other rows is not

@@ -1,24 +1,22 @@
 //! Reads the files in order, and forwards the rows that the ledger does not have.
 
-use std::fmt::Display;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::Sender;
 
-use anyhow::Context as _;
 use futures::SinkExt as _;
 use futures::channel::mpsc;
 use futures::executor::block_on;
 use muniment_client::{Client, Prepared};
 use muniment_core::Hash;
-use muniment_intake::{FileError, Former, IntakeError, Position, RowError, RowFault, Rows};
+use muniment_intake::{Former, IntakeError, Position, RowError, RowFault, Rows};
 use muniment_proto::header::Freshness;
 use parking_lot::Mutex;
 
 use crate::input_file::InputFile;
 use crate::neighbours::Presence;
 use crate::origin::Origin;
-use crate::problems::{Problems, RowText, identity};
+use crate::problems::{Problems, RowText, can_save};
 use crate::quotas::Quotas;
 use crate::recognise::{Found, Recogniser};
 use crate::spool::Spool;
@@ -58,6 +56,13 @@ pub(crate) struct Source {
     /// The CSV header, which is needed to read its rows.
     pub(crate) header: Vec<u8>,
     pub(crate) is_container_log: bool,
+}
+
+impl Source {
+    pub(crate) fn new(file: &Path, rows: &Rows) -> Arc<Self> {
+        let (header, is_container_log) = (rows.header().to_vec(), rows.is_container_log());
+        Arc::new(Self { file: file.to_owned(), header, is_container_log })
+    }
 }
 
 /// The source of a record that was sent, for reporting it if the ledger refuses it.
@@ -152,14 +157,7 @@ impl Reader {
             match self.file(file) {
                 Ok(Ok(())) => {}
                 Ok(Err(Stopped)) => break,
-                Err(error) => {
-                    // An error in the mapping or the arguments affects every file.
-                    let ends_all = matches!(error.downcast_ref(), Some(FileError::Citation { .. }));
-                    if self.job.strict || ends_all || !error.is::<FileError>() {
-                        return Err(error);
-                    }
-                    self.bad_file(&error)?;
-                }
+                Err(error) => self.problems.lock().failed_file(error, self.job.strict)?,
             }
             self.bytes.0 += file.bytes;
         }
@@ -167,37 +165,17 @@ impl Reader {
     }
 
     fn file(&mut self, file: &InputFile) -> anyhow::Result<Result<(), Stopped>> {
-        let path = file.path.as_path();
-        let mut rows =
-            Rows::open(path, &self.job.mapping, self.job.import.clone())?.growing(!self.job.complete);
-        let is_rejects = |rejects: &PathBuf| identity(rejects) == identity(path);
-        if !rows.is_rejects_file() && self.job.rejects.as_ref().is_some_and(is_rejects) {
-            let what = "--rejects would overwrite this log: choose another file";
-            return Err(Unusable(format!("{}: {what}", path.display())).into());
-        }
-        if file.was_replaced() {
-            let what = "the file was rotated or rewritten after the import began; import it again, together with \
-                 the rotated file";
-            self.bad_file(format_args!("{}: {what}", path.display()))?;
-        }
-        let read = self.rows(&mut rows, path);
-        if rows.is_rejects_file() && matches!(read, Ok(Ok(()))) {
-            self.problems.lock().retried(path);
-        }
+        let mut rows = file.open(&self.job, &self.problems)?;
+        let read = self.rows(&mut rows, &file.path);
         self.counts.add_file(&rows);
-        if let Some(what) = no_rows_message(path, &rows).filter(|_| matches!(read, Ok(Ok(())))) {
-            self.bad_file(what)?;
-        }
         if matches!(read, Ok(Ok(()))) {
-            rows.warnings().iter().try_for_each(|warning| self.observer.note(warning))?;
+            self.problems.lock().finished_file(&file.path, &rows)?;
         }
         read
     }
 
     fn rows(&mut self, rows: &mut Rows, path: &Path) -> anyhow::Result<Result<(), Stopped>> {
-        let (header, is_rejects_file) = (rows.header().to_vec(), rows.is_rejects_file());
-        let is_container_log = rows.is_container_log();
-        let source = Arc::new(Source { file: path.to_owned(), header, is_container_log });
+        let (source, is_rejects_file) = (Source::new(path, rows), rows.is_rejects_file());
         // A pipe's next row may not arrive for hours.
         let is_live = !std::fs::metadata(path).is_ok_and(|metadata| metadata.is_file());
         self.recogniser.begin(is_rejects_file);
@@ -257,15 +235,7 @@ impl Reader {
 
     /// The text of the current row, if rejected rows are saved.
     fn text(&mut self, rows: &Rows) -> anyhow::Result<Option<RowText>> {
-        if self.job.rejects.is_none() {
-            return Ok(None);
-        }
-        let row = rows.for_rejects();
-        let text = self
-            .spool
-            .put(&row)
-            .with_context(|| format!("buffer a row in {}", self.spool.dir().display()))?;
-        Ok(Some(RowText { writing: rows.writing().of_row(&row), text }))
+        self.job.rejects.is_some().then(|| RowText::new(rows, &mut self.spool)).transpose()
     }
 
     fn finish_file(&mut self, source: &Arc<Source>) -> anyhow::Result<Result<(), Stopped>> {
@@ -281,17 +251,7 @@ impl Reader {
     /// Reports the current row, which is bad, and saves it with its position in its log. If the user has
     /// already corrected and imported it, it counts as known.
     fn bad_row(&mut self, error: RowError, rows: &Rows, source: &Source) -> anyhow::Result<()> {
-        // Do not save rows that need their log to be completed or interpreted, or were too long to read.
-        let can_save = !matches!(
-            error.fault,
-            RowFault::Unfinished
-                | RowFault::IncompleteLine
-                | RowFault::AmbiguousLine
-                | RowFault::OpenQuoteAtEnd
-                | RowFault::LongRow { .. }
-                | RowFault::FarTooLarge
-        );
-        let text = if can_save { self.text(rows)? } else { None };
+        let text = if can_save(&error.fault) { self.text(rows)? } else { None };
         if self.job.strict || rows.is_rejects_file() {
             if let RowFault::LongRow { .. } = error.fault {
                 // Stop, so that the file is not replaced. No other file has the rows within this one.
@@ -321,19 +281,8 @@ impl Reader {
         Ok(())
     }
 
-    fn bad_file(&self, what: impl Display) -> anyhow::Result<()> {
-        let mut problems = self.problems.lock();
-        problems.files += 1;
-        problems.report(what)
-    }
-
     fn unreadable(&self, error: &RowError) -> anyhow::Result<()> {
-        if self.job.strict {
-            return Err(Unusable(error.to_string()).into());
-        }
-        let mut problems = self.problems.lock();
-        problems.unreadable += 1;
-        problems.report(error)
+        self.problems.lock().bad_row(error, self.job.strict)
     }
 
     /// Reports a row that the ledger may or may not have.

@@ -18,7 +18,7 @@ use crate::problems::Problems;
 use crate::reader::{BATCH_RECORDS, Counts, Reader, Sent};
 use crate::recognise::{ReadBack, Recogniser};
 use crate::spool::Spool;
-use crate::{Job, Observer, Owners, Progress, Quotas, Report, taken_over};
+use crate::{Job, Observer, Owners, Progress, Quotas, Report, licences, taken_over};
 
 const READ_AHEAD_ROWS: usize = 1_024;
 
@@ -52,6 +52,10 @@ pub async fn run(
     let key = ImportKey::read(&job.key_file)?;
     let cache = Cache::open(dir, client, job.import.submitter, key.clone(), &*observer).await?;
     observer.progress(Progress::Reading(0));
+    if job.mapping.is_for_licences() {
+        // Licences need only the cache's lock.
+        return Box::pin(licences::run(client, (job, files), (key, dir), owners, observer)).await;
+    }
     let events = cache.read(client, |records| observer.progress(Progress::Reading(records))).await?;
     let taken_over = taken_over::read(client, &job, owners, &key).await?;
 
@@ -103,6 +107,7 @@ pub async fn run(
         refused,
         doubtful,
         bad_files,
+        ..Report::default()
     })
 }
 
@@ -144,7 +149,7 @@ async fn write(
 }
 
 /// The context of an error that stops an import.
-const STOPPED: &str = "the import stopped early, without saving rejected rows";
+pub(crate) const STOPPED: &str = "the import stopped early, without saving rejected rows";
 
 /// Checks that the ledger lists every written row that it acknowledged.
 async fn read_back(

@@ -388,6 +388,53 @@ pub enum RowFault {
     /// A value that the mapping's table does not list.
     #[error("a value that is not in the mapping's `values` table")]
     NotListed,
+    /// A column of a mapping for licences is not in the header.
+    #[error("has no column `{name}`; check the name and `encoding`, or remove the column from the mapping")]
+    MissingLicenceColumn {
+        /// The column's name in the mapping.
+        name: String,
+    },
+    /// No source gave a value that a licence needs.
+    #[error("missing, and the record needs it; complete the row, or give the field a source in the mapping")]
+    Required,
+    /// The mapping does not know a licence's status.
+    #[error("an unknown status; add it to `values` in the mapping as valid, expired, suspended or revoked")]
+    UnknownStatus,
+    /// A licence's status contradicts its validity.
+    #[error(
+        "the licence has expired, but `valid.to` is empty or in the future; correct the date, or map this \
+         status to `revoked`"
+    )]
+    NotExpired,
+    /// A period is empty.
+    #[error(
+        "is not after the period's start; correct the dates, or check `pattern` and `no_end` in the mapping"
+    )]
+    EndsBeforeStart,
+    /// The end of a period is not a time.
+    #[error(
+        "not a time; if it means that there is no end, list it in the mapping, as in `no_end = [\"permanent\"]`. \
+         Otherwise set `pattern`, such as \"%d.%m.%Y\""
+    )]
+    UnknownEnd,
+    /// The end of a period may mean an instant or a whole day.
+    #[error(
+        "an end with a time of day; in the mapping, set `precision = \"day\"` if the period includes that \
+         whole day, \"second\" if it includes that second, or \"millisecond\" if it ends at that instant"
+    )]
+    AmbiguousEnd,
+    /// A value that identifies a licence is not the registry's.
+    #[error(
+        "a placeholder, or a number that was masked, rounded or reformatted, as spreadsheets do (1.23E+17); \
+         export the registry again with this column as text, and do not save it from a spreadsheet"
+    )]
+    AlteredNumber,
+    /// A licence's number identifies a person.
+    #[error(
+        "the number appears to contain a resident identity number or other personal data, which the ledger \
+         refuses; map `licence` from another ID, such as the registry's record ID, and report uses under it"
+    )]
+    PersonalNumber,
     /// A mapped record that the ledger's own checks refuse.
     #[error("the ledger would refuse it: {0}")]
     Refused(String),

@@ -122,7 +122,7 @@ pub(crate) fn is_rounded(id: &str) -> bool {
     whole.len() == 1 && is_number(whole) && is_number(fraction) && exponent > Some(fraction.len())
 }
 
-const SPREADSHEET_ERRORS: &[&str] = &[
+pub(crate) const SPREADSHEET_ERRORS: &[&str] = &[
     "#REF!", "#NAME?", "#VALUE!", "#DIV/0!", "#NUM!", "#NULL!", "#N/A", "#SPILL!", "#ERROR!", "#NV",
     "#WERT!", "#BEZUG!", "#CALC!",
 ];

@@ -5,6 +5,7 @@
 
 mod condition;
 mod error;
+mod licence;
 mod persons;
 mod planned;
 mod purpose;
@@ -90,6 +91,8 @@ pub struct Mapping {
     /// The path of a list whose items each give one record.
     pub(crate) each: Option<String>,
     rules: Vec<Rule>,
+    /// The rules for the suspension and the revocation that the row of an issued licence may also give.
+    ends: Vec<(Kind, Vec<Rule>)>,
     /// The rule for `subject_tags` or `holder_tag`, which is not among `rules`.
     persons: Option<Rule>,
     fields: Vec<String>,

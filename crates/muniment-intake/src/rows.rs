@@ -83,6 +83,8 @@ pub struct Row {
     pub is_unfinished: bool,
     /// The record.
     pub record: Record,
+    /// The suspension or revocation of the licence that `record` issues. Submit both together.
+    pub end: Option<Box<Record>>,
     /// The log's exchange ID, if it is refused or imitates a generated ID. Then do not use that in `record`.
     pub refused_id: Option<Vec<u8>>,
     /// The records that earlier imports may have made of the row, newest first.

@@ -3,10 +3,11 @@
 //! A new kind is one more table here.
 
 use muniment_core::v1::{
-    AccessExecuted, Actor, AuthorisationGranted, CataloguePublished, DataDelivered, Item, Leaf, LicenceUse,
-    LicenceUsed, Outcome, Record, ShareClass, Side, Time, Visibility, record::Body,
+    AccessExecuted, Actor, AuthorisationGranted, CataloguePublished, DataDelivered, Item, Leaf,
+    LicenceIssued, LicenceRevoked, LicenceSuspended, LicenceUse, LicenceUsed, Outcome, Record, ShareClass,
+    Side, Time, Visibility, record::Body,
 };
-use muniment_core::{Kind, LeafIndex};
+use muniment_core::{Kind, LeafIndex, Suite};
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Slot {
@@ -22,6 +23,23 @@ pub(crate) enum Slot {
     Tags(fn(&mut Record, Vec<Vec<u8>>)),
     /// The result of a gateway's check, which decides the record's time and citation.
     Check,
+    /// The first millisecond of a licence's validity, suspension or revocation.
+    Start(fn(&mut Record, u64)),
+    /// The first millisecond after a licence's validity or suspension, or 0 for no end.
+    End(fn(&mut Record, u64)),
+    /// A licence's status in its registry, which decides whether a second record ends it.
+    Status,
+}
+
+impl Slot {
+    /// The names to choose from, if it takes one.
+    pub(crate) const fn names(self) -> Option<&'static [(&'static str, i32)]> {
+        match self {
+            Self::Choice(names, _) => Some(names),
+            Self::Status => Some(STATUSES),
+            _ => None,
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -216,12 +234,74 @@ const LICENCE_USED: &[Target] = &[
     target("authorisation", Slot::Leaf(body!(LicenceUsed leaf authorisation))),
 ];
 
+pub(crate) const VALID: i32 = 0;
+pub(crate) const EXPIRED: i32 = 1;
+pub(crate) const SUSPENDED: i32 = 2;
+pub(crate) const REVOKED: i32 = 3;
+pub(crate) const STATUSES: &[(&str, i32)] =
+    &[("valid", VALID), ("expired", EXPIRED), ("suspended", SUSPENDED), ("revoked", REVOKED)];
+
+const LICENCE_ISSUED: &[Target] = &[
+    target("licence", Slot::Text(body!(LicenceIssued licence))),
+    target("issuer", Slot::Text(body!(LicenceIssued issuer))),
+    target("type", Slot::Text(body!(LicenceIssued r#type))),
+    target(HOLDER_TAG, Slot::Tags(body!(LicenceIssued | body, tags | body.holder_tag = tags.concat()))),
+    target(
+        "valid.from",
+        Slot::Start(body!(LicenceIssued | body, ms | body.valid.get_or_insert_default().from_ms = ms)),
+    ),
+    target(
+        "valid.to",
+        Slot::End(body!(LicenceIssued | body, ms | body.valid.get_or_insert_default().to_ms = ms)),
+    ),
+    // The importer salts this hash with its key.
+    target("digest", Slot::Text(body!(LicenceIssued | body, text | body.digest = hash(&text)))),
+    target(
+        "consent_required",
+        Slot::Choice(TRUTHS, body!(LicenceIssued | body, truth | body.consent_required = truth != 0)),
+    ),
+    target("status", Slot::Status),
+];
+
+fn hash(text: &str) -> Vec<u8> {
+    Suite::Blake3.hash(&[text.as_bytes()]).0.to_vec()
+}
+
+const LICENCE_SUSPENDED: &[Target] = &[
+    target("licence", Slot::Text(body!(LicenceSuspended licence))),
+    target("issuer", Slot::Text(body!(LicenceSuspended issuer))),
+    target(
+        "period.from",
+        Slot::Start(body!(LicenceSuspended | body, ms | body.period.get_or_insert_default().from_ms = ms)),
+    ),
+    target(
+        "period.to",
+        Slot::End(body!(LicenceSuspended | body, ms | body.period.get_or_insert_default().to_ms = ms)),
+    ),
+    target("reason", Slot::Text(body!(LicenceSuspended reason))),
+];
+
+const LICENCE_REVOKED: &[Target] = &[
+    target("licence", Slot::Text(body!(LicenceRevoked licence))),
+    target("issuer", Slot::Text(body!(LicenceRevoked issuer))),
+    target("effective", Slot::Start(body!(LicenceRevoked effective_ms))),
+    target("reason", Slot::Text(body!(LicenceRevoked reason))),
+];
+
+/// The fields of a suspension or revocation without `licence` and `issuer`, which it takes from its issue.
+pub(crate) fn end_targets(kind: Kind) -> &'static [Target] {
+    &body_targets(kind)[2..]
+}
+
 pub(crate) const KINDS: &[Kind] = &[
     Kind::AccessExecuted,
     Kind::DataDelivered,
     Kind::LicenceUsed,
     Kind::CataloguePublished,
     Kind::AuthorisationGranted,
+    Kind::LicenceIssued,
+    Kind::LicenceSuspended,
+    Kind::LicenceRevoked,
 ];
 
 /// The fields of a kind's body; none when it can't be imported.
@@ -232,6 +312,9 @@ pub(crate) const fn body_targets(kind: Kind) -> &'static [Target] {
         Kind::LicenceUsed => LICENCE_USED,
         Kind::CataloguePublished => CATALOGUE_PUBLISHED,
         Kind::AuthorisationGranted => AUTHORISATION_GRANTED,
+        Kind::LicenceIssued => LICENCE_ISSUED,
+        Kind::LicenceSuspended => LICENCE_SUSPENDED,
+        Kind::LicenceRevoked => LICENCE_REVOKED,
         _ => &[],
     }
 }
@@ -246,6 +329,12 @@ pub(crate) fn empty_body(kind: Kind) -> Option<Body> {
             Some(Body::CataloguePublished(CataloguePublished { version: 1, ..CataloguePublished::default() }))
         }
         Kind::AuthorisationGranted => Some(Body::AuthorisationGranted(AuthorisationGranted::default())),
+        // A record is checked before it is tagged, and this kind requires a tag.
+        Kind::LicenceIssued => {
+            Some(Body::LicenceIssued(LicenceIssued { holder_tag: vec![0; 32], ..LicenceIssued::default() }))
+        }
+        Kind::LicenceSuspended => Some(Body::LicenceSuspended(LicenceSuspended::default())),
+        Kind::LicenceRevoked => Some(Body::LicenceRevoked(LicenceRevoked::default())),
         _ => None,
     }
 }
@@ -263,12 +352,12 @@ mod tests {
                 match target.slot {
                     Slot::Text(set) => set(&mut filled, "text".to_owned()),
                     Slot::Texts(set) => set(&mut filled, vec!["text".to_owned()]),
-                    Slot::Number(set) => set(&mut filled, 7),
+                    Slot::Number(set) | Slot::Start(set) | Slot::End(set) => set(&mut filled, 7),
                     Slot::Time(set) => set(&mut filled, Time { from_ms: 7, until_ms: 0 }),
                     Slot::Choice(names, set) => set(&mut filled, names[names.len() - 1].1),
                     Slot::Leaf(set) => set(&mut filled, LeafIndex(7)),
                     Slot::Tags(set) => set(&mut filled, vec![vec![7; 32]]),
-                    Slot::Check => continue,
+                    Slot::Check | Slot::Status => continue,
                 }
                 assert_ne!(filled, empty, "{kind:?} {}", target.path);
             }

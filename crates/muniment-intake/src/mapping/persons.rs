@@ -5,12 +5,12 @@
 
 use std::collections::BTreeSet;
 
-use muniment_core::UnixMillis;
 use muniment_core::limits::SUBJECT_TAGS_MAX;
 use muniment_core::spelling::escape;
 use muniment_core::tag::{Person, PersonError};
 use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
+use muniment_core::{Kind, UnixMillis};
 
 use super::Mapping;
 use super::source::{Fault, Origin, Rule, Source};
@@ -44,6 +44,9 @@ impl Mapping {
         if let Some((field, _)) = self.exposing(&found, record) {
             return Err((Some(field.to_owned()), RowFault::ExposesPerson));
         }
+        if self.kind == Kind::LicenceIssued && found.persons.is_empty() {
+            return Err(in_target(RowFault::Required));
+        }
         let keys = import.tag_keys.as_ref().ok_or_else(|| in_target(RowFault::NoTagKeys))?;
         let time = UnixMillis(record.occurred_at.unwrap_or_default().from_ms);
         let (mut tags, mut is_withheld) = (BTreeSet::new(), found.is_withheld);
@@ -68,6 +71,13 @@ impl Mapping {
         let found = Found::of(self.persons.as_ref()?, fields).ok()?;
         let (field, is_chosen) = self.exposing(&found, record)?;
         (is_chosen || [PURPOSE, "matter"].contains(&field)).then_some(field)
+    }
+
+    /// Whether a text contains the identifier of one of the row's persons.
+    pub(super) fn names_person(&self, fields: &Fields, text: &str) -> bool {
+        let found = self.persons.as_ref().and_then(|rule| Found::of(rule, fields).ok()).unwrap_or_default();
+        let upper = text.to_ascii_uppercase();
+        found.values.iter().any(|(value, _)| value.len() >= SEARCHED_BYTES_MIN && upper.contains(value))
     }
 
     /// A field that has an identifier as text, and whether callers choose that identifier. The ledger's own
@@ -197,6 +207,13 @@ fn texts(record: &Record) -> Vec<(&'static str, &String)> {
             ("relying", &used.relying),
             ("matter", &used.matter),
         ]),
+        Some(Body::LicenceIssued(issued)) => {
+            texts.extend([
+                ("licence", &issued.licence),
+                ("issuer", &issued.issuer),
+                ("type", &issued.r#type),
+            ]);
+        }
         _ => {}
     }
     texts

@@ -10,6 +10,7 @@ use toml::de::{DeTable, DeValue};
 
 use super::condition::{Condition, Test};
 use super::error::{MappingError, MappingFault};
+use super::licence;
 use super::source::{Conversion, Origin, Rule, Source};
 use super::template::{EMPTY, Template};
 use super::time::{Precision, TimeRule, Zone};
@@ -44,6 +45,8 @@ const KEYS: &[&str] = &[
     "body",
     "former",
 ];
+/// The further tables of a mapping for issued licences, with the kinds of record that they fill.
+const ENDS: [(&str, Kind); 2] = [("suspended", Kind::LicenceSuspended), ("revoked", Kind::LicenceRevoked)];
 const TIME_KEYS: &[&str] = &["unit", "pattern", "precision", "offset", "unlikely"];
 const SOURCE_KEYS: &[&str] = &[
     "constant",
@@ -89,20 +92,18 @@ pub(super) fn read(file: &str, text: &str) -> Result<Mapping, MappingError> {
 }
 
 fn mapping(table: &DeTable<'_>, text: &str) -> Located<Mapping> {
-    only_keys(table, KEYS)?;
+    let is_issue = table.get("kind").and_then(|kind| kind.get_ref().as_str()) == Some("licence_issued");
+    let end_keys = ENDS.map(|(key, _)| key);
+    only_keys(table, &[KEYS, if is_issue { &end_keys } else { &[] }].concat())?;
     let needed = |key| table.get(key).ok_or((text.len(), MappingFault::MissingKey { key }));
     let kinds: Vec<_> = target::KINDS.iter().map(|kind| (kind.row().name, *kind)).collect();
     let kind: Kind = name_of("kind", needed("kind")?, &kinds)?;
     let rules = rules_of(table, kind, false)?;
-    needed("body")?;
+    let ends = ends_of(table, kind, (needed("body")?, &rules))?;
     let formers = table.get("former").map_or(Ok(Vec::new()), |formers| formers_of(formers, kind))?;
     let only = table.get("only").map_or(Ok(Vec::new()), conditions)?;
-    let mut fields: Vec<String> = rules
-        .iter()
-        .chain(formers.iter().flatten())
-        .flat_map(|rule| &rule.sources)
-        .flat_map(Source::reads)
-        .collect();
+    let all = rules.iter().chain(formers.iter().flatten()).chain(ends.iter().flat_map(|(_, rules)| rules));
+    let mut fields: Vec<String> = all.flat_map(|rule| &rule.sources).flat_map(Source::reads).collect();
     fields.extend(only.iter().flat_map(Condition::parts).map(|condition| condition.field.clone()));
     let each = table.get("each").map(|value| each(value, kind)).transpose()?;
     fields.extend(each.clone());
@@ -142,6 +143,7 @@ fn mapping(table: &DeTable<'_>, text: &str) -> Located<Mapping> {
         only,
         each,
         rules,
+        ends,
         persons: None,
         fields,
         numbered_list: None,
@@ -152,6 +154,33 @@ fn mapping(table: &DeTable<'_>, text: &str) -> Located<Mapping> {
         is_planned: false,
     };
     Ok(with_formers(mapping, formers))
+}
+
+/// Checks a mapping for licences, and reads the rules of its tables `suspended` and `revoked`.
+fn ends_of(
+    table: &DeTable<'_>,
+    kind: Kind,
+    (body, rules): (&Value<'_>, &[Rule]),
+) -> Located<Vec<(Kind, Vec<Rule>)>> {
+    let mut ends = Vec::new();
+    if !licence::is_decision(kind) {
+        return Ok(ends);
+    }
+    for key in ["refused", "each", "former"] {
+        if let Some(value) = table.get(key) {
+            let what = format!("`{key}` does not apply to licences: remove it");
+            return Err((value.span().start, MappingFault::Contradiction(what)));
+        }
+    }
+    licence::check_rules(target::body_targets(kind), rules).map_err(|fault| (body.span().start, fault))?;
+    for (key, kind) in ENDS {
+        let Some(value) = table.get(key) else { continue };
+        let (targets, mut rules) = (target::end_targets(kind), Vec::new());
+        rules_below(key, value, "", (targets, false), &mut rules)?;
+        licence::check_rules(targets, &rules).map_err(|fault| (value.span().start, fault))?;
+        ends.push((kind, rules));
+    }
+    Ok(ends)
 }
 
 /// The path of the list of rows in an envelope.
@@ -297,11 +326,12 @@ fn sources(target: &Target, value: &Value<'_>, may_be_none: bool) -> Located<Vec
 
 fn source(target: &Target, value: &Value<'_>) -> Located<Source> {
     let table = table_of(target.path, value)?;
-    only_keys(table, &[SOURCE_KEYS, TIME_KEYS].concat())?;
+    let end_keys: &[&str] = if matches!(target.slot, Slot::End(_)) { &["no_end"] } else { &[] };
+    only_keys(table, &[SOURCE_KEYS, TIME_KEYS, end_keys].concat())?;
     let at = value.span().start;
     let (origin, conversion) = (origin(target, table, at)?, conversion(target, table, at)?);
-    if let (Slot::Choice(names, _), Origin::Constant(_), Some(constant)) =
-        (target.slot, &origin, table.get("constant"))
+    if let (Some(names), Origin::Constant(_), Some(constant)) =
+        (target.slot.names(), &origin, table.get("constant"))
     {
         name_of("constant", constant, names)?;
     }
@@ -399,15 +429,15 @@ fn template(key: &str, value: &Value<'_>) -> Located<Template> {
 
 fn conversion(target: &Target, table: &DeTable<'_>, at: usize) -> Located<Conversion> {
     let timed = TIME_KEYS.iter().any(|key| table.contains_key(*key));
-    match (target.slot, table.get("values"), timed) {
-        (Slot::Choice(names, _), Some(values), false) => {
+    match (target.slot, target.slot.names(), table.get("values"), timed) {
+        (_, Some(names), Some(values), false) => {
             let mut listed = Vec::new();
             for (value, name) in table_of("values", values)? {
                 listed.push((value.get_ref().clone().into_owned(), name_of("values", name, names)?));
             }
             Ok(Conversion::Values(listed))
         }
-        (Slot::Time(_), None, _) => {
+        (Slot::Time(_) | Slot::Start(_) | Slot::End(_), _, None, _) => {
             let unit = table.get("unit").map(|value| name_of("unit", value, UNITS));
             let precision = table.get("precision").map(|value| name_of("precision", value, PRECISIONS));
             let rule = TimeRule {
@@ -416,13 +446,14 @@ fn conversion(target: &Target, table: &DeTable<'_>, at: usize) -> Located<Conver
                 precision: precision.transpose()?,
                 zone: table.get("offset").map(zone_of).transpose()?,
                 unlikely: table.get("unlikely").map_or(Ok(false), |value| boolean_of("unlikely", value))?,
+                no_end: table.get("no_end").map_or(Ok(Vec::new()), no_end)?,
             };
             if let (Some(value), Some(expected)) = (table.get("pattern"), rule.pattern_fault()) {
                 return Err(wrong_type("pattern", value, expected));
             }
             Ok(Conversion::Time(rule))
         }
-        (_, None, false) => Ok(Conversion::Plain),
+        (_, _, None, false) => Ok(Conversion::Plain),
         _ => {
             let what = format!(
                 "`{}`: `values` belongs to fields with names to choose from; {} to times",
@@ -432,6 +463,12 @@ fn conversion(target: &Target, table: &DeTable<'_>, at: usize) -> Located<Conver
             Err((at, MappingFault::Contradiction(what)))
         }
     }
+}
+
+/// Reads one text or a list of them.
+fn no_end(value: &Value<'_>) -> Located<Vec<String>> {
+    let list = value.get_ref().as_array().map_or(std::slice::from_ref(value), |list| &**list);
+    list.iter().map(|value| Ok(spelling::text(text_of("no_end", value)?).into_owned())).collect()
 }
 
 fn pattern(value: &Value<'_>) -> Located<String> {

@@ -16,7 +16,7 @@ use crate::fields::{Fields, items, scalar_text, whole_part};
 use crate::grant::{Allowance, Fit, Grant};
 use crate::rows::Import;
 use crate::spelling::decode_path;
-use crate::target::{EXCHANGE, Slot, Target};
+use crate::target::{EXCHANGE, STATUSES, Slot, Target};
 
 /// One field of the record with its sources; the first one that applies gives the value.
 #[derive(Clone, Debug)]
@@ -83,6 +83,8 @@ pub(crate) struct Notes {
     pub(super) free_text: Option<String>,
     /// The purpose that the row has under other grants.
     pub(crate) other_purpose: Option<String>,
+    /// A licence's status, one of [`STATUSES`].
+    pub(super) status: Option<i32>,
 }
 
 /// Test values for a template's fields. If the ledger accepts any value there, it accepts one of these: one
@@ -371,16 +373,22 @@ impl Source {
             Slot::Leaf(set) => set(record, LeafIndex(number(value)?)),
             // `persons::tag` fills these, when the rest of the record is known.
             Slot::Tags(_) => {}
-            Slot::Time(set) => set(record, self.time(value, import)?),
+            Slot::Time(set) => set(record, self.time_rule().read(value, (import.now)())?),
+            Slot::Start(set) => set(record, self.time_rule().read_start(value, (import.now)())?),
+            Slot::End(set) => set(record, self.time_rule().read_end(value)?),
             Slot::Choice(names, set) => set(record, self.choice(names, value, fields)?),
+            Slot::Status => {
+                let status = self.choice(STATUSES, value, fields).map_err(|_| RowFault::UnknownStatus)?;
+                notes.status = Some(status);
+            }
         }
         Ok(())
     }
 
-    fn time(&self, value: &Value, import: &Import) -> Result<Time, RowFault> {
+    fn time_rule(&self) -> Cow<'_, TimeRule> {
         match &self.conversion {
-            Conversion::Time(rule) => rule.read(value, (import.now)()),
-            Conversion::Plain | Conversion::Values(_) => TimeRule::default().read(value, (import.now)()),
+            Conversion::Time(rule) => Cow::Borrowed(rule),
+            Conversion::Plain | Conversion::Values(_) => Cow::Owned(TimeRule::default()),
         }
     }
 

@@ -1,5 +1,7 @@
 //! Parses the times in logs: numbers with a unit, and formatted text.
 
+mod bounds;
+
 use std::fmt::Write as _;
 use std::sync::LazyLock;
 
@@ -99,6 +101,8 @@ pub(super) struct TimeRule {
     pub(super) zone: Option<Zone>,
     /// Whether implausible times are accepted.
     pub(super) unlikely: bool,
+    /// The values that mean that a period has no end.
+    pub(super) no_end: Vec<String>,
 }
 
 fn precision(pattern: &str) -> Precision {
@@ -155,6 +159,15 @@ impl TimeRule {
     }
 
     pub(super) fn read(&self, value: &Value, now: UnixMillis) -> Result<Time, RowFault> {
+        let (from, time) = self.read_any(value)?;
+        if !self.unlikely {
+            check_plausible(from, now)?;
+        }
+        Ok(time)
+    }
+
+    /// Reads a time, however implausible. Also returns its start as a date.
+    fn read_any(&self, value: &Value) -> Result<(DateTime<FixedOffset>, Time), RowFault> {
         let text = scalar_text(value).ok_or(RowFault::NoTime)?;
         // ISO 8601 lets a fraction begin with a comma, and many programs' logs do.
         let text = if self.pattern.is_none() { text.replace(',', ".") } else { text.into_owned() };
@@ -185,16 +198,13 @@ impl TimeRule {
             })
             .filter(|(from, until)| from.timestamp_millis() >= 0 && until.year() < 10_000)
             .ok_or(RowFault::OutOfRange { expected })?;
-        if !self.unlikely {
-            check_plausible(from, now)?;
-        }
         let at = |time: DateTime<FixedOffset>| u64::try_from(time.timestamp_millis()).unwrap_or_default();
         let until_ms = match precision {
             Precision::Millisecond if or_later.is_zero() => 0,
             Precision::Millisecond => at(until) + 1,
             _ => at(until),
         };
-        Ok(Time { from_ms: at(from), until_ms })
+        Ok((from, Time { from_ms: at(from), until_ms }))
     }
 
     fn parse_text(&self, text: &str) -> Result<ParsedTime, RowFault> {

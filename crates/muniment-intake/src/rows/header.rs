@@ -50,9 +50,11 @@ impl Header {
                 // A data row above the header is not a title, and skipping it would lose it.
                 Ok(header) if titles.iter().any(|(title, _)| header.is_row(title, mapping, import)) => break,
                 Ok(header) => return Ok(header.with_titles(titles.len())),
-                Err(what @ (RowFault::NoColumn | RowFault::MissingColumn { .. })) => {
-                    titles.push((cells, what))
-                }
+                Err(
+                    what @ (RowFault::NoColumn
+                    | RowFault::MissingColumn { .. }
+                    | RowFault::MissingLicenceColumn { .. }),
+                ) => titles.push((cells, what)),
                 Err(_) if titles.iter().any(|(_, what)| *what != RowFault::NoColumn) => break,
                 Err(what) if titles.is_empty() || texts.columns().is_some() => {
                     return Err(faulty(file, mapping, &cells, what));
@@ -113,6 +115,10 @@ impl Header {
         }
         if lacking.len() == wanted.len() {
             return Err(RowFault::NoColumn);
+        }
+        // A misspelled column of end dates would make every licence valid permanently.
+        if let Some(name) = lacking.first().filter(|_| mapping.is_for_licences()) {
+            return Err(RowFault::MissingLicenceColumn { name: (*name).clone() });
         }
         let filled =
             names.iter().filter(|name| !name.is_empty()).map(|name| (name.clone(), Value::from("1")));

@@ -17,6 +17,7 @@ use crate::spelling::Spelling;
 /// A row's record, with details of how it was made.
 pub(super) struct Reading {
     pub(super) record: Record,
+    end: Option<Box<Record>>,
     pub(super) refused_id: Option<Vec<u8>>,
     pub(super) formers: Vec<Former>,
     /// Values that were replaced because the ledger refuses them.
@@ -68,7 +69,7 @@ fn with_purpose(record: &Record, purpose: String) -> Record {
 impl Rows {
     /// Builds the `Row` for one record of the current row.
     pub(super) fn row(&self, reading: Reading, number: u64, is_unfinished: bool) -> Row {
-        let (Reading { record, refused_id, formers, uncited, untagged, notes, .. }, at) =
+        let (Reading { record, end, refused_id, formers, uncited, untagged, notes, .. }, at) =
             (reading, self.texts.at);
         let unwritable = uncited
             .or(untagged)
@@ -78,6 +79,7 @@ impl Rows {
             at,
             is_unfinished,
             record,
+            end,
             refused_id,
             formers,
             unwritable,
@@ -190,6 +192,7 @@ impl Rows {
             let (mut record, mut notes) = mapping.record(fields, &self.import, &mut refused, is_garbled)?;
             record.ledger_id = self.import.ledger_id.0.to_vec();
             record.submitter = self.import.submitter.0;
+            let end = mapping.licence_end(fields, &self.import, &record, &notes)?;
             event::mark_missing_id(&mut record);
             let checked = record::check(&record, None).and_then(|()| {
                 record::check_rules(&record, RulesVersion::MEMBERSHIP).or_else(|_| {
@@ -215,6 +218,7 @@ impl Rows {
                 let withheld = mapping.withheld(&refused);
                 return Ok(Reading {
                     record,
+                    end,
                     refused_id,
                     formers,
                     withheld,
@@ -225,7 +229,7 @@ impl Rows {
                 });
             };
             if !has_substitute(&error.field) {
-                return Err((Some(error.field), RowFault::Refused(error.detail)));
+                return Err(mapping.refusal(error));
             }
             refused.push(error.field);
         }

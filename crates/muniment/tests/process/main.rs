@@ -21,6 +21,7 @@ mod import_encodings;
 mod import_errors;
 mod import_exit;
 mod import_keys;
+mod import_licences;
 mod import_memory;
 mod import_rules;
 mod import_same_start;

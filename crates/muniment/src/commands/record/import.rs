@@ -7,7 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use muniment_client::{Class, Client, Error};
-use muniment_core::Reason;
+use muniment_core::{Kind, Reason};
 use muniment_findings::Parties;
 use muniment_import::{Counts, Job, Owners, Report};
 use muniment_intake::built_in;
@@ -50,17 +50,20 @@ pub(super) async fn import(
         return preview::preview(&arguments.files, arguments.complete, &mapping, &import);
     }
     let owners = Box::pin(read_ledger_inputs(client, &mapping, &mut import)).await?;
+    if mapping.kind() == Kind::LicenceIssued && !arguments.new_key {
+        Box::pin(muniment_import::check_licence_key(client, submitter, key_file)).await?;
+    }
     Box::pin(muniment_import::open_key(client, submitter, key_file, arguments.new_key, &Bar::new())).await?;
     let ImportArguments { files, complete, strict, equal_rows, rejects, output, .. } = arguments;
     let equal_rows = equal_rows.map(|choice| match choice {
         EqualRows::Same => muniment_import::EqualRows::Same,
         EqualRows::Other => muniment_import::EqualRows::Other,
     });
-    let (count, key_file) = (files.len(), key_file.to_owned());
+    let (count, key_file, is_for_licences) = (files.len(), key_file.to_owned(), mapping.is_for_licences());
     let job = Job { files, mapping, import, key_file, complete, strict, equal_rows, rejects };
     let report = Box::pin(muniment_import::run(client, job, &owners, Arc::new(Bar::new()))).await?;
     let Report { counts, doubled, .. } = report;
-    print(&report, count, output)?;
+    print(&report, count, is_for_licences, output)?;
     note_replaced(counts)?;
     note_unordered(report.unordered, "got")?;
     note_equal_rows(counts, doubled)?;
@@ -81,7 +84,7 @@ pub(crate) async fn read_ledger_inputs(
     import: &mut Import,
 ) -> anyhow::Result<Owners> {
     muniment_import::read_rules(client, import).await?;
-    if !mapping.needs_grants() && !mapping.is_register() {
+    if !mapping.needs_grants() && !mapping.is_register() && !mapping.is_for_licences() {
         return Ok(Owners::default());
     }
     let owners = Parties::read(client, stale::freshness()).await?.owners;
@@ -178,10 +181,10 @@ fn note_equal_rows(Counts { copied, repeated, .. }: Counts, doubled: u64) -> any
     Ok(())
 }
 
-fn print(report: &Report, files: usize, output: OutputFormat) -> anyhow::Result<()> {
+fn print(report: &Report, files: usize, is_for_licences: bool, output: OutputFormat) -> anyhow::Result<()> {
     let counts = report.counts;
     let present = counts.known + report.duplicates;
-    let json = json!({
+    let mut json = json!({
         "files": files,
         "rows": counts.rows,
         "appended": report.appended,
@@ -202,7 +205,7 @@ fn print(report: &Report, files: usize, output: OutputFormat) -> anyhow::Result<
         "last_leaf": report.last_leaf,
     });
     let leaf = |leaf: Option<u64>| leaf.map_or_else(|| "-".to_owned(), |leaf| leaf.to_string());
-    let lines = [
+    let mut lines = vec![
         ("rows", counts.rows.to_string()),
         ("appended", report.appended.to_string()),
         ("already present", present.to_string()),
@@ -215,5 +218,11 @@ fn print(report: &Report, files: usize, output: OutputFormat) -> anyhow::Result<
         ("bad files", report.bad_files.to_string()),
         ("leaves", format!("{} to {}", leaf(report.first_leaf), leaf(report.last_leaf))),
     ];
+    if is_for_licences {
+        json["conflicts"] = report.conflicts.into();
+        json["records"] = report.licence_records.into();
+        lines.insert(3, ("conflicts", report.conflicts.to_string()));
+        lines.insert(lines.len() - 1, ("records", report.licence_records.to_string()));
+    }
     print_one(output, &lines, &json)
 }

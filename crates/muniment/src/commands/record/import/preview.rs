@@ -6,6 +6,7 @@ use std::time::Duration;
 use muniment_client::Client;
 use muniment_core::RulesVersion;
 use muniment_core::limits::FUTURE_MS;
+use muniment_core::v1::record::Body;
 use muniment_core::v1::{Record, Time};
 use muniment_import::{Counts, no_rows_message};
 use muniment_intake::event::{self, WITHHELD};
@@ -45,6 +46,20 @@ fn is_unordered(record: &Record, before: &mut Option<Time>) -> bool {
     before.replace(time).is_some_and(|before| before.from_ms >= time.end().0.saturating_add(FUTURE_MS))
 }
 
+/// Prints a row's records, without the values that need the import key.
+fn print(Row { mut record, end, refused_id, .. }: Row) -> anyhow::Result<()> {
+    if let Some(exchange) = event::exchange(&mut record).filter(|_| refused_id.is_some()) {
+        *exchange = format!("{WITHHELD}(by import.key)");
+    }
+    if let Some(Body::LicenceIssued(issue)) = &mut record.body {
+        issue.digest.clear();
+    }
+    for record in std::iter::once(&record).chain(end.as_deref()) {
+        console::result(proto_json::to_json("muniment.v1.Record", record)?)?;
+    }
+    Ok(())
+}
+
 /// Reads all rows, prints the first few as records, one per line, and reports the bad ones.
 pub(super) fn preview(
     files: &[PathBuf],
@@ -74,16 +89,12 @@ pub(super) fn preview(
                     bad += 1;
                     console::note(&error)?;
                 }
-                Ok(mut row) => {
+                Ok(row) => {
                     good += 1;
-                    unordered += u64::from(is_unordered(&row.record, &mut before));
+                    unordered +=
+                        u64::from(!mapping.is_for_licences() && is_unordered(&row.record, &mut before));
                     if good <= PRINTED {
-                        if let Some(exchange) =
-                            event::exchange(&mut row.record).filter(|_| row.refused_id.is_some())
-                        {
-                            *exchange = format!("{WITHHELD}(by import.key)");
-                        }
-                        console::result(proto_json::to_json("muniment.v1.Record", &row.record)?)?;
+                        print(row)?;
                     }
                 }
                 Err(IntakeError::Row(error)) => {

@@ -1,0 +1,157 @@
+//! The rows of a licence registry. A row gives an issue, and by its status also a suspension or revocation.
+//!
+//! The ledger judges other bureaus' uses by these records, and none can be taken back. So nothing has a
+//! default or a substitute: a row that is not clear is rejected.
+
+use muniment_core::record::{self, RecordError};
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{LicenceIssued, LicenceRevoked, LicenceSuspended, Period, Record, Time};
+use muniment_core::{Kind, Reason};
+
+use super::source::{Fault, Notes, Origin, Rule};
+use super::{Mapping, MappingFault};
+use crate::error::RowFault;
+use crate::event::{SPREADSHEET_ERRORS, is_rounded, means_absent};
+use crate::fields::{Fields, scalar_text, whole_part};
+use crate::rows::Import;
+use crate::target::{EXPIRED, REVOKED, SUSPENDED, Target};
+
+/// The fields that a mapping may leave out.
+const OPTIONAL: [&str; 3] = ["consent_required", "effective", "reason"];
+/// The fields that are often made from long numbers.
+const NUMBERS: [&str; 3] = ["licence", "issuer", "digest"];
+/// A registry may call a licence expired on its last day.
+const LAST_DAY_MS: u64 = 25 * 60 * 60 * 1_000;
+
+pub(super) const fn is_decision(kind: Kind) -> bool {
+    matches!(kind, Kind::LicenceIssued | Kind::LicenceSuspended | Kind::LicenceRevoked)
+}
+
+/// Checks that the rules of a table fill its required fields, and replace no value.
+pub(super) fn check_rules(targets: &[Target], rules: &[Rule]) -> Result<(), MappingFault> {
+    let is_filled = |path| OPTIONAL.contains(&path) || rules.iter().any(|rule| rule.target.path == path);
+    if let Some(target) = targets.iter().find(|target| !is_filled(target.path)) {
+        return Err(MappingFault::MissingKey { key: target.path });
+    }
+    if let Some(rule) = rules.iter().find(|rule| rule.substitutes(None) > 0) {
+        let what = format!("`{}`: `refused` does not apply to licences: remove it", rule.target.path);
+        return Err(MappingFault::Contradiction(what));
+    }
+    Ok(())
+}
+
+impl Mapping {
+    /// Whether its records issue, suspend or revoke licences.
+    #[must_use]
+    pub const fn is_for_licences(&self) -> bool {
+        is_decision(self.kind)
+    }
+
+    /// Checks a licence's row, and returns the suspension or revocation that its status calls for.
+    pub(crate) fn licence_end(
+        &self,
+        fields: &Fields,
+        import: &Import,
+        record: &Record,
+        notes: &Notes,
+    ) -> Result<Option<Box<Record>>, Fault> {
+        if !self.is_for_licences() {
+            return Ok(None);
+        }
+        self.check_numbers(fields)?;
+        let issue = match &record.body {
+            Some(Body::LicenceIssued(issue)) => issue,
+            Some(Body::LicenceSuspended(it)) => return checked("period", it.period).map(|_| None),
+            _ => return Ok(None),
+        };
+        let (valid, now) = (checked("valid", issue.valid)?, (import.now)().0);
+        let in_status = |fault| (Some("status".to_owned()), fault);
+        let kind = match notes.status.ok_or_else(|| in_status(RowFault::Required))? {
+            SUSPENDED => Kind::LicenceSuspended,
+            REVOKED => Kind::LicenceRevoked,
+            EXPIRED if valid.to_ms == 0 || valid.to_ms > now + LAST_DAY_MS => {
+                return Err(in_status(RowFault::NotExpired));
+            }
+            _ => return Ok(None),
+        };
+        let mut end = Record { body: Some(end_of(issue, kind)), ..record.clone() };
+        for rule in self.ends.iter().filter(|(of, _)| *of == kind).flat_map(|(_, rules)| rules) {
+            rule.apply(fields, import, None, &mut end, &mut Notes::default())?;
+        }
+        let (from_ms, reason) = match &end.body {
+            Some(Body::LicenceSuspended(it)) => (checked("suspended.period", it.period)?.from_ms, &it.reason),
+            Some(Body::LicenceRevoked(it)) => (it.effective_ms, &it.reason),
+            _ => return Ok(None),
+        };
+        if self.names_person(fields, reason) {
+            return Err((Some("reason".to_owned()), RowFault::ExposesPerson));
+        }
+        let from_ms = if from_ms == 0 { now } else { from_ms.min(now) };
+        end.occurred_at = Some(Time { from_ms, until_ms: 0 });
+        record::check(&end, None).map_err(|error| self.refusal(error))?;
+        Ok(Some(Box::new(end)))
+    }
+
+    /// The fault of a row whose record the ledger would refuse.
+    pub(crate) fn refusal(&self, RecordError { reason, field, detail }: RecordError) -> Fault {
+        let is_number = self.is_for_licences() && field.ends_with(".licence");
+        let is_personal = is_number && reason == Reason::PersonalData;
+        (Some(field), if is_personal { RowFault::PersonalNumber } else { RowFault::Refused(detail) })
+    }
+
+    fn check_numbers(&self, fields: &Fields) -> Result<(), Fault> {
+        let check = |name: &str| match fields.get(name).and_then(scalar_text) {
+            Some(text) if is_altered(&text) => Err((Some(name.to_owned()), RowFault::AlteredNumber)),
+            _ => Ok(()),
+        };
+        let rules = self.rules.iter().filter(|rule| NUMBERS.contains(&rule.target.path));
+        let sources = rules.flat_map(|rule| &rule.sources);
+        let mut sources = sources.filter(|it| it.when.as_ref().is_none_or(|when| when.matches(fields)));
+        sources.try_for_each(|source| match &source.origin {
+            Origin::Field(name) => check(name),
+            Origin::Template(template) => template.fields().try_for_each(check),
+            Origin::Constant(_) | Origin::Citation(_) | Origin::GrantedTo(_) => Ok(()),
+        })
+    }
+}
+
+/// A suspension or revocation that only names its licence.
+fn end_of(issue: &LicenceIssued, kind: Kind) -> Body {
+    let (licence, issuer) = (issue.licence.clone(), issue.issuer.clone());
+    match kind {
+        Kind::LicenceSuspended => {
+            Body::LicenceSuspended(LicenceSuspended { licence, issuer, ..LicenceSuspended::default() })
+        }
+        _ => Body::LicenceRevoked(LicenceRevoked { licence, issuer, ..LicenceRevoked::default() }),
+    }
+}
+
+/// Returns a period if it has a start and is not empty. `path` names it in errors.
+fn checked(path: &str, period: Option<Period>) -> Result<Period, Fault> {
+    match period.unwrap_or_default() {
+        Period { from_ms: 0, .. } => Err((Some(format!("{path}.from")), RowFault::Required)),
+        Period { from_ms, to_ms } if (1..=from_ms).contains(&to_ms) => {
+            Err((Some(format!("{path}.to")), RowFault::EndsBeforeStart))
+        }
+        period => Ok(period),
+    }
+}
+
+/// Whether a value is a placeholder, is masked, or is what a spreadsheet or data frame made of a number:
+/// `1.23E+17`, `123.0`, `1,234,567`, `'123` or `="123"`.
+fn is_altered(text: &str) -> bool {
+    let is_float = || text.replace(',', ".").parse::<f64>().is_ok();
+    let is_grouped = || {
+        let mut groups = text.split(',');
+        let is_digits = |group: &str| group.bytes().all(|byte| byte.is_ascii_digit());
+        groups.next().is_some_and(is_digits) && groups.all(|group| group.len() == 3 && is_digits(group))
+    };
+    is_rounded(text)
+        || text.contains('+') && is_float()
+        || text.contains(',') && is_grouped()
+        || whole_part(text).is_some()
+        || text.starts_with(['\'', '=', '"'])
+        || text.contains("**")
+        || means_absent(text)
+        || SPREADSHEET_ERRORS.contains(&text)
+}

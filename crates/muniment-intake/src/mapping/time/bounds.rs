@@ -1,0 +1,65 @@
+//! The starts and ends of a licence's periods. Unlike a log's times, they may be decades old or in the future.
+
+use chrono::Datelike as _;
+use muniment_core::UnixMillis;
+use muniment_core::v1::Time;
+use serde_json::Value;
+
+use super::{Precision, TimeRule};
+use crate::error::RowFault;
+use crate::fields::scalar_text;
+
+const HOUR_MS: u64 = 60 * 60 * 1_000;
+/// A day on which the clocks are put forward has 23 hours.
+const DAY_MS_MIN: u64 = 23 * HOUR_MS;
+const YEAR_MS: u64 = 365 * 24 * HOUR_MS;
+/// Databases write a day of this year for "no end".
+const LAST_YEAR: i32 = 9_999;
+
+impl TimeRule {
+    /// The first millisecond of a period.
+    pub(in crate::mapping) fn read_start(&self, value: &Value, now: UnixMillis) -> Result<u64, RowFault> {
+        let (_, Time { from_ms, .. }) = self.read_bound(value)?;
+        match from_ms.saturating_sub(now.0) {
+            ahead_ms if ahead_ms > YEAR_MS && !self.unlikely => {
+                Err(RowFault::InFuture { minutes: ahead_ms / 60_000 })
+            }
+            _ => Ok(from_ms),
+        }
+    }
+
+    /// The first millisecond after a period, or 0 if it has no end. A day or a month counts to its end.
+    pub(in crate::mapping) fn read_end(&self, value: &Value) -> Result<u64, RowFault> {
+        let text = scalar_text(value).ok_or(RowFault::UnknownEnd)?;
+        if self.no_end.iter().any(|no_end| *no_end == text) {
+            return Ok(0);
+        }
+        let is_last_year = || self.parse_text(&text).is_ok_and(|parsed| parsed.time.year() == LAST_YEAR);
+        match self.read_bound(value) {
+            Ok((LAST_YEAR, _)) => Ok(0),
+            Err(RowFault::OutOfRange { .. }) if is_last_year() => Ok(0),
+            Err(RowFault::NoTime) => Err(RowFault::UnknownEnd),
+            Err(fault) => Err(fault),
+            // Exports write the last valid day as `2026-12-31 00:00:00`, which as an instant is a day early.
+            Ok((_, time)) if self.precision.is_none() && time.until_ms < time.from_ms + DAY_MS_MIN => {
+                Err(RowFault::AmbiguousEnd)
+            }
+            // A record would mean "no end" by it.
+            Ok((_, Time { from_ms: 0, until_ms: 0 })) => Err(RowFault::EndsBeforeStart),
+            Ok((_, time)) => Ok(time.until_ms.max(time.from_ms)),
+        }
+    }
+
+    /// Returns a time with its year. A time in 1970 is usually a placeholder, or has the wrong unit.
+    fn read_bound(&self, value: &Value) -> Result<(i32, Time), RowFault> {
+        // A day in UTC is not the registry's day.
+        if self.zone.is_none() && matches!(self.precision, Some(Precision::Day | Precision::Month)) {
+            return Err(RowFault::NoZone);
+        }
+        let (from, time) = self.read_any(value)?;
+        if from.year() <= 1970 && !self.unlikely {
+            return Err(RowFault::LongAgo { year: from.year() });
+        }
+        Ok((from.year(), time))
+    }
+}

@@ -1,0 +1,222 @@
+//! Importing a licence registry, with the mapping that `docs/import.md` shows.
+
+use std::fs;
+use std::io::Write as _;
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+
+use serde_json::{Value, json};
+
+use crate::ledger::{Ledger, json, now_ms};
+use crate::muniment::{Ended, ended};
+
+const HEADER: &str = "number,type,holder,document,issued,expires,status,status_from,status_to,reason\n";
+const HOLDER: &str = "340104199001010017";
+const VALID: &str = "长期,有效,,,";
+const REVOKED: &str = "长期,吊销,2025-01-01,,fraud";
+const SUSPENDED: &str = "长期,暂扣,2025-01-01,2999-01-01,";
+/// 2025-06-30 ends at this time in China.
+const JUNE_ENDS_MS: u64 = 1_751_299_200_000;
+
+fn mapping() -> &'static str {
+    let guide = include_str!("../../../../docs/import.md");
+    let example = guide.split("```toml\n").find(|text| text.starts_with("name = \"licence-registry\""));
+    example.unwrap().split("```").next().unwrap()
+}
+
+/// `rest` has the columns from `expires` on.
+fn row(number: &str, rest: &str) -> String {
+    format!("{number},trade,{HOLDER},scan-1,2024-03-01,{rest}\n")
+}
+
+fn start(members: &str) -> Ledger {
+    let ledger = Ledger::of_members(members);
+    let keys = ["tag", "keys", "keys", "--from", "2023"];
+    ended(ledger.command("hefei").args(keys).current_dir(&ledger.dir)).expect_code(0);
+    ledger
+}
+
+fn command(ledger: &Ledger, mapping: &str, file: &str) -> Command {
+    fs::write(ledger.dir.join("mapping.toml"), mapping).unwrap();
+    let mut command = ledger.command("hefei");
+    command
+        .args(["record", "import", file, "--mapping", "mapping.toml", "-o", "json"])
+        .current_dir(&ledger.dir);
+    command.args(mapping.contains("holder_tag").then_some("--tag-keys=keys"));
+    command
+}
+
+fn run(ledger: &Ledger, mapping: &str, rows: &[String], more: &[&str]) -> Ended {
+    fs::write(ledger.dir.join("registry.csv"), HEADER.to_owned() + &rows.concat()).unwrap();
+    ended(command(ledger, mapping, "registry.csv").args(more))
+}
+
+/// Expects these numbers of appended, present, conflicting, refused and bad rows. Returns the records written.
+#[track_caller]
+fn expect(ended: &Ended, expected: [u64; 5]) -> u64 {
+    assert!(!ended.stdout.is_empty(), "{}", ended.stderr);
+    let report = json(ended);
+    let counts = ["appended", "duplicates", "conflicts", "refused", "bad_rows"].map(|key| &report[key]);
+    assert_eq!(json!(counts), json!(expected), "{}", ended.stderr);
+    assert_eq!(report["rows"], expected.iter().sum::<u64>());
+    assert_eq!(ended.code, if expected[2..] == [0; 3] { 0 } else { 2 });
+    assert!(!ended.stderr.contains(HOLDER), "{}", ended.stderr);
+    report["records"].as_u64().unwrap()
+}
+
+#[track_caller]
+fn expect_line(ended: &Ended, line: usize, text: &str) {
+    let is_it = |it: &str| it.starts_with(&format!("registry.csv: line {line}")) && it.contains(text);
+    assert!(ended.stderr.lines().any(is_it), "line {line}, {text}: {}", ended.stderr);
+}
+
+fn submit(ledger: &Ledger, bureau: &str, (kind, body): (&str, Value), at_ms: u64) -> Value {
+    let actor = json!({"system": "system:counter"});
+    ledger.submit(
+        bureau,
+        &json!({"actor": actor, "historic": true, "occurred_at": {"from_ms": at_ms}, kind: body}),
+    )
+}
+
+fn is_flagged(ledger: &Ledger, number: &str, at_ms: u64) -> bool {
+    let used = json!({"licence": format!("licence:{number}"), "issuer": "bureau:hefei", "relying": "bureau:hefei",
+        "mode": "LICENCE_USE_SHOWN"});
+    submit(ledger, "hefei", ("licence_used", used), at_ms)["flags"]
+        .as_array()
+        .unwrap()
+        .contains(&json!("L01"))
+}
+
+#[test]
+fn uses_are_judged_as_the_registry_says_and_later_exports_add_only_ends() {
+    let ledger = start("1");
+    let import = |rows: &[String]| run(&ledger, mapping(), rows, &[]);
+    let mut rows = [
+        row("open", VALID),
+        row("far", "9999-12-31,有效,,,"),
+        row("june", "2025-06-30,过期,,,"),
+        row("revoked", REVOKED),
+        row("suspended", SUSPENDED),
+        row("open", VALID),
+    ];
+    assert_eq!(expect(&import(&rows), [5, 1, 0, 0, 0]), 7);
+    assert_eq!(expect(&import(&rows), [0, 6, 0, 0, 0]), 0);
+    let flags = |numbers: [&str; 4]| numbers.map(|number| is_flagged(&ledger, number, now_ms() + 1_000));
+    assert_eq!(flags(["open", "far", "revoked", "suspended"]), [false, false, true, true]);
+    assert_eq!([JUNE_ENDS_MS - 1, JUNE_ENDS_MS].map(|at| is_flagged(&ledger, "june", at)), [false, true]);
+    assert!(!is_flagged(&ledger, "revoked", JUNE_ENDS_MS), "a revocation never predates its acceptance");
+
+    [rows[0], rows[4], rows[5]] = [row("open", SUSPENDED), row("suspended", REVOKED), row("new", VALID)];
+    assert_eq!(expect(&import(&rows), [3, 3, 0, 0, 0]), 3);
+    assert_eq!(expect(&import(&rows), [0, 6, 0, 0, 0]), 0);
+
+    let head = mapping().split("type =").next().unwrap();
+    let suspensions = mapping().split(['[', ']']).find(|table| table.contains("period.from")).unwrap();
+    let ends = [row("far", SUSPENDED), row("unknown", SUSPENDED)];
+    for (kind, more) in [("licence_suspended", suspensions), ("licence_revoked", "")] {
+        let list = head.replace("licence_issued", kind) + more;
+        expect(&run(&ledger, &list, &ends, &[]), [1, 0, 0, 1, 0]);
+        expect(&run(&ledger, &list, &ends[..1], &[]), [0, 1, 0, 0, 0]);
+    }
+    assert_eq!(flags(["open", "far", "new", "suspended"]), [true, true, false, true]);
+    ledger.stop();
+}
+
+#[test]
+fn a_row_that_contradicts_the_ledger_or_an_earlier_row_is_a_conflict() {
+    let ledger = start("2");
+    let import = |rows: &[String], more: &[&str]| run(&ledger, mapping(), rows, more);
+    expect(&import(&[row("a", VALID), row("b", REVOKED), row("c", SUSPENDED)], &[]), [3, 0, 0, 0, 0]);
+    let conflicts = [
+        (row("d", "2999-01-01,吊销,,,"), "another `valid`"),
+        (row("a", VALID).replace("scan-1", "scan-2"), "another `digest`"),
+        (
+            row("a", VALID).replace(HOLDER, "11010519491231002X").replace("trade", "food"),
+            "`type` and `holder_tag`",
+        ),
+        (row("b", VALID), "as revoked"),
+        (row("c", VALID), "as suspended"),
+        (row("c", &SUSPENDED.replace("2999", "2998")), "another end"),
+    ];
+    let mut rows = vec![row("d", VALID)];
+    rows.extend(conflicts.iter().map(|(row, _)| row.clone()));
+    let first = import(&rows, &["--rejects", "again.csv"]);
+    assert_eq!(expect(&first, [1, 0, 6, 0, 0]), 1);
+    conflicts.iter().zip(3..).for_each(|((_, text), line)| expect_line(&first, line, text));
+    expect_line(&import(&rows, &["--strict"]).expect_code(2), 3, "conflict");
+
+    // The remedy for changed terms resolves the conflict, and the row's revocation is then written.
+    let digest = "A".repeat(43) + "=";
+    let changed = json!({"licence": "licence:d", "issuer": "bureau:hefei", "digest": digest,
+        "valid": {"from_ms": 1_709_222_400_000_u64, "to_ms": 32_472_201_600_000_u64}});
+    submit(&ledger, "hefei", ("licence_changed", changed), now_ms());
+    assert_eq!(expect(&ended(&mut command(&ledger, mapping(), "again.csv")), [1, 0, 5, 0, 0]), 1);
+
+    let taken = json!({"licence": "licence:t", "issuer": "org:shared", "type": "trade", "holder_tag": digest,
+        "digest": digest, "valid": {"from_ms": 1}});
+    submit(&ledger, "bozhou", ("licence_issued", taken), now_ms());
+    let shared = mapping().replace("bureau:hefei", "org:shared");
+    let ended = run(&ledger, &shared, &[row("t", REVOKED), row("t", REVOKED), row("a", VALID)], &[]);
+    assert_eq!(expect(&ended, [1, 0, 2, 0, 0]), 1);
+    expect_line(&ended, 2, "from another bureau");
+
+    let contexts = fs::read_to_string(ledger.config()).unwrap();
+    let without_key = contexts.replace("state/hefei\"", "state/new\"\nimport_key = \"new.key\"");
+    fs::write(ledger.config(), without_key).unwrap();
+    assert!(import(&rows, &[]).expect_code(2).stderr.contains("copy the key that imported them"));
+    ledger.stop();
+}
+
+#[test]
+fn an_unclear_row_or_mapping_is_rejected_with_a_remedy() {
+    let ledger = start("1");
+    let bad = [
+        (row("1.23E+17", VALID), "as spreadsheets do"),
+        (row("1.23456789012345E+14", VALID), "as spreadsheets do"),
+        (row("NULL", VALID), "a placeholder"),
+        (row("11010519491231002X", VALID), "map `licence` from another ID"),
+        (row("a", "长期,,,,"), "`status`: missing"),
+        (row("a", "长期,注销,,,"), "an unknown status"),
+        (row("a", "长期,过期,,,"), "has expired"),
+        (row("a", ",有效,,,"), "`expires`: missing"),
+        (row("a", "永久,有效,,,"), "no_end"),
+        (row("a", "2030-12-31 00:00:00,有效,,,"), "precision"),
+        (row("a", "2020-12-31,有效,,,"), "is not after"),
+        (row("a", "长期,暂扣,2025-01-01,,"), "`status_to`: missing"),
+        (row("a", "长期,吊销,2999-01-01,,"), "from now"),
+        (row("a", VALID).replace(HOLDER, ""), "`holder`: missing"),
+        (row("a", VALID).replace("2024", "2020"), "no tag key for 2020"),
+    ];
+    let rows = bad.clone().map(|(row, _)| row);
+    let ended = run(&ledger, mapping(), &rows, &[]);
+    expect(&ended, [0, 0, 0, 0, 15]);
+    bad.iter().zip(2..).for_each(|((_, text), line)| expect_line(&ended, line, text));
+    for (from, to, text) in [
+        ("\"expires\",", "\"expiry\", optional = true,", "no column `expiry`"),
+        ("\nstatus =", "\n# status =", "`status` is missing"),
+        ("historic = true", "refused = \"licence:unknown\"", "does not apply to licences"),
+    ] {
+        let stderr = run(&ledger, &mapping().replace(from, to), &rows, &[]).expect_code(2).stderr;
+        assert!(stderr.contains(text), "{stderr}");
+    }
+    ledger.stop();
+}
+
+#[test]
+fn a_killed_import_leaves_no_revoked_licence_valid_and_is_resumed() {
+    let ledger = start("1");
+    let rows: Vec<String> = (0..1_500).map(|number| row(&format!("n{number}"), REVOKED)).collect();
+    let mut import = command(&ledger, mapping(), "-").stdin(Stdio::piped()).spawn().unwrap();
+    let mut pipe = import.stdin.take().unwrap();
+    pipe.write_all((HEADER.to_owned() + &rows.concat()).as_bytes()).unwrap();
+    // The pipe stays open, so only the first batch is written.
+    let (began, show) = (Instant::now(), ["licence", "show", "licence:n0"]);
+    while ledger.run("hefei", &show).code != 0 {
+        assert!(began.elapsed() < Duration::from_secs(60), "no batch was written");
+        std::thread::sleep(Duration::from_millis(50));
+    }
+    import.kill().unwrap();
+    import.wait().unwrap();
+    assert_eq!(expect(&run(&ledger, mapping(), &rows, &[]), [476, 1_024, 0, 0, 0]), 2 * 476);
+    ledger.stop();
+}
