@@ -395,7 +395,10 @@ pub enum RowFault {
         name: String,
     },
     /// No source gave a value that a licence needs.
-    #[error("missing, and the record needs it; complete the row, or give the field a source in the mapping")]
+    #[error(
+        "missing; complete the row, or correct the field's source in the mapping. If an empty end date means \
+         that there is no end, set `optional = true` for it"
+    )]
     Required,
     /// The mapping does not know a licence's status.
     #[error("an unknown status; add it to `values` in the mapping as valid, expired, suspended or revoked")]
@@ -425,8 +428,8 @@ pub enum RowFault {
     AmbiguousEnd,
     /// A value that identifies a licence is not the registry's.
     #[error(
-        "a placeholder, or a number that was masked, rounded or reformatted, as spreadsheets do (1.23E+17); \
-         export the registry again with this column as text, and do not save it from a spreadsheet"
+        "a placeholder, or a number that has a control character or was masked, rounded or reformatted, as \
+         spreadsheets do (1.23E+17); correct it, or export the registry again without opening it in a spreadsheet"
     )]
     AlteredNumber,
     /// A licence's number identifies a person.

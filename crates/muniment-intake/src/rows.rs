@@ -495,7 +495,8 @@ impl Rows {
                 self.check_not_envelope().err().map_or(fault, |it| (None, it))
             }
             _ => fault,
-        })?;
+        });
+        let readings = readings.map_err(|fault| self.mapping.without_fallback(fault))?;
         self.fallbacks += u64::from(readings.iter().any(|reading| reading.notes.is_fallback));
         for reading in &readings {
             self.withheld += reading.withheld;

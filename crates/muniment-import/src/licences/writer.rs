@@ -1,8 +1,8 @@
 //! Submits the records that the ledger lacks, in batches, and accounts for every row.
 //!
-//! A batch is one Raft entry, and a row's records are always in the same batch. So a licence that the registry
-//! has ended is never valid in between. Only one batch is in flight, and it has at most one row of each
-//! licence, so a row is compared only with records that the ledger has accepted.
+//! A batch is one Raft entry, and a row's records are always in the same batch. So a licence that the
+//! registry has ended is never valid in between. Only one batch is in flight, and it has at most one row of
+//! each licence, so a row is compared only with records that the ledger has accepted.
 
 use std::collections::HashSet;
 use std::fmt::Display;

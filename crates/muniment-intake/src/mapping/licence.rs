@@ -74,6 +74,8 @@ impl Mapping {
             }
             _ => return Ok(None),
         };
+        // A fault in the number is the issue's, although the end would show it too.
+        record::check(record, None).map_err(|error| self.refusal(error))?;
         let mut end = Record { body: Some(end_of(issue, kind)), ..record.clone() };
         for rule in self.ends.iter().filter(|(of, _)| *of == kind).flat_map(|(_, rules)| rules) {
             rule.apply(fields, import, None, &mut end, &mut Notes::default())?;
@@ -97,6 +99,12 @@ impl Mapping {
         let is_number = self.is_for_licences() && field.ends_with(".licence");
         let is_personal = is_number && reason == Reason::PersonalData;
         (Some(field), if is_personal { RowFault::PersonalNumber } else { RowFault::Refused(detail) })
+    }
+
+    /// Replaces the usual remedy for a missing value, which is a fallback. For a licence it would be a guess.
+    pub(crate) fn without_fallback(&self, (field, fault): Fault) -> Fault {
+        let is_required = self.is_for_licences() && matches!(fault, RowFault::Missing | RowFault::Blank);
+        (field, if is_required { RowFault::Required } else { fault })
     }
 
     fn check_numbers(&self, fields: &Fields) -> Result<(), Fault> {
@@ -137,8 +145,8 @@ fn checked(path: &str, period: Option<Period>) -> Result<Period, Fault> {
     }
 }
 
-/// Whether a value is a placeholder, is masked, or is what a spreadsheet or data frame made of a number:
-/// `1.23E+17`, `123.0`, `1,234,567`, `'123` or `="123"`.
+/// Whether a value is a placeholder, is masked, has a control character, or is what a spreadsheet or data
+/// frame made of a number: `1.23E+17`, `123.0`, `1,234,567`, `'123` or `="123"`.
 fn is_altered(text: &str) -> bool {
     let is_float = || text.replace(',', ".").parse::<f64>().is_ok();
     let is_grouped = || {
@@ -152,6 +160,7 @@ fn is_altered(text: &str) -> bool {
         || whole_part(text).is_some()
         || text.starts_with(['\'', '=', '"'])
         || text.contains("**")
+        || text.contains(char::is_control)
         || means_absent(text)
         || SPREADSHEET_ERRORS.contains(&text)
 }

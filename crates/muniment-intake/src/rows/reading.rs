@@ -131,7 +131,7 @@ impl Rows {
         for reading in &mut readings {
             match self.mapping.tag(fields, &self.import, &mut reading.record) {
                 Ok(is_withheld) => reading.withheld += u64::from(is_withheld),
-                Err(fault) => reading.untagged = Some(fault),
+                Err(fault) => reading.untagged = Some(self.mapping.without_fallback(fault)),
             }
         }
         let mut decided = readings.iter_mut().filter(|reading| !reading.is_undecided());

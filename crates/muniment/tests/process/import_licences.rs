@@ -51,7 +51,7 @@ fn run(ledger: &Ledger, mapping: &str, rows: &[String], more: &[&str]) -> Ended 
     ended(command(ledger, mapping, "registry.csv").args(more))
 }
 
-/// Expects these numbers of appended, present, conflicting, refused and bad rows. Returns the records written.
+/// Expects these numbers of appended, present, conflicting, refused and bad rows. Returns `records`.
 #[track_caller]
 fn expect(ended: &Ended, expected: [u64; 5]) -> u64 {
     assert!(!ended.stdout.is_empty(), "{}", ended.stderr);
@@ -66,7 +66,10 @@ fn expect(ended: &Ended, expected: [u64; 5]) -> u64 {
 
 #[track_caller]
 fn expect_line(ended: &Ended, line: usize, text: &str) {
-    let is_it = |it: &str| it.starts_with(&format!("registry.csv: line {line}")) && it.contains(text);
+    let is_it = |it: &str| {
+        [":", ","].iter().any(|end| it.contains(&format!("registry.csv: line {line}{end}")))
+            && it.contains(text)
+    };
     assert!(ended.stderr.lines().any(is_it), "line {line}, {text}: {}", ended.stderr);
 }
 
@@ -112,13 +115,18 @@ fn uses_are_judged_as_the_registry_says_and_later_exports_add_only_ends() {
 
     let head = mapping().split("type =").next().unwrap();
     let suspensions = mapping().split(['[', ']']).find(|table| table.contains("period.from")).unwrap();
-    let ends = [row("far", SUSPENDED), row("unknown", SUSPENDED)];
+    let ends = [row("far", SUSPENDED), row("other", SUSPENDED)];
     for (kind, more) in [("licence_suspended", suspensions), ("licence_revoked", "")] {
         let list = head.replace("licence_issued", kind) + more;
         expect(&run(&ledger, &list, &ends, &[]), [1, 0, 0, 1, 0]);
         expect(&run(&ledger, &list, &ends[..1], &[]), [0, 1, 0, 0, 0]);
     }
     assert_eq!(flags(["open", "far", "new", "suspended"]), [true, true, false, true]);
+
+    // A licence can outlive its year's tag key.
+    let destroy = ["tag", "destroy", "keys", "--year", "2024"];
+    ended(ledger.command("hefei").args(destroy).current_dir(&ledger.dir)).expect_code(0);
+    assert_eq!(expect(&import(&[row("new", REVOKED), row("newer", VALID)]), [1, 0, 0, 0, 1]), 1);
     ledger.stop();
 }
 
@@ -174,7 +182,8 @@ fn an_unclear_row_or_mapping_is_rejected_with_a_remedy() {
         (row("1.23E+17", VALID), "as spreadsheets do"),
         (row("1.23456789012345E+14", VALID), "as spreadsheets do"),
         (row("NULL", VALID), "a placeholder"),
-        (row("11010519491231002X", VALID), "map `licence` from another ID"),
+        (row("\"a\tb\"", VALID), "a control character"),
+        (row("11010519491231002X", REVOKED), "map `licence` from another ID"),
         (row("a", "长期,,,,"), "`status`: missing"),
         (row("a", "长期,注销,,,"), "an unknown status"),
         (row("a", "长期,过期,,,"), "has expired"),
@@ -189,7 +198,7 @@ fn an_unclear_row_or_mapping_is_rejected_with_a_remedy() {
     ];
     let rows = bad.clone().map(|(row, _)| row);
     let ended = run(&ledger, mapping(), &rows, &[]);
-    expect(&ended, [0, 0, 0, 0, 15]);
+    expect(&ended, [0, 0, 0, 0, 16]);
     bad.iter().zip(2..).for_each(|((_, text), line)| expect_line(&ended, line, text));
     for (from, to, text) in [
         ("\"expires\",", "\"expiry\", optional = true,", "no column `expiry`"),

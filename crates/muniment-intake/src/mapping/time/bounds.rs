@@ -1,4 +1,4 @@
-//! The starts and ends of a licence's periods. Unlike a log's times, they may be decades old or in the future.
+//! The starts and ends of a licence's periods. They may be decades old, or in the future.
 
 use chrono::Datelike as _;
 use muniment_core::UnixMillis;
