@@ -22,6 +22,7 @@ pub(crate) fn released(root: &Path) -> Outcome {
         "test_manifests",
         "test_format_8001",
         "test_evidence",
+        "test_object_store",
     ];
     let check = || Ok(unittest(root, tools::python(root, &[YAML])?, &modules, &tools::tests()?, &[]));
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
@@ -68,6 +69,7 @@ pub(crate) fn upgrade(root: &Path) -> Outcome {
             let mut modules = vec!["test_upgrade"];
             modules.extend((commit == "023e893e").then_some("test_evidence"));
             modules.extend((commit == "cbd94cdc").then_some("test_findings"));
+            modules.extend((commit == "cbd94cdc").then_some("test_mixed_stores"));
             outcome = outcome.and(unittest(root, "python3", &modules, &tools::tests()?, &paths));
         }
         Ok(outcome)
