@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use muniment_client::Client;
 use muniment_core::{Kind, Nature, TreeSize};
-use muniment_import::{GRANT_KINDS, Owners, query_grants, read_rules};
+use muniment_import::{GRANT_KINDS, GrantList, Owners, query_grants, read_rules};
 use muniment_intake::Import;
 use muniment_proto::header::Freshness;
 use tokio::sync::{mpsc, oneshot, watch};
@@ -34,6 +34,8 @@ struct Refresher {
     needs_grants: bool,
     /// The latest parameters, and how many leaves that can change them the ledger had before they were read.
     loaded: Option<(u64, Arc<Import>)>,
+    /// The grants so far, and how many governance records the ledger had before the first was read.
+    listed: (u64, GrantList),
     confirm: watch::Sender<Option<Confirmed>>,
 }
 
@@ -44,7 +46,8 @@ impl Grants {
         let (confirm, confirmed) = watch::channel(None);
         (
             Self { latest, requests, confirmed },
-            Refresher { client, base, needs_grants, loaded: None, confirm }.run(publish, queue),
+            Refresher { client, base, needs_grants, loaded: None, listed: Default::default(), confirm }
+                .run(publish, queue),
         )
     }
 
@@ -96,15 +99,18 @@ impl Refresher {
 
     /// Usually one call: the ledger's counts by kind show whether anything has changed.
     async fn refresh(&mut self) -> anyhow::Result<Arc<Import>> {
-        let matters = |kind: Kind| GRANT_KINDS.contains(&kind) || kind.row().nature == Nature::Governance;
         let began = Instant::now();
         let statistics = self.client.statistics(Freshness::Linearizable).await?;
         self.confirm.send_replace(statistics.header.map(|header| (TreeSize(header.tree_size), began)));
-        let counted = statistics
-            .by_kind
-            .iter()
-            .filter(|it| u8::try_from(it.kind).ok().and_then(Kind::from_number).is_some_and(matters));
-        let leaves = counted.map(|it| it.count).sum();
+        let count = |matters: fn(Kind) -> bool| -> u64 {
+            let kinds = statistics.by_kind.iter();
+            kinds
+                .filter(|it| u8::try_from(it.kind).ok().and_then(Kind::from_number).is_some_and(matters))
+                .map(|it| it.count)
+                .sum()
+        };
+        let governance = count(|kind| kind.row().nature == Nature::Governance);
+        let leaves = governance + count(|kind| GRANT_KINDS.contains(&kind));
         if let Some((_, import)) = self.loaded.as_ref().filter(|(before, _)| *before == leaves) {
             return Ok(Arc::clone(import));
         }
@@ -112,7 +118,11 @@ impl Refresher {
         read_rules(&self.client, &mut import).await?;
         if self.needs_grants && leaves > 0 {
             let owners = Owners::new(&self.client.parties(Freshness::Linearizable).await?.bureaus);
-            query_grants(&self.client, &owners, &mut import).await?;
+            // Names and roles decide which of the earlier records this bureau may read and cite.
+            if self.listed.0 != governance {
+                self.listed = (governance, GrantList::default());
+            }
+            query_grants(&self.client, &owners, &mut self.listed.1, &mut import).await?;
         }
         Ok(Arc::clone(&self.loaded.insert((leaves, Arc::new(import))).1))
     }

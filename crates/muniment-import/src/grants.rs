@@ -1,16 +1,19 @@
 //! Reads what an import first needs from the ledger: the rules version and the authorisations to cite.
 
+mod listed;
+
 use std::collections::BTreeMap;
 
-use futures::{Stream, StreamExt as _, TryStreamExt as _, stream};
-use muniment_client::{Client, Error, LedgerRecord, ListOptions, QueryError, QueryOptions};
-use muniment_core::v1::Question;
-use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Kind, LeafIndex, Reason, RulesVersion};
-use muniment_intake::{Foreign, Grant, Import};
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use muniment_client::{Client, Error, ListOptions, QueryError, QueryOptions};
+use muniment_core::v1::{Period, Question};
+use muniment_core::{Kind, LeafIndex, Reason, RulesVersion};
+use muniment_intake::{Foreign, Import};
 use muniment_proto::header::Freshness;
 use muniment_proto::v1::RecordFilter;
 
+pub use self::listed::GrantList;
+use self::listed::Listed;
 use crate::cache::PAGE_SIZE;
 use crate::{Owners, Unusable};
 
@@ -25,15 +28,6 @@ pub const GRANT_KINDS: [Kind; 5] = [
 
 /// The most concurrent requests for the state of authorisations.
 pub(crate) const CONCURRENT_REQUESTS: usize = 8;
-
-/// An authorisation whose grant the bureau can read, with the changes that it can read.
-struct Listed {
-    leaf: LeafIndex,
-    submitter: BureauNumber,
-    grantor: String,
-    grantee: String,
-    grant: Grant,
-}
 
 /// Sets the rules version of an import.
 ///
@@ -55,8 +49,12 @@ pub async fn read_rules(client: &Client, import: &mut Import) -> Result<(), Erro
 pub async fn read_grants(client: &Client, owners: &Owners, import: &mut Import) -> anyhow::Result<()> {
     let filter = Some(RecordFilter { kinds: kind_numbers(), ..RecordFilter::default() });
     let records = client.list(ListOptions { filter, page_size: Some(PAGE_SIZE), ..ListOptions::default() });
-    admit(client, owners, Box::pin(collect(records)).await?, import).await?;
-    if import.grants.is_empty() {
+    let (mut records, mut list) = (Box::pin(records), GrantList::default());
+    while let Some(found) = records.try_next().await? {
+        list.add(found, owners, import.submitter);
+    }
+    admit(client, owners, &mut list, import).await?;
+    if import.grants.is_empty() && import.unlisted_grantors.is_empty() {
         let what = "the mapping cites authorisations by `granted_to`, but this bureau holds none, and can read \
              none whose grantor has an owner";
         return Err(Unusable(format!("{what}: import them first")).into());
@@ -65,18 +63,41 @@ pub async fn read_grants(client: &Client, owners: &Owners, import: &mut Import) 
 }
 
 /// As [`read_grants`], but from the index of the first endpoint, so that the time does not grow with the
-/// ledger. There may be none. The ledger must not be empty.
+/// ledger. It reads only the records that `list` lacks. There may be none. The ledger must not be empty.
 ///
 /// # Errors
 /// If a call fails.
-pub async fn query_grants(client: &Client, owners: &Owners, import: &mut Import) -> Result<(), QueryError> {
-    let question = Question { kinds: kind_numbers(), ..Question::default() };
-    let answer = client.query(QueryOptions { question, unproven: true, ..QueryOptions::default() }).await?;
-    let pages = stream::try_unfold(answer, |mut answer| async move {
-        let page = answer.next_page().await?;
-        Ok::<_, QueryError>(page.map(|page| (stream::iter(page.records).map(Ok::<_, QueryError>), answer)))
-    });
-    Ok(admit(client, owners, Box::pin(collect(pages.try_flatten())).await?, import).await?)
+pub async fn query_grants(
+    client: &Client,
+    owners: &Owners,
+    list: &mut GrantList,
+    import: &mut Import,
+) -> Result<(), QueryError> {
+    Box::pin(extend(client, owners, list, import)).await?;
+    if list.is_outdated {
+        *list = GrantList::default();
+        Box::pin(extend(client, owners, list, import)).await?;
+        // Each record was read with the rights that the amendments gave.
+        list.is_outdated = false;
+    }
+    Ok(admit(client, owners, list, import).await?)
+}
+
+async fn extend(
+    client: &Client,
+    owners: &Owners,
+    list: &mut GrantList,
+    import: &Import,
+) -> Result<(), QueryError> {
+    // Times of acceptance never decrease.
+    let accepted = list.last.map(|(_, at)| Period { from_ms: at.0, to_ms: 0 });
+    let question = Question { kinds: kind_numbers(), accepted, ..Question::default() };
+    let mut answer =
+        client.query(QueryOptions { question, unproven: true, ..QueryOptions::default() }).await?;
+    while let Some(page) = answer.next_page().await? {
+        page.records.into_iter().for_each(|found| list.add(found, owners, import.submitter));
+    }
+    Ok(())
 }
 
 fn kind_numbers<T: From<u8>>() -> Vec<T> {
@@ -87,31 +108,33 @@ fn kind_numbers<T: From<u8>>() -> Vec<T> {
 async fn admit(
     client: &Client,
     owners: &Owners,
-    (listed, is_complete): (Vec<Listed>, bool),
+    list: &mut GrantList,
     import: &mut Import,
 ) -> Result<(), Error> {
-    let bureau = import.submitter;
-    let admit = |listed: Listed| async move {
-        let Listed { leaf, submitter, grantor, grantee, grant } = listed;
-        let owner = owners.owner(&grantor);
-        if owner.unwrap_or(submitter) == bureau {
-            return Ok(Some((grantee, grant)));
-        }
-        // Any bureau can grant in a name without an owner.
-        if owner.is_none() {
-            return Ok(None);
-        }
-        let has_changed_hands = submitter == bureau;
-        // The first two conditions save an auditor one request for each grant in the ledger.
-        let is_readable = owners.owner(&grantee) == Some(bureau)
-            || is_complete && !has_changed_hands
-            || can_read_state(client, leaf).await?;
-        let foreign = Foreign { grantor: owners.names_of(&grantor).to_vec(), has_changed_hands, is_readable };
-        Ok::<_, Error>(Some((grantee, grant.foreign(foreign))))
+    let (bureau, lacks_changes) = (import.submitter, list.lacks_changes);
+    // The second and third conditions save an auditor one request for each grant in the ledger.
+    let is_known = |it: &Listed| {
+        it.owner == bureau
+            || owners.owner(&it.grantee) == Some(bureau)
+            || !lacks_changes && it.submitter != bureau
     };
-    let mut admitted = std::pin::pin!(stream::iter(listed).map(admit).buffered(CONCURRENT_REQUESTS));
-    while let Some(found) = admitted.try_next().await? {
-        let Some((grantee, grant)) = found else { continue };
+    let unknown = list.grants.iter().filter(|(_, it)| it.is_readable.is_none() && !is_known(it));
+    let unknown: Vec<LeafIndex> = unknown.map(|(leaf, _)| *leaf).collect();
+    let asked = stream::iter(unknown)
+        .map(|leaf| async move { Ok::<_, Error>((leaf, can_read_state(client, leaf).await?)) });
+    for (leaf, is_readable) in asked.buffered(CONCURRENT_REQUESTS).try_collect::<Vec<_>>().await? {
+        list.grants.entry(leaf).and_modify(|it| it.is_readable = Some(is_readable));
+    }
+    import.unlisted_grantors = list.unlisted.iter().flat_map(|bureau| owners.entries_of(*bureau)).collect();
+    for listed @ Listed { submitter, owner, grantor, grantee, .. } in list.grants.values() {
+        let grant = match listed.grant.clone() {
+            grant if *owner == bureau => grant,
+            grant => grant.foreign(Foreign {
+                grantor: owners.names_of(grantor).to_vec(),
+                has_changed_hands: *submitter == bureau,
+                is_readable: is_known(listed) || listed.is_readable == Some(true),
+            }),
+        };
         let names_of = |name: &String| {
             if import.rules >= RulesVersion::PARTIES {
                 owners.names_of(name).to_vec()
@@ -123,7 +146,7 @@ async fn admit(
         for names in grant.processors().map(names_of) {
             by_name.extend(names.iter().map(|name| (name.clone(), grant.for_processor(&names))));
         }
-        by_name.extend(names_of(&grantee).into_iter().map(|name| (name, grant.clone())));
+        by_name.extend(names_of(grantee).into_iter().map(|name| (name, grant.clone())));
         for (name, grant) in by_name {
             import.grants.entry(name).or_default().push(grant);
         }
@@ -138,34 +161,4 @@ async fn can_read_state(client: &Client, leaf: LeafIndex) -> Result<bool, Error>
         Err(error) if error.reason() == Some(Reason::NotPermitted) => Ok(false),
         Err(error) => Err(error),
     }
-}
-
-/// All bureaus' authorisations that the caller can read, and whether it could read every change.
-async fn collect<E>(records: impl Stream<Item = Result<LedgerRecord, E>>) -> Result<(Vec<Listed>, bool), E> {
-    let mut records = std::pin::pin!(records);
-    let (mut grants, mut is_complete) = (BTreeMap::new(), true);
-    while let Some(found) = records.try_next().await? {
-        let (leaf, stub) = (found.leaf, found.stub);
-        let Some(body) = found.record.and_then(|record| record.body) else {
-            is_complete &= stub.kind == Kind::AuthorisationGranted.number();
-            continue;
-        };
-        let changed = match &body {
-            Body::AuthorisationGranted(terms) => {
-                let (grantor, grantee) = (terms.grantor.clone(), terms.grantee.clone());
-                let grant = Grant::new(leaf, terms, stub.accepted_at);
-                grants.insert(leaf.0, Listed { leaf, submitter: stub.submitter, grantor, grantee, grant });
-                continue;
-            }
-            Body::AuthorisationAmended(change) => change.authorisation,
-            Body::AuthorisationSuspended(change) => change.authorisation,
-            Body::AuthorisationResumed(change) => change.authorisation,
-            Body::AuthorisationRevoked(change) => change.authorisation,
-            _ => continue,
-        };
-        if let Some(listed) = changed.and_then(|leaf| grants.get_mut(&leaf.index)) {
-            listed.grant.change(&body, stub.accepted_at);
-        }
-    }
-    Ok((grants.into_values().collect(), is_complete))
 }

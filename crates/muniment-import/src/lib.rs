@@ -33,7 +33,7 @@ use muniment_intake::{Import, Mapping};
 use thiserror::Error;
 
 pub use self::event::{Event, Identity, Reading};
-pub use self::grants::{GRANT_KINDS, query_grants, read_grants, read_rules};
+pub use self::grants::{GRANT_KINDS, GrantList, query_grants, read_grants, read_rules};
 pub use self::key::ImportKey;
 pub use self::key_check::{check_licence_key, open_key};
 pub use self::owners::Owners;

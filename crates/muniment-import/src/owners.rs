@@ -33,6 +33,13 @@ impl Owners {
         self.names.owner(name)
     }
 
+    /// A bureau's own names, and the names and prefixes on its list.
+    pub(crate) fn entries_of(&self, bureau: BureauNumber) -> impl Iterator<Item = String> {
+        let listed =
+            self.names.list(bureau).into_iter().flat_map(|list| &list.parties).map(|party| &party.code);
+        self.own_names.get(&bureau).into_iter().flatten().chain(listed).cloned()
+    }
+
     /// All names of the party that has this name.
     #[must_use]
     pub fn names_of<'a>(&'a self, name: &'a String) -> &'a [String] {

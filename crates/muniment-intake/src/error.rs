@@ -298,6 +298,12 @@ pub enum RowFault {
         /// The authorisation that fits the row best, as far as is known.
         leaf: muniment_core::LeafIndex,
     },
+    /// The provider's bureau has more authorisations than are kept.
+    #[error(
+        "its provider's bureau has recorded more than 100,000 grants and changes, or 64 MiB of them, so \
+         `granted_to` cannot choose among them; map the authorisation's leaf with `cite`, or from a column"
+    )]
+    TooManyGrants,
     /// A value is not a person's identifier.
     #[error("{0}")]
     Person(PersonError),

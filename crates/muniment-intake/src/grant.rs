@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::ops::Range;
 
 use muniment_core::limits::FUTURE_MS;
+use muniment_core::parties::Entry;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AuthorisationGranted, Record};
 use muniment_core::{LeafIndex, UnixMillis};
@@ -73,6 +74,16 @@ pub(crate) enum Fit {
     Backdated,
     /// It lists the data set, allows the purpose and was in force.
     Covered,
+}
+
+/// The provider or issuer of a record that can cite an authorisation, and its data set.
+fn provided(record: &Record) -> Option<(&String, Option<&String>)> {
+    match &record.body {
+        Some(Body::AccessExecuted(access)) => Some((&access.provider, Some(&access.data_set))),
+        Some(Body::DataDelivered(delivery)) => Some((&delivery.provider, Some(&delivery.data_set))),
+        Some(Body::LicenceUsed(used)) => Some((&used.issuer, None)),
+        _ => None,
+    }
 }
 
 impl Terms {
@@ -179,6 +190,12 @@ impl Grant {
         }
     }
 
+    /// Whether one of these names or prefixes covers a record's provider or issuer.
+    pub(crate) fn is_provided_by_any(record: &Record, entries: &[String]) -> bool {
+        provided(record)
+            .is_some_and(|(provider, _)| entries.iter().any(|entry| Entry(entry).covers(provider)))
+    }
+
     /// Whether a record may cite the grant at `leaf`, and none fits it better.
     pub(crate) fn fits_best(grants: &[Self], leaf: LeafIndex, record: &Record) -> bool {
         let citable = grants.iter().filter(|grant| grant.is_readable() && grant.is_citable_by(record));
@@ -214,12 +231,7 @@ impl Grant {
             return false;
         }
         let Some(foreign) = &self.foreign else { return true };
-        let (provider, data_set) = match &record.body {
-            Some(Body::AccessExecuted(access)) => (&access.provider, Some(&access.data_set)),
-            Some(Body::DataDelivered(delivery)) => (&delivery.provider, Some(&delivery.data_set)),
-            Some(Body::LicenceUsed(used)) => (&used.issuer, None),
-            _ => return false,
-        };
+        let Some((provider, data_set)) = provided(record) else { return false };
         let was_granted = |terms: &Terms| data_set.is_none_or(|data_set| terms.data_sets.contains(data_set));
         foreign.grantor.contains(provider)
             || foreign.has_changed_hands && self.versions.first().is_some_and(was_granted)

@@ -45,6 +45,8 @@ pub struct Import {
     pub rules: RulesVersion,
     /// The authorisations that rows may cite, by each name of their grantee and their processors.
     pub grants: BTreeMap<String, Vec<Grant>>,
+    /// The names and prefixes of the grantors whose authorisations are too many to be in `grants`.
+    pub unlisted_grantors: Vec<String>,
     /// The submitter's tag keys, if the mapping tags persons.
     pub tag_keys: Option<Arc<TagKeys>>,
     /// The importer's clock, for rejecting future times. It is read for each row, as imports may take days.
@@ -61,7 +63,16 @@ impl Import {
         now: fn() -> UnixMillis,
     ) -> Self {
         let (rules, grants) = (RulesVersion::NEWEST, BTreeMap::new());
-        Self { ledger_id, submitter, citations, rules, grants, tag_keys: None, now }
+        Self {
+            ledger_id,
+            submitter,
+            citations,
+            rules,
+            grants,
+            unlisted_grantors: Vec::new(),
+            tag_keys: None,
+            now,
+        }
     }
 }
 

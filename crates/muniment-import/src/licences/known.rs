@@ -27,12 +27,13 @@ const TERMS: [&str; 4] = ["`valid` or `consent_required`", "`digest`", "`type`",
 
 /// The bureau recorded the issue. It can also have ended a licence that another bureau recorded.
 const ISSUED: u32 = 1;
-/// A suspension is in force.
-const SUSPENDED: u32 = 2;
+
 /// A revocation is in force.
-const REVOKED: u32 = 4;
+const REVOKED: u32 = 2;
 /// A revocation takes effect later. Its time has an entry of its own.
-const PLANNED: u32 = 8;
+const PLANNED: u32 = 4;
+/// The bits from this one on count the suspensions that are in force.
+const SUSPENDED: u32 = 8;
 
 /// The context of an error in the table's file.
 pub(super) const USING: &str = "use a temporary file in the context's state directory";
@@ -51,15 +52,15 @@ pub(super) enum Conflict {
     )]
     Revoked,
     #[error(
-        "the ledger has this licence as suspended, which cannot be lifted early; correct the row, or issue it \
-         under a new number"
+        "the ledger has this licence as suspended; correct the row. If the suspension was lifted, import it with \
+         its start and its actual end, which needs rules version 4"
     )]
     Suspended,
     #[error("the ledger has an earlier revocation, which cannot be postponed; correct the row")]
     Postponed,
     #[error(
         "the ledger has this suspension with another end; correct the row, or submit a `licence_suspended` \
-         record to extend it"
+         record with the same start. Only rules version 4 lets that shorten it"
     )]
     SuspensionEnd,
 }
@@ -78,13 +79,22 @@ pub(super) struct Known<'a> {
     /// Which names are one issuer. Before rules version 3, each name is its own.
     owners: Option<&'a Owners>,
     bureau: BureauNumber,
+    /// The version in force.
+    pub(super) rules: RulesVersion,
     now: fn() -> UnixMillis,
 }
 
 impl<'a> Known<'a> {
     pub(super) fn new(dir: &Path, key: ImportKey, owners: &'a Owners, import: &Import) -> io::Result<Self> {
         let owners = (import.rules >= RulesVersion::PARTIES).then_some(owners);
-        Ok(Self { table: Tally::temporary(dir)?, key, owners, bureau: import.submitter, now: import.now })
+        Ok(Self {
+            table: Tally::temporary(dir)?,
+            key,
+            owners,
+            bureau: import.submitter,
+            rules: import.rules,
+            now: import.now,
+        })
     }
 
     /// Adds the bureau's records from the ledger, and reports their running count to `progress`.
@@ -95,7 +105,7 @@ impl<'a> Known<'a> {
         let (mut records, mut count) = (std::pin::pin!(client.list(options)), 0_u64);
         while let Some(found) = records.try_next().await? {
             if let Some(record) = &found.record {
-                self.add(&self.name(record), record).context(USING)?;
+                self.add(&self.name(record), record, found.stub.rules).context(USING)?;
             }
             count += 1;
             if count.is_multiple_of(PAGE_SIZE.into()) {
@@ -118,8 +128,8 @@ impl<'a> Known<'a> {
         self.key.name(b"licence", &[issuer.as_bytes(), b"\0", number.as_bytes()].concat())
     }
 
-    /// Adds a record that the ledger has accepted.
-    pub(super) fn add(&mut self, name: &Name, record: &Record) -> io::Result<()> {
+    /// Adds a record that the ledger has accepted under `rules`.
+    pub(super) fn add(&mut self, name: &Name, record: &Record, rules: RulesVersion) -> io::Result<()> {
         let (mut entry, now) = (self.table.get(name)?, (self.now)());
         match &record.body {
             Some(Body::LicenceIssued(issue)) => {
@@ -131,13 +141,17 @@ impl<'a> Known<'a> {
                 (entry[1], entry[2]) = (self.validity(it.valid, it.consent_required), 0);
             }
             Some(Body::LicenceSuspended(it)) => {
-                for name in self.suspension(name, it.period) {
-                    self.table.set(&name, [1, 0, 0, 0, 0])?;
-                }
-                if !Period::of(it.period.as_ref()).contains(now) {
+                let [start, whole] = self.suspension(name, it.period);
+                let [_, was_in_force, ..] = self.table.get(&start)?;
+                let stays = was_in_force == 1 && rules < RulesVersion::FOLLOW_UP;
+                let in_force = u32::from(stays || Period::of(it.period.as_ref()).contains(now));
+                let [high, low] = halves(it.period.unwrap_or_default().to_ms);
+                self.table.set(&start, [1, in_force, high, low, 0])?;
+                self.table.set(&whole, [1, 0, 0, 0, 0])?;
+                if in_force == was_in_force {
                     return Ok(());
                 }
-                entry[0] |= SUSPENDED;
+                entry[0] = entry[0] + in_force * SUSPENDED - was_in_force * SUSPENDED;
             }
             Some(Body::LicenceRevoked(it)) if it.effective_ms <= now.0 => entry[0] |= REVOKED,
             Some(Body::LicenceRevoked(it)) => {
@@ -189,13 +203,17 @@ impl<'a> Known<'a> {
             _ if is_current && flags & REVOKED != 0 => Err(Conflict::Revoked),
             Some(Body::LicenceSuspended(it)) => {
                 let [start, whole] = self.suspension(name, it.period);
-                match (self.table.get(&start)?[0], self.table.get(&whole)?[0]) {
-                    (0, _) => Ok(true),
-                    (_, 0) => Err(Conflict::SuspensionEnd),
-                    _ => Ok(false),
+                let ([exists, _, high, low, _], was_recorded) =
+                    (self.table.get(&start)?, self.table.get(&whole)?[0] == 1);
+                let is_newest = [high, low] == halves(it.period.unwrap_or_default().to_ms);
+                match (was_recorded, self.rules >= RulesVersion::FOLLOW_UP) {
+                    // An older export must not bring back an end that was replaced.
+                    (true, replaces) if replaces && !is_newest => Err(Conflict::SuspensionEnd),
+                    (false, false) if exists == 1 => Err(Conflict::SuspensionEnd),
+                    _ => Ok(!was_recorded),
                 }
             }
-            _ if is_current && flags & SUSPENDED != 0 => Err(Conflict::Suspended),
+            _ if is_current && flags >= SUSPENDED => Err(Conflict::Suspended),
             _ => Ok(false),
         };
         Ok(lacks_end.map(|end| Lacking { issue: issue.is_some() && flags & ISSUED == 0, end }))
@@ -219,6 +237,7 @@ impl<'a> Known<'a> {
     }
 
     /// The names that mark a licence as having a suspension with this start, and with this whole period.
+    /// The first entry also has whether it is in force, and the newest end.
     fn suspension(&self, name: &Name, period: Option<v1::Period>) -> [Name; 2] {
         let v1::Period { from_ms, to_ms } = period.unwrap_or_default();
         let start = self.key.name(b"suspension", &[&name[..], &from_ms.to_be_bytes()].concat());

@@ -112,7 +112,7 @@ impl Writer<'_> {
             for (record, result) in row.records().zip(&mut results) {
                 match result {
                     Ok(submitted) => {
-                        self.known.add(name, record).context(USING)?;
+                        self.known.add(name, record, self.known.rules).context(USING)?;
                         self.count(&submitted);
                         written = muniment_core::record::kind(record);
                     }

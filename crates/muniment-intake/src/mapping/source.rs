@@ -361,6 +361,10 @@ impl Source {
             }
             Slot::Number(set) => set(record, number(value)?),
             Slot::Leaf(set) if matches!(self.origin, Origin::GrantedTo(_)) => {
+                // A grant that is not listed may fit better, and citing another would flag the row.
+                if Grant::is_provided_by_any(record, &import.unlisted_grantors) {
+                    return Err(RowFault::TooManyGrants);
+                }
                 let grants = items(value)?.iter().filter_map(|name| import.grants.get(name.as_str()?));
                 let mut cited = grants.map(|grants| (grants, Grant::cited_by(grants, record)));
                 let found = cited.find(|(_, cited)| *cited != Err(RowFault::NoGrant));

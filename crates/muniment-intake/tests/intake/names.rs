@@ -137,6 +137,21 @@ fn citing(grants: Vec<Grant>, row: &str) -> Row {
 }
 
 #[test]
+fn no_grant_is_chosen_if_some_of_the_provider_s_are_not_listed() {
+    let mapping = json_lines() + "authorisation = { granted_to = \"org:{consumer}\" }";
+    let (folder, mapping) = (tempfile::tempdir().unwrap(), Mapping::parse("m", &mapping).unwrap());
+    let path = file(&folder, "log", line("clinic", "a", "care").as_bytes());
+    let read = |unlisted: &str| {
+        let mut import = import();
+        import.grants.insert("org:clinic".to_owned(), vec![grant(1, &terms("a", &[], 0), &[])]);
+        import.unlisted_grantors.push(unlisted.to_owned());
+        Rows::open(&path, &mapping, import).unwrap().next().unwrap()
+    };
+    let provider = body(&read("org:unrelated").unwrap().record).provider.clone();
+    assert!(read(&provider).unwrap_err().to_string().contains("cannot choose among them"));
+}
+
+#[test]
 fn a_row_cites_the_newest_grant_that_covers_it() {
     let (open, other) = (terms("a", &[], 0), terms("b", &[], 0));
     let revoked = Body::AuthorisationRevoked(AuthorisationRevoked::default());

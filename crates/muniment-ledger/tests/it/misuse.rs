@@ -59,6 +59,26 @@ fn withdrawal(data_set: &str) -> v1::CatalogueWithdrawn {
 }
 
 #[test]
+fn from_version_4_a_suspension_replaces_one_with_the_same_start() {
+    for (rules, lifted) in [(RulesVersion::PARTIES, "L01"), (RulesVersion::FOLLOW_UP, "")] {
+        let mut scene = Scene::of(Founding { rules, ..founding(Suite::Blake3) });
+        scene.append(HEFEI, issued(period(START, 0), false));
+        for period in [period(START + 10, 0), period(START + 30, START + 40), period(START + 10, START + 20)]
+        {
+            let (licence, issuer) = (LICENCE.to_owned(), PROVIDER.to_owned());
+            scene.append(HEFEI, v1::LicenceSuspended { licence, issuer, period, reason: String::new() });
+        }
+        for (after, expected) in [(9, ""), (19, "L01"), (20, lifted), (30, "L01"), (40, lifted)] {
+            assert_eq!(
+                flags(&mut scene, BOZHOU, used(), START + after),
+                expected,
+                "{rules:?}, after {after} ms"
+            );
+        }
+    }
+}
+
+#[test]
 fn l01_is_a_use_while_a_licence_is_expired_suspended_or_revoked() {
     let mut scene = scene();
     assert_eq!(flags(&mut scene, BOZHOU, used(), START), "", "an unknown licence");

@@ -131,10 +131,29 @@ fn uses_are_judged_as_the_registry_says_and_later_exports_add_only_ends() {
 }
 
 #[test]
+fn a_suspension_that_the_registry_lifts_early_ends() {
+    let ledger = start("1");
+    let import = |rest: &str| run(&ledger, mapping(), &[row("a", rest)], &[]);
+    expect(&import(SUSPENDED), [1, 0, 0, 0, 0]);
+    let lifted = SUSPENDED.replace("2999-01-01", "2025-06-30");
+    assert_eq!(expect(&import(&lifted), [1, 0, 0, 0, 0]), 1);
+    assert_eq!([JUNE_ENDS_MS - 1, JUNE_ENDS_MS].map(|at| is_flagged(&ledger, "a", at)), [true, false]);
+    for rest in [&lifted, VALID] {
+        expect(&import(rest), [0, 1, 0, 0, 0]);
+    }
+    expect(&import(SUSPENDED), [0, 0, 1, 0, 0]);
+    ledger.stop();
+}
+
+#[test]
 fn a_row_that_contradicts_the_ledger_or_an_earlier_row_is_a_conflict() {
     let ledger = start("2");
     let import = |rows: &[String], more: &[&str]| run(&ledger, mapping(), rows, more);
-    expect(&import(&[row("a", VALID), row("b", REVOKED), row("c", SUSPENDED)], &[]), [3, 0, 0, 0, 0]);
+    let replaced = row("c", &SUSPENDED.replace("2999", "2998"));
+    expect(
+        &import(&[row("a", VALID), row("b", REVOKED), replaced.clone(), row("c", SUSPENDED)], &[]),
+        [4, 0, 0, 0, 0],
+    );
     let conflicts = [
         (row("d", "2999-01-01,吊销,,,"), "another `valid`"),
         (row("a", VALID).replace("scan-1", "scan-2"), "another `digest`"),
@@ -144,7 +163,7 @@ fn a_row_that_contradicts_the_ledger_or_an_earlier_row_is_a_conflict() {
         ),
         (row("b", VALID), "as revoked"),
         (row("c", VALID), "as suspended"),
-        (row("c", &SUSPENDED.replace("2999", "2998")), "another end"),
+        (replaced, "another end"),
     ];
     let mut rows = vec![row("d", VALID)];
     rows.extend(conflicts.iter().map(|(row, _)| row.clone()));
