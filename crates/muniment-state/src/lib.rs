@@ -10,6 +10,7 @@
 
 mod dumps;
 mod engine;
+mod fjall_checks;
 mod fjall_engine;
 mod object_store;
 mod state_dir;

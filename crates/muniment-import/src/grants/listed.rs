@@ -58,7 +58,8 @@ impl GrantList {
         };
         let changed = match &body {
             Body::AuthorisationGranted(terms) => {
-                // Any bureau can grant in a name without an owner, so only the bureau's own such grants count.
+                // Any bureau can grant in a name without an owner, so only the bureau's own such grants
+                // count.
                 let is_own = stub.submitter == bureau;
                 let owner = owners.owner(&terms.grantor).or(is_own.then_some(bureau));
                 let Some(owner) = owner.filter(|owner| is_own || !self.unlisted.contains(owner)) else {

@@ -148,7 +148,7 @@ fn no_grant_is_chosen_if_some_of_the_provider_s_are_not_listed() {
         Rows::open(&path, &mapping, import).unwrap().next().unwrap()
     };
     let provider = body(&read("org:unrelated").unwrap().record).provider.clone();
-    assert!(read(&provider).unwrap_err().to_string().contains("cannot choose among them"));
+    assert!(read(&provider).unwrap().unwritable.unwrap().to_string().contains("cannot choose among them"));
 }
 
 #[test]

@@ -104,7 +104,7 @@ impl Mix {
     }
 
     fn data_set(&self) -> String {
-        format!("catalogue:bench/{:08x}", self.run % (1 << 32))
+        format!("dataset:bench/{:08x}", self.run % (1 << 32))
     }
 
     fn licence(&self, number: u64) -> (String, String) {

@@ -50,7 +50,8 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         let view = core.published.view();
         let (size, leaf) = (view.state.head().derived_size, view.state.head().derived_leaf);
         let is_cosigned = (leaf.0 + 1..=view.size.0).contains(&core.cosigned.size().0);
-        if size != confirmed && is_cosigned && !must_keep_snapshot(&core) {
+        let may_replace = || !must_keep_snapshot(&core) || snapshot_server::lacks_snapshot(&core);
+        if size != confirmed && is_cosigned && may_replace() {
             confirmed = size;
             // Fails only if the node has stopped.
             drop(core.workers.apply.send(ApplyCommand::Offer(leaf)));

@@ -4,9 +4,12 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use muniment_core::Suite;
 use muniment_ledger::state::entities::Licence;
+use muniment_state::{Engine as _, Fjall};
+use muniment_store::FileDisk;
 
 use crate::fixture::PROVIDER;
 use crate::member::{Member, copy_dir, files_below};
@@ -79,4 +82,34 @@ fn a_flipped_bit_never_changes_an_object_or_the_digest() {
         errors += u64::from(view.digest().inspect(|found| assert_eq!(*found, digest, "{place}")).is_err());
     }
     assert!(errors > flips, "only {errors} flips were noticed");
+}
+
+#[test]
+fn a_damaged_count_of_sections_is_refused_before_it_is_allocated() {
+    let mut member = Member::new();
+    for _ in 0..2 {
+        member.apply();
+        member.spill(true, true);
+    }
+    member.ledger = None;
+    let table = files_below(&member.dir.path().join("state/1/objects/keyspaces/1/tables")).remove(0);
+    let mut bytes = fs::read(&table).unwrap();
+    let magic = bytes.windows(4).rposition(|it| it == b"TOC!").unwrap();
+    bytes[magic + 7] ^= 0x80;
+    fs::write(&table, bytes).unwrap();
+    assert!(member.resume().unwrap_err().contains(&format!("{} is damaged", table.display())));
+}
+
+#[test]
+fn many_ingestions_leave_few_tables_and_the_newest_rows() {
+    let (dir, disk) = (tempfile::tempdir().unwrap(), Arc::new(FileDisk) as _);
+    let table = Fjall.open(&disk, dir.path()).unwrap();
+    let rows = |round: u8| (0..=u8::MAX).map(move |key| (vec![key], vec![round; 100]));
+    table.ingest(&mut rows(0)).unwrap();
+    let first = table.snapshot();
+    (1..100).for_each(|round| table.ingest(&mut rows(round)).unwrap());
+    assert_eq!(first.get(&[7]).unwrap(), Some(vec![0; 100]));
+    drop((first, table));
+    assert_eq!(Fjall.open(&disk, dir.path()).unwrap().snapshot().get(&[7]).unwrap(), Some(vec![99; 100]));
+    assert!(files_below(&dir.path().join("keyspaces/1/tables")).len() < 30);
 }

@@ -18,13 +18,20 @@ fn a_state_that_never_spills_has_no_directory() {
 #[test]
 fn a_crash_at_each_step_of_a_spill_leaves_the_state() {
     let mut member = Member::new();
-    // The first ingestion is not used, because its partial dump has the whole state.
-    for (ingests, is_spilled) in [(false, false), (true, false), (true, true), (false, false), (true, true)] {
+    let crash = |member: &mut Member, ingests| {
         member.apply();
         member.spill(true, ingests);
         member.restart();
-        assert_eq!(member.ledger.as_ref().unwrap().view().unspilled_bytes() == 0, is_spilled);
-        assert!(!is_dump_due(member.ledger.as_ref().unwrap()));
+        let ledger = member.ledger.as_ref().unwrap();
+        assert!(!is_dump_due(ledger));
+        ledger.view().unspilled_bytes() == 0
+    };
+    // The partial dump of the first spill has the whole state, so its table is not used.
+    assert!(!crash(&mut member, false) && !crash(&mut member, true));
+    member.apply();
+    member.spill(true, true);
+    for ingests in [true, false, true] {
+        assert_eq!(crash(&mut member, ingests), ingests);
     }
     member.apply();
     member.dump();

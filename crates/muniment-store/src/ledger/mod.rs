@@ -12,6 +12,7 @@ mod closed;
 pub(crate) mod current;
 pub(crate) mod cursor;
 pub(crate) mod damage;
+mod dump_files;
 mod dump_reader;
 mod dump_writer;
 mod entry_position;
@@ -38,6 +39,7 @@ mod writer;
 pub use checkpoints::Checkpoints;
 pub use closed::{ClosedLedger, open_closed, open_to_read};
 pub use current::RecoveryPoint;
+pub use dump_files::newest_partial_dump;
 pub use dump_reader::{DumpReader, DumpedState};
 pub use entry_position::EntryPosition;
 pub use file::{LedgerFile, ROWS_PER_FILE};
@@ -47,16 +49,15 @@ pub use recovery_point::{BackgroundSync, PartialDump, RecoveryPointJob, Recovery
 pub use remains::{FrameStart, Remains, StoredAddress};
 pub use salvaged::SalvagedLeaf;
 pub use snapshot_job::{SnapshotJob, SnapshotWriter};
-pub use state_dump::{StateDump, StateDumpRef, newest_partial_dump};
+pub use state_dump::{StateDump, StateDumpRef};
 pub use thinning::{CheckpointAges, Tier};
 pub use view::View;
 pub use writer::{AppendBatch, AppendLeaf, Appended, Writer};
 
 pub(crate) use checkpoint_segments::live_segments;
+pub(crate) use dump_files::{check_dump, open_dump, read_dump};
 pub(crate) use extents::locate_row;
 pub(crate) use file::directories;
 pub(crate) use files::list;
 pub(crate) use open::check_no_evidence;
-pub(crate) use state_dump::{
-    check_dump, directory as dumps, log_index_of, names as dump_names, open_dump, read_dump,
-};
+pub(crate) use state_dump::{directory as dumps, log_index_of, names as dump_names};

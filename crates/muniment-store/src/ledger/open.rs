@@ -5,13 +5,13 @@ use std::path::Path;
 use std::sync::Arc;
 
 use muniment_core::tree::Frontier;
-use muniment_core::{LedgerId, Tree, TreeSize};
+use muniment_core::{Tree, TreeSize};
 
 use super::checkpoint_segments::live_segments;
 use super::checkpoints::Checkpoints;
 use super::current::{Current, RecoveryPoint, record_bytes};
 
-use super::damage::Finding;
+use super::dump_files::load_valid_dump;
 use super::dump_reader::DumpedState;
 use super::extents::Extents;
 use super::file::{LedgerFile, directories};
@@ -19,7 +19,6 @@ use super::files::list;
 use super::open_notes::open_notes;
 use super::shared::Shared;
 use super::snapshots::Snapshots;
-use super::state_dump::{StateDumpRef, check_dump, older_dump};
 use super::thinning::Tier;
 use super::view::View;
 use super::writer::Writer;
@@ -156,29 +155,6 @@ fn create_current(disk: &dyn Disk, dir: &Path, identity: &Identity) -> Result<Cu
     let current = Current::empty(identity);
     current.store(disk, dir)?;
     Ok(current)
-}
-
-/// Loads the recovery point's state dump, or an older one if that is damaged; replay then reaches the same
-/// state. Without any dump, replay starts at the first entry.
-pub(super) fn load_valid_dump(
-    disk: &dyn Disk,
-    dir: &Path,
-    (ledger_id, reference): (LedgerId, Option<StateDumpRef>),
-    repairs: &mut Vec<String>,
-) -> Result<Option<DumpedState>, StorageError> {
-    let Some(reference) = reference else { return Ok(None) };
-    let error = match check_dump(disk, dir, ledger_id, &reference) {
-        Ok(dumped) => return Ok(Some(dumped)),
-        Err(error) => error,
-    };
-    let Some(found) = Finding::from_error(dir, &error) else { return Err(error) };
-    let older = older_dump(disk, dir, ledger_id, &reference)?;
-    let instead = older.as_ref().map_or_else(
-        || "all entries are replayed".to_owned(),
-        |dumped| format!("entries after {} are replayed", dumped.reference.position.log_index),
-    );
-    repairs.push(format!("ledger/{found}; {instead}"));
-    Ok(older)
 }
 
 /// Truncates every file to its length in the recovery point, except the newest checkpoint segments, which are

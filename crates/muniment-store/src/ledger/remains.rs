@@ -12,10 +12,11 @@ use std::path::{Path, PathBuf};
 use muniment_core::{Hash, LeafIndex, LedgerId, RetentionClass, Stub};
 
 use super::address::{ADDRESS_LENGTH, Address};
+use super::dump_files::read_dump;
 use super::dump_reader::DumpedState;
 use super::extents::locate_row;
 use super::file::{LedgerFile, ROWS_PER_FILE};
-use super::state_dump::{directory, names, read_dump};
+use super::state_dump::{directory, names};
 use super::thinning::Tier;
 use crate::frame::{FRAME_HEADER, FrameHeader};
 use crate::read_only_disk::ReadOnlyDisk;

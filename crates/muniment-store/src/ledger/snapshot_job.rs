@@ -10,11 +10,12 @@ use muniment_core::{LeafIndex, LogIndex};
 use parking_lot::MutexGuard;
 
 use super::current::{Current, RecoveryPoint};
+use super::dump_files::open_dump;
 use super::dump_reader::DumpedState;
 use super::dump_writer::DumpWriter;
 use super::shared::Shared;
 use super::snapshots::{DERIVED_FILE, DERIVING_FILE, Snapshots};
-use super::state_dump::{FULL, StateDumpRef, directory, file_name, open_dump};
+use super::state_dump::{FULL, StateDumpRef, directory, file_name};
 use super::view::View;
 use crate::duplicated::remove_both;
 use crate::error::StorageError;

@@ -1,13 +1,12 @@
 //! State dumps: the state machine state at some tree size, opaque to the store
-//! (`docs/internals/node-format.md`, "State dump"). This file names and finds them.
+//! (`docs/internals/node-format.md`, "State dump"). This file names them.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use muniment_core::{LedgerId, LogIndex, TreeSize};
+use muniment_core::{LogIndex, TreeSize};
 
 use super::cursor::Cursors;
-use super::dump_reader::DumpedState;
 use super::entry_position::EntryPosition;
 use crate::disk::Disk;
 use crate::error::{At, StorageError};
@@ -52,80 +51,6 @@ impl StateDumpRef {
 
 pub(super) fn file_name(size: TreeSize, position: EntryPosition) -> String {
     format!("{:016x}-{:016x}", size.0, position.log_index.0)
-}
-
-/// Checks every byte of a full dump, and that it matches `reference`.
-pub(crate) fn check_dump(
-    disk: &dyn Disk,
-    ledger_dir: &Path,
-    ledger_id: LedgerId,
-    reference: &StateDumpRef,
-) -> Result<DumpedState, StorageError> {
-    open_dump(disk, ledger_dir, ledger_id, reference)?.checked()
-}
-
-/// Opens the full dump that `reference` names. Only its ends are read.
-pub(crate) fn open_dump(
-    disk: &dyn Disk,
-    ledger_dir: &Path,
-    ledger_id: LedgerId,
-    reference: &StateDumpRef,
-) -> Result<DumpedState, StorageError> {
-    let path = reference.path(ledger_dir);
-    let found = DumpedState::open(disk, &path, FULL, ledger_id)?;
-    if found.reference == *reference {
-        return Ok(found);
-    }
-    // Tell a damaged file from an intact one that is misplaced.
-    found.checked()?;
-    Err(StorageError::corrupt(&path, 0, "it is not the state dump that the recovery point refers to"))
-}
-
-/// Checks every byte of a full dump, which its header identifies.
-pub(crate) fn read_dump(
-    disk: &dyn Disk,
-    path: &Path,
-    ledger_id: LedgerId,
-) -> Result<DumpedState, StorageError> {
-    DumpedState::open(disk, path, FULL, ledger_id)?.checked()
-}
-
-/// The newest valid dump in `ledger_dir` that is older than `than`.
-pub(super) fn older_dump(
-    disk: &dyn Disk,
-    ledger_dir: &Path,
-    ledger_id: LedgerId,
-    than: &StateDumpRef,
-) -> Result<Option<DumpedState>, StorageError> {
-    let mut names = names(disk, ledger_dir)?;
-    while let Some(name) = names.pop_last() {
-        if name >= than.file_name() {
-            continue;
-        }
-        match read_dump(disk, &directory(ledger_dir).join(name), ledger_id) {
-            Err(error) if error.is_damage() => {}
-            dump => return dump.map(Some),
-        }
-    }
-    Ok(None)
-}
-
-/// Opens the newest partial dump in `dir` that is at `upto` or earlier. Its reader checks its bytes.
-///
-/// # Errors
-/// [`StorageError::Corrupt`] if it is damaged, or a disk error.
-pub fn newest_partial_dump(
-    disk: &dyn Disk,
-    dir: &Path,
-    ledger_id: LedgerId,
-    upto: LogIndex,
-) -> Result<Option<DumpedState>, StorageError> {
-    let entries = match disk.list(dir) {
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
-        entries => entries.at("list", dir)?,
-    };
-    let newest = entries.iter().rfind(|entry| log_index_of(&entry.name).is_some_and(|index| index <= upto));
-    newest.map(|entry| DumpedState::open(disk, &dir.join(&entry.name), PARTIAL, ledger_id)).transpose()
 }
 
 /// The names of all dumps, oldest first.

@@ -10,6 +10,8 @@ use super::address::{ADDRESS_LENGTH, Address};
 use super::checkpoints::Checkpoints;
 use super::current::RecoveryPoint;
 use super::damage::Finding;
+use super::dump_files::load_valid_dump;
+use super::dump_reader::DumpedState;
 use super::extents::locate_row;
 use super::file::LedgerFile;
 use super::locations::{AdmissionLocation, AdmissionOfLeaf, AdmissionSlot, LeafAddress};
@@ -66,9 +68,9 @@ impl View {
     ///
     /// # Errors
     /// If disk I/O fails.
-    pub fn intact_dump(&self) -> Result<Option<super::DumpedState>, StorageError> {
+    pub fn intact_dump(&self) -> Result<Option<DumpedState>, StorageError> {
         let (files, dump) = (&self.shared.files, self.recovery_point().dump);
-        super::open::load_valid_dump(&*files.disk, &files.dir, (self.shared.ledger_id, dump), &mut Vec::new())
+        load_valid_dump(&*files.disk, &files.dir, (self.shared.ledger_id, dump), &mut Vec::new())
     }
 
     /// The last entry that a start does not need, even if the newest state dump is damaged. `None` while the
