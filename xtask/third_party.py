@@ -72,6 +72,9 @@ def of_crate(crate: dict[str, Any], standard_texts: Path) -> Package:
         return Package(purl, licence or None, texts)
     standard = [standard_texts / f"{name}.txt" for name in licence.split(" OR ")]
     if not all(file.exists() for file in standard):
+        readme = Path(crate["manifest_path"]).with_name("README.md")
+        if readme.exists() and (text := re.search(r"(?s)Copyright .*?Permission to .*?SOFTWARE\.", read(readme))):
+            return Package(purl, licence, [text[0]], "The crate has its licence in its README.")
         sys.exit(f"{purl} has no licence file, and there is no text for {licence!r}: ask its authors to include one")
     authors = ", ".join(crate["authors"]) or f"the authors of {crate['name']}"
     remark = f"By {authors}. The crate has no licence file; the standard text applies."
