@@ -121,9 +121,10 @@ class Cluster:
         self.addresses: dict[str, dict[str, str]] = {}
         for bureau in self.bureaus:
             self.reserve(bureau, "client", "peer", "internal")
-        self.endpoints = [self.addresses[bureau]["client"] for bureau in BUREAUS]
+        founders = [bureau for bureau in BUREAUS if bureau in self.bureaus]
+        self.endpoints = [self.addresses[bureau]["client"] for bureau in founders]
         contexts = (home / "ledger/contexts.toml").read_text()
-        moved = {self._configured_endpoint(bureau): self.addresses[bureau]["client"] for bureau in BUREAUS}
+        moved = {self._configured_endpoint(bureau): self.addresses[bureau]["client"] for bureau in founders}
         (home / "ledger/moved.toml").write_text(re.sub(r"127\.0\.0\.1:\d+", lambda old: moved[old[0]], contexts))
 
     @classmethod

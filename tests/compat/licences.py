@@ -86,6 +86,23 @@ def call(cluster: Cluster, name: str, method: str, request: bytes) -> bytes:
         time.sleep(0.1)
 
 
+def submit(
+    cluster: Cluster, name: str, kind: int, bodies: Sequence[bytes], now: int = 0
+) -> tuple[list[tuple[int, int]], int]:
+    """Appends one batch. Returns the leaves with their verdicts, and the time of acceptance."""
+    now, submitter = now or int(time.time() * 1000), int(cluster.node(name.removesuffix("-replica")))
+    ledger_id = bytes.fromhex(json.loads((cluster.home / "ledger/trust.json").read_text())["ledger_id"])
+    envelope = field(1, 1) + field(2, ledger_id) + field(3, submitter)
+    envelope += field(5, field(1, "system:compat")) + field(6, field(1, now))
+    uuid = now << 80 | 7 << 76 | random.getrandbits(12) << 64 | 2 << 62 | random.getrandbits(62)
+    records = (field(1, random.randbytes(16)) + field(2, envelope + field(kind, body)) for body in bodies)
+    request = field(1, uuid.to_bytes(16, "big")) + b"".join(field(2, record) for record in records)
+    results = values(call(cluster, name, "SubmitBatch", request), 2)
+    if refused := [result for result in results if not values(result, 1)]:
+        raise AssertionError(f"{name} refused {len(refused)} records: {refused[0]!r}")
+    return [(integer(result, 1, 1), integer(result, 1, 3, 2)) for result in results], integer(results[-1], 1, 2)
+
+
 def store_bytes(cluster: Cluster, name: str) -> float:
     """The size of a running node's object store, which is 0 if it has never spilled."""
     return float(re.findall(r"^muniment_state_store_bytes (\S+)", cluster.http(name, "/metrics"), re.MULTILINE)[0])
@@ -118,7 +135,6 @@ class Licences:
         # The leaves of the uses of revoked licences.
         self.flagged: list[int] = []
         self._accepted_ms = 0
-        self._ledger_id = bytes.fromhex(json.loads((cluster.home / "ledger/trust.json").read_text())["ledger_id"])
         for member in BUREAUS:
             # From here on these contexts call one member alone.
             cluster.add_context(member, member)
@@ -129,17 +145,9 @@ class Licences:
 
     def _submit(self, name: str, kind: int, bodies: Sequence[bytes]) -> list[tuple[int, int]]:
         """Appends one batch through a member or replica, and returns the leaves and their verdicts."""
-        now, submitter = self._now_ms(), int(self.cluster.node(name.removesuffix("-replica")))
-        envelope = field(1, 1) + field(2, self._ledger_id) + field(3, submitter)
-        envelope += field(5, field(1, "system:compat")) + field(6, field(1, now))
-        uuid = now << 80 | 7 << 76 | self.random.getrandbits(12) << 64 | 2 << 62 | self.random.getrandbits(62)
-        records = (field(1, self.random.randbytes(16)) + field(2, envelope + field(kind, body)) for body in bodies)
-        request = field(1, uuid.to_bytes(16, "big")) + b"".join(field(2, record) for record in records)
-        results = values(call(self.cluster, name, "SubmitBatch", request), 2)
-        if refused := [result for result in results if not values(result, 1)]:
-            raise AssertionError(f"{name} refused {len(refused)} records: {refused[0]!r}")
-        self._accepted_ms = max(self._accepted_ms, integer(results[-1], 1, 2))
-        return [(integer(result, 1, 1), integer(result, 1, 3, 2)) for result in results]
+        results, accepted_ms = submit(self.cluster, name, kind, bodies, self._now_ms())
+        self._accepted_ms = max(self._accepted_ms, accepted_ms)
+        return results
 
     def issue(self, count: int) -> None:
         first = len(self.valid) + len(self.revoked)

@@ -66,6 +66,14 @@ pub(crate) fn in_process(name: &str) -> Command {
     cargo
 }
 
+/// The command of `cargo xtask bench registry`.
+pub(crate) fn registry(root: &Path) -> Result<Command, String> {
+    let mut python = Command::new("python3");
+    python.arg("-uB").arg(root.join("tests/compat/measure_registry.py"));
+    python.env("MUNIMENT_PROGRAMS", tools::release_programs()?);
+    Ok(python)
+}
+
 /// Measures with no delay between the members, prints a table and draws the plot.
 fn loopback(bench: &Bench, rounds: u8) -> Result<(), String> {
     let (mut results, mut waits): ([Pairs; 3], Vec<f64>) = Default::default();

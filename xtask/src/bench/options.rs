@@ -22,10 +22,11 @@ These run one at a time:
   gateway     the bridge's intake and check (try --help)
   explorer    the explorer's first view of a ledger with a million records
   ledger      in one process: `member` (cost per record), `away` and `log` (catching up); all by default
-  state       the state alone, with its object store; a number sets the licences";
+  state       the state alone, with its object store; a number sets the licences
+  registry    members with millions of licences (try --help)";
 
 /// Benchmarks that run one at a time. The first four also answer to `cargo xtask bench-NAME`.
-const SINGLE: [&str; 6] = ["clients", "links", "gateway", "explorer", "ledger", "state"];
+const SINGLE: [&str; 7] = ["clients", "links", "gateway", "explorer", "ledger", "state", "registry"];
 
 /// Rewrites `bench-NAME` at the start of a command line to `bench NAME`.
 pub(crate) fn with_current_name(mut arguments: Vec<&str>) -> Vec<&str> {
