@@ -60,6 +60,8 @@ pub struct Job {
     pub equal_rows: Option<EqualRows>,
     /// Where rows that are not written are saved.
     pub rejects: Option<PathBuf>,
+    /// When the files of a licence registry were exported.
+    pub exported: Option<muniment_core::UnixMillis>,
 }
 
 /// How to treat a row without an ID that equals one in the ledger.
@@ -108,7 +110,7 @@ pub struct Report {
     pub counts: Counts,
     /// Rows that were written.
     pub appended: u64,
-    /// Records that were written for licences. A row can give an issue and its end.
+    /// Records that were written for licences. A row can give several.
     pub licence_records: u64,
     /// Rows that contradict what the ledger has about their licence.
     pub conflicts: u64,

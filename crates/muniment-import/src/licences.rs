@@ -4,6 +4,7 @@
 //! Each run lists the bureau's licences into a temporary table on disk, and compares the rows with that.
 //! Nothing else is stored, so a run that was interrupted is simply started again.
 
+mod compare;
 mod known;
 mod reader;
 mod writer;
@@ -39,7 +40,9 @@ pub(crate) async fn run(
 
     let problems = Problems::new(Arc::clone(&observer), job.rejects.clone(), dir).with_context(making)?;
     let problems = Arc::new(Mutex::new(problems));
-    let writer = Writer { client, known, problems: &problems, strict: job.strict, report: Report::default() };
+    let (import, exported, strict) = (job.import.clone(), job.exported, job.strict);
+    let writer =
+        Writer { client, known, import, exported, problems: &problems, strict, report: Report::default() };
     let (chunks, read) = mpsc::channel(1);
     let reader = Reader {
         job,

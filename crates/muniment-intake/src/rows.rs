@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 use encoding_rs::Encoding;
-use muniment_core::tag::TagKeys;
+use muniment_core::tag::{Person, TagKeys};
 use muniment_core::v1::{Record, Time};
 use muniment_core::{BureauNumber, Hash, LeafIndex, LedgerId, RulesVersion, UnixMillis};
 
@@ -96,6 +96,8 @@ pub struct Row {
     pub record: Record,
     /// The suspension or revocation of the licence that `record` issues. Submit both together.
     pub end: Option<Box<Record>>,
+    /// The holder of the licence that `record` issues, for comparing tags of other years.
+    pub holder: Option<Person>,
     /// The log's exchange ID, if it is refused or imitates a generated ID. Then do not use that in `record`.
     pub refused_id: Option<Vec<u8>>,
     /// The records that earlier imports may have made of the row, newest first.

@@ -1,4 +1,6 @@
-//! What the ledger has about a bureau's licences, in a table on disk, and how a row compares with that.
+//! What the ledger has about a bureau's licences, in a table on disk.
+//!
+//! Each licence has a list of [`Fact`]s, one for each of its records, in the ledger's order.
 
 use std::io;
 use std::path::Path;
@@ -6,13 +8,13 @@ use std::path::Path;
 use anyhow::Context as _;
 use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
+use muniment_core::tag::Year;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{self, LicenceIssued, Record};
+use muniment_core::v1::{self, Record};
 use muniment_core::{BureauNumber, Kind, RulesVersion, UnixMillis};
 use muniment_intake::Import;
 use muniment_ledger::state::period::Period;
 use muniment_proto::v1::RecordFilter;
-use thiserror::Error;
 
 use crate::Owners;
 use crate::cache::PAGE_SIZE;
@@ -22,79 +24,101 @@ use crate::tally::Tally;
 const KINDS: [Kind; 4] =
     [Kind::LicenceIssued, Kind::LicenceChanged, Kind::LicenceSuspended, Kind::LicenceRevoked];
 
-/// The terms of an issue that are compared, as conflicts name them.
-const TERMS: [&str; 4] = ["`valid` or `consent_required`", "`digest`", "`type`", "`holder_tag`"];
-
-/// The bureau recorded the issue. It can also have ended a licence that another bureau recorded.
-const ISSUED: u32 = 1;
-
-/// A revocation is in force.
-const REVOKED: u32 = 2;
-/// A revocation takes effect later. Its time has an entry of its own.
-const PLANNED: u32 = 4;
-/// The bits from this one on count the suspensions that are in force.
-const SUSPENDED: u32 = 8;
-
 /// The context of an error in the table's file.
 pub(super) const USING: &str = "use a temporary file in the context's state directory";
 
-/// How a row contradicts the ledger, and the remedy.
-#[derive(Debug, Error)]
-pub(super) enum Conflict {
-    #[error(
-        "this number was issued with another {0}, in an earlier row or run; correct the row. If the validity, \
-         consent or document has changed, submit a `licence_changed` record and import the row again. The \
-         digest also differs under another import key"
-    )]
-    Terms(String),
-    #[error(
-        "the ledger has this licence as revoked, which is final; correct the row, or issue it under a new number"
-    )]
-    Revoked,
-    #[error(
-        "the ledger has this licence as suspended; correct the row. If the suspension was lifted, import it with \
-         its start and its actual end, which needs rules version 4"
-    )]
-    Suspended,
-    #[error("the ledger has an earlier revocation, which cannot be postponed; correct the row")]
-    Postponed,
-    #[error(
-        "the ledger has this suspension with another end; correct the row, or submit a `licence_suspended` \
-         record with the same start. Only rules version 4 lets that shorten it"
-    )]
-    SuspensionEnd,
+/// A [`Fact`] in the table: its kind and flags, a period, and three words that depend on the kind.
+type Words = [u32; 8];
+
+const KIND_MASK: u32 = 7;
+/// A fact's `consent_required` or `replaces`.
+const FLAG: u32 = 8;
+/// The licence has a further fact.
+const HAS_NEXT: u32 = 16;
+const YEAR_SHIFT: u32 = 16;
+
+/// What the ledger judges a licence's uses by.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Terms {
+    pub(super) valid: Period,
+    pub(super) consent_required: bool,
 }
 
-/// Which records of a row the ledger lacks.
+impl Terms {
+    pub(super) fn new(valid: Option<v1::Period>, consent_required: bool) -> Self {
+        Self { valid: Period::of(valid.as_ref()), consent_required }
+    }
+}
+
+/// The other fields of an issue, as short hashes.
 #[derive(Clone, Copy)]
-pub(super) struct Lacking {
-    pub(super) issue: bool,
-    pub(super) end: bool,
+pub(super) struct Issue {
+    pub(super) digest: u32,
+    pub(super) r#type: u32,
+    pub(super) holder_tag: u32,
+    /// The year whose key made the tag.
+    pub(super) year: Option<Year>,
+}
+
+pub(super) enum Fact {
+    /// Absent if the bureau has only ended a licence that another bureau recorded.
+    Issued(Terms, Issue),
+    Changed(Terms),
+    /// `replaces` is whether it replaces the suspensions with the same start.
+    Suspended {
+        period: Period,
+        replaces: bool,
+        accepted_at: UnixMillis,
+    },
+    Revoked(UnixMillis),
+}
+
+impl Fact {
+    fn words(&self) -> Words {
+        let (head, flag, period, [x, y, z]) = match self {
+            Self::Issued(terms, Issue { digest, r#type, holder_tag, year }) => {
+                let head = u32::from(year.map_or(0, Year::get)) << YEAR_SHIFT | 1;
+                (head, terms.consent_required, &terms.valid, [*digest, *r#type, *holder_tag])
+            }
+            Self::Changed(terms) => (2, terms.consent_required, &terms.valid, [0; 3]),
+            Self::Suspended { period, replaces, accepted_at } => {
+                let [high, low] = halves(*accepted_at);
+                (3, *replaces, period, [high, low, 0])
+            }
+            Self::Revoked(from) => (4, false, &Period { from: *from, ..Period::ALWAYS }, [0; 3]),
+        };
+        let (from, until) = (halves(period.from), halves(period.until));
+        [head | if flag { FLAG } else { 0 }, from[0], from[1], until[0], until[1], x, y, z]
+    }
+
+    fn from_words(words: Words) -> Option<Self> {
+        let time = |at: usize| UnixMillis(u64::from(words[at]) << 32 | u64::from(words[at + 1]));
+        let (period, flag) = (Period { from: time(1), until: time(3) }, words[0] & FLAG != 0);
+        let [head, .., digest, r#type, holder_tag] = words;
+        let year = u16::try_from(head >> YEAR_SHIFT).ok().and_then(Year::new);
+        let terms = |valid| Terms { valid, consent_required: flag };
+        match head & KIND_MASK {
+            1 => Some(Self::Issued(terms(period), Issue { digest, r#type, holder_tag, year })),
+            2 => Some(Self::Changed(terms(period))),
+            3 => Some(Self::Suspended { period, replaces: flag, accepted_at: time(5) }),
+            4 => Some(Self::Revoked(period.from)),
+            _ => None,
+        }
+    }
 }
 
 pub(super) struct Known<'a> {
-    /// For each licence, its flags and a keyed hash of each of its [`TERMS`]. A hash of 0 is not compared.
-    table: Tally<5>,
+    table: Tally<8>,
     key: ImportKey,
     /// Which names are one issuer. Before rules version 3, each name is its own.
     owners: Option<&'a Owners>,
     bureau: BureauNumber,
-    /// The version in force.
-    pub(super) rules: RulesVersion,
-    now: fn() -> UnixMillis,
 }
 
 impl<'a> Known<'a> {
     pub(super) fn new(dir: &Path, key: ImportKey, owners: &'a Owners, import: &Import) -> io::Result<Self> {
         let owners = (import.rules >= RulesVersion::PARTIES).then_some(owners);
-        Ok(Self {
-            table: Tally::temporary(dir)?,
-            key,
-            owners,
-            bureau: import.submitter,
-            rules: import.rules,
-            now: import.now,
-        })
+        Ok(Self { table: Tally::temporary(dir)?, key, owners, bureau: import.submitter })
     }
 
     /// Adds the bureau's records from the ledger, and reports their running count to `progress`.
@@ -105,7 +129,8 @@ impl<'a> Known<'a> {
         let (mut records, mut count) = (std::pin::pin!(client.list(options)), 0_u64);
         while let Some(found) = records.try_next().await? {
             if let Some(record) = &found.record {
-                self.add(&self.name(record), record, found.stub.rules).context(USING)?;
+                self.add(self.name(record), record, found.stub.rules, found.stub.accepted_at)
+                    .context(USING)?;
             }
             count += 1;
             if count.is_multiple_of(PAGE_SIZE.into()) {
@@ -129,124 +154,71 @@ impl<'a> Known<'a> {
     }
 
     /// Adds a record that the ledger has accepted under `rules`.
-    pub(super) fn add(&mut self, name: &Name, record: &Record, rules: RulesVersion) -> io::Result<()> {
-        let (mut entry, now) = (self.table.get(name)?, (self.now)());
-        match &record.body {
-            Some(Body::LicenceIssued(issue)) => {
-                entry[0] |= ISSUED;
-                entry[1..].copy_from_slice(&self.terms(issue));
+    pub(super) fn add(
+        &mut self,
+        mut name: Name,
+        record: &Record,
+        rules: RulesVersion,
+        accepted_at: UnixMillis,
+    ) -> io::Result<()> {
+        let fact = match &record.body {
+            Some(Body::LicenceIssued(it)) => {
+                let [digest, r#type, holder_tag] =
+                    [&it.digest, it.r#type.as_bytes(), &it.holder_tag].map(|value| self.hash(value));
+                let year = Year::of(Period::claimed(record.occurred_at.as_ref()).from);
+                Fact::Issued(
+                    Terms::new(it.valid, it.consent_required),
+                    Issue { digest, r#type, holder_tag, year },
+                )
             }
-            // Its submitter chose the new digest, so no row can give it.
-            Some(Body::LicenceChanged(it)) => {
-                (entry[1], entry[2]) = (self.validity(it.valid, it.consent_required), 0);
-            }
+            Some(Body::LicenceChanged(it)) => Fact::Changed(Terms::new(it.valid, it.consent_required)),
             Some(Body::LicenceSuspended(it)) => {
-                let [start, whole] = self.suspension(name, it.period);
-                let [_, was_in_force, ..] = self.table.get(&start)?;
-                let stays = was_in_force == 1 && rules < RulesVersion::FOLLOW_UP;
-                let in_force = u32::from(stays || Period::of(it.period.as_ref()).contains(now));
-                let [high, low] = halves(it.period.unwrap_or_default().to_ms);
-                self.table.set(&start, [1, in_force, high, low, 0])?;
-                self.table.set(&whole, [1, 0, 0, 0, 0])?;
-                if in_force == was_in_force {
-                    return Ok(());
-                }
-                entry[0] = entry[0] + in_force * SUSPENDED - was_in_force * SUSPENDED;
+                let replaces = rules >= RulesVersion::FOLLOW_UP;
+                Fact::Suspended { period: Period::of(it.period.as_ref()), replaces, accepted_at }
             }
-            Some(Body::LicenceRevoked(it)) if it.effective_ms <= now.0 => entry[0] |= REVOKED,
-            Some(Body::LicenceRevoked(it)) => {
-                let [high, low] = halves(it.effective_ms);
-                self.table.set(&self.key.name(b"revocation", name), [high, low, 0, 0, 0])?;
-                entry[0] |= PLANNED;
-            }
+            Some(Body::LicenceRevoked(it)) => Fact::Revoked(UnixMillis(it.effective_ms)),
             _ => return Ok(()),
-        }
-        self.table.set(name, entry)
-    }
-
-    /// Compares the records of a row with what the ledger has about their licence.
-    pub(super) fn compare(
-        &self,
-        name: &Name,
-        issue: Option<&Record>,
-        end: Option<&Record>,
-    ) -> io::Result<Result<Lacking, Conflict>> {
-        let ([flags, known @ ..], now) = (self.table.get(name)?, (self.now)().0);
-        let issue = match issue.and_then(|issue| issue.body.as_ref()) {
-            Some(Body::LicenceIssued(issue)) => Some(issue),
-            _ => None,
         };
-        if let Some(issue) = issue.filter(|_| flags & ISSUED != 0) {
-            let pairs = self.terms(issue).into_iter().zip(known).zip(TERMS);
-            let changed = pairs.filter(|((new, old), _)| new != old && *new != 0 && *old != 0);
-            let changed: Vec<&str> = changed.map(|(_, term)| term).collect();
-            if !changed.is_empty() {
-                return Ok(Err(Conflict::Terms(changed.join(" and "))));
+        loop {
+            let mut words = self.table.get(&name)?;
+            if words[0] == 0 {
+                return self.table.set(&name, fact.words());
             }
+            if words[0] & HAS_NEXT == 0 {
+                words[0] |= HAS_NEXT;
+                self.table.set(&name, words)?;
+            }
+            name = self.next(&name);
         }
-        // Whether the row claims that the licence is still alive, apart from its own end.
-        let is_current = issue.is_some_and(|issue| Period::of(issue.valid.as_ref()).until.0 > now);
-        let lacks_end = match end.and_then(|end| end.body.as_ref()) {
-            Some(Body::LicenceRevoked(it)) if flags & REVOKED != 0 => {
-                if it.effective_ms <= now {
-                    Ok(false)
-                } else {
-                    Err(Conflict::Postponed)
-                }
-            }
-            Some(Body::LicenceRevoked(it)) if flags & PLANNED != 0 => {
-                let [high, low, ..] = self.table.get(&self.key.name(b"revocation", name))?;
-                let (new, old) = (halves(it.effective_ms), [high, low]);
-                if new <= old { Ok(new < old) } else { Err(Conflict::Postponed) }
-            }
-            Some(Body::LicenceRevoked(_)) => Ok(true),
-            _ if is_current && flags & REVOKED != 0 => Err(Conflict::Revoked),
-            Some(Body::LicenceSuspended(it)) => {
-                let [start, whole] = self.suspension(name, it.period);
-                let ([exists, _, high, low, _], was_recorded) =
-                    (self.table.get(&start)?, self.table.get(&whole)?[0] == 1);
-                let is_newest = [high, low] == halves(it.period.unwrap_or_default().to_ms);
-                match (was_recorded, self.rules >= RulesVersion::FOLLOW_UP) {
-                    // An older export must not bring back an end that was replaced.
-                    (true, replaces) if replaces && !is_newest => Err(Conflict::SuspensionEnd),
-                    (false, false) if exists == 1 => Err(Conflict::SuspensionEnd),
-                    _ => Ok(!was_recorded),
-                }
-            }
-            _ if is_current && flags >= SUSPENDED => Err(Conflict::Suspended),
-            _ => Ok(false),
-        };
-        Ok(lacks_end.map(|end| Lacking { issue: issue.is_some() && flags & ISSUED == 0, end }))
     }
 
-    /// The hashes of [`TERMS`].
-    fn terms(&self, issue: &LicenceIssued) -> [u32; 4] {
-        let validity = self.validity(issue.valid, issue.consent_required);
-        [validity, self.term(&issue.digest), self.term(issue.r#type.as_bytes()), self.term(&issue.holder_tag)]
+    /// A licence's facts, oldest first.
+    pub(super) fn facts(&self, mut name: Name) -> io::Result<Vec<Fact>> {
+        let mut facts = Vec::new();
+        loop {
+            let words = self.table.get(&name)?;
+            facts.extend(Fact::from_words(words));
+            if words[0] & HAS_NEXT == 0 {
+                return Ok(facts);
+            }
+            name = self.next(&name);
+        }
     }
 
-    fn validity(&self, valid: Option<v1::Period>, consent_required: bool) -> u32 {
-        let v1::Period { from_ms, to_ms } = valid.unwrap_or_default();
-        self.term([from_ms, to_ms, consent_required.into()].map(u64::to_be_bytes).as_flattened())
-    }
-
-    /// Returns 0 only for an empty value.
-    fn term(&self, value: &[u8]) -> u32 {
+    /// The hash of a field of an [`Issue`].
+    pub(super) fn hash(&self, value: &[u8]) -> u32 {
         let [a, b, c, d, ..] = self.key.name(b"term", value);
-        if value.is_empty() { 0 } else { u32::from_be_bytes([a, b, c, d]).max(1) }
+        u32::from_be_bytes([a, b, c, d])
     }
 
-    /// The names that mark a licence as having a suspension with this start, and with this whole period.
-    /// The first entry also has whether it is in force, and the newest end.
-    fn suspension(&self, name: &Name, period: Option<v1::Period>) -> [Name; 2] {
-        let v1::Period { from_ms, to_ms } = period.unwrap_or_default();
-        let start = self.key.name(b"suspension", &[&name[..], &from_ms.to_be_bytes()].concat());
-        [start, self.key.name(b"suspension", &[&start[..], &to_ms.to_be_bytes()].concat())]
+    /// The name of the fact that follows.
+    fn next(&self, name: &Name) -> Name {
+        self.key.name(b"next", name)
     }
 }
 
-/// The high and low half of a time. They sort as the time does.
-fn halves(ms: u64) -> [u32; 2] {
-    let [a, b, c, d, e, f, g, h] = ms.to_be_bytes();
+/// The high and low half of a time.
+fn halves(time: UnixMillis) -> [u32; 2] {
+    let [a, b, c, d, e, f, g, h] = time.0.to_be_bytes();
     [u32::from_be_bytes([a, b, c, d]), u32::from_be_bytes([e, f, g, h])]
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use muniment_core::limits::BATCH_RECORDS_MAX;
-use muniment_core::tag::KeyError;
+use muniment_core::tag::{KeyError, Person};
 use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
 use muniment_intake::{IntakeError, Position, Row, RowError, RowFault, Rows};
@@ -17,7 +17,7 @@ use crate::reader::Source;
 use crate::spool::Spool;
 use crate::{Counts, Job, Observer, Progress, Unusable};
 
-/// A row has at most two records, so a chunk never has too many for one batch.
+/// A new licence has at most two records, so its chunk is usually one batch.
 const CHUNK_ROWS: usize = BATCH_RECORDS_MAX / 2;
 
 /// A row with its records.
@@ -25,6 +25,7 @@ pub(super) struct LicenceRow {
     pub(super) issue: Option<Record>,
     /// A suspension or revocation.
     pub(super) end: Option<Record>,
+    pub(super) holder: Option<Person>,
     /// Why the issue has no holder tag. It cannot be written then, but the ledger may have it already.
     pub(super) untagged: Option<Box<RowError>>,
     pub(super) source: Arc<Source>,
@@ -80,7 +81,7 @@ impl Reader {
     }
 
     fn row(&mut self, row: Row, rows: &Rows, source: &Arc<Source>) -> anyhow::Result<()> {
-        let Row { mut record, end, unwritable, is_unfinished, at, .. } = row;
+        let Row { mut record, end, holder, unwritable, is_unfinished, at, .. } = row;
         if is_unfinished {
             return self.bad_row(&RowError::unfinished(&source.file.display().to_string(), at), rows, source);
         }
@@ -91,15 +92,13 @@ impl Reader {
         }
         let (issue, end) = if let Some(Body::LicenceIssued(issue)) = &mut record.body {
             self.key.salt(issue);
-            if unwritable.is_some() {
-                issue.holder_tag.clear();
-            }
+
             (Some(record), end.map(|end| *end))
         } else {
             (None, Some(record))
         };
         let (source, text) = (Arc::clone(source), self.text(rows)?);
-        self.chunk.push(LicenceRow { issue, end, untagged: unwritable, source, at, text });
+        self.chunk.push(LicenceRow { issue, end, holder, untagged: unwritable, source, at, text });
         if self.chunk.len() < CHUNK_ROWS { Ok(()) } else { self.flush() }
     }
 

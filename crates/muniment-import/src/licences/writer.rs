@@ -10,22 +10,24 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use muniment_client::{Class, Client, Error, Submitted};
-use muniment_core::Reason;
-use muniment_core::limits::BATCH_BYTES_MAX;
+use muniment_core::limits::{BATCH_BYTES_MAX, BATCH_RECORDS_MAX};
 use muniment_core::v1::Record;
+use muniment_core::{Kind, Reason, UnixMillis, record};
+use muniment_intake::Import;
 use muniment_proto::submission::Level;
 use parking_lot::Mutex;
 use prost::Message as _;
 use tokio::sync::mpsc::Receiver;
 
-use super::known::{Known, Lacking, USING};
+use super::compare::{Plan, compare};
+use super::known::{Known, USING};
 use super::reader::LicenceRow;
 use crate::key::Name;
 use crate::problems::Problems;
 use crate::run::STOPPED;
 use crate::{Report, Unusable};
 
-/// The size at which a batch takes no further row. The rest is room for that row and the framing.
+/// The most bytes of records in a batch. The rest is room for the framing.
 const FULL_BYTES: usize = BATCH_BYTES_MAX / 4 * 3;
 /// How often a batch is submitted if the ledger is busy or corrects this machine's clock.
 const ATTEMPTS: u32 = 60;
@@ -36,21 +38,17 @@ const TAKEN_FIELD: &str = "licence_issued.licence";
 const TAKEN: &str = "the ledger has this issuer's number from another bureau, or from an import that ran at the \
      same time; import the row again, and if that persists, look it up with `muniment licence show`";
 
-/// A row whose remaining records are to be submitted, with its licence's name.
-type Pending = (Name, LicenceRow);
+/// A row that has records to submit, with its licence's name.
+type Pending = (Name, LicenceRow, Plan);
 
 pub(super) struct Writer<'a> {
     pub(super) client: &'a Client,
     pub(super) known: Known<'a>,
+    pub(super) import: Import,
+    pub(super) exported: Option<UnixMillis>,
     pub(super) problems: &'a Mutex<Problems>,
     pub(super) strict: bool,
     pub(super) report: Report,
-}
-
-impl LicenceRow {
-    fn records(&self) -> impl Iterator<Item = &Record> {
-        self.issue.iter().chain(&self.end)
-    }
 }
 
 impl Writer<'_> {
@@ -69,34 +67,37 @@ impl Writer<'_> {
 
     /// Fills a batch, and accounts for the rows that need no record. Returns the rows that must wait.
     fn select(&mut self, rows: Vec<LicenceRow>, batch: &mut Vec<Pending>) -> anyhow::Result<Vec<LicenceRow>> {
-        let (mut later, mut names, mut bytes) = (Vec::new(), HashSet::new(), 0);
-        for mut row in rows {
-            let name = row.records().next().map(|record| self.known.name(record)).unwrap_or_default();
-            if bytes >= FULL_BYTES || names.contains(&name) {
+        let (mut later, mut names, mut count, mut bytes) = (Vec::new(), HashSet::new(), 0, 0);
+        let mut rows = rows.into_iter();
+        while let Some(row) = rows.next() {
+            let record = row.issue.as_ref().or(row.end.as_ref());
+            let name = record.map(|record| self.known.name(record)).unwrap_or_default();
+            if names.contains(&name) {
                 later.push(row);
                 continue;
             }
-            let compared = self.known.compare(&name, row.issue.as_ref(), row.end.as_ref()).context(USING)?;
-            match (compared, &row.untagged) {
-                (Err(conflict), _) => {
-                    self.report.conflicts += 1;
-                    self.reject(
-                        &row,
-                        format_args!("conflict, so nothing of this row was written: {conflict}"),
-                    )?;
+            let plan = compare(&self.known, (name, &row), &self.import, self.exported).context(USING)?;
+            let is_new = plan.records.first().and_then(record::kind) == Some(Kind::LicenceIssued);
+            if let Some(error) = row.untagged.as_ref().filter(|_| is_new) {
+                let mut problems = self.problems.lock();
+                problems.bad_row(error, self.strict)?;
+                problems.save_reject(&row.source, b"", row.text.as_ref())?;
+            } else if plan.records.is_empty() && plan.conflict.is_none() {
+                self.report.counts.known += 1;
+            } else if let Some(conflict) =
+                plan.conflict.as_ref().filter(|_| self.strict || plan.records.is_empty())
+            {
+                self.report.conflicts += 1;
+                self.reject(&row, format_args!("conflict: {conflict}"), &[])?;
+            } else {
+                count += plan.records.len();
+                bytes += plan.records.iter().map(Record::encoded_len).sum::<usize>();
+                if !batch.is_empty() && (count > BATCH_RECORDS_MAX || bytes > FULL_BYTES) {
+                    later.extend(std::iter::once(row).chain(rows));
+                    break;
                 }
-                (Ok(Lacking { issue: false, end: false }), _) => self.report.counts.known += 1,
-                (Ok(Lacking { issue: true, .. }), Some(error)) => {
-                    let mut problems = self.problems.lock();
-                    problems.bad_row(error, self.strict)?;
-                    problems.save_reject(&row.source, b"", row.text.as_ref())?;
-                }
-                (Ok(Lacking { issue, end }), _) => {
-                    (row.issue, row.end) = (row.issue.filter(|_| issue), row.end.filter(|_| end));
-                    bytes += row.records().map(Record::encoded_len).sum::<usize>();
-                    names.insert(name);
-                    batch.push((name, row));
-                }
+                names.insert(name);
+                batch.push((name, row, plan));
             }
         }
         Ok(later)
@@ -107,14 +108,15 @@ impl Writer<'_> {
             return Ok(());
         }
         let mut results = Box::pin(send(self.client, batch)).await.context(STOPPED)?.into_iter();
-        for (name, row) in batch {
-            let (mut refusal, mut written) = (None, None);
-            for (record, result) in row.records().zip(&mut results) {
+        let now = (self.import.now)();
+        for (name, row, plan) in batch {
+            let (mut refusal, mut written) = (None, Vec::new());
+            for (record, result) in plan.records.iter().zip(&mut results) {
                 match result {
                     Ok(submitted) => {
-                        self.known.add(name, record, self.known.rules).context(USING)?;
+                        self.known.add(*name, record, self.import.rules, now).context(USING)?;
                         self.count(&submitted);
-                        written = muniment_core::record::kind(record);
+                        written.extend(record::kind(record));
                     }
                     // The outcome is unknown, or every further row would fail the same way.
                     Err(error) if matches!(error.class(), Class::Unavailable | Class::NotPermitted) => {
@@ -123,19 +125,20 @@ impl Writer<'_> {
                     Err(error) => refusal = refusal.or(Some(error)),
                 }
             }
-            let Some(error) = refusal else {
-                self.report.appended += 1;
-                continue;
-            };
-            // The owner of an issuer's name can end a licence that another bureau recorded in that name.
-            let written = written.map(|kind| format!(". Its `{}` record was written", kind.row().name));
-            let written = written.unwrap_or_default();
-            if error.to_string().contains(TAKEN_FIELD) {
-                self.report.conflicts += 1;
-                self.reject(row, format_args!("conflict: {TAKEN}{written}"))?;
-            } else {
-                self.report.refused += 1;
-                self.reject(row, format_args!("{error}; {}{written}", error.advice()))?;
+            match (refusal, &plan.conflict) {
+                (None, None) => self.report.appended += 1,
+                (None, Some(conflict)) => {
+                    self.report.conflicts += 1;
+                    self.reject(row, format_args!("conflict: {conflict}"), &written)?;
+                }
+                (Some(error), _) if error.to_string().contains(TAKEN_FIELD) => {
+                    self.report.conflicts += 1;
+                    self.reject(row, format_args!("conflict: {TAKEN}"), &written)?;
+                }
+                (Some(error), _) => {
+                    self.report.refused += 1;
+                    self.reject(row, format_args!("{error}; {}", error.advice()), &written)?;
+                }
             }
         }
         Ok(())
@@ -151,9 +154,15 @@ impl Writer<'_> {
         }
     }
 
-    /// Reports and saves a row that is not in the ledger. That ends a strict import.
-    fn reject(&self, row: &LicenceRow, why: impl Display) -> anyhow::Result<()> {
-        let what = format!("{}: {}: {why}", row.source.file.display(), row.at);
+    /// Reports and saves a row that is not wholly in the ledger. That ends a strict import.
+    fn reject(&self, row: &LicenceRow, why: impl Display, written: &[Kind]) -> anyhow::Result<()> {
+        let written = written.iter().map(|kind| format!(". Its `{}` record was written", kind.row().name));
+        let what = format!(
+            "{}: {}: {why}{}",
+            row.source.file.display(),
+            row.at,
+            written.collect::<Vec<_>>().concat()
+        );
         if self.strict {
             return Err(Unusable(what).into());
         }
@@ -168,7 +177,7 @@ async fn send(client: &Client, rows: &[Pending]) -> Result<Vec<Result<Submitted,
     use Reason::{ClientClock, Expired, Overloaded, RateLimited};
     let mut attempt = 1;
     loop {
-        let batch = client.prepare_batch(rows.iter().flat_map(|(_, row)| row.records()).cloned())?;
+        let batch = client.prepare_batch(rows.iter().flat_map(|(.., plan)| &plan.records).cloned())?;
         let sent = client.submit_batch(&batch, Level::Committed).await;
         let reason = sent.as_ref().err().and_then(Error::reason);
         if attempt == ATTEMPTS || !matches!(reason, Some(ClientClock | Expired | Overloaded | RateLimited)) {

@@ -13,7 +13,7 @@ use muniment_core::v1::record::Body;
 use muniment_core::{Kind, UnixMillis};
 
 use super::Mapping;
-use super::source::{Fault, Origin, Rule, Source};
+use super::source::{Fault, Notes, Origin, Rule, Source};
 use super::template::Template;
 use crate::error::RowFault;
 use crate::event;
@@ -36,7 +36,13 @@ struct Found {
 
 impl Mapping {
     /// Gives a record the tags of its row's persons. Returns whether an identifier was left out.
-    pub(crate) fn tag(&self, fields: &Fields, import: &Import, record: &mut Record) -> Result<bool, Fault> {
+    pub(crate) fn tag(
+        &self,
+        fields: &Fields,
+        import: &Import,
+        record: &mut Record,
+        notes: &mut Notes,
+    ) -> Result<bool, Fault> {
         let Some(rule) = &self.persons else { return Ok(false) };
         let Slot::Tags(set) = rule.target.slot else { return Ok(false) };
         let found = Found::of(rule, fields)?;
@@ -44,8 +50,8 @@ impl Mapping {
         if let Some((field, _)) = self.exposing(&found, record) {
             return Err((Some(field.to_owned()), RowFault::ExposesPerson));
         }
-        if self.kind == Kind::LicenceIssued && found.persons.is_empty() {
-            return Err(in_target(RowFault::Required));
+        if self.kind == Kind::LicenceIssued {
+            notes.holder = Some(found.persons.first().ok_or_else(|| in_target(RowFault::Required))?.clone());
         }
         let keys = import.tag_keys.as_ref().ok_or_else(|| in_target(RowFault::NoTagKeys))?;
         let time = UnixMillis(record.occurred_at.unwrap_or_default().from_ms);

@@ -85,6 +85,8 @@ pub(crate) struct Notes {
     pub(crate) other_purpose: Option<String>,
     /// A licence's status, one of [`STATUSES`].
     pub(super) status: Option<i32>,
+    /// As [`crate::Row::holder`].
+    pub(crate) holder: Option<muniment_core::tag::Person>,
 }
 
 /// Test values for a template's fields. If the ledger accepts any value there, it accepts one of these: one

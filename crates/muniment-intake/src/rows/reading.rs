@@ -80,6 +80,7 @@ impl Rows {
             is_unfinished,
             record,
             end,
+            holder: notes.holder,
             refused_id,
             formers,
             unwritable,
@@ -129,7 +130,7 @@ impl Rows {
             readings.iter_mut().zip(formers).for_each(|(reading, former)| reading.add_former(former, true));
         }
         for reading in &mut readings {
-            match self.mapping.tag(fields, &self.import, &mut reading.record) {
+            match self.mapping.tag(fields, &self.import, &mut reading.record, &mut reading.notes) {
                 Ok(is_withheld) => reading.withheld += u64::from(is_withheld),
                 Err(fault) => reading.untagged = Some(self.mapping.without_fallback(fault)),
             }

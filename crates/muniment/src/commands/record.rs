@@ -177,6 +177,11 @@ pub(crate) struct ImportArguments {
     /// The bureau's tag key directory, for a mapping with `subject_tags` or `holder_tag`.
     #[arg(long, value_name = "DIR")]
     tag_keys: Option<PathBuf>,
+    /// When the licence registry was exported, such as 2026-12-16T01:00+08:00.
+    ///
+    /// A row that calls a licence valid then ends, at this time, the suspensions that were recorded earlier.
+    #[arg(long, value_name = "TIME", value_parser = crate::time_input::exact_time)]
+    exported: Option<muniment_core::UnixMillis>,
     /// Stop at the first bad or refused row. By default, such rows are reported and skipped.
     #[arg(long)]
     strict: bool,

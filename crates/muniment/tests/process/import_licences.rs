@@ -91,7 +91,7 @@ fn is_flagged(ledger: &Ledger, number: &str, at_ms: u64) -> bool {
 }
 
 #[test]
-fn uses_are_judged_as_the_registry_says_and_later_exports_add_only_ends() {
+fn uses_are_judged_as_the_registry_says_and_later_exports_add_ends() {
     let ledger = start("1");
     let import = |rows: &[String]| run(&ledger, mapping(), rows, &[]);
     let mut rows = [
@@ -146,6 +146,66 @@ fn a_suspension_that_the_registry_lifts_early_ends() {
 }
 
 #[test]
+fn a_valid_row_lifts_only_a_suspension_that_was_recorded_before_its_export() {
+    let ledger = start("1");
+    let import = |rest: &str, more: &[&str]| run(&ledger, mapping(), &[row("a", rest)], more);
+    let exported = |ms: u64| format!("--exported={ms}");
+    let before = exported(now_ms() - 1_000);
+    for rest in [SUSPENDED, &SUSPENDED.replace("2025-01", "2025-02")] {
+        expect(&import(rest, &[]), [1, 0, 0, 0, 0]);
+    }
+    for more in [&[][..], &[before.as_str()]] {
+        let ended = import(VALID, more);
+        assert_eq!(expect(&ended, [0, 0, 1, 0, 0]), 0);
+        expect_line(&ended, 2, "--exported");
+    }
+    assert!(import(VALID, &[&exported(now_ms() + 600_000)]).expect_code(2).stderr.contains("in the future"));
+    let at = now_ms();
+    assert_eq!(expect(&import(VALID, &[&exported(at)]), [1, 0, 0, 0, 0]), 2);
+    assert_eq!([at - 1, at].map(|at| is_flagged(&ledger, "a", at)), [true, false]);
+    expect(&import(VALID, &[&exported(at)]), [0, 1, 0, 0, 0]);
+    expect(&import(SUSPENDED, &[&exported(now_ms())]), [0, 0, 1, 0, 0]);
+    ledger.stop();
+}
+
+#[test]
+fn a_renewal_is_recorded_and_an_older_row_does_not_undo_it() {
+    let ledger = start("1");
+    let import = |rows: &[String]| run(&ledger, mapping(), rows, &[]);
+    let from = |day: &str, row: String| row.replace("2024-03-01", day).replace("scan-1", "scan-2");
+    let old = [row("kept", "2025-06-30,过期,,,"), row("moved", "2025-06-30,过期,,,")];
+    expect(&import(&old), [2, 0, 0, 0, 0]);
+    // The second has a new year of issue, and so another tag for the same holder.
+    let new = [row("kept", VALID), from("2025-07-01", row("moved", VALID))];
+    expect_line(&import(&[new[1].replace(HOLDER, "11010519491231002X")]), 2, "another holder");
+    assert_eq!(expect(&import(&new), [2, 0, 0, 0, 0]), 2);
+    assert_eq!(expect(&import(&new), [0, 2, 0, 0, 0]), 0);
+    let older = [old[0].clone(), old[1].clone(), row("moved", "2025-06-30,吊销,,,")];
+    assert_eq!(expect(&import(&older), [0, 0, 3, 0, 0]), 0);
+    assert_eq!(["kept", "moved"].map(|number| is_flagged(&ledger, number, now_ms())), [false; 2]);
+
+    let consent = mapping().replace("[body]", "[body]\nconsent_required = { constant = 'true' }");
+    assert_eq!(expect(&run(&ledger, &consent, &new[..1], &[]), [1, 0, 0, 0, 0]), 1);
+    expect_line(&import(&new[..1]), 2, "newer terms");
+
+    // A renewal that begins later leaves the licence valid until then.
+    let later = mapping().replace(
+        "valid.from = { field = \"issued\"",
+        "valid.from = { unlikely = true, field = \"status_from\"",
+    );
+    let import = |rest: &str| run(&ledger, &later, &[row("early", rest)], &[]);
+    expect(&import("2090-12-31,有效,2024-03-01,,"), [1, 0, 0, 0, 0]);
+    expect_line(&import("2090-12-31,有效,2080-01-01,,"), 2, "a longer validity");
+    expect_line(&import("2095-12-31,有效,2091-01-02,,"), 2, "between the two");
+    assert_eq!(
+        [1, 0].map(|new| expect(&import("2095-12-31,有效,2091-01-01,,"), [new, 1 - new, 0, 0, 0])),
+        [1, 0]
+    );
+    assert!(!is_flagged(&ledger, "early", now_ms()));
+    ledger.stop();
+}
+
+#[test]
 fn a_row_that_contradicts_the_ledger_or_an_earlier_row_is_a_conflict() {
     let ledger = start("2");
     let import = |rows: &[String], more: &[&str]| run(&ledger, mapping(), rows, more);
@@ -155,12 +215,10 @@ fn a_row_that_contradicts_the_ledger_or_an_earlier_row_is_a_conflict() {
         [4, 0, 0, 0, 0],
     );
     let conflicts = [
-        (row("d", "2999-01-01,吊销,,,"), "another `valid`"),
+        (row("d", &SUSPENDED.replace("长期", "2999-01-01")), "Its `licence_suspended` record was written"),
         (row("a", VALID).replace("scan-1", "scan-2"), "another `digest`"),
-        (
-            row("a", VALID).replace(HOLDER, "11010519491231002X").replace("trade", "food"),
-            "`type` and `holder_tag`",
-        ),
+        (row("a", REVOKED).replace(HOLDER, "11010519491231002X"), "another holder"),
+        (row("a", REVOKED).replace("trade", "food"), "another `type`"),
         (row("b", VALID), "as revoked"),
         (row("c", VALID), "as suspended"),
         (replaced, "another end"),
@@ -168,16 +226,18 @@ fn a_row_that_contradicts_the_ledger_or_an_earlier_row_is_a_conflict() {
     let mut rows = vec![row("d", VALID)];
     rows.extend(conflicts.iter().map(|(row, _)| row.clone()));
     let first = import(&rows, &["--rejects", "again.csv"]);
-    assert_eq!(expect(&first, [1, 0, 6, 0, 0]), 1);
+    assert_eq!(expect(&first, [1, 0, 7, 0, 0]), 2);
     conflicts.iter().zip(3..).for_each(|((_, text), line)| expect_line(&first, line, text));
-    expect_line(&import(&rows, &["--strict"]).expect_code(2), 3, "conflict");
+    expect_line(&import(&rows[1..], &["--strict"]).expect_code(2), 2, "a longer validity");
 
-    // The remedy for changed terms resolves the conflict, and the row's revocation is then written.
+    // The remedy for a shorter validity resolves the conflict.
     let digest = "A".repeat(43) + "=";
     let changed = json!({"licence": "licence:d", "issuer": "bureau:hefei", "digest": digest,
         "valid": {"from_ms": 1_709_222_400_000_u64, "to_ms": 32_472_201_600_000_u64}});
     submit(&ledger, "hefei", ("licence_changed", changed), now_ms());
-    assert_eq!(expect(&ended(&mut command(&ledger, mapping(), "again.csv")), [1, 0, 5, 0, 0]), 1);
+    expect(&ended(&mut command(&ledger, mapping(), "again.csv")), [0, 1, 6, 0, 0]);
+    // Many registries cut the validity of a licence that they revoke.
+    assert_eq!(expect(&import(&[row("d", "2025-01-01,吊销,,,")], &[]), [1, 0, 0, 0, 0]), 1);
 
     let taken = json!({"licence": "licence:t", "issuer": "org:shared", "type": "trade", "holder_tag": digest,
         "digest": digest, "valid": {"from_ms": 1}});

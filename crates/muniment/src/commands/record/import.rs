@@ -54,13 +54,13 @@ pub(super) async fn import(
         Box::pin(muniment_import::check_licence_key(client, submitter, key_file)).await?;
     }
     Box::pin(muniment_import::open_key(client, submitter, key_file, arguments.new_key, &Bar::new())).await?;
-    let ImportArguments { files, complete, strict, equal_rows, rejects, output, .. } = arguments;
+    let ImportArguments { files, complete, strict, equal_rows, rejects, exported, output, .. } = arguments;
     let equal_rows = equal_rows.map(|choice| match choice {
         EqualRows::Same => muniment_import::EqualRows::Same,
         EqualRows::Other => muniment_import::EqualRows::Other,
     });
     let (count, key_file, is_for_licences) = (files.len(), key_file.to_owned(), mapping.is_for_licences());
-    let job = Job { files, mapping, import, key_file, complete, strict, equal_rows, rejects };
+    let job = Job { files, mapping, import, key_file, complete, strict, equal_rows, rejects, exported };
     let report = Box::pin(muniment_import::run(client, job, &owners, Arc::new(Bar::new()))).await?;
     let Report { counts, doubled, .. } = report;
     print(&report, count, is_for_licences, output)?;
@@ -111,6 +111,12 @@ pub(crate) fn advice(error: &Error) -> String {
 fn mapping(arguments: &ImportArguments) -> anyhow::Result<Mapping> {
     let mapping = built_in::file_or_named(&arguments.mapping)?;
     crate::mapping::warn_of_placeholder(&arguments.mapping)?;
+    if arguments.exported.is_some() && !mapping.is_for_licences() {
+        return Err(UsageError("--exported applies only to licences: remove it".to_owned()).into());
+    }
+    if arguments.exported.is_some_and(|time| time > now()) {
+        return Err(UsageError("--exported is in the future: check it, and its time zone".to_owned()).into());
+    }
     match &arguments.terminal {
         Some(name) => Ok(mapping.with_terminal(name)),
         None if mapping.needs_terminal() => {
