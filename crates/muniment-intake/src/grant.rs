@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::ops::Range;
+use std::sync::Arc;
 
 use muniment_core::limits::FUTURE_MS;
 use muniment_core::parties::Entry;
@@ -12,17 +13,19 @@ use muniment_core::{LeafIndex, UnixMillis};
 use crate::error::RowFault;
 
 /// An authorisation that rows can cite. Times are milliseconds since 1970.
+///
+/// Clones share their lists, because each of up to 1,000 processors has one.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Grant {
     leaf: LeafIndex,
     /// The terms as granted, and each amendment's.
-    versions: Vec<Terms>,
+    versions: Arc<Vec<Terms>>,
     /// In ascending order. A suspension that was not resumed has no end.
-    suspensions: Vec<Range<u64>>,
+    suspensions: Arc<Vec<Range<u64>>>,
     revoked_from: u64,
-    foreign: Option<Foreign>,
-    /// Whether its rows are those of the grantee, and not of a processor.
-    is_grantees: bool,
+    foreign: Option<Arc<Foreign>>,
+    /// The names of the processor whose rows cite it, or `None` for the grantee's rows.
+    processor: Option<Arc<[String]>>,
 }
 
 /// The limits on citing an authorisation whose grantor another bureau owns.
@@ -49,8 +52,6 @@ struct Terms {
     purposes: Vec<String>,
     quota_rows: u64,
     processor: String,
-    /// Whether these terms name the party whose rows cite them. An amendment can replace a processor.
-    names_party: bool,
 }
 
 /// An authorisation that covers a row, unless its quota is spent.
@@ -96,7 +97,6 @@ impl Terms {
             purposes: terms.purposes.clone(),
             quota_rows: if terms.quota_rows == 0 { u64::MAX } else { terms.quota_rows },
             processor: terms.processor.clone(),
-            names_party: true,
         }
     }
 
@@ -110,14 +110,14 @@ impl Grant {
     /// The authorisation that a leaf granted.
     #[must_use]
     pub fn new(leaf: LeafIndex, terms: &AuthorisationGranted, accepted_at: UnixMillis) -> Self {
-        let versions = vec![Terms::new(terms, 0, accepted_at)];
+        let versions = Arc::new(vec![Terms::new(terms, 0, accepted_at)]);
         Self {
             leaf,
             versions,
-            suspensions: Vec::new(),
+            suspensions: Arc::default(),
             revoked_from: u64::MAX,
             foreign: None,
-            is_grantees: true,
+            processor: None,
         }
     }
 
@@ -129,15 +129,17 @@ impl Grant {
     /// The authorisation for the rows of the processor that has these names.
     #[must_use]
     pub fn for_processor(&self, names: &[String]) -> Self {
-        let mut grant = Self { is_grantees: false, ..self.clone() };
-        grant.versions.iter_mut().for_each(|terms| terms.names_party = names.contains(&terms.processor));
-        grant
+        Self { processor: Some(names.into()), ..self.clone() }
+    }
+
+    const fn is_grantees(&self) -> bool {
+        self.processor.is_none()
     }
 
     /// The last instant up to `now` at which it or any of its terms began or ceased to apply, or else 0.
     #[must_use]
     pub fn last_change(&self, now: UnixMillis) -> UnixMillis {
-        let periods = self.versions.iter().map(|terms| &terms.valid).chain(&self.suspensions);
+        let periods = self.versions.iter().map(|terms| &terms.valid).chain(self.suspensions.iter());
         let changes = periods.flat_map(|period| [period.start, period.end]).chain([self.revoked_from]);
         UnixMillis(changes.filter(|change| *change <= now.0).max().unwrap_or_default())
     }
@@ -149,7 +151,7 @@ impl Grant {
     /// Marks the authorisation as one whose grantor another bureau owns.
     #[must_use]
     pub fn foreign(self, foreign: Foreign) -> Self {
-        Self { foreign: Some(foreign), ..self }
+        Self { foreign: Some(Arc::new(foreign)), ..self }
     }
 
     /// Applies the next amendment, suspension, resumption or revocation that the ledger accepted. None of
@@ -158,17 +160,19 @@ impl Grant {
         let from = |effective_ms: u64| effective_ms.max(accepted_at.0);
         match change {
             Body::AuthorisationAmended(amended) => {
-                if let (Some(last), Some(terms)) = (self.versions.last_mut(), &amended.terms) {
+                let versions = Arc::make_mut(&mut self.versions);
+                if let (Some(last), Some(terms)) = (versions.last_mut(), &amended.terms) {
                     last.valid.end = last.valid.end.min(from(amended.effective_ms));
-                    self.versions.push(Terms::new(terms, amended.effective_ms, accepted_at));
+                    versions.push(Terms::new(terms, amended.effective_ms, accepted_at));
                 }
             }
             Body::AuthorisationSuspended(suspended) => {
-                self.suspensions.pop_if(|planned| planned.end == u64::MAX);
-                self.suspensions.push(from(suspended.effective_ms)..u64::MAX);
+                let suspensions = Arc::make_mut(&mut self.suspensions);
+                suspensions.pop_if(|planned| planned.end == u64::MAX);
+                suspensions.push(from(suspended.effective_ms)..u64::MAX);
             }
             Body::AuthorisationResumed(resumed) => {
-                if let Some(last) = self.suspensions.last_mut() {
+                if let Some(last) = Arc::make_mut(&mut self.suspensions).last_mut() {
                     last.end = from(resumed.effective_ms);
                 }
             }
@@ -181,7 +185,7 @@ impl Grant {
     /// it processes. Fails if there is none, or if one whose state is unknown might fit better.
     pub(crate) fn cited_by(grants: &[Self], record: &Record) -> Result<(Fit, LeafIndex), RowFault> {
         let citable = grants.iter().filter(|grant| grant.is_citable_by(record));
-        let ranked = |grant: &Self| (grant.fit(record), grant.is_grantees, grant.leaf);
+        let ranked = |grant: &Self| (grant.fit(record), grant.is_grantees(), grant.leaf);
         let best = citable.clone().filter(|grant| grant.is_readable()).map(ranked).max();
         match (best, citable.filter(|grant| !grant.is_readable()).map(ranked).max()) {
             (Some((fit @ Fit::Covered, _, leaf)), _) | (Some((fit, _, leaf)), None) => Ok((fit, leaf)),
@@ -199,7 +203,7 @@ impl Grant {
     /// Whether a record may cite the grant at `leaf`, and none fits it better.
     pub(crate) fn fits_best(grants: &[Self], leaf: LeafIndex, record: &Record) -> bool {
         let citable = grants.iter().filter(|grant| grant.is_readable() && grant.is_citable_by(record));
-        let best = citable.map(|grant| (grant.fit(record), grant.is_grantees, grant.leaf == leaf)).max();
+        let best = citable.map(|grant| (grant.fit(record), grant.is_grantees(), grant.leaf == leaf)).max();
         best.is_some_and(|(.., is_at_leaf)| is_at_leaf)
     }
 
@@ -216,7 +220,7 @@ impl Grant {
         };
         let citable = grants.iter().filter(|grant| grant.is_readable() && grant.is_citable_by(record));
         let mut citable: Vec<&Self> = citable.collect();
-        citable.sort_unstable_by_key(|grant| Reverse((grant.is_grantees, grant.leaf)));
+        citable.sort_unstable_by_key(|grant| Reverse((grant.is_grantees(), grant.leaf)));
         citable.into_iter().filter_map(allowance).collect()
     }
 
@@ -227,7 +231,7 @@ impl Grant {
     fn is_citable_by(&self, record: &Record) -> bool {
         // A processor's other accesses are none of the grantee's business.
         let is_processed = || self.is_readable() && self.fit(record) >= Fit::DataSet;
-        if !self.is_grantees && (matches!(record.body, Some(Body::LicenceUsed(_))) || !is_processed()) {
+        if !self.is_grantees() && (matches!(record.body, Some(Body::LicenceUsed(_))) || !is_processed()) {
             return false;
         }
         let Some(foreign) = &self.foreign else { return true };
@@ -254,8 +258,9 @@ impl Grant {
             let is_listed = data_set.is_none_or(|data_set| terms.data_sets.contains(data_set));
             let is_allowed = terms.purposes.is_empty()
                 || purpose.is_none_or(|purpose| purpose.is_empty() || terms.purposes.contains(purpose));
-            let is_covered =
-                terms.names_party && is_listed && is_allowed && self.is_in_force(terms.within(&time));
+            // An amendment can replace a processor.
+            let names_party = self.processor.as_ref().is_none_or(|names| names.contains(&terms.processor));
+            let is_covered = names_party && is_listed && is_allowed && self.is_in_force(terms.within(&time));
             if is_covered && (record.historic || terms.accepted_at < time.end.saturating_add(FUTURE_MS)) {
                 Fit::Covered
             } else if is_covered {
@@ -277,5 +282,17 @@ impl Grant {
             if suspension.contains(&from) { suspension.end } else { from }
         };
         self.suspensions.iter().fold(period.start, skip) < period.end.min(self.revoked_from)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_processors_grant_does_not_copy_the_versions() {
+        let grant = Grant::new(LeafIndex(1), &AuthorisationGranted::default(), UnixMillis(1));
+        let processed = grant.for_processor(&["org:cloud".to_owned()]);
+        assert!(std::ptr::eq(grant.versions.as_slice(), processed.versions.as_slice()));
     }
 }
