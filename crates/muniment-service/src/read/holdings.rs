@@ -14,6 +14,8 @@ use muniment_proto::field_error::FieldError;
 use muniment_proto::v1;
 use muniment_proto::v1::count_holdings_request::Of;
 use parking_lot::Mutex;
+use tokio::sync::{Mutex as Queue, OwnedMutexGuard};
+use tokio::time::timeout;
 
 use crate::read::blocking;
 use crate::refused::{ApiResult, Refused};
@@ -26,12 +28,29 @@ const TURN: Duration = Duration::from_millis(100);
 /// A count that no call has continued for this long starts again.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 
+/// A bureau, and whether its administrators or its other callers are meant.
+type Callers = (BureauNumber, bool);
+
 #[derive(Default)]
 pub(crate) struct Counts {
     /// Held during a turn, so that all counts together use one core.
-    turn: Arc<tokio::sync::Mutex<()>>,
-    /// At most one for each bureau's administrators, and one for its other callers.
-    unfinished: Mutex<BTreeMap<(BureauNumber, bool), Unfinished>>,
+    turn: Arc<Queue<()>>,
+    /// Held during a call. However many calls a bureau makes, at most two of them wait for a turn.
+    unfinished: Mutex<BTreeMap<Callers, Arc<Queue<Option<Unfinished>>>>>,
+}
+
+impl Counts {
+    /// Waits until the earlier calls of these callers have ended.
+    async fn enter(
+        &self,
+        callers: Callers,
+        wait: Duration,
+    ) -> ApiResult<OwnedMutexGuard<Option<Unfinished>>> {
+        let queue = Arc::clone(self.unfinished.lock().entry(callers).or_default());
+        let busy =
+            |_| Refused::new(Reason::Overloaded, "other counts of this bureau are running; repeat the call");
+        timeout(wait, queue.lock_owned()).await.map_err(busy)
+    }
 }
 
 struct Unfinished {
@@ -46,11 +65,14 @@ pub(crate) async fn count_holdings(
     call: &Call,
     request: v1::CountHoldingsRequest,
 ) -> ApiResult<v1::CountHoldingsResponse> {
+    let callers @ (own, is_admin) = (call.caller.bureau, call.caller.lacks_admin().is_none());
+    // A call that waits must not keep a view of the state.
+    let mut unfinished = service.counts.enter(callers, call.deadline.left() / 2).await?;
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
     let of = request.of.ok_or_else(|| FieldError::missing("of"))?;
     let (header, now) =
         (Some(service.header_at(view.size)), view.state.head().accepted_at.max(Service::now()));
-    let caller @ (own, is_admin) = (call.caller.bureau, call.caller.lacks_admin().is_none());
+
     let fresh = match &of {
         Of::Bureau(number) => {
             let entity = view.state.get::<Bureau>(&BureauNumber(*number));
@@ -61,11 +83,13 @@ pub(crate) async fn count_holdings(
         Of::Proposed(list) => Count::moved_by(&view.state, list, now)
             .ok_or_else(|| Refused::not_found("no proposal of this party list waits".to_owned()))?,
     };
-    let paused = service.counts.unfinished.lock().remove(&caller);
-    let paused = paused.filter(|paused| paused.of == of && paused.paused_at.elapsed() < PAUSE_MAX);
+    let paused = unfinished.take().filter(|paused| paused.of == of && paused.paused_at.elapsed() < PAUSE_MAX);
     let (mut count, mut is_complete) = (paused.map_or(fresh, |paused| paused.count), false);
-    while !is_complete {
-        let (turn, view) = (Arc::clone(&service.counts.turn).lock_owned().await, Arc::clone(&view));
+    while let Ok(turn) =
+        timeout(call.deadline.left().saturating_sub(TURN), Arc::clone(&service.counts.turn).lock_owned())
+            .await
+    {
+        let view = Arc::clone(&view);
         (count, is_complete) = blocking(move || {
             let (_turn, began) = (turn, Instant::now());
             loop {
@@ -76,16 +100,14 @@ pub(crate) async fn count_holdings(
             }
         })
         .await?;
-        if !is_complete && call.deadline.left() < 2 * TURN {
-            let message =
-                format!("{} % of the state is counted; repeat the call to continue", count.percent());
-            service
-                .counts
-                .unfinished
-                .lock()
-                .insert(caller, Unfinished { of, count, paused_at: Instant::now() });
-            return Err(Refused::new(Reason::Overloaded, message));
+        if is_complete || call.deadline.left() < 2 * TURN {
+            break;
         }
+    }
+    if !is_complete {
+        let message = format!("{} % of the state is counted; repeat the call to continue", count.percent());
+        *unfinished = Some(Unfinished { of, count, paused_at: Instant::now() });
+        return Err(Refused::new(Reason::Overloaded, message));
     }
     let holdings = count.holdings.into_iter().map(|(bureaus, held)| holding(bureaus, held)).collect();
     Ok(v1::CountHoldingsResponse {
@@ -104,5 +126,22 @@ const fn holding([bureau, new_bureau]: [BureauNumber; 2], held: Holding) -> v1::
         applications,
         authorisations,
         licences,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_bureaus_calls_wait_for_each_other_and_not_for_another_bureaus() {
+        let counts = Counts::default();
+        let enter =
+            |bureau, is_admin| counts.enter((BureauNumber(bureau), is_admin), Duration::from_millis(1));
+        let first = enter(1, false).await;
+        assert!(first.is_ok() && enter(1, false).await.is_err());
+        assert!(enter(1, true).await.is_ok() && enter(2, false).await.is_ok());
+        drop(first);
+        assert!(enter(1, false).await.is_ok());
     }
 }
