@@ -3,7 +3,7 @@
 use muniment_core::LeafIndex;
 use muniment_core::terms::cited;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{Outcome, Record, Side};
+use muniment_core::v1::{LicenceUse, Outcome, Record, Side};
 
 /// The positions of the two parties.
 pub(crate) const PROVIDER: usize = 0;
@@ -24,6 +24,8 @@ pub(crate) struct Statement<'a> {
     pub(crate) rows: u64,
     /// Whether it reports a use of data, which an authorisation may or may not cover.
     pub(crate) is_use: bool,
+    /// Whether it only asked if a licence is valid.
+    pub(crate) is_check: bool,
 }
 
 impl<'a> Statement<'a> {
@@ -41,7 +43,10 @@ impl<'a> Statement<'a> {
                 let used = used([&it.provider, &it.consumer], Some(PROVIDER), &it.data_set);
                 Self { exchange: &it.exchange, rows: it.rows, ..used }
             }
-            Body::LicenceUsed(it) => used([&it.issuer, &it.relying], None, &it.licence),
+            Body::LicenceUsed(it) => Self {
+                is_check: it.mode() == LicenceUse::Checked,
+                ..used([&it.issuer, &it.relying], None, &it.licence)
+            },
             Body::DeliveryAcknowledged(it) => {
                 Self { exchange: &it.exchange, ..by_consumer([&it.provider, &it.consumer]) }
             }

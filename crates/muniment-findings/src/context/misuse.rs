@@ -114,10 +114,12 @@ fn outside_grant(statement: &Statement<'_>, flags: Verdict) -> Option<(FindingTy
 }
 
 /// A10 counts only under a covering grant: any bureau can publish and withdraw a data set that has none.
+/// To check a licence that turns out to be invalid is no misuse.
 fn withdrawn(statement: &Statement<'_>, flags: Verdict) -> Option<u64> {
     let is_covered = flags.0 & Rechecked::FLAGS.0 == 0;
     let counted = if is_covered { WITHDRAWN } else { Verdict::NONE.with(Flag::L01).with(Flag::L02) };
-    Some(flags.0 & counted.0).filter(|flags| *flags != 0 && statement.is_served())
+    let excused = if statement.is_check { Verdict::NONE.with(Flag::L01) } else { Verdict::NONE };
+    Some(flags.0 & counted.0 & !excused.0).filter(|flags| *flags != 0 && statement.is_served())
 }
 
 /// The finding about a record's other flags. X01 is the ledger's fault, not the submitter's.

@@ -46,7 +46,7 @@ struct Collected<'a> {
     claims: Claims,
     totals: Totals,
     figures: Figures,
-    /// How many records the sink got, and how many of them are withheld.
+    /// How many records the sink got or have a finding, and how many of them are withheld.
     counts: [usize; 2],
     /// The latest end of an access that begins in the period.
     last_ms: u64,
@@ -60,9 +60,12 @@ impl Collected<'_> {
     fn add(&mut self, found: &LedgerRecord, view: &View, context: &Context) -> anyhow::Result<()> {
         let Some(kind) = Kind::from_number(found.stub.kind) else { return Ok(()) };
         let is_exchange = kind == Kind::AccessExecuted || DELIVERIES.contains(&kind);
-        if self.period.contains(&found.stub.occurred_at) && (is_exchange || self.kinds.contains(&kind)) {
+        let is_for_sink = is_exchange || self.kinds.contains(&kind);
+        if self.period.contains(&found.stub.occurred_at) && (is_for_sink || !view.findings.is_empty()) {
             self.counts = [self.counts[0] + 1, self.counts[1] + usize::from(found.is_withheld())];
-            self.sink.record(found, view);
+            if is_for_sink {
+                self.sink.record(found, view);
+            }
         }
         self.latest = self.latest.max(found.stub.accepted_at);
         let Some(record) = view.current(found) else {

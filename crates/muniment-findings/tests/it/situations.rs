@@ -171,6 +171,9 @@ fn a_withdrawal_is_never_a_fact() {
         let leaf = model.add(reporter, &licence("licence_used", NOW + 1_000, issuer, json!({})));
         assert!(model.meaning(BOZHOU, leaf).ends_with(expected), "{}", model.meaning(BOZHOU, leaf));
     }
+    let checked = licence("licence_used", NOW + 1_000, HEALTH, json!({"mode": "LICENCE_USE_CHECKED"}));
+    let leaf = model.add(BOZHOU, &checked);
+    assert_eq!(model.meaning(BOZHOU, leaf), "");
     let leaf = model.add(
         WUHU,
         &access("provider", "c", NOW + 1_000, with(cites(grant), json!({"provider": DEPARTMENTS[2]}))),
