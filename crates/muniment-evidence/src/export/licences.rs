@@ -44,7 +44,7 @@ impl Licences {
         for (issuer, licences) in self.0 {
             let own_names = bureaus.iter().map(|it| &it.own_names).find(|names| names.contains(&issuer));
             let providers = own_names.cloned().unwrap_or_else(|| vec![issuer]);
-            let (mut issues, mut roots) = (0, BTreeMap::new());
+            let (mut issues, mut roots) = (BTreeSet::new(), BTreeMap::new());
             for licences in Vec::from_iter(licences.iter().cloned()).chunks(VALUES_MAX) {
                 let kinds = DECISIONS.map(|kind| kind.number().into()).into();
                 let question = Question {
@@ -67,7 +67,7 @@ impl Licences {
                     for found in &page.records {
                         let Some(licence) = licence_of(found) else { continue };
                         let is_issue = found.stub.kind == Kind::LicenceIssued.number();
-                        issues += usize::from(is_issue);
+                        issues.extend(is_issue.then(|| licence.clone()));
                         visit(
                             found,
                             if is_issue {
@@ -79,7 +79,7 @@ impl Licences {
                     }
                 }
             }
-            lacking += licences.len().saturating_sub(issues);
+            lacking += licences.len().saturating_sub(issues.len());
         }
         Ok((lacking > 0).then(|| {
             format!(

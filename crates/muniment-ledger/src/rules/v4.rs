@@ -1,7 +1,11 @@
 //! Rules version 4: version 3, with quotas that count an exchange once, follow corrections, and cannot be
-//! used up by a processor. The end of a licence's suspension can be changed.
+//! used up by a processor. A licence's suspension can be lifted and cannot be backdated, and the owner of an
+//! issuer's name can issue anew what another bureau recorded in it.
 //!
 //! Version 2's code decides which reports take rows, and from this version on has [`count`] count them.
+//! Likewise, version 1's code calls [`licence`].
+
+pub(super) mod licence;
 
 use muniment_core::founding::Founding;
 use muniment_core::terms::cited;
@@ -13,9 +17,9 @@ use super::v3::V3;
 use crate::judge::{Candidate, Effects, Judgement, Rules};
 use crate::state::LedgerState;
 use crate::state::counted::{COUNTED_MAX, CountedReport, CountedRing, CountedSide, Ring, Sums};
-use crate::state::entities::{Authorisation, Licence, Suspension};
+use crate::state::entities::Authorisation;
 use crate::state::history::RowsUsed;
-use crate::state::period::Period;
+
 use crate::state::read_state::ReadState;
 use crate::state::stream::short_digest;
 
@@ -42,28 +46,11 @@ impl Rules for V4 {
         let mut accepted = self.0.judge(state, candidate)?;
         if let Body::Corrected(corrected) = candidate.body {
             correct(state, candidate, corrected, &mut accepted.effects);
-        } else if let Body::LicenceSuspended(body) = candidate.body {
-            suspend(state, candidate, body, &mut accepted.effects);
         } else if accepted.verdict.has(Flag::S04) {
             repeat(state, candidate, &mut accepted.effects);
         }
         Ok(accepted)
     }
-}
-
-/// Lets a suspension replace those with the same start, so that an issuer can lift one early.
-fn suspend(
-    state: &LedgerState,
-    candidate: &Candidate<'_>,
-    body: &v1::LicenceSuspended,
-    effects: &mut Effects,
-) -> Option<()> {
-    let (key, period) = (state.licence_key(&body.issuer, &body.licence), Period::of(body.period.as_ref()));
-    let mut licence = state.get::<Licence>(&key)?.clone();
-    licence.suspensions.retain(|it| it.period.from != period.from);
-    licence.suspensions.push(Suspension { leaf: candidate.leaf, period });
-    effects.put(&key, licence);
-    Some(())
 }
 
 /// The side's total rows, with this report's. `None` if it adds none, because its exchange has been counted.

@@ -49,6 +49,11 @@ fn changed(valid: Option<Period>, consent_required: bool) -> v1::LicenceChanged 
     v1::LicenceChanged { licence, issuer, valid, digest: vec![3; 32], consent_required }
 }
 
+fn suspended(period: Option<Period>) -> v1::LicenceSuspended {
+    let (licence, issuer) = (LICENCE.to_owned(), PROVIDER.to_owned());
+    v1::LicenceSuspended { licence, issuer, period, reason: String::new() }
+}
+
 pub(crate) fn used() -> v1::LicenceUsed {
     let (licence, issuer, relying) = (LICENCE.to_owned(), PROVIDER.to_owned(), CONSUMER.to_owned());
     v1::LicenceUsed { licence, issuer, relying, mode: v1::LicenceUse::Shown.into(), ..Default::default() }
@@ -65,8 +70,7 @@ fn from_version_4_a_suspension_replaces_one_with_the_same_start() {
         scene.append(HEFEI, issued(period(START, 0), false));
         for period in [period(START + 10, 0), period(START + 30, START + 40), period(START + 10, START + 20)]
         {
-            let (licence, issuer) = (LICENCE.to_owned(), PROVIDER.to_owned());
-            scene.append(HEFEI, v1::LicenceSuspended { licence, issuer, period, reason: String::new() });
+            scene.append(HEFEI, suspended(period));
         }
         for (after, expected) in [(9, ""), (19, "L01"), (20, lifted), (30, "L01"), (40, lifted)] {
             assert_eq!(
@@ -76,6 +80,35 @@ fn from_version_4_a_suspension_replaces_one_with_the_same_start() {
             );
         }
     }
+}
+
+#[test]
+fn from_version_4_a_suspension_begins_no_earlier_than_its_record() {
+    for (rules, backdated) in [(RulesVersion::PARTIES, "L01"), (RulesVersion::FOLLOW_UP, "")] {
+        let mut scene = Scene::of(Founding { rules, ..founding(Suite::Blake3) });
+        scene.append(HEFEI, issued(period(START, 0), false));
+        // It is recorded late, lifted, and recorded again.
+        for (now, until) in [(10, 90), (30, 20), (40, 50)] {
+            scene.now = START + now;
+            scene.append(HEFEI, suspended(period(START + 5, START + until)));
+        }
+        let expected =
+            [(9, backdated), (10, "L01"), (19, "L01"), (20, backdated), (39, backdated), (40, "L01")];
+        for (after, expected) in expected.into_iter().chain([(50, backdated)]) {
+            assert_eq!(flags(&mut scene, BOZHOU, used(), START + after), expected, "{rules:?}, {after} ms");
+        }
+    }
+}
+
+#[test]
+fn a_licence_with_the_most_suspensions_can_still_be_reinstated() {
+    let mut scene = Scene::newest(Suite::Blake3);
+    scene.append(HEFEI, issued(period(START, 0), false));
+    let records: Vec<_> = (0..=1_000).map(|n| scene.record(HEFEI, suspended(period(START + n, 0)))).collect();
+    let outcomes = scene.submit(HEFEI, &records);
+    assert!(matches!(outcomes[999], Outcome::Appended { .. }));
+    assert_eq!(describe(&outcomes[1_000]), "DECISION_REFUSED licence_suspended.licence");
+    scene.append(HEFEI, suspended(period(START, START + 1)));
 }
 
 #[test]

@@ -216,6 +216,27 @@ fn a_party_uses_up_only_its_own_side_of_a_quota_from_version_3() {
 }
 
 #[test]
+fn from_version_4_a_new_owner_issues_anew_what_another_bureau_recorded() {
+    const TAKEN: &str = "DECISION_REFUSED licence_issued.licence";
+    for rules in [3, 4] {
+        let mut scene = scene(rules);
+        let issue = v1::LicenceIssued { issuer: CLINIC.to_owned(), ..issued(Some(Period::default()), false) };
+        let is_taken = |scene: &mut Scene| {
+            let record = scene.record(HEFEI, issue.clone());
+            describe(&scene.submit(HEFEI, &[record])[0]) == TAKEN
+        };
+        let (licence, issuer) = (issue.licence.clone(), CLINIC.to_owned());
+        scene.append(WUHU, issue.clone());
+        scene.append(WUHU, v1::LicenceRevoked { licence, issuer, ..Default::default() });
+        assert!(is_taken(&mut scene), "the name has no owner");
+        scene.agree(list(HEFEI, 1, &[CLINIC]));
+        assert_eq!([is_taken(&mut scene), is_taken(&mut scene)], [rules == 3, true]);
+        let used = v1::LicenceUsed { issuer: CLINIC.to_owned(), ..used() };
+        assert_eq!(flags(&mut scene, BOZHOU, used), if rules == 3 { "L01" } else { "" });
+    }
+}
+
+#[test]
 fn only_its_owner_publishes_a_data_set_whose_code_is_on_a_list() {
     let mut scene = scene(3);
     for bureau in [HEFEI, BOZHOU] {

@@ -121,7 +121,11 @@ impl LatestTerms<'_> {
             }
             Some(Body::LicenceIssued(issued)) => {
                 let state = self.state.get::<Licence>(&(issued.issuer.clone(), issued.licence.clone()));
-                state.map(|state| self.licence(state, issued, reasons))
+                // The owner of the issuer's name may have issued it anew.
+                let is_own = |state: &Licence| {
+                    self.archive.stub(leaf).is_some_and(|it| it.submitter == state.submitter)
+                };
+                state.map(|state| is_own(state) && self.licence(leaf, state, issued, reasons))
             }
             _ => None,
         };
@@ -179,8 +183,15 @@ impl LatestTerms<'_> {
             && (is_pending || latest.valid.until > self.now)
     }
 
-    fn licence(&self, state: &Licence, issued: &mut v1::LicenceIssued, reasons: &mut Vec<String>) -> bool {
-        let changed_at = self.licence_changes.get(&name(&issued.issuer, &issued.licence));
+    fn licence(
+        &self,
+        leaf: LeafIndex,
+        state: &Licence,
+        issued: &mut v1::LicenceIssued,
+        reasons: &mut Vec<String>,
+    ) -> bool {
+        let changed_at =
+            self.licence_changes.get(&name(&issued.issuer, &issued.licence)).filter(|at| **at > leaf);
         if let Some(Body::LicenceChanged(change)) =
             changed_at.and_then(|leaf| self.latest(*leaf, reasons)?.body)
         {
@@ -197,7 +208,7 @@ impl LatestTerms<'_> {
         reasons: &mut Vec<String>,
     ) -> bool {
         reasons.extend(from.map(|_| "its revocation has yet to take effect".to_owned()));
-        let lasting = suspensions.iter().filter(|suspension| suspension.period.until > self.now);
+        let lasting = suspensions.iter().filter(|it| it.period.until > self.now.max(it.period.from));
         reasons.extend(lasting.map(|suspension| format!("leaf {} suspends it", suspension.leaf)));
         from.is_none_or(|from| from > self.now)
     }

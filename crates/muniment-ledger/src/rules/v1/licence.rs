@@ -1,12 +1,13 @@
 //! Licences: issued once, changed and ended by the bureau that recorded the issue.
 
-use muniment_core::v1;
+use muniment_core::{RulesVersion, v1};
 
 use super::authorisation::{is_brought_forward, not_before_acceptance};
 use super::names::{check_acts_for, controls};
 use super::refuse;
 use crate::applied::Rejection;
 use crate::judge::{Candidate, Effects};
+use crate::rules::v4;
 use crate::state::LedgerState;
 use crate::state::entities::{Licence, Suspension};
 use crate::state::period::Period;
@@ -20,7 +21,14 @@ pub(super) fn issued(
     body: &v1::LicenceIssued,
 ) -> Result<Effects, Rejection> {
     check_acts_for(state, candidate, &body.issuer, "licence_issued.issuer")?;
-    if state.get::<Licence>(&state.licence_key(&body.issuer, &body.licence)).is_some() {
+    // Otherwise a bureau could take a name's numbers before it has an owner, and revoke them for good.
+    let takes_over = |known: &Licence| {
+        state.rules() >= RulesVersion::FOLLOW_UP
+            && known.submitter != candidate.submitter
+            && state.names().owner(&body.issuer) == Some(candidate.submitter)
+    };
+    if state.get::<Licence>(&state.licence_key(&body.issuer, &body.licence)).is_some_and(|it| !takes_over(it))
+    {
         return Err(refuse("licence_issued.licence", "was issued before: change it, or use a new number"));
     }
     let licence = Licence {
@@ -51,13 +59,16 @@ pub(super) fn suspended(
     candidate: &Candidate<'_>,
     body: &v1::LicenceSuspended,
 ) -> Result<Effects, Rejection> {
-    let licence = controlled(state, candidate, (&body.issuer, &body.licence))?;
-    if licence.suspensions.len() == SUSPENSIONS_MAX {
+    let known = controlled(state, candidate, (&body.issuer, &body.licence))?;
+    let (mut licence, period) = (known.clone(), Period::of(body.period.as_ref()));
+    if state.rules() >= RulesVersion::FOLLOW_UP {
+        licence.suspensions = v4::licence::suspensions(&known.suspensions, candidate, &period);
+    } else {
+        licence.suspensions.push(Suspension { leaf: candidate.leaf, period });
+    }
+    if licence.suspensions.len() > SUSPENSIONS_MAX {
         return Err(refuse("licence_suspended.licence", "was suspended too often: revoke it"));
     }
-    let mut licence = licence.clone();
-    let period = Period::of(body.period.as_ref());
-    licence.suspensions.push(Suspension { leaf: candidate.leaf, period });
     Ok(Effects::of(&state.licence_key(&body.issuer, &body.licence), licence))
 }
 
