@@ -2,10 +2,11 @@
 //!
 //! A licence has an identity of its own, its issuer and number, so files, positions and streams play no part.
 //! Each run lists the bureau's licences into a temporary table on disk, and compares the rows with that.
-//! Nothing else is stored, so a run that was interrupted is simply started again.
+//! Only the export's time is stored, so a run that was interrupted is simply started again.
 
 mod compare;
 mod known;
+mod newest;
 mod reader;
 mod writer;
 
@@ -34,6 +35,7 @@ pub(crate) async fn run(
     owners: &Owners,
     observer: Arc<dyn Observer>,
 ) -> anyhow::Result<Report> {
+    newest::admit(dir, &job)?;
     let making = || format!("create files in {}", dir.display());
     let mut known = Known::new(dir, key.clone(), owners, &job.import).with_context(making)?;
     known.read(client, |records| observer.progress(Progress::Reading(records))).await?;

@@ -126,7 +126,7 @@ pub enum RowFault {
     /// The row is not valid UTF-8.
     #[error(
         "not UTF-8; set `encoding` in the mapping (\"gb18030\" for Chinese Excel files), or set \
-         `encoding_is_certain = true` and `refused` if it is UTF-8 with invalid bytes from user input"
+         `encoding_is_certain = true` and `refused` if it is a log in UTF-8 with invalid bytes from user input"
     )]
     NotUtf8,
     /// The row is not valid in the mapping's encoding.

@@ -14,11 +14,11 @@ use muniment_intake::Import;
 use muniment_ledger::state::period::Period;
 use thiserror::Error;
 
-use super::known::{Fact, Issue, Known, Terms};
+use super::known::{Fact, Issue, Known, Suspension, Terms};
 use super::reader::LicenceRow;
 use crate::key::Name;
 
-const LIFTED: &str = "The registry lists the licence as valid again.";
+const LIFTED: &str = "The registry no longer lists this suspension.";
 
 /// How a row contradicts the ledger, and the remedy.
 #[derive(Debug, Error)]
@@ -47,10 +47,12 @@ pub(super) enum Conflict {
     )]
     Revoked,
     #[error(
-        "the ledger has this licence as suspended. To lift that, import an export that was made after the \
+        "the ledger has a suspension that this row lacks. To lift it, import an export that was made after the \
          suspension was recorded, and give its time with --exported. That needs rules version 4"
     )]
     Suspended,
+    #[error("the ledger has a suspension or its end from after this export; import the next export")]
+    Overtaken,
     #[error("the ledger has an earlier revocation, which cannot be postponed; correct the row")]
     Postponed,
     #[error(
@@ -82,8 +84,8 @@ struct Licence {
     issue: Option<Issue>,
     /// Oldest first.
     terms: Vec<Terms>,
-    /// The suspensions that count, and when each was accepted.
-    suspensions: Vec<(Period, UnixMillis)>,
+    /// Those that are not replaced.
+    suspensions: Vec<Suspension>,
     replaced_suspensions: Vec<Period>,
     revoked_from: Option<UnixMillis>,
 }
@@ -91,13 +93,16 @@ struct Licence {
 impl Licence {
     fn with(mut self, fact: Fact) -> Self {
         match fact {
-            Fact::Issued(terms, issue) => (self.issue, self.terms) = (Some(issue), vec![terms]),
+            // The owner of an issuer's name can issue anew what another bureau recorded.
+            Fact::Issued(terms, issue) => {
+                self = Self { issue: Some(issue), terms: vec![terms], ..Self::default() }
+            }
             Fact::Changed(terms) => self.terms.push(terms),
-            Fact::Suspended { period, replaces, accepted_at } => {
+            Fact::Suspended(new) => {
                 let replaced =
-                    self.suspensions.extract_if(.., |(old, _)| replaces && old.from == period.from);
-                self.replaced_suspensions.extend(replaced.map(|(old, _)| old));
-                self.suspensions.push((period, accepted_at));
+                    self.suspensions.extract_if(.., |old| new.replaces && old.period.from == new.period.from);
+                self.replaced_suspensions.extend(replaced.map(|old| old.period));
+                self.suspensions.push(new);
             }
             // The ledger accepts a further revocation only if it is earlier.
             Fact::Revoked(from) => self.revoked_from = Some(from),
@@ -126,7 +131,7 @@ struct Comparison<'a> {
 }
 
 impl Comparison<'_> {
-    fn plan(&self, row: &LicenceRow) -> Plan {
+    fn plan(mut self, row: &LicenceRow) -> Plan {
         let mut plan = Plan::default();
         let issue = row.issue.as_ref().and_then(|record| match &record.body {
             Some(Body::LicenceIssued(issue)) => Some((record, issue)),
@@ -136,7 +141,13 @@ impl Comparison<'_> {
         let is_revoked = self.licence.revoked_from.is_some_and(|from| from <= self.now);
         let is_revoking = matches!(end, Some(Body::LicenceRevoked(it)) if it.effective_ms <= self.now.0);
         match (issue, self.licence.issue) {
-            (Some((record, _)), None) => plan.records.push(record.clone()),
+            (Some((record, _)), None) if !is_revoked => {
+                plan.records.push(record.clone());
+                if self.can_lift() {
+                    // The issue replaces all that the ledger has.
+                    self.licence = Licence::default();
+                }
+            }
             (Some((record, issue)), Some(issued)) => {
                 if let Err(conflict) = self.check_identity(issue, row.holder.as_ref(), issued) {
                     return Plan { conflict: Some(conflict), ..plan };
@@ -146,21 +157,26 @@ impl Comparison<'_> {
                     plan.add(self.change(record, issue, issued));
                 }
             }
-            (None, _) => {}
+            _ => {}
         }
         let current = issue.filter(|(_, issue)| Period::of(issue.valid.as_ref()).until > self.now);
         let to_end = |is_lacking: bool| row.end.iter().filter(|_| is_lacking).cloned().collect::<Vec<_>>();
-        plan.add(match (end, current) {
-            (Some(Body::LicenceRevoked(it)), _) => {
-                self.lacks_revocation(UnixMillis(it.effective_ms)).map(to_end)
+        let listed = match end {
+            Some(Body::LicenceSuspended(it)) => Some(Period::of(it.period.as_ref())),
+            _ => None,
+        };
+        if let Some(Body::LicenceRevoked(it)) = end {
+            plan.add(self.lacks_revocation(UnixMillis(it.effective_ms)).map(to_end));
+        } else if is_revoked && current.is_some() {
+            plan.conflict = Some(Conflict::Revoked);
+        } else {
+            plan.add(listed.as_ref().map_or(Ok(false), |period| self.lacks_suspension(period)).map(to_end));
+            // The others must stay if the row's own suspension cannot replace them.
+            let is_held = matches!(plan.conflict, Some(Conflict::SuspensionEnd | Conflict::Overtaken));
+            if let Some((record, issue)) = current.filter(|_| !is_held) {
+                plan.add(self.lift(record, issue, listed.map(|period| period.from)));
             }
-            (_, Some(_)) if is_revoked => Err(Conflict::Revoked),
-            (Some(Body::LicenceSuspended(it)), _) => {
-                self.lacks_suspension(&Period::of(it.period.as_ref())).map(to_end)
-            }
-            (_, Some((record, issue))) => self.lift(record, issue),
-            (_, None) => Ok(Vec::new()),
-        });
+        }
         plan
     }
 
@@ -232,7 +248,7 @@ impl Comparison<'_> {
     }
 
     fn lacks_suspension(&self, period: &Period) -> Result<bool, Conflict> {
-        let mut counting = self.licence.suspensions.iter().map(|(period, _)| period);
+        let mut counting = self.licence.suspensions.iter().map(|it| &it.period);
         if counting.clone().any(|known| known == period) {
             return Ok(false);
         }
@@ -241,23 +257,37 @@ impl Comparison<'_> {
         if is_fixed || self.licence.replaced_suspensions.contains(period) {
             return Err(Conflict::SuspensionEnd);
         }
-        Ok(true)
+        let is_newer = |it: &Suspension| self.exported.is_some_and(|at| at <= it.accepted_at);
+        if self.licence.suspensions.iter().any(is_newer) { Err(Conflict::Overtaken) } else { Ok(true) }
     }
 
-    /// The records that end the suspensions of a licence which the row calls valid, at the export's time.
-    fn lift(&self, record: &Record, row: &LicenceIssued) -> Result<Vec<Record>, Conflict> {
-        let at = self.exported.unwrap_or(self.now);
-        let in_force = self.licence.suspensions.iter().filter(|(period, _)| period.contains(at));
-        let lift = |(period, accepted_at): &(Period, UnixMillis)| {
-            if self.exported.is_none() || !self.can_lift() || at <= *accepted_at.max(&period.from) {
+    /// The records that end, at the export's time, all suspensions but the one with the start `listed`.
+    ///
+    /// A registry may call a licence valid until its suspension begins. So a future suspension is cancelled
+    /// only if the registry itself had listed it. A period cannot be empty, so a millisecond of it stays.
+    fn lift(
+        &self,
+        record: &Record,
+        row: &LicenceIssued,
+        listed: Option<UnixMillis>,
+    ) -> Result<Vec<Record>, Conflict> {
+        let (at, system) = (self.exported.unwrap_or(self.now), self.known.system(record));
+        let end = |it: &Suspension| at.0.max(it.period.from.0 + 1);
+        let is_lacking = |it: &&Suspension| {
+            Some(it.period.from) != listed
+                && end(it) < it.period.until.0
+                && (it.period.from <= at || it.system == system)
+        };
+        let lift = |it: &Suspension| {
+            if self.exported.is_none() || !self.can_lift() || at <= it.accepted_at {
                 return Err(Conflict::Suspended);
             }
             let (licence, issuer) = (row.licence.clone(), row.issuer.clone());
-            let period = Some(v1::Period { from_ms: period.from.0, to_ms: at.0 });
+            let period = Some(v1::Period { from_ms: it.period.from.0, to_ms: end(it) });
             let lifted = LicenceSuspended { licence, issuer, period, reason: LIFTED.to_owned() };
             Ok(self.record(record, Body::LicenceSuspended(lifted)))
         };
-        in_force.map(lift).collect()
+        self.licence.suspensions.iter().filter(is_lacking).map(lift).collect()
     }
 
     fn can_lift(&self) -> bool {

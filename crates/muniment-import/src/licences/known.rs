@@ -60,16 +60,20 @@ pub(super) struct Issue {
     pub(super) year: Option<Year>,
 }
 
+pub(super) struct Suspension {
+    pub(super) period: Period,
+    /// Whether it replaces the suspensions with the same start.
+    pub(super) replaces: bool,
+    pub(super) accepted_at: UnixMillis,
+    /// A short hash of the system that recorded it.
+    pub(super) system: u32,
+}
+
 pub(super) enum Fact {
     /// Absent if the bureau has only ended a licence that another bureau recorded.
     Issued(Terms, Issue),
     Changed(Terms),
-    /// `replaces` is whether it replaces the suspensions with the same start.
-    Suspended {
-        period: Period,
-        replaces: bool,
-        accepted_at: UnixMillis,
-    },
+    Suspended(Suspension),
     Revoked(UnixMillis),
 }
 
@@ -81,9 +85,9 @@ impl Fact {
                 (head, terms.consent_required, &terms.valid, [*digest, *r#type, *holder_tag])
             }
             Self::Changed(terms) => (2, terms.consent_required, &terms.valid, [0; 3]),
-            Self::Suspended { period, replaces, accepted_at } => {
+            Self::Suspended(Suspension { period, replaces, accepted_at, system }) => {
                 let [high, low] = halves(*accepted_at);
-                (3, *replaces, period, [high, low, 0])
+                (3, *replaces, period, [high, low, *system])
             }
             Self::Revoked(from) => (4, false, &Period { from: *from, ..Period::ALWAYS }, [0; 3]),
         };
@@ -100,7 +104,12 @@ impl Fact {
         match head & KIND_MASK {
             1 => Some(Self::Issued(terms(period), Issue { digest, r#type, holder_tag, year })),
             2 => Some(Self::Changed(terms(period))),
-            3 => Some(Self::Suspended { period, replaces: flag, accepted_at: time(5) }),
+            3 => Some(Self::Suspended(Suspension {
+                period,
+                replaces: flag,
+                accepted_at: time(5),
+                system: words[7],
+            })),
             4 => Some(Self::Revoked(period.from)),
             _ => None,
         }
@@ -173,8 +182,8 @@ impl<'a> Known<'a> {
             }
             Some(Body::LicenceChanged(it)) => Fact::Changed(Terms::new(it.valid, it.consent_required)),
             Some(Body::LicenceSuspended(it)) => {
-                let replaces = rules >= RulesVersion::FOLLOW_UP;
-                Fact::Suspended { period: Period::of(it.period.as_ref()), replaces, accepted_at }
+                let (period, replaces) = (Period::of(it.period.as_ref()), rules >= RulesVersion::FOLLOW_UP);
+                Fact::Suspended(Suspension { period, replaces, accepted_at, system: self.system(record) })
             }
             Some(Body::LicenceRevoked(it)) => Fact::Revoked(UnixMillis(it.effective_ms)),
             _ => return Ok(()),
@@ -209,6 +218,11 @@ impl<'a> Known<'a> {
     pub(super) fn hash(&self, value: &[u8]) -> u32 {
         let [a, b, c, d, ..] = self.key.name(b"term", value);
         u32::from_be_bytes([a, b, c, d])
+    }
+
+    /// As [`Suspension::system`].
+    pub(super) fn system(&self, record: &Record) -> u32 {
+        self.hash(record.actor.as_ref().map_or(&[], |actor| actor.system.as_bytes()))
     }
 
     /// The name of the fact that follows.

@@ -379,6 +379,11 @@ impl Source {
             Slot::Leaf(set) => set(record, LeafIndex(number(value)?)),
             // `persons::tag` fills these, when the rest of the record is known.
             Slot::Tags(_) => {}
+            Slot::Time(set)
+                if matches!(record.body, Some(muniment_core::v1::record::Body::LicenceIssued(_))) =>
+            {
+                set(record, self.time_rule().read_issue(value, (import.now)())?);
+            }
             Slot::Time(set) => set(record, self.time_rule().read(value, (import.now)())?),
             Slot::Start(set) => set(record, self.time_rule().read_start(value, (import.now)())?),
             Slot::End(set) => set(record, self.time_rule().read_end(value)?),

@@ -166,6 +166,15 @@ impl TimeRule {
         Ok(time)
     }
 
+    /// Reads a licence's date of issue. A registry can list a licence before that day, and it then counts as
+    /// issued now.
+    pub(super) fn read_issue(&self, value: &Value, now: UnixMillis) -> Result<Time, RowFault> {
+        if self.read_any(value)?.1.from_ms <= now.0 {
+            return self.read(value, now);
+        }
+        self.read_start(value, now).map(|_| Time::at(now))
+    }
+
     /// Reads a time, however implausible. Also returns its start as a date.
     fn read_any(&self, value: &Value) -> Result<(DateTime<FixedOffset>, Time), RowFault> {
         let text = scalar_text(value).ok_or(RowFault::NoTime)?;

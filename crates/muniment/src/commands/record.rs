@@ -179,7 +179,7 @@ pub(crate) struct ImportArguments {
     tag_keys: Option<PathBuf>,
     /// When the licence registry was exported, such as 2026-12-16T01:00+08:00.
     ///
-    /// A row that calls a licence valid then ends, at this time, the suspensions that were recorded earlier.
+    /// Suspensions that a row lacks then end at this time, and older exports are refused from now on.
     #[arg(long, value_name = "TIME", value_parser = crate::time_input::exact_time)]
     exported: Option<muniment_core::UnixMillis>,
     /// Stop at the first bad or refused row. By default, such rows are reported and skipped.

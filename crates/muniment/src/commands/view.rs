@@ -9,6 +9,8 @@ use muniment_core::{Judged, Kind, Nature, Stub, UnixMillis, Verdict, parties};
 use muniment_findings::Bureaus;
 pub(crate) use muniment_findings::words::{flags, kind_name, meaning};
 use muniment_io::utc;
+
+use super::query::period_in_words;
 use serde_json::{Value, json};
 
 use super::outside::request::Request;
@@ -191,6 +193,12 @@ fn subject(record: Option<&Record>, bureaus: &Bureaus) -> String {
             format!("{} for {}", application.data_sets.join(" "), application.applicant)
         }
         Some(Body::LicenceIssued(licence)) => licence.licence.clone(),
+        Some(Body::LicenceChanged(it)) => {
+            format!("{}, valid {}", it.licence, period_in_words(it.valid.unwrap_or_default(), utc))
+        }
+        Some(Body::LicenceSuspended(it)) => {
+            format!("{} {}", it.licence, period_in_words(it.period.unwrap_or_default(), utc))
+        }
         Some(Body::LicenceUsed(used)) => format!("{} by {}", used.licence, used.relying),
         Some(Body::BureauRegistered(bureau)) => {
             format!("bureau {}: {}, {}", bureau.number, bureau.name, roles(bureau.roles()))

@@ -135,9 +135,10 @@ fn a_suspension_that_the_registry_lifts_early_ends() {
     let ledger = start("1");
     let import = |rest: &str| run(&ledger, mapping(), &[row("a", rest)], &[]);
     expect(&import(SUSPENDED), [1, 0, 0, 0, 0]);
+    assert_eq!([JUNE_ENDS_MS, now_ms()].map(|at| is_flagged(&ledger, "a", at)), [false, true]);
     let lifted = SUSPENDED.replace("2999-01-01", "2025-06-30");
     assert_eq!(expect(&import(&lifted), [1, 0, 0, 0, 0]), 1);
-    assert_eq!([JUNE_ENDS_MS - 1, JUNE_ENDS_MS].map(|at| is_flagged(&ledger, "a", at)), [true, false]);
+    assert!(!is_flagged(&ledger, "a", now_ms()));
     for rest in [&lifted, VALID] {
         expect(&import(rest), [0, 1, 0, 0, 0]);
     }
@@ -146,25 +147,41 @@ fn a_suspension_that_the_registry_lifts_early_ends() {
 }
 
 #[test]
-fn a_valid_row_lifts_only_a_suspension_that_was_recorded_before_its_export() {
+fn a_newer_export_lifts_the_suspensions_that_it_lacks_and_an_older_one_is_refused() {
     let ledger = start("1");
-    let import = |rest: &str, more: &[&str]| run(&ledger, mapping(), &[row("a", rest)], more);
-    let exported = |ms: u64| format!("--exported={ms}");
-    let before = exported(now_ms() - 1_000);
-    for rest in [SUSPENDED, &SUSPENDED.replace("2025-01", "2025-02")] {
-        expect(&import(rest, &[]), [1, 0, 0, 0, 0]);
-    }
-    for more in [&[][..], &[before.as_str()]] {
-        let ended = import(VALID, more);
-        assert_eq!(expect(&ended, [0, 0, 1, 0, 0]), 0);
-        expect_line(&ended, 2, "--exported");
-    }
-    assert!(import(VALID, &[&exported(now_ms() + 600_000)]).expect_code(2).stderr.contains("in the future"));
+    let mapping = mapping().replace("period.from = {", "period.from = { unlikely = true,");
+    let import = |rows: &[String], ms: Option<u64>| {
+        let exported = ms.map(|ms| format!("--exported={ms}"));
+        run(&ledger, &mapping, rows, &Vec::from_iter(exported.as_deref()))
+    };
+    let (before, planned) = (now_ms() - 1_000, SUSPENDED.replace("2025", "2990"));
+    let old = [
+        row("lifted", SUSPENDED),
+        row("moved", SUSPENDED),
+        row("cancelled", &planned),
+        row("counter", VALID),
+    ];
+    expect(&import(&old, None), [4, 0, 0, 0, 0]);
+    let period = json!({"from_ms": now_ms() + 86_400_000});
+    let at_counter = json!({"licence": "licence:counter", "issuer": "bureau:hefei", "period": period});
+    submit(&ledger, "hefei", ("licence_suspended", at_counter), now_ms());
+
+    let new = [row("lifted", VALID), row("moved", &planned), row("cancelled", VALID), row("counter", VALID)];
+    let ended = import(&new[..1], None);
+    assert_eq!(expect(&ended, [0, 0, 1, 0, 0]), 0);
+    expect_line(&ended, 2, "--exported");
+    assert_eq!(expect(&import(&new, Some(before)), [0, 1, 3, 0, 0]), 0);
+    assert!(import(&new, Some(now_ms() + 600_000)).expect_code(2).stderr.contains("in the future"));
     let at = now_ms();
-    assert_eq!(expect(&import(VALID, &[&exported(at)]), [1, 0, 0, 0, 0]), 2);
-    assert_eq!([at - 1, at].map(|at| is_flagged(&ledger, "a", at)), [true, false]);
-    expect(&import(VALID, &[&exported(at)]), [0, 1, 0, 0, 0]);
-    expect(&import(SUSPENDED, &[&exported(now_ms())]), [0, 0, 1, 0, 0]);
+    assert_eq!(expect(&import(&new, Some(at)), [3, 1, 0, 0, 0]), 4);
+    for number in ["lifted", "moved"] {
+        assert_eq!([at - 1, at].map(|at| is_flagged(&ledger, number, at)), [true, false]);
+    }
+    expect(&import(&new, Some(at)), [0, 4, 0, 0, 0]);
+    for older in [None, Some(at - 1)] {
+        assert!(import(&old, older).expect_code(2).stderr.contains("import that or a newer one"));
+    }
+    assert_eq!(expect(&import(&old, Some(now_ms())), [0, 1, 3, 0, 0]), 0);
     ledger.stop();
 }
 
@@ -187,6 +204,10 @@ fn a_renewal_is_recorded_and_an_older_row_does_not_undo_it() {
     let consent = mapping().replace("[body]", "[body]\nconsent_required = { constant = 'true' }");
     assert_eq!(expect(&run(&ledger, &consent, &new[..1], &[]), [1, 0, 0, 0, 0]), 1);
     expect_line(&import(&new[..1]), 2, "newer terms");
+
+    let next_week = chrono::Utc::now() + chrono::TimeDelta::days(7);
+    let ahead = [from(&next_week.format("%F").to_string(), row("ahead", VALID))];
+    assert_eq!([1, 0].map(|new| expect(&import(&ahead), [new, 1 - new, 0, 0, 0])), [1, 0]);
 
     // A renewal that begins later leaves the licence valid until then.
     let later = mapping().replace(
@@ -220,7 +241,7 @@ fn a_row_that_contradicts_the_ledger_or_an_earlier_row_is_a_conflict() {
         (row("a", REVOKED).replace(HOLDER, "11010519491231002X"), "another holder"),
         (row("a", REVOKED).replace("trade", "food"), "another `type`"),
         (row("b", VALID), "as revoked"),
-        (row("c", VALID), "as suspended"),
+        (row("c", VALID), "that this row lacks"),
         (replaced, "another end"),
     ];
     let mut rows = vec![row("d", VALID)];
