@@ -148,8 +148,8 @@ class Bench:
             time.sleep(max(0, began + second + 1 - time.monotonic()))
         print(f"one record a second, {name}: {(self.written() - written) / 2**21:.1f} MiB written a minute")
 
-    def check(self, rows: int) -> None:
-        """Times `CheckAccess` for licences from all over the registry, on one connection."""
+    def check(self, name: str, rows: int) -> None:
+        """Times `CheckAccess` for licences from all over the first `rows`, on one connection."""
         own, calls = self.home / "ledger/hefei", []
         url = f"https://{self.cluster.addresses['hefei']['client']}/muniment.v1.LedgerService/CheckAccess"
         for check in range(CHECKS):
@@ -166,7 +166,7 @@ class Bench:
         if not all(integer(reply.read_bytes()[5:], 2, 2) & L02 for reply in self.home.glob("reply-*")):
             raise AssertionError("a licence was not found")
         median, high = (1e3 * times[CHECKS * percent // 100] for percent in (50, 99))
-        print(f"checking a licence: median {median:.2f} ms, p99 {high:.2f} ms")
+        print(f"checking {name}: median {median:.2f} ms, p99 {high:.2f} ms")
 
     def wait_for(self, name: str, size: int) -> None:
         """Waits until a node is ready with a tree of this size."""
@@ -214,7 +214,9 @@ def one(stack: contextlib.ExitStack, rows: int) -> None:
 
     print("appended:", bench.load(f"{rows} licences", print_tenth)["appended"])
     bench.restart("restart after kill -9", "hefei")
-    bench.check(rows)
+    bench.check("licences just after the restart", rows)
+    bench.check("other licences", rows - CHECKS)
+    bench.check("one licence, which is cached", 1)
     print("records written:", bench.load("second run")["records"])
     bench.print_disk()
     bench.trickle("loaded")

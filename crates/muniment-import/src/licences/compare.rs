@@ -1,8 +1,8 @@
 //! Decides which records bring the ledger up to date with a row.
 //!
 //! A row does not say whether it is newer than what the ledger has. A renewal is taken as newer, since a
-//! missing one would flag honest uses. Shorter terms are not, for the same reason. A suspension is lifted only
-//! if the user says that the export is newer.
+//! missing one would flag honest uses. Shorter terms are not, for the same reason. A suspension is lifted
+//! only if the user says that the export is newer.
 
 use std::io;
 
@@ -188,7 +188,8 @@ impl Comparison<'_> {
         holder: Option<&Person>,
         issued: Issue,
     ) -> Result<(), Conflict> {
-        // A renewal can have another year of issue, and so another tag. The first year's key may be destroyed.
+        // A renewal can have another year of issue, and so another tag. The first year's key may be
+        // destroyed.
         let tag = || self.import.tag_keys.as_ref()?.tag(holder?, issued.year?.start()).ok();
         let valid = Period::of(row.valid.as_ref());
         let is_later = |terms: &Terms| terms.valid.from > valid.from && terms.valid.until > valid.until;
