@@ -23,6 +23,7 @@ pub(crate) fn released(root: &Path) -> Outcome {
         "test_format_8001",
         "test_evidence",
         "test_object_store",
+        "test_taken_numbers",
     ];
     let check = || Ok(unittest(root, tools::python(root, &[YAML])?, &modules, &tools::tests()?, &[]));
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
