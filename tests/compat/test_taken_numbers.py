@@ -14,7 +14,7 @@ DIGEST = "A" * 43 + "="
 
 
 class TakenNumbers(unittest.TestCase):
-    def test_the_owner_issues_them_anew_and_a_recovery_keeps_only_its_issue(self):
+    def test_the_owner_issues_them_again_and_a_recovery_keeps_only_its_issue(self):
         temporary = tempfile.TemporaryDirectory(prefix="muniment-")
         self.addCleanup(temporary.cleanup)
         home = Path(temporary.name)

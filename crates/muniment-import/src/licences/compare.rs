@@ -93,7 +93,7 @@ struct Licence {
 impl Licence {
     fn with(mut self, fact: Fact) -> Self {
         match fact {
-            // The owner of an issuer's name can issue anew what another bureau recorded.
+            // The owner of an issuer's name can issue again what another bureau recorded.
             Fact::Issued(terms, issue) => {
                 self = Self { issue: Some(issue), terms: vec![terms], ..Self::default() }
             }

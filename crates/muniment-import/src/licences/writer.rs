@@ -36,7 +36,8 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// The field that the ledger blames if a number exists already.
 const TAKEN_FIELD: &str = "licence_issued.licence";
 const TAKEN: &str = "the ledger has this issuer's number from another bureau, or from an import that ran at the \
-     same time; import the row again, and if that persists, look it up with `muniment licence show`";
+     same time; import the row again, and if that persists, have the issuer put on your bureau's party \
+     list, which needs rules version 4 to take the number back";
 
 /// A row that has records to submit, with its licence's name.
 type Pending = (Name, LicenceRow, Plan);

@@ -216,7 +216,7 @@ fn a_party_uses_up_only_its_own_side_of_a_quota_from_version_3() {
 }
 
 #[test]
-fn from_version_4_a_new_owner_issues_anew_what_another_bureau_recorded() {
+fn from_version_4_a_new_owner_issues_again_what_another_bureau_recorded() {
     const TAKEN: &str = "DECISION_REFUSED licence_issued.licence";
     for rules in [3, 4] {
         let mut scene = scene(rules);

@@ -136,6 +136,8 @@ fn a_suspension_that_the_registry_lifts_early_ends() {
     let import = |rest: &str| run(&ledger, mapping(), &[row("a", rest)], &[]);
     expect(&import(SUSPENDED), [1, 0, 0, 0, 0]);
     assert_eq!([JUNE_ENDS_MS, now_ms()].map(|at| is_flagged(&ledger, "a", at)), [false, true]);
+    let findings = ledger.run("hefei", &["finding", "list"]).expect_code(0).stderr;
+    assert!(findings.contains("from 1 record"), "{findings}");
     let lifted = SUSPENDED.replace("2999-01-01", "2025-06-30");
     assert_eq!(expect(&import(&lifted), [1, 0, 0, 0, 0]), 1);
     assert!(!is_flagged(&ledger, "a", now_ms()));

@@ -121,7 +121,7 @@ impl LatestTerms<'_> {
             }
             Some(Body::LicenceIssued(issued)) => {
                 let state = self.state.get::<Licence>(&(issued.issuer.clone(), issued.licence.clone()));
-                // The owner of the issuer's name may have issued it anew.
+                // The owner of the issuer's name may have issued it again.
                 let is_own = |state: &Licence| {
                     self.archive.stub(leaf).is_some_and(|it| it.submitter == state.submitter)
                 };
