@@ -269,7 +269,11 @@ def grants(stack: contextlib.ExitStack, count: int) -> None:
                 )
     print(f"object store: {store_bytes(bench.cluster, 'hefei') / 1e6:.0f} MB")
     with bench.step("one batch suspends them"):
-        submit(bench.cluster, "hefei", SUSPENDED, [field(1, field(1, leaf)) for leaf in leaves])
+        size = bench.metric("tree_size")
+        # Applying it takes longer than a call waits, and perhaps longer than its retries.
+        with contextlib.suppress(AssertionError):
+            submit(bench.cluster, "hefei", SUSPENDED, [field(1, field(1, leaf)) for leaf in leaves])
+        bench.wait_for("hefei", size + count)
 
 
 def main() -> None:
