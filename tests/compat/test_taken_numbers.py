@@ -39,6 +39,15 @@ class TakenNumbers(unittest.TestCase):
         used = named | {"relying": "bureau:hefei", "mode": "LICENCE_USE_SHOWN", "consent_digest": DIGEST}
         self.assertEqual(cluster.submit("hefei", event("licence_used", used))["flags"], [])
 
+        # The two issues of one licence do not stand in for the missing issue of another.
+        hidden = {"licence": "licence:hidden"}
+        issue = expired | hidden | {"type": "trade", "holder_tag": DIGEST}
+        cluster.submit("hefei", event("licence_issued", issue, visibility="VISIBILITY_HIDDEN", supervisor=2))
+        for flagged in (hidden, {"consent_digest": ""}):
+            cluster.submit("hefei", event("licence_used", used | flagged))
+        exported = cluster.muniment("hefei", "evidence", "export", "package", "--kind=licence_used")
+        self.assertIn("the changes of 1 licences", exported.stderr)
+
         cluster.stop_all()
         options = ["--founding=ledger/founding", "--new-origin=successor.example/ledger", "--out=recovered"]
         cluster.munimentd("recover", "ledger/hefei/data", *options)

@@ -18,6 +18,7 @@ use crate::corrections::{Correction, Corrections, with_corrections};
 use crate::finding::{Finding, Standing};
 use crate::follow_up::FollowUp;
 use crate::grants::{Cited, Grants};
+use crate::licences::{Licences, WantedLicences};
 use crate::names::Owners;
 use crate::recount::Recount;
 use crate::statement::Statement;
@@ -28,25 +29,31 @@ pub(crate) struct Context {
     pub(crate) corrections: Corrections,
     pub(crate) follow_up: FollowUp,
     pub(crate) grants: Grants,
+    pub(crate) licences: Licences,
     /// By grant. One that could not be recounted is missing.
     pub(crate) recounts: BTreeMap<LeafIndex, Recount>,
 }
 
-/// The grants that views need, and those of them that are to be recounted.
+/// The grants and licences that views need, and the grants that are to be recounted.
 #[derive(Debug, Default)]
 pub(crate) struct Needs {
     pub(crate) grants: BTreeSet<LeafIndex>,
     pub(crate) recounts: BTreeSet<LeafIndex>,
+    pub(crate) licences: WantedLicences,
 }
 
 impl Context {
     pub(crate) fn new(owners: Owners, corrections: Corrections, follow_up: FollowUp) -> Self {
-        Self { owners, corrections, follow_up, grants: Grants::default(), recounts: BTreeMap::new() }
+        Self { owners, corrections, follow_up, grants: Grants::default(), licences: Licences::default(), recounts: BTreeMap::new() }
     }
 
     /// Adds what a record's view needs besides names and corrections. Returns whether there is any.
     pub(crate) fn needs(&self, found: &LedgerRecord, needs: &mut Needs) -> bool {
-        let (verdict, mut corrections) = (found.stub.verdict, self.corrections.of(found).peekable());
+        needs.licences.add(found, &self.owners.today) | self.needs_grants(found, needs)
+    }
+
+    fn needs_grants(&self, found: &LedgerRecord, needs: &mut Needs) -> bool {
+let (verdict, mut corrections) = (found.stub.verdict, self.corrections.of(found).peekable());
         if corrections.peek().is_none()
             && self.follow_up.cases_about(found.leaf).next().is_none()
             && verdict.0 & Rechecked::FLAGS.with(Flag::A09).with(Flag::A10).0 == 0
@@ -68,6 +75,7 @@ impl Context {
     /// A record's view. What it [needs](Self::needs) must have been supplied.
     pub(crate) fn view(&mut self, found: &LedgerRecord) -> View {
         let mut view = self.follow(found, None, |_| true);
+        self.recheck_licence(found, &mut view);
         let decided = self.decided(found, &mut view);
         view.corrections = self.corrections.printed(found);
         let mut findings = std::mem::take(&mut view.findings);

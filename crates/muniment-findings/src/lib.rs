@@ -19,6 +19,7 @@ mod figures;
 mod finding;
 mod follow_up;
 mod grants;
+pub mod licences;
 mod names;
 mod read;
 mod recount;

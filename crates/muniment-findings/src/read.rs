@@ -189,7 +189,11 @@ impl<'a> Reader<'a> {
         })
     }
 
-    async fn supply(&mut self, Needs { grants, recounts }: Needs) -> anyhow::Result<()> {
+    async fn supply(&mut self, Needs { grants, recounts, licences }: Needs) -> anyhow::Result<()> {
+        // A list has no end and uses no index, so it would read every licence.
+        if let Some(end) = self.basis.end {
+            self.context.licences = licences.read(self.source, &self.context.owners.today, end).await?;
+        }
         if grants.is_empty() {
             return Ok(());
         }

@@ -53,6 +53,10 @@ pub enum Remark {
     UnseenCorrection,
     /// The record is a decision, whose effect no correction changes.
     DecisionStands,
+    /// The caller may not search the issuer's records, which may clear L01 or L02.
+    LicenceNotRechecked,
+    /// The issuer's records now show that the licence could be relied on.
+    ClearedByIssuer,
 }
 
 impl Remark {
@@ -66,6 +70,8 @@ impl Remark {
                 "the ledger and its checks still follow the original: record a new decision"
             }
             Self::NotRecounted => "quota not recounted",
+Self::LicenceNotRechecked => "not compared with the issuer's later records",
+Self::ClearedByIssuer => "the issuer's records now clear a flag of the licence",
             Self::NotConfirmedByRecount => "A09 not confirmed by recount",
             Self::UnseenCorrection => "corrected where the other bureau cannot read it, which makes no claim",
         }

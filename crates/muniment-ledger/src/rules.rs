@@ -2,12 +2,14 @@
 //! permanently, so that replay gives the old verdicts.
 
 mod grant;
+mod licence;
 mod v1;
 mod v2;
 mod v3;
 mod v4;
 
 pub use grant::{Grant, Rechecked, recheck};
+pub use licence::{LICENCE_DECISIONS, LicenceDecision, cleared_flags};
 pub use v1::V1;
 pub(crate) use v1::proposal::digest as proposal_digest;
 pub use v2::{V2, draft_invitation};

@@ -5,13 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use muniment_client::{Client, LedgerRecord, QueryError};
 use muniment_core::question::VALUES_MAX;
 use muniment_core::v1::Question;
-use muniment_core::v1::record::Body;
-use muniment_core::{Flag, Kind, LeafIndex, Reason};
+use muniment_core::{Kind, LeafIndex, Reason};
+use muniment_findings::licences::{LICENCE_DECISIONS, decided_licence, flagged_use};
 
 use super::Options;
-
-const DECISIONS: [Kind; 4] =
-    [Kind::LicenceIssued, Kind::LicenceChanged, Kind::LicenceSuspended, Kind::LicenceRevoked];
 
 /// The licences that selected uses have a flag for, by issuer.
 #[derive(Debug, Default)]
@@ -19,10 +16,8 @@ pub(super) struct Licences(BTreeMap<String, BTreeSet<String>>);
 
 impl Licences {
     pub(super) fn add(&mut self, found: &LedgerRecord) {
-        if let Some(Body::LicenceUsed(used)) = found.record.as_ref().and_then(|it| it.body.as_ref())
-            && (found.stub.verdict.has(Flag::L01) || found.stub.verdict.has(Flag::L02))
-        {
-            self.0.entry(used.issuer.clone()).or_default().insert(used.licence.clone());
+        if let Some(used) = flagged_use(found) {
+self.0.entry(used.issuer.clone()).or_default().insert(used.licence.clone());
         }
     }
 
@@ -46,7 +41,7 @@ impl Licences {
             let providers = own_names.cloned().unwrap_or_else(|| vec![issuer]);
             let (mut issues, mut roots) = (BTreeSet::new(), BTreeMap::new());
             for licences in Vec::from_iter(licences.iter().cloned()).chunks(VALUES_MAX) {
-                let kinds = DECISIONS.map(|kind| kind.number().into()).into();
+                let kinds = LICENCE_DECISIONS.map(|kind| kind.number().into()).into();
                 let question = Question {
                     providers: providers.clone(),
                     licences: licences.to_vec(),
@@ -65,7 +60,7 @@ impl Licences {
                 };
                 while let Some(page) = answer.next_page().await? {
                     for found in &page.records {
-                        let Some(licence) = licence_of(found) else { continue };
+                        let Some((_, licence)) = decided_licence(found) else { continue };
                         let is_issue = found.stub.kind == Kind::LicenceIssued.number();
                         issues.extend(is_issue.then(|| licence.clone()));
                         visit(
@@ -92,14 +87,4 @@ impl Licences {
 
 fn is_not_permitted(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref(), Some(QueryError::Call(error)) if error.reason() == Some(Reason::NotPermitted))
-}
-
-fn licence_of(found: &LedgerRecord) -> Option<&String> {
-    match found.record.as_ref()?.body.as_ref()? {
-        Body::LicenceIssued(it) => Some(&it.licence),
-        Body::LicenceChanged(it) => Some(&it.licence),
-        Body::LicenceSuspended(it) => Some(&it.licence),
-        Body::LicenceRevoked(it) => Some(&it.licence),
-        _ => None,
-    }
 }

@@ -13,7 +13,8 @@ use crate::statement::{CONSUMER, PROVIDER, Statement};
 use crate::view::{Remark, View, Voice};
 
 /// The flags that say that a licence or a data set was not to be used.
-const WITHDRAWN: Verdict = Verdict::NONE.with(Flag::L01).with(Flag::L02).with(Flag::A10);
+const WITHDRAWN: Verdict = OF_LICENCE.with(Flag::A10);
+const OF_LICENCE: Verdict = Verdict::NONE.with(Flag::L01).with(Flag::L02);
 /// The flags of a use that say nothing about its form.
 const OF_USE: Verdict = Verdict(Rechecked::FLAGS.0 | WITHDRAWN.0).with(Flag::A09);
 
@@ -57,6 +58,25 @@ impl Context {
             }
         }
         View { parties: Some((parties, side)), ..view }
+    }
+
+    /// Takes from a view the claim that the issuer's other records contradict, such as a renewal that was
+    /// recorded late.
+    pub(super) fn recheck_licence(&self, found: &LedgerRecord, view: &mut View) {
+        let is_claimed = |it: &Finding| it.kind() == FindingType::Withdrawn && it.flags & OF_LICENCE.0 != 0;
+        let Some(position) = view.findings.iter().position(is_claimed) else { return };
+        let claim = &mut view.findings[position];
+        match self.licences.cleared(found, &self.owners.today) {
+            None => _ = view.remarks.insert(Remark::LicenceNotRechecked),
+            Some(cleared) if cleared.0 & claim.flags != 0 => {
+                view.remarks.insert(Remark::ClearedByIssuer);
+                claim.flags &= !cleared.0;
+                if claim.flags == 0 {
+                    view.findings.remove(position);
+                }
+            }
+            Some(_) => {}
+        }
     }
 
     /// A withdrawal rests on the issuer's or the grantor's records, so even in the user's own report it is
@@ -117,7 +137,7 @@ fn outside_grant(statement: &Statement<'_>, flags: Verdict) -> Option<(FindingTy
 /// To check a licence that turns out to be invalid is no misuse.
 fn withdrawn(statement: &Statement<'_>, flags: Verdict) -> Option<u64> {
     let is_covered = flags.0 & Rechecked::FLAGS.0 == 0;
-    let counted = if is_covered { WITHDRAWN } else { Verdict::NONE.with(Flag::L01).with(Flag::L02) };
+    let counted = if is_covered { WITHDRAWN } else { OF_LICENCE };
     let excused = if statement.is_check { Verdict::NONE.with(Flag::L01) } else { Verdict::NONE };
     Some(flags.0 & counted.0 & !excused.0).filter(|flags| *flags != 0 && statement.is_served())
 }

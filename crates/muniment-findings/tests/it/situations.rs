@@ -169,7 +169,7 @@ fn a_withdrawal_is_never_a_fact() {
         model.submit(bureau, &licence("licence_issued", NOW, issuer, json!({})));
         model.submit(bureau, &licence("licence_revoked", NOW, issuer, json!({})));
         let leaf = model.add(reporter, &licence("licence_used", NOW + 1_000, issuer, json!({})));
-        assert!(model.meaning(BOZHOU, leaf).ends_with(expected), "{}", model.meaning(BOZHOU, leaf));
+        assert!(model.meaning(AUDITOR, leaf).ends_with(expected), "{}", model.meaning(AUDITOR, leaf));
     }
     let checked = licence("licence_used", NOW + 1_000, HEALTH, json!({"mode": "LICENCE_USE_CHECKED"}));
     let leaf = model.add(BOZHOU, &checked);
@@ -179,6 +179,43 @@ fn a_withdrawal_is_never_a_fact() {
         &access("provider", "c", NOW + 1_000, with(cites(grant), json!({"provider": DEPARTMENTS[2]}))),
     );
     assert_eq!(model.meaning(BOZHOU, leaf), reported);
+}
+
+#[test]
+fn a_claim_ends_when_the_issuer_records_that_the_licence_was_in_force() {
+    let (mut model, _) = granted(json!({}));
+    let claim = "withdrawn against bozhou: claimed by hefei; unanswered";
+    let cleared = "the issuer's records now clear a flag of the licence";
+    let valid = |from: u64, to: u64| json!({"valid": {"from_ms": from, "to_ms": to}, "digest": "A".repeat(43) + "="});
+    let suspension = |to: u64| json!({"period": {"from_ms": NOW, "to_ms": to}});
+    let (expired, renewal) = (("licence_issued", valid(1, THEN)), ("licence_changed", valid(THEN, 0)));
+    let (issue, suspended) = (("licence_issued", valid(1, 0)), ("licence_suspended", suspension(0)));
+    let cases = [
+        (vec![expired.clone()], renewal.clone(), cleared),
+        (vec![expired.clone()], ("licence_changed", valid(NOW + DAY, 0)), claim),
+        (vec![expired, suspended.clone()], renewal.clone(), claim),
+        (vec![issue.clone(), suspended.clone()], ("licence_suspended", suspension(NOW + 1_000)), cleared),
+        (vec![issue, suspended], ("licence_suspended", suspension(NOW + 1_001)), claim),
+    ];
+    for (number, (before, after, expected)) in cases.into_iter().enumerate() {
+        let record = |(kind, more): (&str, Value)| {
+            licence(kind, NOW + 1_000, HEALTH, with(more, json!({"licence": format!("licence:{number}")})))
+        };
+        before.into_iter().for_each(|it| _ = model.add(HEFEI, &record(it)));
+        let leaf = model.add(BOZHOU, &record(("licence_used", json!({}))));
+        assert_eq!(model.meaning(AUDITOR, leaf), claim, "{number}");
+        model.add(HEFEI, &record(after));
+        assert_eq!([HEFEI, AUDITOR].map(|reader| model.meaning(reader, leaf)), [expected; 2], "{number}");
+        assert!(model.meaning(BOZHOU, leaf).ends_with("not compared with the issuer's later records"));
+    }
+    assert_eq!(model.findings(AUDITOR, Some(BOZHOU)).len(), 3);
+
+    // A search by licence does not find the confidential suspension on which this flag rests.
+    model.add(HEFEI, &licence("licence_issued", NOW, HEALTH, json!({})));
+    model.add(HEFEI, &confidential(licence("licence_suspended", NOW, HEALTH, suspension(0))));
+    let leaf = model.add(BOZHOU, &licence("licence_used", NOW + 1_000, HEALTH, json!({})));
+    model.add(HEFEI, &licence(renewal.0, NOW, HEALTH, renewal.1));
+    assert_eq!(model.meaning(AUDITOR, leaf), claim);
 }
 
 #[test]

@@ -25,7 +25,7 @@ const LIFTED: &str = "The registry no longer lists this suspension.";
 pub(super) enum Conflict {
     #[error(
         "this number was issued with another {0}, which no record can change; correct the row, or map a number \
-         that is unique. To renew or end the licence all the same, import the row with the original value"
+         that is unique. To end the licence all the same, import the row with the original value"
     )]
     Identity(&'static str),
     #[error(
@@ -150,7 +150,9 @@ impl Comparison<'_> {
             }
             (Some((record, issue)), Some(issued)) => {
                 if let Err(conflict) = self.check_identity(issue, row.holder.as_ref(), issued) {
-                    return Plan { conflict: Some(conflict), ..plan };
+                    let is_open = matches!(conflict, Conflict::Identity(_)) && !is_revoked && !is_revoking;
+                    let records = is_open.then(|| self.extend(record, issue, issued, end.is_none()));
+                    return Plan { conflict: Some(conflict), records: records.unwrap_or_default() };
                 }
                 // The terms of a revoked licence no longer matter.
                 if !is_revoked && !is_revoking {
@@ -202,6 +204,21 @@ impl Comparison<'_> {
         } else {
             Ok(())
         }
+    }
+
+    /// What a row with another holder or type adds to the number's validity. Uses name only the number, so
+    /// they would otherwise be flagged.
+    fn extend(&self, record: &Record, row: &LicenceIssued, issued: Issue, is_in_force: bool) -> Vec<Record> {
+        let (until, mut records) = (Period::of(row.valid.as_ref()).until, Vec::new());
+        if let Some(current) = self.licence.terms.last().filter(|it| it.valid.until < until) {
+            let consent_required = row.consent_required && current.consent_required;
+            let renewal = LicenceIssued { consent_required, ..row.clone() };
+            records.extend(self.change(record, &renewal, issued).ok().flatten());
+        }
+        if is_in_force && until > self.now {
+            records.extend(self.lift(record, row, None).unwrap_or_default());
+        }
+        records
     }
 
     /// The `licence_changed` record that gives the licence the row's terms, if it has others.

@@ -134,7 +134,7 @@ pub fn recheck(
     }
 }
 
-fn candidate<'a>(leaf: LeafIndex, stub: &Stub, record: &'a v1::Record) -> Option<Candidate<'a>> {
+pub(super) fn candidate<'a>(leaf: LeafIndex, stub: &Stub, record: &'a v1::Record) -> Option<Candidate<'a>> {
     let (body, occurred) = (record.body.as_ref()?, Period::claimed(record.occurred_at.as_ref()));
     let (kind, submitter, accepted_at) = (Kind::of(body), stub.submitter, stub.accepted_at);
     Some(Candidate { record, bytes: &[], body, kind, submitter, leaf, accepted_at, occurred, side: None })

@@ -5,7 +5,7 @@
 pub(super) mod authorisation;
 mod catalogue;
 pub(super) mod governance;
-mod licence;
+pub(super) mod licence;
 mod names;
 mod oversight;
 mod participants;

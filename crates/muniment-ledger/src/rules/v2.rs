@@ -1,7 +1,7 @@
 //! Rules version 2: version 1, with membership changes and the flags A09 to A11, C01, L01, L02, T03 and V01.
 
 mod envelope;
-mod licence;
+pub(super) mod licence;
 mod membership;
 pub(super) mod transfer;
 

@@ -101,6 +101,21 @@ fn from_version_4_a_suspension_begins_no_earlier_than_its_record() {
 }
 
 #[test]
+fn from_version_4_later_terms_excuse_an_earlier_use_but_never_flag_one() {
+    for (rules, late) in [(RulesVersion::PARTIES, "L01"), (RulesVersion::FOLLOW_UP, "")] {
+        let mut scene = Scene::of(Founding { rules, ..founding(Suite::Blake3) });
+        scene.append(HEFEI, issued(period(START, START + 10), false));
+        scene.now = START + 50;
+        scene.append(HEFEI, changed(period(START + 20, 0), false));
+        scene.now = START + 60;
+        scene.append(HEFEI, changed(period(START, START + 5), true));
+        for (after, expected) in [(9, ""), (10, "L01"), (19, "L01"), (20, late), (49, late), (59, ""), (60, "L01 L02")] {
+            assert_eq!(flags(&mut scene, BOZHOU, used(), START + after), expected, "{rules:?}, {after} ms");
+        }
+    }
+}
+
+#[test]
 fn a_licence_with_the_most_suspensions_can_still_be_reinstated() {
     let mut scene = Scene::newest(Suite::Blake3);
     scene.append(HEFEI, issued(period(START, 0), false));

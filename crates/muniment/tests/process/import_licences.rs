@@ -141,6 +141,8 @@ fn a_suspension_that_the_registry_lifts_early_ends() {
     let lifted = SUSPENDED.replace("2999-01-01", "2025-06-30");
     assert_eq!(expect(&import(&lifted), [1, 0, 0, 0, 0]), 1);
     assert!(!is_flagged(&ledger, "a", now_ms()));
+    let shown = ledger.run("hefei", &["licence", "show", "licence:a"]).expect_code(0).stdout;
+    assert!(shown.lines().any(|it| it.contains("licence:a from 2024-12-31") && it.contains("until 2025-06-30")), "{shown}");
     for rest in [&lifted, VALID] {
         expect(&import(rest), [0, 1, 0, 0, 0]);
     }
@@ -164,6 +166,7 @@ fn a_newer_export_lifts_the_suspensions_that_it_lacks_and_an_older_one_is_refuse
         row("counter", VALID),
     ];
     expect(&import(&old, None), [4, 0, 0, 0, 0]);
+    expect(&import(&[row("sold", SUSPENDED)], None), [1, 0, 0, 0, 0]);
     let period = json!({"from_ms": now_ms() + 86_400_000});
     let at_counter = json!({"licence": "licence:counter", "issuer": "bureau:hefei", "period": period});
     submit(&ledger, "hefei", ("licence_suspended", at_counter), now_ms());
@@ -176,7 +179,8 @@ fn a_newer_export_lifts_the_suspensions_that_it_lacks_and_an_older_one_is_refuse
     assert!(import(&new, Some(now_ms() + 600_000)).expect_code(2).stderr.contains("in the future"));
     let at = now_ms();
     assert_eq!(expect(&import(&new, Some(at)), [3, 1, 0, 0, 0]), 4);
-    for number in ["lifted", "moved"] {
+    assert_eq!(expect(&import(&[row("sold", VALID).replace("trade", "food")], Some(at)), [0, 0, 1, 0, 0]), 1);
+    for number in ["lifted", "moved", "sold"] {
         assert_eq!([at - 1, at].map(|at| is_flagged(&ledger, number, at)), [true, false]);
     }
     expect(&import(&new, Some(at)), [0, 4, 0, 0, 0]);
@@ -192,16 +196,29 @@ fn a_renewal_is_recorded_and_an_older_row_does_not_undo_it() {
     let ledger = start("1");
     let import = |rows: &[String]| run(&ledger, mapping(), rows, &[]);
     let from = |day: &str, row: String| row.replace("2024-03-01", day).replace("scan-1", "scan-2");
-    let old = [row("kept", "2025-06-30,过期,,,"), row("moved", "2025-06-30,过期,,,")];
-    expect(&import(&old), [2, 0, 0, 0, 0]);
+    let old = ["kept", "moved", "sold"].map(|number| row(number, "2025-06-30,过期,,,"));
+    expect(&import(&old), [3, 0, 0, 0, 0]);
+    assert!(is_flagged(&ledger, "kept", JUNE_ENDS_MS));
+    let shown = || ledger.run("hefei", &["licence", "show", "licence:kept"]).expect_code(0).stdout;
+    let findings = || json(&ledger.run("hefei", &["finding", "list", "-o", "json"]))["findings"].clone();
+    assert_eq!(findings()[0]["type"], "withdrawn");
     // The second has a new year of issue, and so another tag for the same holder.
     let new = [row("kept", VALID), from("2025-07-01", row("moved", VALID))];
-    expect_line(&import(&[new[1].replace(HOLDER, "11010519491231002X")]), 2, "another holder");
+    let sold = [row("sold", VALID).replace(HOLDER, "11010519491231002X")];
+    for written in [1, 0] {
+        let ended = import(&sold);
+        expect_line(&ended, 2, "another holder");
+        assert_eq!(expect(&ended, [0, 0, 1, 0, 0]), written);
+    }
     assert_eq!(expect(&import(&new), [2, 0, 0, 0, 0]), 2);
+    assert_eq!(findings(), json!([]));
+    for text in ["licence:kept, valid from 2024-02-29", "now clear a flag"] {
+        assert!(shown().contains(text), "{}", shown());
+    }
     assert_eq!(expect(&import(&new), [0, 2, 0, 0, 0]), 0);
     let older = [old[0].clone(), old[1].clone(), row("moved", "2025-06-30,吊销,,,")];
     assert_eq!(expect(&import(&older), [0, 0, 3, 0, 0]), 0);
-    assert_eq!(["kept", "moved"].map(|number| is_flagged(&ledger, number, now_ms())), [false; 2]);
+    assert_eq!(["kept", "moved", "sold"].map(|number| is_flagged(&ledger, number, JUNE_ENDS_MS)), [false; 3]);
 
     let consent = mapping().replace("[body]", "[body]\nconsent_required = { constant = 'true' }");
     assert_eq!(expect(&run(&ledger, &consent, &new[..1], &[]), [1, 0, 0, 0, 0]), 1);

@@ -33,6 +33,8 @@ export interface View {
     | "not_confirmed_by_recount"
     | "unseen_correction"
     | "decision_stands"
+    | "licence_not_rechecked"
+    | "cleared_by_issuer"
   )[];
 }
 

@@ -31,15 +31,18 @@ pub(super) fn issued(
     {
         return Err(refuse("licence_issued.licence", "was issued before: change it, or use a new number"));
     }
-    let licence = Licence {
+    Ok(Effects::of(&state.licence_key(&body.issuer, &body.licence), as_issued(candidate, body)))
+}
+
+pub(in crate::rules) fn as_issued(candidate: &Candidate<'_>, body: &v1::LicenceIssued) -> Licence {
+    Licence {
         submitter: candidate.submitter,
         issuer: body.issuer.clone(),
         valid: Period::of(body.valid.as_ref()),
         consent_required: body.consent_required,
         suspensions: Vec::new(),
         revoked_from: None,
-    };
-    Ok(Effects::of(&state.licence_key(&body.issuer, &body.licence), licence))
+    }
 }
 
 /// Validity and consent rule are replaced.
@@ -60,16 +63,21 @@ pub(super) fn suspended(
     body: &v1::LicenceSuspended,
 ) -> Result<Effects, Rejection> {
     let known = controlled(state, candidate, (&body.issuer, &body.licence))?;
-    let (mut licence, period) = (known.clone(), Period::of(body.period.as_ref()));
-    if state.rules() >= RulesVersion::FOLLOW_UP {
-        licence.suspensions = v4::licence::suspensions(&known.suspensions, candidate, &period);
-    } else {
-        licence.suspensions.push(Suspension { leaf: candidate.leaf, period });
-    }
+    let mut licence = known.clone();
+    suspend(&mut licence, state.rules(), candidate, body);
     if licence.suspensions.len() > SUSPENSIONS_MAX {
         return Err(refuse("licence_suspended.licence", "was suspended too often: revoke it"));
     }
     Ok(Effects::of(&state.licence_key(&body.issuer, &body.licence), licence))
+}
+
+pub(in crate::rules) fn suspend(licence: &mut Licence, rules: RulesVersion, candidate: &Candidate<'_>, body: &v1::LicenceSuspended) {
+    let period = Period::of(body.period.as_ref());
+    if rules >= RulesVersion::FOLLOW_UP {
+        licence.suspensions = v4::licence::suspensions(&licence.suspensions, candidate, &period);
+    } else {
+        licence.suspensions.push(Suspension { leaf: candidate.leaf, period });
+    }
 }
 
 /// A licence is revoked, or a future revocation is brought forward.

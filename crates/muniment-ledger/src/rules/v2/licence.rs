@@ -1,6 +1,6 @@
 //! L01 and L02: whether a licence could be relied on, by the terms that it had at the time.
 
-use muniment_core::{Flag, UnixMillis, Verdict, v1};
+use muniment_core::{Flag, RulesVersion, UnixMillis, Verdict, v1};
 
 use super::history_start;
 use crate::applied::Rejection;
@@ -14,8 +14,7 @@ use crate::state::read_state::ReadState;
 const TERMS_MAX: usize = 1_000;
 
 pub(super) fn issued(body: &v1::LicenceIssued, effects: &mut Effects) {
-    let (valid, consent_required) = (Period::of(body.valid.as_ref()), body.consent_required);
-    let terms = vec![LicenceTerms { from: UnixMillis(0), valid, consent_required }];
+    let terms = vec![terms_from(UnixMillis(0), body.valid, body.consent_required)];
     effects.put(&(body.issuer.clone(), body.licence.clone()), LicenceHistory { terms });
 }
 
@@ -31,10 +30,13 @@ pub(super) fn changed(
     if terms.len() >= TERMS_MAX {
         return Err(refuse("licence_changed.licence", "was changed too often: issue a new licence"));
     }
-    let (valid, consent_required) = (Period::of(body.valid.as_ref()), body.consent_required);
-    terms.push(LicenceTerms { from: candidate.accepted_at, valid, consent_required });
+    terms.push(terms_from(candidate.accepted_at, body.valid, body.consent_required));
     effects.put(&key, LicenceHistory { terms });
     Ok(())
+}
+
+pub(in crate::rules) fn terms_from(from: UnixMillis, valid: Option<v1::Period>, consent_required: bool) -> LicenceTerms {
+    LicenceTerms { from, valid: Period::of(valid.as_ref()), consent_required }
 }
 
 /// A licence's terms over time. For one issued under version 1, they are known only from the history's start.
@@ -50,15 +52,26 @@ fn history(state: &impl ReadState, candidate: &Candidate<'_>, key: &(String, Str
     state.object::<Licence>(key).map(current).into_iter().collect()
 }
 
-/// Judges a use by the terms that are best for it within the claimed time. An unknown licence raises nothing.
+/// An unknown licence raises nothing.
 pub(super) fn used(state: &impl ReadState, candidate: &Candidate<'_>, body: &v1::LicenceUsed) -> Verdict {
     let key = state.licence_key(&body.issuer, &body.licence);
     let Some(licence) = state.object::<Licence>(&key) else { return Verdict::NONE };
+    judge((licence, &history(state, candidate, &key)), state.rules(), &candidate.occurred, body)
+}
+
+/// Judges a use by the terms that are best for it within the claimed time. From version 4, later terms count
+/// too, because a renewal is often recorded after it began.
+pub(in crate::rules) fn judge(
+    (licence, history): (&Licence, &[LicenceTerms]),
+    rules: RulesVersion,
+    occurred: &Period,
+    body: &v1::LicenceUsed,
+) -> Verdict {
     let unknown = LicenceTerms { from: UnixMillis(0), valid: Period::ALWAYS, consent_required: false };
-    let all: Vec<LicenceTerms> = std::iter::once(unknown).chain(history(state, candidate, &key)).collect();
-    let ends = all.iter().skip(1).map(|next| next.from).chain([Period::ALWAYS.until]);
-    let verdicts = all.iter().zip(ends).filter_map(|(terms, until)| {
-        let instants = candidate.occurred.overlap(&Period { from: terms.from, until })?;
+    let ends = history.iter().map(|next| next.from).chain([Period::ALWAYS.until]);
+    let verdicts = std::iter::once(&unknown).chain(history).zip(ends).filter_map(|(terms, until)| {
+        let from = if rules >= RulesVersion::FOLLOW_UP { UnixMillis(0) } else { terms.from };
+        let instants = occurred.overlap(&Period { from, until })?;
         let mut verdict = Verdict::NONE;
         if !instants.overlap(&terms.valid).is_some_and(|valid| is_in_force(licence, &valid)) {
             verdict.raise(Flag::L01);
