@@ -219,6 +219,8 @@ def one(stack: contextlib.ExitStack, rows: int) -> None:
     bench.check("one licence, which is cached", 1)
     print("records written:", bench.load("second run")["records"])
     bench.print_disk()
+    # A full dump that the kill interrupted is written again at the next record.
+    bench.trickle("just after the restart")
     bench.trickle("loaded")
     bench.restart("rebuilding a deleted store", "hefei", "data/state")
 

@@ -44,7 +44,14 @@ pub(crate) struct Needs {
 
 impl Context {
     pub(crate) fn new(owners: Owners, corrections: Corrections, follow_up: FollowUp) -> Self {
-        Self { owners, corrections, follow_up, grants: Grants::default(), licences: Licences::default(), recounts: BTreeMap::new() }
+        Self {
+            owners,
+            corrections,
+            follow_up,
+            grants: Grants::default(),
+            licences: Licences::default(),
+            recounts: BTreeMap::new(),
+        }
     }
 
     /// Adds what a record's view needs besides names and corrections. Returns whether there is any.
@@ -53,7 +60,7 @@ impl Context {
     }
 
     fn needs_grants(&self, found: &LedgerRecord, needs: &mut Needs) -> bool {
-let (verdict, mut corrections) = (found.stub.verdict, self.corrections.of(found).peekable());
+        let (verdict, mut corrections) = (found.stub.verdict, self.corrections.of(found).peekable());
         if corrections.peek().is_none()
             && self.follow_up.cases_about(found.leaf).next().is_none()
             && verdict.0 & Rechecked::FLAGS.with(Flag::A09).with(Flag::A10).0 == 0

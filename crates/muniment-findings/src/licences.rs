@@ -50,17 +50,27 @@ impl WantedLicences {
     /// Adds a record's licence, and returns whether it is a flagged use.
     pub(crate) fn add(&mut self, found: &LedgerRecord, parties: &Parties) -> bool {
         let Some(used) = flagged_use(found) else { return false };
-        self.0.entry(parties.owner(&used.issuer)).or_default().insert(key(parties, (&used.issuer, &used.licence)));
+        self.0
+            .entry(parties.owner(&used.issuer))
+            .or_default()
+            .insert(key(parties, (&used.issuer, &used.licence)));
         true
     }
 
     /// Reads the decisions before the leaf `end`, as far as the caller may ask for them.
-    pub(crate) async fn read(self, source: &dyn Source, parties: &Parties, end: LeafIndex) -> anyhow::Result<Licences> {
+    pub(crate) async fn read(
+        self,
+        source: &dyn Source,
+        parties: &Parties,
+        end: Option<LeafIndex>,
+    ) -> anyhow::Result<Licences> {
         let mut licences = Licences::default();
         for wanted in self.0.into_values() {
-            // A party has at most two names.
-            for keys in Vec::from_iter(&wanted).chunks(VALUES_MAX / 2) {
-                let providers: BTreeSet<_> = keys.iter().flat_map(|(issuer, _)| parties.names_of(issuer)).cloned().collect();
+            let names_max =
+                wanted.iter().map(|(issuer, _)| parties.names_of(issuer).len()).max().unwrap_or(1);
+            for keys in Vec::from_iter(&wanted).chunks((VALUES_MAX / names_max).max(1)) {
+                let providers: BTreeSet<_> =
+                    keys.iter().flat_map(|(issuer, _)| parties.names_of(issuer)).cloned().collect();
                 let numbers: BTreeSet<_> = keys.iter().map(|(_, licence)| licence.clone()).collect();
                 let question = Question {
                     providers: Vec::from_iter(providers),
@@ -68,13 +78,14 @@ impl WantedLicences {
                     ..of_kinds(&LICENCE_DECISIONS)
                 };
                 let mut add = |found: &LedgerRecord| {
-                let key = decided_licence(found).map(|it| key(parties, it)).filter(|it| keys.contains(&it));
-                if let Some((key, record)) = key.zip(found.record.clone()) {
-                    licences.0.entry(key).or_default().push((found.leaf, found.stub, record));
-                }
-                Ok(())
-            };
-match scan_until(source, question, Some(end), &mut add).await {
+                    let key =
+                        decided_licence(found).map(|it| key(parties, it)).filter(|it| keys.contains(&it));
+                    if let Some((key, record)) = key.zip(found.record.clone()) {
+                        licences.0.entry(key).or_default().push((found.leaf, found.stub, record));
+                    }
+                    Ok(())
+                };
+                match scan_until(source, question, end, &mut add).await {
                     Ok(_) => {}
                     Err(error) if is_not_permitted(&error) => break,
                     Err(error) => return Err(error),

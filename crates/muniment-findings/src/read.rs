@@ -190,10 +190,8 @@ impl<'a> Reader<'a> {
     }
 
     async fn supply(&mut self, Needs { grants, recounts, licences }: Needs) -> anyhow::Result<()> {
-        // A list has no end and uses no index, so it would read every licence.
-        if let Some(end) = self.basis.end {
-            self.context.licences = licences.read(self.source, &self.context.owners.today, end).await?;
-        }
+        self.context.licences =
+            licences.read(self.source, &self.context.owners.today, self.basis.end).await?;
         if grants.is_empty() {
             return Ok(());
         }

@@ -70,8 +70,8 @@ impl Remark {
                 "the ledger and its checks still follow the original: record a new decision"
             }
             Self::NotRecounted => "quota not recounted",
-Self::LicenceNotRechecked => "not compared with the issuer's later records",
-Self::ClearedByIssuer => "the issuer's records now clear a flag of the licence",
+            Self::LicenceNotRechecked => "not compared with the issuer's later records",
+            Self::ClearedByIssuer => "the issuer's records now clear a flag of the licence",
             Self::NotConfirmedByRecount => "A09 not confirmed by recount",
             Self::UnseenCorrection => "corrected where the other bureau cannot read it, which makes no claim",
         }

@@ -17,7 +17,7 @@ pub(super) struct Licences(BTreeMap<String, BTreeSet<String>>);
 impl Licences {
     pub(super) fn add(&mut self, found: &LedgerRecord) {
         if let Some(used) = flagged_use(found) {
-self.0.entry(used.issuer.clone()).or_default().insert(used.licence.clone());
+            self.0.entry(used.issuer.clone()).or_default().insert(used.licence.clone());
         }
     }
 

@@ -42,7 +42,8 @@ impl Source for Ledger<'_> {
             let mut visit = |found: &LedgerRecord| {
                 if question.matches(&found.stub, found.record.as_ref()) { visit(found) } else { Ok(()) }
             };
-            if self.proof == Proof::List {
+            // A list would read a whole registry for a few licences, so those come from the node's index.
+            if self.proof == Proof::List && question.licences.is_empty() {
                 return self.list(&question, &mut visit).await;
             }
             match Box::pin(self.ask(&question)).await.map_err(failure) {

@@ -186,7 +186,8 @@ fn a_claim_ends_when_the_issuer_records_that_the_licence_was_in_force() {
     let (mut model, _) = granted(json!({}));
     let claim = "withdrawn against bozhou: claimed by hefei; unanswered";
     let cleared = "the issuer's records now clear a flag of the licence";
-    let valid = |from: u64, to: u64| json!({"valid": {"from_ms": from, "to_ms": to}, "digest": "A".repeat(43) + "="});
+    let valid =
+        |from: u64, to: u64| json!({"valid": {"from_ms": from, "to_ms": to}, "digest": "A".repeat(43) + "="});
     let suspension = |to: u64| json!({"period": {"from_ms": NOW, "to_ms": to}});
     let (expired, renewal) = (("licence_issued", valid(1, THEN)), ("licence_changed", valid(THEN, 0)));
     let (issue, suspended) = (("licence_issued", valid(1, 0)), ("licence_suspended", suspension(0)));

@@ -23,7 +23,12 @@ pub type LicenceDecision = (LeafIndex, Stub, v1::Record);
 /// The decisions must be in the order of their leaves. A flag that the earlier ones do not explain is never
 /// cleared, since it may rest on a confidential one.
 #[must_use]
-pub fn cleared_flags(decisions: &[LicenceDecision], leaf: LeafIndex, stub: &Stub, record: &v1::Record) -> Verdict {
+pub fn cleared_flags(
+    decisions: &[LicenceDecision],
+    leaf: LeafIndex,
+    stub: &Stub,
+    record: &v1::Record,
+) -> Verdict {
     let Some(Body::LicenceUsed(body)) = &record.body else { return Verdict::NONE };
     let occurred = Period::claimed(record.occurred_at.as_ref());
     let flags = |decisions, oldest: RulesVersion| {

@@ -109,7 +109,9 @@ fn from_version_4_later_terms_excuse_an_earlier_use_but_never_flag_one() {
         scene.append(HEFEI, changed(period(START + 20, 0), false));
         scene.now = START + 60;
         scene.append(HEFEI, changed(period(START, START + 5), true));
-        for (after, expected) in [(9, ""), (10, "L01"), (19, "L01"), (20, late), (49, late), (59, ""), (60, "L01 L02")] {
+        for (after, expected) in
+            [(9, ""), (10, "L01"), (19, "L01"), (20, late), (49, late), (59, ""), (60, "L01 L02")]
+        {
             assert_eq!(flags(&mut scene, BOZHOU, used(), START + after), expected, "{rules:?}, {after} ms");
         }
     }

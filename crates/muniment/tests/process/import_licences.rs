@@ -142,7 +142,10 @@ fn a_suspension_that_the_registry_lifts_early_ends() {
     assert_eq!(expect(&import(&lifted), [1, 0, 0, 0, 0]), 1);
     assert!(!is_flagged(&ledger, "a", now_ms()));
     let shown = ledger.run("hefei", &["licence", "show", "licence:a"]).expect_code(0).stdout;
-    assert!(shown.lines().any(|it| it.contains("licence:a from 2024-12-31") && it.contains("until 2025-06-30")), "{shown}");
+    assert!(
+        shown.lines().any(|it| it.contains("licence:a from 2024-12-31") && it.contains("until 2025-06-30")),
+        "{shown}"
+    );
     for rest in [&lifted, VALID] {
         expect(&import(rest), [0, 1, 0, 0, 0]);
     }
@@ -200,7 +203,7 @@ fn a_renewal_is_recorded_and_an_older_row_does_not_undo_it() {
     expect(&import(&old), [3, 0, 0, 0, 0]);
     assert!(is_flagged(&ledger, "kept", JUNE_ENDS_MS));
     let shown = || ledger.run("hefei", &["licence", "show", "licence:kept"]).expect_code(0).stdout;
-    let findings = || json(&ledger.run("hefei", &["finding", "list", "-o", "json"]))["findings"].clone();
+    let findings = || json(&ledger.run("hefei", &["finding", "list", "-o", "json"]));
     assert_eq!(findings()[0]["type"], "withdrawn");
     // The second has a new year of issue, and so another tag for the same holder.
     let new = [row("kept", VALID), from("2025-07-01", row("moved", VALID))];

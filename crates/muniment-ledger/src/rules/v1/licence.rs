@@ -71,7 +71,12 @@ pub(super) fn suspended(
     Ok(Effects::of(&state.licence_key(&body.issuer, &body.licence), licence))
 }
 
-pub(in crate::rules) fn suspend(licence: &mut Licence, rules: RulesVersion, candidate: &Candidate<'_>, body: &v1::LicenceSuspended) {
+pub(in crate::rules) fn suspend(
+    licence: &mut Licence,
+    rules: RulesVersion,
+    candidate: &Candidate<'_>,
+    body: &v1::LicenceSuspended,
+) {
     let period = Period::of(body.period.as_ref());
     if rules >= RulesVersion::FOLLOW_UP {
         licence.suspensions = v4::licence::suspensions(&licence.suspensions, candidate, &period);

@@ -35,7 +35,11 @@ pub(super) fn changed(
     Ok(())
 }
 
-pub(in crate::rules) fn terms_from(from: UnixMillis, valid: Option<v1::Period>, consent_required: bool) -> LicenceTerms {
+pub(in crate::rules) fn terms_from(
+    from: UnixMillis,
+    valid: Option<v1::Period>,
+    consent_required: bool,
+) -> LicenceTerms {
     LicenceTerms { from, valid: Period::of(valid.as_ref()), consent_required }
 }
 
