@@ -8,7 +8,7 @@ use anyhow::anyhow;
 use muniment_core::v1::Record;
 use muniment_core::{Blind, RulesVersion};
 use muniment_intake::event::{self, GENERATED};
-use muniment_intake::{Former, Mapping, Row};
+use muniment_intake::{EarlierTags, Former, Mapping, Row};
 
 use crate::key::{ImportKey, Name, letters};
 use crate::origin::{Fingerprint, Origin};
@@ -23,6 +23,7 @@ pub struct Identity {
     name: Name,
     /// The tags of this record of the event. They are not compared.
     tags: Vec<Vec<u8>>,
+    earlier_tags: EarlierTags,
 }
 
 impl Identity {
@@ -32,10 +33,12 @@ impl Identity {
         !self.tags.is_empty()
     }
 
-    /// Whether `other` has a tag that this record of the event lacks.
+    /// Whether `other` has a person that this record of the event lacks.
     #[must_use]
     pub fn lacks_persons_of(&self, other: &Self) -> bool {
-        other.tags.iter().any(|tag| !self.tags.contains(tag))
+        let has = |tag: &[u8]| self.tags.iter().any(|it| it == tag);
+        let had = |tag: &[u8]| other.earlier_tags.iter().any(|(it, earlier)| it == tag && has(earlier));
+        other.tags.iter().any(|tag| !has(tag) && !had(tag))
     }
 }
 
@@ -86,7 +89,7 @@ impl ImportKey {
     /// # Errors
     /// If the row needs a random ID, and the system has no random numbers.
     pub fn event_of(&self, row: Row, reading: Reading) -> anyhow::Result<Event> {
-        let Row { mut record, refused_id, formers, .. } = row;
+        let Row { mut record, refused_id, formers, earlier_tags, .. } = row;
         refused_id.iter().for_each(|id| self.withhold_exchange(&mut record, id));
         let has_id = event::has_id(&mut record);
         if let Some(exchange) = event::exchange(&mut record).filter(|_| !has_id) {
@@ -98,7 +101,8 @@ impl ImportKey {
             refused_id.iter().for_each(|id| self.withhold_exchange(&mut record, id));
             event::has_id(&mut record).then(|| (self.identity(&mut record).0, is_variant))
         };
-        let (identity, cited) = self.identity(&mut record);
+        let (mut identity, cited) = self.identity(&mut record);
+        identity.earlier_tags = earlier_tags;
         let formers = formers.into_iter().filter_map(former).filter(|(it, _)| *it != identity).collect();
         Ok(Event { record, blind: Origin::with_id(reading.0).blind(self, &cited), identity, formers, has_id })
     }
@@ -125,6 +129,6 @@ impl ImportKey {
         event::exchange(record).into_iter().for_each(|id| id.clone_from(&exchange));
         let time = record.occurred_at.unwrap_or_default();
         let tags = event::subject_tags(record).to_vec();
-        (Identity { exchange, time: time.from_ms..time.end().0, name, tags }, cited)
+        (Identity { exchange, time: time.from_ms..time.end().0, name, tags, earlier_tags: Vec::new() }, cited)
     }
 }

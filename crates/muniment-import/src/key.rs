@@ -70,7 +70,12 @@ impl ImportKey {
     pub(crate) fn persons(&self, event: &Name, record: &Record) -> Vec<Name> {
         let tags = event::subject_tags(record);
         let marked = tags.first().map(|_| &[][..]).into_iter().chain(tags.iter().map(Vec::as_slice));
-        marked.map(|tag| self.name(b"person", &[event, tag].concat())).collect()
+        marked.map(|tag| self.person(event, tag)).collect()
+    }
+
+    /// The name that marks an event as having the person with this tag.
+    pub(crate) fn person(&self, event: &Name, tag: &[u8]) -> Name {
+        self.name(b"person", &[event, tag].concat())
     }
 
     /// Replaces an exchange ID that the ledger refuses by its keyed hash, so that only equal IDs stay equal.

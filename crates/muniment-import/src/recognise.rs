@@ -219,7 +219,8 @@ impl Recogniser {
         position_line: &[u8],
     ) -> io::Result<()> {
         let origin = Origin::from_position_line(position_line, &self.server);
-        let Row { record, at, is_unfinished, formers: earlier, unwritable, allowances, .. } = row;
+        let Row { record, at, is_unfinished, formers: earlier, unwritable, allowances, earlier_tags, .. } =
+            row;
         let mut record = Box::new(record);
         let (event, cited) = self.key.event(&mut record);
         if self.stream.is_empty() {
@@ -234,13 +235,14 @@ impl Recogniser {
         if is_known_by_id {
             self.stands_for(&event, &event, false)?;
         }
-        let mut has_other_persons = is_known_by_id && self.lacks_persons(&event, &record)?;
+        let mut has_other_persons = is_known_by_id && self.lacks_persons(&event, &record, &earlier_tags)?;
         let mut formers = Vec::new();
         for mut former in earlier {
             let (name, cited) = self.key.event(&mut former.record);
             if event::has_id(&mut former.record) {
                 if !is_known_by_id && self.stands_for(&name, &event, former.is_variant)? {
-                    (is_known_by_id, has_other_persons) = (true, self.lacks_persons(&name, &record)?);
+                    (is_known_by_id, has_other_persons) =
+                        (true, self.lacks_persons(&name, &record, &earlier_tags)?);
                 }
             } else if name != event
                 && formers.iter().all(|(other, _)| *other != name)
@@ -281,9 +283,19 @@ impl Recogniser {
 
     /// Whether the ledger's record of an event lacks one of this record's tags. One from before the mapping
     /// had tags does not count.
-    fn lacks_persons(&self, event: &Name, record: &Record) -> io::Result<bool> {
+    fn lacks_persons(
+        &self,
+        event: &Name,
+        record: &Record,
+        earlier: &muniment_intake::EarlierTags,
+    ) -> io::Result<bool> {
         let names = self.key.persons(event, record);
-        let known = names.iter().map(|name| self.has_marker(name)).collect::<io::Result<Vec<_>>>()?;
+        let mut known = names.iter().map(|name| self.has_marker(name)).collect::<io::Result<Vec<_>>>()?;
+        for (is_known, tag) in known.iter_mut().skip(1).zip(event::subject_tags(record)) {
+            for (_, earlier) in earlier.iter().filter(|(it, _)| it == tag) {
+                *is_known |= self.has_marker(&self.key.person(event, earlier))?;
+            }
+        }
         let [is_tagged, tags @ ..] = &known[..] else { return Ok(false) };
         let is_current =
             self.written.get(event)? != [0] || self.events.get(&written(self.reading, event))? != [0];

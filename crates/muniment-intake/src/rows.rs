@@ -98,6 +98,8 @@ pub struct Row {
     pub end: Option<Box<Record>>,
     /// The holder of the licence that `record` issues, for comparing tags of other years.
     pub holder: Option<Person>,
+    /// What its tags were before the year's key was replaced.
+    pub earlier_tags: EarlierTags,
     /// The log's exchange ID, if it is refused or imitates a generated ID. Then do not use that in `record`.
     pub refused_id: Option<Vec<u8>>,
     /// The records that earlier imports may have made of the row, newest first.
@@ -111,6 +113,9 @@ pub struct Row {
     /// The log's own time, if the record claims another because of that result.
     pub logged_at: Option<Time>,
 }
+
+/// Pairs of a record's tag, and the same person's tag under one of that year's keys.
+pub type EarlierTags = Vec<(Vec<u8>, [u8; 32])>;
 
 /// A row as read with an earlier release's spelling, an earlier rules version or the mapping's `former`
 /// sources. A ledger that has this record has the row.

@@ -3,7 +3,7 @@
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
-use muniment_core::tag::{INDEX_BYTES_MAX, KeyError, TagKey, TagKeys, Year};
+use muniment_core::tag::{INDEX_BYTES_MAX, TagKey, TagKeys, Year};
 
 use crate::draft::{Draft, Readers, write_new};
 use crate::read_small;
@@ -11,10 +11,16 @@ use crate::read_small;
 /// The name of the file that lists the years.
 pub const INDEX: &str = "index";
 
-/// The file of one year's key.
+/// The file of a year's first key.
 #[must_use]
 pub fn key_file(dir: &Path, year: Year) -> PathBuf {
-    dir.join(format!("{year}.key"))
+    key_file_at(dir, year, 0)
+}
+
+/// The file of one of a year's keys, by its position from 0.
+#[must_use]
+pub fn key_file_at(dir: &Path, year: Year, position: usize) -> PathBuf {
+    dir.join(if position == 0 { format!("{year}.key") } else { format!("{year}-{}.key", position + 1) })
 }
 
 /// Reads the index and the keys that it lists. It creates nothing. A year whose file is missing gives an
@@ -26,9 +32,11 @@ pub fn load(dir: impl AsRef<Path>) -> io::Result<TagKeys> {
     let (dir, index) = (dir.as_ref(), dir.as_ref().join(INDEX));
     let bytes = read_small(&index, INDEX_BYTES_MAX).map_err(|error| failed("read", &index, &error))?;
     let mut keys = TagKeys::from_index(&bytes).map_err(|error| invalid(&index, &error))?;
-    for year in keys.years().filter(|year| !keys.is_destroyed(*year)).collect::<Vec<_>>() {
-        if let Some(key) = read_key(dir, year)? {
-            keys.supply(year, key).map_err(|error| invalid(dir, &error))?;
+    for year in keys.years().collect::<Vec<_>>() {
+        for position in 0..keys.count(year) {
+            if let Some(key) = read_key(&key_file_at(dir, year, position))? {
+                keys.supply_at(year, position, key).map_err(|error| invalid(dir, &error))?;
+            }
         }
     }
     Ok(keys)
@@ -40,11 +48,24 @@ pub fn load(dir: impl AsRef<Path>) -> io::Result<TagKeys> {
 /// # Errors
 /// If the file cannot be written or read, with its name.
 pub fn add(dir: &Path, keys: &mut TagKeys, year: Year, key: &TagKey) -> io::Result<()> {
-    let file = key_file(dir, year);
-    // A crash after this flush leaves a key that is not listed, and so is not used.
-    write_new(&file, key.to_file().as_bytes()).map_err(|error| failed("write", &file, &error))?;
-    keys.add(year, read_key(dir, year)?.ok_or_else(|| invalid(dir, &KeyError::Missing(year)))?);
+    keys.add(year, write_key(&key_file(dir, year), key)?);
     Ok(())
+}
+
+/// As [`add`], for a key that replaces a listed year's.
+///
+/// # Errors
+/// As [`add`].
+pub fn replace(dir: &Path, keys: &mut TagKeys, year: Year, key: &TagKey) -> io::Result<()> {
+    keys.replace(year, write_key(&key_file_at(dir, year, keys.count(year)), key)?);
+    Ok(())
+}
+
+/// Returns the key that the file then has.
+fn write_key(file: &Path, key: &TagKey) -> io::Result<TagKey> {
+    // A crash after this flush leaves a key that is not listed, and so is not used.
+    write_new(file, key.to_file().as_bytes()).map_err(|error| failed("write", file, &error))?;
+    read_key(file)?.ok_or_else(|| invalid(file, &"it was removed meanwhile"))
 }
 
 /// Writes the index atomically.
@@ -60,14 +81,13 @@ pub fn write_index(dir: &Path, keys: &TagKeys) -> io::Result<()> {
     written.map_err(|error| failed("write", &index, &error))
 }
 
-fn read_key(dir: &Path, year: Year) -> io::Result<Option<TagKey>> {
-    let file = key_file(dir, year);
-    match read_small(&file, 1024) {
+fn read_key(file: &Path) -> io::Result<Option<TagKey>> {
+    match read_small(file, 1024) {
         Ok(bytes) => TagKey::from_file(&bytes).map(Some).ok_or_else(|| {
-            invalid(&file, &"a tag key is 64 lower-case hexadecimal digits; restore it from a backup")
+            invalid(file, &"a tag key is 64 lower-case hexadecimal digits; restore it from a backup")
         }),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(failed("read", &file, &error)),
+        Err(error) => Err(failed("read", file, &error)),
     }
 }
 

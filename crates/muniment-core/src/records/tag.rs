@@ -21,6 +21,6 @@ mod person;
 mod year;
 
 pub use key::TagKey;
-pub use keys::{INDEX_BYTES_MAX, IndexError, KeyError, OwnerError, TagKeys, YEARS_MAX};
+pub use keys::{INDEX_BYTES_MAX, IndexError, KEYS_PER_YEAR_MAX, KeyError, OwnerError, TagKeys, YEARS_MAX};
 pub use person::{Damage, Person, PersonError};
 pub use year::Year;

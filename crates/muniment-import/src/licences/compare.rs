@@ -192,10 +192,10 @@ impl Comparison<'_> {
     ) -> Result<(), Conflict> {
         // A renewal can have another year of issue, and so another tag. The first year's key may be
         // destroyed.
-        let tag = || self.import.tag_keys.as_ref()?.tag(holder?, issued.year?.start()).ok();
+        let tags = || self.import.tag_keys.as_ref()?.tags_in(holder?, issued.year?).ok();
         let valid = Period::of(row.valid.as_ref());
         let is_later = |terms: &Terms| terms.valid.from > valid.from && terms.valid.until > valid.until;
-        if tag().is_some_and(|tag| self.known.hash(&tag) != issued.holder_tag) {
+        if tags().is_some_and(|tags| tags.iter().all(|tag| self.known.hash(tag) != issued.holder_tag)) {
             Err(Conflict::Identity("holder"))
         } else if self.known.hash(row.r#type.as_bytes()) != issued.r#type {
             Err(Conflict::Identity("`type`"))

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use muniment_core::limits::SUBJECT_TAGS_MAX;
 use muniment_core::spelling::escape;
-use muniment_core::tag::{Person, PersonError};
+use muniment_core::tag::{Person, PersonError, Year};
 use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
 use muniment_core::{Kind, UnixMillis};
@@ -60,6 +60,9 @@ impl Mapping {
         for person in &found.persons {
             let tag = Vec::from(keys.tag(person, time).map_err(|error| in_target(RowFault::TagKey(error)))?);
             if tags.len() < SUBJECT_TAGS_MAX || tags.contains(&tag) {
+                let replaced = Year::of(time).filter(|year| keys.count(*year) > 1);
+                let all = replaced.and_then(|year| keys.tags_in(person, year).ok()).unwrap_or_default();
+                notes.earlier_tags.extend(all.into_iter().map(|earlier| (tag.clone(), earlier)));
                 tags.insert(tag);
             } else if are_chosen {
                 is_withheld = true;

@@ -75,6 +75,8 @@ pub(crate) struct Notes {
     pub(crate) is_covered: bool,
     /// As [`crate::Row::allowances`].
     pub(crate) allowances: Vec<Allowance>,
+    /// As [`crate::Row::earlier_tags`].
+    pub(crate) earlier_tags: crate::EarlierTags,
     /// As [`crate::Row::checked`].
     pub(crate) checked: Option<Checked>,
     /// As [`crate::Row::logged_at`].

@@ -81,6 +81,7 @@ impl Rows {
             record,
             end,
             holder: notes.holder,
+            earlier_tags: notes.earlier_tags,
             refused_id,
             formers,
             unwritable,

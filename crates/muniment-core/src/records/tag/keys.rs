@@ -16,6 +16,8 @@ use crate::{BureauNumber, Suite, UnixMillis, hex};
 pub const INDEX_BYTES_MAX: usize = 16_384;
 /// The maximum number of years in an index.
 pub const YEARS_MAX: usize = 100;
+/// The maximum number of keys of one year.
+pub const KEYS_PER_YEAR_MAX: usize = 8;
 const TITLE: &str = "muniment/v1/tag-keys";
 
 /// One bureau's tag keys for one ledger. `muniment_client::tag::load` reads them from their directory.
@@ -30,7 +32,14 @@ pub struct TagKeys {
 #[derive(Clone, Debug)]
 enum Entry {
     Destroyed,
-    Listed { check: [u8; 32], key: Option<TagKey> },
+    /// Oldest first, and never empty. The last one tags new records.
+    Listed(Vec<Listed>),
+}
+
+#[derive(Clone, Debug)]
+struct Listed {
+    check: [u8; 32],
+    key: Option<TagKey>,
 }
 
 /// Why bytes are not an index.
@@ -48,10 +57,12 @@ pub enum KeyError {
     #[error("the tag key for {0} was destroyed, so nothing of that year can be tagged")]
     Destroyed(Year),
     /// The index lists the key, but it was not found.
-    #[error("the tag key file {0}.key is missing; restore it from a backup")]
+    #[error("the tag key file {0}.key is missing, or one that replaced it; restore it from a backup")]
     Missing(Year),
     /// The key is not the one that the index lists.
-    #[error("{0}.key is not the tag key that the index lists; restore it from a backup")]
+    #[error(
+        "{0}.key is not the tag key that the index lists, or one that replaced it is not; restore it from a backup"
+    )]
     Wrong(Year),
     /// No record can have the time.
     #[error("there is no tag key for a time after the year 9999; check the time's unit")]
@@ -78,7 +89,7 @@ impl TagKeys {
     /// # Errors
     /// [`IndexError`] names the line.
     pub fn from_index(bytes: &[u8]) -> Result<Self, IndexError> {
-        const YEAR: &str = "the next year and its check, or `destroyed`; at most 100 years";
+        const YEAR: &str = "the next year and its 1 to 8 checks, or `destroyed`; at most 100 years";
         let mut lines = Lines::new(bytes)?;
         lines.exactly(TITLE)?;
         let origin = Some(lines.next("an origin")?).filter(|origin| is_origin(origin));
@@ -89,16 +100,23 @@ impl TagKeys {
         let bureau = lines.require(bureau.filter(|number| *number > 0), "a bureau")?;
         let mut keys = Self::new(origin, suite, BureauNumber(bureau));
         while keys.years.is_empty() || lines.peek().is_some() {
-            let [year, check] = lines.words(YEAR)?;
+            let words = lines.next(YEAR)?.split_once(' ');
+            let (year, checks) = lines.require(words, YEAR)?;
             let follows =
                 |year: &Year| keys.years().next_back().is_none_or(|last| last.next() == Some(*year));
             let year = decimal(year).and_then(Year::new).filter(follows);
             let year = lines.require(year.filter(|_| keys.years.len() < YEARS_MAX), YEAR)?;
-            let entry = if check == "destroyed" {
+            let entry = if checks == "destroyed" {
                 Entry::Destroyed
             } else {
-                let check = HEXLOWER.decode(check.as_bytes()).ok().and_then(|check| check.try_into().ok());
-                Entry::Listed { check: lines.require(check, YEAR)?, key: None }
+                let listed = |check: &str| {
+                    Some(Listed {
+                        check: HEXLOWER.decode(check.as_bytes()).ok()?.try_into().ok()?,
+                        key: None,
+                    })
+                };
+                let listed = checks.split(' ').map(listed).collect::<Option<Vec<_>>>();
+                Entry::Listed(lines.require(listed.filter(|it| it.len() <= KEYS_PER_YEAR_MAX), YEAR)?)
             };
             keys.years.insert(year, entry);
         }
@@ -113,7 +131,7 @@ impl TagKeys {
         for (year, entry) in &self.years {
             let check = match entry {
                 Entry::Destroyed => "destroyed".to_owned(),
-                Entry::Listed { check, .. } => hex(check),
+                Entry::Listed(keys) => keys.iter().map(|it| hex(&it.check)).collect::<Vec<_>>().join(" "),
             };
             writeln!(text, "{year} {check}").expect("writing to a String does not fail");
         }
@@ -153,37 +171,78 @@ impl TagKeys {
     /// Lists a new year. A year that is listed already stays as it is, because its tags may be in the ledger.
     pub fn add(&mut self, year: Year, key: TagKey) {
         let check = key.check(self.suite, &self.origin);
-        self.years.entry(year).or_insert(Entry::Listed { check, key: Some(key) });
+        self.years.entry(year).or_insert(Entry::Listed(vec![Listed { check, key: Some(key) }]));
     }
 
-    /// Supplies the key of a listed year.
+    /// Gives a listed year a further key, which tags its records from now on. The earlier ones are still
+    /// searched. A year has at most [`KEYS_PER_YEAR_MAX`] keys.
+    pub fn replace(&mut self, year: Year, key: TagKey) {
+        let check = key.check(self.suite, &self.origin);
+        if let Some(Entry::Listed(keys)) = self.years.get_mut(&year) {
+            keys.push(Listed { check, key: Some(key) });
+        }
+    }
+
+    /// How many keys the index lists for a year.
+    #[must_use]
+    pub fn count(&self, year: Year) -> usize {
+        self.listed(year).map_or(0, <[_]>::len)
+    }
+
+    /// Supplies the first key of a listed year.
     ///
     /// # Errors
     /// [`KeyError::Wrong`] unless the index has this key's check for the year.
     pub fn supply(&mut self, year: Year, supplied: TagKey) -> Result<(), KeyError> {
-        match self.years.get_mut(&year) {
-            Some(Entry::Listed { check, key }) if *check == supplied.check(self.suite, &self.origin) => {
-                *key = Some(supplied);
-                Ok(())
-            }
-            _ => Err(KeyError::Wrong(year)),
-        }
+        self.supply_at(year, 0, supplied)
     }
 
-    /// Forgets a listed year's key, and marks the year as destroyed.
+    /// Supplies one of a year's keys, by its position from 0.
+    ///
+    /// # Errors
+    /// As [`Self::supply`].
+    pub fn supply_at(&mut self, year: Year, position: usize, supplied: TagKey) -> Result<(), KeyError> {
+        let check = supplied.check(self.suite, &self.origin);
+        let Some(Entry::Listed(keys)) = self.years.get_mut(&year) else { return Err(KeyError::Wrong(year)) };
+        keys.get_mut(position).filter(|it| it.check == check).ok_or(KeyError::Wrong(year))?.key =
+            Some(supplied);
+        Ok(())
+    }
+
+    /// Forgets a listed year's keys, and marks the year as destroyed.
     pub fn destroy(&mut self, year: Year) {
         self.years.entry(year).and_modify(|entry| *entry = Entry::Destroyed);
     }
 
-    /// One year's key.
+    /// The key that tags a year's records.
     ///
     /// # Errors
     /// [`KeyError`] says why there is none.
     pub fn key(&self, year: Year) -> Result<&TagKey, KeyError> {
+        self.listed(year)?.last().and_then(|it| it.key.as_ref()).ok_or(KeyError::Missing(year))
+    }
+
+    /// All keys of a year, oldest first.
+    ///
+    /// # Errors
+    /// [`KeyError`] says why one is lacking.
+    pub fn keys(&self, year: Year) -> Result<Vec<&TagKey>, KeyError> {
+        self.listed(year)?.iter().map(|it| it.key.as_ref().ok_or(KeyError::Missing(year))).collect()
+    }
+
+    fn listed(&self, year: Year) -> Result<&[Listed], KeyError> {
         match self.years.get(&year).ok_or(KeyError::Unlisted(year))? {
             Entry::Destroyed => Err(KeyError::Destroyed(year)),
-            Entry::Listed { key, .. } => key.as_ref().ok_or(KeyError::Missing(year)),
+            Entry::Listed(keys) => Ok(keys),
         }
+    }
+
+    /// A person's tags under all keys of a year, oldest first.
+    ///
+    /// # Errors
+    /// As [`Self::keys`].
+    pub fn tags_in(&self, person: &Person, year: Year) -> Result<Vec<[u8; 32]>, KeyError> {
+        Ok(self.keys(year)?.iter().map(|key| key.tag(self.suite, &self.origin, person)).collect())
     }
 
     /// A person's tag for a record whose claimed time starts at `occurred_at`.
@@ -195,12 +254,15 @@ impl TagKeys {
         Ok(self.key(year)?.tag(self.suite, &self.origin, person))
     }
 
-    /// The tags to search for: one for each listed year whose key is not destroyed, ascending by year.
+    /// The tags to search for: one for each key that is not destroyed, ascending by year.
     ///
     /// # Errors
     /// [`KeyError::Missing`], since a search without that year would be incomplete.
     pub fn tags(&self, person: &Person) -> Result<Vec<(Year, [u8; 32])>, KeyError> {
-        let years = self.years().filter(|year| !self.is_destroyed(*year));
-        years.map(|year| Ok((year, self.tag(person, year.start())?))).collect()
+        let mut tags = Vec::new();
+        for year in self.years().filter(|year| !self.is_destroyed(*year)) {
+            tags.extend(self.tags_in(person, year)?.into_iter().map(|tag| (year, tag)));
+        }
+        Ok(tags)
     }
 }

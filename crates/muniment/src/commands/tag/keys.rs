@@ -1,4 +1,4 @@
-//! `muniment tag keys` and `muniment tag destroy`.
+//! `muniment tag keys`, `muniment tag replace` and `muniment tag destroy`.
 
 use std::fs::{self, DirBuilder, File};
 use std::io::ErrorKind;
@@ -8,18 +8,19 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::Args;
 use muniment_client::Client;
-use muniment_core::tag::{KeyError, TagKey, TagKeys, YEARS_MAX, Year};
+use muniment_core::tag::{INDEX_BYTES_MAX, KEYS_PER_YEAR_MAX, KeyError, TagKey, TagKeys, YEARS_MAX, Year};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Actor, Record, SubjectKeyDestroyed, Time};
 use muniment_findings::Proof;
 use muniment_findings::citizen::destroyed_keys;
-use muniment_io::tag_keys::{self, INDEX, key_file};
+use muniment_io::tag_keys::{self, INDEX, key_file, key_file_at};
 use muniment_io::{UsageError, console, now};
 use muniment_proto::submission::Level;
 
 use super::{load_own, own_bureau, unusable};
 use crate::commands::stale;
 use crate::exit::Exit;
+use crate::secret;
 
 /// Arguments of `muniment tag keys`.
 #[derive(Debug, Args)]
@@ -33,6 +34,17 @@ pub(crate) struct KeysArguments {
     /// The last year to create a key for. Default: next year.
     #[arg(long, value_name = "YEAR", value_parser = year)]
     until: Option<Year>,
+}
+
+/// Arguments of `muniment tag replace`.
+#[derive(Debug, Args)]
+pub(crate) struct ReplaceArguments {
+    /// The bureau's tag key directory.
+    #[arg(value_name = "DIR")]
+    dir: PathBuf,
+    /// The first year to replace. Default: this year. Name an earlier one if you still import its records.
+    #[arg(long, value_name = "YEAR", value_parser = year)]
+    from: Option<Year>,
 }
 
 /// Arguments of `muniment tag destroy`.
@@ -76,15 +88,49 @@ pub(super) fn create(client: &Client, arguments: &KeysArguments) -> anyhow::Resu
         start(dir, &years)?;
     }
     for year in &added {
-        let mut random = [0; 32];
-        getrandom::fill(&mut random).context("generate a key")?;
-        tag_keys::add(dir, &mut keys, *year, &TagKey::new(random))?;
+        tag_keys::add(dir, &mut keys, *year, &TagKey::new(secret::random()?))?;
     }
     if !added.is_empty() {
-        tag_keys::write_index(dir, &keys)?;
+        write_index(dir, &keys)?;
         console::note(format_args!("back up {}: without it, its tags find nobody", dir.display()))?;
     }
-    list(dir, &keys, &added)
+    list(dir, &keys, (&added, "added"))
+}
+
+pub(super) fn replace(client: &Client, arguments: &ReplaceArguments) -> anyhow::Result<Exit> {
+    let (dir, from) = (&arguments.dir, arguments.from.or_else(|| Year::of(now())));
+    let mut keys = load_own(client, dir)?;
+    let years: Vec<Year> =
+        keys.years().filter(|year| Some(*year) >= from && !keys.is_destroyed(*year)).collect();
+    if years.is_empty() {
+        return Err(
+            unusable(dir, &"it has no key from that year on; add some with `muniment tag keys`").into()
+        );
+    }
+    if let Some(year) = years.iter().find(|year| keys.count(**year) >= KEYS_PER_YEAR_MAX) {
+        let what = format!(
+            "{year} has {KEYS_PER_YEAR_MAX} keys, which is the most; replace later years with --from"
+        );
+        return Err(unusable(dir, &what).into());
+    }
+    for year in &years {
+        tag_keys::replace(dir, &mut keys, *year, &TagKey::new(secret::random()?))?;
+    }
+    write_index(dir, &keys)?;
+    console::note(format_args!(
+        "back up {}, and copy it to all that search, then to all that write. They need release 0.4.0 or later",
+        dir.display()
+    ))?;
+    list(dir, &keys, (&years, "replaced"))
+}
+
+fn write_index(dir: &Path, keys: &TagKeys) -> anyhow::Result<()> {
+    if keys.index().len() > INDEX_BYTES_MAX {
+        return Err(
+            unusable(dir, &"its index would be too large; destroy the keys of past years first").into()
+        );
+    }
+    Ok(tag_keys::write_index(dir, keys)?)
 }
 
 /// Creates the directory. If it has some keys but no index, nothing says whether the others were destroyed.
@@ -100,11 +146,11 @@ fn start(dir: &Path, years: &[Year]) -> anyhow::Result<()> {
 }
 
 /// Prints each year's state, and fails if a key is missing.
-fn list(dir: &Path, keys: &TagKeys, added: &[Year]) -> anyhow::Result<Exit> {
+fn list(dir: &Path, keys: &TagKeys, (changed, how): (&[Year], &str)) -> anyhow::Result<Exit> {
     let mut missing = None;
     for year in keys.years() {
-        let state = match keys.key(year) {
-            Ok(_) if added.contains(&year) => "added",
+        let state = match keys.keys(year) {
+            Ok(_) if changed.contains(&year) => how,
             Ok(_) => "present",
             Err(KeyError::Destroyed(_)) => "destroyed",
             Err(error) => {
@@ -138,10 +184,11 @@ pub(super) async fn destroy(client: &Client, arguments: &DestroyArguments) -> an
     keys.destroy(year);
     // A crash after this flush leaves a key file that no reader uses, and that the next run deletes.
     tag_keys::write_index(dir, &keys)?;
-    let file = key_file(dir, year);
-    match fs::remove_file(&file).and_then(|()| File::open(dir)?.sync_all()) {
-        Err(error) if error.kind() == ErrorKind::NotFound => {}
-        removed => removed.with_context(|| format!("delete {}", file.display()))?,
+    for file in (0..KEYS_PER_YEAR_MAX).map(|position| key_file_at(dir, year, position)) {
+        match fs::remove_file(&file).and_then(|()| File::open(dir)?.sync_all()) {
+            Err(error) if error.kind() == ErrorKind::NotFound => {}
+            removed => removed.with_context(|| format!("delete {}", file.display()))?,
+        }
     }
     let leaf = match recorded {
         Some(leaf) => Some(leaf),
@@ -163,6 +210,8 @@ pub(super) async fn destroy(client: &Client, arguments: &DestroyArguments) -> an
     };
     let leaf = leaf.map(|leaf| format!(", as leaf {leaf} records")).unwrap_or_default();
     console::result(format_args!("the key for {year} is destroyed{leaf}"))?;
-    console::note(format_args!("delete {year}.key from every copy and backup too, and replace their index"))?;
+    console::note(format_args!(
+        "delete {year}.key and any {year}-*.key from every copy and backup too, and replace their index"
+    ))?;
     Ok(Exit::Ok)
 }

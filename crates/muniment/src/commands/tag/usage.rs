@@ -40,8 +40,9 @@ pub(super) async fn run(client: &Client, arguments: &UsageArguments) -> anyhow::
     let person = arguments.input.person()?;
     let keys = load_own(client, &arguments.keys)?;
     let tags = keys.tags(&person).map_err(|error| unusable(&arguments.keys, &error))?;
-    let (years, tags): (Vec<u16>, Vec<Vec<u8>>) =
+    let (mut years, tags): (Vec<u16>, Vec<Vec<u8>>) =
         tags.iter().map(|(year, tag)| (year.get(), tag.to_vec())).unzip();
+    years.dedup();
     let ledger = stale::ledger(client, if arguments.proven { Proof::Quorum } else { Proof::FirstEndpoint });
     let Usage { uses, not_covered: gaps, extent, bureaus } =
         Box::pin(Usage::read(&ledger, &keys, &tags)).await?;
