@@ -7,7 +7,7 @@ mod request;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use http::{HeaderMap, HeaderName, StatusCode, header};
+use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use muniment_core::Verdict;
 use muniment_intake::{Checked, Decision};
 use tokio::time::timeout;
@@ -17,7 +17,8 @@ pub(crate) use self::paths::Mark;
 use crate::config::{Gateway, Mode};
 use crate::listener::{Handler, Request, Response, text};
 use crate::metrics::Metrics;
-use crate::source::Sources;
+use crate::source::{Source, SourceCheck, Sources};
+use crate::tables::Names;
 
 /// How long a gateway waits for a verdict.
 const VERDICT_TIMEOUT: Duration = Duration::from_millis(500);
@@ -60,14 +61,17 @@ impl Handler for Check {
             let advice = "call /v1/check/SOURCE/ROUTE, with a source that has a `check`";
             return self.respond("", Mode::Enforce, &Finding::undecided(advice), began);
         };
-        let finding = match request::row(check, rest, &head.headers) {
-            Err(finding) => finding,
-            Ok(row) => timeout(VERDICT_TIMEOUT, Box::pin(self.judge.decide(source, check, row)))
-                .await
-                .unwrap_or_else(|_| Err(Finding::undecided("no member gave a verdict in time")))
-                .unwrap_or_else(|finding| finding),
-        };
+        let mut names = Names::new();
+        let decided =
+            timeout(VERDICT_TIMEOUT, Box::pin(self.decide(source, check, (rest, &head.headers), &mut names)));
+        let late = |_| Err(Finding::undecided("no member gave a verdict in time"));
+        let finding = decided.await.unwrap_or_else(late).unwrap_or_else(|finding| finding);
         let mut response = self.respond(&source.name, check.mode, &finding, began);
+        for (field, name) in &names {
+            if let Ok(header) = format!("muniment-{}", field.replace('_', "-")).parse() {
+                append(response.headers_mut(), header, name);
+            }
+        }
         if check.gateway == Gateway::Traefik {
             name_exchange(&head.headers, &finding.checked, response.headers_mut());
         }
@@ -76,6 +80,35 @@ impl Handler for Check {
 }
 
 impl Check {
+    /// Sets `names` to those that the tables give, unless one looks wrong. The gateway records no request
+    /// without them, so that a mistake in a table accuses nobody.
+    async fn decide(
+        &self,
+        source: &Source,
+        check: &SourceCheck,
+        (rest, headers): (&str, &HeaderMap),
+        names: &mut Names,
+    ) -> Result<Finding, Finding> {
+        let (mut row, mut found) = (request::row(check, rest, headers)?, Names::new());
+        for table in &check.tables {
+            found.extend(table.find(&row).map_err(|why| Finding::invalid(table.shape.columns[0], why))?);
+        }
+        if let Some((why, true)) = found.get("provider").and_then(|it| self.judge.grants.foreign(it)) {
+            return Err(Finding::invalid("route", why));
+        }
+        row.extend(found.iter().map(|(field, name)| ((*field).to_owned(), name.as_str().into())));
+        *names = found;
+        let finding = self.judge.decide(source, check, row).await?;
+        let is_unknown =
+            |data_set| finding.verdict != Verdict::NONE && !self.judge.grants.names_data_set(data_set);
+        if let Some(data_set) = names.get("data_set").filter(|it| is_unknown(it)) {
+            let why =
+                format!("no grant names the data set {data_set}: correct the table of routes, or grant it");
+            names.clear();
+            return Err(Finding::invalid("route", why));
+        }
+        Ok(finding)
+    }
     fn respond(&self, source: &str, mode: Mode, finding: &Finding, began: Instant) -> Response {
         let Finding { checked, verdict, why } = finding;
         let status = match checked.decision {
@@ -112,7 +145,7 @@ fn name_exchange(request: &HeaderMap, checked: &Checked, response: &mut HeaderMa
 }
 
 fn append(headers: &mut HeaderMap, name: HeaderName, value: &str) {
-    if let Ok(value) = value.parse() {
+    if let Ok(value) = HeaderValue::from_bytes(value.as_bytes()) {
         headers.append(name, value);
     }
 }

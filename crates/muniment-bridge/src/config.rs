@@ -62,6 +62,8 @@ pub(crate) struct InternalConfig {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SourceConfig {
+    /// The context in whose name its rows are checked and recorded, if not the command's.
+    pub(crate) context: Option<String>,
     pub(crate) mapping: PathBuf,
     pub(crate) terminal: Option<String>,
     pub(crate) token_file: Option<PathBuf>,
@@ -88,6 +90,10 @@ pub(crate) struct SourceCheckConfig {
     pub(crate) gateway: Gateway,
     #[serde(default)]
     pub(crate) allow_in_paths: Vec<Mark>,
+    /// A table of each route's provider and data set.
+    pub(crate) routes: Option<PathBuf>,
+    /// A table of each account's party.
+    pub(crate) accounts: Option<PathBuf>,
 }
 
 /// The form of a gateway's calls of the check.
@@ -160,6 +166,14 @@ impl Config {
         }
         let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
         let is_valid = |name: &String| (1..=64).contains(&name.len()) && name.bytes().all(is_plain);
+        // A context's name becomes a directory's.
+        let is_context = |name: &String| !name.starts_with('.') && is_valid(&name.replace('.', "-"));
+        if let Some((name, _)) = config.sources.iter().find(|(_, it)| !it.context.iter().all(is_context)) {
+            return refuse(
+                &format!("sources.{name}.context"),
+                "use 1 to 64 ASCII letters, digits, `-`, `_` or `.`",
+            );
+        }
         match config.sources.keys().find(|name| !is_valid(name)) {
             Some(name) => {
                 refuse(&format!("sources.{name:?}"), "use 1 to 64 ASCII letters, digits, `-` or `_`")
@@ -187,6 +201,7 @@ mod tests {
             ("check.route = 'r'", "", "check.listen: no source has"),
             ("sources.api", "sources.'../a'", "sources.\"../a\": use 1 to 64"),
             ("route = 'r'", "rout = 'r'", "unknown field `rout`"),
+            ("mapping = 'm'", "mapping = 'm'\ncontext = '..'", "sources.api.context: use 1 to 64"),
             ("route = 'r'", "mode = 'enforcing'", "unknown variant `enforcing`"),
             ("route = 'r'", "allow_in_paths = ['..']", "unknown variant `..`, expected one of `//`"),
         ] {

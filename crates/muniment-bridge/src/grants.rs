@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use muniment_client::Client;
-use muniment_core::{Kind, Nature, TreeSize};
+use muniment_core::{BureauNumber, Kind, Nature, TreeSize};
 use muniment_import::{GRANT_KINDS, GrantList, Owners, query_grants, read_rules};
 use muniment_intake::Import;
 use muniment_proto::header::Freshness;
@@ -22,6 +22,9 @@ pub(crate) struct Grants {
     latest: watch::Receiver<Option<Arc<Import>>>,
     requests: mpsc::UnboundedSender<Reply>,
     confirmed: watch::Receiver<Option<Confirmed>>,
+    /// Known only if a mapping cites grants.
+    owners: watch::Receiver<Option<Owners>>,
+    pub(crate) bureau: BureauNumber,
 }
 
 /// A tree size that has every leaf that was committed before an instant.
@@ -37,23 +40,53 @@ struct Refresher {
     /// The grants so far, and how many governance records the ledger had before the first was read.
     listed: (u64, GrantList),
     confirm: watch::Sender<Option<Confirmed>>,
+    owners: watch::Sender<Option<Owners>>,
 }
 
 impl Grants {
     /// Returns the handle, and the task to run.
     pub(crate) fn new(client: Client, base: Import, needs_grants: bool) -> (Self, impl Future<Output = ()>) {
         let ((publish, latest), (requests, queue)) = (watch::channel(None), mpsc::unbounded_channel());
-        let (confirm, confirmed) = watch::channel(None);
+        let ((confirm, confirmed), (owners, known)) = (watch::channel(None), watch::channel(None));
         (
-            Self { latest, requests, confirmed },
-            Refresher { client, base, needs_grants, loaded: None, listed: Default::default(), confirm }
-                .run(publish, queue),
+            Self { latest, requests, confirmed, owners: known, bureau: base.submitter },
+            Refresher {
+                client,
+                base,
+                needs_grants,
+                loaded: None,
+                listed: Default::default(),
+                confirm,
+                owners,
+            }
+            .run(publish, queue),
         )
     }
 
     /// How far a copy of the ledger with this size lags at most. `None` if that is unknown.
     pub(crate) fn age_of(&self, size: TreeSize) -> Option<Duration> {
         self.confirmed.borrow().filter(|(confirmed, _)| *confirmed <= size).map(|(_, at)| at.elapsed())
+    }
+
+    /// Why this bureau's reports for a provider are not the provider's own, and whether another bureau owns it.
+    pub(crate) fn foreign(&self, provider: &str) -> Option<(&'static str, bool)> {
+        match self.owners.borrow().as_ref()?.owner(provider) {
+            Some(owner) if owner == self.bureau => None,
+            Some(_) => Some((
+                "another bureau owns the provider, so these reports count for nothing: give the source that bureau's `context`",
+                true,
+            )),
+            None => Some((
+                "no bureau owns the provider, so others can report in its name: assign it with `muniment party add`",
+                false,
+            )),
+        }
+    }
+
+    /// Whether a grant that was last read lists a data set.
+    pub(crate) fn names_data_set(&self, data_set: &String) -> bool {
+        let latest = self.latest.borrow().clone();
+        latest.is_none_or(|it| it.grants.values().flatten().any(|grant| grant.names_data_set(data_set)))
     }
 
     /// The parameters as last read. Waits until they have been read once.
@@ -123,6 +156,7 @@ impl Refresher {
                 self.listed = (governance, GrantList::default());
             }
             query_grants(&self.client, &owners, &mut self.listed.1, &mut import).await?;
+            self.owners.send_replace(Some(owners));
         }
         Ok(Arc::clone(&self.loaded.insert((leaves, Arc::new(import))).1))
     }

@@ -8,6 +8,7 @@ use http::request::Parts;
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use hyper::body::Incoming;
 use muniment_client::Client;
+use muniment_core::v1::{Record, Side, record};
 use muniment_import::{ImportKey, Reading};
 use muniment_intake::{Import, IntakeError, RowFault, Rows};
 use serde_json::json;
@@ -63,6 +64,8 @@ struct Chunk {
     entries: Vec<Entry>,
     texts: Vec<Vec<u8>>,
     is_last: bool,
+    /// Why the bureau does not speak for a row's provider.
+    foreign: Option<&'static str>,
 }
 
 impl Delivery {
@@ -207,6 +210,7 @@ impl Intake {
             };
             let chunk = block_in_place(|| self.map_chunk(&mut rows, (key, reading), lines, delivery))?;
             drop(permits.split(CHUNK_ROWS - chunk.entries.len()));
+            chunk.foreign.into_iter().for_each(|why| self.metrics.log(&source.name, "provider", why));
             if !chunk.entries.is_empty() {
                 let (reply, outcomes) = oneshot::channel();
                 drop(self.writer.send(Work { entries: chunk.entries, reply }));
@@ -246,6 +250,9 @@ impl Intake {
                         delivery.reject_row(rows.raw(), error);
                         continue;
                     }
+                    chunk.foreign = chunk
+                        .foreign
+                        .or_else(|| Some(self.grants.foreign(reporting_provider(&row.record)?)?.0));
                     let allowances = std::mem::take(&mut row.allowances);
                     let event = key.event_of(row, reading).map_err(|error| Refusal::ledger(&error))?;
                     let prepared = self.client.prepare_with(event.record, event.blind);
@@ -271,6 +278,15 @@ impl Intake {
             }
         }
         Ok(chunk)
+    }
+}
+
+/// The provider, if the record is its report.
+fn reporting_provider(record: &Record) -> Option<&str> {
+    match record.body.as_ref()? {
+        record::Body::AccessExecuted(it) if it.side() == Side::Provider => Some(&it.provider),
+        record::Body::DataDelivered(it) => Some(&it.provider),
+        _ => None,
     }
 }
 

@@ -1,4 +1,4 @@
-//! Connects a bureau's gateways to the ledger (`docs/gateway.md`). The *intake* records the log rows that
+//! Connects gateways to the ledger (`docs/gateway.md`). The *intake* records the log rows that
 //! shippers post. The *check* tells a gateway whether a request would be flagged, and never writes.
 //!
 //! Guarantees: the intake answers 200 only when every row of a body is cosigned, skipped by the mapping or
@@ -11,6 +11,7 @@ mod body;
 mod bridge;
 mod check;
 mod config;
+mod context;
 mod envelope;
 mod expiry;
 mod grants;
@@ -23,9 +24,11 @@ mod refusal;
 mod rejects;
 mod secrets;
 mod source;
+mod tables;
 mod tag_keys;
 mod writer;
 
-pub use bridge::{Bridge, Keys};
+pub use bridge::Bridge;
 pub use config::{Config, ConfigError};
+pub use context::Context;
 pub use envelope::{Envelope, Opened};

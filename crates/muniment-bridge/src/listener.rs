@@ -1,5 +1,6 @@
 //! An HTTP/1.1 server with bounded connections.
 
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,6 +32,20 @@ pub(crate) type Response = http::Response<Full<Bytes>>;
 /// Answers the requests of a listener.
 pub(crate) trait Handler: Send + Sync + 'static {
     fn handle(self: Arc<Self>, request: Request) -> impl Future<Output = Response> + Send;
+}
+
+/// Passes each request to the handler of its source, which the path names after `/v1/VERB/`.
+pub(crate) struct BySource<H>(pub(crate) BTreeMap<String, Arc<H>>);
+
+impl<H: Handler> Handler for BySource<H> {
+    async fn handle(self: Arc<Self>, request: Request) -> Response {
+        let own = request.uri().path().split('/').nth(3).and_then(|name| self.0.get(name));
+        // Any handler refuses a source that it does not know.
+        match own.or_else(|| self.0.values().next()) {
+            Some(handler) => Arc::clone(handler).handle(request).await,
+            None => text(StatusCode::SERVICE_UNAVAILABLE, "the bridge has no source"),
+        }
+    }
 }
 
 pub(crate) fn respond(status: StatusCode, content_type: &'static str, body: impl Into<Bytes>) -> Response {

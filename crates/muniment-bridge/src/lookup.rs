@@ -4,9 +4,9 @@ use std::collections::{BTreeSet, HashMap};
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_client::{Client, QueryError, QueryOptions};
-use muniment_core::TreeSize;
 use muniment_core::leaf::Content;
 use muniment_core::v1::{Period, Question};
+use muniment_core::{Kind, TreeSize};
 use muniment_import::{Identity, ImportKey, Reading};
 use muniment_proto::header::Freshness;
 
@@ -37,6 +37,8 @@ fn question(client: &Client, wanted: &[&Identity]) -> Question {
     let from_ms = wanted.iter().map(|it| it.time.start).min().unwrap_or_default();
     let to_ms = wanted.iter().map(|it| it.time.end).max().unwrap_or_default();
     Question {
+        // A reporter's certificate may search only these.
+        kinds: [Kind::AccessExecuted, Kind::DataDelivered].map(|kind| kind.number().into()).into(),
         exchanges: exchanges.into_iter().cloned().collect(),
         submitters: client.bureau().into_iter().map(|bureau| bureau.0).collect(),
         occurred: Some(Period { from_ms, to_ms }),

@@ -161,7 +161,7 @@ impl Metrics {
     }
 
     /// Callers decide how often this happens, so most lines are left out.
-    fn log(&self, source: &str, reason: &'static str, message: &str) {
+    pub(crate) fn log(&self, source: &str, reason: &'static str, message: &str) {
         let (mut logged_at, key) = (self.logged_at.lock(), (source.to_owned(), reason));
         if logged_at.get(&key).is_none_or(|at| at.elapsed() >= LOG_INTERVAL) {
             logged_at.insert(key, Instant::now());
@@ -177,7 +177,7 @@ impl Metrics {
             }
         }
         for (name, expiry) in block_in_place(|| Vec::from_iter(self.certificates.expiries())) {
-            self.certificate_expiry.get_or_create(&vec![("certificate", name.to_owned())]).set(expiry);
+            self.certificate_expiry.get_or_create(&vec![("certificate", name.clone())]).set(expiry);
         }
         let mut page = String::new();
         encode(&mut page, &self.registry).map(|()| page).unwrap_or_default()
@@ -186,8 +186,8 @@ impl Metrics {
     /// Readiness does not depend on the ledger: a gateway's pod must stay in service to apply its own policy.
     fn readiness(&self) -> Response {
         let now = chrono::Utc::now().timestamp();
-        match block_in_place(|| self.certificates.expiries().find(|(_, expiry)| *expiry < now)) {
-            Some((name, _)) => text(
+        match block_in_place(|| self.certificates.disabling(now)) {
+            Some(name) => text(
                 StatusCode::SERVICE_UNAVAILABLE,
                 &format!("the {name} certificate has expired: renew it"),
             ),

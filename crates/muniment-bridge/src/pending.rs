@@ -27,22 +27,31 @@ struct Stored {
     records: Vec<Bytes>,
 }
 
-/// The file, in a state directory that this process has locked.
+fn create(dir: &Path) -> io::Result<()> {
+    DirBuilder::new().recursive(true).mode(0o700).create(dir)
+}
+
+/// Creates the state directory, and locks it until the result is dropped.
+pub(crate) fn lock(state: &Path) -> io::Result<File> {
+    create(state)?;
+    let lock = File::create(state.join("lock"))?;
+    lock.try_lock().map_err(|error| match error {
+        TryLockError::WouldBlock => io::Error::other("another bridge uses it: give each its own"),
+        TryLockError::Error(error) => error,
+    })?;
+    Ok(lock)
+}
+
+/// The file of one context, in a state directory that this process has locked.
 pub(crate) struct Pending {
     path: PathBuf,
-    _lock: File,
 }
 
 impl Pending {
-    pub(crate) fn open(state: &Path) -> io::Result<Self> {
-        DirBuilder::new().recursive(true).mode(0o700).create(state)?;
-        let lock = File::create(state.join("lock"))?;
-        lock.try_lock().map_err(|error| match error {
-            TryLockError::WouldBlock => io::Error::other("another bridge uses it: give each its own"),
-            TryLockError::Error(error) => error,
-        })?;
-        Draft::remove_unfinished(state)?;
-        Ok(Self { path: state.join("pending"), _lock: lock })
+    pub(crate) fn open(dir: &Path) -> io::Result<Self> {
+        create(dir)?;
+        Draft::remove_unfinished(dir)?;
+        Ok(Self { path: dir.join("pending") })
     }
 
     /// The submission that an earlier run left.

@@ -12,12 +12,17 @@ use crate::check::Mark;
 use crate::config::{Config, ConfigError, Gateway, Mode, SourceCheckConfig, SourceConfig};
 use crate::envelope::Envelope;
 use crate::secrets::Tokens;
+use crate::tables::{ACCOUNTS, Lookup, ROUTES};
+
+/// The row's field that a table of accounts looks up.
+const ACCOUNT_FIELD: &str = "user";
 
 /// The sources by name.
 pub(crate) type Sources = BTreeMap<String, Arc<Source>>;
 
 pub(crate) struct Source {
     pub(crate) name: String,
+    pub(crate) context: Option<String>,
     pub(crate) mapping: Arc<Mapping>,
     pub(crate) citations: BTreeMap<String, LeafIndex>,
     pub(crate) envelope: Envelope,
@@ -36,6 +41,7 @@ pub(crate) struct SourceCheck {
     pub(crate) mapping: Arc<Mapping>,
     pub(crate) route_field: String,
     pub(crate) headers: Vec<(String, HeaderName)>,
+    pub(crate) tables: Vec<Arc<Lookup>>,
 }
 
 impl Source {
@@ -108,11 +114,16 @@ impl Source {
         };
         Ok(Self {
             name: name.to_owned(),
+            context: source.context.clone(),
             citations: source.cite.iter().map(|(name, leaf)| (name.clone(), LeafIndex(*leaf))).collect(),
             envelope: source.envelope,
             tokens,
             tag_keys: config.intake.as_ref().and(source.tag_keys.as_ref()).map(|dir| config.dir.join(dir)),
-            check: source.check.as_ref().map(|check| SourceCheck::new(check, &mapping)).transpose()?,
+            check: source
+                .check
+                .as_ref()
+                .map(|check| SourceCheck::new(check, &mapping, &config.dir))
+                .transpose()?,
             mapping: Arc::new(mapping),
         })
     }
@@ -127,14 +138,31 @@ impl Source {
 }
 
 impl SourceCheck {
-    fn new(check: &SourceCheckConfig, mapping: &Mapping) -> Result<Self, String> {
+    fn new(check: &SourceCheckConfig, mapping: &Mapping, dir: &Path) -> Result<Self, String> {
         if check.headers.contains_key(&check.route) {
             return Err(format!(
                 "check: {:?} is both the route and a header: remove the header",
                 check.route
             ));
         }
-        let fields: Vec<&str> = check.headers.keys().chain([&check.route]).map(String::as_str).collect();
+        if check.accounts.is_some() && !check.headers.contains_key(ACCOUNT_FIELD) {
+            return Err(format!(
+                "check.accounts: set `check.headers.{ACCOUNT_FIELD}` to the header with the account"
+            ));
+        }
+        let files =
+            [(&ROUTES, check.route.as_str(), &check.routes), (&ACCOUNTS, ACCOUNT_FIELD, &check.accounts)];
+        let open = |(shape, key, file): (_, _, &Option<PathBuf>)| {
+            Some(Lookup::open(shape, key, dir.join(file.as_ref()?)).map(Arc::new))
+        };
+        let tables = files.into_iter().filter_map(open).collect::<Result<Vec<_>, _>>()?;
+        let given = check
+            .headers
+            .keys()
+            .chain([&check.route])
+            .filter(|field| tables.iter().all(|it| it.key != **field));
+        let fields: Vec<&str> =
+            given.map(String::as_str).chain(tables.iter().flat_map(|it| it.shape.fields).copied()).collect();
         let header = |(field, name): (&String, &String)| {
             let parsed =
                 name.parse().map_err(|_| format!("check.headers.{field}: {name:?} is no header name"));
@@ -147,6 +175,7 @@ impl SourceCheck {
             mapping: Arc::new(mapping.for_planned(&fields).map_err(|what| format!("check: {what}"))?),
             route_field: check.route.clone(),
             headers: check.headers.iter().map(header).collect::<Result<_, String>>()?,
+            tables,
         })
     }
 }

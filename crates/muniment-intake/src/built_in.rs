@@ -16,6 +16,7 @@ pub const BUILT_IN: &[(&str, &str)] = built_in!(
     "kong",
     "kubernetes-audit",
     "nginx",
+    "nginx-central",
     "nginx-consumer",
     "nginx-json",
     "nhs-agreements",

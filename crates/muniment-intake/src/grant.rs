@@ -136,6 +136,12 @@ impl Grant {
         self.processor.is_none()
     }
 
+    /// Whether any of its terms list a data set.
+    #[must_use]
+    pub fn names_data_set(&self, data_set: &String) -> bool {
+        self.versions.iter().any(|terms| terms.data_sets.contains(data_set))
+    }
+
     /// The last instant up to `now` at which it or any of its terms began or ceased to apply, or else 0.
     #[must_use]
     pub fn last_change(&self, now: UnixMillis) -> UnixMillis {

@@ -31,6 +31,7 @@ mod quotes;
 mod rows;
 mod spelling;
 mod suffix;
+mod table;
 mod target;
 mod texts;
 
@@ -40,4 +41,5 @@ pub use error::{FileError, IntakeError, Position, RowError, RowFault};
 pub use grant::{Allowance, Foreign, Grant};
 pub use input::{KEPT, KEPT_AS_IS, KEPT_OF_CONTAINER, Writing};
 pub use mapping::{Mapping, MappingError, MappingFault};
-pub use rows::{Former, Import, POSITION_PREFIX, Row, Rows};
+pub use rows::{EarlierTags, Former, Import, POSITION_PREFIX, Row, Rows};
+pub use table::Table;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::anyhow;
 use clap::Args;
-use muniment_bridge::{Bridge, Config, ConfigError, Keys};
+use muniment_bridge::{Bridge, Config, ConfigError, Context};
 use muniment_client::Client;
 use muniment_intake::Mapping;
 use muniment_intake::built_in;
@@ -13,6 +13,7 @@ use muniment_io::{UsageError, console};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::cli::Connection;
+use crate::contexts;
 use crate::exit::Exit;
 
 /// Arguments of `muniment bridge`.
@@ -21,7 +22,7 @@ pub(crate) struct BridgeArguments {
     /// The bridge's configuration, in TOML.
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// Use the context's import key, or create it, although this bureau's earlier imports had another one.
+    /// Use each context's import key, or create it, although its bureau's earlier imports had another one.
     #[arg(long)]
     new_key: bool,
 }
@@ -37,10 +38,17 @@ pub(super) async fn run(
     log.with_writer(std::io::stderr).try_init().map_err(|error| anyhow!("start logging: {error}"))?;
     let mut terminated = signal(SignalKind::terminate())?;
     let config = Config::read(&arguments.file).map_err(|error| UsageError(error.to_string()))?;
-    let bureau = super::follow_up::own_bureau(client)?;
-    let certificate = crate::contexts::certificate(connection)?;
-    let keys = Keys { certificate, import_key: key_file.to_owned(), is_new: arguments.new_key };
-    let bridge = Bridge::start(&config, (client, bureau), keys, &read_mapping).await.map_err(|error| {
+    let open = |name: Option<&str>| {
+        let named = name.map(|name| Connection { context: Some(name.to_owned()), ..connection.clone() });
+        let (client, import_key) =
+            named.as_ref().map_or_else(|| Ok((client.clone(), key_file.to_owned())), contexts::client)?;
+        let (bureau, certificate) = (
+            super::follow_up::own_bureau(&client)?,
+            contexts::certificate(named.as_ref().unwrap_or(connection))?,
+        );
+        Ok(Context { client, bureau, certificate, import_key, is_new_key: arguments.new_key })
+    };
+    let bridge = Bridge::start(&config, &open, &read_mapping).await.map_err(|error| {
         let usage = |error: ConfigError| UsageError(format!("{}: {error}", arguments.file.display())).into();
         error.downcast().map_or_else(|other| other, usage)
     })?;

@@ -3,16 +3,14 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use muniment_core::spelling;
 use muniment_core::v1::Word;
+use muniment_intake::Table;
 use muniment_io::UsageError;
 
 use super::entries;
 
 /// Several times the size of a full list in UTF-16.
 const FILE_BYTES_MAX: usize = 1024 * 1024;
-/// The cell delimiters that spreadsheets use.
-const DELIMITERS: [char; 3] = [',', ';', '\t'];
 
 pub(super) fn read(path: &Path) -> Result<Vec<Word>, UsageError> {
     let bytes = muniment_io::read_small(path, FILE_BYTES_MAX).map_err(|error| error.to_string());
@@ -21,40 +19,18 @@ pub(super) fn read(path: &Path) -> Result<Vec<Word>, UsageError> {
 }
 
 fn parse(bytes: &[u8]) -> Result<Vec<Word>, String> {
-    // A byte order mark can select UTF-16. Other encodings are not guessed: a wrong title would be permanent.
-    let (text, _, is_malformed) = encoding_rs::UTF_8.decode(bytes);
-    if is_malformed || text.contains('\0') {
-        return Err("it is not UTF-8 text: save it as \"CSV UTF-8\"".to_owned());
+    let table = Table::parse(bytes, &["name", "title"])?;
+    if !table.is_unicode {
+        return Err(Table::NOT_UNICODE.to_owned());
     }
-    let text = text.replace("\r\n", "\n").replace('\r', "\n");
-    let is_name = |cell: &String| cell.eq_ignore_ascii_case("name");
-    let with_header = |delimiter| {
-        let rows = rows(&text, delimiter).ok()?;
-        let header = rows.iter().position(|(_, cells)| cells.iter().any(is_name))?;
-        Some((delimiter, header))
-    };
-    let Some((delimiter, header)) = DELIMITERS.into_iter().find_map(with_header) else {
-        rows(&text, ',')?;
-        return Err("no line has the column `name`: begin the file with the line `name,title`".to_owned());
-    };
-    let rows = rows(&text, delimiter)?;
-    let columns = &rows[header].1;
-    let column = |name: &str| {
-        let mut found = (0..columns.len()).filter(|at| columns[*at].eq_ignore_ascii_case(name));
-        let first = found.next();
-        found.next().map_or(Ok(first), |_| Err(format!("the column `{name}` stands twice: remove one")))
-    };
-    let (name, title) = (column("name")?, column("title")?);
-    if title.is_none() && columns.iter().filter(|column| !column.is_empty()).count() > 1 {
+    let (name, title) = (table.column("name")?, table.column("title")?);
+    if title.is_none() && table.columns.iter().filter(|column| !column.is_empty()).count() > 1 {
         return Err(
             "no column is called `title`: rename the one with the titles, or keep only `name`".to_owned()
         );
     }
     let mut titles = BTreeMap::new();
-    for (line, cells) in rows.iter().skip(header + 1).filter(|(_, cells)| cells != columns) {
-        if cells.iter().skip(columns.len()).any(|cell| !cell.is_empty()) {
-            return Err(format!("line {line} has more cells than the header: put quotes around the title"));
-        }
+    for (line, cells) in &table.rows {
         let cell = |at: Option<usize>| at.and_then(|at| cells.get(at)).map_or("", String::as_str);
         for Word { code, label } in
             entries(cell(name), cell(title)).map_err(|error| format!("line {line}: {error}"))?
@@ -68,30 +44,6 @@ fn parse(bytes: &[u8]) -> Result<Vec<Word>, String> {
         return Err("it has no names below its header".to_owned());
     }
     Ok(titles.into_iter().map(|(code, label)| Word { code, label }).collect())
-}
-
-/// The non-blank rows, each with its first line's number. Unlike in RFC 4180, space may precede a quote.
-fn rows(text: &str, delimiter: char) -> Result<Vec<(usize, Vec<String>)>, String> {
-    let (mut rows, mut cells, mut cell) = (Vec::new(), Vec::new(), String::new());
-    let (mut line, mut first_line, mut is_quoted) = (1, 1, false);
-    let mut characters = text.chars().chain(['\n']).peekable();
-    while let Some(character) = characters.next() {
-        line += usize::from(character == '\n');
-        match character {
-            '"' if is_quoted && characters.next_if_eq(&'"').is_some() => cell.push('"'),
-            '"' if is_quoted || cell.trim().is_empty() => is_quoted = !is_quoted,
-            _ if is_quoted || character != delimiter && character != '\n' => cell.push(character),
-            _ => cells.push(spelling::text(&std::mem::take(&mut cell)).into_owned()),
-        }
-        if character == '\n' && !is_quoted {
-            rows.push((std::mem::replace(&mut first_line, line), std::mem::take(&mut cells)));
-        }
-    }
-    if is_quoted {
-        return Err(format!("line {first_line} has a quote that is never closed"));
-    }
-    rows.retain(|(_, cells)| cells.iter().any(|cell| !cell.is_empty()));
-    Ok(rows)
 }
 
 #[cfg(test)]
