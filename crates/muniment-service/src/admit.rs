@@ -7,9 +7,7 @@ use muniment_core::batch::{Part, SubmittedRecord, encode_admission_part};
 use muniment_core::digest::record_digests;
 use muniment_core::limits::REQUEST_ID_WINDOW_MS;
 use muniment_core::record::NewRecord;
-use muniment_core::{
-    BureauNumber, Kind, Nature, Reason, RequestId, RulesVersion, UnixMillis, record, v1 as records,
-};
+use muniment_core::{BureauNumber, Kind, Reason, RequestId, RulesVersion, UnixMillis, record, v1 as records};
 use muniment_ledger::Rejection;
 use muniment_proto::error_report::ErrorReport;
 use muniment_proto::field_error::{FieldError, RequestError};
@@ -20,9 +18,10 @@ use tokio::time::timeout_at;
 
 use crate::caller::Caller;
 use crate::deadline::Deadline;
-use crate::forward;
+
 use crate::rate_limit::InFlight;
 use crate::refused::{ApiResult, Refused};
+use crate::rights;
 use crate::service::Service;
 
 /// Validated records, ready to be passed to the node.
@@ -48,8 +47,8 @@ impl Candidates {
     }
 }
 
-/// Decodes and validates a submitted record. Fails with NOT_PERMITTED for another bureau's record, or if a
-/// service submits one that needs an administrator.
+/// Decodes and validates a submitted record. Fails with NOT_PERMITTED for another bureau's record, or for one
+/// that is not for the caller's role.
 pub(crate) fn decode_into(
     record: &mut records::Record,
     service: &Service,
@@ -68,12 +67,7 @@ pub(crate) fn decode_into(
         return Err(FieldError::new(Reason::NotPermitted, "record.submitter", detail));
     }
     let kind = record::kind(record);
-    if let Some(kind) = kind.filter(|kind| is_for_administrators(*kind))
-        && let Some((reason, detail)) = caller.lacks_admin()
-    {
-        let detail = format!("governs the ledger or a bureau's signing keys, which {detail}");
-        return Err(FieldError::new(reason, format!("record.{}", kind.row().name), detail));
-    }
+    kind.into_iter().try_for_each(|kind| check_role(caller, kind, record))?;
     if let Some(objection) = record.body.as_ref().and_then(|body| service.node.member().ok()?.objection(body))
     {
         let name = kind.map_or("body", |kind| kind.row().name);
@@ -82,10 +76,27 @@ pub(crate) fn decode_into(
     Ok(())
 }
 
-/// Whether only administrators may submit this kind. This limits what a service's stolen certificate can do.
-fn is_for_administrators(kind: Kind) -> bool {
-    kind.row().nature == Nature::Governance
-        || matches!(kind, Kind::CertificateBound | Kind::CertificateRevoked)
+/// Refuses a record that is not for the caller's role.
+fn check_role(caller: &Caller, kind: Kind, record: &records::Record) -> Result<(), FieldError> {
+    let (role, field) = (caller.role, || format!("record.{}", kind.row().name));
+    if rights::is_for_administrators(kind)
+        && let Some((reason, detail)) = caller.lacks_admin()
+    {
+        let detail = format!("governs the ledger or a bureau's signing keys, which {detail}");
+        return Err(FieldError::new(reason, field(), detail));
+    }
+    let field = if !rights::may_submit(role, kind) {
+        field()
+    } else if record.stream.is_some() && !rights::may_use_streams(role) {
+        "record.stream".to_owned()
+    } else {
+        return Ok(());
+    };
+    Err(FieldError::new(
+        Reason::NotPermitted,
+        field,
+        format!("is not for a {role}'s certificate: use a client's"),
+    ))
 }
 
 /// Checks every record of a request, and returns whether any has no stream. The error lists every malformed
@@ -197,19 +208,22 @@ pub(crate) async fn deliver(
     deadline: Deadline,
 ) -> ApiResult<SubmissionOutcome> {
     let node = service.node.member()?.clone();
+    if caller.forwarded.is_some() {
+        service.access.confirm(caller)?;
+    }
     let signed_at = match &admitted {
         Admitted::Own(_) => None,
         Admitted::Signed(part) => Part::signed_at(&part.bytes),
     };
-    let forwarded = caller.forwarded.is_some().then(|| caller.clone());
+    let (caller, log) = (caller.clone(), service.write_log.clone());
     let task = tokio::spawn(async move {
         let outcome = match admitted {
             Admitted::Own(submissions) => node.submit_local_group(submissions).await,
             Admitted::Signed(part) => node.submit(part).await,
         };
         drop(in_flight);
-        if let (Some(caller), Ok(outcome)) = (&forwarded, &outcome) {
-            forward::log_write(caller, outcome);
+        if let Ok(outcome) = &outcome {
+            log.add(caller, &outcome.outcomes);
         }
         outcome
     });

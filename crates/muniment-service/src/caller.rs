@@ -6,38 +6,43 @@ use muniment_core::{BureauNumber, Hash, Reason};
 use muniment_peer::tls::{ConnectionInfo, Role};
 
 use crate::request_validator::Identified;
+use crate::rights::Reader;
 
 /// An outside caller's name is this and its certificate's SHA-256. No name in a certificate has a colon.
 const OUTSIDE_PREFIX: &str = "outside:";
 
 /// A caller whose certificate its bureau's CA has issued, or the ledger pins to its bureau.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Caller {
     pub(crate) bureau: BureauNumber,
     pub(crate) role: Role,
     /// Its name within the bureau. A replica passes it on.
     pub(crate) name: String,
+    /// The SHA-256 of its certificate's public key. Replicas before 0.4.0 do not pass it on.
+    pub(crate) key: Option<Hash>,
     /// Set if a replica calls in this caller's name. The role is then never `Admin`.
     pub(crate) forwarded: Option<Forwarded>,
 }
 
 /// The replica that has forwarded a call.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Forwarded {
     /// Replicas may share a certificate, so only this tells them apart.
     pub(crate) address: SocketAddr,
-    /// The SHA-256 of its certificate.
-    pub(crate) certificate: Hash,
+    /// The SHA-256 of its certificate's public key.
+    pub(crate) key: Hash,
     /// Whether the replica says that its caller is an administrator. That only changes how a call is refused.
     pub(crate) claims_admin: bool,
 }
 
 impl Caller {
+    pub(crate) const fn reader(&self) -> Reader {
+        Reader { bureau: self.bureau, role: self.role }
+    }
+
     /// The SHA-256 of an outside caller's certificate.
     pub(crate) fn outside_certificate(&self) -> Option<Hash> {
-        let (pairs, _) = self.name.strip_prefix(OUTSIDE_PREFIX)?.as_bytes().as_chunks::<2>();
-        let bytes = pairs.iter().map(|pair| u8::from_str_radix(str::from_utf8(pair).ok()?, 16).ok());
-        bytes.collect::<Option<Vec<u8>>>()?.try_into().ok().map(Hash)
+        hash_of(self.name.strip_prefix(OUTSIDE_PREFIX)?)
     }
 
     /// Why this caller cannot act as an administrator: the reason, and the end of the error message.
@@ -53,6 +58,13 @@ impl Caller {
     }
 }
 
+/// Reads 64 hexadecimal digits.
+pub(crate) fn hash_of(text: &str) -> Option<Hash> {
+    let (pairs, _) = text.as_bytes().as_chunks::<2>();
+    let bytes = pairs.iter().map(|pair| u8::from_str_radix(str::from_utf8(pair).ok()?, 16).ok());
+    bytes.collect::<Option<Vec<u8>>>()?.try_into().ok().map(Hash)
+}
+
 impl Identified for ConnectionInfo {
     fn caller(&self) -> Option<Caller> {
         let identity = self.identity.as_ref()?;
@@ -61,6 +73,12 @@ impl Identified for ConnectionInfo {
         } else {
             identity.name.clone()
         };
-        Some(Caller { bureau: identity.bureau, role: identity.role, name, forwarded: None })
+        Some(Caller {
+            bureau: identity.bureau,
+            role: identity.role,
+            name,
+            key: Some(Hash(identity.key)),
+            forwarded: None,
+        })
     }
 }

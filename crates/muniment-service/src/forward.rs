@@ -8,21 +8,21 @@ use axum::middleware::Next;
 use axum::response::Response;
 use http::HeaderValue;
 use muniment_core::{BureauNumber, Hash, Reason};
-use muniment_ledger::Outcome;
+
 use muniment_peer::MemberLink;
 use muniment_peer::tls::{ConnectionInfo, Role};
 use muniment_proto::bounds::REQUEST_BYTES_MAX;
 use muniment_proto::v1;
-use muniment_raft::SubmissionOutcome;
+
 use prost::Message as _;
 use tonic::Status;
 
-use crate::caller::{Caller, Forwarded};
+use crate::caller::{Caller, Forwarded, hash_of};
 use crate::permissions;
 use crate::refused::{ApiResult, Refused};
 use crate::request_validator::Call;
 
-/// Names the caller as `BUREAU/ROLE/NAME`. A member trusts it only from its own bureau's replicas.
+/// Names the caller as `BUREAU/ROLE/NAME[/KEY]`. A member trusts it only from its own bureau's replicas.
 const HEADER: &str = "muniment-forwarded-for";
 
 /// The caller in whose name a replica has forwarded a request, if it has.
@@ -30,34 +30,30 @@ const HEADER: &str = "muniment-forwarded-for";
 /// It has a service's rights at most: every replica has the connection's key, and could name anyone.
 pub(crate) fn original_caller(request: &Request) -> Option<Caller> {
     let header = request.headers().get(HEADER).filter(|_| permissions::is_forwarded(request.uri().path()))?;
-    let mut parts = header.to_str().ok()?.splitn(3, '/');
+    let mut parts = header.to_str().ok()?.splitn(4, '/');
     let (bureau, role, name) = (parts.next()?.parse().ok()?, parts.next()?, parts.next()?);
-    let role = [Role::Client, Role::Admin].into_iter().find(|known| known.segment() == role)?;
+    let role = Role::of_segment(role).filter(|role| *role != Role::Node)?;
     let replica = request.extensions().get::<ConnectionInfo>()?;
     let forwarded = Forwarded {
         address: replica.remote_address,
-        certificate: Hash(replica.identity.as_ref()?.certificate),
+        key: Hash(replica.identity.as_ref()?.key),
         claims_admin: role == Role::Admin,
     };
     Some(Caller {
         bureau: BureauNumber(bureau),
-        role: Role::Client,
+        role: if role == Role::Admin { Role::Client } else { role },
         name: name.to_owned(),
+        key: parts.next().and_then(hash_of),
         forwarded: Some(forwarded),
     })
 }
 
-/// Logs which replica has forwarded records. The ledger itself shows only their bureau.
-pub(crate) fn log_write(caller: &Caller, outcome: &SubmissionOutcome) {
-    let Some(Forwarded { address, certificate, .. }) = &caller.forwarded else { return };
-    let mut leaves = outcome.outcomes.iter().filter_map(|outcome| match outcome {
-        Outcome::Appended { leaf, .. } => Some(leaf.0),
-        Outcome::Duplicate { .. } | Outcome::Rejected(_) => None,
-    });
-    if let Some(first_leaf) = leaves.next() {
-        let (last_leaf, name) = (leaves.next_back().unwrap_or(first_leaf), &caller.name);
-        tracing::info!(replica = %address, %certificate, bureau = caller.bureau.0, caller = ?name, first_leaf, last_leaf, "forwarded write");
-    }
+/// The value of [`HEADER`]. Members before 0.4.0 take the key for a part of the name, which they only log unless
+/// it is an outside caller's.
+fn header_of(caller: &Caller) -> Option<HeaderValue> {
+    let key = caller.key.filter(|_| caller.outside_certificate().is_none());
+    let key = key.map(|key| format!("/{key}")).unwrap_or_default();
+    format!("{}/{}/{}{key}", caller.bureau, caller.role, caller.name).try_into().ok()
 }
 
 /// A replica's middleware, which forwards the calls that need its member. It runs after request validation.
@@ -90,8 +86,7 @@ async fn forward(link: Option<&MemberLink>, mut request: Request) -> ApiResult<R
         )
     };
     let link = link.ok_or_else(offline)?;
-    let name = |Call { caller, .. }: &Call| format!("{}/{}/{}", caller.bureau, caller.role, caller.name);
-    let name = request.extensions().get().and_then(|call| HeaderValue::try_from(name(call)).ok());
+    let name = request.extensions().get::<Call>().and_then(|call| header_of(&call.caller));
     // This replaces the header if the caller sent one.
     request
         .headers_mut()

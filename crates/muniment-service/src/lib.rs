@@ -16,6 +16,7 @@
 
 mod admit;
 mod caller;
+mod caller_expiry;
 mod cluster_service;
 mod connection_age;
 mod deadline;
@@ -23,13 +24,13 @@ mod encode_record;
 mod feed_service;
 mod forward;
 mod internal;
+mod ledger_access;
 mod ledger_service;
 mod members;
 mod metrics;
 mod node;
 mod options;
 mod outbox;
-mod outside_access;
 mod permissions;
 mod rate_limit;
 mod read;
@@ -37,11 +38,13 @@ mod readiness;
 mod refused;
 mod request_validator;
 mod restart_check;
+mod rights;
 mod server;
 mod service;
 mod status_cache;
 mod submit;
 mod submit_stream;
+mod write_log;
 
 pub use node::Node;
 pub use options::{LinesDropped, ObservedPort, ServerOptions, ServerTls, ServiceLimits, StartCheck};

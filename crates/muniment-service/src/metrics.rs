@@ -54,6 +54,11 @@ struct NodeLabel {
     node_id: u64,
 }
 
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct CallerLabel {
+    caller: String,
+}
+
 /// The metrics of one server. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Metrics {
@@ -94,6 +99,7 @@ pub(crate) struct Metrics {
     disk_available: Gauge,
     certificate_expiry: Family<PortLabel, Gauge>,
     certificate_refused: Family<PortLabel, Gauge>,
+    caller_expiry: Family<CallerLabel, Gauge>,
     revocations_expiry: Gauge,
     revocations_issued: Gauge,
     revocations_refused: Gauge,
@@ -145,6 +151,7 @@ impl Metrics {
             disk_available: Gauge::default(),
             certificate_expiry: Family::default(),
             certificate_refused: Family::default(),
+            caller_expiry: Family::default(),
             revocations_expiry: Gauge::default(),
             revocations_issued: Gauge::default(),
             revocations_refused: Gauge::default(),
@@ -195,6 +202,10 @@ impl Metrics {
         let help = "Unix time at which the port's certificate expires";
         let name = "muniment_certificate_expiry_timestamp";
         registry.register_with_unit(name, help, Unit::Seconds, self.certificate_expiry.clone());
+        let help = "Unix time at which the certificate of one of this bureau's callers expires, if it has called \
+             within 8 days";
+        let name = "muniment_caller_certificate_expiry_timestamp";
+        registry.register_with_unit(name, help, Unit::Seconds, self.caller_expiry.clone());
         let help = "Unix time at which the first revocation list expires, preferring lists near the end of their \
              validity; 0 if there is none";
         let name = "muniment_revocation_lists_expiry_timestamp";
@@ -330,6 +341,16 @@ impl Metrics {
         self.revocations_refused.set(trust.refused_revocations().into());
     }
 
+    /// Records when each caller's certificate expires. A name needs no escaping.
+    pub(crate) fn callers(&self, expiries: Vec<(String, i64)>) {
+        // Another scrape must not see the emptied family.
+        let _registry = self.registry.lock();
+        self.caller_expiry.clear();
+        for (caller, expires_at) in expiries {
+            self.caller_expiry.get_or_create(&CallerLabel { caller }).set(expires_at);
+        }
+    }
+
     /// Records a replica's lag, or when a member was last backed up.
     pub(crate) fn copies(&self, following: Option<&Following>, feed: Option<&FeedServer>) {
         self.replica_lag.set(following.map_or(0.0, |following| following.lag.as_secs_f64()));
@@ -414,7 +435,7 @@ mod tests {
 <!-- Generated from crates/muniment-service/src/metrics.rs. To update, run its tests with MUNIMENT_UPDATE_DOCS=1. -->
 
 Members and [read replicas](../operate/replicas.md) serve these at `/metrics` on `internal.listen`, in the
-OpenMetrics text format. Series with a `bureau` or `grpc_` label appear with their first event. `port` is `client`
+OpenMetrics text format. Series with a `bureau`, `caller` or `grpc_` label appear with their first event. `port` is `client`
 or `peer`. `deploy/monitoring` has alerts and a dashboard for them; each alert has a
 [runbook](../operate/runbooks/README.md). The watcher of findings has
 [its own](../operate/README.md#findings-and-cases).
@@ -428,6 +449,7 @@ or `peer`. `deploy/monitoring` has alerts and a dashboard for them; each alert h
         let metrics = Metrics::new(is_member);
         metrics.handled(None, Code::Ok, Duration::ZERO);
         metrics.rate_limited(BureauNumber(1));
+        metrics.callers(vec![("client/service".to_owned(), 0)]);
         metrics.peer_silence.get_or_create(&NodeLabel { node_id: 1 }).set(0);
         for family in [&metrics.connections_closed, &metrics.peer_connections_closed] {
             family.get_or_create(&ReasonLabel { reason: "age" }).inc();

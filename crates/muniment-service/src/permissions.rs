@@ -8,8 +8,14 @@ use muniment_peer::tls::Role;
 pub(crate) enum Access {
     /// Everybody who reaches the port, with or without a certificate.
     Anybody,
-    /// Services and administrators of any bureau of the ledger. Rights are then checked for each record.
+    /// Every caller of any bureau of the ledger. Rights are then checked for each record.
     Clients,
+    /// Those who may read authorisations.
+    Checkers,
+    /// Those who may read all that their bureau may.
+    Readers,
+    /// Those who may submit some kind of record.
+    Writers,
     /// Administrators of any bureau of the ledger.
     Admins,
     /// The member's own bureau's replicas and backups. The TLS handshake admits no other node.
@@ -19,11 +25,16 @@ pub(crate) enum Access {
 impl Access {
     /// Whether a caller with this role may call. `None` means no certificate.
     pub(crate) const fn allows(self, role: Option<Role>) -> bool {
+        use Role::{Admin, Checker, Client, Console, Node, Reader, Reporter, Stamper};
+        let Some(role) = role else { return matches!(self, Self::Anybody) };
         match self {
             Self::Anybody => true,
-            Self::Clients => matches!(role, Some(Role::Client | Role::Admin)),
-            Self::Admins => matches!(role, Some(Role::Admin)),
-            Self::OwnNodes => matches!(role, Some(Role::Node)),
+            Self::Clients => !matches!(role, Node),
+            Self::Checkers => matches!(role, Admin | Client | Console | Reader | Reporter | Checker),
+            Self::Readers => matches!(role, Admin | Client | Console | Reader),
+            Self::Writers => matches!(role, Admin | Client | Console | Reporter | Stamper),
+            Self::Admins => matches!(role, Admin),
+            Self::OwnNodes => matches!(role, Node),
         }
     }
 }
@@ -33,10 +44,10 @@ pub(crate) const QUERY: &str = "/muniment.v1.LedgerService/Query";
 
 /// Every method of the public port.
 const TABLE: &[(&str, Access)] = &[
-    ("/muniment.v1.LedgerService/Submit", Access::Clients),
-    ("/muniment.v1.LedgerService/SubmitBatch", Access::Clients),
-    ("/muniment.v1.LedgerService/SubmitStream", Access::Clients),
-    ("/muniment.v1.LedgerService/CheckAccess", Access::Clients),
+    ("/muniment.v1.LedgerService/Submit", Access::Writers),
+    ("/muniment.v1.LedgerService/SubmitBatch", Access::Writers),
+    ("/muniment.v1.LedgerService/SubmitStream", Access::Writers),
+    ("/muniment.v1.LedgerService/CheckAccess", Access::Checkers),
     ("/muniment.v1.LedgerService/EncodeRecord", Access::Clients),
     ("/muniment.v1.LedgerService/GetRecord", Access::Clients),
     ("/muniment.v1.LedgerService/ListRecords", Access::Clients),
@@ -47,10 +58,10 @@ const TABLE: &[(&str, Access)] = &[
     ("/muniment.v1.LedgerService/GetCheckpoint", Access::Clients),
     ("/muniment.v1.LedgerService/WatchRecords", Access::Clients),
     ("/muniment.v1.LedgerService/GetStatistics", Access::Clients),
-    ("/muniment.v1.LedgerService/GetAuthorisation", Access::Clients),
+    ("/muniment.v1.LedgerService/GetAuthorisation", Access::Checkers),
     ("/muniment.v1.LedgerService/GetBureau", Access::Clients),
     ("/muniment.v1.LedgerService/ListParties", Access::Clients),
-    ("/muniment.v1.LedgerService/CountHoldings", Access::Clients),
+    ("/muniment.v1.LedgerService/CountHoldings", Access::Readers),
     ("/muniment.v1.LedgerService/ListProposals", Access::Clients),
     ("/muniment.v1.LedgerService/GetMembers", Access::Clients),
     ("/muniment.admin.v1.ClusterService/GetStatus", Access::Admins),
@@ -70,8 +81,8 @@ pub(crate) fn access_of(path: &str) -> Option<Access> {
 
 /// Whether a method counts as one read per call. Writes and watches have their own limits.
 pub(crate) fn is_read(path: &str) -> bool {
-    let writes_or_watches = ["/Submit", "/SubmitBatch", "/SubmitStream", "/WatchRecords"];
-    access_of(path) == Some(Access::Clients) && !writes_or_watches.iter().any(|method| path.ends_with(method))
+    matches!(access_of(path), Some(Access::Clients | Access::Checkers | Access::Readers))
+        && !path.ends_with("/WatchRecords")
 }
 
 /// Whether a replica forwards a method to its member: writes, queries and cluster administration.

@@ -20,9 +20,9 @@ use tonic::{Code, Status};
 use crate::caller::Caller;
 use crate::deadline::Deadline;
 use crate::forward;
+use crate::ledger_access::LedgerAccess;
 use crate::metrics::Metrics;
 use crate::options::ServiceLimits;
-use crate::outside_access::OutsideAccess;
 use crate::permissions::{self, Access};
 use crate::rate_limit::{ReadRates, delay_if_limited};
 use crate::refused::Refused;
@@ -53,7 +53,7 @@ pub(crate) struct RequestValidator {
     pub(crate) identify: fn(&Extensions) -> Option<Caller>,
     /// The identity of this member's replicas, which may call in other callers' names.
     replicas: Option<Caller>,
-    outside: Arc<OutsideAccess>,
+    access: Arc<LedgerAccess>,
 }
 
 impl RequestValidator {
@@ -62,7 +62,7 @@ impl RequestValidator {
         let (limits, metrics) = (service.limits.clone(), service.metrics.clone());
         let identify = |extensions: &Extensions| extensions.get::<I>().and_then(Identified::caller);
         let reads = ReadRates::new(limits.reads_per_second);
-        Arc::new(Self { limits, metrics, reads, identify, replicas, outside: Arc::clone(&service.outside) })
+        Arc::new(Self { limits, metrics, reads, identify, replicas, access: Arc::clone(&service.access) })
     }
 
     fn validate(&self, request: &mut Request) -> Result<(), Status> {
@@ -71,7 +71,9 @@ impl RequestValidator {
             return Err(Status::unimplemented("there is no such method"));
         };
         let caller = (self.identify)(request.extensions());
-        let is_replica = caller.is_some() && caller == self.replicas;
+        let is_replica = caller.as_ref().zip(self.replicas.as_ref()).is_some_and(|(it, replicas)| {
+            (it.bureau, it.role, &it.name) == (replicas.bureau, replicas.role, &replicas.name)
+        });
         let caller = is_replica.then(|| forward::original_caller(request)).flatten().or(caller);
         if !access.allows(caller.as_ref().map(|caller| caller.role)) {
             return Err(access_denied(access, caller.as_ref()).into());
@@ -97,7 +99,7 @@ impl RequestValidator {
         let charged = self.reads.charge(bureau).inspect_err(|_| self.metrics.rate_limited(bureau));
         delay_if_limited(charged, read.deadline).await?;
         let response = next.run(request).await;
-        self.outside.confirm(&read.caller)?;
+        self.access.confirm(&read.caller)?;
         Ok(response)
     }
 }
@@ -112,11 +114,12 @@ fn access_denied(access: Access, caller: Option<&Caller>) -> Refused {
         Some(Caller { role: Role::Node, .. }) => {
             Refused::new(Reason::NotPermitted, "a node's certificate does not allow this method")
         }
-        Some(_) => {
-            let (reason, detail) =
-                lacks_admin.unwrap_or((Reason::NotPermitted, "is not for this caller's role"));
-            Refused::new(reason, format!("this method {detail}"))
-        }
+        Some(Caller { role, .. }) => match lacks_admin {
+            Some((reason, detail)) => Refused::new(reason, format!("this method {detail}")),
+            None => {
+                Refused::new(Reason::NotPermitted, format!("this method is not for a {role}'s certificate"))
+            }
+        },
     }
 }
 

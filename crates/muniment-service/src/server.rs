@@ -7,7 +7,7 @@ use std::time::Duration;
 use axum::middleware;
 use muniment_core::NodeId;
 use muniment_peer::tls::{
-    AcceptOptions, ConnectionInfo, Incoming, Outsiders, ServerPolicy, SpiffeId, accept, server_config,
+    AcceptOptions, ConnectionInfo, Incoming, LedgerTrust, ServerPolicy, SpiffeId, accept, server_config,
 };
 use muniment_proto::admin::v1::cluster_service_server::ClusterServiceServer;
 use muniment_proto::peer::v1::feed_service_server::FeedServiceServer;
@@ -28,17 +28,18 @@ use crate::connection_age;
 use crate::feed_service::FeedApi;
 use crate::forward;
 use crate::internal::{self, Internal};
+use crate::ledger_access::LedgerAccess;
 use crate::ledger_service::LedgerApi;
 use crate::metrics::Metrics;
 use crate::node::Node;
 use crate::options::{ObservedPort, ServerOptions, ServiceLimits};
-use crate::outside_access::OutsideAccess;
 use crate::read::secondary_index::SecondaryIndex;
 use crate::readiness::{all_pass, readiness};
 use crate::request_validator::{self, MESSAGE_BYTES_MAX, RequestValidator};
 use crate::restart_check::RestartCheck;
 use crate::service::{Service, ServiceParts};
 use crate::status_cache::{StatusCache, StatusSample, follow_checkpoints};
+use crate::write_log::WriteLog;
 
 const HEADER_LIST_BYTES_MAX: u32 = 16 * 1024;
 /// The most calls that a client may reset before they are accepted. More close its connection
@@ -89,6 +90,7 @@ pub struct RunningServer {
     internal: JoinHandle<()>,
     tasks: Vec<JoinHandle<()>>,
     index: SecondaryIndex,
+    write_log: WriteLog,
 }
 
 impl Server {
@@ -100,8 +102,11 @@ impl Server {
         let ServerOptions { node, lookup_dir, limits, tls, peer, .. } = options;
         let ServerOptions { introductions, start_check, public_address, internal_address, .. } = options;
         let (mut policy, replicas) = client_policy(&node, tls.anonymous);
-        let outsiders = Some(Outsiders::new(OutsideAccess::new(node.clone())));
-        policy.outsiders.clone_from(&outsiders);
+        let bureau =
+            node.roster().node(node.node_id()).ok_or(StartError::NotAFounder(node.node_id()))?.number;
+        let access = LedgerAccess::new(node.clone(), bureau);
+        let ledger = Some(LedgerTrust::new(Arc::<LedgerAccess>::clone(&access)));
+        policy.ledger.clone_from(&ledger);
         let config = server_config(&tls.trust, &tls.credentials, policy)?;
         let (public_listener, public_address) = listen(public_address).await?;
         let (internal_listener, internal_address) = listen(internal_address).await?;
@@ -114,6 +119,7 @@ impl Server {
         let (block, suite) = (limits.index_block_leaves.max(1), founding.suite);
         let index = SecondaryIndex::start(lookup_dir, block, suite, founding.ledger_id(), node.clone());
         let parts = ServiceParts {
+            access,
             index: index.clone(),
             metrics,
             status_cache: status_cache.clone(),
@@ -123,14 +129,13 @@ impl Server {
             stopping: stopping_seen.clone(),
         };
         let service = Service::new(node.clone(), founding, limits.clone(), parts);
-        let service = service.ok_or(StartError::NotAFounder(node.node_id()))?;
 
         let (reporter, health) = tonic_health::server::health_reporter();
         let validator = RequestValidator::of::<ConnectionInfo>(&service, replicas);
         let routes = public_routes(&service, health.clone(), validator)?;
         let age_max = connection_age::max_age(limits.connection_age).saturating_add(limits.connection_grace);
         let accepting = AcceptOptions { age_max: Some(age_max), ..tls.accept };
-        let incoming = accept(public_listener, config, tls.trust, outsiders, accepting, &node);
+        let incoming = accept(public_listener, config, tls.trust, ledger, accepting, &node);
         let closed = incoming.closed();
         let serving = serve_public(incoming, routes, limits.clone(), stopping_seen.clone());
         let public = spawn(&node, "the client port", serving);
@@ -157,6 +162,7 @@ impl Server {
             spawn(&node, "following seals", follow_checkpoints(node.clone(), sealed, stopping_seen.clone())),
             spawn(&node, "watching the status", status_cache.run(node.clone(), stopping_seen, on_sample)),
             spawn(&node, "reporting health", report_health(reporter, ready_seen)),
+            spawn(&node, "logging writes", service.write_log.clone().run()),
         ];
         Ok(RunningServer {
             public_address,
@@ -168,6 +174,7 @@ impl Server {
             internal,
             tasks,
             index,
+            write_log: service.write_log.clone(),
         })
     }
 }
@@ -203,6 +210,7 @@ impl RunningServer {
         for task in self.tasks {
             task.abort();
         }
+        self.write_log.flush();
         let index = self.index;
         // This blocks while the index finishes writing a block.
         if let Err(error) = tokio::task::spawn_blocking(move || index.stop()).await {
@@ -241,8 +249,13 @@ fn client_policy(node: &Node, anonymous: bool) -> (ServerPolicy, Option<Caller>)
     };
     let domain = &own.contact.trust_domain;
     let (member, replica) = (SpiffeId::node(domain, &own.code), SpiffeId::replica(domain, &own.code));
-    let caller =
-        Caller { bureau: own.number, role: replica.role, name: replica.name.clone(), forwarded: None };
+    let caller = Caller {
+        bureau: own.number,
+        role: replica.role,
+        name: replica.name.clone(),
+        key: None,
+        forwarded: None,
+    };
     (
         ServerPolicy { names: vec![member, replica, SpiffeId::backup(domain, &own.code)], ..policy },
         Some(caller),

@@ -13,10 +13,10 @@ use tokio::sync::{Semaphore, watch};
 use tokio::time::timeout_at;
 
 use crate::deadline::Deadline;
+use crate::ledger_access::LedgerAccess;
 use crate::metrics::Metrics;
 use crate::node::Node;
 use crate::options::ServiceLimits;
-use crate::outside_access::OutsideAccess;
 use crate::rate_limit::{IngressRates, StreamSlots};
 use crate::read::query::QUERIES_MAX;
 use crate::read::receipt_proofs::ReceiptProofs;
@@ -24,6 +24,7 @@ use crate::read::secondary_index::SecondaryIndex;
 use crate::refused::{ApiResult, Refused};
 use crate::restart_check::RestartCheck;
 use crate::status_cache::{CosignedView, StatusCache};
+use crate::write_log::WriteLog;
 
 pub(crate) struct Service {
     pub(crate) node: Node,
@@ -34,7 +35,8 @@ pub(crate) struct Service {
     /// The node's own bureau. The node signs admissions for this bureau's clients.
     pub(crate) bureau: BureauNumber,
     pub(crate) limits: ServiceLimits,
-    pub(crate) outside: Arc<OutsideAccess>,
+    pub(crate) access: Arc<LedgerAccess>,
+    pub(crate) write_log: WriteLog,
     pub(crate) rates: IngressRates,
     pub(crate) watches: StreamSlots,
     pub(crate) submit_streams: StreamSlots,
@@ -61,6 +63,7 @@ pub(crate) struct Service {
 
 /// The parts of a [`Service`] that the server creates.
 pub(crate) struct ServiceParts {
+    pub(crate) access: Arc<LedgerAccess>,
     pub(crate) index: SecondaryIndex,
     pub(crate) metrics: Metrics,
     pub(crate) status_cache: StatusCache,
@@ -71,27 +74,27 @@ pub(crate) struct ServiceParts {
 }
 
 impl Service {
-    /// `None` if the roster lacks the node.
     pub(crate) fn new(
         node: Node,
         founding: Founding,
         limits: ServiceLimits,
         parts: ServiceParts,
-    ) -> Option<Arc<Self>> {
-        let bureau = node.roster().node(node.node_id())?.number;
-        let ServiceParts { index, metrics, status_cache, restart, commit, cosigned_view, stopping } = parts;
+    ) -> Arc<Self> {
+        let ServiceParts { access, index, metrics, status_cache, restart, commit, cosigned_view, stopping } =
+            parts;
         let evaluator: Arc<dyn Evaluator> = Arc::new(index.clone());
         if let Ok(member) = node.member() {
             member.set_evaluator(Arc::downgrade(&evaluator));
         }
-        Some(Arc::new(Self {
+        Arc::new(Self {
             _evaluator: evaluator,
             counts: Default::default(),
             queries: Arc::new(Semaphore::new(QUERIES_MAX)),
             receipt_proofs: ReceiptProofs::default(),
             ledger_id: founding.ledger_id(),
-            bureau,
-            outside: OutsideAccess::new(node.clone()),
+            bureau: access.bureau,
+            access,
+            write_log: WriteLog::default(),
             rates: IngressRates::new(limits.rates),
             watches: StreamSlots::new("watches", limits.watches_per_bureau_max),
             submit_streams: StreamSlots::new("submit streams", limits.submit_streams_per_bureau_max),
@@ -108,7 +111,7 @@ impl Service {
             commit,
             cosigned_view,
             stopping,
-        }))
+        })
     }
 
     pub(crate) const fn suite(&self) -> Suite {

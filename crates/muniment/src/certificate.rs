@@ -12,6 +12,11 @@ use x509_parser::time::ASN1Time;
 pub(crate) struct Certificate {
     /// SHA-256 of its DER form.
     pub(crate) fingerprint: Hash,
+    /// SHA-256 of its `SubjectPublicKeyInfo`.
+    pub(crate) key: Hash,
+    /// The role and the name in its SPIFFE name.
+    pub(crate) role: String,
+    pub(crate) name: String,
     /// The trust domain in its SPIFFE name, which identifies its bureau.
     pub(crate) trust_domain: String,
     /// The bureau that it names, if it is an outside certificate.
@@ -43,8 +48,12 @@ impl Certificate {
         // X.509 includes the last second. One more millisecond would exceed the year 9999 ("no expiry").
         let valid =
             v1::Period { from_ms: millis(validity.not_before), to_ms: millis(validity.not_after) + 999 };
+        let (role, name) = path.split_once('/').unwrap_or((path, ""));
         Ok(Self {
             fingerprint: Suite::Sha256.hash(&[der]),
+            key: Suite::Sha256.hash(&[parsed.public_key().raw]),
+            role: role.to_owned(),
+            name: name.to_owned(),
             trust_domain: trust_domain.to_owned(),
             outside,
             valid,

@@ -14,6 +14,7 @@ use crate::commands::authorisation::AuthorisationCommand;
 use crate::commands::bridge::BridgeArguments;
 use crate::commands::bureau::BureauCommand;
 use crate::commands::case::CaseCommand;
+use crate::commands::certificate::CertificateCommand;
 use crate::commands::checkpoint::CheckpointCommand;
 use crate::commands::cluster::ClusterCommand;
 use crate::commands::context::ContextCommand;
@@ -102,7 +103,7 @@ pub(crate) enum Command {
     ///
     /// Log shippers post rows to the intake, which records each once. Gateways call the check before a
     /// request, and can refuse what the ledger would flag. Prints the address of each listener, and runs
-    /// until it is terminated. The context's first endpoint must be your own bureau's member.
+    /// until it is terminated. A context's first endpoint must be its own bureau's member.
     Bridge(BridgeArguments),
     /// Reconcile both sides of each exchange, or compare two periods.
     #[command(subcommand)]
@@ -178,6 +179,9 @@ pub(crate) enum Command {
     /// Inspect and upgrade the cluster. Requires an administrator's certificate.
     #[command(subcommand)]
     Cluster(ClusterCommand),
+    /// Revoke a leaked certificate at every node, and list what it wrote.
+    #[command(subcommand)]
+    Certificate(CertificateCommand),
     /// Manage keys that let clients write while their own member is down. Requires an administrator's
     /// certificate.
     #[command(subcommand)]
@@ -192,7 +196,7 @@ pub(crate) enum Command {
 }
 
 /// Which ledger to call, and how.
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 pub(crate) struct Connection {
     /// Contexts file. Default: muniment/contexts.toml under `$XDG_CONFIG_HOME` or `~/.config`.
     #[arg(long, global = true, value_name = "FILE", env = "MUNIMENT_CONFIG")]

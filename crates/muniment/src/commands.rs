@@ -7,6 +7,7 @@ pub(crate) mod authorisation;
 pub(crate) mod bridge;
 pub(crate) mod bureau;
 pub(crate) mod case;
+pub(crate) mod certificate;
 pub(crate) mod checkpoint;
 pub(crate) mod cluster;
 pub(crate) mod context;
@@ -138,6 +139,7 @@ async fn subcommand(
         Command::Cluster(subcommand) => cluster::run(client, subcommand).await,
         Command::Member(subcommand) => Box::pin(member::run(connection, client, subcommand)).await,
         Command::Trust(TrustCommand::Online(subcommand)) => trust::run(connection, client, subcommand).await,
+        Command::Certificate(subcommand) => Box::pin(certificate::run(connection, client, subcommand)).await,
         Command::Key(subcommand) => key::run(connection, client, subcommand).await,
         Command::Demo(_)
         | Command::Bench(_)

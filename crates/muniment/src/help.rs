@@ -17,7 +17,7 @@ const GROUPS: [(&str, &[&str]); 8] = [
     ),
     ("Evidence commands", &["anchor", "evidence"]),
     ("Governance commands", &["proposal", "bureau", "party", "outside"]),
-    ("Operator commands", &["cluster", "member", "key", "bridge"]),
+    ("Operator commands", &["cluster", "member", "certificate", "key", "bridge"]),
     ("Setup commands", &["context", "trust", "mapping"]),
     ("Demo and test commands", &["demo", "bench", "generate"]),
     ("Shell commands", &["completions", "man"]),

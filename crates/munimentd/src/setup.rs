@@ -14,11 +14,13 @@ use std::net::SocketAddr;
 use std::path::{self, Path, PathBuf};
 
 use anyhow::{Context as _, bail, ensure};
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, Subcommand};
 use muniment_core::contact::{ADDRESS_SHAPE, is_address};
 use muniment_core::founding::Founder;
 use muniment_core::roster::Standing;
 use muniment_core::{LedgerId, pem};
+use muniment_peer::tls::Role;
 use serde_json::json;
 
 use crate::config::{Config, Layers};
@@ -65,7 +67,7 @@ pub(crate) enum Command {
     /// then replaced.
     #[command(after_help = "Example:\n  munimentd setup finish hefei --founding founding --first")]
     Finish(FinishArguments),
-    /// Renew the certificates of the member, the service and the administrator, each with a new key.
+    /// Renew all certificates in the directory, each with a new key.
     ///
     /// A running member loads its new certificate by itself. Every certificate is also kept in issued/,
     /// because you need it to revoke it.
@@ -75,6 +77,9 @@ pub(crate) enum Command {
         /// Instead, issue or renew the certificate of another service, as clients/NAME.pem.
         #[arg(long, value_name = "NAME", value_parser = service_name)]
         client: Option<String>,
+        /// With --client, limit the certificate to one job. Default: its present role, or else client.
+        #[arg(long, requires = "client", value_parser = roles())]
+        role: Option<Role>,
         /// Instead, issue or renew the read replicas' certificate for this address, in replica/, with their
         /// configuration.
         #[arg(long, value_name = "HOST:PORT", conflicts_with = "client", value_parser = address)]
@@ -141,8 +146,8 @@ pub(crate) fn run(command: &Command) -> anyhow::Result<Outcome> {
             let next = copy_config::for_backup(dir)?;
             format!("{}\n{next}", issue(dir, Bearer::Backup, *days)?)
         }
-        Command::Issue { dir, client, days, .. } => {
-            issue(dir, client.as_deref().map_or(Bearer::Bureau, Bearer::Service), *days)?
+        Command::Issue { dir, client, role, days, .. } => {
+            issue(dir, client.as_deref().map_or(Bearer::Bureau, |name| Bearer::Service(name, *role)), *days)?
         }
     };
     Ok(Outcome::with_message(message, json!({})))
@@ -309,6 +314,11 @@ fn authority_name(code: &str) -> String {
 
 fn address(text: &str) -> Result<String, &'static str> {
     is_address(text).then(|| text.to_owned()).ok_or(ADDRESS_SHAPE)
+}
+
+fn roles() -> impl TypedValueParser<Value = Role> {
+    let roles = Role::callers().filter(|role| *role != Role::Admin).map(Role::segment);
+    PossibleValuesParser::new(roles).try_map(|name| Role::of_segment(&name).ok_or("unknown role"))
 }
 
 fn service_name(name: &str) -> Result<String, String> {

@@ -25,7 +25,7 @@ use tokio_rustls::TlsAcceptor;
 
 use super::connection::{Connection, ConnectionInfo};
 use super::connections::{Closed, ClosedCounts, Connections, Full, Handshake, WeakConnections};
-use super::outsiders::Outsiders;
+use super::ledger_trust::LedgerTrust;
 use super::trust::{Purpose, Refusal, Trust};
 use super::verifier::handshake_fault;
 use crate::supervisor::Supervisor;
@@ -121,7 +121,7 @@ impl<E: Into<HandshakeError>> From<E> for Failed {
 struct AcceptLoop {
     acceptor: TlsAcceptor,
     trust: Arc<Trust>,
-    outsiders: Option<Arc<Outsiders>>,
+    ledger: Option<Arc<LedgerTrust>>,
     open: Connections,
     connections: mpsc::Sender<Connection>,
     lingering: Semaphore,
@@ -137,21 +137,21 @@ pub fn accept(
     listener: TcpListener,
     config: Arc<ServerConfig>,
     trust: Arc<Trust>,
-    outsiders: Option<Arc<Outsiders>>,
+    ledger: Option<Arc<LedgerTrust>>,
     options: AcceptOptions,
     supervisor: &dyn Supervisor,
 ) -> Incoming {
     let (sender, connections) = mpsc::channel(WAITING_MAX);
     let open = Connections::new(options);
     let counts = open.counts().clone();
-    let weak_outsiders = outsiders.as_ref().map_or_else(Weak::new, Arc::downgrade);
-    let sweeping = sweep(open.downgrade(), Arc::downgrade(&trust), weak_outsiders);
+    let weak_ledger = ledger.as_ref().map_or_else(Weak::new, Arc::downgrade);
+    let sweeping = sweep(open.downgrade(), Arc::downgrade(&trust), weak_ledger);
     supervisor.spawn("ending old connections", Box::pin(sweeping));
     let lingering = Semaphore::new(LINGERING_MAX);
     let accepting = AcceptLoop {
         acceptor: TlsAcceptor::from(config),
         trust,
-        outsiders,
+        ledger,
         open,
         connections: sender,
         lingering,
@@ -163,13 +163,13 @@ pub fn accept(
 
 /// Cuts expired connections for as long as the port or any connection exists. Certificates are checked
 /// against the wall clock, so that a suspended machine or a clock change does not delay the cut.
-async fn sweep(open: WeakConnections, trust: Weak<Trust>, outsiders: Weak<Outsiders>) {
+async fn sweep(open: WeakConnections, trust: Weak<Trust>, ledger: Weak<LedgerTrust>) {
     loop {
         tokio::time::sleep(SWEEP_INTERVAL).await;
         let (Some(open), Some(trust)) = (open.upgrade(), trust.upgrade()) else { return };
         trust.cut_expired(UnixTime::now());
-        if let Some(outsiders) = outsiders.upgrade() {
-            outsiders.cut_refused(UnixTime::now());
+        if let Some(ledger) = ledger.upgrade() {
+            ledger.cut_refused(UnixTime::now());
         }
         open.sweep();
     }
@@ -280,10 +280,14 @@ impl AcceptLoop {
         let (_, session) = stream.get_ref();
         let (identity, guard) = match session.peer_certificates() {
             Some(chain) => {
-                let outsider = self.outsiders.as_ref().and_then(|outsiders| outsiders.enter(chain));
+                let outsider = self.ledger.as_ref().and_then(|ledger| ledger.enter(chain));
                 let (identity, guard) =
                     outsider.unwrap_or_else(|| self.trust.enter(chain, Purpose::Client))?;
-                (Some(Arc::new(identity)), guard)
+                let identity = Arc::new(identity);
+                if let Some(ledger) = self.ledger.as_ref().filter(|_| !identity.is_outside) {
+                    ledger.watch(&identity, guard.cutter());
+                }
+                (Some(identity), guard)
             }
             None => (None, self.trust.enter_anonymous()),
         };

@@ -9,8 +9,9 @@ use rustls::version::TLS13;
 use rustls::{ClientConfig, ServerConfig};
 
 use super::credentials::Credentials;
-use super::identity::{Role, SpiffeId};
-use super::outsiders::Outsiders;
+use super::identity::SpiffeId;
+use super::ledger_trust::LedgerTrust;
+use super::role::Role;
 use super::trust::Trust;
 use super::verifier::{ClientVerifier, NodeVerifier};
 
@@ -21,8 +22,8 @@ pub struct ServerPolicy {
     pub roles: Vec<Role>,
     /// Bearers that are admitted whatever their role, unless their CA has left the ledger.
     pub names: Vec<SpiffeId>,
-    /// Callers whose certificates the ledger pins. Pass the same value to [`super::accept()`].
-    pub outsiders: Option<Arc<Outsiders>>,
+    /// What the ledger says about callers. Pass the same value to [`super::accept()`].
+    pub ledger: Option<Arc<LedgerTrust>>,
     /// Whether clients without a certificate are admitted. An invalid certificate is still refused.
     pub anonymous: bool,
     /// Whether HTTP/1.1 is offered besides HTTP/2 (ALPN).
@@ -33,15 +34,15 @@ impl ServerPolicy {
     /// Port 7444: nodes, by HTTP/2.
     #[must_use]
     pub fn peers() -> Self {
-        Self { roles: vec![Role::Node], names: Vec::new(), outsiders: None, anonymous: false, http1: false }
+        Self { roles: vec![Role::Node], names: Vec::new(), ledger: None, anonymous: false, http1: false }
     }
 
     /// Port 7443: services and operators, by HTTP/2 and HTTP/1.1; browsers without a certificate if
     /// `anonymous`.
     #[must_use]
     pub fn clients(anonymous: bool) -> Self {
-        let roles = vec![Role::Client, Role::Admin];
-        Self { roles, names: Vec::new(), outsiders: None, anonymous, http1: true }
+        let roles = Role::callers().collect();
+        Self { roles, names: Vec::new(), ledger: None, anonymous, http1: true }
     }
 }
 

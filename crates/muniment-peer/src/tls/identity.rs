@@ -8,6 +8,8 @@ use thiserror::Error;
 use x509_parser::extensions::GeneralName;
 use x509_parser::parse_x509_certificate;
 
+use super::role::Role;
+
 /// The maximum size of a SPIFFE ID (SPIFFE-ID 2.3).
 const ID_BYTES_MAX: usize = 2048;
 const NAME_BYTES_MAX: usize = 255;
@@ -15,17 +17,6 @@ const NAME_BYTES_MAX: usize = 255;
 const OUTSIDE: &str = "outside";
 /// The most characters of untrusted text that an error quotes.
 const SHOWN_MAX: usize = 120;
-
-/// The role of a certificate's bearer in its bureau.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Role {
-    /// A node of the ledger.
-    Node,
-    /// A service that submits and reads.
-    Client,
-    /// An operator.
-    Admin,
-}
 
 /// A bearer's name in a certificate: `spiffe://<trust domain>/<role>/<name>`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -51,6 +42,11 @@ pub struct Identity {
     pub name: String,
     /// Fingerprint: SHA-256 of the certificate's DER.
     pub certificate: [u8; 32],
+    /// SHA-256 of its `SubjectPublicKeyInfo`. Anyone can change the fingerprint, by negating a part of an ECDSA
+    /// signature, but not this.
+    pub key: [u8; 32],
+    /// When the certificate expires, in seconds since 1970.
+    pub expires_at: i64,
     /// Whether only removed nodes have that CA. Such a bearer may only learn of its removal.
     pub is_former: bool,
     /// Whether the ledger pins the certificate. The role is then `Client`, and the domain is not verified.
@@ -67,35 +63,16 @@ pub enum IdentityError {
     #[error("the certificate has {0} URI names, not exactly one")]
     UriNames(usize),
     /// The URI is not a SPIFFE ID.
-    #[error("the certificate's URI {0:?} is not spiffe://<trust domain>/<node, client or admin>/<name>")]
+    #[error("the certificate's URI {0:?} is not spiffe://<trust domain>/<role>/<name>")]
     NotSpiffe(String),
     /// The role is unknown.
-    #[error("the certificate's role {0:?} is not node, client or admin")]
+    #[error(
+        "the certificate's role {0:?} is not node, admin, client, console, reader, reporter, checker or stamper"
+    )]
     UnknownRole(String),
     /// No bureau of this ledger has that trust domain.
     #[error("no bureau of this ledger has the trust domain {0:?}")]
     UnknownTrustDomain(String),
-}
-
-impl Role {
-    /// Every role.
-    pub const ALL: [Self; 3] = [Self::Node, Self::Client, Self::Admin];
-
-    /// The role as it is written in a certificate.
-    #[must_use]
-    pub const fn segment(self) -> &'static str {
-        match self {
-            Self::Node => "node",
-            Self::Client => "client",
-            Self::Admin => "admin",
-        }
-    }
-}
-
-impl fmt::Display for Role {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.segment())
-    }
 }
 
 impl SpiffeId {
@@ -124,8 +101,7 @@ impl SpiffeId {
     /// [`IdentityError::NotSpiffe`] or [`IdentityError::UnknownRole`].
     pub fn parse(uri: &str) -> Result<Self, IdentityError> {
         let [trust_domain, segment, name] = segments(uri)?;
-        let role = Role::ALL.into_iter().find(|role| role.segment() == segment);
-        let role = role.ok_or_else(|| IdentityError::UnknownRole(shown(segment)))?;
+        let role = Role::of_segment(segment).ok_or_else(|| IdentityError::UnknownRole(shown(segment)))?;
         Ok(Self { trust_domain: trust_domain.to_owned(), role, name: name.to_owned() })
     }
 
@@ -148,7 +124,10 @@ impl Identity {
     pub(super) fn new(bureau: BureauNumber, id: SpiffeId, der: &[u8], is_former: bool) -> Self {
         let SpiffeId { trust_domain, role, name } = id;
         let certificate = Sha256::digest(der).into();
-        Self { bureau, trust_domain, role, name, certificate, is_former, is_outside: false }
+        let (key, expires_at) = parse_x509_certificate(der)
+            .map(|(_, it)| (Sha256::digest(it.public_key().raw).into(), it.validity().not_after.timestamp()))
+            .expect("its name was read from it");
+        Self { bureau, trust_domain, role, name, certificate, key, expires_at, is_former, is_outside: false }
     }
 
     /// The identity that a certificate claims, if its URI is `spiffe://<domain>/outside/<bureau number>`.

@@ -28,10 +28,11 @@ use x509_parser::time::ASN1Time;
 use super::config::provider;
 use super::guard::{Bearer, Guard, OpenConnections};
 use super::hints::Hints;
-use super::identity::{Identity, IdentityError, Role, SpiffeId};
+use super::identity::{Identity, IdentityError, SpiffeId};
+use super::ledger_trust::NotPinned;
 use super::list_files::ListFiles;
-use super::outsiders::NotPinned;
 use super::revocation::{RevocationError, RevocationLists, issuer_key};
+use super::role::Role;
 use super::undecided::Undecided;
 use lists::ListState;
 
@@ -160,6 +161,12 @@ pub enum Refusal {
         bureau: BureauNumber,
         /// Why it is refused.
         reason: NotPinned,
+    },
+    /// Its bureau has revoked its key in the ledger.
+    #[error("the certificate of {id} is revoked in the ledger")]
+    Revoked {
+        /// The name in the certificate.
+        id: SpiffeId,
     },
     /// The server is not the node that was called.
     #[error("{found} responded instead of {expected}")]

@@ -14,7 +14,7 @@ use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 
 use super::config::{ServerPolicy, provider};
 use super::identity::SpiffeId;
-use super::outsiders::NotPinned;
+use super::ledger_trust::NotPinned;
 use super::trust::{Purpose, Refusal, Trust};
 
 #[derive(Debug)]
@@ -59,7 +59,7 @@ impl ClientCertVerifier for ClientVerifier {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
-        if let Some(verified) = self.policy.outsiders.as_ref().and_then(|it| it.verify(end_entity, now)) {
+        if let Some(verified) = self.policy.ledger.as_ref().and_then(|it| it.verify(end_entity, now)) {
             return verified.map(|_| ClientCertVerified::assertion()).map_err(alert);
         }
         let chain = chain(end_entity, intermediates);
@@ -69,6 +69,7 @@ impl ClientCertVerifier for ClientVerifier {
         if identity.is_former || !self.policy.names.contains(&identity.spiffe_id()) {
             Refusal::unless_role(&identity, &self.policy.roles).map_err(alert)?;
         }
+        self.policy.ledger.iter().try_for_each(|ledger| ledger.verify_issued(&identity)).map_err(alert)?;
         Ok(ClientCertVerified::assertion())
     }
 
@@ -147,7 +148,9 @@ fn chain<'a>(
 fn alert(refusal: Refusal) -> Error {
     let error = match &refusal {
         Refusal::Chain { error, .. } => error,
-        Refusal::Outside { reason: NotPinned::Revoked, .. } => return CertificateError::Revoked.into(),
+        Refusal::Outside { reason: NotPinned::Revoked, .. } | Refusal::Revoked { .. } => {
+            return CertificateError::Revoked.into();
+        }
         Refusal::Outside { reason: NotPinned::OutOfDate, .. } => return CertificateError::Expired.into(),
         // This alert does not blame the certificate, so the client tries again.
         Refusal::Outside { reason: NotPinned::Undecided, .. } => return Error::General(refusal.to_string()),

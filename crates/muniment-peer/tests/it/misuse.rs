@@ -75,7 +75,7 @@ async fn a_certificate_needs_one_valid_uri_and_the_ca_of_its_own_bureau() {
         ("only a DNS name", own(&dns), "has 0 URI names"),
         ("another scheme", own(&Wanted::named("https://bozhou.example/node/bozhou")), "is not spiffe://"),
         ("a longer path", own(&Wanted::named(&format!("{node}/x"))), "is not spiffe://"),
-        ("an unknown role", own(&Wanted::named(&bench.uri(2, "root"))), "is not node, client or admin"),
+        ("an unknown role", own(&Wanted::named(&bench.uri(2, "root"))), "is not node, admin, client,"),
         ("a strange domain", own(&Wanted::named("spiffe://strange.example/node/x")), "no bureau"),
         ("the domain in capitals", own(&Wanted::named("spiffe://BOZHOU.example/node/x")), "no bureau"),
         ("expired", own(&old), "expired on"),

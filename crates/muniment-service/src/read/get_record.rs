@@ -28,7 +28,7 @@ pub(crate) async fn get_record(
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
     let leaf = find(service, call, &view, name).await?;
     tracing::Span::current().record("leaf", leaf.0);
-    let (own_view, index, caller) = (Arc::clone(&view), service.index.clone(), call.caller.bureau);
+    let (own_view, index, caller) = (Arc::clone(&view), service.index.clone(), call.caller.reader());
     let record = blocking(move || {
         let reader = LeafReader { view: &own_view, index: &index, caller, decode: request.decode };
         reader.stored(leaf, &reader.stub(leaf)?)

@@ -6,17 +6,19 @@ use muniment_core::digest::{content_digest, record_digest};
 use muniment_core::leaf::leaf_terms_digest;
 use muniment_core::{Blind, BureauNumber, Hash, Kind, LeafIndex, Reason, Stub, UnixMillis, v1 as records};
 use muniment_ledger::{Leaves, may_read_among};
+use muniment_peer::tls::Role;
 use muniment_proto::v1;
 use muniment_raft::LedgerView;
 use prost::Message as _;
 
 use super::secondary_index::SecondaryIndex;
 use crate::refused::{ApiResult, Refused};
+use crate::rights::Reader;
 
 pub(crate) struct LeafReader<'a> {
     pub(crate) view: &'a LedgerView,
     pub(crate) index: &'a SecondaryIndex,
-    pub(crate) caller: BureauNumber,
+    pub(crate) caller: Reader,
     /// Whether records are sent decoded, too.
     pub(crate) decode: bool,
 }
@@ -33,7 +35,7 @@ struct Body {
 impl<'a> LeafReader<'a> {
     /// A reader for the node's own searches, which serve no bodies.
     pub(crate) const fn of_node(view: &'a LedgerView, index: &'a SecondaryIndex) -> Self {
-        Self { view, index, caller: BureauNumber(0), decode: false }
+        Self { view, index, caller: Reader { bureau: BureauNumber(0), role: Role::Node }, decode: false }
     }
 
     /// Returns NOT_FOUND for a leaf beyond the view.
@@ -93,9 +95,12 @@ impl<'a> LeafReader<'a> {
     /// Whether the caller may read a leaf's body. Leaves that the ledger writes itself have no record, and
     /// everyone may read them. Blocks.
     pub(crate) fn may_read(&self, leaf: LeafIndex, record: Option<&records::Record>) -> ApiResult<bool> {
-        record.map_or(Ok(true), |record| {
-            self.view.state.read(|state| may_read_among(self, record, leaf, self.caller, state))?
-        })
+        let Some(record) = record else { return Ok(true) };
+        let kind = muniment_core::record::kind(record);
+        if !kind.is_some_and(|kind| self.caller.may_read(kind, BureauNumber(record.submitter))) {
+            return Ok(false);
+        }
+        self.view.state.read(|state| may_read_among(self, record, leaf, self.caller.bureau, state))?
     }
 
     /// A leaf's blind, bytes and record. Only the checksum of its frame is verified.

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muniment_core::{BureauNumber, LeafIndex, Stub, TreeSize};
+use muniment_core::{LeafIndex, Stub, TreeSize};
 use muniment_proto::record_filter::{PageToken, RecordFilter, page_size};
 use muniment_proto::{identifiers, v1};
 use muniment_raft::LedgerView;
@@ -17,6 +17,7 @@ use crate::read::proofs::page_proof;
 use crate::read::secondary_index::SecondaryIndex;
 use crate::refused::ApiResult;
 use crate::request_validator::Call;
+use crate::rights::Reader;
 use crate::service::Service;
 
 const SCANNED_LEAVES_MAX: u64 = 65_536;
@@ -42,7 +43,7 @@ pub(crate) struct ScanLimits {
 #[derive(Clone)]
 pub(crate) struct Scan {
     pub(crate) index: SecondaryIndex,
-    pub(crate) caller: BureauNumber,
+    pub(crate) caller: Reader,
     pub(crate) filter: RecordFilter,
     pub(crate) decode: bool,
 }
@@ -64,7 +65,7 @@ pub(crate) async fn list_records(
     let range = identifiers::leaf_range(request.from_leaf, request.until_leaf, pinned)?;
     let from = token.map_or(range.start, |token| token.next.clamp(range.start, range.end));
     let scan =
-        Scan { index: service.index.clone(), caller: call.caller.bureau, filter, decode: request.decode };
+        Scan { index: service.index.clone(), caller: call.caller.reader(), filter, decode: request.decode };
     let until = range.end;
     let size = view.size;
     let limits = ScanLimits { records, bytes: PAGE_BYTES_MAX };

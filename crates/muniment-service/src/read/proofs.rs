@@ -35,7 +35,7 @@ pub(crate) async fn get_receipt(
         return Err(not_cosigned(TreeSize::after(leaf)));
     }
     let ProvenReceipt { mut receipt, mut text, record } = make_receipt(service, leaf).await?;
-    let (own_view, index, caller) = (Arc::clone(&view), service.index.clone(), call.caller.bureau);
+    let (own_view, index, caller) = (Arc::clone(&view), service.index.clone(), call.caller.reader());
     let may_read = blocking(move || {
         LeafReader { view: &own_view, index: &index, caller, decode: false }.may_read(leaf, record.as_ref())
     })

@@ -22,6 +22,7 @@ use super::search::search;
 use super::{blocking, read_state};
 use crate::refused::{ApiResult, Refused};
 use crate::request_validator::Call;
+use crate::rights::Reader;
 use crate::service::Service;
 
 /// Queries that one node works on at a time.
@@ -36,16 +37,8 @@ pub(crate) async fn query(
     let (question, suite) = (checked_question(service, &request)?, service.suite());
     let (view, size, checkpoint) = pin(service, call, &request).await?;
     let is_open = request.by_days && question.is_by_days();
-    let (asked, caller) = (question.clone(), call.caller.bureau);
-    let may_ask = read_state(Arc::clone(&view), move |state| {
-        Ok(if is_open { MayAsk::Yes } else { may_ask(&asked, caller, state) })
-    })
-    .await?;
-    if may_ask == MayAsk::No {
-        let message = "only auditors and supervisors may ask this. Restrict the question to your own bureau as \
-                       provider, consumer or submitter, or to authorisations that it is a party to";
-        return Err(Refused::new(Reason::NotPermitted, message));
-    }
+    let caller = call.caller.reader();
+    let may_ask = if is_open { MayAsk::Yes } else { permitted(&view, &question, caller).await? };
     let from = LeafIndex(request.from_leaf);
     if from.0 >= size.0 {
         return Err(FieldError::invalid("from_leaf", format!("is not below the tree size {size}")).into());
@@ -99,6 +92,31 @@ pub(crate) async fn query(
         tree_size: size.0,
         next_leaf: matches.until.0,
     })
+}
+
+/// Fails unless the caller may ask the question, or may under a condition.
+async fn permitted(
+    view: &Arc<LedgerView>,
+    question: &evidence::Question,
+    caller: Reader,
+) -> ApiResult<MayAsk> {
+    if question.needs_records() && !caller.may_read_matches(question) {
+        let message = format!(
+            "a {}'s certificate may search only records that it may read. Name their kinds, and for reports \
+             your own bureau as submitter",
+            caller.role
+        );
+        return Err(Refused::new(Reason::NotPermitted, message));
+    }
+    let asked = question.clone();
+    let may_ask =
+        read_state(Arc::clone(view), move |state| Ok(may_ask(&asked, caller.bureau, state))).await?;
+    if may_ask == MayAsk::No {
+        let message = "only auditors and supervisors may ask this. Restrict the question to your own bureau as \
+                       provider, consumer or submitter, or to authorisations that it is a party to";
+        return Err(Refused::new(Reason::NotPermitted, message));
+    }
+    Ok(may_ask)
 }
 
 /// Refuses a page with an unreadable record that cites one of the question's authorisations before the grant.

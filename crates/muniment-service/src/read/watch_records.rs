@@ -57,7 +57,8 @@ pub(crate) async fn watch_records(
         }
     }
     catch_up_with_checkpoints(service).await;
-    let scan = Scan { index: service.index.clone(), caller: bureau, filter, decode: request.decode };
+    let scan =
+        Scan { index: service.index.clone(), caller: call.caller.reader(), filter, decode: request.decode };
     let (outbox, stream) = outbox(1);
     let watch = Watch { service: Arc::clone(service), caller: call.caller.clone(), scan, next, _slot: slot };
     tokio::spawn(watch.run(outbox));
@@ -176,7 +177,7 @@ impl Watch {
         records: Vec<v1::StoredRecord>,
         outbox: &Outbox<v1::WatchRecordsResponse>,
     ) -> ApiResult<bool> {
-        self.service.outside.confirm(&self.caller)?;
+        self.service.access.confirm(&self.caller)?;
         let message = v1::WatchRecordsResponse {
             header: Some(self.service.header_at(sealed.view.size)),
             proof: page_proof(&self.service, &records, &sealed.checkpoint).await?,

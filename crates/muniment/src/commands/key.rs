@@ -37,8 +37,8 @@ pub(crate) enum KeyCommand {
     Bind(BindArguments),
     /// Revoke a binding, so that its admission key no longer signs for the bureau.
     ///
-    /// The certificate can still connect, read, and write through its own member. To stop that too, put it on
-    /// your CA's revocation list.
+    /// The certificate can still connect, read, and write through its own member. To stop that too, use
+    /// `muniment certificate revoke`.
     Revoke(RevokeArguments),
 }
 
@@ -179,6 +179,11 @@ fn locate(
     let (name, domain) = (path.display(), &certificate.trust_domain);
     let refusal = if *domain != own {
         format!("{name} belongs to {domain}, not to {own}: use that bureau's administrator's context")
+    } else if ["console", "reader", "reporter", "checker", "stamper"].contains(&&*certificate.role) {
+        format!(
+            "{name} is limited to one job, but a dishonest member would let a bound key sign any record: call your \
+             own bureau's member or replicas, or bind a client's certificate"
+        )
     } else if certificate.valid.to_ms <= now().0 {
         format!("{name} has expired: renew it first")
     } else if out.exists() && replaceable.as_ref() != Some(&out) {

@@ -143,7 +143,14 @@ fn certify(bureau: &Bureau) -> anyhow::Result<()> {
     write(&dir.join("ca.key"), authority.key_pem())?;
     let node = format!("node/{}", city.code);
     let replica = format!("node/{}", SpiffeId::replica(&bureau.trust_domain(), city.code).name);
-    let others = [("client", "client/exchange-gateway"), ("admin", "admin/operator")];
+    let others = [
+        ("client", "client/exchange-gateway"),
+        ("admin", "admin/operator"),
+        ("reader", "reader/watcher"),
+        ("reporter", "reporter/gateway"),
+        ("checker", "checker/gateway"),
+        ("stamper", "stamper/timestamp"),
+    ];
     for (name, path) in [("node", &*node), ("replica", &*replica)].into_iter().chain(others) {
         let id = format!("spiffe://{}/{path}", bureau.trust_domain());
         let issued = authority.issue(name, &id, &["localhost", "127.0.0.1"], None)?;

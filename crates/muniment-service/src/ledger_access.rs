@@ -1,36 +1,50 @@
-//! Decides from the published state whether an outside certificate may call.
+//! Decides from the published state whether a certificate may call.
+//!
+//! An outside certificate must be pinned. Any other is refused once its bureau has bound and revoked the SHA-256
+//! of its public key. Every rules version accepts those two records. Revoking the certificate's own fingerprint
+//! ends only its admission key, as it always has.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Instant;
 
 use muniment_core::members::MemberList;
 use muniment_core::{BureauNumber, Hash, Reason};
 use muniment_ledger::StateView;
 use muniment_ledger::state::changes::Changes;
 use muniment_ledger::state::entities::Certificate;
-use muniment_peer::tls::{NotPinned, Pins};
+use muniment_peer::tls::{Identity, NotPinned, Pins};
 use parking_lot::Mutex;
 
 use crate::caller::Caller;
+use crate::caller_expiry::CallerExpiry;
 use crate::node::Node;
 use crate::refused::{ApiResult, Refused};
 use crate::service::Service;
 
-pub(crate) struct OutsideAccess {
+pub(crate) struct LedgerAccess {
     node: Node,
+    /// The node's own bureau.
+    pub(crate) bureau: BureauNumber,
+    pub(crate) expiry: CallerExpiry,
     /// The bureaus of the ended epochs, and how many epochs those are. Decoding their lists is slow.
     earlier: Mutex<(usize, BTreeSet<BureauNumber>)>,
 }
 
-impl OutsideAccess {
-    pub(crate) fn new(node: Node) -> Arc<Self> {
-        Arc::new(Self { node, earlier: Mutex::default() })
+impl LedgerAccess {
+    pub(crate) fn new(node: Node, bureau: BureauNumber) -> Arc<Self> {
+        Arc::new(Self { node, bureau, expiry: CallerExpiry::default(), earlier: Mutex::default() })
     }
 
-    /// Checks an outside caller again, after records were read for it and before they are sent. The handshake
-    /// may have seen an older state: that of a node that was catching up, or of a replica that forwards.
+    /// Checks a caller again, after records were read for it and before they are sent, and before a forwarded
+    /// write. The handshake may have seen an older state: that of a node that was catching up, or of a replica.
     pub(crate) fn confirm(&self, caller: &Caller) -> ApiResult<()> {
-        let Some(certificate) = caller.outside_certificate() else { return Ok(()) };
+        let Some(certificate) = caller.outside_certificate() else {
+            if caller.key.map_or(Ok(false), |key| self.is_revoked(caller.bureau, key))? {
+                return Err(Refused::new(Reason::Unauthenticated, "the caller's certificate is revoked"));
+            }
+            return Ok(());
+        };
         self.check_in(&self.node.view()?.state, caller.bureau, certificate).map_err(|reason| {
             let message = format!("the outside certificate of bureau {} {reason}", caller.bureau);
             Refused::new(
@@ -42,6 +56,13 @@ impl OutsideAccess {
                 message,
             )
         })
+    }
+
+    /// A node that has no state yet serves no records, but must answer its administrators.
+    fn is_revoked(&self, bureau: BureauNumber, key: Hash) -> ApiResult<bool> {
+        let Ok(view) = self.node.view() else { return Ok(false) };
+        let from = view.state.read(|state| state.get::<Certificate>(&(bureau, key.0))?.revoked_from)?;
+        Ok(from.is_some_and(|from| from <= view.state.head().accepted_at.max(Service::now())))
     }
 
     fn check_in(&self, state: &StateView, bureau: BureauNumber, certificate: Hash) -> Result<(), NotPinned> {
@@ -73,9 +94,21 @@ impl OutsideAccess {
     }
 }
 
-impl Pins for OutsideAccess {
+impl Pins for LedgerAccess {
     fn check(&self, bureau: BureauNumber, certificate: Hash) -> Result<(), NotPinned> {
         let view = self.node.view().map_err(|_| NotPinned::Undecided)?;
         self.check_in(&view.state, bureau, certificate)
+    }
+
+    /// If the state cannot be read, [`Self::confirm`] still withholds all records.
+    fn admits(&self, identity: &Identity) -> bool {
+        let is_revoked = self.is_revoked(identity.bureau, Hash(identity.key)).unwrap_or(false);
+        let caller = format!("{}/{}", identity.role, identity.name);
+        match is_revoked {
+            _ if identity.bureau != self.bureau => {}
+            true => self.expiry.forget(&caller, identity.expires_at),
+            false => self.expiry.saw(caller, identity.expires_at, Instant::now()),
+        }
+        !is_revoked
     }
 }

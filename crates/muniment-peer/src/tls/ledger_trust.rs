@@ -1,28 +1,35 @@
-//! Authenticates callers whose bureau has no member, and therefore no CA.
+//! What the ledger adds to the CAs: certificates that it pins, and keys that it revokes.
 //!
-//! Such a certificate has the URI `spiffe://<any domain>/outside/<bureau number>`. Its issuer counts for
-//! nothing: it is accepted only while the ledger pins its SHA-256 to that bureau. [`super::Trust`] never
-//! accepts it, so a port without [`Outsiders`] does not either.
+//! A bureau without a member has no CA. Its certificate has the URI
+//! `spiffe://<any domain>/outside/<bureau number>`, and its issuer counts for nothing: it is accepted only while
+//! the ledger pins its SHA-256 to that bureau. [`super::Trust`] never accepts it, so a port without a
+//! [`LedgerTrust`] does not either.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
 use muniment_core::{BureauNumber, Hash};
+use parking_lot::Mutex;
 use rustls_pki_types::{CertificateDer, UnixTime};
 use thiserror::Error;
 use x509_parser::parse_x509_certificate;
 
-use super::guard::{Guard, OpenConnections};
+use super::guard::{Cutter, Guard, OpenConnections};
 use super::identity::Identity;
 use super::trust::{Purpose, Refusal};
 
-/// The certificates that a majority has pinned.
+/// The certificates that a majority has pinned, and the keys that bureaus have revoked.
 pub trait Pins: Send + Sync {
     /// Checks that the certificate with this SHA-256 may now call in the bureau's name. It must not block.
     ///
     /// # Errors
     /// [`NotPinned`].
     fn check(&self, bureau: BureauNumber, certificate: Hash) -> Result<(), NotPinned>;
+
+    /// Whether a certificate that its bureau's CA has issued may call. It is asked at the handshake, and
+    /// once a second while the certificate has a connection.
+    fn admits(&self, identity: &Identity) -> bool;
 }
 
 /// Why an outside certificate is refused. The text continues "the outside certificate of bureau N".
@@ -45,17 +52,23 @@ pub enum NotPinned {
     OutOfDate,
 }
 
-/// The outside callers of one port, and their open connections.
-pub struct Outsiders {
+/// The open connections of one port, which are cut when the ledger refuses their certificates.
+pub struct LedgerTrust {
     pins: Arc<dyn Pins>,
+    /// Those of outside callers.
     open: OpenConnections,
+    /// The others, by their certificate's fingerprint.
+    issued: Mutex<BTreeMap<[u8; 32], Bearers>>,
 }
 
-impl Outsiders {
+/// A certificate's identity and its connections.
+type Bearers = (Arc<Identity>, Vec<Cutter>);
+
+impl LedgerTrust {
     /// Accepts the certificates that `pins` has.
     #[must_use]
     pub fn new(pins: Arc<dyn Pins>) -> Arc<Self> {
-        Arc::new(Self { pins, open: OpenConnections::default() })
+        Arc::new(Self { pins, open: OpenConnections::default(), issued: Mutex::default() })
     }
 
     /// Verifies a leaf certificate. `None` if it does not have an outside URI.
@@ -78,8 +91,39 @@ impl Outsiders {
         )
     }
 
+    /// Refuses a certificate that its CA accepts, if the ledger does not.
+    pub(super) fn verify_issued(&self, identity: &Identity) -> Result<(), Refusal> {
+        if self.pins.admits(identity) { Ok(()) } else { Err(Refusal::Revoked { id: identity.spiffe_id() }) }
+    }
+
+    /// Ties a connection to [`Self::verify_issued`].
+    pub(super) fn watch(&self, identity: &Arc<Identity>, connection: Cutter) {
+        let mut issued = self.issued.lock();
+        issued
+            .entry(identity.certificate)
+            .or_insert_with(|| (Arc::clone(identity), Vec::new()))
+            .1
+            .push(connection);
+    }
+
+    fn open_issued(&self) -> Vec<Bearers> {
+        let mut issued = self.issued.lock();
+        issued.retain(|_, (_, connections)| {
+            connections.retain(Cutter::is_open);
+            !connections.is_empty()
+        });
+        issued.values().cloned().collect()
+    }
+
     /// Cuts the connections whose certificate is no longer accepted. Accept loops call it once a second.
     pub(super) fn cut_refused(&self, now: UnixTime) {
+        for (identity, connections) in self.open_issued() {
+            if let Err(refusal) = self.verify_issued(&identity)
+                && connections.iter().filter(|it| it.cut()).count() > 0
+            {
+                tracing::warn!(%refusal, "closed its open connections");
+            }
+        }
         for bearer in self.open.bearers() {
             if let Some(Err(refusal)) = bearer.chain.first().and_then(|leaf| self.verify(leaf, now))
                 && bearer.cut()
@@ -99,9 +143,9 @@ fn check_dates(leaf: &[u8], now: UnixTime) -> Result<(), NotPinned> {
     if is_valid { Ok(()) } else { Err(NotPinned::OutOfDate) }
 }
 
-impl fmt::Debug for Outsiders {
+impl fmt::Debug for LedgerTrust {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Outsiders").finish_non_exhaustive()
+        f.debug_struct("LedgerTrust").finish_non_exhaustive()
     }
 }
 
@@ -111,7 +155,7 @@ mod tests {
 
     use rcgen::{CertificateParams, KeyPair, SanType};
 
-    use super::super::identity::Role;
+    use super::super::role::Role;
     use super::*;
 
     struct Everything;
@@ -119,6 +163,10 @@ mod tests {
     impl Pins for Everything {
         fn check(&self, _: BureauNumber, _: Hash) -> Result<(), NotPinned> {
             Ok(())
+        }
+
+        fn admits(&self, _: &Identity) -> bool {
+            true
         }
     }
 
@@ -132,8 +180,8 @@ mod tests {
 
     #[test]
     fn only_one_canonical_outside_uri_names_an_outsider() {
-        let outsiders = Outsiders::new(Arc::new(Everything));
-        let verify = |uris: &[&str]| outsiders.verify(&certificate(uris), UnixTime::now());
+        let ledger = LedgerTrust::new(Arc::new(Everything));
+        let verify = |uris: &[&str]| ledger.verify(&certificate(uris), UnixTime::now());
         let identity = verify(&["spiffe://any.example/outside/4"]).unwrap().unwrap();
         assert_eq!((identity.bureau, identity.role), (BureauNumber(4), Role::Client));
         for path in
@@ -147,12 +195,11 @@ mod tests {
 
     #[test]
     fn a_connection_is_cut_when_its_certificate_expires_although_it_is_pinned() {
-        let outsiders = Outsiders::new(Arc::new(Everything));
-        let (_, guard) =
-            outsiders.enter(&[certificate(&["spiffe://any.example/outside/4"])]).unwrap().unwrap();
+        let ledger = LedgerTrust::new(Arc::new(Everything));
+        let (_, guard) = ledger.enter(&[certificate(&["spiffe://any.example/outside/4"])]).unwrap().unwrap();
         let last_second = u64::try_from(rcgen::date_time_ymd(3000, 1, 1).unix_timestamp()).unwrap();
         for (seconds, is_cut) in [(last_second, false), (last_second + 1, true)] {
-            outsiders.cut_refused(UnixTime::since_unix_epoch(Duration::from_secs(seconds)));
+            ledger.cut_refused(UnixTime::since_unix_epoch(Duration::from_secs(seconds)));
             assert_eq!(guard.is_cut(), is_cut);
         }
     }

@@ -1,0 +1,93 @@
+//! Which kinds of record each role may submit and read (`docs/operate/rights.md`).
+//!
+//! These limits come on top of the bureau's rights. Every path to a record's body goes through
+//! [`Reader::may_read`], and every write through [`may_submit`].
+
+use muniment_core::v1::Question;
+use muniment_core::{BureauNumber, Kind, Nature};
+use muniment_peer::tls::Role;
+
+/// What a gateway or a service reports. Corrections and replies are facts too, but change what others mean.
+const REPORTS: [Kind; 8] = [
+    Kind::AccessExecuted,
+    Kind::SubjectsListed,
+    Kind::DataDelivered,
+    Kind::DeliveryAcknowledged,
+    Kind::LicenceUsed,
+    Kind::UsageReported,
+    Kind::DataDestroyed,
+    Kind::LedgerRead,
+];
+/// What a gateway needs in order to cite an authorisation.
+const GRANTS: [Kind; 5] = [
+    Kind::AuthorisationGranted,
+    Kind::AuthorisationAmended,
+    Kind::AuthorisationSuspended,
+    Kind::AuthorisationResumed,
+    Kind::AuthorisationRevoked,
+];
+/// What staff do in the console. A reply is an annotation.
+const BY_STAFF: [Kind; 6] = [
+    Kind::Annotated,
+    Kind::CaseOpened,
+    Kind::CaseClosed,
+    Kind::AuthorisationSuspended,
+    Kind::AuthorisationResumed,
+    Kind::AuthorisationRevoked,
+];
+
+/// Whether a kind governs the ledger or a bureau's keys.
+pub(crate) fn is_for_administrators(kind: Kind) -> bool {
+    kind.row().nature == Nature::Governance
+        || matches!(kind, Kind::CertificateBound | Kind::CertificateRevoked)
+}
+
+pub(crate) fn may_submit(role: Role, kind: Kind) -> bool {
+    match role {
+        Role::Admin => true,
+        Role::Client => !is_for_administrators(kind),
+        Role::Console => BY_STAFF.contains(&kind),
+        Role::Reporter => REPORTS.contains(&kind),
+        Role::Stamper => kind == Kind::Anchor,
+        Role::Node | Role::Reader | Role::Checker => false,
+    }
+}
+
+/// Whether a role may use streams. A far position makes a stream's later records count as duplicates.
+pub(crate) const fn may_use_streams(role: Role) -> bool {
+    matches!(role, Role::Admin | Role::Client | Role::Reporter)
+}
+
+/// Who reads.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Reader {
+    pub(crate) bureau: BureauNumber,
+    pub(crate) role: Role,
+}
+
+impl Reader {
+    /// Whether the role lets it read a record, if its bureau may.
+    pub(crate) fn may_read(self, kind: Kind, submitter: BureauNumber) -> bool {
+        kind.row().nature == Nature::Governance
+            || match self.role {
+                Role::Admin | Role::Client | Role::Console | Role::Reader => true,
+                Role::Reporter => {
+                    GRANTS.contains(&kind) || REPORTS.contains(&kind) && submitter == self.bureau
+                }
+                Role::Checker => GRANTS.contains(&kind),
+                Role::Stamper => kind == Kind::Anchor,
+                Role::Node => false,
+            }
+    }
+
+    /// Whether the role lets it read every record that a question can match. Otherwise the answer would tell
+    /// it about their bodies.
+    pub(crate) fn may_read_matches(self, question: &Question) -> bool {
+        let is_own = question.submitters == [self.bureau.0];
+        let submitter = if is_own { self.bureau } else { BureauNumber(0) };
+        let is_asked =
+            |kind: &Kind| question.kinds.is_empty() || question.kinds.contains(&kind.number().into());
+        let kinds = Kind::TABLE.iter().map(|row| row.kind).filter(|kind| kind.is_submitted());
+        kinds.filter(is_asked).all(|kind| self.may_read(kind, submitter))
+    }
+}

@@ -1,0 +1,68 @@
+//! `muniment certificate`: what to do about a certificate whose key has leaked.
+
+mod log;
+mod revoke;
+mod writes;
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use muniment_client::Client;
+use muniment_core::Hash;
+use muniment_io::UsageError;
+
+use crate::certificate::Certificate;
+use crate::cli::Connection;
+use crate::contexts;
+use crate::exit::Exit;
+
+/// Commands of `muniment certificate`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum CertificateCommand {
+    /// Revoke a certificate of your bureau in the ledger. Requires an administrator's certificate.
+    ///
+    /// Within seconds, every member and replica of release 0.4.0 or later closes its connections, and refuses
+    /// all certificates with its key. This cannot be undone, so first give the rightful holder a new key.
+    Revoke(revoke::RevokeArguments),
+    /// List the records that were written with a certificate of your bureau, from members' logs.
+    ///
+    /// It also lists your bureau's records for which the logs name no writer.
+    Writes(writes::WritesArguments),
+}
+
+/// A certificate, or only its key.
+#[derive(Debug, Args)]
+struct Named {
+    /// The certificate's file, or the 64 digits that follow `key=` in a member's log.
+    #[arg(value_name = "CERTIFICATE")]
+    certificate: PathBuf,
+}
+
+impl Named {
+    /// The key, and the certificate if it was given. That must be of the context's bureau.
+    fn read(&self, own: &Certificate) -> Result<(Hash, Option<Certificate>), UsageError> {
+        if let Some(key) = self.certificate.to_str().and_then(super::record::hex) {
+            return Ok((Hash(key), None));
+        }
+        let (certificate, file) = (Certificate::read(&self.certificate)?, self.certificate.display());
+        if certificate.trust_domain != own.trust_domain {
+            let (found, own) = (certificate.trust_domain, &own.trust_domain);
+            return Err(UsageError(format!(
+                "{file} belongs to {found}, not to {own}: use a context of that bureau"
+            )));
+        }
+        Ok((certificate.key, Some(certificate)))
+    }
+}
+
+pub(super) async fn run(
+    connection: &Connection,
+    client: &Client,
+    command: CertificateCommand,
+) -> anyhow::Result<Exit> {
+    let own = Certificate::read(&contexts::certificate(connection)?)?;
+    match command {
+        CertificateCommand::Revoke(arguments) => revoke::run(client, &own, &arguments).await,
+        CertificateCommand::Writes(arguments) => writes::run(client, &own, &arguments).await,
+    }
+}

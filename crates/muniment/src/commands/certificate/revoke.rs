@@ -1,0 +1,140 @@
+//! `muniment certificate revoke`.
+//!
+//! The rules revoke only what is bound. So the command binds the SHA-256 of the public key and revokes it in one
+//! batch, which nodes then look for (`ledger_access.rs` in `muniment-service`).
+
+use anyhow::Context as _;
+use clap::Args;
+use muniment_client::{Client, Error};
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{
+    CertificateBound, CertificateRevoked, Leaf, Period, ProposalWithdrawn, Record, Time,
+};
+use muniment_core::{BureauNumber, Hash, Reason};
+use muniment_io::{UsageError, console, now};
+use muniment_proto::header::Freshness;
+use muniment_proto::submission::Level;
+use serde_json::json;
+
+use super::Named;
+use crate::certificate::Certificate;
+use crate::commands::follow_up::own_bureau;
+use crate::commands::proposal::submit_body;
+use crate::exit::Exit;
+use crate::options::OutputFormat;
+use crate::rows::print_one;
+
+/// Arguments of `muniment certificate revoke`.
+#[derive(Debug, Args)]
+pub(crate) struct RevokeArguments {
+    #[command(flatten)]
+    named: Named,
+    /// The reason to record.
+    #[arg(long, value_name = "TEXT")]
+    reason: Option<String>,
+    /// Also withdraw your bureau's proposals and approvals that still wait for a majority.
+    #[arg(long)]
+    withdraw_approvals: bool,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+    output: OutputFormat,
+}
+
+pub(super) async fn run(
+    client: &Client,
+    own: &Certificate,
+    arguments: &RevokeArguments,
+) -> anyhow::Result<Exit> {
+    let ((key, certificate), bureau) = (arguments.named.read(own)?, own_bureau(client)?);
+    refuse_unfit(own, key, certificate.as_ref())?;
+    let reason = arguments.reason.clone().unwrap_or_default();
+    let leaf = revoke(client, bureau, (key, certificate.as_ref()), reason).await?;
+    let state = leaf.map_or_else(|| "earlier".to_owned(), |leaf| format!("as leaf {leaf}"));
+    let mut lines = vec![("key", key.to_string()), ("revoked", state)];
+    let may_have_voted = certificate.is_none_or(|it| it.role == "admin") || arguments.withdraw_approvals;
+    let approvals = if may_have_voted { pending(client, bureau).await? } else { Vec::new() };
+    for index in &approvals {
+        if arguments.withdraw_approvals {
+            let withdrawn =
+                ProposalWithdrawn { proposal: Some(Leaf { index: *index }), reason: String::new() };
+            let submitted = submit_body(client, Body::ProposalWithdrawn(withdrawn), Level::Committed).await;
+            submitted
+                .with_context(|| format!("the key is revoked, but approval {index} is not withdrawn"))?;
+        }
+        lines.push((
+            if arguments.withdraw_approvals { "withdrawn" } else { "approval waits" },
+            format!("leaf {index}"),
+        ));
+    }
+    let (waiting, withdrawn) =
+        approvals.split_at(if arguments.withdraw_approvals { 0 } else { approvals.len() });
+    let json =
+        json!({"key": key.to_string(), "leaf": leaf, "pending_approvals": waiting, "withdrawn": withdrawn});
+    print_one(arguments.output, &lines, &json)?;
+    if !waiting.is_empty() {
+        console::note(
+            "these approvals still count, whoever gave them. Review each with `muniment proposal show LEAF`, or run \
+             this again with --withdraw-approvals",
+        )?;
+    }
+    Ok(Exit::Ok)
+}
+
+fn refuse_unfit(own: &Certificate, key: Hash, certificate: Option<&Certificate>) -> Result<(), UsageError> {
+    let is_copy = |it: &Certificate| it.name.ends_with("-replica") || it.name.ends_with("-backup");
+    let refusal = match certificate {
+        _ if key == own.key => {
+            "this context uses that key: first give the administrator a new certificate and key"
+        }
+        Some(it) if it.outside.is_some() => {
+            "a majority revokes an outside certificate: use `muniment outside revoke`"
+        }
+        Some(it) if it.role == "node" && !is_copy(it) => {
+            "members check each other's certificates only against revocation lists: put it on your CA's list"
+        }
+        _ => return Ok(()),
+    };
+    Err(UsageError(refusal.to_owned()))
+}
+
+/// Returns the revocation's leaf, or `None` if the key was revoked before.
+async fn revoke(
+    client: &Client,
+    bureau: BureauNumber,
+    (key, certificate): (Hash, Option<&Certificate>),
+    reason: String,
+) -> anyhow::Result<Option<u64>> {
+    let valid = Some(Period { from_ms: now().0, to_ms: 0 });
+    let bound =
+        CertificateBound { fingerprint: key.0.to_vec(), valid, bureau: bureau.0, ..Default::default() };
+    let revoked = |hash: Hash| {
+        let (fingerprint, reason) = (hash.0.to_vec(), reason.clone());
+        Body::CertificateRevoked(CertificateRevoked { fingerprint, reason, ..Default::default() })
+    };
+    // The last ends the certificate's admission key, and is refused if it has none.
+    let bodies = [Body::CertificateBound(bound), revoked(key)]
+        .into_iter()
+        .chain(certificate.map(|it| revoked(it.fingerprint)));
+    let records = bodies.map(|body| Record {
+        occurred_at: Some(Time::at(now())),
+        body: Some(body),
+        ..Record::default()
+    });
+    let results = Box::pin(client.submit_batch(&client.prepare_batch(records)?, Level::Cosigned)).await?;
+    match results.into_iter().nth(1).context("the member sent too few results")? {
+        Ok(submitted) => Ok(Some(submitted.place.context("the member named no leaf")?.leaf.0)),
+        // The key is bound by now, so the rules refuse this only if it was revoked before.
+        Err(error) if error.reason() == Some(Reason::DecisionRefused) => Ok(None),
+        Err(error) => {
+            Err(error).context("the key is NOT revoked; put its certificate on your CA's revocation list")
+        }
+    }
+}
+
+/// The leaves of the bureau's approvals that wait for a majority.
+async fn pending(client: &Client, bureau: BureauNumber) -> Result<Vec<u64>, Error> {
+    let proposals = client.proposals(Freshness::Linearizable).await?.proposals;
+    let approvals =
+        proposals.iter().filter(|it| it.adopted_leaf_index.is_none()).flat_map(|it| &it.approvals);
+    Ok(approvals.filter(|it| it.bureau == bureau.0).map(|it| it.leaf_index).collect())
+}

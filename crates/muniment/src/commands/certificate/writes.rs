@@ -1,0 +1,92 @@
+//! `muniment certificate writes`.
+
+use std::fs::File;
+use std::io::{self, BufReader};
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use futures::TryStreamExt as _;
+use muniment_client::{Client, ListOptions};
+use muniment_core::{BureauNumber, Hash, Kind, LeafIndex};
+use muniment_io::{UsageError, console, utc};
+use muniment_proto::v1::RecordFilter;
+use serde_json::json;
+
+use super::Named;
+use super::log::Logged;
+use crate::certificate::Certificate;
+use crate::commands::follow_up::own_bureau;
+use crate::commands::view::kind_name;
+use crate::exit::Exit;
+use crate::options::OutputFormat;
+
+/// Arguments of `muniment certificate writes`.
+#[derive(Debug, Args)]
+pub(crate) struct WritesArguments {
+    #[command(flatten)]
+    named: Named,
+    /// Your member's logs, as text or JSON; - is stdin. If the certificate has a bound key, add those of the
+    /// other members.
+    #[arg(value_name = "LOG", required = true)]
+    logs: Vec<PathBuf>,
+    /// Output format. JSON has one object on each line.
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+    output: OutputFormat,
+}
+
+fn read(logs: &[PathBuf], wanted: (BureauNumber, Hash)) -> Result<Logged, UsageError> {
+    let mut logged = Logged::default();
+    for log in logs {
+        let read = if log == Path::new("-") {
+            logged.read(io::stdin().lock(), wanted)
+        } else {
+            File::open(log).and_then(|file| logged.read(BufReader::new(file), wanted))
+        };
+        read.map_err(|error| UsageError(format!("read {}: {error}", log.display())))?;
+    }
+    Ok(logged)
+}
+
+pub(super) async fn run(
+    client: &Client,
+    own: &Certificate,
+    arguments: &WritesArguments,
+) -> anyhow::Result<Exit> {
+    let ((key, _), bureau) = (arguments.named.read(own)?, own_bureau(client)?);
+    let logged = read(&arguments.logs, (bureau, key))?;
+    let from = logged.with_any.first().ok_or_else(|| {
+        UsageError(format!(
+            "no line of these logs names a writer of bureau {bureau}: give the uncompressed log of your member, of \
+             release 0.4.0 or later and at the level info"
+        ))
+    })?;
+    let filter = Some(RecordFilter { submitter: Some(bureau.0), ..RecordFilter::default() });
+    let options =
+        ListOptions { from: LeafIndex(from), filter, page_size: Some(1_000), ..ListOptions::default() };
+    let (mut records, mut written, mut unknown) = (Box::pin(client.list(options)), 0_u64, 0_u64);
+    while let Some(found) = records.try_next().await? {
+        let (leaf, kind, accepted_at) =
+            (found.leaf.0, kind_name(found.stub.kind), utc(found.stub.accepted_at));
+        // The member writes these itself.
+        let is_of_member = found.stub.kind == Kind::MemberCapabilities.number();
+        let (writer, count) = match logged.with_key.contains(leaf) {
+            true => ("certificate", &mut written),
+            false if is_of_member || logged.with_any.contains(leaf) => continue,
+            false => ("unknown", &mut unknown),
+        };
+        *count += 1;
+        match arguments.output {
+            OutputFormat::Table => {
+                console::result(format_args!("{leaf:<10}  {accepted_at}  {writer:<11}  {kind}"))?
+            }
+            OutputFormat::Json => console::result(
+                json!({"leaf": leaf, "accepted_at": accepted_at, "writer": writer, "kind": kind}),
+            )?,
+        }
+    }
+    console::note(format_args!(
+        "of your bureau's records from leaf {from} on, where the logs begin: {written} with this certificate, and \
+         {unknown} whose writer the logs do not name"
+    ))?;
+    Ok(Exit::Ok)
+}
