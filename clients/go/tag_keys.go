@@ -30,12 +30,14 @@ const (
 var ErrNoTagKey = errors.New("no tag key")
 
 var (
-	tagYearLine = regexp.MustCompile(`^([1-9][0-9]{3}) ([0-9a-f]{64}|destroyed)$`)
+	tagYearLine = regexp.MustCompile(`^([1-9][0-9]{3}) ([0-9a-f]{64}(?: [0-9a-f]{64}){0,7}|destroyed)$`)
 	tagKeyText  = regexp.MustCompile(`^[0-9a-f]{64}\n?$`)
 )
 
-// TagKeys computes the tags that stand for persons in one bureau's records. It holds the keys, one for each
-// year, that `muniment tag keys` had created when it was loaded. It is safe for concurrent use.
+// TagKeys computes the tags that stand for persons in one bureau's records. It is safe for concurrent use.
+//
+// It holds the keys that its directory had when it was loaded, so load it again after any change. Otherwise
+// it still tags with a replaced key, and its searches miss the records that have the new key's tags.
 //
 // docs/reference/data-format.md specifies tags and their directory, in the section "Subject tags".
 type TagKeys struct {
@@ -44,11 +46,13 @@ type TagKeys struct {
 }
 
 type tagYear struct {
-	number      int
-	isDestroyed bool
-	// mac is nil without the key. As a closure, it keeps the key out of anything that prints a struct.
-	mac func(label, identifier string) []byte
+	number int
+	// keys is oldest first, and empty if the year is destroyed. An element is nil if its file is missing.
+	keys []tagKey
 }
+
+// A tagKey computes the HMAC under one key. As a closure, it keeps the key out of anything that prints a struct.
+type tagKey func(label, identifier string) []byte
 
 // tagOwner identifies the bureau and the ledger that a directory must belong to.
 type tagOwner struct {
@@ -72,7 +76,8 @@ func LoadTagKeys(dir string, trust *verify.Trust, bureau uint32) (*TagKeys, erro
 }
 
 // Tag returns a person's tag for a record whose OccurredAt is the given time. The identifier is scheme:value,
-// and the value's letter case does not matter.
+// and the value's letter case does not matter. It uses the year's newest key, so a search for this tag alone
+// misses the records from before a replacement: search with [TagKeys.Tags] or [TagKeys.TagsIn].
 //
 // An error wraps [ErrInvalidPerson] or [ErrNoTagKey], and never repeats the identifier.
 func (k *TagKeys) Tag(identifier string, occurredAt time.Time) ([]byte, error) {
@@ -83,53 +88,98 @@ func (k *TagKeys) Tag(identifier string, occurredAt time.Time) ([]byte, error) {
 	if occurredAt.IsZero() {
 		return nil, fmt.Errorf("muniment: %w for the zero time: set the record's OccurredAt, and pass that", ErrNoTagKey)
 	}
-	return k.tag(identifier, occurredAt.UTC().Year())
+	year, err := k.year(occurredAt.UTC().Year())
+	if err != nil {
+		return nil, err
+	}
+	return k.tag(identifier, year, len(year.keys)-1)
 }
 
-// Tags returns a person's tag for each of [TagKeys.Years], to search with. It fails if a key is missing, or
-// if all are destroyed: a question without tags would match every record.
+// Tags returns a person's tag under every key, to search with: one for each element of [TagKeys.Years]. It
+// fails if a key is missing, or if all are destroyed: a question without tags would match every record.
+//
+// The ledger refuses a [Question] with more than 64 tags. Divide a longer list among several questions.
 func (k *TagKeys) Tags(identifier string) ([][]byte, error) {
 	identifier, err := personIdentifier(identifier)
 	if err != nil {
 		return nil, err
 	}
-	var tags [][]byte
-	for _, year := range k.Years() {
-		tag, err := k.tag(identifier, year)
-		if err != nil {
-			return nil, err
-		}
-		tags = append(tags, tag)
-	}
-	if tags == nil {
+	tags, err := k.tags(identifier, k.years...)
+	if err == nil && tags == nil {
 		return nil, fmt.Errorf("muniment: %w in %s: all are destroyed, so no record can be found", ErrNoTagKey, k.dir)
 	}
-	return tags, nil
+	return tags, err
 }
 
-// Years returns the listed years whose keys are not destroyed, ascending.
+// TagsIn returns a person's tag under each key of one year in UTC, oldest first, to search that year with.
+// It fails if the year is not listed or is destroyed, or if one of its keys is missing.
+func (k *TagKeys) TagsIn(identifier string, year int) ([][]byte, error) {
+	identifier, err := personIdentifier(identifier)
+	if err != nil {
+		return nil, err
+	}
+	listed, err := k.year(year)
+	if err != nil {
+		return nil, err
+	}
+	return k.tags(identifier, listed)
+}
+
+// Years returns the year of each of [TagKeys.Tags]: the listed years that are not destroyed, ascending. A
+// year whose key was replaced appears once for each of its keys, so that the two lists stay aligned.
 func (k *TagKeys) Years() (years []int) {
 	for _, year := range k.years {
-		if !year.isDestroyed {
+		for range year.keys {
 			years = append(years, year.number)
 		}
 	}
 	return years
 }
 
-func (k *TagKeys) tag(identifier string, year int) ([]byte, error) {
-	var why string
-	switch at := year - k.years[0].number; {
+// year returns a year that has at least one listed key.
+func (k *TagKeys) year(number int) (tagYear, error) {
+	switch at := number - k.years[0].number; {
 	case at < 0 || at >= len(k.years):
-		why = "the year is not listed: add it with `muniment tag keys`, and load the keys again"
-	case k.years[at].isDestroyed:
-		why = "it is destroyed: leave that year's records without tags"
-	case k.years[at].mac == nil:
-		why = fmt.Sprintf("%d.key is missing: copy it from the bureau's key directory or its backup", year)
+		return tagYear{}, k.noKey(number,
+			"the year is not listed: add it with `muniment tag keys`, and load the keys again")
+	case len(k.years[at].keys) == 0:
+		return tagYear{}, k.noKey(number, "it is destroyed: leave that year's records without tags")
 	default:
-		return k.years[at].mac("subject", identifier), nil
+		return k.years[at], nil
 	}
-	return nil, fmt.Errorf("muniment: %w for %d in %s: %s", ErrNoTagKey, year, k.dir, why)
+}
+
+func (k *TagKeys) tags(identifier string, years ...tagYear) (tags [][]byte, _ error) {
+	for _, year := range years {
+		for position := range year.keys {
+			tag, err := k.tag(identifier, year, position)
+			if err != nil {
+				return nil, err
+			}
+			tags = append(tags, tag)
+		}
+	}
+	return tags, nil
+}
+
+func (k *TagKeys) tag(identifier string, year tagYear, position int) ([]byte, error) {
+	if year.keys[position] == nil {
+		return nil, k.noKey(year.number,
+			year.file(position)+" is missing: copy it from the bureau's key directory or its backup")
+	}
+	return year.keys[position]("subject", identifier), nil
+}
+
+func (k *TagKeys) noKey(year int, why string) error {
+	return fmt.Errorf("muniment: %w for %d in %s: %s", ErrNoTagKey, year, k.dir, why)
+}
+
+// file returns the name of a key's file, by the key's position from 0.
+func (y tagYear) file(position int) string {
+	if position == 0 {
+		return fmt.Sprintf("%d.key", y.number)
+	}
+	return fmt.Sprintf("%d-%d.key", y.number, position+1)
 }
 
 func (o tagOwner) load(dir string) (*TagKeys, error) {
@@ -143,15 +193,18 @@ func (o tagOwner) load(dir string) (*TagKeys, error) {
 		var year tagYear
 		if match != nil {
 			year.number, _ = strconv.Atoi(match[1]) // Four digits.
-			year.isDestroyed = match[2] == "destroyed"
 		}
 		if year.number < 1970 || i > 0 && year.number != keys.years[i-1].number+1 {
-			return nil, fmt.Errorf("line %d of index is not the next year with its check: restore the file from a backup",
+			return nil, fmt.Errorf("line %d of index is not the next year with 1 to 8 checks: restore the file from a backup",
 				tagHeaderLines+i+1)
 		}
-		if !year.isDestroyed {
-			if year.mac, err = o.readKey(dir, match[1]+".key", match[2]); err != nil {
-				return nil, err
+		if match[2] != "destroyed" {
+			for position, check := range strings.Split(match[2], " ") {
+				key, err := o.readKey(dir, year.file(position), check)
+				if err != nil {
+					return nil, err
+				}
+				year.keys = append(year.keys, key)
 			}
 		}
 		keys.years = append(keys.years, year)
@@ -161,9 +214,12 @@ func (o tagOwner) load(dir string) (*TagKeys, error) {
 
 // readIndex checks the header of the index, and returns the lines of its years.
 func (o tagOwner) readIndex(dir string) ([]string, error) {
-	text, err := readAtMost(filepath.Join(dir, "index"), tagIndexBytesMax)
+	text, err := readAtMost(filepath.Join(dir, "index"), tagIndexBytesMax+1)
 	if err != nil {
 		return nil, fmt.Errorf("%w: name a directory that `muniment tag keys` created", err)
+	}
+	if len(text) > tagIndexBytesMax {
+		return nil, fmt.Errorf("index has more than %d bytes: restore the file from a backup", tagIndexBytesMax)
 	}
 	text, isEnded := strings.CutSuffix(text, "\n")
 	lines := strings.Split(text, "\n")
@@ -179,8 +235,9 @@ func (o tagOwner) readIndex(dir string) ([]string, error) {
 	return lines[tagHeaderLines:], nil
 }
 
-// readKey returns nil for a missing file, because a writer needs only the years that it writes.
-func (o tagOwner) readKey(dir, name, check string) (func(label, identifier string) []byte, error) {
+// readKey returns nil for a missing file, because a writer needs only the newest key of the years
+// that it writes.
+func (o tagOwner) readKey(dir, name, check string) (tagKey, error) {
 	text, err := readAtMost(filepath.Join(dir, name), 2*sha256.Size+2)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -198,7 +255,7 @@ func (o tagOwner) readKey(dir, name, check string) (func(label, identifier strin
 	return mac, nil
 }
 
-func (o tagOwner) mac(key []byte) func(label, identifier string) []byte {
+func (o tagOwner) mac(key []byte) tagKey {
 	hash := sha256.New
 	if o.suite == "sm3" {
 		hash = sm3.New

@@ -28,6 +28,7 @@ type tagVectors struct {
 		Key, Check, Tag      testenv.Hex
 	}
 	Directories []tagDirectory
+	Replaced    []tagDirectory `json:"replaced_directories"`
 	Refused     []struct {
 		Why   string
 		Files map[string]string
@@ -35,13 +36,18 @@ type tagVectors struct {
 }
 
 type tagDirectory struct {
-	Suite, Origin, Input string
-	Bureau               uint32
-	Files                map[string]string
-	Tags                 []struct {
+	Why, Suite, Origin, Input string
+	Bureau                    uint32
+	Files                     map[string]string
+	Tags                      []struct {
 		Ms    int64
 		Tag   testenv.Hex
 		Error string
+	}
+	Search struct {
+		Years   []int
+		Tags    []testenv.Hex
+		Missing int
 	}
 }
 
@@ -55,7 +61,7 @@ var tagRefusals = map[string]string{
 
 func readTagVectors(t *testing.T) tagVectors {
 	v := testenv.Vectors[tagVectors](t, "tags")
-	if min(len(v.Identifiers), len(v.Years), len(v.Tags), len(v.Directories), len(v.Refused)) == 0 {
+	if min(len(v.Identifiers), len(v.Years), len(v.Tags), len(v.Directories), len(v.Replaced), len(v.Refused)) == 0 {
 		t.Fatal("a group of vectors is empty")
 	}
 	return v
@@ -120,7 +126,7 @@ func TestTagVectorsInEachYearAndZone(t *testing.T) {
 
 func TestTagDirectoryVectors(t *testing.T) {
 	vectors := readTagVectors(t)
-	for _, d := range vectors.Directories {
+	for _, d := range slices.Concat(vectors.Directories, vectors.Replaced) {
 		keys, err := loadTagFiles(t, d.owner(), d.Files)
 		if err != nil {
 			t.Fatal(err)
@@ -171,6 +177,54 @@ func TestTagsForASearchCoverEveryYearOrFail(t *testing.T) {
 	}
 	if tags, err := search(header + "2025 destroyed\n"); !errors.Is(err, ErrNoTagKey) {
 		t.Errorf("with every key destroyed: %x, %v", tags, err)
+	}
+}
+
+func TestTagsForASearchCoverEveryKeyOfAYearOrFail(t *testing.T) {
+	for _, d := range readTagVectors(t).Replaced {
+		keys, err := loadTagFiles(t, d.owner(), d.Files)
+		if err != nil {
+			t.Fatalf("%s: %v", d.Why, err)
+		}
+		tags, err := keys.Tags(d.Input)
+		if year := d.Search.Missing; year != 0 {
+			_, errOfYear := keys.TagsIn(d.Input, year)
+			for _, err := range []error{err, errOfYear} {
+				name := regexp.MustCompile(fmt.Sprint(year, `(-[2-8])?\.key`)).FindString(fmt.Sprint(err))
+				if !isTagRefusal(err, ErrNoTagKey, "missing") || name == "" || d.Files[name] != "" {
+					t.Errorf("%s: got %v, want the missing file of %d", d.Why, err, year)
+				}
+			}
+			continue
+		}
+		want := testenv.Bytes(d.Search.Tags)
+		if !slices.EqualFunc(tags, want, bytes.Equal) || !slices.Equal(keys.Years(), d.Search.Years) {
+			t.Errorf("%s: got %x in %v, %v", d.Why, tags, keys.Years(), err)
+		}
+		var byYear [][]byte
+		for _, year := range slices.Compact(keys.Years()) {
+			tags, _ := keys.TagsIn(d.Input, year)
+			byYear = append(byYear, tags...)
+		}
+		if !slices.EqualFunc(byYear, want, bytes.Equal) {
+			t.Errorf("%s: got %x year by year", d.Why, byYear)
+		}
+	}
+}
+
+func TestTagsOfOneYearNeedOnlyThatYearAndAreNeverEmpty(t *testing.T) {
+	d := readTagVectors(t).Directories[0]
+	keys, err := loadTagFiles(t, d.owner(), d.Files)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if tags, err := keys.TagsIn(d.Input, 2025); len(tags) != 1 || !bytes.Equal(tags[0], d.Tags[3].Tag) {
+		t.Errorf("got %x, %v", tags, err)
+	}
+	for year, refusal := range map[int]string{2022: "unlisted", 2023: "destroyed", 2024: "missing", 2027: "unlisted"} {
+		if tags, err := keys.TagsIn(d.Input, year); !isTagRefusal(err, ErrNoTagKey, refusal) {
+			t.Errorf("%d: got %x, %v; want %s", year, tags, err, refusal)
+		}
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -62,5 +63,48 @@ func TestARecordIsFoundByItsPersonWithTheCommandLinesKeys(t *testing.T) {
 	wantIs(t, err, muniment.ErrNoTagKey)
 	if _, err := connect(t, configOf(t, sharedDir(t), "bozhou")).TagKeys(keyDirectory); err == nil {
 		t.Error("another bureau's client loaded the keys")
+	}
+}
+
+func TestRecordsAreFoundUnderEveryKeyThatTheCommandLineReplaced(t *testing.T) {
+	t.Parallel()
+	const person = "id:replaced"
+	ctx, client, dir := within(t, patience), sharedClient(t), filepath.Join(t.TempDir(), "keys")
+	var written []uint64
+	writeAfter := func(command ...string) *muniment.TagKeys {
+		context := []string{"--config", filepath.Join(sharedDir(t), "contexts.toml"), "--context", "hefei", "tag"}
+		testenv.Run(t, "muniment", slices.Concat(context, command, []string{dir, "--from", "2016"})...)
+		keys, record := must(client.TagKeys(dir))(t), accesses(1)[0]
+		record.OccurredAt = time.Date(2024, time.June, 1, 0, 0, 0, 0, time.UTC)
+		access := record.Body.(muniment.AccessExecuted)
+		access.SubjectTags = [][]byte{must(keys.Tag(person, record.OccurredAt))(t)}
+		record.Body = access
+		written = append(written, must(client.Submit(ctx, record))(t).Leaf)
+		return keys
+	}
+	search := func(tags [][]byte) (leaves []uint64) {
+		answer := must(client.Query(ctx, muniment.Question{SubjectTags: tags, Submitters: []uint32{1}}))(t)
+		for _, entry := range must(collect(answer.Entries(ctx)))(t) {
+			leaves = append(leaves, entry.Leaf)
+		}
+		return leaves
+	}
+	writeAfter("keys", "--until", "2024")
+	keys := writeAfter("replace")
+	if found := search(must(keys.Tags(person))(t)); !slices.Equal(found, written) {
+		t.Errorf("found %v, want %v", found, written)
+	}
+
+	// Nine years of eight keys are more than one question allows.
+	for range 6 {
+		keys = writeAfter("replace")
+	}
+	tags := must(keys.Tags(person))(t)
+	_, err := client.Query(ctx, muniment.Question{SubjectTags: tags, Submitters: []uint32{1}})
+	if err == nil || !strings.Contains(err.Error(), "at most 64") {
+		t.Errorf("a question with %d tags: %v", len(tags), err)
+	}
+	if found := append(search(tags[:64]), search(tags[64:])...); !slices.Equal(found, written) {
+		t.Errorf("found %v with two questions, want %v", found, written)
 	}
 }

@@ -21,7 +21,8 @@ fn the_library_reads_the_directories_of_the_vectors() {
         }
         tag::load(dir.path())
     };
-    for vector in vectors["directories"].as_array().unwrap() {
+    let groups = ["directories", "replaced_directories"];
+    for vector in groups.iter().flat_map(|name| vectors[*name].as_array().unwrap()) {
         let (keys, person) =
             (load(vector).unwrap(), Person::parse(vector["input"].as_str().unwrap()).unwrap());
         for case in vector["tags"].as_array().unwrap() {
@@ -34,7 +35,18 @@ fn the_library_reads_the_directories_of_the_vectors() {
             };
             assert_eq!(case[name], found, "{case}");
         }
-        assert!(matches!(keys.tags(&person), Err(KeyError::Missing(year)) if year.get() == 2024));
+        let search = match keys.tags(&person) {
+            Ok(tags) => {
+                let (years, tags): (Vec<u16>, Vec<String>) =
+                    tags.iter().map(|(year, tag)| (year.get(), hex(tag))).unzip();
+                json!({"years": years, "tags": tags})
+            }
+            Err(KeyError::Missing(year)) => json!({"missing": year.get()}),
+            Err(other) => panic!("{other}"),
+        };
+        // The vectors that state no search all lack the key of 2024.
+        let expected = vector.get("search").cloned().unwrap_or_else(|| json!({"missing": 2024}));
+        assert_eq!(search, expected, "{}", vector["why"]);
     }
     for vector in vectors["refused_directories"].as_array().unwrap() {
         assert!(load(vector).is_err(), "{}", vector["why"]);

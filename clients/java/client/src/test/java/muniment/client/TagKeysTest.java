@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -134,7 +135,10 @@ final class TagKeysTest {
 
   @Test
   void acceptedDirectories() throws IOException {
-    for (JsonNode each : cases("directories")) {
+    List<JsonNode> directories = new ArrayList<>();
+    cases("directories").forEach(directories::add);
+    cases("replaced_directories").forEach(directories::add);
+    for (JsonNode each : directories) {
       TagKeys keys = load(each, files(each));
       String input = text(each, "input");
       for (JsonNode at : each.required("tags")) {
@@ -181,6 +185,45 @@ final class TagKeysTest {
 
     files.put("index", files.get("index").replaceAll(" [0-9a-f]{64}", " destroyed"));
     assertRefused(ConfigurationException.class, "all tag keys are destroyed", search);
+  }
+
+  @Test
+  void aSearchCoversEveryKeyOfAYearOrFails() throws IOException {
+    for (JsonNode each : cases("replaced_directories")) {
+      TagKeys keys = load(each, files(each));
+      String input = text(each, "input");
+      JsonNode search = each.required("search");
+      if (search.has("missing")) {
+        int year = search.get("missing").intValue();
+        for (Executable it :
+            List.<Executable>of(() -> keys.tags(input), () -> keys.tagsIn(input, year))) {
+          String message = assertRefused(ConfigurationException.class, "is missing", it);
+          String name = message.replaceAll(".* (\\S+) is missing.*", "$1");
+          assertTrue(name.startsWith("" + year) && !files(each).containsKey(name), message);
+        }
+        continue;
+      }
+      List<String> tags = search.get("tags").valueStream().map(JsonNode::textValue).toList();
+      assertEquals(tags, Stream.of(keys.tags(input)).map(Hex::toHexString).toList());
+      assertEquals(search.get("years").valueStream().map(JsonNode::asInt).toList(), keys.years());
+      Stream<byte[]> byYear =
+          keys.years().stream().distinct().flatMap(year -> Stream.of(keys.tagsIn(input, year)));
+      assertEquals(tags, byYear.map(Hex::toHexString).toList());
+    }
+  }
+
+  @Test
+  void theTagsOfOneYearNeedOnlyThatYearAndAreNeverEmpty() throws IOException {
+    JsonNode each = cases("directories").get(0);
+    TagKeys keys = load(each, files(each));
+    String input = text(each, "input");
+    assertEquals(
+        List.of(text(each.get("tags").get(3), "tag")),
+        Stream.of(keys.tagsIn(input, 2025)).map(Hex::toHexString).toList());
+    Map.of(2022, "not listed", 2023, "is destroyed", 2024, "is missing", 2027, "not listed")
+        .forEach(
+            (year, part) ->
+                assertRefused(ConfigurationException.class, part, () -> keys.tagsIn(input, year)));
   }
 
   @Test
