@@ -3,7 +3,7 @@
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
-use muniment_core::tag::{INDEX_BYTES_MAX, TagKey, TagKeys, Year};
+use muniment_core::tag::{INDEX_BYTES_MAX, KEYS_PER_YEAR_MAX, TagKey, TagKeys, Year};
 
 use crate::draft::{Draft, Readers, write_new};
 use crate::read_small;
@@ -34,8 +34,9 @@ pub fn load(dir: impl AsRef<Path>) -> io::Result<TagKeys> {
     let mut keys = TagKeys::from_index(&bytes).map_err(|error| invalid(&index, &error))?;
     for year in keys.years().collect::<Vec<_>>() {
         for position in 0..keys.count(year) {
-            if let Some(key) = read_key(&key_file_at(dir, year, position))? {
-                keys.supply_at(year, position, key).map_err(|error| invalid(dir, &error))?;
+            let file = key_file_at(dir, year, position);
+ if let Some(key) = read_key(&file)? {
+                keys.supply_at(year, position, key).map_err(|error| invalid(&file, &error))?;
             }
         }
     }
@@ -59,6 +60,26 @@ pub fn add(dir: &Path, keys: &mut TagKeys, year: Year, key: &TagKey) -> io::Resu
 pub fn replace(dir: &Path, keys: &mut TagKeys, year: Year, key: &TagKey) -> io::Result<()> {
     keys.replace(year, write_key(&key_file_at(dir, year, keys.count(year)), key)?);
     Ok(())
+}
+
+/// Lists the replacing keys that have files but are not in the index, which was lost or is an older one. Records
+/// may have their tags. Returns whether there were any.
+///
+/// # Errors
+/// If a file is unreadable, or is missing before a later one.
+pub fn adopt(dir: &Path, keys: &mut TagKeys) -> io::Result<bool> {
+    let before = keys.index();
+    for year in keys.years().filter(|year| !keys.is_destroyed(*year)).collect::<Vec<_>>() {
+        for position in keys.count(year)..KEYS_PER_YEAR_MAX {
+            let Some(key) = read_key(&key_file_at(dir, year, position))? else { continue };
+            if position > keys.count(year) {
+                let missing = key_file_at(dir, year, keys.count(year));
+                return Err(invalid(&missing, &"it is missing; restore it from a backup"));
+            }
+            keys.replace(year, key);
+        }
+    }
+    Ok(keys.index() != before)
 }
 
 /// Returns the key that the file then has.

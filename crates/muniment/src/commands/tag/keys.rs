@@ -90,7 +90,7 @@ pub(super) fn create(client: &Client, arguments: &KeysArguments) -> anyhow::Resu
     for year in &added {
         tag_keys::add(dir, &mut keys, *year, &TagKey::new(secret::random()?))?;
     }
-    if !added.is_empty() {
+    if tag_keys::adopt(dir, &mut keys)? || !added.is_empty() {
         write_index(dir, &keys)?;
         console::note(format_args!("back up {}: without it, its tags find nobody", dir.display()))?;
     }
@@ -100,6 +100,7 @@ pub(super) fn create(client: &Client, arguments: &KeysArguments) -> anyhow::Resu
 pub(super) fn replace(client: &Client, arguments: &ReplaceArguments) -> anyhow::Result<Exit> {
     let (dir, from) = (&arguments.dir, arguments.from.or_else(|| Year::of(now())));
     let mut keys = load_own(client, dir)?;
+ tag_keys::adopt(dir, &mut keys)?;
     let years: Vec<Year> =
         keys.years().filter(|year| Some(*year) >= from && !keys.is_destroyed(*year)).collect();
     if years.is_empty() {

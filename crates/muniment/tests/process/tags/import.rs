@@ -161,3 +161,53 @@ fn damaged_resident_numbers_and_cells_with_two_persons_are_refused() {
     assert_eq!(column(&found["uses"], "leaf"), json!([leaf]));
     ledger.stop();
 }
+
+#[test]
+fn a_replaced_key_finds_the_uses_from_before_and_after_and_repeats_no_row() {
+    let ledger = Ledger::of_members("2");
+    let write = |name: &str, text: &str| fs::write(ledger.dir.join(name), text).unwrap();
+    let tag = || run(&ledger, "hefei", "tag --keys hefei.keys --at 2024-05", PERSON).expect_code(0).stdout;
+    let options = "log --mapping tags.toml --tag-keys hefei.keys";
+    write("tags.toml", &format!("{MAPPING}{TAGS}"));
+    create_keys(&ledger, "hefei");
+    let first_index = fs::read(ledger.dir.join("hefei.keys/index")).unwrap();
+let (mut log, mut tags) = (String::new(), Vec::new());
+    for round in 0..3 {
+        log += &row(Some(&format!("id-{round}")), &format!("2024-0{}-01", round + 1), &[1, 2]);
+        log += &row(None, &format!("2024-0{}-02", round + 1), &[1]);
+        write("log", &log);
+        assert_eq!(import(&ledger, "hefei", options).0, json!([2, 2 * round, 0]));
+        assert_eq!(usage(&ledger, "hefei", PERSON)["uses"].as_array().unwrap().len(), 2 * round + 2);
+        assert!(!tags.contains(&tag()));
+        tags.push(tag());
+        let listed = run(&ledger, "hefei", "tag replace hefei.keys --from 2024", "").expect_code(0).stdout;
+        assert!(listed.starts_with("2023  present\n2024  replaced\n"), "{listed}");
+    }
+    let proven =
+        json(&run(&ledger, "hefei", "tag usage --keys hefei.keys --proven -o json", "ee:secret-002"));
+    assert_eq!(proven["uses"].as_array().unwrap().len(), 3, "{proven}");
+    write("log", &row(Some("id-0"), "2024-01-01", &[3]));
+    assert!(import(&ledger, "hefei", options).1.contains("with other persons"));
+
+    // A lost or older index does not bring back a leaked key.
+ let index = ledger.dir.join("hefei.keys/index");
+ let (whole, newest) = (fs::read(&index).unwrap(), tag());
+ fs::remove_file(&index).unwrap();
+ create_keys(&ledger, "hefei");
+ assert_eq!(fs::read(&index).unwrap(), whole);
+ fs::write(&index, first_index).unwrap();
+ run(&ledger, "hefei", "tag replace hefei.keys --from 2024", "").expect_code(0);
+ assert!(!tags.contains(&tag()) && tag() != newest);
+ assert_eq!(usage(&ledger, "hefei", PERSON)["uses"].as_array().unwrap().len(), 6);
+
+ fs::remove_file(ledger.dir.join("hefei.keys/2024-2.key")).unwrap();
+    assert!(
+        run(&ledger, "hefei", "tag usage --keys hefei.keys", PERSON)
+            .expect_code(2)
+            .stderr
+            .contains("missing")
+    );
+    run(&ledger, "hefei", "tag destroy hefei.keys --year 2024", "").expect_code(0);
+    assert!(["2024.key", "2024-4.key"].iter().all(|name| !ledger.dir.join("hefei.keys").join(name).exists()));
+    ledger.stop();
+}

@@ -13,7 +13,7 @@ use crate::muniment::ended;
 
 const PAGE: &str = include_str!("../../../../../docs/subjects.md");
 /// The blocks that are run, in one shell. The libraries' tests run the page's others.
-const LABELS: [&str; 7] = ["sample", "keys", "yearly", "import", "tag", "usage", "destroy"];
+const LABELS: [&str; 8] = ["sample", "keys", "yearly", "import", "tag", "usage", "replace", "destroy"];
 
 #[test]
 fn the_commands_of_the_page_on_subjects_work_as_printed() {
