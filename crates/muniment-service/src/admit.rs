@@ -18,7 +18,6 @@ use tokio::time::timeout_at;
 
 use crate::caller::Caller;
 use crate::deadline::Deadline;
-
 use crate::rate_limit::InFlight;
 use crate::refused::{ApiResult, Refused};
 use crate::rights;

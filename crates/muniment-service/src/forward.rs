@@ -8,12 +8,10 @@ use axum::middleware::Next;
 use axum::response::Response;
 use http::HeaderValue;
 use muniment_core::{BureauNumber, Hash, Reason};
-
 use muniment_peer::MemberLink;
 use muniment_peer::tls::{ConnectionInfo, Role};
 use muniment_proto::bounds::REQUEST_BYTES_MAX;
 use muniment_proto::v1;
-
 use prost::Message as _;
 use tonic::Status;
 

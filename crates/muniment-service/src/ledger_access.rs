@@ -32,8 +32,10 @@ pub(crate) struct LedgerAccess {
 }
 
 impl LedgerAccess {
-    pub(crate) fn new(node: Node, bureau: BureauNumber) -> Arc<Self> {
-        Arc::new(Self { node, bureau, expiry: CallerExpiry::default(), earlier: Mutex::default() })
+    /// `None` if the roster lacks the node.
+    pub(crate) fn new(node: Node) -> Option<Arc<Self>> {
+        let bureau = node.roster().node(node.node_id())?.number;
+        Some(Arc::new(Self { node, bureau, expiry: CallerExpiry::default(), earlier: Mutex::default() }))
     }
 
     /// Checks a caller again, after records were read for it and before they are sent, and before a forwarded

@@ -101,18 +101,13 @@ impl Server {
     pub async fn start(options: ServerOptions) -> Result<RunningServer, StartError> {
         let ServerOptions { node, lookup_dir, limits, tls, peer, .. } = options;
         let ServerOptions { introductions, start_check, public_address, internal_address, .. } = options;
-        let (mut policy, replicas) = client_policy(&node, tls.anonymous);
-        let bureau =
-            node.roster().node(node.node_id()).ok_or(StartError::NotAFounder(node.node_id()))?.number;
-        let access = LedgerAccess::new(node.clone(), bureau);
-        let ledger = Some(LedgerTrust::new(Arc::<LedgerAccess>::clone(&access)));
-        policy.ledger.clone_from(&ledger);
-        let config = server_config(&tls.trust, &tls.credentials, policy)?;
+        let access = LedgerAccess::new(node.clone()).ok_or(StartError::NotAFounder(node.node_id()))?;
+        let (policy, replicas) = client_policy(&node, tls.anonymous, &access);
+        let (ledger, config) = (policy.ledger.clone(), server_config(&tls.trust, &tls.credentials, policy)?);
         let (public_listener, public_address) = listen(public_address).await?;
         let (internal_listener, internal_address) = listen(internal_address).await?;
 
-        let (stopping, stopping_seen) = watch::channel(false);
-        let (draining, draining_seen) = watch::channel(false);
+        let [(stopping, stopping_seen), (draining, draining_seen)] = [false; 2].map(watch::channel);
         let (sealed, sealed_seen) = watch::channel(None);
         let (status_cache, metrics) = (StatusCache::of(&node), Metrics::new(node.member().is_ok()));
         let founding = node.roster().founding().clone();
@@ -242,8 +237,9 @@ async fn serve_public(
 
 /// The public port's TLS policy, and the identity that a member's replicas have there. A member also accepts
 /// its backups' certificate and its own, which can only fetch the feed.
-fn client_policy(node: &Node, anonymous: bool) -> (ServerPolicy, Option<Caller>) {
-    let (policy, roster) = (ServerPolicy::clients(anonymous), node.roster());
+fn client_policy(node: &Node, anonymous: bool, access: &Arc<LedgerAccess>) -> (ServerPolicy, Option<Caller>) {
+    let ledger = Some(LedgerTrust::new(Arc::<LedgerAccess>::clone(access)));
+    let (policy, roster) = (ServerPolicy { ledger, ..ServerPolicy::clients(anonymous) }, node.roster());
     let Some(own) = roster.node(node.node_id()).filter(|_| node.member().is_ok()) else {
         return (policy, None);
     };

@@ -14,6 +14,7 @@ mod queries;
 mod rates;
 mod reads;
 mod rights;
+mod roles;
 mod scans;
 mod streams;
 mod submits;

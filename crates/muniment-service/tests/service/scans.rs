@@ -181,7 +181,7 @@ async fn counts_add_up_to_the_tree() {
     cluster.stop().await;
 }
 
-fn grant_records(ledger_id: &muniment_core::LedgerId) -> [records::Record; 2] {
+pub(crate) fn grant_records(ledger_id: &muniment_core::LedgerId) -> [records::Record; 2] {
     let entry = records::CataloguePublished {
         data_set: "catalogue:307009001/15".to_owned(),
         provider: "bureau:hefei".to_owned(),

@@ -33,6 +33,7 @@ mod inputs;
 #[path = "../../../muniment-findings/tests/it/invariants.rs"]
 mod invariants;
 mod keys;
+mod leaks;
 mod ledger;
 mod members;
 #[path = "../../../muniment-findings/tests/it/model.rs"]

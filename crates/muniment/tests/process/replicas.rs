@@ -125,9 +125,8 @@ fn a_replica_lends_a_caller_no_rights_and_is_no_peer() {
     });
     assert!(bureaus.admin("wuhu", "muniment proposal list").expect_code(0).stdout.contains("hefei"));
     let written = "muniment record example licence_used | muniment record submit - -o json";
-    let line = format!("first_leaf={} ", json(&bureaus.run_at_replica(written))["leaf"]);
-    let is_logged =
-        |text: &str| ["forwarded write", "replica=127.0.0.1:", &line].iter().all(|it| text.contains(it));
+    let line = format!("leaves={}", json(&bureaus.run_at_replica(written))["leaf"]);
+    let is_logged = |text: &str| text.contains("replica=127.0.0.1:") && text.ends_with(&line);
     wait_until("the member logs the write", || bureaus.log("hefei").lines().any(is_logged));
     let write =
         "muniment context set c --bureau 2; muniment record example licence_used | muniment record submit -";
@@ -153,7 +152,7 @@ fn a_replica_lends_a_caller_no_rights_and_is_no_peer() {
 }
 
 /// An access of over 3 KiB, so that few records fill a log.
-fn large_access() -> Record {
+pub(crate) fn large_access() -> Record {
     let mut record = access();
     if let Some(Body::AccessExecuted(access)) = &mut record.body {
         access.items = (44..=64).flat_map(|length| ["a", "b", "c"].map(|it| it.repeat(length))).collect();
