@@ -211,6 +211,22 @@ spec:
             summary: The {{ $labels.port }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. After that the port gets no new connections.
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentCertificateExpiring.md
 
+        - alert: MunimentCallerCertificateExpiring
+          expr: muniment_caller_certificate_expiry_timestamp_seconds - time() < 21 * 86400
+          labels:
+            severity: ticket
+          annotations:
+            summary: The certificate with which {{ $labels.caller }} calls {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. After that its calls fail.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentCallerCertificateExpiring.md
+        # No service stops when an administrator's certificate expires.
+        - alert: MunimentCallerCertificateExpiring
+          expr: muniment_caller_certificate_expiry_timestamp_seconds{caller!~"admin/.*"} - time() < 3 * 86400
+          labels:
+            severity: page
+          annotations:
+            summary: The certificate with which {{ $labels.caller }} calls {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. After that its calls fail.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentCallerCertificateExpiring.md
+
         # Most CAs reissue a list long before it expires; some issue one every hour that is valid for a day.
         - alert: MunimentRevocationListsExpiring
           expr: |-

@@ -40,6 +40,8 @@ tests:
         values: 0x1900
       - series: muniment_certificate_expiry_timestamp_seconds{instance="hefei", port="peer"}
         values: 7776000x1900
+      - series: muniment_caller_certificate_expiry_timestamp_seconds{instance="hefei", caller="reporter/gateway"}
+        values: 7776000x1440 _x3 7776000x400
       - series: muniment_revocation_lists_expiry_timestamp_seconds{instance="hefei"}
         values: 0x1900
       - series: muniment_raft_term{instance="hefei"}
@@ -165,6 +167,35 @@ tests:
           - {labels: '{alertname="MunimentRevocationListsRefused", severity="ticket", instance="mixed up"}', value: 1}
           - {labels: '{alertname="MunimentBureauRateLimited", severity="ticket", instance="flooded"}', value: 1}
           - {labels: '{alertname="MunimentPeerConnectionsRefused", severity="ticket", instance="knocked at"}', value: 1}
+
+  - name: a caller's certificate raises a ticket three weeks ahead and a page three days ahead, until it is renewed
+    interval: 1m
+    input_series:
+      - series: up{job="muniment", instance="hefei"}
+        values: 1x60
+      # 21 days and 10 minutes; 3 days and 10 minutes; one day. Each is renewed after half an hour.
+      - series: muniment_caller_certificate_expiry_timestamp_seconds{instance="hefei", caller="stamper/timestamp"}
+        values: 1815000x30 31536000x30
+      - series: muniment_caller_certificate_expiry_timestamp_seconds{instance="hefei", caller="reporter/gateway"}
+        values: 259800x30 31536000x30
+      - series: muniment_caller_certificate_expiry_timestamp_seconds{instance="hefei", caller="admin/operator"}
+        values: 86400x30 31536000x30
+    promql_expr_test:
+      - expr: group by (alertname, severity, caller) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="MunimentCallerCertificateExpiring", severity="ticket", caller="reporter/gateway"}', value: 1}
+          - {labels: '{alertname="MunimentCallerCertificateExpiring", severity="ticket", caller="admin/operator"}', value: 1}
+      - expr: group by (alertname, severity, caller) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="MunimentCallerCertificateExpiring", severity="ticket", caller="stamper/timestamp"}', value: 1}
+          - {labels: '{alertname="MunimentCallerCertificateExpiring", severity="ticket", caller="reporter/gateway"}', value: 1}
+          - {labels: '{alertname="MunimentCallerCertificateExpiring", severity="page", caller="reporter/gateway"}', value: 1}
+          - {labels: '{alertname="MunimentCallerCertificateExpiring", severity="ticket", caller="admin/operator"}', value: 1}
+      - expr: group by (alertname, severity, caller) (ALERTS{alertstate="firing"})
+        eval_time: 32m
+        exp_samples: []
 
   - name: a member that is no target any more is down, too
     interval: 1m

@@ -1,4 +1,4 @@
-# The hourly time stamp, as an ordinary client in a namespace of its own. See docs/evidence.md.
+# The hourly time stamp, with a `stamper` certificate, in a namespace of its own. See docs/evidence.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: muniment-timestamp

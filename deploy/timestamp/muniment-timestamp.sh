@@ -5,8 +5,8 @@
 #   TSA_CA      its CA certificates in PEM format, or `opaque` to record its tokens unverified
 #   TSA_DIGEST  sha256, which is the default, or sm3
 #
-# `muniment` finds its context by MUNIMENT_CONFIG and MUNIMENT_CONTEXT. `curl` takes a password, a proxy or a
-# client certificate from the file .curlrc in CURL_HOME.
+# `muniment` finds its context by MUNIMENT_CONFIG and MUNIMENT_CONTEXT, and needs only the role `stamper`.
+# `curl` takes a password, a proxy or a client certificate from the file .curlrc in CURL_HOME.
 set -eu
 : "${TSA_URL:?set it to the address of the time-stamp authority}"
 : "${TSA_CA:?set it to the CA file of the time-stamp authority, or to opaque}"

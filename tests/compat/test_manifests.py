@@ -19,6 +19,7 @@ import fixture
 from cluster import ENVIRONMENT, directory, event, run, wait_until
 
 PROGRAMS = directory("MUNIMENT_PROGRAMS")
+ROOT = Path(__file__).resolve().parents[2]
 ACCESS = {"side": "SIDE_PROVIDER", "provider": "org:a", "consumer": "org:b", "data_set": "dataset:c"}
 # What docs/operate/bridge.md has an operator write.
 BRIDGE_CONTEXTS = """\
@@ -241,17 +242,22 @@ class Authority(http.server.BaseHTTPRequestHandler):
 class Clients(Deployment):
     """Hefei's bridge, its check beside a gateway, and its time-stamp job."""
 
-    def fill_client(self, volume, contexts, certificate="client.pem", key="client.key"):
-        files = {certificate: "hefei/client.pem", key: "hefei/client.key"}
+    def issue(self, role):
+        """The path, without the extension, of the certificate for a job that needs this role."""
+        return "hefei/client"
+
+    def fill_client(self, volume, role, contexts, certificate="client.pem", key="client.key"):
+        issued = self.issue(role)
+        files = {certificate: f"{issued}.pem", key: f"{issued}.key"}
         self.fill(volume, files | {"ca.pem": "hefei/ca.pem", "trust.json": "trust.json"})
         endpoint = self.cluster.addresses["hefei"]["client"]
         (self.volume(volume) / "contexts.toml").write_text(contexts.replace("muniment.hefei.example:7443", endpoint))
 
-    def start_bridge(self, name, pod, container, config):
+    def start_bridge(self, name, role, pod, container, config):
         """Writes the configuration and the context of docs/operate/bridge.md, and waits for the probes."""
         root, stored = self.home / "roots" / name / container["name"], bridge.Bridge(self.cluster, name)
         secret = next(volume["secret"] for volume in pod["volumes"] if volume["name"].endswith("client"))
-        self.fill_client(secret["secretName"], BRIDGE_CONTEXTS.replace('"/', f'"{root}/'), "tls.crt", "tls.key")
+        self.fill_client(secret["secretName"], role, BRIDGE_CONTEXTS.replace('"/', f'"{root}/'), "tls.crt", "tls.key")
         config_map = next(volume["configMap"] for volume in pod["volumes"] if "configMap" in volume)
         config = bridge.on_loopback(config.replace('"/', f'"{root}/'), stored.addresses)
         (self.volume(config_map["name"]) / Path(container["args"][-1]).name).write_text(config)
@@ -269,27 +275,28 @@ class Clients(Deployment):
         self.fill("muniment-bridge-client", {"node.crt": "hefei/node.pem", "node.key": "hefei/node.key"})
         shutil.move(self.home / "bridges/traefik/state", self.volume("state-traefik") / "bridge")
         pod = self.load("components/bridge/bridge.yaml")["spec"]["template"]["spec"]
-        intake = self.start_bridge("traefik", pod, pod["containers"][0], BRIDGE_CONFIG)
+        intake = self.start_bridge("traefik", "reporter", pod, pod["containers"][0], BRIDGE_CONFIG)
         intake.has_tls = True
         intake.deliver(intake.home / "api.log")
         self.assertEqual(intake.rows(), {"written": 0, "present": 4, "skipped": 0, "rejected": 0})
+        self.assertEqual(len(intake.new_records()), len(self.answers["bridges"]["traefik"]["new records"]))
 
     def check_sidecar(self):
         pod = self.load("examples/gateway-check/patch.yaml")["spec"]["template"]["spec"]
         config = self.text("kustomize/examples/gateway-check/check.toml")
-        sidecar = self.start_bridge("nginx", pod, pod["initContainers"][0], config)
+        sidecar = self.start_bridge("nginx", "checker", pod, pod["initContainers"][0], config)
         allowed = self.answers["bridges"]["nginx"]["responses"][0]
         wait_until("the check allows", lambda: sidecar.request(*allowed["request"]) == allowed["response"])
 
     def check_time_stamp_job(self):
-        """The released script, as the CronJob and as the unit run it."""
+        """The script, as the CronJob and as the unit run it."""
         fixture.create_authority(self.home, ca="new-tsa.pem")
         authority = http.server.HTTPServer(("127.0.0.1", 0), Authority)
         authority.home = self.home
         self.addCleanup(authority.server_close)
         threading.Thread(target=authority.serve_forever, args=[0.02]).start()
         self.addCleanup(authority.shutdown)
-        self.fill_client("muniment-timestamp", self.text("timestamp/contexts.toml"))
+        self.fill_client("muniment-timestamp", "stamper", self.text("timestamp/contexts.toml"))
         self.fill("muniment-timestamp", {"tsa.pem": "../new-tsa.pem"})
 
         job = list(yaml.safe_load_all(self.text("timestamp/cronjob.yaml")))[-1]
@@ -314,5 +321,31 @@ class Clients(Deployment):
         self.check_time_stamp_job()
 
 
+class CurrentClients(Clients):
+    """The current manifests, with the Secrets of a release."""
+
+    def setUp(self):
+        super().setUp()
+        self.deploy = ROOT / "deploy"
+
+
+class LimitedClients(CurrentClients):
+    """The same, with a limited certificate from docs/operate/certificates.md in each Secret."""
+
+    def issue(self, role):
+        (commands,) = re.findall(r"(?s)```sh job\n(.*?)```", (ROOT / "docs/operate/certificates.md").read_text())
+        variables = {"TRUST_DOMAIN": "hefei.dev.anhui.example", "ROLE": role, "NAME": role}
+        run(["bash", "-euo", "pipefail", "-c", commands], self.home / "ledger/hefei", "", 0, ENVIRONMENT | variables)
+        return f"hefei/{role}"
+
+    def test_the_bridge_the_check_beside_a_gateway_and_the_time_stamp_job_work(self):
+        super().test_the_bridge_the_check_beside_a_gateway_and_the_time_stamp_job_work()
+        metrics = self.cluster.http("hefei", "/metrics")
+        for role in ("reporter", "checker", "stamper"):
+            self.assertIn(f'muniment_caller_certificate_expiry_timestamp_seconds{{caller="{role}/{role}"}}', metrics)
+
+
 globals().update(fixture.for_each(fixture.LATER, Manifests))
 globals().update(fixture.for_each(fixture.SINCE_0_3, Clients))
+globals().update(fixture.for_each(fixture.SINCE_0_3, CurrentClients))
+globals().update(fixture.for_each(fixture.SINCE_0_3, LimitedClients))

@@ -394,6 +394,7 @@ start_watcher() {
   overlay hefei "$VERSION"
   kubectl --namespace hefei expose deployment muniment-watcher --port 9466 --cluster-ip None
   eventually 60 watcher_has_finding
+  get hefei muniment-0 7445 /metrics | grep '^muniment_caller_certificate_expiry_timestamp_seconds{caller="reader/watcher"}'
 }
 watcher_has_finding() {
   local address

@@ -87,7 +87,8 @@ class Alerts(unittest.TestCase):
         for bureau in WATCHED:
             address = cluster.reserve(f"{bureau}-watcher", "internal")["internal"]
             watch = ["finding", "watch", "--metrics", address, "--interval=1s", f"--cache={bureau}.cache"]
-            context = ["--config=ledger/moved.toml", "--context", bureau]
+            cluster.add_context(bureau, bureau, "reader")
+            context = ["--config=ledger/moved.toml", "--context", f"{bureau}-reader"]
             cluster.launch(f"{bureau}-watcher", [cluster.programs / "muniment", *context, *watch])
         self.prometheus = Prometheus(cluster)
 

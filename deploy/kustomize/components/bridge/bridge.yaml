@@ -63,6 +63,7 @@ spec:
       volumes:
         - name: configuration
           configMap: { name: muniment-bridge }
+        # Its certificate needs only the role `reporter`.
         - name: client
           secret: { secretName: muniment-bridge-client, defaultMode: 0o400 }
         - name: keys

@@ -47,6 +47,7 @@ spec:
             - { name: client, mountPath: /etc/muniment/client, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       volumes:
+        # Its certificate needs only the role `reader`.
         - name: client
           secret: { secretName: muniment-watcher-client, defaultMode: 0o400 }
         # The cache, the client's state and temporary files. A new pod reads the ledger again.

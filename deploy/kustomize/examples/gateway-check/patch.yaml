@@ -46,5 +46,6 @@ spec:
         - name: muniment-check
           configMap: { name: muniment-check }
         # Readable by any user, because the gateway's pod may have no `fsGroup`. Only the sidecar mounts it.
+        # Give it a `checker` certificate, which cannot write, and not the intake's.
         - name: muniment-client
           secret: { secretName: muniment-check-client, defaultMode: 0o444 }
