@@ -10,12 +10,14 @@ from harness import Defer
 
 DATA = b"data\n"
 LARGE = 400_000 * DATA
+# What only a gateway may tell a consumer.
+FORGED = {"X-Request-Id": 32 * "b", "Muniment-Check": "decision=deny&reason=A01", "Muniment-Consumer": "user:ungranted"}
 # The status, headers and body of the responses that are written in one piece.
 RESPONSES = {
     "compressed": (200, {"Content-Encoding": "gzip"}, gzip.compress(1000 * DATA)),
     "range": (206, {"Content-Range": "bytes 1-2/5"}, DATA[1:3]),
     "large": (200, {}, LARGE),
-    "own-id": (200, {"X-Request-Id": 32 * "b", "Muniment-Check": "decision=deny&reason=A01"}, DATA),
+    "own-id": (200, FORGED, DATA),
     "elsewhere": (200, {"X-Accel-Redirect": "/lawyers/plain"}, DATA),
     "moved": (302, {"Location": "plain"}, b""),
     "unauthorised": (401, {}, b"no\n"),
@@ -25,7 +27,10 @@ RESPONSES = {
 
 
 class Backend(http.server.ThreadingHTTPServer):
-    """It keeps each request's path and X-User in `served`, and the consumer's part of its ID in `ids`."""
+    """It keeps each request's path and X-User in `served`, and the consumer's part of its ID in `ids`.
+
+    `logins` has the values of Authorization.
+    """
 
     request_queue_size = 64
 
@@ -33,6 +38,7 @@ class Backend(http.server.ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         self.served: list[tuple[str, str]] = []
         self.ids: set[str] = set()
+        self.logins: set[str] = set()
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
         defer(self.server_close)
         defer(self.shutdown)
@@ -50,6 +56,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         self.server.served.append((self.path, ",".join(self.headers.get_all("X-User", []))))
         self.server.ids.update(self.headers.get_all("Muniment-Request-Id", []))
+        self.server.logins.update(self.headers.get_all("Authorization", []))
         kind = self.path.rsplit("/", 1)[-1]
         status, headers, body = RESPONSES.get(kind, (200, {}, DATA))
         length = {"Content-Length": str(len(body))}

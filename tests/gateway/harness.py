@@ -1,6 +1,7 @@
 """A local ledger and bridges in front of it, for the tests and the benchmark of `muniment bridge`."""
 
 import http.client
+import itertools
 import json
 import re
 import signal
@@ -91,6 +92,17 @@ class Ledger(Cluster):
     # How far the clocks of the members, and of those who grant, are ahead of this machine's.
     offset_s = 0
 
+    def __init__(self, home: Path, programs: Path) -> None:
+        """Adds the contexts `BUREAU-reporter` and `BUREAU-checker`, which differ from `BUREAU` in the certificate."""
+        super().__init__(home, programs)
+        contexts = home / "ledger/moved.toml"
+        text = contexts.read_text()
+        for bureau, role in itertools.product(self.bureaus, ("reporter", "checker")):
+            own = "".join(re.findall(rf"(?m)^\[+contexts\.{bureau}[.\]].*\n(?:\w.*\n)*", text))
+            own = re.sub(rf"(contexts\.|state/){bureau}", rf"\g<0>-{role}", own)
+            text += "\n" + own.replace("/client.", f"/{role}.")
+        contexts.write_text(text)
+
     def launch(self, name: str, command: Sequence[str | Path], environment: Mapping[str, str] = ENVIRONMENT) -> None:
         super().launch(name, command, {**environment, **with_clock(self.offset_s)})
 
@@ -144,7 +156,7 @@ class Ledger(Cluster):
 
     def import_log(self, log: Path, mapping: str | Path, *options: str) -> Json:
         """Runs `record import` with the bridges' context, and so with their import key."""
-        return self.json(BUREAU, "record", "import", log, "--mapping", mapping, "--complete", *options)
+        return self.json(f"{BUREAU}-reporter", "record", "import", log, "--mapping", mapping, "--complete", *options)
 
 
 class Bridge:
@@ -152,6 +164,7 @@ class Bridge:
 
     `sources` is the configuration's `[sources.NAME]` tables. They may name the file `token`, which holds `TOKEN`, and
     the `files`, which are given by name and content. `listeners` has the further keys of each listener's table.
+    It has the `reporter` certificate of the bureau `context`, or without an intake the `checker` one.
     """
 
     def __init__(
@@ -163,12 +176,12 @@ class Bridge:
         listeners: Mapping[str, Mapping[str, Json]] | None = None,
         context: str = BUREAU,
     ) -> None:
-        self.ledger, self.context = ledger, context
         self.home = Path(tempfile.mkdtemp(prefix="bridge-", dir=ledger.home))
         self.state = self.home / "state"
         self.config = self.home / "bridge.toml"
         self.process: subprocess.Popen[bytes] | None = None
         tables = {"internal": {}, **({"intake": {}} if listeners is None else listeners)}
+        self.ledger, self.context = ledger, f"{context}-{'reporter' if 'intake' in tables else 'checker'}"
         self.addresses = ledger.reserve(self.home.name, *tables)
         settings = ['state = "state"']
         for name, keys in tables.items():

@@ -35,19 +35,21 @@ pub(crate) struct Check {
 struct Finding {
     checked: Checked,
     verdict: Verdict,
-    /// Why there is no verdict. Some gateways pass a response on to their caller, so this is only logged.
-    why: Option<String>,
+    /// Why there is no verdict, in a word and in full. Some gateways pass a response on to their caller, so
+    /// this is only logged.
+    why: Option<(&'static str, String)>,
 }
 
 impl Finding {
     /// Denies a request that cannot be described as one access. `reason` is a word for the gateway's log.
-    fn invalid(reason: &str, why: impl ToString) -> Self {
+    fn invalid(reason: &'static str, why: impl ToString) -> Self {
         let checked = Checked::without_verdict(Decision::Deny, reason);
-        Self { checked, verdict: Verdict::NONE, why: Some(why.to_string()) }
+        Self { checked, verdict: Verdict::NONE, why: Some((reason, why.to_string())) }
     }
 
     fn undecided(why: impl ToString) -> Self {
-        Self { checked: Checked::without_verdict(Decision::Undecided, ""), ..Self::invalid("", why) }
+        let checked = Checked::without_verdict(Decision::Undecided, "");
+        Self { checked, ..Self::invalid(Decision::Undecided.name(), why) }
     }
 }
 
@@ -66,6 +68,11 @@ impl Handler for Check {
             timeout(VERDICT_TIMEOUT, Box::pin(self.decide(source, check, (rest, &head.headers), &mut names)));
         let late = |_| Err(Finding::undecided("no member gave a verdict in time"));
         let finding = decided.await.unwrap_or_else(late).unwrap_or_else(|finding| finding);
+        // Without a verdict, a data set that no grant names may be mistyped too. Its record would be flagged.
+        let is_unserved = finding.checked.decision == Decision::Undecided && check.mode == Mode::Enforce;
+        if is_unserved && names.get("data_set").is_some_and(|it| !self.judge.grants.names_data_set(it)) {
+            names.clear();
+        }
         let mut response = self.respond(&source.name, check.mode, &finding, began);
         for (field, name) in &names {
             if let Ok(header) = format!("muniment-{}", field.replace('_', "-")).parse() {
@@ -89,18 +96,24 @@ impl Check {
         (rest, headers): (&str, &HeaderMap),
         names: &mut Names,
     ) -> Result<Finding, Finding> {
-        let (mut row, mut found) = (request::row(check, rest, headers)?, Names::new());
+        let ((mut row, is_ambiguous), mut found) = (request::row(check, rest, headers)?, Names::new());
         for table in &check.tables {
             found.extend(table.find(&row).map_err(|why| Finding::invalid(table.shape.columns[0], why))?);
         }
-        if let Some((why, true)) = found.get("provider").and_then(|it| self.judge.grants.foreign(it)) {
-            return Err(Finding::invalid("route", why));
+        let provider = found.get("provider").map(|it| (it, self.judge.grants.foreign(it)));
+        if let Some((provider, Some((why, true)))) = provider {
+            return Err(Finding::invalid("route", format_args!("a route names {provider}, but {why}")));
         }
         row.extend(found.iter().map(|(field, name)| ((*field).to_owned(), name.as_str().into())));
         *names = found;
-        let finding = self.judge.decide(source, check, row).await?;
-        let is_unknown =
-            |data_set| finding.verdict != Verdict::NONE && !self.judge.grants.names_data_set(data_set);
+        // An ambiguous path still gets the names. Otherwise a caller could keep its request out of the ledger.
+        let finding = if is_ambiguous {
+            Finding::invalid("path", "the request's path is ambiguous: see `check.allow_in_paths`")
+        } else {
+            self.judge.decide(source, check, row).await?
+        };
+        let is_denied = finding.checked.decision == Decision::Deny;
+        let is_unknown = |data_set| is_denied && !self.judge.grants.names_data_set(data_set);
         if let Some(data_set) = names.get("data_set").filter(|it| is_unknown(it)) {
             let why =
                 format!("no grant names the data set {data_set}: correct the table of routes, or grant it");
@@ -109,6 +122,7 @@ impl Check {
         }
         Ok(finding)
     }
+
     fn respond(&self, source: &str, mode: Mode, finding: &Finding, began: Instant) -> Response {
         let Finding { checked, verdict, why } = finding;
         let status = match checked.decision {
@@ -118,7 +132,10 @@ impl Check {
             Decision::Undecided | Decision::Unchecked => StatusCode::SERVICE_UNAVAILABLE,
         };
         let decision = checked.decision.name();
-        self.metrics.checked(source, decision, why.as_deref(), began.elapsed());
+        self.metrics.checked(source, decision, began.elapsed());
+        if let Some((reason, message)) = why {
+            self.metrics.log(source, reason, message);
+        }
         let mut response = text(status, decision);
         let (headers, flags) = (response.headers_mut(), Vec::from_iter(verdict.flags().map(|it| it.code())));
         append(headers, HeaderName::from_static("muniment-decision"), decision);

@@ -154,10 +154,9 @@ impl Metrics {
         self.log(source, refusal.reason, &refusal.message);
     }
 
-    pub(crate) fn checked(&self, source: &str, decision: &'static str, why: Option<&str>, time: Duration) {
+    pub(crate) fn checked(&self, source: &str, decision: &'static str, time: Duration) {
         self.checks.get_or_create(&labels(source, Some(("decision", decision)))).inc();
         self.check_time.get_or_create(&labels(source, None)).observe(time.as_secs_f64());
-        why.into_iter().for_each(|why| self.log(source, decision, why));
     }
 
     /// Callers decide how often this happens, so most lines are left out.

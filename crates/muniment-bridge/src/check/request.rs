@@ -12,17 +12,15 @@ use crate::source::SourceCheck;
 const FORWARDED_URI: HeaderName = HeaderName::from_static("x-forwarded-uri");
 const ORIGINAL_URL: HeaderName = HeaderName::from_static("x-original-url");
 
-/// `rest` is what follows the source in the path of the call.
+/// Returns the row, and whether the caller's path is ambiguous. `rest` is what follows the source in the path
+/// of the call.
 pub(super) fn row(
     check: &SourceCheck,
     rest: &str,
     headers: &HeaderMap,
-) -> Result<Map<String, Value>, Finding> {
+) -> Result<(Map<String, Value>, bool), Finding> {
     let invalid = |why: String| Finding::invalid("header", why);
     let (route, uri) = route_and_uri(check.gateway, rest, headers).map_err(invalid)?;
-    if is_ambiguous(uri, &check.allow_in_paths) {
-        return Err(Finding::invalid("path", "the request's path is ambiguous: see `check.allow_in_paths`"));
-    }
     let route = percent_decode_str(route).decode_utf8();
     let route = route.map_err(|_| Finding::invalid("mapping", "the route is not UTF-8"))?;
     let mut row = Map::from_iter([(check.route_field.clone(), Value::from(route))]);
@@ -32,7 +30,7 @@ pub(super) fn row(
             row.insert(field.clone(), String::from_utf8_lossy(value).into());
         }
     }
-    Ok(row)
+    Ok((row, is_ambiguous(uri, &check.allow_in_paths)))
 }
 
 /// Reads the caller's URI only from where this gateway puts it. Some pass on all of the caller's headers.
