@@ -106,7 +106,8 @@ impl Check {
         }
         row.extend(found.iter().map(|(field, name)| ((*field).to_owned(), name.as_str().into())));
         *names = found;
-        // An ambiguous path still gets the names. Otherwise a caller could keep its request out of the ledger.
+        // An ambiguous path still gets the names. Otherwise a caller could keep its request out of the
+        // ledger.
         let finding = if is_ambiguous {
             Finding::invalid("path", "the request's path is ambiguous: see `check.allow_in_paths`")
         } else {

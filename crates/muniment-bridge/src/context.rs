@@ -1,5 +1,5 @@
-//! What the bridge runs for one context. Contexts share no connection, queue or budget, so one bureau's outage
-//! does not delay the others.
+//! What the bridge runs for one context. Contexts share no connection, queue or budget, so one bureau's
+//! outage does not delay the others.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -141,8 +141,8 @@ impl Running {
 }
 
 impl Context {
-    /// Waits for the ledger, which shows whether the key is that of the bureau's earlier imports. If the bridge
-    /// is shared, a wrong key does not stop it.
+    /// Waits for the ledger, which shows whether the key is that of the bureau's earlier imports. If the
+    /// bridge is shared, a wrong key does not stop it.
     async fn open_key(&self, is_shared: bool) -> anyhow::Result<ImportKey> {
         loop {
             match muniment_import::open_key(

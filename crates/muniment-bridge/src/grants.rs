@@ -68,7 +68,8 @@ impl Grants {
         self.confirmed.borrow().filter(|(confirmed, _)| *confirmed <= size).map(|(_, at)| at.elapsed())
     }
 
-    /// Why this bureau's reports for a provider are not the provider's own, and whether another bureau owns it.
+    /// Why this bureau's reports for a provider are not the provider's own, and whether another bureau owns
+    /// it.
     pub(crate) fn foreign(&self, provider: &str) -> Option<(&'static str, bool)> {
         match self.owners.borrow().as_ref()?.owner(provider) {
             Some(owner) if owner == self.bureau => None,

@@ -35,7 +35,7 @@ pub fn load(dir: impl AsRef<Path>) -> io::Result<TagKeys> {
     for year in keys.years().collect::<Vec<_>>() {
         for position in 0..keys.count(year) {
             let file = key_file_at(dir, year, position);
- if let Some(key) = read_key(&file)? {
+            if let Some(key) = read_key(&file)? {
                 keys.supply_at(year, position, key).map_err(|error| invalid(&file, &error))?;
             }
         }
@@ -62,8 +62,8 @@ pub fn replace(dir: &Path, keys: &mut TagKeys, year: Year, key: &TagKey) -> io::
     Ok(())
 }
 
-/// Lists the replacing keys that have files but are not in the index, which was lost or is an older one. Records
-/// may have their tags. Returns whether there were any.
+/// Lists the replacing keys that have files but are not in the index, which was lost or is an older one.
+/// Records may have their tags. Returns whether there were any.
 ///
 /// # Errors
 /// If a file is unreadable, or is missing before a later one.

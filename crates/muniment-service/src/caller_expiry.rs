@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use muniment_core::Hash;
 use parking_lot::Mutex;
 
 /// How long a caller is remembered. A weekly job stays in view.
@@ -12,31 +13,35 @@ const KEPT: Duration = Duration::from_hours(8 * 24);
 const RENEWED: Duration = Duration::from_mins(10);
 const CALLERS_MAX: usize = 1_000;
 
-/// By `ROLE/NAME`: an expiry in seconds since 1970, and when that certificate was last in use.
+/// A caller's certificate.
+struct Seen {
+    /// In seconds since 1970.
+    expires_at: i64,
+    key: Hash,
+    used_at: Instant,
+}
+
+/// By `ROLE/NAME`.
 #[derive(Default)]
-pub(crate) struct CallerExpiry(Mutex<BTreeMap<String, (i64, Instant)>>);
+pub(crate) struct CallerExpiry(Mutex<BTreeMap<String, Seen>>);
 
 impl CallerExpiry {
-    pub(crate) fn saw(&self, caller: String, expires_at: i64, now: Instant) {
+    pub(crate) fn saw(&self, caller: String, (expires_at, key): (i64, Hash), now: Instant) {
         let mut callers = self.0.lock();
         let is_news = match callers.get(&caller) {
-            Some((known, seen)) => expires_at <= *known || now.duration_since(*seen) >= RENEWED,
+            Some(known) => expires_at <= known.expires_at || now.duration_since(known.used_at) >= RENEWED,
             None => callers.len() < CALLERS_MAX,
         };
         if is_news {
-            callers.insert(caller, (expires_at, now));
+            callers.insert(caller, Seen { expires_at, key, used_at: now });
         }
     }
 
-    /// Forgets a revoked certificate, which nobody has to renew.
-    pub(crate) fn forget(&self, caller: &str, expires_at: i64) {
-        self.0.lock().retain(|name, (known, _)| name != caller || *known != expires_at);
-    }
-
-    pub(crate) fn list(&self, now: Instant) -> Vec<(String, i64)> {
+    /// Forgets revoked certificates, which nobody has to renew.
+    pub(crate) fn list(&self, now: Instant, is_revoked: impl Fn(Hash) -> bool) -> Vec<(String, i64)> {
         let mut callers = self.0.lock();
-        callers.retain(|_, (_, seen)| now.duration_since(*seen) < KEPT);
-        callers.iter().map(|(caller, (expires_at, _))| (caller.clone(), *expires_at)).collect()
+        callers.retain(|_, it| now.duration_since(it.used_at) < KEPT && !is_revoked(it.key));
+        callers.iter().map(|(caller, it)| (caller.clone(), it.expires_at)).collect()
     }
 }
 
@@ -51,10 +56,13 @@ mod tests {
             [(0, 5, 5), (1, 9, 5), (9, 5, 5), (18, 9, 5), (19, 9, 9), (20, 5, 5)]
         {
             let now = start + Duration::from_mins(after);
-            callers.saw("client/a".to_owned(), expires_at, now);
-            assert_eq!(callers.list(now), [("client/a".to_owned(), expected)], "after {after} minutes");
+            callers.saw("client/a".to_owned(), (expires_at, Hash([1; 32])), now);
+            assert_eq!(
+                callers.list(now, |_| false),
+                [("client/a".to_owned(), expected)],
+                "after {after} minutes"
+            );
         }
-        callers.forget("client/a", 9);
-        assert_eq!([KEPT, 2 * KEPT].map(|after| callers.list(start + after).len()), [1, 0]);
+        assert_eq!([KEPT, 2 * KEPT].map(|after| callers.list(start + after, |_| false).len()), [1, 0]);
     }
 }

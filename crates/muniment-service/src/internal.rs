@@ -57,7 +57,7 @@ async fn metrics(State(internal): State<Internal>) -> Response {
     service.metrics.copies(following.as_ref(), service.feed.as_ref());
     service.metrics.log_lines_dropped((internal.log_lines_dropped)());
     service.metrics.revocations(&service.restart.trust);
-    service.metrics.callers(service.access.expiry.list(std::time::Instant::now()));
+    service.metrics.callers(service.access.expiries());
     let indexed = (service.index.size().0, service.index.indexed());
     service.node.view().into_iter().for_each(|view| service.metrics.observe_state(&view));
     match service.metrics.text(&status, indexed, &internal.public, internal.peer.as_ref()) {

@@ -1,8 +1,8 @@
 //! Decides from the published state whether a certificate may call.
 //!
-//! An outside certificate must be pinned. Any other is refused once its bureau has bound and revoked the SHA-256
-//! of its public key. Every rules version accepts those two records. Revoking the certificate's own fingerprint
-//! ends only its admission key, as it always has.
+//! An outside certificate must be pinned. Any other is refused once its bureau has bound and revoked the
+//! SHA-256 of its public key. Every rules version accepts those two records. Revoking the certificate's own
+//! fingerprint ends only its admission key, as it always has.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ pub(crate) struct LedgerAccess {
     node: Node,
     /// The node's own bureau.
     pub(crate) bureau: BureauNumber,
-    pub(crate) expiry: CallerExpiry,
+    expiry: CallerExpiry,
     /// The bureaus of the ended epochs, and how many epochs those are. Decoding their lists is slow.
     earlier: Mutex<(usize, BTreeSet<BureauNumber>)>,
 }
@@ -39,7 +39,8 @@ impl LedgerAccess {
     }
 
     /// Checks a caller again, after records were read for it and before they are sent, and before a forwarded
-    /// write. The handshake may have seen an older state: that of a node that was catching up, or of a replica.
+    /// write. The handshake may have seen an older state: that of a node that was catching up, or of a
+    /// replica.
     pub(crate) fn confirm(&self, caller: &Caller) -> ApiResult<()> {
         let Some(certificate) = caller.outside_certificate() else {
             if caller.key.map_or(Ok(false), |key| self.is_revoked(caller.bureau, key))? {
@@ -58,6 +59,11 @@ impl LedgerAccess {
                 message,
             )
         })
+    }
+
+    /// When the certificates of this bureau's callers expire.
+    pub(crate) fn expiries(&self) -> Vec<(String, i64)> {
+        self.expiry.list(Instant::now(), |key| self.is_revoked(self.bureau, key).unwrap_or(false))
     }
 
     /// A node that has no state yet serves no records, but must answer its administrators.
@@ -105,11 +111,9 @@ impl Pins for LedgerAccess {
     /// If the state cannot be read, [`Self::confirm`] still withholds all records.
     fn admits(&self, identity: &Identity) -> bool {
         let is_revoked = self.is_revoked(identity.bureau, Hash(identity.key)).unwrap_or(false);
-        let caller = format!("{}/{}", identity.role, identity.name);
-        match is_revoked {
-            _ if identity.bureau != self.bureau => {}
-            true => self.expiry.forget(&caller, identity.expires_at),
-            false => self.expiry.saw(caller, identity.expires_at, Instant::now()),
+        if identity.bureau == self.bureau && !is_revoked {
+            let caller = format!("{}/{}", identity.role, identity.name);
+            self.expiry.saw(caller, (identity.expires_at, Hash(identity.key)), Instant::now());
         }
         !is_revoked
     }

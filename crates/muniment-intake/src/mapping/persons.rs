@@ -62,7 +62,7 @@ impl Mapping {
             if tags.len() < SUBJECT_TAGS_MAX || tags.contains(&tag) {
                 let replaced = Year::of(time).filter(|year| keys.count(*year) > 1);
                 let all = replaced.map_or(Ok(Vec::new()), |year| keys.tags_in(person, year));
- let all = all.map_err(|error| in_target(RowFault::TagKey(error)))?;
+                let all = all.map_err(|error| in_target(RowFault::TagKey(error)))?;
                 notes.earlier_tags.extend(all.into_iter().map(|earlier| (tag.clone(), earlier)));
                 tags.insert(tag);
             } else if are_chosen {

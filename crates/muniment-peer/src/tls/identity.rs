@@ -42,8 +42,8 @@ pub struct Identity {
     pub name: String,
     /// Fingerprint: SHA-256 of the certificate's DER.
     pub certificate: [u8; 32],
-    /// SHA-256 of its `SubjectPublicKeyInfo`. Anyone can change the fingerprint, by negating a part of an ECDSA
-    /// signature, but not this.
+    /// SHA-256 of its `SubjectPublicKeyInfo`. Anyone can change the fingerprint, by negating a part of an
+    /// ECDSA signature, but not this.
     pub key: [u8; 32],
     /// When the certificate expires, in seconds since 1970.
     pub expires_at: i64,

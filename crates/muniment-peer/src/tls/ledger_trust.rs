@@ -1,8 +1,8 @@
 //! What the ledger adds to the CAs: certificates that it pins, and keys that it revokes.
 //!
 //! A bureau without a member has no CA. Its certificate has the URI
-//! `spiffe://<any domain>/outside/<bureau number>`, and its issuer counts for nothing: it is accepted only while
-//! the ledger pins its SHA-256 to that bureau. [`super::Trust`] never accepts it, so a port without a
+//! `spiffe://<any domain>/outside/<bureau number>`, and its issuer counts for nothing: it is accepted only
+//! while the ledger pins its SHA-256 to that bureau. [`super::Trust`] never accepts it, so a port without a
 //! [`LedgerTrust`] does not either.
 
 use std::collections::BTreeMap;

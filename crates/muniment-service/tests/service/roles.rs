@@ -112,7 +112,8 @@ impl Paths {
         Self { role, own, foreign, replica: LedgerServiceClient::new(replica.unwrap()) }
     }
 
-    /// Whether a record is refused alone, in a batch, in a stream, under a key of the bureau, and from a replica.
+    /// Whether a record is refused alone, in a batch, in a stream, under a key of the bureau, and from a
+    /// replica.
     async fn refusals(&mut self, cluster: &Cluster, record: &Record) -> [bool; 5] {
         let mut forwarded = Request::new(submit(record));
         let caller = format!("1/{}/job", self.role).parse().unwrap();
@@ -183,7 +184,8 @@ async fn each_role_may_write_the_kinds_of_its_column_on_every_path() {
     cluster.stop().await;
 }
 
-/// Writes a record of every kind whose specimen the rules accept, and an access that Bozhou reports about Hefei.
+/// Writes a record of every kind whose specimen the rules accept, and an access that Bozhou reports about
+/// Hefei.
 async fn write_specimens(cluster: &Cluster) {
     let (id, mut admin) = (cluster.ledger_id(), cluster.ledger(1, 1, Role::Admin).await);
     let revoked = records::AuthorisationRevoked {

@@ -219,7 +219,7 @@ fn the_hourly_script_stamps_with_the_shipped_settings() {
     let endpoint = contexts["contexts"]["hefei"]["endpoints"][0].as_str().unwrap();
     let (ledger, home) = (court.ledger.dir.display(), court.dir.path().display());
     let install = format!(
-        "cp '{ledger}/hefei/client.pem' '{ledger}/hefei/client.key' '{ledger}/hefei/ca.pem' .
+        "cp '{ledger}/hefei/stamper.pem' client.pem; cp '{ledger}/hefei/stamper.key' client.key; cp '{ledger}/hefei/ca.pem' .
          sed 's/muniment.hefei.example:7443/{endpoint}/' '{DEPLOY}/contexts.toml' >contexts.toml
          sed -e 's|/etc/muniment-timestamp|{home}|' -e \"s|^TSA_URL=.*|TSA_URL=$TSA_URL|\" '{DEPLOY}/settings.env' >settings.env
          mkdir tmp"

@@ -206,6 +206,9 @@ fn a_callers_expiry_is_exported_and_one_command_renews_every_certificate() {
     };
     assert_eq!([days("stamper/timestamp"), days("client/service")], [Some(9.0), Some(365.0)]);
 
+    bureaus.admin("hefei", "muniment certificate revoke hefei/clients/timestamp.pem").expect_code(0);
+    assert_eq!(days("stamper/timestamp"), None);
+
     let keys = ["clients/timestamp", "replica/replica", "backup/backup", "node", "client", "admin"];
     let read = || keys.map(|name| fs::read(bureaus.at(&format!("hefei/{name}.key"))).unwrap());
     let (before, renewed) = (read(), bureaus.run("hefei", "munimentd setup issue hefei").expect_code(0));
@@ -215,5 +218,6 @@ fn a_callers_expiry_is_exported_and_one_command_renews_every_certificate() {
     assert!(again.stdout.contains("as stamper/timestamp"), "{}", again.stdout);
     let check = "munimentd config check --replica --config hefei/replica/munimentd.toml";
     bureaus.run("hefei", check).expect_code(0);
-    run_at(&bureaus, "hefei", "hefei/clients/timestamp", WRITE).expect_code(6);
+    let refused = run_at(&bureaus, "hefei", "hefei/clients/timestamp", WRITE).expect_code(6);
+    assert!(refused.stderr.contains("a stamper's certificate"), "{}", refused.stderr);
 }

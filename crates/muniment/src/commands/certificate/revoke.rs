@@ -1,7 +1,7 @@
 //! `muniment certificate revoke`.
 //!
-//! The rules revoke only what is bound. So the command binds the SHA-256 of the public key and revokes it in one
-//! batch, which nodes then look for (`ledger_access.rs` in `muniment-service`).
+//! The rules revoke only what is bound. So the command binds the SHA-256 of the public key and revokes it in
+//! one batch, which nodes then look for (`ledger_access.rs` in `muniment-service`).
 
 use anyhow::Context as _;
 use clap::Args;

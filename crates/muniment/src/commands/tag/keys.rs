@@ -100,7 +100,7 @@ pub(super) fn create(client: &Client, arguments: &KeysArguments) -> anyhow::Resu
 pub(super) fn replace(client: &Client, arguments: &ReplaceArguments) -> anyhow::Result<Exit> {
     let (dir, from) = (&arguments.dir, arguments.from.or_else(|| Year::of(now())));
     let mut keys = load_own(client, dir)?;
- tag_keys::adopt(dir, &mut keys)?;
+    tag_keys::adopt(dir, &mut keys)?;
     let years: Vec<Year> =
         keys.years().filter(|year| Some(*year) >= from && !keys.is_destroyed(*year)).collect();
     if years.is_empty() {

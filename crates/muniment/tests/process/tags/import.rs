@@ -171,7 +171,7 @@ fn a_replaced_key_finds_the_uses_from_before_and_after_and_repeats_no_row() {
     write("tags.toml", &format!("{MAPPING}{TAGS}"));
     create_keys(&ledger, "hefei");
     let first_index = fs::read(ledger.dir.join("hefei.keys/index")).unwrap();
-let (mut log, mut tags) = (String::new(), Vec::new());
+    let (mut log, mut tags) = (String::new(), Vec::new());
     for round in 0..3 {
         log += &row(Some(&format!("id-{round}")), &format!("2024-0{}-01", round + 1), &[1, 2]);
         log += &row(None, &format!("2024-0{}-02", round + 1), &[1]);
@@ -190,17 +190,17 @@ let (mut log, mut tags) = (String::new(), Vec::new());
     assert!(import(&ledger, "hefei", options).1.contains("with other persons"));
 
     // A lost or older index does not bring back a leaked key.
- let index = ledger.dir.join("hefei.keys/index");
- let (whole, newest) = (fs::read(&index).unwrap(), tag());
- fs::remove_file(&index).unwrap();
- create_keys(&ledger, "hefei");
- assert_eq!(fs::read(&index).unwrap(), whole);
- fs::write(&index, first_index).unwrap();
- run(&ledger, "hefei", "tag replace hefei.keys --from 2024", "").expect_code(0);
- assert!(!tags.contains(&tag()) && tag() != newest);
- assert_eq!(usage(&ledger, "hefei", PERSON)["uses"].as_array().unwrap().len(), 6);
+    let index = ledger.dir.join("hefei.keys/index");
+    let (whole, newest) = (fs::read(&index).unwrap(), tag());
+    fs::remove_file(&index).unwrap();
+    create_keys(&ledger, "hefei");
+    assert_eq!(fs::read(&index).unwrap(), whole);
+    fs::write(&index, first_index).unwrap();
+    run(&ledger, "hefei", "tag replace hefei.keys --from 2024", "").expect_code(0);
+    assert!(!tags.contains(&tag()) && tag() != newest);
+    assert_eq!(usage(&ledger, "hefei", PERSON)["uses"].as_array().unwrap().len(), 6);
 
- fs::remove_file(ledger.dir.join("hefei.keys/2024-2.key")).unwrap();
+    fs::remove_file(ledger.dir.join("hefei.keys/2024-2.key")).unwrap();
     assert!(
         run(&ledger, "hefei", "tag usage --keys hefei.keys", PERSON)
             .expect_code(2)
