@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use crate::bureaus::{Bureaus, FOUNDERS, REPLICAS, access, block, block_on, wait_until};
 use crate::ledger::json;
 use crate::muniment::Ended;
-use crate::replicas::large_access;
+use crate::replicas::purge_log;
 
 const LEAKS: &str = include_str!("../../../../docs/operate/leaks.md");
 const RIGHTS: &str = include_str!("../../../../docs/operate/rights.md");
@@ -109,14 +109,7 @@ fn one_bureau_closes_a_certificate_everywhere_and_it_stays_closed() {
     bureaus.wait_healthy("hefei", &FOUNDERS);
     bureaus.kill("replica");
     fs::remove_dir_all(bureaus.at("hefei/replica/data")).unwrap();
-    let first_segment =
-        || fs::read_dir(bureaus.at("hefei/data/raft")).unwrap().map(|it| it.unwrap().path()).min();
-    let before = first_segment();
-    wait_until("the log is purged", || {
-        bureaus.submit_batch("hefei", (0..100).map(|_| large_access()));
-        bureaus.write("hefei");
-        first_segment() != before
-    });
+    purge_log(&bureaus);
     start_replica(&mut bureaus);
     assert!(bureaus.log("replica").contains("fetching a snapshot"));
     assert_refused(&bureaus, "replica");

@@ -152,13 +152,25 @@ fn a_replica_lends_a_caller_no_rights_and_is_no_peer() {
 }
 
 /// An access of over 3 KiB, so that few records fill a log.
-pub(crate) fn large_access() -> Record {
+fn large_access() -> Record {
     let mut record = access();
     if let Some(Body::AccessExecuted(access)) = &mut record.body {
         access.items = (44..=64).flat_map(|length| ["a", "b", "c"].map(|it| it.repeat(length))).collect();
         access.items.sort();
     }
     record
+}
+
+/// Writes until Hefei's member, which must keep a short log, has purged its first segment.
+pub(crate) fn purge_log(bureaus: &Bureaus) {
+    let first_segment =
+        || fs::read_dir(bureaus.at("hefei/data/raft")).unwrap().map(|it| it.unwrap().path()).min();
+    let before = first_segment();
+    wait_until("the log is purged", || {
+        bureaus.submit_batch("hefei", (0..100).map(|_| large_access()));
+        bureaus.write("hefei");
+        first_segment() != before
+    });
 }
 
 #[test]
@@ -173,14 +185,7 @@ fn a_replica_recovers_from_a_kill_a_purged_log_damage_and_the_absence_of_its_mem
     bureaus.run("hefei", "munimentd fsck hefei/replica/data").expect_code(0);
 
     // The member does not retain its log for a replica that is down.
-    let first_segment =
-        || fs::read_dir(bureaus.at("hefei/data/raft")).unwrap().map(|it| it.unwrap().path()).min();
-    let before = first_segment();
-    wait_until("the log is purged", || {
-        bureaus.submit_batch("hefei", (0..100).map(|_| large_access()));
-        bureaus.write("hefei");
-        first_segment() != before
-    });
+    purge_log(&bureaus);
     start(&mut bureaus);
     assert!(bureaus.log("replica").contains("fetching a snapshot"));
     let count = assert_same_records(&bureaus);
