@@ -205,7 +205,7 @@ class CentralGateway(unittest.TestCase):
             self.central.bridge.stop()
             self.central.bridge.start()
             self.assertEqual(self.central.bridge.probe("/readyz").status, 200)
-            self.assert_only_out("wuhu")
+            self.assertEqual([self.call("wuhu").status, self.decided("hefei")], [503, 200])
         self.assertEqual(self.decided("wuhu"), 200)
 
     def test_a_withdrawn_certificate_affects_only_its_bureau_until_it_is_replaced(self):
@@ -241,15 +241,30 @@ class CentralGateway(unittest.TestCase):
 
     def test_what_the_tables_lack_or_get_wrong_is_refused_and_accuses_nobody(self):
         self.assertEqual([self.decided(bureau) for bureau in ROUTES], [200, 200, 200])
-        readings = self.central.bridge.log().count("routes-wuhu.csv is in use")
+        readings = {it: self.central.bridge.log().count(f"routes-{it}.csv is in use") for it in ("wuhu", "bozhou")}
         with (self.central.home / "routes-wuhu.csv").open("a") as table:
             table.write("copied,org:hefei,http:hefei-vaccinations\n")
+        # Bozhou reads Hefei's grants of this data set, as their grantee.
+        with (self.central.home / "routes-bozhou.csv").open("a") as table:
+            table.write("copied,org:bozhou,http:hefei-vaccinations\nmistyped,org:bozhuo,http:bozhou-herbs\n")
         self.assert_denied("/bozhou/herbs/1", "unlisted", "account", "accounts.csv lacks a request's account")
         self.assert_denied("/bozhou/unlisted/1", "tax", "route", "routes-bozhou.csv lacks a request's route")
         # The example has this route, but nobody has granted its data set.
-        self.assert_denied("/hefei/lawyers/1", "tax", "route", "no grant names the data set http:hefei-lawyers")
-        self.wait_for_log("routes-wuhu.csv is in use", readings + 1)
-        self.assert_denied("/wuhu/copied/1", "tax", "route", "names org:hefei, but another bureau owns the provider")
+        self.assert_denied("/hefei/lawyers/1", "tax", "data_set", "names the data set http:hefei-lawyers")
+        for bureau, count in readings.items():
+            self.wait_for_log(f"routes-{bureau}.csv is in use", count + 1)
+        self.assert_denied("/wuhu/copied/1", "tax", "provider", "names org:hefei, but another bureau owns the provider")
+        self.assert_denied("/bozhou/mistyped/1", "tax", "provider", "names org:bozhuo, but no bureau owns the provider")
+        self.assert_denied("/bozhou/copied/1", "tax", "data_set", "names the data set http:hefei-vaccinations")
+
+    def test_a_request_without_names_is_not_served_in_observe_either(self):
+        bridge = self.central.bridge
+        enforcing = (bridge.home / "bridge.toml").read_text()
+        for config in (enforcing.replace('"enforce"', '"observe"'), enforcing):
+            bridge.stop()
+            (bridge.home / "bridge.toml").write_text(config)
+            bridge.start()
+            self.assertEqual([self.decided("hefei", account) for account in ("tax", "unlisted")], [200, 403])
         self.assertEqual(self.decided("wuhu"), 200)
 
     def test_forged_headers_and_paths_gain_nothing(self):

@@ -63,16 +63,14 @@ impl Handler for Check {
             let advice = "call /v1/check/SOURCE/ROUTE, with a source that has a `check`";
             return self.respond("", Mode::Enforce, &Finding::undecided(advice), began);
         };
-        let mut names = Names::new();
-        let decided =
-            timeout(VERDICT_TIMEOUT, Box::pin(self.decide(source, check, (rest, &head.headers), &mut names)));
-        let late = |_| Err(Finding::undecided("no member gave a verdict in time"));
-        let finding = decided.await.unwrap_or_else(late).unwrap_or_else(|finding| finding);
-        // Without a verdict, a data set that no grant names may be mistyped too. Its record would be flagged.
-        let is_unserved = finding.checked.decision == Decision::Undecided && check.mode == Mode::Enforce;
-        if is_unserved && names.get("data_set").is_some_and(|it| !self.judge.grants.names_data_set(it)) {
-            names.clear();
-        }
+        let (finding, names) = match self.decide(source, check, rest, &head.headers).await {
+            Ok(decided) => decided,
+            // Without its names the gateway cannot record a request, so it must not serve it.
+            Err(finding) if !check.tables.is_empty() => {
+                return self.respond(&source.name, Mode::Enforce, &finding, began);
+            }
+            Err(finding) => (finding, Names::new()),
+        };
         let mut response = self.respond(&source.name, check.mode, &finding, began);
         for (field, name) in &names {
             if let Ok(header) = format!("muniment-{}", field.replace('_', "-")).parse() {
@@ -87,41 +85,55 @@ impl Handler for Check {
 }
 
 impl Check {
-    /// Sets `names` to those that the tables give, unless one looks wrong. The gateway records no request
-    /// without them, so that a mistake in a table accuses nobody.
+    /// Fails if the request has no names, or if those of the tables may be wrong. The gateway then records
+    /// nothing, so that a mistake in a table accuses nobody.
     async fn decide(
         &self,
         source: &Source,
         check: &SourceCheck,
-        (rest, headers): (&str, &HeaderMap),
-        names: &mut Names,
-    ) -> Result<Finding, Finding> {
-        let ((mut row, is_ambiguous), mut found) = (request::row(check, rest, headers)?, Names::new());
+        rest: &str,
+        headers: &HeaderMap,
+    ) -> Result<(Finding, Names), Finding> {
+        let ((mut row, is_ambiguous), mut names) = (request::row(check, rest, headers)?, Names::new());
         for table in &check.tables {
-            found.extend(table.find(&row).map_err(|why| Finding::invalid(table.shape.columns[0], why))?);
+            names.extend(table.find(&row).map_err(|why| Finding::invalid(table.shape.columns[0], why))?);
         }
-        let provider = found.get("provider").map(|it| (it, self.judge.grants.foreign(it)));
-        if let Some((provider, Some((why, true)))) = provider {
-            return Err(Finding::invalid("route", format_args!("a route names {provider}, but {why}")));
-        }
-        row.extend(found.iter().map(|(field, name)| ((*field).to_owned(), name.as_str().into())));
-        *names = found;
-        // An ambiguous path still gets the names. Otherwise a caller could keep its request out of the
-        // ledger.
+        row.extend(names.iter().map(|(field, name)| ((*field).to_owned(), name.as_str().into())));
+        // An ambiguous path still gets the names. Otherwise a caller could keep its request out of the ledger.
         let finding = if is_ambiguous {
             Finding::invalid("path", "the request's path is ambiguous: see `check.allow_in_paths`")
         } else {
-            self.judge.decide(source, check, row).await?
+            let late = |_| Err(Finding::undecided("no member gave a verdict in time"));
+            let decided = timeout(VERDICT_TIMEOUT, Box::pin(self.judge.decide(source, check, row))).await;
+            decided.unwrap_or_else(late).unwrap_or_else(|finding| finding)
         };
-        let is_denied = finding.checked.decision == Decision::Deny;
-        let is_unknown = |data_set| is_denied && !self.judge.grants.names_data_set(data_set);
-        if let Some(data_set) = names.get("data_set").filter(|it| is_unknown(it)) {
-            let why =
-                format!("no grant names the data set {data_set}: correct the table of routes, or grant it");
-            names.clear();
-            return Err(Finding::invalid("route", why));
+        if let Some((provider, data_set)) = names.get("provider").zip(names.get("data_set")) {
+            self.check_route(provider, data_set, finding.checked.decision)?;
         }
-        Ok(finding)
+        Ok((finding, names))
+    }
+
+    /// Fails unless a route is this bureau's. A data set that is open to all needs no grant.
+    fn check_route(&self, provider: &str, data_set: &String, decision: Decision) -> Result<(), Finding> {
+        let grants = &self.judge.grants;
+        if !grants.knows_owners() {
+            return Err(Finding::undecided("the routes cannot be checked until the ledger has been read"));
+        }
+        let (reason, why) = match grants.foreign(provider) {
+            Some(why) => ("provider", format!("a route names {provider}, but {why}")),
+            None if decision == Decision::Allow || grants.has_granted(data_set) => return Ok(()),
+            None => (
+                "data_set",
+                format!(
+                    "no grant of this bureau names the data set {data_set}: correct the route, or grant it"
+                ),
+            ),
+        };
+        Err(if decision == Decision::Undecided {
+            Finding::undecided(why)
+        } else {
+            Finding::invalid(reason, why)
+        })
     }
 
     fn respond(&self, source: &str, mode: Mode, finding: &Finding, began: Instant) -> Response {

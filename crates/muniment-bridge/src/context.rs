@@ -89,7 +89,9 @@ impl Running {
             with_tag_keys(client, source, Arc::new(base.clone()))
                 .map_err(|what| ConfigError::at(format!("sources.{name}.tag_keys"), what))?;
         }
-        let needs_grants = sources.values().any(|source| source.mapping.needs_grants());
+        let needs_grants = sources.values().any(|source| {
+            source.mapping.needs_grants() || source.check.as_ref().is_some_and(|it| !it.tables.is_empty())
+        });
         let (grants, refresh) = Grants::new(client.clone(), base, needs_grants);
         tasks.spawn(refresh.map(Ok).instrument(span(name.as_ref())));
         Ok(Self { context, name, sources, grants })

@@ -68,26 +68,27 @@ impl Grants {
         self.confirmed.borrow().filter(|(confirmed, _)| *confirmed <= size).map(|(_, at)| at.elapsed())
     }
 
-    /// Why this bureau's reports for a provider are not the provider's own, and whether another bureau owns
-    /// it.
-    pub(crate) fn foreign(&self, provider: &str) -> Option<(&'static str, bool)> {
+    pub(crate) fn knows_owners(&self) -> bool {
+        self.owners.borrow().is_some()
+    }
+
+    /// Why this bureau's reports for a provider are not the provider's own.
+    pub(crate) fn foreign(&self, provider: &str) -> Option<&'static str> {
         match self.owners.borrow().as_ref()?.owner(provider) {
             Some(owner) if owner == self.bureau => None,
-            Some(_) => Some((
+            Some(_) => Some(
                 "another bureau owns the provider, so these reports count for nothing: give the source that bureau's `context`",
-                true,
-            )),
-            None => Some((
+            ),
+            None => Some(
                 "no bureau owns the provider, so others can report in its name: assign it with `muniment party add`",
-                false,
-            )),
+            ),
         }
     }
 
-    /// Whether a grant that was last read lists a data set.
-    pub(crate) fn names_data_set(&self, data_set: &String) -> bool {
+    /// Whether one of this bureau's own grants, as last read, lists a data set.
+    pub(crate) fn has_granted(&self, data_set: &String) -> bool {
         let latest = self.latest.borrow().clone();
-        latest.is_none_or(|it| it.grants.values().flatten().any(|grant| grant.names_data_set(data_set)))
+        latest.is_some_and(|it| it.grants.values().flatten().any(|grant| grant.is_own_for(data_set)))
     }
 
     /// The parameters as last read. Waits until they have been read once.

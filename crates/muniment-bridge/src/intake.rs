@@ -250,9 +250,8 @@ impl Intake {
                         delivery.reject_row(rows.raw(), error);
                         continue;
                     }
-                    chunk.foreign = chunk
-                        .foreign
-                        .or_else(|| Some(self.grants.foreign(reporting_provider(&row.record)?)?.0));
+                    chunk.foreign =
+                        chunk.foreign.or_else(|| self.grants.foreign(reporting_provider(&row.record)?));
                     let allowances = std::mem::take(&mut row.allowances);
                     let event = key.event_of(row, reading).map_err(|error| Refusal::ledger(&error))?;
                     let prepared = self.client.prepare_with(event.record, event.blind);

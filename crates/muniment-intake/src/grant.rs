@@ -136,10 +136,10 @@ impl Grant {
         self.processor.is_none()
     }
 
-    /// Whether any of its terms list a data set.
+    /// Whether no other bureau owns its grantor, and any of its terms list a data set.
     #[must_use]
-    pub fn names_data_set(&self, data_set: &String) -> bool {
-        self.versions.iter().any(|terms| terms.data_sets.contains(data_set))
+    pub fn is_own_for(&self, data_set: &String) -> bool {
+        self.foreign.is_none() && self.versions.iter().any(|terms| terms.data_sets.contains(data_set))
     }
 
     /// The last instant up to `now` at which it or any of its terms began or ceased to apply, or else 0.

@@ -14,8 +14,8 @@ use parking_lot::Mutex;
 use crate::caller::Caller;
 
 const INTERVAL: Duration = Duration::from_secs(1);
-/// This keeps a line below the 16 KiB at which container runtimes split it.
-const RANGES_PER_LINE: usize = 400;
+/// This keeps a line below 4 KiB, above which `journalctl -o json` omits it.
+const RANGES_PER_LINE: usize = 120;
 
 /// The leaves that are not logged yet. Cheap to clone.
 #[derive(Clone, Default)]

@@ -33,7 +33,7 @@ pub(crate) enum CertificateCommand {
 /// A certificate, or only its key.
 #[derive(Debug, Args)]
 struct Named {
-    /// The certificate's file, or the 64 digits that follow `key=` in a member's log.
+    /// The certificate's file, or `key=` and 64 digits as in a member's log.
     #[arg(value_name = "CERTIFICATE")]
     certificate: PathBuf,
 }
@@ -41,8 +41,12 @@ struct Named {
 impl Named {
     /// The key, and the certificate if it was given. That must be of the context's bureau.
     fn read(&self, own: &Certificate) -> Result<(Hash, Option<Certificate>), UsageError> {
-        if let Some(key) = self.certificate.to_str().and_then(super::record::hex) {
+        let text = self.certificate.to_str().unwrap_or_default();
+        if let Some(key) = text.strip_prefix("key=").and_then(super::record::hex) {
             return Ok((Hash(key), None));
+        }
+        if super::record::hex::<32>(text).is_some() {
+            return Err(UsageError("a fingerprint does not identify a key: give the certificate's file, or `key=…` as in a member's log".to_owned()));
         }
         let (certificate, file) = (Certificate::read(&self.certificate)?, self.certificate.display());
         if certificate.trust_domain != own.trust_domain {

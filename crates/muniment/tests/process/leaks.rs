@@ -83,7 +83,8 @@ fn one_bureau_closes_a_certificate_everywhere_and_it_stays_closed() {
         assert!(key.stderr.contains("belongs to hefei"), "{}", key.stderr);
         wait_until("the write is logged", || bureaus.log("hefei").contains(" key="));
         let key = bureaus.log("hefei").split_once(" key=").unwrap().1[..64].to_owned();
-        bureaus.admin("bozhou", &format!("muniment certificate revoke {key}")).expect_code(0);
+        bureaus.admin("hefei", &format!("muniment certificate revoke {key}")).expect_code(2);
+        bureaus.admin("bozhou", &format!("muniment certificate revoke key={key}")).expect_code(0);
         run_at(&bureaus, "hefei", "leaked", WRITE).expect_code(0);
 
         assert!(step(&bureaus, "revoke", "").expect_code(0).stdout.contains(&key));

@@ -47,15 +47,16 @@ pub(super) struct Logged {
 }
 
 impl Logged {
+    /// Returns whether the log names any writer of the bureau.
     pub(super) fn read(
         &mut self,
         mut log: impl BufRead,
         (bureau, key): (BureauNumber, Hash),
-    ) -> io::Result<()> {
-        let mut line = Vec::new();
+    ) -> io::Result<bool> {
+        let (mut line, before) = (Vec::new(), self.with_any.0.len());
         while log.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line)? > 0 {
             // A line without its end may have lost digits.
-            let text = String::from_utf8_lossy(&line);
+            let text = without_colours(&String::from_utf8_lossy(&line));
             if let Some((keys, leaves)) = parse(&text, bureau).filter(|_| line.ends_with(b"\n")) {
                 let is_wanted = keys.contains(&Some(key));
                 self.with_key.0.extend(leaves.iter().filter(|_| is_wanted).cloned());
@@ -63,16 +64,28 @@ impl Logged {
             }
             line.clear();
         }
+        let has_lines = self.with_any.0.len() > before;
         self.with_key.merge();
         self.with_any.merge();
-        Ok(())
+        Ok(has_lines)
     }
+}
+
+/// Removes what a member adds on a terminal, also as JSON escapes it.
+fn without_colours(line: &str) -> String {
+    let line = line.replace("\\u001b", "\x1b");
+    let mut parts = line.split('\x1b');
+    parts.next().into_iter().chain(parts.map(|it| it.split_once('m').map_or(it, |(_, rest)| rest))).collect()
 }
 
 /// The caller's key, the replica's, and the leaves.
 type Line = ([Option<Hash>; 2], Vec<RangeInclusive<u64>>);
 
 fn parse(line: &str, bureau: BureauNumber) -> Option<Line> {
+    // A container runtime marks a line that it has split with `P`. It may end in half a number.
+    if line.contains(" stderr P ") {
+        return None;
+    }
     // A warning can quote what a caller chose.
     line.find(TARGET)
         .filter(|_| line.find("INFO").is_some_and(|at| line.find("WARN").is_none_or(|it| at < it)))?;
@@ -120,6 +133,12 @@ mod tests {
             format!("Dec 30 host munimentd[7]: {text}"),
             json + "\n",
             journal + "\n",
+            text.replace("bureau=", "\x1b[3mbureau\x1b[0m\x1b[2m=\x1b[0m"),
+            text.replace("leaves=", "\\u001b[3mleaves\\u001b[0m="),
+            format!(
+                "2026-12-30T10:00:00Z stderr P {}2026-12-30T10:00:00Z stderr F {text}",
+                text.replace(",9", ",1")
+            ),
         ] {
             assert_eq!(read(&log).with_key, Leaves(vec![3..=5, 9..=9]), "{log}");
         }

@@ -51,6 +51,7 @@ pub(super) async fn run(
     let leaf = revoke(client, bureau, (key, certificate.as_ref()), reason).await?;
     let state = leaf.map_or_else(|| "earlier".to_owned(), |leaf| format!("as leaf {leaf}"));
     let mut lines = vec![("key", key.to_string()), ("revoked", state)];
+    let is_bare = certificate.is_none();
     let may_have_voted = certificate.is_none_or(|it| it.role == "admin") || arguments.withdraw_approvals;
     let approvals = if may_have_voted { pending(client, bureau).await? } else { Vec::new() };
     for index in &approvals {
@@ -71,6 +72,11 @@ pub(super) async fn run(
     let json =
         json!({"key": key.to_string(), "leaf": leaf, "pending_approvals": waiting, "withdrawn": withdrawn});
     print_one(arguments.output, &lines, &json)?;
+    if is_bare {
+        console::note(format_args!(
+            "this closes only certificates of bureau {bureau} with that key: compare `bureau=` in the log line"
+        ))?;
+    }
     if !waiting.is_empty() {
         console::note(
             "these approvals still count, whoever gave them. Review each with `muniment proposal show LEAF`, or run \

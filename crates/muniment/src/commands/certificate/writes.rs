@@ -34,7 +34,7 @@ pub(crate) struct WritesArguments {
     output: OutputFormat,
 }
 
-fn read(logs: &[PathBuf], wanted: (BureauNumber, Hash)) -> Result<Logged, UsageError> {
+fn read(logs: &[PathBuf], wanted: (BureauNumber, Hash)) -> anyhow::Result<Logged> {
     let mut logged = Logged::default();
     for log in logs {
         let read = if log == Path::new("-") {
@@ -42,7 +42,12 @@ fn read(logs: &[PathBuf], wanted: (BureauNumber, Hash)) -> Result<Logged, UsageE
         } else {
             File::open(log).and_then(|file| logged.read(BufReader::new(file), wanted))
         };
-        read.map_err(|error| UsageError(format!("read {}: {error}", log.display())))?;
+        if !read.map_err(|error| UsageError(format!("read {}: {error}", log.display())))? {
+            console::note(format_args!(
+                "{} names no writer of your bureau; is it compressed, or another log?",
+                log.display()
+            ))?;
+        }
     }
     Ok(logged)
 }
