@@ -19,7 +19,7 @@ from harness import ENVIRONMENT, ROOT, TOKEN, Bridge, Ledger, run, wait_until
 ROUTES = {"hefei": "vaccinations", "bozhou": "herbs", "wuhu": "vessels"}
 # The example's table has the first two. The last has a password, and is never added.
 PARTIES = {"tax": "org:bozhou-tax", "clinic": "org:bozhou-clinic", "社保": "org:亳州社保", "unlisted": None}
-OUTCOMES = {200: "OUTCOME_SUCCEEDED", 403: "OUTCOME_REFUSED", 503: "OUTCOME_FAILED"}
+OUTCOMES = {200: "OUTCOME_SUCCEEDED", 302: "OUTCOME_SUCCEEDED", 403: "OUTCOME_REFUSED", 503: "OUTCOME_FAILED"}
 QUOTAS = {"hefei": 3, "bozhou": 1, "wuhu": 2}
 
 
@@ -82,7 +82,8 @@ class CentralConsumer(Consumer):
         def for_all(found):
             return "".join(found[0].replace("hefei", it).replace("vaccinations", ROUTES[it]) for it in ROUTES)
 
-        file.write_text(re.sub(r"location /hefei/[^}]*}", for_all, file.read_text()))
+        text = file.read_text().replace("central:tax ", f"central:社保 {PARTIES['社保']}; central:tax ")
+        file.write_text(re.sub(r"(?s)location /hefei/.*?\n    }", for_all, text))
         return file
 
 
@@ -116,7 +117,7 @@ class CentralGateway(unittest.TestCase):
     def tearDown(self):
         self.assert_recorded(*ROUTES)
         for bureau, backend in self.central.backends.items():
-            served = Counter(account for at, account, status in self.truth.values() if (at, status) == (bureau, 200))
+            served = Counter(account for at, account, status in self.truth.values() if at == bureau and status < 400)
             self.assertEqual(Counter(user.encode("latin-1").decode() for _, user in backend.served), served)
             self.assertEqual(backend.logins, set())
             self.assertEqual(self.central.bridge.metric("rows_total", source=bureau, result="rejected"), 0)
@@ -257,6 +258,22 @@ class CentralGateway(unittest.TestCase):
         self.assert_denied("/bozhou/mistyped/1", "tax", "provider", "names org:bozhuo, but no bureau owns the provider")
         self.assert_denied("/bozhou/copied/1", "tax", "data_set", "names the data set http:hefei-vaccinations")
 
+    def test_a_wrong_but_existing_name_is_refused_and_a_backend_cannot_redirect(self):
+        for name, right, wrong in [
+            ("accounts.csv", "tax,org:bozhou-tax", "tax,org:bozhou-clinic"),
+            ("routes-hefei.csv", data_set("hefei"), "http:hefei-schools"),
+        ]:
+            table = self.central.home / name
+            saved = table.read_bytes()
+            table.write_bytes(saved.replace(right.encode(), wrong.encode()))
+            wait_until("it is refused", lambda: "expected" in self.call("hefei").headers["Muniment-Check"])
+            self.assertNotIn("X-Request-Id", self.call("hefei").headers)
+            table.write_bytes(saved)
+            wait_until("it is served again", lambda: self.decided("hefei") == 200)
+        self.assertEqual(self.decided("wuhu", path="moved"), 302)
+        headers = self.call("wuhu", path="moved").headers
+        self.assertNotIn("Location", headers)
+
     def test_a_request_without_names_is_not_served_in_observe_either(self):
         bridge = self.central.bridge
         enforcing = (bridge.home / "bridge.toml").read_text()
@@ -264,7 +281,8 @@ class CentralGateway(unittest.TestCase):
             bridge.stop()
             (bridge.home / "bridge.toml").write_text(config)
             bridge.start()
-            self.assertEqual([self.decided("hefei", account) for account in ("tax", "unlisted")], [200, 403])
+            self.assertEqual(self.decided("hefei"), 200)
+            self.assertEqual(self.central.get_decided("/hefei/vaccinations/1", credentials("unlisted"))[0].status, 403)
         self.assertEqual(self.decided("wuhu"), 200)
 
     def test_forged_headers_and_paths_gain_nothing(self):

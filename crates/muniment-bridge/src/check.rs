@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
-use muniment_core::Verdict;
+use muniment_core::{Verdict, spelling};
 use muniment_intake::{Checked, Decision};
 use tokio::time::timeout;
 
@@ -73,7 +73,7 @@ impl Handler for Check {
         };
         let mut response = self.respond(&source.name, check.mode, &finding, began);
         for (field, name) in &names {
-            if let Ok(header) = format!("muniment-{}", field.replace('_', "-")).parse() {
+            if let Ok(header) = header_of(field).parse() {
                 append(response.headers_mut(), header, name);
             }
         }
@@ -98,8 +98,18 @@ impl Check {
         for table in &check.tables {
             names.extend(table.find(&row).map_err(|why| Finding::invalid(table.shape.columns[0], why))?);
         }
+        for (field, name) in &names {
+            let expected = headers.get(header_of(field)).map(|it| String::from_utf8_lossy(it.as_bytes()));
+            if expected.is_some_and(|it| spelling::identifier(&it).as_ref() != Ok(name)) {
+                let why = format!(
+                    "a table gives the {field} {name}, but the caller expects another: correct one of them"
+                );
+                return Err(Finding::invalid("expected", why));
+            }
+        }
         row.extend(names.iter().map(|(field, name)| ((*field).to_owned(), name.as_str().into())));
-        // An ambiguous path still gets the names. Otherwise a caller could keep its request out of the ledger.
+        // An ambiguous path still gets the names. Otherwise a caller could keep its request out of the
+        // ledger.
         let finding = if is_ambiguous {
             Finding::invalid("path", "the request's path is ambiguous: see `check.allow_in_paths`")
         } else {
@@ -156,6 +166,11 @@ impl Check {
         append(headers, HeaderName::from_static("muniment-check"), &checked.to_string());
         response
     }
+}
+
+/// The header with a name: the one that the caller expects in a call, and the table's in the response.
+fn header_of(field: &str) -> String {
+    format!("muniment-{}", field.replace('_', "-"))
 }
 
 /// Gives a request the ID that Traefik lacks. Cookies are the only part of a check's response that Traefik

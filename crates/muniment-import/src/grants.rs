@@ -54,7 +54,7 @@ pub async fn read_grants(client: &Client, owners: &Owners, import: &mut Import) 
         list.add(found, owners, import.submitter);
     }
     admit(client, owners, &mut list, import).await?;
-    if import.grants.is_empty() && import.unlisted_grantors.is_empty() {
+    if import.grants.is_empty() && import.unlisted_grantors.is_empty() && import.ownerless_grants.is_empty() {
         let what = "the mapping cites authorisations by `granted_to`, but this bureau holds none, and can read \
              none whose grantor has an owner";
         return Err(Unusable(format!("{what}: import them first")).into());
@@ -125,6 +125,7 @@ async fn admit(
     for (leaf, is_readable) in asked.buffered(CONCURRENT_REQUESTS).try_collect::<Vec<_>>().await? {
         list.grants.entry(leaf).and_modify(|it| it.is_readable = Some(is_readable));
     }
+    import.ownerless_grants.clone_from(&list.ownerless);
     import.unlisted_grantors = list.unlisted.iter().flat_map(|bureau| owners.entries_of(*bureau)).collect();
     for listed @ Listed { submitter, owner, grantor, grantee, .. } in list.grants.values() {
         let grant = match listed.grant.clone() {

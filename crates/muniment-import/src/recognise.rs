@@ -448,13 +448,26 @@ impl Recogniser {
         found.cited = self.key.event(&mut found.record).1;
     }
 
+    /// Moves on to another stream if this one has no position left, as after a record far ahead in it.
+    fn next_position(&mut self) -> io::Result<u32> {
+        for id in std::iter::once(self.stream.clone()).chain(self.key.streams()) {
+            let sequence = match self.next.get(&id) {
+                Some(next) => *next,
+                None => self.events.get(&self.key.name(b"next", id.as_bytes()))?[0],
+            };
+            if sequence < u32::MAX {
+                self.stream = id;
+                return Ok(sequence);
+            }
+        }
+        Err(io::Error::other("all streams of the import key are used up: import new logs with a new key"))
+    }
+
     /// Gives a new event its stream position, an exchange ID if it has none, and a blind.
     pub(crate) fn assign_position(&mut self, found: &mut Found) -> io::Result<Blind> {
-        let (id, origin) = (self.stream.clone(), found.origin.unwrap_or(Origin::with_id(self.reading)));
-        let sequence = match self.next.get(&id) {
-            Some(next) => *next,
-            None => self.events.get(&self.key.name(b"next", id.as_bytes()))?[0],
-        };
+        let (sequence, origin) =
+            (self.next_position()?, found.origin.unwrap_or(Origin::with_id(self.reading)));
+        let id = self.stream.clone();
         self.next.insert(id.clone(), sequence + 1);
         origin.record_in(&mut self.firsts)?;
         if event::has_id(&mut found.record) {

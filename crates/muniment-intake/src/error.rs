@@ -304,6 +304,15 @@ pub enum RowFault {
          `granted_to` cannot choose among them; map the authorisation's leaf with `cite`, or from a column"
     )]
     TooManyGrants,
+    /// Another bureau has granted in the provider's name, which has no owner.
+    #[error(
+        "its provider has no owner, so the grant at leaf {leaf} is not cited, and the row would be flagged; have the \
+     provider assigned with `muniment party add`, or map that leaf with `cite`"
+    )]
+    NoOwner {
+        /// The grant.
+        leaf: muniment_core::LeafIndex,
+    },
     /// A value is not a person's identifier.
     #[error("{0}")]
     Person(PersonError),

@@ -10,6 +10,7 @@ use muniment_core::v1::record::Body;
 use muniment_core::v1::{AuthorisationGranted, Record};
 use muniment_core::{LeafIndex, UnixMillis};
 
+use crate::Import;
 use crate::error::RowFault;
 
 /// An authorisation that rows can cite. Times are milliseconds since 1970.
@@ -204,6 +205,11 @@ impl Grant {
     pub(crate) fn is_provided_by_any(record: &Record, entries: &[String]) -> bool {
         provided(record)
             .is_some_and(|(provider, _)| entries.iter().any(|entry| Entry(entry).covers(provider)))
+    }
+
+    /// A grant from a record's provider to `party` that is not cited, because the provider has no owner.
+    pub(crate) fn ownerless(record: &Record, party: &str, import: &Import) -> Option<LeafIndex> {
+        import.ownerless_grants.get(&(provided(record)?.0.clone(), party.to_owned())).copied()
     }
 
     /// Whether a record may cite the grant at `leaf`, and none fits it better.

@@ -47,6 +47,8 @@ pub struct Import {
     pub grants: BTreeMap<String, Vec<Grant>>,
     /// The names and prefixes of the grantors whose authorisations are too many to be in `grants`.
     pub unlisted_grantors: Vec<String>,
+    /// Other bureaus' grants to the submitter's parties whose grantor has no owner, by grantor and party.
+    pub ownerless_grants: BTreeMap<(String, String), LeafIndex>,
     /// The submitter's tag keys, if the mapping tags persons.
     pub tag_keys: Option<Arc<TagKeys>>,
     /// The importer's clock, for rejecting future times. It is read for each row, as imports may take days.
@@ -70,6 +72,7 @@ impl Import {
             rules,
             grants,
             unlisted_grantors: Vec::new(),
+            ownerless_grants: BTreeMap::new(),
             tag_keys: None,
             now,
         }

@@ -86,7 +86,7 @@ fn check_role(caller: &Caller, kind: Kind, record: &records::Record) -> Result<(
     }
     let field = if !rights::may_submit(role, kind) {
         field()
-    } else if record.stream.is_some() && !rights::may_use_streams(role) {
+    } else if record.stream.as_ref().is_some_and(|stream| !rights::may_use_stream(role, &stream.id)) {
         "record.stream".to_owned()
     } else {
         return Ok(());
@@ -207,9 +207,8 @@ pub(crate) async fn deliver(
     deadline: Deadline,
 ) -> ApiResult<SubmissionOutcome> {
     let node = service.node.member()?.clone();
-    if caller.forwarded.is_some() {
-        service.access.confirm(caller)?;
-    }
+    service.catch_up(deadline).await?;
+    service.access.confirm(caller)?;
     let signed_at = match &admitted {
         Admitted::Own(_) => None,
         Admitted::Signed(part) => Part::signed_at(&part.bytes),

@@ -31,6 +31,8 @@ pub(crate) fn original_caller(request: &Request) -> Option<Caller> {
     let mut parts = header.to_str().ok()?.splitn(4, '/');
     let (bureau, role, name) = (parts.next()?.parse().ok()?, parts.next()?, parts.next()?);
     let role = Role::of_segment(role).filter(|role| *role != Role::Node)?;
+    // Other characters could make the name look like further fields of a log line.
+    name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-:".contains(&byte)).then_some(())?;
     let replica = request.extensions().get::<ConnectionInfo>()?;
     let forwarded = Forwarded {
         address: replica.remote_address,

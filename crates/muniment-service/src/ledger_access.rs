@@ -38,9 +38,8 @@ impl LedgerAccess {
         Some(Arc::new(Self { node, bureau, expiry: CallerExpiry::default(), earlier: Mutex::default() }))
     }
 
-    /// Checks a caller again, after records were read for it and before they are sent, and before a forwarded
-    /// write. The handshake may have seen an older state: that of a node that was catching up, or of a
-    /// replica.
+    /// Checks a caller again, before a write, and after records were read for it and before they are sent.
+    /// The handshake may have seen an older state: that of a node that was starting, or of a replica.
     pub(crate) fn confirm(&self, caller: &Caller) -> ApiResult<()> {
         let Some(certificate) = caller.outside_certificate() else {
             if caller.key.map_or(Ok(false), |key| self.is_revoked(caller.bureau, key))? {

@@ -3,6 +3,7 @@
 //! These limits come on top of the bureau's rights. Every path to a record's body goes through
 //! [`Reader::may_read`], and every write through [`may_submit`].
 
+use muniment_core::record::is_import_stream;
 use muniment_core::v1::Question;
 use muniment_core::{BureauNumber, Kind, Nature};
 use muniment_peer::tls::Role;
@@ -53,9 +54,10 @@ pub(crate) fn may_submit(role: Role, kind: Kind) -> bool {
     }
 }
 
-/// Whether a role may use streams. A far position makes a stream's later records count as duplicates.
-pub(crate) const fn may_use_streams(role: Role) -> bool {
-    matches!(role, Role::Admin | Role::Client | Role::Reporter)
+/// Whether a role may write to a stream. Positions that it takes make others' records count as duplicates,
+/// even decisions. Only the importer is safe from that, because it reads where its streams end.
+pub(crate) fn may_use_stream(role: Role, id: &str) -> bool {
+    matches!(role, Role::Admin | Role::Client) || role == Role::Reporter && is_import_stream(id)
 }
 
 /// Who reads.

@@ -31,6 +31,8 @@ pub(super) struct Listed {
 #[derive(Debug, Default)]
 pub struct GrantList {
     pub(super) grants: BTreeMap<LeafIndex, Listed>,
+    /// As [`muniment_intake::Import::ownerless_grants`].
+    pub(super) ownerless: BTreeMap<(String, String), LeafIndex>,
     /// The last record that was added.
     pub(super) last: Option<(LeafIndex, UnixMillis)>,
     /// Whether a change was withheld.
@@ -62,6 +64,16 @@ impl GrantList {
                 // count.
                 let is_own = stub.submitter == bureau;
                 let owner = owners.owner(&terms.grantor).or(is_own.then_some(bureau));
+                for party in [&terms.grantee, &terms.processor] {
+                    if owner.is_none()
+                        && owners.owner(party) == Some(bureau)
+                        && self.ownerless.len() < FOREIGN_MAX[0]
+                    {
+                        let names = owners.names_of(party).iter();
+                        self.ownerless
+                            .extend(names.map(|name| ((terms.grantor.clone(), name.clone()), leaf)));
+                    }
+                }
                 let Some(owner) = owner.filter(|owner| is_own || !self.unlisted.contains(owner)) else {
                     return;
                 };

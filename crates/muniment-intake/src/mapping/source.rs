@@ -372,6 +372,12 @@ impl Source {
                 let grants = items(value)?.iter().filter_map(|name| import.grants.get(name.as_str()?));
                 let mut cited = grants.map(|grants| (grants, Grant::cited_by(grants, record)));
                 let found = cited.find(|(_, cited)| *cited != Err(RowFault::NoGrant));
+                if !matches!(found, Some((_, Ok((Fit::Covered, _))))) {
+                    let mut names = items(value)?.iter().filter_map(Value::as_str);
+                    if let Some(leaf) = names.find_map(|name| Grant::ownerless(record, name, import)) {
+                        return Err(RowFault::NoOwner { leaf });
+                    }
+                }
                 let (grants, cited) = found.ok_or(RowFault::NoGrant)?;
                 let (fit, leaf) = cited?;
                 notes.is_covered = fit >= Fit::Backdated;

@@ -34,7 +34,10 @@ pub(super) struct Reading {
 impl Reading {
     /// Whether the authorisation to cite is unknown. That matters only if the ledger does not have the row.
     const fn is_undecided(&self) -> bool {
-        matches!(self.uncited, Some((_, RowFault::ChangedHands { .. } | RowFault::TooManyGrants)))
+        matches!(
+            self.uncited,
+            Some((_, RowFault::ChangedHands { .. } | RowFault::TooManyGrants | RowFault::NoOwner { .. }))
+        )
     }
 
     fn add_former(&mut self, Self { record, refused_id, formers, .. }: Self, is_variant: bool) {

@@ -24,8 +24,9 @@ use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
 use super::connection::{Connection, ConnectionInfo};
-use super::connections::{Closed, ClosedCounts, Connections, Full, Handshake, WeakConnections};
+use super::connections::{Closed, ClosedCounts, Connections, Full, Group, Handshake, WeakConnections};
 use super::ledger_trust::LedgerTrust;
+use super::role::Role;
 use super::trust::{Purpose, Refusal, Trust};
 use super::verifier::handshake_fault;
 use crate::supervisor::Supervisor;
@@ -291,8 +292,11 @@ impl AcceptLoop {
             }
             None => (None, self.trust.enter_anonymous()),
         };
-        let bureau = identity.as_ref().map(|identity| identity.bureau);
-        match self.open.enter(bureau, guard.cutter()) {
+        let group = identity.as_ref().map_or(Group::Anonymous, |it| match it.role {
+            Role::Admin => Group::Administrators(it.bureau),
+            _ => Group::Bureau(it.bureau),
+        });
+        match self.open.enter(group, guard.cutter()) {
             Ok(slot) => {
                 let info = ConnectionInfo { remote_address, identity };
                 Ok(Connection::new(stream, guard, info, slot))

@@ -75,8 +75,19 @@ struct Table {
     next: u64,
     handshakes: BTreeMap<u64, PendingHandshake>,
     open: BTreeMap<u64, Open>,
-    /// The number of open connections of each bureau. `None` counts those without a certificate.
-    of: BTreeMap<Option<BureauNumber>, usize>,
+    /// The number of open connections of each group.
+    of: BTreeMap<Group, usize>,
+}
+
+/// Connections that share a cap.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Group {
+    /// Those without a certificate.
+    Anonymous,
+    /// A bureau's, except its administrators'.
+    Bureau(BureauNumber),
+    /// They have their own cap, so that they can revoke a certificate that holds all other connections.
+    Administrators(BureauNumber),
 }
 
 struct PendingHandshake {
@@ -101,7 +112,7 @@ pub(super) struct Handshake {
 /// The slot of an open connection, which counts against the caps until dropped.
 pub(super) struct ConnectionSlot {
     id: u64,
-    of: Option<BureauNumber>,
+    of: Group,
     shared: Arc<Shared>,
     spoke: Arc<AtomicBool>,
 }
@@ -200,8 +211,8 @@ impl Connections {
         }
     }
 
-    /// Takes a slot for an authenticated connection. `of` is its bureau, or `None` without a certificate.
-    pub(super) fn enter(&self, of: Option<BureauNumber>, cutter: Cutter) -> Result<ConnectionSlot, Full> {
+    /// Takes a slot for an authenticated connection.
+    pub(super) fn enter(&self, of: Group, cutter: Cutter) -> Result<ConnectionSlot, Full> {
         let AcceptOptions { connections_max, connections_per_bureau_max, anonymous_connections_max, .. } =
             self.shared.options;
         let mut table = self.shared.table.lock();
@@ -210,13 +221,13 @@ impl Connections {
         }
         let own = table.of.get(&of).copied().unwrap_or_default();
         match of {
-            Some(bureau) if own >= connections_per_bureau_max => {
+            Group::Bureau(bureau) | Group::Administrators(bureau) if own >= connections_per_bureau_max => {
                 return Err(Full::Bureau(bureau, connections_per_bureau_max));
             }
-            None if own >= anonymous_connections_max => {
+            Group::Anonymous if own >= anonymous_connections_max => {
                 return Err(Full::Anonymous(anonymous_connections_max));
             }
-            Some(_) | None => {}
+            _ => {}
         }
         let id = table.take_id();
         let spoke = Arc::new(AtomicBool::new(false));

@@ -57,6 +57,8 @@ async fn the_connection_limit_applies_per_bureau() {
     here.get_status(muniment_proto::admin::v1::GetStatusRequest::default())
         .await
         .expect("another bureau, here");
+    let mut own = cluster.admin(1, 1).await;
+    own.get_status(muniment_proto::admin::v1::GetStatusRequest::default()).await.expect("its administrator");
     drop(first);
     let mut again = raw(&cluster).await;
     assert!(timeout(TIMEOUT, again.next()).await.expect("a place came free").is_some());

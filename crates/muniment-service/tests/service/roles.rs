@@ -177,7 +177,11 @@ async fn each_role_may_write_the_kinds_of_its_column_on_every_path() {
         }
     }
     let stream = in_stream(&cluster.ledger_id(), 1, "outbox", 1 << 40).stream;
-    for (role, kind) in [(Role::Stamper, Kind::Anchor), (Role::Console, Kind::Annotated)] {
+    for (role, kind) in [
+        (Role::Stamper, Kind::Anchor),
+        (Role::Console, Kind::Annotated),
+        (Role::Reporter, Kind::AccessExecuted),
+    ] {
         let record = Record { stream: stream.clone(), ..specimen(&cluster, kind) };
         assert_eq!(Paths::of(&cluster, role).await.refusals(&cluster, &record).await, [true; 5], "{role}");
     }

@@ -105,8 +105,20 @@ fn one_bureau_closes_a_certificate_everywhere_and_it_stays_closed() {
     bureaus.wait_page("bozhou", "/readyz", "200 OK");
     assert_refused(&bureaus, "bozhou");
 
-    bureaus.kill("hefei");
+    // A member that is starting knows no revocation yet, and without a majority it stays so for a while.
+    FOUNDERS.iter().for_each(|code| bureaus.kill(code));
     bureaus.start_with("hefei", "--set disk.log_segment_bytes=2097152 --set disk.log_keep_bytes=1");
+    let write = script_at(
+        &bureaus,
+        "hefei",
+        "leaked",
+        &WRITE.replace("record submit", "--deadline 60 record submit"),
+    );
+    let mut write =
+        bureaus.shell("hefei", &write).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+    bureaus.wait_page("hefei", "/livez", "200 OK");
+    FOUNDERS[1..].iter().for_each(|code| bureaus.start(code));
+    assert!(!write.wait().unwrap().success());
     bureaus.wait_healthy("hefei", &FOUNDERS);
     bureaus.kill("replica");
     fs::remove_dir_all(bureaus.at("hefei/replica/data")).unwrap();
@@ -158,6 +170,8 @@ fn a_certificates_writes_are_listed_and_so_are_those_that_the_logs_lack() {
         [own(&leaves[1]), json!([leaves[3], "unknown"])]
     );
     bureaus.admin("hefei", &script.replace("hefei.log", "replica.log")).expect_code(2);
+
+    check_import_after_far_position(&bureaus);
 
     let bind = "muniment key bind --certificate leaked.pem --out leaked.admission.key";
     assert!(bureaus.admin("hefei", bind).expect_code(2).stderr.contains("limited to one job"));
@@ -214,4 +228,38 @@ fn a_callers_expiry_is_exported_and_one_command_renews_every_certificate() {
     bureaus.run("hefei", check).expect_code(0);
     let refused = run_at(&bureaus, "hefei", "hefei/clients/timestamp", WRITE).expect_code(6);
     assert!(refused.stderr.contains("a stamper's certificate"), "{}", refused.stderr);
+
+    leak(&bureaus, "hefei/clients/timestamp");
+    bureaus.run("hefei", "munimentd setup issue hefei").expect_code(0);
+    let withdraw = block(include_str!("../../../../docs/central-gateway.md"), "withdraw");
+    bureaus.admin("hefei", &withdraw.replace("gateway", "timestamp")).expect_code(0);
+    assert_refused(&bureaus, "hefei");
+}
+
+/// A reporter imports a log, and a thief of its certificate writes at the last position of that stream.
+fn check_import_after_far_position(bureaus: &Bureaus) {
+    fs::write(bureaus.at("mapping.toml"), include_str!("../../../../tests/compat/logs/gateway.toml"))
+        .unwrap();
+    let import = |rows: &str| {
+        fs::write(
+            bureaus.at("log.csv"),
+            format!("id,time,consumer,dataset\na,2020-12-03 09:30,clinic,d\n{rows}"),
+        )
+        .unwrap();
+        json(
+            &run_at(
+                bureaus,
+                "hefei",
+                "leaked",
+                "muniment record import log.csv --mapping mapping.toml -o json",
+            )
+            .expect_code(0),
+        )
+    };
+    let get = format!("muniment record get {} -o json", import("")["last_leaf"]);
+    let mut record = json(&bureaus.admin("hefei", &get).expect_code(0))["record"].clone();
+    record["stream"]["sequence"] = json!(1_u64 << 32);
+    fs::write(bureaus.at("far.json"), record.to_string()).unwrap();
+    run_at(bureaus, "hefei", "leaked", "muniment record submit far.json").expect_code(0);
+    assert_eq!(import("b,2020-12-03 09:31,clinic,d\n")["appended"], 1);
 }

@@ -72,11 +72,14 @@ pub(super) async fn run(
     let json =
         json!({"key": key.to_string(), "leaf": leaf, "pending_approvals": waiting, "withdrawn": withdrawn});
     print_one(arguments.output, &lines, &json)?;
-    if is_bare {
-        console::note(format_args!(
+    console::note(if is_bare {
+        format!(
             "this closes only certificates of bureau {bureau} with that key: compare `bureau=` in the log line"
-        ))?;
-    }
+        )
+    } else {
+        "this closes only that key: earlier certificates of the same name, as in issued/, stay valid"
+            .to_owned()
+    })?;
     if !waiting.is_empty() {
         console::note(
             "these approvals still count, whoever gave them. Review each with `muniment proposal show LEAF`, or run \

@@ -91,7 +91,7 @@ pub(super) async fn run(
     }
     console::note(format_args!(
         "of your bureau's records from leaf {from} on, where the logs begin: {written} with this certificate, and \
-         {unknown} whose writer the logs do not name"
+         {unknown} whose writer the logs do not name. Earlier certificates of its name have other keys"
     ))?;
     Ok(Exit::Ok)
 }

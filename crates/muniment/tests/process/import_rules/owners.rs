@@ -154,10 +154,16 @@ fn a_consumer_cites_its_provider_s_grant_and_none_that_others_made() {
     let uncited = (None, json!(["A01"]));
     // Wuhu offers grants in its own name, and in one that has no owner.
     let own = register(&bureaus, "wuhu", &consumed("bureau:wuhu"));
-    register(&bureaus, "wuhu", &consumed("org:port"));
+    let ownerless = register(&bureaus, "wuhu", &consumed("org:port"));
     let early = consumed("bureau:hefei");
     assert_eq!(cited(&bureaus, "bozhou", &early), uncited);
-    assert_eq!(cited(&bureaus, "bozhou", &consumed("org:port")), uncited);
+    let rejected = import(&bureaus, "bozhou", "accesses.toml", &[consumed("org:port")]).expect_code(2);
+    assert_eq!(counts(&rejected, WRITTEN), [0, 0]);
+    assert!(
+        rejected.stderr.contains(&format!("no owner, so the grant at leaf {ownerless}")),
+        "{}",
+        rejected.stderr
+    );
     assert_eq!(cited(&bureaus, "bozhou", &consumed("bureau:wuhu")), (Some(own), json!([])));
 
     let grant = register(&bureaus, "hefei", &early);
