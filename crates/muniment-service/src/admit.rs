@@ -207,7 +207,8 @@ pub(crate) async fn deliver(
     deadline: Deadline,
 ) -> ApiResult<SubmissionOutcome> {
     let node = service.node.member()?.clone();
-    service.catch_up(deadline).await?;
+    // Until it has recovered, the node may lack a revocation that it knew before.
+node.view()?;
     service.access.confirm(caller)?;
     let signed_at = match &admitted {
         Admitted::Own(_) => None,

@@ -181,16 +181,6 @@ impl Service {
         }
     }
 
-    /// Waits until the node has been up to date since it started. Before that, its state may lack a
-    /// revocation.
-    pub(crate) async fn catch_up(&self, deadline: Deadline) -> ApiResult<()> {
-        let was_current = self.current_at.lock().is_some();
-        if !was_current || self.node.view().is_err() {
-            self.linearizable(deadline).await?;
-        }
-        Ok(())
-    }
-
     async fn linearizable(&self, deadline: Deadline) -> ApiResult<Arc<LedgerView>> {
         let started = Instant::now();
         let view = self.node.read_index_within(deadline.left()).await?;
