@@ -91,6 +91,8 @@ mod call;
 mod client;
 mod cluster;
 mod consistency;
+#[doc(hidden)]
+pub mod contexts;
 mod error;
 mod evidence;
 mod first_frame;

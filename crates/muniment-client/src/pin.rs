@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use muniment_core::checkpoint::{Checkpoint, CheckpointBody, CheckpointError};
 use muniment_core::{LedgerId, TreeSize};
+use muniment_io::state_dir;
 use parking_lot::Mutex;
 use thiserror::Error;
 
@@ -63,7 +64,7 @@ impl Pins {
             && !self.is_writable.load(Ordering::Relaxed)
         {
             let dir = file.parent().unwrap_or(Path::new("."));
-            let created = std::fs::create_dir_all(dir).and_then(|()| tempfile::NamedTempFile::new_in(dir));
+            let created = state_dir::create_all(dir).and_then(|()| state_dir::draft(dir));
             created.map_err(|source| StateError::Io { verb: "write", file: file.clone(), source })?;
             self.is_writable.store(true, Ordering::Relaxed);
         }
@@ -142,8 +143,8 @@ impl Pins {
 fn replace_file(file: &Path, expected: Option<&Checkpoint>, new: &Checkpoint) -> Result<bool, StateError> {
     let failed = |verb, source| StateError::Io { verb, file: file.to_owned(), source };
     let dir = file.parent().unwrap_or(Path::new("."));
-    std::fs::create_dir_all(dir).map_err(|source| failed("create the directory of", source))?;
-    let lock = File::create(file.with_extension("lock")).map_err(|source| failed("lock", source))?;
+    state_dir::create_all(dir).map_err(|source| failed("create the directory of", source))?;
+    let lock = state_dir::open_lock(&file.with_extension("lock")).map_err(|source| failed("lock", source))?;
     lock.lock().map_err(|source| failed("lock", source))?;
     let found = match muniment_io::read_small(file, muniment_core::note::NOTE_BYTES_MAX) {
         Ok(bytes) => Some(bytes),
@@ -154,7 +155,7 @@ fn replace_file(file: &Path, expected: Option<&Checkpoint>, new: &Checkpoint) ->
     if found.is_some() && found != expected {
         return Ok(false);
     }
-    let mut draft = tempfile::NamedTempFile::new_in(dir).map_err(|source| failed("write", source))?;
+    let mut draft = state_dir::draft(dir).map_err(|source| failed("write", source))?;
     draft.write_all(new.to_note().as_bytes()).map_err(|source| failed("write", source))?;
     draft.as_file().sync_all().map_err(|source| failed("sync", source))?;
     draft.persist(file).map_err(|error| failed("rename to", error.error))?;

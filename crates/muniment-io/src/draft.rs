@@ -98,7 +98,7 @@ pub fn write_new(file: &Path, content: &[u8]) -> io::Result<bool> {
     }
 }
 
-fn directory_of(file: &Path) -> &Path {
+pub(crate) fn directory_of(file: &Path) -> &Path {
     file.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 

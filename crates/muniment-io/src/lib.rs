@@ -8,6 +8,7 @@ pub mod dial;
 pub mod draft;
 pub mod pem;
 mod small;
+pub mod state_dir;
 pub mod tag_keys;
 mod usage_error;
 

@@ -208,7 +208,7 @@ pub(crate) async fn deliver(
 ) -> ApiResult<SubmissionOutcome> {
     let node = service.node.member()?.clone();
     // Until it has recovered, the node may lack a revocation that it knew before.
-node.view()?;
+    node.view()?;
     service.access.confirm(caller)?;
     let signed_at = match &admitted {
         Admitted::Own(_) => None,

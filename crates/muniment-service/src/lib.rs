@@ -44,6 +44,7 @@ mod service;
 mod status_cache;
 mod submit;
 mod submit_stream;
+mod trace_log;
 mod write_log;
 
 pub use node::Node;

@@ -27,6 +27,7 @@ use crate::permissions::{self, Access};
 use crate::rate_limit::{ReadRates, delay_if_limited};
 use crate::refused::Refused;
 use crate::service::Service;
+use crate::trace_log::{TraceLog, trace_id};
 
 /// The largest message that is read: the largest batch, plus its framing and an admission.
 pub(crate) const MESSAGE_BYTES_MAX: usize = BATCH_BYTES_MAX + 256 * 1024;
@@ -54,6 +55,7 @@ pub(crate) struct RequestValidator {
     /// The identity of this member's replicas, which may call in other callers' names.
     replicas: Option<Caller>,
     access: Arc<LedgerAccess>,
+    traces: Arc<TraceLog>,
 }
 
 impl RequestValidator {
@@ -62,7 +64,15 @@ impl RequestValidator {
         let (limits, metrics) = (service.limits.clone(), service.metrics.clone());
         let identify = |extensions: &Extensions| extensions.get::<I>().and_then(Identified::caller);
         let reads = ReadRates::new(limits.reads_per_second);
-        Arc::new(Self { limits, metrics, reads, identify, replicas, access: Arc::clone(&service.access) })
+        Arc::new(Self {
+            limits,
+            metrics,
+            reads,
+            identify,
+            replicas,
+            access: Arc::clone(&service.access),
+            traces: Arc::default(),
+        })
     }
 
     fn validate(&self, request: &mut Request) -> Result<(), Status> {
@@ -130,14 +140,16 @@ pub(crate) async fn middleware(
     next: Next,
 ) -> Response {
     let method = permissions::methods().find(|method| *method == request.uri().path());
-    let started = Instant::now();
+    let (started, trace) = (Instant::now(), trace_id(request.headers()));
     let handled = match validator.validate(&mut request).map(|()| RequestValidator::read_of(&request)) {
         Ok(Some(read)) => validator.run_read(read, request, next).await,
         Ok(None) => Ok(next.run(request).await),
         Err(status) => Err(status),
     };
     let response = handled.map_or_else(Status::into_http, with_details);
-    validator.metrics.handled(method, code_of(response.headers()), started.elapsed());
+    let (code, took) = (code_of(response.headers()), started.elapsed());
+    validator.metrics.handled(method, code, took);
+    trace.into_iter().for_each(|trace| validator.traces.ended(trace, method, (code, took)));
     response
 }
 

@@ -108,3 +108,15 @@ fn a_context_takes_its_members_and_their_cas_from_the_founding_file() {
         run(&["record", "list"]);
     }
 }
+
+#[test]
+fn the_rust_client_loads_a_context_and_leaves_its_checkpoint_readable() {
+    let (config, load) = (ledger().config(), muniment_client::Client::from_context);
+    assert!(load(&config, Some("nobody")).unwrap_err().to_string().contains("its contexts are"));
+    let client = load(&config, Some("wuhu")).unwrap();
+    crate::bureaus::block_on(async {
+        client.receipt(crate::bureaus::submit(&client).await.0).await.unwrap()
+    });
+    let file = client.state_dir().unwrap().join(format!("{}.checkpoint", client.trust().ledger_id));
+    assert_eq!(fs::metadata(file).unwrap().permissions().mode() & 0o644, 0o644);
+}

@@ -213,6 +213,9 @@ fn a_majority_renews_and_revokes_at_members_and_replicas() {
     let header = format!("muniment-forwarded-for: 100/client/outside:{old}\r\n");
     let forwarded = || call(&bureaus, "hefei/replica/replica", QUERY, &header).0;
     assert_eq!(forwarded(), "3", "the caller is accepted, and its empty message is not");
+    let trace = "4bf92f3577b34da6a3ce929d0e0e4736";
+    call(&bureaus, "outside", QUERY, &format!("traceparent: 00-{trace}-00f067aa0ba902b7-01\r\n"));
+    wait_until("the refusal is logged", || bureaus.log("hefei").contains(&format!("trace_id={trace}")));
     assert_eq!(idle.0.try_wait().unwrap(), None);
 
     assert!(approve(&bureaus, &revocation).contains(&format!("revoke certificate {} of Audit", &old[..16])));

@@ -1,0 +1,89 @@
+//! Creates the files of a client's state directory so that the directory's owner can use them, whoever runs
+//! this process and whatever its umask. They hold no secret. The Go and Java libraries do the same.
+
+use std::fs::{self, DirBuilder, File, OpenOptions, Permissions};
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, PermissionsExt as _, fchown};
+use std::path::Path;
+
+use rustix::fs::{Mode, OFlags};
+use tempfile::NamedTempFile;
+
+use crate::draft::directory_of;
+
+/// The least and the most permissions.
+const FILE_MODES: (u32, u32) = (0o644, 0o666);
+/// Anyone may write to `/tmp`, but must not be able to replace a checkpoint below it.
+const DIRECTORY_MODES: (u32, u32) = (0o700, 0o2775);
+
+/// Creates a directory and its missing parents, each like the directory that contains it.
+///
+/// # Errors
+/// If one cannot be created.
+pub fn create_all(dir: &Path) -> io::Result<()> {
+    let missing = dir.ancestors().take_while(|it| !it.as_os_str().is_empty() && !it.is_dir());
+    for dir in missing.collect::<Vec<_>>().into_iter().rev() {
+        match DirBuilder::new().mode(0o700).create(dir) {
+            // Another process was faster.
+            Err(_) if dir.is_dir() => continue,
+            created => created?,
+        }
+        // The parent's owner could have replaced it with a symbolic link by now.
+        let created =
+            rustix::fs::open(dir, OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty())?;
+        share(&created.into(), directory_of(dir), DIRECTORY_MODES);
+    }
+    Ok(())
+}
+
+/// Creates a temporary file in a directory.
+///
+/// # Errors
+/// If the directory is not writable.
+pub fn draft(dir: &Path) -> io::Result<NamedTempFile> {
+    NamedTempFile::new_in(dir).inspect(|draft| share(draft.as_file(), dir, FILE_MODES))
+}
+
+/// Opens a lock file, and creates it if it is missing.
+///
+/// # Errors
+/// If it can be neither created nor read.
+pub fn open_lock(path: &Path) -> io::Result<File> {
+    match File::create_new(path) {
+        // Another user's file may be read-only. Only NFS needs more for a lock.
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+            OpenOptions::new().write(true).open(path).or_else(|_| File::open(path))
+        }
+        created => created.inspect(|file| share(file, directory_of(path), FILE_MODES)),
+    }
+}
+
+/// Gives a new file its directory's permissions within these bounds, its group and its owner. A failure is no
+/// error: only root may change the owner, and some file systems have no modes.
+fn share(created: &File, dir: &Path, (least, most): (u32, u32)) {
+    let Ok(dir) = fs::metadata(dir) else { return };
+    drop(created.set_permissions(Permissions::from_mode(dir.mode() & most | least)));
+    drop(fchown(created, None, Some(dir.gid())));
+    drop(fchown(created, Some(dir.uid()), None));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn new_files_are_for_the_directorys_owner_and_group() {
+        let top = tempfile::tempdir().unwrap();
+        fs::set_permissions(top.path(), Permissions::from_mode(0o770)).unwrap();
+        // Only root can give it away. For others, the owner is the same anyway.
+        drop(std::os::unix::fs::chown(top.path(), Some(65_534), Some(65_534)));
+        let (owner, dir) = (top.path().metadata().unwrap().uid(), top.path().join("a/b"));
+        create_all(&dir).unwrap();
+        let draft = draft(&dir).unwrap();
+        (0..2).for_each(|_| open_lock(&dir.join("lock")).unwrap().lock().unwrap());
+        for (path, mode) in [(&*dir, 0o770), (draft.path(), 0o664), (&dir.join("lock"), 0o664)] {
+            let found = path.metadata().unwrap();
+            assert_eq!((found.uid(), found.mode() & 0o777), (owner, mode), "{}", path.display());
+        }
+    }
+}
