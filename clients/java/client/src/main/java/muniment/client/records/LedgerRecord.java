@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import muniment.client.RecordValidator;
 import muniment.v1.RecordOuterClass;
 import muniment.v1.RecordOuterClass.Record;
 
@@ -52,6 +53,20 @@ public final class LedgerRecord {
   /** Returns the record as its generated message. */
   public Record toMessage() {
     return message;
+  }
+
+  /**
+   * Makes every check of a member that needs no ledger state: required fields, limits, identifiers
+   * and personal data. Call it before you commit to an action that you must record.
+   *
+   * <p>A valid record can still be refused or flagged for what the ledger holds. Submitting does
+   * not call this method, because a newer member may allow more.
+   *
+   * @throws muniment.client.RefusedException with the member's reason, and the field's path as the
+   *     subject of its violation
+   */
+  public void validate() {
+    RecordValidator.validate(this);
   }
 
   /** Returns what happened, as the kind's own type if it has one. */
