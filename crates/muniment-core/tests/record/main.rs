@@ -8,4 +8,5 @@ mod mutated;
 mod numbering;
 mod round_trip;
 mod tags;
+mod validation;
 mod vectors;

@@ -46,7 +46,8 @@ public final class RecordValidator {
 
   /** Call {@link LedgerRecord#validate} instead. */
   public static void validate(LedgerRecord record) {
-    // Only their size matters. The smallest submitter makes no record too large that a member accepts.
+    // Only the size of what a client fills in matters. The smallest submitter makes no record too
+    // large that a member accepts.
     Record.Builder complete =
         Lists.sorted(record.toMessage()).toBuilder()
             .setSchemaVersion(1)
@@ -242,7 +243,8 @@ public final class RecordValidator {
       throw at("actor").invalid("is missing: a fact must name the system that acted");
     }
     if ((record.getVisibilityValue() != 0) != (record.getSupervisor() != 0)) {
-      throw at("supervisor").invalid("must be set for deferred or hidden visibility, and only then");
+      throw at("supervisor")
+          .invalid("must be set for deferred or hidden visibility, and only then");
     }
   }
 
