@@ -185,10 +185,17 @@ public final class Answer {
   private Cluster.Response<QueryResponse> fetch(QueryRequest page, Deadline deadline) {
     var method = LedgerServiceGrpc.getQueryMethod();
     Cluster cluster = session.cluster();
-    Attempts attempts =
-        page.getUnproven()
-            ? Attempts.ofPrivateRead(cluster, method, deadline)
-            : Attempts.ofRead(cluster, method, deadline);
+    boolean namesPersons =
+        page.getQuestion().getSubjectTagsCount() + page.getQuestion().getHolderTagsCount() > 0;
+    Attempts attempts;
+    if (!page.getUnproven()) {
+      // Every member sees a question that is proven, whichever is asked.
+      attempts = Attempts.ofRead(cluster, method, deadline);
+    } else if (namesPersons && !cluster.isOutsider()) {
+      attempts = Attempts.ofPersonSearch(cluster, method, deadline);
+    } else {
+      attempts = Attempts.ofPrivateRead(cluster, method, deadline);
+    }
     return cluster.read(attempts, method, page, QueryResponse::getHeader);
   }
 }

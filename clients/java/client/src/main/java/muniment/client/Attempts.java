@@ -48,6 +48,7 @@ final class Attempts {
   private final Deadline deadline;
   private boolean canSign;
   private boolean isFirstOnly;
+  private boolean isOwnOnly;
 
   private List<Member> untried;
   private long pauseMs = PAUSE_MIN_MS;
@@ -84,6 +85,14 @@ final class Attempts {
   static Attempts ofPrivateRead(Cluster cluster, MethodDescriptor<?, ?> method, Deadline deadline) {
     Attempts attempts = ofRead(cluster, method, deadline);
     attempts.isFirstOnly = true;
+    return attempts;
+  }
+
+  /** A read that names persons, and that only the own bureau's nodes may see. */
+  static Attempts ofPersonSearch(
+      Cluster cluster, MethodDescriptor<?, ?> method, Deadline deadline) {
+    Attempts attempts = ofRead(cluster, method, deadline);
+    attempts.isOwnOnly = true;
     return attempts;
   }
 
@@ -297,6 +306,9 @@ final class Attempts {
    * why.
    */
   private boolean isEligible(Member member) {
+    if (isOwnOnly) {
+      return member.bureau() != Member.Bureau.OTHER;
+    }
     if (isFirstOnly) {
       return cluster.isFirst(member);
     }
@@ -314,12 +326,17 @@ final class Attempts {
     if (refuted != null) {
       throw refuted;
     }
+    if (isOwnOnly && !cluster.mayHaveOwnMember()) {
+      throw new ConfigurationException(
+          "no endpoint is a node of this client's bureau, and another bureau would learn whom you"
+              + " search for: add your own member or replica to the endpoints");
+    }
     if (certificateRefused != null && isShutOut) {
       throw certificateRefused;
     }
     long jittered = ThreadLocalRandom.current().nextLong(pauseMs / 2, pauseMs + 1);
     long nanos = TimeUnit.MILLISECONDS.toNanos(Math.max(jittered, askedPauseMs));
-    TimeUnit.NANOSECONDS.sleep(Math.min(nanos, Deadlines.nanosLeft(deadline)));
+    cluster.pause(Math.min(nanos, Deadlines.nanosLeft(deadline)));
     pauseMs = Math.min(2 * pauseMs, PAUSE_MAX_MS);
     askedPauseMs = 0;
     isShutOut = true;

@@ -4,7 +4,8 @@ package muniment.client;
 public final class CertificateRefusedException extends MunimentException {
   private static final long serialVersionUID = 1;
 
-  CertificateRefusedException(String endpoint, String alert, Throwable cause) {
+  /** Creates the error of a TLS alert, such as "bad_certificate". The cause may be null. */
+  public CertificateRefusedException(String endpoint, String alert, Throwable cause) {
     super(
         endpoint
             + " refused this client's certificate ("

@@ -21,6 +21,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import muniment.verifier.InvalidEvidenceException;
 import muniment.verifier.TrustFile;
 
@@ -40,7 +41,9 @@ public final class ClientBuilder {
   private Supplier<Pem> admissionKey;
   private Supplier<byte[]> streamKey = () -> null;
   private Duration deadline = Duration.ofSeconds(30);
+  private Duration closeTimeout = Duration.ofSeconds(20);
   private Executor executor;
+  private UnaryOperator<Runnable> taskDecorator = UnaryOperator.identity();
   private List<ClientInterceptor> interceptors = List.of();
 
   ClientBuilder() {}
@@ -205,6 +208,28 @@ public final class ClientBuilder {
   }
 
   /**
+   * Limits how long closing the client waits for accepted writes. The default is 20 seconds, which
+   * is less than the 30 after which Kubernetes kills a process. Zero fails them at once.
+   */
+  public ClientBuilder closeTimeout(Duration timeout) {
+    if (timeout.isNegative()) {
+      throw new IllegalArgumentException("the close timeout must be 0 or more, not " + timeout);
+    }
+    closeTimeout = timeout;
+    return this;
+  }
+
+  /**
+   * Wraps each asynchronous call and each writer's thread. It is called on the caller's thread, so
+   * it can carry thread-local state across, such as OpenTelemetry's span with {@code task ->
+   * Context.current().wrap(task)}. The values of gRPC's own context are always carried.
+   */
+  public ClientBuilder taskDecorator(UnaryOperator<Runnable> decorator) {
+    taskDecorator = Objects.requireNonNull(decorator);
+    return this;
+  }
+
+  /**
    * Sets where asynchronous calls run. Each occupies a thread. The default has up to 64 daemon
    * threads.
    */
@@ -248,8 +273,11 @@ public final class ClientBuilder {
         new Writes(
             cluster, trusted, reads, receipts, new Encoder(trusted, bureau, streamKey.get()), key);
     Executor async = executor != null ? executor : pool("muniment-async", ASYNC_THREADS);
+    PendingWrites pending = new PendingWrites(cluster, closeTimeout);
     return new MunimentClient(
-        new Session(epochs, cluster, pin, reads, receipts, writes, async, bureau), deadline);
+        new Session(
+            epochs, cluster, pin, reads, receipts, writes, pending, async, taskDecorator, bureau),
+        deadline);
   }
 
   /** Returns the bureau's number, or 0 if it is not set. */

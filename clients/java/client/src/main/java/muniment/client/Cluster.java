@@ -6,6 +6,8 @@ import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import muniment.v1.Header.ResponseHeader;
 import muniment.verifier.TrustFile;
@@ -14,7 +16,8 @@ import muniment.verifier.TrustFile;
 final class Cluster {
   private final List<Member> members;
   private final TrustFile trust;
-  private volatile boolean closed;
+  private final boolean isOutsider;
+  private final CountDownLatch closed = new CountDownLatch(1);
 
   Cluster(List<String> endpoints, Dialer dialer, TrustFile trust) {
     this.members =
@@ -22,6 +25,7 @@ final class Cluster {
             .map(address -> new Member(address, dialer))
             .collect(toUnmodifiableList());
     this.trust = trust;
+    isOutsider = dialer.isOutsider();
   }
 
   /** A response, and the endpoint that sent it. */
@@ -68,12 +72,22 @@ final class Cluster {
     return members.stream().anyMatch(member -> member.bureau() != Member.Bureau.OTHER);
   }
 
+  /** Returns whether the client has an outside certificate, so that its bureau has no node. */
+  boolean isOutsider() {
+    return isOutsider;
+  }
+
   boolean isClosed() {
-    return closed;
+    return closed.getCount() == 0;
+  }
+
+  /** Sleeps, but no longer than the client is open. */
+  void pause(long nanos) throws InterruptedException {
+    closed.await(nanos, TimeUnit.NANOSECONDS);
   }
 
   void close() {
-    closed = true;
+    closed.countDown();
     members.forEach(Member::close);
   }
 }

@@ -7,7 +7,8 @@ import java.nio.file.Path;
 public final class ConfigurationException extends MunimentException {
   private static final long serialVersionUID = 1;
 
-  ConfigurationException(String message) {
+  /** Creates the error with this message. */
+  public ConfigurationException(String message) {
     super(message, null);
   }
 

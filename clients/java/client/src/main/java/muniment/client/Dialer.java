@@ -47,6 +47,7 @@ final class Dialer {
   private static final int RESPONSE_BYTES_MAX = (4 << 20) + (64 << 10);
 
   private final String trustDomain;
+  private final boolean isOutsider;
   private final Reloading<Identity> identity;
   private final Map<String, Reloading<List<X509Certificate>>> authorities = new HashMap<>();
   private final List<ClientInterceptor> interceptors;
@@ -56,7 +57,9 @@ final class Dialer {
       Map<String, Supplier<List<X509Certificate>>> roots,
       List<ClientInterceptor> interceptors) {
     this.interceptors = interceptors;
-    trustDomain = identities.get().trustDomain();
+    Identity first = identities.get();
+    trustDomain = first.trustDomain();
+    isOutsider = first.isOutside();
     identity = new Reloading<>(() -> requireSameDomain(identities.get()));
     roots.forEach(
         (name, loader) -> {
@@ -90,6 +93,10 @@ final class Dialer {
         };
     Threads.daemon("muniment-dial", task).start();
     return dialled;
+  }
+
+  boolean isOutsider() {
+    return isOutsider;
   }
 
   static UnavailableException timedOut(String endpoint) {

@@ -23,12 +23,17 @@ final class Flock {
 
   /** Locks an existing file until the result is closed. Returns null if it is already locked. */
   static Closeable tryLock(Path file) throws IOException {
+    // Only NFS needs write access for the lock, and another user's file may not give that.
     Pointer stream = fopen(file.toString(), "r+e");
+    if (stream == null) {
+      stream = fopen(file.toString(), "re");
+    }
     if (stream == null) {
       throw new IOException("cannot open " + file + ": errno " + Native.getLastError());
     }
     if (flock(fileno(stream), LOCK_EX | LOCK_NB) == 0) {
-      return () -> fclose(stream);
+      Pointer locked = stream;
+      return () -> fclose(locked);
     }
     int errno = Native.getLastError();
     fclose(stream);

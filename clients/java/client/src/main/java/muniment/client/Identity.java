@@ -22,13 +22,13 @@ final class Identity extends X509ExtendedKeyManager {
 
   private final List<X509Certificate> chain;
   private final PrivateKey key;
-  private final String trustDomain;
+  private final SpiffeId id;
 
   private Identity(List<X509Certificate> chain, PrivateKey key, String source) {
     this.chain = chain;
     this.key = key;
     try {
-      trustDomain = SpiffeId.of(chain.get(0)).trustDomain();
+      id = SpiffeId.of(chain.get(0));
     } catch (CertificateException e) {
       throw new ConfigurationException(source + ": " + e.getMessage());
     }
@@ -66,7 +66,12 @@ final class Identity extends X509ExtendedKeyManager {
   }
 
   String trustDomain() {
-    return trustDomain;
+    return id.trustDomain();
+  }
+
+  /** Returns whether this is the certificate of a bureau without a member. */
+  boolean isOutside() {
+    return id.role().equals("outside");
   }
 
   private static boolean matches(X509Certificate certificate, PrivateKey key) {

@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.FutureTask;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
@@ -30,7 +29,7 @@ import muniment.verifier.TrustFile;
  * Async} report the same errors through their future. Cancelling a future interrupts its call; a
  * write may be appended all the same.
  */
-public final class MunimentClient implements AutoCloseable {
+public final class MunimentClient implements LedgerClient {
   private final Session session;
   private final Duration timeout;
 
@@ -44,7 +43,7 @@ public final class MunimentClient implements AutoCloseable {
     return new ClientBuilder();
   }
 
-  /** Returns a view of this client with another deadline. Closing either closes both. */
+  @Override
   public MunimentClient withDeadline(Duration deadline) {
     return new MunimentClient(session, checkDeadline(deadline));
   }
@@ -63,125 +62,74 @@ public final class MunimentClient implements AutoCloseable {
     return TagKeys.load(directory, trustFile(), session.bureau());
   }
 
-  /**
-   * Appends a record, and returns it with its verified receipt. A flagged record is not an error.
-   *
-   * @throws RefusedException if the ledger refuses the record
-   * @throws OutcomeUnknownException if the record may be written: see {@link #resume}
-   * @throws ReceiptUnavailableException if the record is written, but was not cosigned in time
-   */
-  public Submitted submit(LedgerRecord record) {
-    return submit(record, Confirmation.RECEIPT);
-  }
-
-  /** Appends a record, and waits for the given confirmation. */
+  @Override
   public Submitted submit(LedgerRecord record, Confirmation confirmation) {
-    return write(List.of(record), confirmation, deadline()).get(0);
+    return submitBatch(List.of(record), confirmation).get(0);
   }
 
-  /** The asynchronous form of {@link #submit(LedgerRecord)}. Concurrent calls have no order. */
-  public CompletableFuture<Submitted> submitAsync(LedgerRecord record) {
-    return submitAsync(record, Confirmation.RECEIPT);
-  }
-
-  /** The asynchronous form of {@link #submit(LedgerRecord, Confirmation)}. */
+  @Override
   public CompletableFuture<Submitted> submitAsync(LedgerRecord record, Confirmation confirmation) {
     List<LedgerRecord> records = List.of(record);
-    return async(deadline -> write(records, confirmation, deadline).get(0));
+    return async(deadline -> write(records, confirmation, deadline).get(0)).startWrite();
   }
 
-  /**
-   * Appends up to 2,048 records or 1 MiB together, and returns each with its verified receipt, in
-   * order. One malformed record prevents the whole batch. The other errors are those of {@link
-   * #submit(LedgerRecord)}.
-   *
-   * @throws PartialBatchException if single records of a batch of several fail
-   */
-  public List<Submitted> submitBatch(List<LedgerRecord> records) {
-    return submitBatch(records, Confirmation.RECEIPT);
-  }
-
-  /** Appends a batch, and waits for the given confirmation. */
+  @Override
   public List<Submitted> submitBatch(List<LedgerRecord> records, Confirmation confirmation) {
-    return write(records, confirmation, deadline());
+    return whilePending(deadline -> write(records, confirmation, deadline));
   }
 
-  /** The asynchronous form of {@link #submitBatch(List)}. */
-  public CompletableFuture<List<Submitted>> submitBatchAsync(List<LedgerRecord> records) {
-    return submitBatchAsync(records, Confirmation.RECEIPT);
-  }
-
-  /** The asynchronous form of {@link #submitBatch(List, Confirmation)}. */
+  @Override
   public CompletableFuture<List<Submitted>> submitBatchAsync(
       List<LedgerRecord> records, Confirmation confirmation) {
     List<LedgerRecord> copy = List.copyOf(records);
-    return async(deadline -> write(copy, confirmation, deadline));
+    return async(deadline -> write(copy, confirmation, deadline)).startWrite();
   }
 
-  /**
-   * Finishes a write whose outcome is unknown, without appending anything twice. Returns one result
-   * for each of its records, in order. For a {@link RecordWriter}, these are the records whose
-   * futures failed with this exception. They are resumed as a batch is: one that is refused does
-   * not stop the others.
-   */
+  @Override
   public List<Submitted> resume(OutcomeUnknownException unknown) {
-    return session.writes().write(unknown.submissions(), unknown.confirmation(), deadline());
+    return whilePending(deadline -> resume(unknown, deadline));
   }
 
-  /** The asynchronous form of {@link #resume}. */
+  @Override
   public CompletableFuture<List<Submitted>> resumeAsync(OutcomeUnknownException unknown) {
-    return async(
-        deadline ->
-            session.writes().write(unknown.submissions(), unknown.confirmation(), deadline));
+    return async(deadline -> resume(unknown, deadline)).startWrite();
   }
 
-  /** Opens a writer for any number of records in order, each with its verified receipt. */
-  public RecordWriter writer() {
-    return writer(Confirmation.RECEIPT);
-  }
-
-  /** Opens a writer whose records wait for the given confirmation. */
+  @Override
   public RecordWriter writer(Confirmation confirmation) {
-    checkOpen();
-    return new RecordWriter(session, Objects.requireNonNull(confirmation), timeout);
+    return RecordWriter.open(session, Objects.requireNonNull(confirmation), timeout);
   }
 
-  /**
-   * Asks which flags an access, a delivery or a licence use would get. Nothing is written or
-   * proven.
-   */
+  @Override
   public AccessCheck checkAccess(LedgerRecord record) {
     return session.reads().checkAccess(Lists.sorted(record.toMessage()), deadline());
   }
 
-  /** The asynchronous form of {@link #checkAccess}. */
+  @Override
   public CompletableFuture<AccessCheck> checkAccessAsync(LedgerRecord record) {
     return async(
-        deadline -> session.reads().checkAccess(Lists.sorted(record.toMessage()), deadline));
+            deadline -> session.reads().checkAccess(Lists.sorted(record.toMessage()), deadline))
+        .start();
   }
 
-  /**
-   * Reads one leaf, and proves it if a checkpoint covers it.
-   *
-   * @throws RefusedException with {@link Reason#NOT_FOUND} if there is no such leaf
-   */
+  @Override
   public Entry get(long leaf) {
     return session.reads().get(leaf, deadline());
   }
 
-  /** The asynchronous form of {@link #get}. */
+  @Override
   public CompletableFuture<Entry> getAsync(long leaf) {
-    return async(deadline -> session.reads().get(leaf, deadline));
+    return async(deadline -> session.reads().get(leaf, deadline)).start();
   }
 
-  /** Returns a leaf's verified receipt, and waits until the leaf is cosigned. */
+  @Override
   public Receipt receipt(long leaf) {
     return session.reads().receipt(leaf, deadline());
   }
 
-  /** The asynchronous form of {@link #receipt}. */
+  @Override
   public CompletableFuture<Receipt> receiptAsync(long leaf) {
-    return async(deadline -> session.reads().receipt(leaf, deadline));
+    return async(deadline -> session.reads().receipt(leaf, deadline)).start();
   }
 
   /**
@@ -200,6 +148,8 @@ public final class MunimentClient implements AutoCloseable {
    *
    * @throws RefusedException with {@link Reason#NOT_PERMITTED} if this bureau may not ask the
    *     question, or with {@link Reason#NOT_FOUND} if the ledger is empty
+   * @throws ConfigurationException if an unproven question names persons, and no endpoint is a node
+   *     of this bureau
    */
   public Answer query(Question question) {
     return new Answer(session, question, timeout, deadline());
@@ -211,10 +161,9 @@ public final class MunimentClient implements AutoCloseable {
     return new Watch(session, query, timeout);
   }
 
-  /** Closes the connections. Calls in progress fail, so close writers first. */
   @Override
   public void close() {
-    session.cluster().close();
+    session.pending().close();
   }
 
   static Duration checkDeadline(Duration deadline) {
@@ -232,37 +181,38 @@ public final class MunimentClient implements AutoCloseable {
         .write(List.of(session.writes().prepare(records)), confirmation, deadline);
   }
 
-  /** Runs a call on the executor. The time that it waits there counts towards its deadline. */
-  private <T> CompletableFuture<T> async(Function<Deadline, T> call) {
-    Deadline deadline = deadline();
-    CompletableFuture<T> result = new CompletableFuture<>();
-    FutureTask<T> task =
-        new FutureTask<>(() -> call.apply(deadline)) {
-          @Override
-          protected void set(T value) {
-            super.set(value);
-            result.complete(value);
-          }
-
-          @Override
-          protected void setException(Throwable error) {
-            super.setException(error);
-            result.completeExceptionally(error);
-          }
-        };
-    result.whenComplete((value, error) -> task.cancel(true));
-    session.executor().execute(task);
-    return result;
+  private List<Submitted> resume(OutcomeUnknownException unknown, Deadline deadline) {
+    return session.writes().write(unknown.submissions(), unknown.confirmation(), deadline);
   }
 
-  private Deadline deadline() {
+  /** Runs a write on this thread. Closing the client waits for it. */
+  private List<Submitted> whilePending(Function<Deadline, List<Submitted>> call) {
+    PendingWrites.Write write = new PendingWrites.Write();
+    write.thread = Thread.currentThread();
+    session.pending().add(write);
+    try {
+      return call.apply(Deadlines.after(timeout));
+    } finally {
+      session.pending().remove(write);
+    }
+  }
+
+  /** Prepares a call for the executor. The time that it waits there counts towards its deadline. */
+  private <T> AsyncCall<T> async(Function<Deadline, T> call) {
+    Deadline deadline = deadline();
+    return new AsyncCall<>(session, () -> call.apply(deadline));
+  }
+
+  Session session() {
+    return session;
+  }
+
+  Deadline deadline() {
     checkOpen();
     return Deadlines.after(timeout);
   }
 
   private void checkOpen() {
-    if (session.cluster().isClosed()) {
-      throw new IllegalStateException("the client is closed");
-    }
+    session.pending().checkOpen();
   }
 }

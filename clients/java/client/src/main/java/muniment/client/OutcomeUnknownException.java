@@ -14,6 +14,11 @@ public final class OutcomeUnknownException extends MunimentException {
   private final transient List<Submission> submissions;
   private final Confirmation confirmation;
 
+  /** Creates the error for a test. It has no records, so a real client cannot resume it. */
+  public OutcomeUnknownException(MunimentException cause) {
+    this(List.of(), Confirmation.RECEIPT, cause);
+  }
+
   OutcomeUnknownException(
       List<Submission> submissions, Confirmation confirmation, MunimentException cause) {
     super(
@@ -25,7 +30,11 @@ public final class OutcomeUnknownException extends MunimentException {
   }
 
   List<Submission> submissions() {
-    return Objects.requireNonNull(submissions, "a deserialised exception cannot be resumed");
+    if (Objects.requireNonNull(submissions, "a deserialised exception cannot be resumed")
+        .isEmpty()) {
+      throw new IllegalArgumentException("only an exception that a write threw can be resumed");
+    }
+    return submissions;
   }
 
   Confirmation confirmation() {

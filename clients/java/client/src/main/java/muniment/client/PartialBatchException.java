@@ -11,7 +11,8 @@ public final class PartialBatchException extends MunimentException {
   private final TreeMap<Integer, MunimentException> failed;
   private final transient SortedMap<Integer, Submitted> written;
 
-  PartialBatchException(
+  /** Creates the error from the results by position, of which at least one has failed. */
+  public PartialBatchException(
       SortedMap<Integer, Submitted> written, SortedMap<Integer, MunimentException> failed) {
     super(
         failed.size()
@@ -22,7 +23,7 @@ public final class PartialBatchException extends MunimentException {
             + ": "
             + failed.get(failed.firstKey()).getMessage(),
         failed.get(failed.firstKey()));
-    this.written = written;
+    this.written = new TreeMap<>(written);
     this.failed = new TreeMap<>(failed);
   }
 

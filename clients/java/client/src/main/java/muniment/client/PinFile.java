@@ -4,13 +4,14 @@ import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Objects;
+import java.util.UUID;
 import muniment.verifier.Checkpoint;
 import muniment.verifier.InvalidEvidenceException;
 import org.bouncycastle.util.encoders.Hex;
@@ -35,8 +36,10 @@ final class PinFile {
   /** Fails now, because the first checkpoint arrives only after a record is written. */
   private void requireWritable() {
     try {
-      Files.createDirectories(file.getParent());
-      Files.delete(createDraft());
+      StateFiles.createDirectories(file.getParent());
+      Path draft = draftName();
+      StateFiles.create(draft).close();
+      Files.delete(draft);
       Closeable lock = StateLock.tryTake(lockFile);
       if (lock != null) {
         lock.close();
@@ -96,7 +99,7 @@ final class PinFile {
    */
   boolean replace(Checkpoint expected, Checkpoint next, Deadline deadline) {
     try {
-      Files.createDirectories(file.getParent());
+      StateFiles.createDirectories(file.getParent());
       Closeable lock = StateLock.take(lockFile, deadline);
       try (lock) {
         if (!Objects.equals(parse(), expected)) {
@@ -110,15 +113,17 @@ final class PinFile {
     }
   }
 
-  private Path createDraft() throws IOException {
-    return Files.createTempFile(file.getParent(), ".checkpoint", null);
+  private Path draftName() {
+    return file.resolveSibling(".checkpoint-" + UUID.randomUUID());
   }
 
   private void write(Checkpoint next) throws IOException {
-    Path draft = createDraft();
+    Path draft = draftName();
     try {
-      Files.write(
-          draft, next.note().toByteArray(), StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+      try (FileChannel channel = StateFiles.create(draft)) {
+        next.note().writeTo(Channels.newOutputStream(channel));
+        channel.force(true);
+      }
       Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
     } finally {
       Files.deleteIfExists(draft);

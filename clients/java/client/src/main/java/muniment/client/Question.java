@@ -123,6 +123,9 @@ public final class Question {
   /**
    * Asks only the first endpoint. If that is the caller's own node, no other bureau sees the
    * question. Each record is still proven, but not that none is missing.
+   *
+   * <p>A question with subject or holder tags goes only to the own bureau's nodes instead, unless
+   * the client has an outside certificate.
    */
   public Question unproven() {
     return new Question(message, pageSize, true);

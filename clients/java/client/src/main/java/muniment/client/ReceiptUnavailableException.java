@@ -8,7 +8,8 @@ public final class ReceiptUnavailableException extends MunimentException {
 
   private final long leaf;
 
-  ReceiptUnavailableException(long leaf, MunimentException cause) {
+  /** Creates the error of a record that is written as this leaf. */
+  public ReceiptUnavailableException(long leaf, MunimentException cause) {
     super(
         "the record is written as leaf "
             + leaf

@@ -3,6 +3,7 @@ package muniment.client;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import muniment.client.records.LedgerRecord;
 
 /**
@@ -22,16 +23,41 @@ import muniment.client.records.LedgerRecord;
  * }</pre>
  */
 public final class RecordWriter implements AutoCloseable {
-  private final Writes writes;
-  private final Window window = new Window();
-  private final StreamSender sender;
-  private final Thread thread;
+  private final Function<LedgerRecord, CompletableFuture<Submitted>> submit;
+  private final Runnable close;
 
-  RecordWriter(Session session, Confirmation confirmation, Duration timeout) {
-    writes = session.writes();
-    sender = new StreamSender(session, window, confirmation, timeout);
-    thread = Threads.daemon("muniment-writer", sender);
-    thread.start();
+  RecordWriter(Function<LedgerRecord, CompletableFuture<Submitted>> submit, Runnable close) {
+    this.submit = submit;
+    this.close = close;
+  }
+
+  /** Starts a writer whose thread sends to the ledger. Closing the client waits for that thread. */
+  static RecordWriter open(Session session, Confirmation confirmation, Duration timeout) {
+    Window window = new Window();
+    StreamSender sender = new StreamSender(session, window, confirmation, timeout);
+    PendingWrites.Write write =
+        new PendingWrites.Write() {
+          @Override
+          void drain() {
+            window.stopAccepting();
+          }
+        };
+    window.whenFinished(() -> session.pending().remove(write));
+    write.thread = Threads.daemon("muniment-writer", session.inCallersContext(sender));
+    session.pending().add(write);
+    write.thread.start();
+    return new RecordWriter(
+        record -> {
+          var result = window.add(session.writes().prepare(List.of(record)));
+          sender.wake();
+          return result;
+        },
+        () -> {
+          if (Thread.currentThread() == write.thread) {
+            throw new IllegalStateException("a callback cannot close its own writer");
+          }
+          window.close();
+        });
   }
 
   /**
@@ -40,9 +66,7 @@ public final class RecordWriter implements AutoCloseable {
    * @throws WriterStoppedException if an earlier record failed
    */
   public CompletableFuture<Submitted> submit(LedgerRecord record) {
-    CompletableFuture<Submitted> result = window.add(writes.prepare(List.of(record)));
-    sender.wake();
-    return result;
+    return submit.apply(record);
   }
 
   /**
@@ -52,9 +76,6 @@ public final class RecordWriter implements AutoCloseable {
    */
   @Override
   public void close() {
-    if (Thread.currentThread() == thread) {
-      throw new IllegalStateException("a callback cannot close its own writer");
-    }
-    window.close();
+    close.run();
   }
 }

@@ -58,9 +58,15 @@ public final class RefusedException extends MunimentException {
     this.retryDelay = delay;
   }
 
-  /** Creates a refusal that the client makes before it sends anything. */
-  RefusedException(Reason reason, String problem) {
-    this(reason + ": " + problem, reason, Map.of(), List.of(), Duration.ZERO);
+  /** Creates a refusal without details. */
+  public RefusedException(Reason reason, String problem) {
+    this(reason, problem, Map.of(), List.of());
+  }
+
+  /** Creates a refusal with its metadata and violations. */
+  public RefusedException(
+      Reason reason, String problem, Map<String, String> metadata, List<Violation> violations) {
+    this(reason + ": " + problem, reason, metadata, violations, Duration.ZERO);
   }
 
   /**

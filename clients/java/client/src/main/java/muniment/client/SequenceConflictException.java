@@ -11,11 +11,16 @@ public final class SequenceConflictException extends MunimentException {
   private static final long serialVersionUID = 1;
 
   SequenceConflictException(RecordOuterClass.Stream stream) {
+    this(stream.getId(), stream.getSequence());
+  }
+
+  /** Creates the error of this position in a stream. */
+  public SequenceConflictException(String stream, long sequence) {
     super(
         "the record is not in the ledger, and sequence "
-            + stream.getSequence()
+            + sequence
             + " of stream "
-            + stream.getId()
+            + stream
             + " was used by another record or skipped too long ago: if neither the record nor the"
             + " stream key has changed, give it the stream's next number",
         null);

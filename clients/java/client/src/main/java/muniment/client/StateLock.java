@@ -4,7 +4,9 @@ import io.grpc.Deadline;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystems;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.Semaphore;
@@ -47,8 +49,8 @@ final class StateLock {
 
   /** Returns the lock, or null if another client has it. */
   static Closeable tryTake(Path file) throws IOException {
+    create(file);
     if (HAS_FLOCK && file.getFileSystem() == FileSystems.getDefault()) {
-      open(file).close();
       return Flock.tryLock(file);
     }
     if (!TURN.tryAcquire()) {
@@ -57,7 +59,7 @@ final class StateLock {
     FileChannel channel = null;
     boolean isHeld = false;
     try {
-      FileChannel opened = open(file);
+      FileChannel opened = FileChannel.open(file, StandardOpenOption.WRITE);
       channel = opened;
       isHeld = opened.tryLock() != null;
       return isHeld ? () -> release(opened) : null;
@@ -68,8 +70,14 @@ final class StateLock {
     }
   }
 
-  private static FileChannel open(Path file) throws IOException {
-    return FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+  private static void create(Path file) throws IOException {
+    try {
+      StateFiles.create(file).close();
+    } catch (FileAlreadyExistsException e) {
+      if (!Files.isRegularFile(file)) {
+        throw new IOException(file + " is not a regular file", e);
+      }
+    }
   }
 
   private static void release(FileChannel channel) throws IOException {

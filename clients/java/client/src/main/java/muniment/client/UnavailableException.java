@@ -7,7 +7,8 @@ package muniment.client;
 public final class UnavailableException extends MunimentException {
   private static final long serialVersionUID = 1;
 
-  UnavailableException(String message, Throwable cause) {
+  /** Creates the error with this message. The cause may be null. */
+  public UnavailableException(String message, Throwable cause) {
     super(message, cause);
   }
 }

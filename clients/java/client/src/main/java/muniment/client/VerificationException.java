@@ -8,7 +8,8 @@ package muniment.client;
 public final class VerificationException extends MunimentException {
   private static final long serialVersionUID = 1;
 
-  VerificationException(String endpoint, String problem) {
+  /** Creates the error of a response from this endpoint. */
+  public VerificationException(String endpoint, String problem) {
     super("the response of " + endpoint + " failed verification: " + problem, null);
   }
 

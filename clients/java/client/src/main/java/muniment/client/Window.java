@@ -91,11 +91,18 @@ final class Window {
     finished.complete(null);
   }
 
+  void whenFinished(Runnable action) {
+    finished.thenRun(action);
+  }
+
+  /** Accepts no more records. The writer's thread ends once the others have their results. */
+  synchronized void stopAccepting() {
+    closed = true;
+    notifyAll();
+  }
+
   void close() {
-    synchronized (this) {
-      closed = true;
-      notifyAll();
-    }
+    stopAccepting();
     finished.join();
     synchronized (this) {
       MunimentException error = firstError;

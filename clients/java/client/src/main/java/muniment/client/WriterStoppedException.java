@@ -7,7 +7,8 @@ package muniment.client;
 public final class WriterStoppedException extends MunimentException {
   private static final long serialVersionUID = 1;
 
-  WriterStoppedException(MunimentException cause) {
+  /** Creates the error from the failure of an earlier record. */
+  public WriterStoppedException(MunimentException cause) {
     super(
         "the record was not written, because an earlier one failed: " + cause.getMessage(), cause);
   }

@@ -11,9 +11,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import muniment.client.ConfigurationException;
 import muniment.client.MunimentClient;
 import muniment.client.Query;
@@ -61,6 +63,34 @@ final class PinTest {
             state + " must be writable",
             assertThrows(
                 ConfigurationException.class, ledger.client("hefei").stateDirectory(state)::build));
+      }
+    }
+  }
+
+  @Test
+  void theFilesStayUsableByTheDirectorysOwner(@TempDir Path directory) throws Exception {
+    try (Ledger ledger = Ledger.ofOne(directory.resolve("ledger"))) {
+      for (var modes : Map.of("rwx------", "rw-r--r--", "rwxrwx---", "rw-rw-r--").entrySet()) {
+        Path parent = Files.createDirectory(directory.resolve(modes.getKey()));
+        Files.setPosixFilePermissions(parent, PosixFilePermissions.fromString(modes.getKey()));
+        if (Files.getAttribute(parent, "unix:uid").equals(0)) {
+          Files.setAttribute(parent, "unix:uid", 4321);
+          Files.setAttribute(parent, "unix:gid", 4322);
+        }
+        Path state = parent.resolve("state/hefei");
+        try (MunimentClient client = ledger.client("hefei").stateDirectory(state).build()) {
+          client.receipt(0);
+        }
+        Path pin = state.resolve(nameOf(ledger) + ".checkpoint");
+        Path lock = state.resolve(nameOf(ledger) + ".lock");
+        for (Path created : List.of(state.getParent(), state, pin, lock)) {
+          assertEquals(
+              Files.readAttributes(parent, "unix:uid,gid"),
+              Files.readAttributes(created, "unix:uid,gid"));
+          assertEquals(
+              Files.isDirectory(created) ? modes.getKey() : modes.getValue(),
+              PosixFilePermissions.toString(Files.getPosixFilePermissions(created)));
+        }
       }
     }
   }

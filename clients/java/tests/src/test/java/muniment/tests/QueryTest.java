@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,11 +24,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import muniment.client.Answer;
+import muniment.client.ConfigurationException;
 import muniment.client.MunimentClient;
 import muniment.client.Question;
 import muniment.client.Reason;
 import muniment.client.RefusedException;
 import muniment.client.Submitted;
+import muniment.client.UnavailableException;
 import muniment.client.VerificationException;
 import muniment.client.records.Interval;
 import muniment.client.records.LedgerRecord;
@@ -273,5 +276,37 @@ final class QueryTest {
 
   private static List<Long> leaves(Answer answer) {
     return answer.stream().map(entry -> entry.leaf().index()).toList();
+  }
+
+  @Test
+  void anUnprovenSearchForAPersonStaysInTheOwnBureau(@TempDir Path directory) throws Exception {
+    Question mine = Question.all().submitters(1);
+    Question person = mine.subjectTags(SUBJECT);
+    try (Proxy other =
+            new Proxy(ledger, ledger.file("bozhou/node.pem"), ledger.file("bozhou/node.key"));
+        MunimentClient stranded = ledger.client("hefei").endpoints(other.endpoints()).build();
+        MunimentClient client =
+            ledger
+                .client("hefei")
+                .endpoints(List.of(other.endpoints().get(0), proxy.endpoints().get(0)))
+                .build()) {
+      assertEquals(List.of(notaries.get(3)), leaves(client.query(person.unproven())));
+      for (Question question : List.of(person.unproven(), mine.holderTags(SUBJECT).unproven())) {
+        assertThrows(ConfigurationException.class, () -> stranded.query(question));
+      }
+      proxy.close();
+      MunimentClient brief = client.withDeadline(Duration.ofMillis(500));
+      assertThrows(UnavailableException.class, () -> brief.query(person.unproven()));
+      assertEquals(0, other.calls("Query"));
+
+      // Every member sees a proven question anyway, and an outside bureau has no node.
+      stranded.query(person);
+      Mint mint = Mint.of(ledger.file("hefei"));
+      var issued = mint.issue(directory, "outside/100", "EC", Duration.ofDays(1));
+      var outside = ledger.client("hefei").identity(issued.certificate(), issued.key());
+      try (MunimentClient outsider = outside.endpoints(other.endpoints()).build()) {
+        outsider.query(person.unproven());
+      }
+    }
   }
 }

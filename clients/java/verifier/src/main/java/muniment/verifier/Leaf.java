@@ -31,7 +31,7 @@ public final class Leaf {
   private final boolean withheld;
   private final Record message;
 
-  private Leaf(
+  Leaf(
       long index,
       ByteString stubBytes,
       Stub stub,

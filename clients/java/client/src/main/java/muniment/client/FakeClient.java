@@ -1,0 +1,299 @@
+package muniment.client;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import muniment.client.records.LedgerRecord;
+import muniment.verifier.FakeReceipt;
+import muniment.verifier.Receipt;
+import muniment.verifier.Verdict;
+
+/**
+ * A client for unit tests, which keeps records in memory and can be told to fail. Thread-safe.
+ *
+ * <pre>{@code
+ * FakeClient ledger = new FakeClient();
+ * ledger.loseNextResponse();
+ * new Catalogue(ledger).publish("dataset:lawyers");
+ * assertEquals(1, ledger.records().size());
+ * }</pre>
+ *
+ * <p>It refuses what {@link LedgerRecord#validate} refuses. It has none of the ledger's rules, and
+ * does not recognise a repeated stream position. Leaves count from 0. Futures are complete when
+ * they are returned. No verifier accepts its receipts.
+ */
+public final class FakeClient implements LedgerClient {
+  private final List<LedgerRecord> records = new ArrayList<>();
+  private final List<Receipt> receipts = new ArrayList<>();
+  private final Queue<Consumer<Write>> faults = new ArrayDeque<>();
+  private final Map<MunimentException, Write> resumable = new IdentityHashMap<>();
+  private Function<LedgerRecord, Verdict> judge = record -> new Verdict(0);
+  private boolean closed;
+
+  /** Creates a client with an empty ledger. */
+  public FakeClient() {}
+
+  /** Returns the records that were appended, in the order of their leaves. */
+  public synchronized List<LedgerRecord> records() {
+    return List.copyOf(records);
+  }
+
+  /**
+   * Makes the next write throw this error and append nothing. Each call adds one failure. After an
+   * {@link OutcomeUnknownException}, {@link #resume} appends the records.
+   */
+  public synchronized void failNext(MunimentException error) {
+    Objects.requireNonNull(error);
+    faults.add(
+        write -> {
+          resumable.put(error, write);
+          throw error;
+        });
+  }
+
+  /**
+   * Makes the next write append its records and throw an {@link OutcomeUnknownException}. Code that
+   * submits them again, instead of calling {@link #resume}, appends them twice.
+   */
+  public synchronized void loseNextResponse() {
+    faults.add(
+        write -> {
+          write.append();
+          var error = new OutcomeUnknownException(new UnavailableException("no response", null));
+          resumable.put(error, write);
+          throw error;
+        });
+  }
+
+  /**
+   * Makes the next write append its records, each with a {@link ReceiptUnavailableException}, unless
+   * it waits only for {@link Confirmation#COMMIT}.
+   */
+  public synchronized void withholdNextReceipt() {
+    faults.add(Write::withholdReceipts);
+  }
+
+  /**
+   * Sets the verdict of each later record and access check. The default has no flags. If the
+   * function throws a {@link MunimentException}, that record alone fails.
+   */
+  public synchronized void judgeWith(Function<LedgerRecord, Verdict> judge) {
+    this.judge = Objects.requireNonNull(judge);
+  }
+
+  @Override
+  public FakeClient withDeadline(Duration deadline) {
+    MunimentClient.checkDeadline(deadline);
+    return this;
+  }
+
+  @Override
+  public Submitted submit(LedgerRecord record, Confirmation confirmation) {
+    return submitBatch(List.of(record), confirmation).get(0);
+  }
+
+  @Override
+  public CompletableFuture<Submitted> submitAsync(LedgerRecord record, Confirmation confirmation) {
+    return completed(() -> submit(record, confirmation));
+  }
+
+  @Override
+  public synchronized List<Submitted> submitBatch(
+      List<LedgerRecord> batch, Confirmation confirmation) {
+    checkOpen();
+    batch.forEach(LedgerRecord::validate);
+    Write write = new Write(List.copyOf(batch), Objects.requireNonNull(confirmation));
+    if (!faults.isEmpty()) {
+      faults.remove().accept(write);
+    }
+    return write.results();
+  }
+
+  @Override
+  public CompletableFuture<List<Submitted>> submitBatchAsync(
+      List<LedgerRecord> batch, Confirmation confirmation) {
+    return completed(() -> submitBatch(batch, confirmation));
+  }
+
+  @Override
+  public synchronized List<Submitted> resume(OutcomeUnknownException unknown) {
+    checkOpen();
+    if (!resumable.containsKey(unknown)) {
+      throw new IllegalArgumentException("only an exception that this client threw can be resumed");
+    }
+    return resumable.get(unknown).results();
+  }
+
+  @Override
+  public CompletableFuture<List<Submitted>> resumeAsync(OutcomeUnknownException unknown) {
+    return completed(() -> resume(unknown));
+  }
+
+  @Override
+  public synchronized RecordWriter writer(Confirmation confirmation) {
+    checkOpen();
+    Writer writer = new Writer(Objects.requireNonNull(confirmation));
+    return new RecordWriter(writer::submit, writer::close);
+  }
+
+  @Override
+  public synchronized AccessCheck checkAccess(LedgerRecord record) {
+    checkOpen();
+    return new AccessCheck(judge.apply(record), 0, Instant.now());
+  }
+
+  @Override
+  public CompletableFuture<AccessCheck> checkAccessAsync(LedgerRecord record) {
+    return completed(() -> checkAccess(record));
+  }
+
+  @Override
+  public Entry get(long leaf) {
+    return new Entry(receipt(leaf).leaf(), true);
+  }
+
+  @Override
+  public CompletableFuture<Entry> getAsync(long leaf) {
+    return completed(() -> get(leaf));
+  }
+
+  @Override
+  public synchronized Receipt receipt(long leaf) {
+    checkOpen();
+    if (leaf < 0 || leaf >= receipts.size()) {
+      throw new RefusedException(Reason.NOT_FOUND, "there is no leaf " + leaf);
+    }
+    return receipts.get((int) leaf);
+  }
+
+  @Override
+  public CompletableFuture<Receipt> receiptAsync(long leaf) {
+    return completed(() -> receipt(leaf));
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+  }
+
+  private void checkOpen() {
+    if (closed) {
+      throw new IllegalStateException("the client is closed");
+    }
+  }
+
+  private static <T> CompletableFuture<T> completed(Supplier<T> call) {
+    try {
+      return CompletableFuture.completedFuture(call.get());
+    } catch (MunimentException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /** A write whose records are appended once, however often its results are asked for. */
+  private final class Write {
+    private final List<LedgerRecord> batch;
+    private final Confirmation confirmation;
+    private final SortedMap<Integer, Submitted> written = new TreeMap<>();
+    private final SortedMap<Integer, MunimentException> failed = new TreeMap<>();
+
+    Write(List<LedgerRecord> batch, Confirmation confirmation) {
+      this.batch = batch;
+      this.confirmation = confirmation;
+    }
+
+    void append() {
+      for (int i = written.size() + failed.size(); i < batch.size(); i++) {
+        try {
+          written.put(i, append(batch.get(i)));
+        } catch (MunimentException e) {
+          failed.put(i, e);
+        }
+      }
+    }
+
+    void withholdReceipts() {
+      if (confirmation == Confirmation.RECEIPT) {
+        append();
+        var cause = new UnavailableException("no receipt", null);
+        written.forEach(
+            (i, result) -> failed.put(i, new ReceiptUnavailableException(result.leaf(), cause)));
+        written.clear();
+      }
+    }
+
+    private Submitted append(LedgerRecord record) {
+      Verdict verdict = judge.apply(record);
+      Receipt receipt = FakeReceipt.of(records.size(), Lists.sorted(record.toMessage()), verdict);
+      records.add(record);
+      receipts.add(receipt);
+      return new Submitted(
+          receipt.leaf().index(),
+          receipt.leaf().acceptedAt(),
+          verdict,
+          false,
+          Optional.of(receipt).filter(any -> confirmation == Confirmation.RECEIPT));
+    }
+
+    List<Submitted> results() {
+      written.replaceAll(
+          (i, first) ->
+              new Submitted(
+                  first.leaf(), first.acceptedAt(), first.verdict(), true, first.receipt()));
+      append();
+      if (failed.isEmpty()) {
+        return List.copyOf(written.values());
+      }
+      throw batch.size() == 1 ? failed.get(0) : new PartialBatchException(written, failed);
+    }
+  }
+
+  /** Stops at the first record that is not appended, as a real writer does. */
+  private final class Writer {
+    private final Confirmation confirmation;
+    private MunimentException firstError;
+    private MunimentException stoppedBy;
+    private boolean isClosed;
+
+    Writer(Confirmation confirmation) {
+      this.confirmation = confirmation;
+    }
+
+    synchronized CompletableFuture<Submitted> submit(LedgerRecord record) {
+      if (isClosed) {
+        throw new IllegalStateException("the writer is closed");
+      }
+      if (stoppedBy != null) {
+        throw new WriterStoppedException(stoppedBy);
+      }
+      try {
+        return CompletableFuture.completedFuture(FakeClient.this.submit(record, confirmation));
+      } catch (MunimentException e) {
+        firstError = Objects.requireNonNullElse(firstError, e);
+        stoppedBy = e instanceof ReceiptUnavailableException ? null : e;
+        return CompletableFuture.failedFuture(e);
+      }
+    }
+
+    synchronized void close() {
+      boolean wasClosed = isClosed;
+      isClosed = true;
+      if (firstError != null && !wasClosed) {
+        throw firstError;
+      }
+    }
+  }
+}

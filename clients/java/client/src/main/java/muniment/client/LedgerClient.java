@@ -1,0 +1,117 @@
+package muniment.client;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import muniment.client.records.LedgerRecord;
+import muniment.verifier.Receipt;
+
+/**
+ * The calls with which a service records what it does. Depend on this interface, and pass a {@link
+ * MunimentClient} in production and a {@link FakeClient} in unit tests. Lists, queries and watches
+ * need a real ledger, so only {@link MunimentClient} has them.
+ *
+ * <p>Later releases may add methods.
+ */
+public interface LedgerClient extends AutoCloseable {
+  /** Returns a view of this client with another deadline. Closing either closes both. */
+  LedgerClient withDeadline(Duration deadline);
+
+  /**
+   * Appends a record, and returns it with its verified receipt. A flagged record is not an error.
+   *
+   * @throws RefusedException if the ledger refuses the record
+   * @throws OutcomeUnknownException if the record may be written: see {@link #resume}
+   * @throws ReceiptUnavailableException if the record is written, but was not cosigned in time
+   */
+  default Submitted submit(LedgerRecord record) {
+    return submit(record, Confirmation.RECEIPT);
+  }
+
+  /** Appends a record, and waits for the given confirmation. */
+  Submitted submit(LedgerRecord record, Confirmation confirmation);
+
+  /** The asynchronous form of {@link #submit(LedgerRecord)}. Concurrent calls have no order. */
+  default CompletableFuture<Submitted> submitAsync(LedgerRecord record) {
+    return submitAsync(record, Confirmation.RECEIPT);
+  }
+
+  /** The asynchronous form of {@link #submit(LedgerRecord, Confirmation)}. */
+  CompletableFuture<Submitted> submitAsync(LedgerRecord record, Confirmation confirmation);
+
+  /**
+   * Appends up to 2,048 records or 1 MiB together, and returns each with its verified receipt, in
+   * order. One malformed record prevents the whole batch. The other errors are those of {@link
+   * #submit(LedgerRecord)}.
+   *
+   * @throws PartialBatchException if single records of a batch of several fail
+   */
+  default List<Submitted> submitBatch(List<LedgerRecord> records) {
+    return submitBatch(records, Confirmation.RECEIPT);
+  }
+
+  /** Appends a batch, and waits for the given confirmation. */
+  List<Submitted> submitBatch(List<LedgerRecord> records, Confirmation confirmation);
+
+  /** The asynchronous form of {@link #submitBatch(List)}. */
+  default CompletableFuture<List<Submitted>> submitBatchAsync(List<LedgerRecord> records) {
+    return submitBatchAsync(records, Confirmation.RECEIPT);
+  }
+
+  /** The asynchronous form of {@link #submitBatch(List, Confirmation)}. */
+  CompletableFuture<List<Submitted>> submitBatchAsync(
+      List<LedgerRecord> records, Confirmation confirmation);
+
+  /**
+   * Finishes a write whose outcome is unknown, without appending anything twice. Returns one result
+   * for each of its records, in order. For a {@link RecordWriter}, these are the records whose
+   * futures failed with this exception. They are resumed as a batch is: one that is refused does
+   * not stop the others.
+   */
+  List<Submitted> resume(OutcomeUnknownException unknown);
+
+  /** The asynchronous form of {@link #resume}. */
+  CompletableFuture<List<Submitted>> resumeAsync(OutcomeUnknownException unknown);
+
+  /** Opens a writer for any number of records in order, each with its verified receipt. */
+  default RecordWriter writer() {
+    return writer(Confirmation.RECEIPT);
+  }
+
+  /** Opens a writer whose records wait for the given confirmation. */
+  RecordWriter writer(Confirmation confirmation);
+
+  /**
+   * Asks which flags an access, a delivery or a licence use would get. Nothing is written or
+   * proven.
+   */
+  AccessCheck checkAccess(LedgerRecord record);
+
+  /** The asynchronous form of {@link #checkAccess}. */
+  CompletableFuture<AccessCheck> checkAccessAsync(LedgerRecord record);
+
+  /**
+   * Reads one leaf, and proves it if a checkpoint covers it.
+   *
+   * @throws RefusedException with {@link Reason#NOT_FOUND} if there is no such leaf
+   */
+  Entry get(long leaf);
+
+  /** The asynchronous form of {@link #get}. */
+  CompletableFuture<Entry> getAsync(long leaf);
+
+  /** Returns a leaf's verified receipt, and waits until the leaf is cosigned. */
+  Receipt receipt(long leaf);
+
+  /** The asynchronous form of {@link #receipt}. */
+  CompletableFuture<Receipt> receiptAsync(long leaf);
+
+  /**
+   * Refuses new calls with an {@link IllegalStateException}, and waits for the writes that were
+   * accepted, including those of open writers. Writes that outlast {@link
+   * ClientBuilder#closeTimeout} fail, each with an error that says whether it may be written. An
+   * interrupt does not end the wait.
+   */
+  @Override
+  void close();
+}
