@@ -31,6 +31,9 @@ func (f ReadOption) applyToQuery(o *queryOptions)  { f(&o.readOptions) }
 
 // Unproven asks only the first endpoint. If that is the caller's own node, no other bureau sees the question.
 // Each record is still proven, but not that none is missing.
+//
+// A question with subject or holder tags goes only to the own bureau's nodes instead, and fails with
+// [ErrNoOwnNode] if no endpoint is one. That does not apply with an outside certificate, whose bureau has none.
 func Unproven() QueryOption { return queryOption(func(o *queryOptions) { o.unproven = true }) }
 
 // PageSize limits the records of a page. The default and the maximum are 1,000.
@@ -117,10 +120,12 @@ func (a *Answer) fetchFirst(ctx context.Context) error {
 	return c.accept(ctx, offer{a.checkpoint, a.firstFrom})
 }
 
-// ask sends the current request. An unproven question goes only to the first endpoint.
+// ask sends the current request. A proven question may go to any member, because all of them see it anyway.
 func (a *Answer) ask(ctx context.Context, into *munimentv1.QueryResponse) (origin, error) {
 	r := a.client.reading(methodQuery)
-	r.firstOnly = a.request.Unproven
+	namesPersons := len(a.request.Question.SubjectTags)+len(a.request.Question.HolderTags) > 0
+	r.ownOnly = a.request.Unproven && namesPersons && !a.client.pool.Identity.IsOutside()
+	r.firstOnly = a.request.Unproven && !r.ownOnly
 	return r.do(ctx, func(ctx context.Context, conn *transport.Conn) error {
 		return a.client.invoke(ctx, conn, methodQuery, a.request, into)
 	})

@@ -16,7 +16,9 @@ import (
 
 const (
 	defaultTimeout = 30 * time.Second
-	streamKeyBytes = 32
+	// defaultCloseTimeout is less than the 30 seconds after which Kubernetes kills a process.
+	defaultCloseTimeout = 20 * time.Second
+	streamKeyBytes      = 32
 )
 
 // A Client calls one ledger. It is safe for concurrent use: create one and share it.
@@ -27,6 +29,9 @@ type Client struct {
 	pin     *pin
 	clock   clock
 	timeout time.Duration
+
+	pending      *pendingWrites
+	closeTimeout time.Duration
 
 	bureau       uint32
 	streamKey    []byte        // Nil without one.
@@ -46,7 +51,9 @@ func Open(file, name string, opts ...Option) (*Client, error) {
 // New reads the credentials, checks that the state directory is writable, and returns a client. It connects on
 // the first call.
 func New(config Config, opts ...Option) (*Client, error) {
-	o := options{timeout: defaultTimeout, log: slog.Default(), dial: new(net.Dialer).DialContext}
+	o := options{
+		timeout: defaultTimeout, closeTimeout: defaultCloseTimeout, log: slog.Default(), dial: new(net.Dialer).DialContext,
+	}
 	for _, opt := range opts {
 		opt(&o)
 	}
@@ -69,6 +76,7 @@ func newClient(config Config, o options) (*Client, error) {
 		return nil, err
 	}
 	c := &Client{suite: suite.ByName(o.trust.Suite()), timeout: o.timeout, bureau: config.Bureau}
+	c.pending, c.closeTimeout = newPendingWrites(), o.closeTimeout
 	c.trust.Store(o.trust)
 	if c.pin, err = loadPin(c.Trust, config.State); err != nil {
 		return nil, err
@@ -129,8 +137,22 @@ func loadStreamKey(file string, key []byte) (_ []byte, err error) {
 // so far.
 func (c *Client) Trust() *verify.Trust { return c.trust.Load() }
 
-// Close closes the connections, and ends running calls. Later calls return [ErrClosed]. The error is nil.
+// Close refuses new writes, and waits for those that are running, at most for the time of [WithCloseTimeout]. A
+// stream finishes the records that it has taken, and then ends with [ErrClosed]. So do not call Close from a
+// stream's own loop, where it would wait for itself.
+//
+// Close then closes the connections, and ends all running calls. Each write's error says whether it may be
+// written. Later calls return [ErrClosed]. The error of Close is nil.
 func (c *Client) Close() error {
+	select {
+	case <-c.pool.Done():
+		return nil
+	default:
+	}
+	if left := c.pending.drain(c.closeTimeout); left > 0 {
+		c.pool.Log.Error("writes did not finish before the client was closed, and fail",
+			"writes", left, "timeout", c.closeTimeout)
+	}
 	c.pool.Close()
 	return nil
 }

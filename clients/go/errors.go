@@ -16,6 +16,10 @@ var (
 	ErrCertificateRefused = transport.ErrCertificateRefused
 	// ErrClosed means that the client is closed.
 	ErrClosed = transport.ErrClosed
+	// ErrNoOwnNode means that a call must stay in the client's bureau, but every endpoint is another bureau's. Such
+	// calls are an [Unproven] question that names persons, and an outbox relay's lookups.
+	ErrNoOwnNode = errors.New("this call may go only to a node of the client's own bureau, and no endpoint is one: " +
+		"add your member or replica to the endpoints")
 	// ErrNoStreamKey means that a record has a stream, but the client has no stream key.
 	ErrNoStreamKey = errors.New("a record with a stream needs a stream key: " +
 		"create one with `muniment context set NAME --stream-key FILE`")

@@ -19,11 +19,12 @@ import (
 type Option func(*options)
 
 type options struct {
-	timeout   time.Duration
-	streamKey []byte
-	log       *slog.Logger
-	dial      func(ctx context.Context, network, address string) (net.Conn, error)
-	hooks     []grpc.DialOption
+	timeout      time.Duration
+	closeTimeout time.Duration
+	streamKey    []byte
+	log          *slog.Logger
+	dial         func(ctx context.Context, network, address string) (net.Conn, error)
+	hooks        []grpc.DialOption
 
 	// Each of these replaces files of the [Config], unless it is nil.
 	certificate  func() (tls.Certificate, error)
@@ -36,6 +37,12 @@ type options struct {
 // list, a watch or a stream, it limits the time without progress. The default is 30 seconds.
 func WithTimeout(timeout time.Duration) Option {
 	return func(o *options) { o.timeout = timeout }
+}
+
+// WithCloseTimeout limits how long [Client.Close] waits for running writes. The default is 20 seconds. With 0,
+// they fail at once.
+func WithCloseTimeout(timeout time.Duration) Option {
+	return func(o *options) { o.closeTimeout = timeout }
 }
 
 // WithStreamKey sets the 32 bytes of the stream key, instead of reading them from [Config.StreamKey].

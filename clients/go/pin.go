@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/gofrs/flock"
 
+	"muniment.example/muniment/internal/statedir"
 	"muniment.example/muniment/verify"
 )
 
@@ -59,20 +61,23 @@ func loadPin(trust func() *verify.Trust, dir string) (*pin, error) {
 // checkWritable creates the directory, and tries what store needs. Otherwise the first call to fail could be a
 // write whose record is in the ledger already.
 func (p *pin) checkWritable() error {
-	if err := os.MkdirAll(filepath.Dir(p.path), 0o700); err != nil {
+	if err := statedir.MkdirAll(filepath.Dir(p.path)); err != nil {
+		return err
+	}
+	lock, err := p.fileLock()
+	if err != nil {
 		return err
 	}
 	draft, err := createDraft(p.path)
 	if err != nil {
 		return err
 	}
-	lock := p.fileLock()
 	_, err = lock.TryLock() // Another process may hold it.
 	return errors.Join(err, lock.Unlock(), draft.Close(), os.Remove(draft.Name()))
 }
 
-func (p *pin) fileLock() *flock.Flock {
-	return flock.New(strings.TrimSuffix(p.path, ".checkpoint") + ".lock")
+func (p *pin) fileLock() (*flock.Flock, error) {
+	return statedir.NewLock(strings.TrimSuffix(p.path, ".checkpoint") + ".lock")
 }
 
 // get returns the newest verified checkpoint, or nil.
@@ -183,10 +188,13 @@ func (p *pin) store(ctx context.Context) (bool, error) {
 	if p.path == "" || expected != nil && expected.Size >= newest.Size {
 		return true, nil
 	}
-	if err := os.MkdirAll(filepath.Dir(p.path), 0o700); err != nil {
+	if err := statedir.MkdirAll(filepath.Dir(p.path)); err != nil {
 		return false, err
 	}
-	lock := p.fileLock()
+	lock, err := p.fileLock()
+	if err != nil {
+		return false, err
+	}
 	if _, err := lock.TryLockContext(ctx, time.Millisecond); err != nil {
 		return false, err
 	}
@@ -202,7 +210,7 @@ func (p *pin) store(ctx context.Context) (bool, error) {
 }
 
 func createDraft(path string) (*os.File, error) {
-	return os.CreateTemp(filepath.Dir(path), ".checkpoint-*")
+	return statedir.Create(filepath.Join(filepath.Dir(path), ".checkpoint-"+rand.Text()))
 }
 
 // replaceFile replaces a file atomically: a crash leaves the old content or the new.

@@ -33,6 +33,8 @@ type retrier struct {
 	isWrite bool
 	// firstOnly restricts the call to the first endpoint.
 	firstOnly bool
+	// ownOnly restricts the call to the nodes of the client's bureau.
+	ownOnly bool
 
 	// The current round.
 	tried      []*transport.Member
@@ -131,6 +133,7 @@ func rank(s transport.Status) (rank int) {
 func (r *retrier) eligible(yield func(*transport.Member, transport.Status) bool) {
 	// Without any own member, an unsigned write goes to another one, whose refusal explains the remedy.
 	usesForeign := !r.isWrite || r.client.admissionKey != nil && r.keyErr == nil || !r.mayHaveOwnMember()
+	usesForeign = usesForeign && !r.ownOnly
 	members := r.client.pool.Members
 	if r.firstOnly {
 		members = members[:1]
@@ -161,6 +164,9 @@ func (r *retrier) nextRound(ctx context.Context) error {
 	if r.refuted != nil {
 		return r.refuted
 	}
+	if r.ownOnly && !r.mayHaveOwnMember() {
+		return fmt.Errorf("muniment: %s: %w", r.method, ErrNoOwnNode)
+	}
 	if r.certificateErr != nil && !r.reached && (r.ownRefused || !r.unreached) {
 		return r.certificateErr
 	}
@@ -181,7 +187,7 @@ func (r *retrier) nextRound(ctx context.Context) error {
 func (r *retrier) checkOpen(ctx context.Context) error {
 	select {
 	case <-r.client.pool.Done():
-		return fmt.Errorf("muniment: %s: %w", r.method, ErrClosed)
+		return closedError(r.method)
 	default:
 	}
 	if ctx.Err() == nil {

@@ -61,6 +61,14 @@ func (w write) unknown(err error) error {
 	return &UnknownOutcomeError{Records: len(w.records), Last: err, write: w}
 }
 
+// failed returns the error of a write that ended with err.
+func (w write) failed(err error) error {
+	if w.mayBeWritten {
+		return w.unknown(err)
+	}
+	return err
+}
+
 // Submit appends a record and returns it with its verified receipt. A record that breaks a rule, such as an
 // access without an authorisation, is appended with flags; that is not an error.
 //
@@ -140,6 +148,10 @@ func resultsOf(outcomes []outcome, err error) ([]Result, error) {
 
 // submit runs a single write or a batch to its end.
 func (c *Client) submit(ctx context.Context, w write) ([]outcome, error) {
+	if err := c.pending.add(w.method); err != nil {
+		return nil, w.failed(err)
+	}
+	defer c.pending.done()
 	ctx, cancel := c.withDeadline(ctx)
 	defer cancel()
 	outcomes, err := c.send(ctx, &w)
@@ -147,10 +159,7 @@ func (c *Client) submit(ctx context.Context, w write) ([]outcome, error) {
 		outcomes, err = c.sendMissing(ctx, &w, refusal)
 	}
 	if err != nil {
-		if w.mayBeWritten {
-			err = w.unknown(err)
-		}
-		return nil, err
+		return nil, w.failed(err)
 	}
 	label(outcomes, w.records)
 	c.complete(ctx, outcomes, w.commitOnly)

@@ -34,10 +34,20 @@ func (c *Client) SubmitStream(
 	ctx context.Context, records iter.Seq[Record], opts ...SubmitOption,
 ) iter.Seq2[Result, error] {
 	return func(yield func(Result, error) bool) {
+		if err := c.pending.add(methodSubmitStream); err != nil {
+			yield(Result{}, err)
+			return
+		}
+		defer c.pending.done()
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		source := make(chan sourced, maxMessageRecords)
 		go c.feed(ctx, records, source)
+		// Closing the client ends the source behind the records that it has already taken from the caller.
+		stop := context.AfterFunc(c.pending.closing, func() {
+			sourced{err: closedError(methodSubmitStream)}.sendTo(ctx, source)
+		})
+		defer stop()
 		s := &stream{client: c, write: newWrite(methodSubmitStream, opts), source: source, yield: yield}
 		if err := s.run(ctx); err != nil && err != errStopped {
 			yield(s.nextTag().label(Result{}), err)
@@ -46,13 +56,20 @@ func (c *Client) SubmitStream(
 }
 
 // sourced is the caller's next record. If it cannot be sent, err says why, and the record has only its tag.
+// Without a record, it ends the source, and err is the stream's error, if any.
 type sourced struct {
 	record *prepared
 	err    error
 }
 
+func (s sourced) sendTo(ctx context.Context, source chan<- sourced) {
+	select {
+	case source <- s:
+	case <-ctx.Done():
+	}
+}
+
 func (c *Client) feed(ctx context.Context, records iter.Seq[Record], source chan<- sourced) {
-	defer close(source)
 	var position uint64
 	for record := range records {
 		p, err := c.prepare(&record)
@@ -61,18 +78,20 @@ func (c *Client) feed(ctx context.Context, records iter.Seq[Record], source chan
 			p = &prepared{recordTag: recordTag{stream: record.Stream, sequence: record.Sequence}}
 		}
 		p.position = position
-		select {
-		case source <- sourced{p, err}:
-		case <-ctx.Done():
-		}
-		if position++; err != nil || ctx.Err() != nil {
+		sourced{p, err}.sendTo(ctx, source)
+		if position++; err != nil || ctx.Err() != nil || c.pending.closing.Err() != nil {
 			return
 		}
 	}
+	sourced{}.sendTo(ctx, source)
 }
 
 // resumeStream sends the unanswered records of a stream again.
 func (c *Client) resumeStream(ctx context.Context, w write) ([]Result, error) {
+	if err := c.pending.add(w.method); err != nil {
+		return nil, w.unknown(err)
+	}
+	defer c.pending.done()
 	var outcomes []outcome
 	s := &stream{client: c, write: w, inDoubt: len(w.records), yield: func(result Result, err error) bool {
 		outcomes = append(outcomes, outcome{Result: result, err: err})
@@ -137,14 +156,14 @@ func (s *stream) run(ctx context.Context) error {
 	for {
 		if len(s.records) == 0 && s.source != nil {
 			select {
-			case next, ok := <-s.source:
-				s.take(next, ok)
+			case next := <-s.source:
+				s.take(next)
 			case <-ctx.Done():
 			case <-s.client.pool.Done():
 			}
 		}
 		if len(s.records) == 0 {
-			// The source also ends when ctx does, which must not look like success.
+			// The wait for the source also ends when ctx does, which must not look like success.
 			return cmp.Or(s.final, s.retrier.checkOpen(ctx))
 		}
 		err := s.attempt(ctx)
@@ -161,9 +180,10 @@ func (s *stream) run(ctx context.Context) error {
 }
 
 // take adds a record from the source to the window.
-func (s *stream) take(next sourced, ok bool) {
-	if !ok {
-		s.source = nil
+func (s *stream) take(next sourced) {
+	if next.record == nil {
+		s.source, s.final = nil, next.err
+		s.finalTag = recordTag{position: s.position + uint64(len(s.records))}
 		return
 	}
 	if next.err != nil {

@@ -79,9 +79,9 @@ func (s *stream) exchange(ctx context.Context, conn *transport.Conn) error {
 			timer.Reset(s.retrier.timeoutAt(conn.Member, s.deadline))
 		}
 		select {
-		case record, ok := <-source:
-			for s.take(record, ok); s.hasRoom() && len(source) > 0; {
-				s.take(<-source, true)
+		case record := <-source:
+			for s.take(record); s.hasRoom() && len(source) > 0; {
+				s.take(<-source)
 			}
 		case sender <- next:
 			s.sent += len(next.records)

@@ -1,4 +1,4 @@
-// Package munimenttest runs a real ledger for tests.
+// Package munimenttest runs a real ledger for tests, and has a [Fake] client for unit tests.
 //
 //	func TestReport(t *testing.T) {
 //		ledger := munimenttest.Start(t)
@@ -6,7 +6,7 @@
 //		...
 //	}
 //
-// It starts `munimentd dev`: the program in the environment variable MUNIMENTD, or else munimentd on PATH.
+// [Start] runs `munimentd dev`: the program in the environment variable MUNIMENTD, or else munimentd on PATH.
 package munimenttest
 
 import (

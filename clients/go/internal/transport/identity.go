@@ -25,6 +25,7 @@ type Identity struct {
 	mu          sync.Mutex
 	certificate *tls.Certificate
 	domain      string
+	role        string
 	roots       map[string]*x509.CertPool
 }
 
@@ -35,6 +36,13 @@ func LoadIdentity(certificate CertificateSource, authorities AuthoritySource) (*
 		return nil, err
 	}
 	return identity, nil
+}
+
+// IsOutside reports whether the certificate is that of a bureau without a member.
+func (i *Identity) IsOutside() bool {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.role == "outside"
 }
 
 // reload reads the sources again. A key pair or a set of CAs that cannot be used, as in the middle of a
@@ -53,14 +61,14 @@ func (i *Identity) readPair() error {
 	if len(pair.Certificate) == 0 || pair.PrivateKey == nil {
 		return errors.New("the client's certificate or its key is empty: supply both")
 	}
-	var domain string
+	var domain, role string
 	if pair.Leaf, err = x509.ParseCertificate(pair.Certificate[0]); err == nil {
-		domain, _, err = spiffeID(pair.Leaf)
+		domain, role, err = spiffeID(pair.Leaf)
 	}
 	if err != nil {
 		return fmt.Errorf("the client's certificate: %w", err)
 	}
-	i.certificate, i.domain = &pair, domain
+	i.certificate, i.domain, i.role = &pair, domain, role
 	return nil
 }
 

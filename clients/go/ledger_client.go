@@ -1,0 +1,28 @@
+package muniment
+
+import (
+	"context"
+	"iter"
+
+	"muniment.example/muniment/verify"
+)
+
+// A LedgerClient has the calls with which a service records what it does. Depend on it, and pass a [*Client] in
+// production and a munimenttest.Fake in unit tests. Lists, queries and watches need a real ledger.
+//
+// Later releases may add methods. An implementation of your own should embed a LedgerClient.
+type LedgerClient interface {
+	Submit(ctx context.Context, record Record, opts ...SubmitOption) (Result, error)
+	SubmitBatch(ctx context.Context, records []Record, opts ...SubmitOption) ([]Result, error)
+	SubmitStream(ctx context.Context, records iter.Seq[Record], opts ...SubmitOption) iter.Seq2[Result, error]
+	Resume(ctx context.Context, unknown *UnknownOutcomeError) ([]Result, error)
+	CheckAccess(ctx context.Context, record Record, opts ...ReadOption) (AccessCheck, error)
+	Get(ctx context.Context, leaf uint64, opts ...ReadOption) (Entry, error)
+	Receipt(ctx context.Context, leaf uint64) (*verify.Receipt, error)
+	Close() error
+}
+
+var _ LedgerClient = (*Client)(nil)
+
+// IsCommitOnly tells an implementation of [LedgerClient] whether the options include [CommitOnly].
+func IsCommitOnly(opts ...SubmitOption) bool { return newWrite("", opts).commitOnly }
