@@ -79,8 +79,8 @@ public final class FakeClient implements LedgerClient {
   }
 
   /**
-   * Makes the next write append its records, each with a {@link ReceiptUnavailableException}, unless
-   * it waits only for {@link Confirmation#COMMIT}.
+   * Makes the next write append its records, each with a {@link ReceiptUnavailableException},
+   * unless it waits only for {@link Confirmation#COMMIT}.
    */
   public synchronized void withholdNextReceipt() {
     faults.add(Write::withholdReceipts);
