@@ -37,11 +37,17 @@
       <artifactId>junit-platform-console</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- These two are for the repository's tests/outbox, which uses this module's class path. -->
+    <!-- These three are for the repository's tests/outbox, which uses this module's class path. -->
     <dependency>
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
       <version>42.7.13</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.mariadb.jdbc</groupId>
+      <artifactId>mariadb-java-client</artifactId>
+      <version>3.5.6</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -4,38 +4,50 @@ import com.zaxxer.hikari.HikariDataSource;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.net.URI;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 import javax.sql.DataSource;
 import muniment.client.ClientBuilder;
 import muniment.client.MunimentClient;
 import muniment.client.Outbox;
+import muniment.client.OutboxDialect;
 import muniment.client.OutboxRelay;
 import muniment.client.records.LedgerRecord;
 import muniment.v1.RecordOuterClass;
 
 /** A service or a relay for the outbox's tests, as main.go describes. "schema" prints the SQL. */
 final class Driver {
+  private static final String TABLE = System.getenv().getOrDefault("OUTBOX_TABLE", "");
+
+  /** Null for the tables with streams. */
+  private static final OutboxDialect DIALECT =
+      TABLE.isEmpty() ? null : OutboxDialect.valueOf(TABLE.toUpperCase(Locale.ROOT));
+
   private Driver() {}
 
   public static void main(String[] arguments) throws IOException, SQLException {
     if (arguments[0].equals("schema")) {
-      System.out.print(Outbox.schema());
+      System.out.print(DIALECT == null ? Outbox.schema() : DIALECT.schema());
       return;
     }
-    URI url = URI.create(arguments[1]);
     try (HikariDataSource dataSource = new HikariDataSource()) {
-      dataSource.setJdbcUrl(
-          "jdbc:postgresql://" + url.getAuthority() + url.getPath() + "?" + url.getQuery());
+      dataSource.setJdbcUrl(arguments[1].startsWith("jdbc:") ? arguments[1] : "jdbc:" + arguments[1]);
       dataSource.setAutoCommit(false);
       dataSource.setMinimumIdle(0);
       if (arguments[0].equals("service")) {
         serve(dataSource);
+      } else if (arguments[0].equals("orphans")) {
+        ClientBuilder builder = MunimentClient.builder().context(Path.of(arguments[2]), arguments[3]);
+        Instant since = Instant.ofEpochMilli(Long.parseLong(arguments[4]));
+        try (OutboxRelay relay = start(dataSource, builder)) {
+          relay.orphans(since, arguments[5]).forEach(System.out::println);
+        }
       } else {
         relay(dataSource, Path.of(arguments[2]), arguments[3]);
       }
@@ -45,10 +57,28 @@ final class Driver {
   private static void relay(DataSource dataSource, Path contextsFile, String name)
       throws IOException {
     ClientBuilder builder = MunimentClient.builder().context(contextsFile, name);
-    OutboxRelay relay = OutboxRelay.start(dataSource, builder);
+    OutboxRelay relay = start(dataSource, builder);
     System.out.println("ready");
     System.in.readAllBytes();
     relay.close();
+  }
+
+  private static OutboxRelay start(DataSource dataSource, ClientBuilder builder) {
+    if (DIALECT == null) {
+      return OutboxRelay.start(dataSource, builder);
+    }
+    OutboxDialect dialect = DIALECT;
+    OutboxRelay relay = OutboxRelay.start(dataSource, builder, dialect);
+    return relay;
+  }
+
+  private static long add(Connection connection, LedgerRecord record) throws SQLException {
+    if (DIALECT == null) {
+      return Outbox.add(connection, record);
+    }
+    OutboxDialect dialect = DIALECT;
+    long rowId = dialect.add(connection, record);
+    return rowId;
   }
 
   private static void serve(DataSource dataSource) throws IOException, SQLException {
@@ -67,8 +97,7 @@ final class Driver {
         default -> {
           byte[] bytes = Base64.getDecoder().decode(words[1]);
           LedgerRecord record = LedgerRecord.fromMessage(RecordOuterClass.Record.parseFrom(bytes));
-          long rowId = Outbox.add(connection, record);
-          System.out.println(rowId);
+          System.out.println(add(connection, record));
           continue;
         }
       }

@@ -1,52 +1,32 @@
 package muniment.client;
 
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
-import javax.sql.DataSource;
-import muniment.verifier.Flag;
 import muniment.verifier.Verdict;
 import org.bouncycastle.util.encoders.Hex;
 
 /** Calls the functions of {@code outbox.sql}, which describes them. */
 final class OutboxTable {
-  /** Ends the wait for a connection that has gone silent. */
-  private static final int NETWORK_TIMEOUT_MS = 60_000;
-
-  private final DataSource database;
+  private final OutboxSql sql;
   private final String prefix;
   private final byte[] streamKey;
 
   /** A claimed row. */
   record Row(int stream, long sequence, byte[] record) {
     String digest() {
-      try {
-        return Hex.toHexString(MessageDigest.getInstance("SHA-256").digest(record));
-      } catch (NoSuchAlgorithmException e) {
-        throw new ConfigurationException("this JVM cannot compute SHA-256", e);
-      }
+      return Hex.toHexString(Outbox.sha256(record));
     }
 
     /** Returns the SQL type {@code muniment_outbox_written} as JSON. */
     String writtenAs(long occurredMs, long leaf, Verdict verdict) {
       StringJoiner flags = new StringJoiner(",");
-      long unknown = verdict.bits();
-      for (Flag flag : verdict.flags()) {
-        flags.add("\"" + flag.name() + "\"");
-        unknown &= ~flag.mask();
-      }
-      for (; unknown != 0; unknown &= unknown - 1) {
-        flags.add("\"bit " + Long.numberOfTrailingZeros(unknown) + "\"");
-      }
+      Outbox.flagNames(verdict).forEach(name -> flags.add("\"" + name + "\""));
       return String.format(
           Locale.ROOT,
           "{\"stream\":%d,\"sequence\":%d,\"digest\":\"%s\",\"occurred_ms\":%d,\"leaf\":%d,"
@@ -63,19 +43,32 @@ final class OutboxTable {
   /** The part of the ledger that may have records which the table does not know. */
   record Check(String incarnation, long fromLeaf, Instant acceptedFrom) {}
 
-  private interface Reader<T> {
-    T read(ResultSet row) throws SQLException;
+  /**
+   * A claimed batch, and what the tables knew of the ledger when its positions were valid.
+   *
+   * @param nextSequences by the stream's number
+   * @param fromLeaf the leaf after the last one that the tables know
+   * @param acceptedFrom a time before the outbox's first record
+   */
+  record Claim(
+      List<Row> rows, Map<Integer, Long> nextSequences, long fromLeaf, Instant acceptedFrom) {
+    boolean knows(Row written) {
+      return written.sequence() < nextSequences.getOrDefault(written.stream(), 0L);
+    }
   }
 
-  private OutboxTable(DataSource database, String prefix, byte[] streamKey) {
-    this.database = database;
+  private OutboxTable(OutboxSql sql, String prefix, byte[] streamKey) {
+    this.sql = sql;
     this.prefix = prefix;
     this.streamKey = streamKey;
   }
 
-  static OutboxTable open(DataSource database, String submitter) throws SQLException {
-    Reader<OutboxTable> reader = row -> new OutboxTable(database, row.getString(1), row.getBytes(2));
-    return query(database, reader, "SELECT * FROM muniment_outbox_open(?)", submitter).get(0);
+  static OutboxTable open(OutboxSql sql, String submitter) throws SQLException {
+    return sql.query(
+            row -> new OutboxTable(sql, row.getString(1), row.getBytes(2)),
+            "SELECT * FROM muniment_outbox_open(?)",
+            submitter)
+        .get(0);
   }
 
   String prefix() {
@@ -87,9 +80,11 @@ final class OutboxTable {
   }
 
   Optional<Check> unchecked() throws SQLException {
-    Reader<Check> reader =
-        row -> new Check(row.getString(1), row.getLong(2), Instant.ofEpochMilli(row.getLong(3)));
-    return query(database, reader, "SELECT * FROM muniment_outbox_unchecked()").stream()
+    return sql
+        .query(
+            row -> new Check(row.getString(1), row.getLong(2), Instant.ofEpochMilli(row.getLong(3))),
+            "SELECT * FROM muniment_outbox_unchecked()")
+        .stream()
         .findFirst();
   }
 
@@ -99,21 +94,40 @@ final class OutboxTable {
 
   /** Returns whether to continue. */
   boolean found(Check check, List<String> written, boolean isEnd) throws SQLException {
-    String sql = "SELECT muniment_outbox_found(?, ?, ?, ?)";
-    return (Boolean) call(sql, prefix, check.incarnation(), toJson(written), isEnd);
+    String statement = "SELECT muniment_outbox_found(?, ?, ?, ?)";
+    return (Boolean) call(statement, prefix, check.incarnation(), toJson(written), isEnd);
   }
 
-  List<Row> claim() throws SQLException {
+  Optional<Claim> claim() throws SQLException {
     Object claim = call("SELECT muniment_outbox_claim(?)::text", prefix);
     if (claim == null) {
-      return List.of();
+      return Optional.empty();
     }
-    return query(
-        database,
-        row -> new Row(row.getInt(1), row.getLong(2), row.getBytes(3)),
-        "SELECT stream, sequence, record FROM muniment_outbox"
-            + " WHERE state = 'sending' AND claim::text = ? ORDER BY stream, sequence",
-        claim);
+    // The streams are read first. If another relay corrects them afterwards, the ledger still shows
+    // that these are out of date. If it did so before, it has taken the rows' positions back.
+    List<long[]> streams =
+        sql.query(
+            row -> new long[] {row.getLong(1), row.getLong(2), row.getLong(3), row.getLong(4)},
+            "SELECT number, next_sequence, coalesce(last_leaf + 1, 0),"
+                + " (extract(epoch FROM created_at - interval '1 day') * 1000)::bigint"
+                + " FROM muniment_outbox_streams, muniment_outbox_settings");
+    List<Row> rows =
+        sql.query(
+            row -> new Row(row.getInt(1), row.getLong(2), row.getBytes(3)),
+            "SELECT stream, sequence, record FROM muniment_outbox"
+                + " WHERE state = 'sending' AND claim::text = ? ORDER BY stream, sequence",
+            claim);
+    if (streams.isEmpty() || rows.isEmpty()) {
+      return Optional.empty();
+    }
+    Map<Integer, Long> nextSequences = new HashMap<>();
+    long fromLeaf = 0;
+    for (long[] stream : streams) {
+      nextSequences.put((int) stream[0], stream[1]);
+      fromLeaf = Math.max(fromLeaf, stream[2]);
+    }
+    Instant acceptedFrom = Instant.ofEpochMilli(streams.get(0)[3]);
+    return Optional.of(new Claim(rows, nextSequences, fromLeaf, acceptedFrom));
   }
 
   void sent(List<String> written) throws SQLException {
@@ -122,9 +136,9 @@ final class OutboxTable {
 
   /** Returns the row's id, unless another relay was first. */
   Optional<Long> refused(Row row, String reason) throws SQLException {
-    String sql = "SELECT muniment_outbox_refused(?, ?, ?, ?, ?)";
+    String statement = "SELECT muniment_outbox_refused(?, ?, ?, ?, ?)";
     return Optional.ofNullable(
-        (Long) call(sql, prefix, row.stream(), row.sequence(), row.digest(), reason));
+        (Long) call(statement, prefix, row.stream(), row.sequence(), row.digest(), reason));
   }
 
   private static String toJson(List<String> written) {
@@ -132,27 +146,7 @@ final class OutboxTable {
   }
 
   /** Runs a statement that returns one value, which may be null. */
-  private Object call(String sql, Object... parameters) throws SQLException {
-    return query(database, row -> row.getObject(1), sql, parameters).get(0);
-  }
-
-  private static <T> List<T> query(
-      DataSource database, Reader<T> reader, String sql, Object... parameters) throws SQLException {
-    try (Connection connection = database.getConnection()) {
-      connection.setAutoCommit(true);
-      connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MS);
-      try (PreparedStatement statement = connection.prepareStatement(sql)) {
-        for (int i = 0; i < parameters.length; i++) {
-          statement.setObject(i + 1, parameters[i]);
-        }
-        List<T> rows = new ArrayList<>();
-        try (ResultSet result = statement.executeQuery()) {
-          while (result.next()) {
-            rows.add(reader.read(result));
-          }
-        }
-        return rows;
-      }
-    }
+  private Object call(String statement, Object... parameters) throws SQLException {
+    return sql.query(row -> row.getObject(1), statement, parameters).get(0);
   }
 }

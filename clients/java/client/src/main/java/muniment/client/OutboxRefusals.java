@@ -1,0 +1,59 @@
+package muniment.client;
+
+import java.util.List;
+import muniment.client.records.AccessExecuted;
+import muniment.client.records.Actor;
+import muniment.client.records.LedgerRecord;
+import muniment.client.records.Side;
+import muniment.v1.Submit.NewRecord;
+
+/** Decides whether a refusal sets one row aside, or makes all rows wait. */
+final class OutboxRefusals {
+  private OutboxRefusals() {}
+
+  /** Returns whether other rows would not get the refusal that this row got. */
+  static boolean isFaultOfRow(MunimentClient client, RefusedException refusal) {
+    return switch (refusal.reason()) {
+      case INVALID_RECORD,
+              INVALID_IDENTIFIER,
+              PERSONAL_DATA,
+              NOT_CANONICAL,
+              RECORD_TOO_LARGE,
+              UNSAFE_MEMBERSHIP_CHANGE ->
+          true;
+      // Except for the repetition of an earlier refusal, whose cause may have passed.
+      case DECISION_REFUSED -> !violates(refusal, "request_id");
+      // A decision is dated in the future.
+      case CLIENT_CLOCK -> violates(refusal, "occurred_at");
+      case NOT_PERMITTED -> mayWrite(client);
+      default -> false;
+    };
+  }
+
+  static boolean violates(RefusedException refusal, String field) {
+    return refusal.violations().stream().anyMatch(each -> each.subject().equals(field));
+  }
+
+  /**
+   * NOT_PERMITTED names no field, so its cause may be the row's kind or the certificate. This
+   * submits an ordinary record under a request id from 1970, which the ledger never accepts, and
+   * which a member looks at only after the caller's rights.
+   */
+  private static boolean mayWrite(MunimentClient client) {
+    AccessExecuted access =
+        AccessExecuted.builder()
+            .side(Side.PROVIDER)
+            .exchange("probe")
+            .provider("bureau:probe")
+            .consumer("bureau:other")
+            .dataSet("dataset:probe")
+            .build();
+    LedgerRecord probe =
+        LedgerRecord.builder(access).actor(Actor.ofSystem("system:outbox-relay")).build();
+    NewRecord encoded =
+        client.session().writes().prepare(List.of(probe)).slots.get(0).record.encoded();
+    RefusedException refusal =
+        new OutboxLedger(client).submit(List.of(encoded), OutboxWindow.at(0)).get(0).refusal();
+    return refusal != null && refusal.reason() == Reason.EXPIRED;
+  }
+}
