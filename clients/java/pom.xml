@@ -14,6 +14,7 @@
     <module>verifier</module>
     <module>client</module>
     <module>junit</module>
+    <module>spring-boot-starter</module>
     <module>benchmark</module>
     <module>tests</module>
   </modules>

@@ -29,22 +29,16 @@
   <dependencies>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter</artifactId>
+      <artifactId>spring-boot-starter-web</artifactId>
     </dependency>
     <dependency>
       <groupId>example.muniment</groupId>
-      <artifactId>muniment-client</artifactId>
+      <artifactId>muniment-spring-boot-starter</artifactId>
       <version>0.4.0</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-test</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>example.muniment</groupId>
-      <artifactId>muniment-junit</artifactId>
-      <version>0.4.0</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -1,5 +1,8 @@
 """The packaged Java libraries in the Spring Boot example, beside other versions of their dependencies."""
 
+import contextlib
+import http.client
+import itertools
 import json
 import os
 import re
@@ -7,9 +10,12 @@ import shutil
 import subprocess
 import unittest
 import zipfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from cluster import ENVIRONMENT, directory, run, scratch, wait_until
+import postgres
+
+from cluster import ENVIRONMENT, PATIENCE_S, directory, run, scratch, wait_until
 
 # It has the layout of the archive.
 PACKAGE = directory("MUNIMENT_PACKAGE")
@@ -17,8 +23,16 @@ REPOSITORY = PACKAGE / "clients/java/repository"
 MUNIMENTD = directory("MUNIMENT_PROGRAMS") / "munimentd"
 JAVA_11_CLASS_VERSION = 55
 QUICK_JVM = "-XX:TieredStopAtLevel=1"
+QUEUED = 300
+LOAD_THREADS = 8
 
-JUNIT = "<artifactId>muniment-junit</artifactId>"
+STARTER = "<artifactId>muniment-spring-boot-starter</artifactId>"
+# For the outbox, the health indicator and the metrics. Boot chooses their versions.
+FOR_PROBE = (
+    "org.springframework.boot:spring-boot-starter-actuator:",
+    "org.springframework.boot:spring-boot-starter-jdbc:",
+    "org.postgresql:postgresql:",
+)
 WITHOUT_CLIENT = (
     "<exclusions><exclusion><groupId>example.muniment</groupId>"
     "<artifactId>muniment-client</artifactId></exclusion></exclusions>"
@@ -34,16 +48,27 @@ SPRING_GRPC = {
 
 def dependency(coordinates, more=""):
     group, name, version = coordinates.split(":")
-    return (
-        f"<dependency><groupId>{group}</groupId><artifactId>{name}</artifactId>"
-        f"<version>{version}</version>{more}</dependency>"
-    )
+    version = version and f"<version>{version}</version>"
+    return f"<dependency><groupId>{group}</groupId><artifactId>{name}</artifactId>{version}{more}</dependency>"
 
 
 def replace(file, pattern, replacement):
     text, count = re.subn(pattern, replacement, file.read_text())
     assert count, f"{file} has no {pattern}"
     file.write_text(text)
+
+
+def request(port, method, path):
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE_S)) as connection:
+        connection.request(method, path)
+        response = connection.getresponse()
+        return response.status, response.read().decode()
+
+
+def publish_until_stopped(port, name, answers):
+    with contextlib.suppress(ConnectionError):
+        for number in itertools.count():
+            answers.append(request(port, "POST", f"/data-sets/dataset:load-{name}-{number}"))
 
 
 def published(name):
@@ -62,14 +87,16 @@ class Application(unittest.TestCase):
             replace(pom, r"(starter-parent</artifactId>\s*<version>)[^<]+", rf"\g<1>{boot}")
         if java_11:
             replace(pom, "<properties>", r"\g<0><maven.compiler.release>11</maven.compiler.release>")
-        replace(pom, "<dependencies>", r"\g<0>" + "".join(map(dependency, first)))
+        replace(pom, "<dependencies>", r"\g<0>" + "".join(map(dependency, [*first, *FOR_PROBE])))
         if bom:
             imported = dependency(bom, "<type>pom</type><scope>import</scope>")
             managed = f"<dependencyManagement><dependencies>{imported}</dependencies></dependencyManagement>"
             replace(pom, "<build>", managed + r"\g<0>")
         if shaded:
-            replace(pom, "muniment-client<", "muniment-client-shaded<")
-            replace(pom, JUNIT, JUNIT + WITHOUT_CLIENT)
+            version = re.search(STARTER + r"\s*<version>([^<]+)", pom.read_text())[1]
+            replace(pom, STARTER, STARTER + WITHOUT_CLIENT)
+            client = dependency(f"example.muniment:muniment-client-shaded:{version}")
+            replace(pom, r"</dependencies>\n", client + r"\g<0>")
             replace(probe, "import io.grpc", "import muniment.shaded.io.grpc")
         self.build(project)
         self.start(project, os.environ.get("MUNIMENT_JAVA_11", "java") if java_11 else "java")
@@ -84,7 +111,7 @@ class Application(unittest.TestCase):
         command = ["mvn", "--batch-mode", "--no-transfer-progress", purge, "package"]
         command += ["-DmanualInclude=example.muniment", "-DreResolve=false"]
         command += [f"-Dmuniment.repository={REPOSITORY}", f"-DargLine={QUICK_JVM}"]
-        environment = {"MAVEN_OPTS": QUICK_JVM} | ENVIRONMENT | {"MUNIMENTD": str(MUNIMENTD)}
+        environment = {"MAVEN_OPTS": QUICK_JVM} | ENVIRONMENT
         built = run(command, project, environment=environment)
         self.assertIn("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0", built.stdout)
 
@@ -96,11 +123,69 @@ class Application(unittest.TestCase):
         self.addCleanup(ledger.wait)
         self.addCleanup(ledger.kill)
         wait_until("the ledger is up", lambda: "members is up" in log.read_text())
-        arguments = ["--muniment.contexts=ledger/contexts.toml", "dataset:lawyers"]
-        done = run([java, QUICK_JVM, "-jar", "target/catalogue.jar", *arguments], project)
-        self.assertIn("\nreceipt verified", done.stdout)
-        print(re.search(r"probe passed on Java \d+", done.stdout)[0], flush=True)
-        self.assertNotRegex(done.stdout + done.stderr, r" WARN | ERROR |SLF4J")
+        database = self.enterContext(postgres.server(directory("MUNIMENT_POSTGRES_BIN")))
+        with published("muniment-client") as jar:
+            database.execute("postgres", jar.read("muniment/client/outbox-postgresql.sql").decode())
+        command = [java, QUICK_JVM, "-jar", "target/catalogue.jar", "dataset:lawyers", "--server.port=0"]
+        command += ["--muniment.contexts=ledger/contexts.toml", "--muniment.outbox.dialect=postgresql"]
+        command += [f"--muniment.{name}={PATIENCE_S}s" for name in ("deadline", "close-timeout")]
+        command += [f"--spring.datasource.url=jdbc:{database.url('postgres')}"]
+        command += ["--management.endpoints.web.exposure.include=health,metrics"]
+        command += ["--management.endpoint.health.show-details=always"]
+        output = project / "application.log"
+        with output.open("w") as out:
+            application = subprocess.Popen(command, cwd=project, stdout=out, stderr=out, env=ENVIRONMENT)
+        self.addCleanup(application.wait)
+        self.addCleanup(application.kill)
+        wait_until("the probe ends", lambda: application.poll() is not None or "probe passed" in output.read_text())
+        self.assertIsNone(application.poll(), output.read_text())
+        print(re.search(r"probe passed on Java \d+", output.read_text())[0], flush=True)
+        port = int(re.search(r"Tomcat started on port\D+(\d+)", output.read_text())[1])
+        self.check_outbox(port, database)
+        self.assertNotRegex(output.read_text(), r" WARN | ERROR |SLF4J")
+        self.check_health(port, database)
+        self.check_sigterm(port, application, project)
+
+    def check_outbox(self, port, database):
+        def metric(name):
+            _, body = request(port, "GET", f"/actuator/metrics/muniment.outbox.{name}")
+            return json.loads(body)["measurements"][0]["value"]
+
+        wait_until("the committed row is sent", lambda: metric("sent") == 1)
+        self.assertEqual(database.execute("postgres", "SELECT state FROM muniment_outbox_rows"), "sent\n")
+        self.assertEqual([metric(name) for name in ("waiting", "set.aside", "oldest", "failing")], [0, 0, 0, 0])
+
+    def check_health(self, port, database):
+        def health():
+            return json.loads(request(port, "GET", "/actuator/health/muniment")[1])
+
+        wait_until("the health is up", lambda: health()["status"] == "UP")
+        database.execute("postgres", "DROP TABLE muniment_outbox_rows")
+        wait_until("the health says why", lambda: "muniment_outbox_rows" in health()["details"].get("error", ""))
+        self.assertEqual(health()["status"], "DOWN")
+
+    def check_sigterm(self, port, application, project):
+        """Every request that began gets its answer, and every queued write reaches the ledger."""
+
+        def leaves(kind):
+            command = [MUNIMENTD.with_name("muniment"), "--config=ledger/contexts.toml", "record", "list"]
+            listed = run([*command, "--kind", kind, "--limit=1000000", "--output=json"], project)
+            return {record["leaf"] for record in json.loads(listed.stdout)}
+
+        published_before, accessed_before = leaves("catalogue_published"), leaves("access_executed")
+        answers = []
+        with ThreadPoolExecutor(LOAD_THREADS) as pool:
+            for name in range(LOAD_THREADS):
+                pool.submit(publish_until_stopped, port, name, answers)
+            try:
+                wait_until("the load runs", lambda: len(answers) >= LOAD_THREADS)
+                self.assertEqual(request(port, "POST", f"/queue/{QUEUED}")[0], 200)
+            finally:
+                application.terminate()
+        application.wait(PATIENCE_S)
+        self.assertEqual({status for status, _ in answers}, {200})
+        self.assertEqual(leaves("catalogue_published") - published_before, {int(leaf) for _, leaf in answers})
+        self.assertEqual(len(leaves("access_executed") - accessed_before), QUEUED)
 
 
 class Usual(Application):
@@ -116,7 +201,7 @@ class Usual(Application):
     def test_shaded_beside_old_bouncy_castle_grpc_and_protobuf_on_java_11(self):
         old = [BOUNCY_CASTLE_1_70, "io.grpc:grpc-netty-shaded:1.51.0", "com.google.protobuf:protobuf-java:3.21.12"]
         jars = self.check(boot="2.7.18", first=old, shaded=True, java_11=True)
-        self.assertFalse([name for name in jars if re.search("jdk18on|jackson|muniment-(proto|verifier)", name)])
+        self.assertFalse([name for name in jars if re.search("jdk18on|toml|muniment-(proto|verifier)", name)])
 
 
 class Others(Application):
@@ -135,7 +220,7 @@ class Others(Application):
 
 class Jars(unittest.TestCase):
     def test_java_11_can_load_every_class(self):
-        for artifact in ("proto", "verifier", "client", "client-shaded", "junit"):
+        for artifact in ("proto", "verifier", "client", "client-shaded", "junit", "spring-boot-starter"):
             with published(f"muniment-{artifact}") as jar:
                 classes = [name for name in jar.namelist() if re.fullmatch(r"(?!META-INF/).*\.class", name)]
                 newest = max(int.from_bytes(jar.read(name)[6:8], "big") for name in classes)

@@ -1,36 +1,28 @@
 package example;
 
 import java.util.List;
-import muniment.client.MunimentClient;
-import muniment.client.records.CataloguePublished;
-import muniment.client.records.DataItem;
-import muniment.client.records.LedgerRecord;
-import muniment.client.records.ShareClass;
-import muniment.verifier.Receipt;
-import org.springframework.beans.factory.annotation.Value;
-import org.springframework.stereotype.Service;
+import muniment.client.LedgerClient;
+import muniment.client.records.*;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.web.bind.annotation.*;
 
-/** The data sets that this bureau offers. */
-@Service
-class Catalogue {
-  private final MunimentClient ledger;
-  private final String provider;
+@SpringBootApplication
+@RestController
+public class Catalogue {
+  private final LedgerClient ledger;
 
-  Catalogue(MunimentClient ledger, @Value("${catalogue.provider}") String provider) {
-    this.ledger = ledger;
-    this.provider = provider;
-  }
+  Catalogue(LedgerClient ledger) { this.ledger = ledger; }
 
-  /** Records a new data set, and returns its receipt, which the client has verified. */
-  Receipt publish(String dataSet) {
-    CataloguePublished entry =
-        CataloguePublished.builder()
-            .dataSet(dataSet)
-            .provider(provider)
-            .title("Register of lawyers")
-            .items(List.of(new DataItem("firm", "Law firm", 1)))
-            .shareClass(ShareClass.UNCONDITIONAL)
-            .build();
-    return ledger.submit(LedgerRecord.of(entry)).receipt().orElseThrow();
+  public static void main(String[] args) { SpringApplication.run(Catalogue.class, args); }
+
+  /** Records a new data set, and returns its leaf once the client has verified the receipt. */
+  @PostMapping("/data-sets/{id}")
+  long publish(@PathVariable("id") String id) {
+    CataloguePublished entry = CataloguePublished.builder()
+        .dataSet(id).provider("bureau:hefei").title("Register of lawyers")
+        .items(List.of(new DataItem("firm", "Law firm", 1)))
+        .shareClass(ShareClass.UNCONDITIONAL).build();
+    return ledger.submit(LedgerRecord.of(entry)).leaf();
   }
 }

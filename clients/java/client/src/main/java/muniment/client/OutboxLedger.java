@@ -44,7 +44,9 @@ final class OutboxLedger {
   /** Returns the unproven leaves of those digests that the ledger has, by linearizable reads. */
   Map<ByteString, Long> find(List<ByteString> digests) {
     List<GetRecordRequest> requests = new ArrayList<>();
-    digests.forEach(each -> requests.add(GetRecordRequest.newBuilder().setRecordDigest(each).build()));
+    for (ByteString digest : digests) {
+      requests.add(GetRecordRequest.newBuilder().setRecordDigest(digest).build());
+    }
     var method = LedgerServiceGrpc.getGetRecordMethod();
     var outcomes = new OutboxCalls<>(client, method, requests, GetRecordResponse::getHeader).run();
     Map<ByteString, Long> found = new HashMap<>();

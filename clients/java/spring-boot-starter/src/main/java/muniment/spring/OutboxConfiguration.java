@@ -1,0 +1,65 @@
+package muniment.spring;
+
+import javax.sql.DataSource;
+import muniment.client.OutboxDialect;
+import muniment.client.OutboxRelay;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
+import org.springframework.jdbc.core.ConnectionCallback;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Creates the outbox and its relay on the application's primary data source. */
+@Configuration(proxyBeanMethods = false)
+@ConditionalOnProperty(OutboxConfiguration.DIALECT)
+class OutboxConfiguration {
+  static final String DIALECT = "muniment.outbox.dialect";
+
+  @Bean
+  @ConditionalOnMissingBean
+  TransactionalOutbox munimentOutbox(DataSource database, Environment environment) {
+    OutboxDialect dialect = dialect(environment);
+    JdbcTemplate jdbc = new JdbcTemplate(database);
+    return record -> {
+      // A pool with auto-commit turned off would otherwise discard the row silently.
+      if (!TransactionSynchronizationManager.isActualTransactionActive()) {
+        throw new IllegalStateException(
+            "there is no transaction: add the record in a @Transactional method");
+      }
+      ConnectionCallback<Long> add = connection -> dialect.add(connection, record);
+      return jdbc.execute(add);
+    };
+  }
+
+  /** No bean needs the relay, so lazy initialisation would never start it. */
+  @Bean
+  @Lazy(false)
+  @DependsOnDatabaseInitialization
+  @ConditionalOnMissingBean
+  @ConditionalOnProperty(name = "muniment.outbox.relay", matchIfMissing = true)
+  OutboxRelay munimentRelay(DataSource database, Environment environment) {
+    return OutboxRelay.start(
+        database, MunimentAutoConfiguration.builder(environment), dialect(environment));
+  }
+
+  private static OutboxDialect dialect(Environment environment) {
+    return Binder.get(environment).bind(DIALECT, OutboxDialect.class).get();
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(name = "io.micrometer.core.instrument.MeterRegistry")
+  static class Metrics {
+    @Bean
+    RelayMetrics munimentMetrics(ObjectProvider<OutboxRelay> relay) {
+      return new RelayMetrics(relay);
+    }
+  }
+}
