@@ -2,128 +2,98 @@ package outbox
 
 import (
 	"context"
-	"crypto/sha256"
+	"crypto/rand"
 	"database/sql"
-	"encoding/hex"
-	"encoding/json"
-	"errors"
-	"time"
+	_ "embed"
+	"fmt"
+	"strconv"
+	"strings"
 
-	"muniment.example/muniment/verify"
+	"muniment.example/muniment"
 )
 
-// statementTimeout ends the wait for a connection that has gone silent.
-const statementTimeout = time.Minute
+var (
+	//go:embed mysql.sql
+	mySQLSchema string
+	//go:embed postgresql.sql
+	postgreSQLSchema string
+)
 
-// A table calls the functions of schema.sql, which describes them.
-type table struct {
-	db     *sql.DB
-	prefix string
-}
-
-// A row is a claimed row of the outbox.
-type row struct {
-	stream   int32
-	sequence int64
-	record   []byte
-}
-
-// written is the SQL type muniment_outbox_written.
-type written struct {
-	Stream     int32    `json:"stream"`
-	Sequence   int64    `json:"sequence"`
-	Digest     string   `json:"digest"`
-	OccurredMs int64    `json:"occurred_ms"`
-	Leaf       uint64   `json:"leaf"`
-	Flags      []string `json:"flags"`
-}
-
-func (r row) digest() string {
-	digest := sha256.Sum256(r.record)
-	return hex.EncodeToString(digest[:])
-}
-
-func (r row) writtenAs(occurredAt time.Time, leaf uint64, flags verify.Flags) written {
-	w := written{r.stream, r.sequence, r.digest(), occurredAt.UnixMilli(), leaf, []string{}}
-	for flag := range flags.All() {
-		w.Flags = append(w.Flags, flag.Code())
+var (
+	// MySQL is the outbox on MySQL 8.0.13 and later, and on MariaDB.
+	MySQL = &Table{
+		Schema: mySQLSchema,
+		// An update that scanned the table would wait for the rows of the service's open transactions.
+		updated:  "muniment_outbox_rows FORCE INDEX (muniment_outbox_rows_blind)",
+		ageInSQL: "TIMESTAMPDIFF(MICROSECOND, %s, UTC_TIMESTAMP(3)) / 1000000",
 	}
-	return w
-}
-
-func toJSON(results []written) string {
-	text, _ := json.Marshal(append([]written{}, results...)) // Numbers and strings cannot fail.
-	return string(text)
-}
-
-// call runs a statement that returns one row, and scans that into the results.
-func (t *table) call(ctx context.Context, query string, args []any, results ...any) error {
-	ctx, cancel := context.WithTimeout(ctx, statementTimeout)
-	defer cancel()
-	return t.db.QueryRowContext(ctx, query, args...).Scan(results...)
-}
-
-func (t *table) open(ctx context.Context, submitter string) (streamKey []byte, err error) {
-	err = t.call(ctx, "SELECT * FROM muniment_outbox_open($1)", []any{submitter}, &t.prefix, &streamKey)
-	return streamKey, err
-}
-
-// A check is the part of the ledger that may have records which the table does not know.
-type check struct {
-	incarnation    string
-	fromLeaf       uint64
-	acceptedFromMs int64
-}
-
-// unchecked returns nil if the table is current.
-func (t *table) unchecked(ctx context.Context) (*check, error) {
-	var c check
-	err := t.call(ctx, "SELECT * FROM muniment_outbox_unchecked()", nil, &c.incarnation, &c.fromLeaf, &c.acceptedFromMs)
-	if errors.Is(err, sql.ErrNoRows) {
-		return nil, nil
+	// PostgreSQL is the outbox on PostgreSQL 13 and later.
+	PostgreSQL = &Table{
+		Schema:       postgreSQLSchema,
+		updated:      "muniment_outbox_rows",
+		ageInSQL:     "extract(epoch FROM now() - %s)",
+		isPostgreSQL: true,
 	}
-	return &c, err
+)
+
+// A Table is the outbox on one kind of database: [MySQL] or [PostgreSQL].
+type Table struct {
+	// Schema creates the table. Run it once, as a migration. The Java library has the same.
+	Schema string
+
+	// updated names the table in an UPDATE, which selects rows by their blinds.
+	updated string
+	// ageInSQL is the format of an expression for the seconds since a value of created_at.
+	ageInSQL     string
+	isPostgreSQL bool
 }
 
-func (t *table) requestCheck(ctx context.Context) error {
-	return t.call(ctx, "UPDATE muniment_outbox_settings SET checked = NULL RETURNING true", nil, new(bool))
+// A Tx is usually a [*sql.Tx]. A [*sql.DB] is none, because it would commit the row apart from the service's work.
+type Tx interface {
+	Transaction
+	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
+	Rollback() error
 }
 
-func (t *table) found(ctx context.Context, c *check, results []written, isEnd bool) (more bool, err error) {
-	err = t.call(ctx, "SELECT muniment_outbox_found($1, $2, $3, $4)",
-		[]any{t.prefix, c.incarnation, toJSON(results), isEnd}, &more)
-	return more, err
-}
-
-func (t *table) claim(ctx context.Context) (batch []row, err error) {
-	var claim sql.NullString
-	if err := t.call(ctx, "SELECT muniment_outbox_claim($1)::text", []any{t.prefix}, &claim); err != nil || !claim.Valid {
-		return nil, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, statementTimeout)
-	defer cancel()
-	rows, err := t.db.QueryContext(ctx, `SELECT stream, sequence, record FROM muniment_outbox
-		WHERE state = 'sending' AND claim::text = $1 ORDER BY stream, sequence`, claim.String)
+// Add inserts a record into the outbox, and returns the ID of its row. A missing OccurredAt means now. The record
+// must have no stream, and must pass [muniment.Record.Validate]. If it does not, Add leaves the transaction alone.
+func (t *Table) Add(ctx context.Context, tx Tx, record muniment.Record) (id int64, err error) {
+	kind, encoded, err := prepare(&record)
 	if err != nil {
-		return nil, err
+		return 0, err
 	}
-	defer rows.Close()
-	for rows.Next() {
-		var r row
-		if err := rows.Scan(&r.stream, &r.sequence, &r.record); err != nil {
-			return nil, err
+	var blind [16]byte
+	rand.Read(blind[:])
+	if id, err = t.insert(ctx, tx, encoded, blind[:], kind); err != nil {
+		return 0, fmt.Errorf("outbox: inserting a row: %w", err)
+	}
+	return id, nil
+}
+
+func (t *Table) insert(ctx context.Context, tx Tx, values ...any) (id int64, err error) {
+	statement := t.bind("INSERT INTO muniment_outbox_rows (record, blind, kind) VALUES (?, ?, ?)")
+	if t.isPostgreSQL {
+		err = tx.QueryRowContext(ctx, statement+" RETURNING id", values...).Scan(&id)
+		return id, err
+	}
+	result, err := tx.ExecContext(ctx, statement, values...)
+	if err != nil {
+		return 0, err
+	}
+	return result.LastInsertId()
+}
+
+// bind replaces each question mark by the database's placeholder.
+func (t *Table) bind(statement string) string {
+	if !t.isPostgreSQL {
+		return statement
+	}
+	var bound strings.Builder
+	for i, part := range strings.Split(statement, "?") {
+		if i > 0 {
+			bound.WriteString("$" + strconv.Itoa(i))
 		}
-		batch = append(batch, r)
+		bound.WriteString(part)
 	}
-	return batch, rows.Err()
-}
-
-func (t *table) sent(ctx context.Context, results []written) error {
-	return t.call(ctx, "SELECT muniment_outbox_sent($1, $2)", []any{t.prefix, toJSON(results)}, new(any))
-}
-
-func (t *table) refused(ctx context.Context, r row, reason string) (id sql.NullInt64, err error) {
-	err = t.call(ctx, "SELECT muniment_outbox_refused($1, $2, $3, $4, $5)",
-		[]any{t.prefix, r.stream, r.sequence, r.digest(), reason}, &id)
-	return id, err
+	return bound.String()
 }

@@ -1,0 +1,33 @@
+package outbox_test
+
+import (
+	"errors"
+	"testing"
+
+	"muniment.example/muniment"
+	"muniment.example/muniment/outbox"
+)
+
+func TestAddRefusesWhatAMemberWould(t *testing.T) {
+	body := muniment.AccessExecuted{
+		Side: muniment.SideProvider, Exchange: "first", Provider: "bureau:hefei", Consumer: "bureau:bozhou",
+		DataSet: "dataset:lawyers",
+	}
+	actor, withLineFeed := muniment.Actor{System: "system:test"}, body
+	withLineFeed.Purpose = "licensing\n"
+	for name, record := range map[string]muniment.Record{
+		"no actor":    {Body: body},
+		"a line feed": {Body: withLineFeed, Actor: actor},
+		"a stream":    {Body: body, Actor: actor, Stream: "own"},
+	} {
+		// Any use of the missing transaction would panic.
+		_, numbered := outbox.Add(t.Context(), nil, record)
+		_, mySQL := outbox.MySQL.Add(t.Context(), nil, record)
+		_, postgreSQL := outbox.PostgreSQL.Add(t.Context(), nil, record)
+		for _, err := range []error{numbered, mySQL, postgreSQL} {
+			if !errors.Is(err, muniment.ErrInvalidRecord) {
+				t.Errorf("%s: got %v", name, err)
+			}
+		}
+	}
+}

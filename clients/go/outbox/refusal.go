@@ -1,0 +1,51 @@
+package outbox
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"muniment.example/muniment"
+	"muniment.example/muniment/internal/relayed"
+)
+
+// isFaultOfRow reports whether an error is a refusal that other rows would not get.
+func isFaultOfRow(ctx context.Context, ledger relayed.Ledger, err error) bool {
+	reason, _ := errors.AsType[muniment.Reason](err)
+	refusal, _ := errors.AsType[*muniment.RefusedError](err)
+	switch reason {
+	case muniment.ErrInvalidRecord, muniment.ErrInvalidIdentifier, muniment.ErrPersonalData, muniment.ErrNotCanonical,
+		muniment.ErrRecordTooLarge, muniment.ErrUnsafeMembershipChange:
+		return true
+	case muniment.ErrDecisionRefused: // Except for a repeat of an attempt that was refused for any reason.
+		return !violates(refusal, "request_id")
+	case muniment.ErrClientClock: // A decision is dated in the future.
+		return violates(refusal, "occurred_at")
+	case muniment.ErrNotPermitted: // It names no field, so the cause may be the row's kind or the certificate.
+		return mayWrite(ctx, ledger)
+	}
+	return false
+}
+
+func violates(refusal *muniment.RefusedError, field string) bool {
+	return refusal != nil &&
+		slices.ContainsFunc(refusal.Violations, func(v muniment.Violation) bool { return v.Subject == field })
+}
+
+// mayWrite reports whether the certificate is shown to allow an ordinary record. It submits one under a request ID
+// from 1970, which the ledger never accepts, and which a member looks at only after the caller's rights.
+func mayWrite(ctx context.Context, ledger relayed.Ledger) bool {
+	_, encoded, err := encode(muniment.Record{
+		OccurredAt: time.Now(), Actor: muniment.Actor{System: "system:outbox-relay"},
+		Body: muniment.AccessExecuted{
+			Side: muniment.SideProvider, Exchange: "probe", Provider: "bureau:probe", Consumer: "bureau:other",
+			DataSet: "dataset:probe",
+		},
+	})
+	if err == nil {
+		probe := relayed.Record{Bytes: encoded}
+		_, err = ledger.Submit(ctx, window(0).requestID(probe.Blind), probe)
+	}
+	return errors.Is(err, muniment.ErrExpired)
+}
