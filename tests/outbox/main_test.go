@@ -1,5 +1,6 @@
-// Package outbox_test runs the Go and Java outboxes as processes, against PostgreSQL and real members.
+// Package outbox_test runs the Go and Java outboxes as processes, against real databases and members.
 // `cargo xtask test outbox` sets MUNIMENT_POSTGRES_BIN and MUNIMENT_CLASSPATH, and puts Muniment's programs on PATH.
+// If MUNIMENT_MYSQL_BIN names a directory with mysqld, mysql and mysqldump, these replace Debian's MariaDB.
 package outbox_test
 
 import (
@@ -60,7 +61,8 @@ func run(m *testing.M) error {
 		return err
 	}
 	defer func() { os.RemoveAll(template.dir) }()
-	if err := template.create(); err != nil {
+	mySQLTemplate = filepath.Join(dir, "mysql")
+	if err := errors.Join(template.create(), createMySQLTemplate()); err != nil {
 		return err
 	}
 	if sharedLedger, err = munimenttest.Launch(context.Background(), munimenttest.WithMembers(1)); err != nil {
@@ -90,7 +92,7 @@ type process struct {
 	exited  <-chan struct{}
 }
 
-func start(t *testing.T, command *exec.Cmd) *process {
+func start(t testing.TB, command *exec.Cmd) *process {
 	t.Helper()
 	command.Stderr = t.Output()
 	p := &process{command: command, input: must(command.StdinPipe())(t)}
@@ -100,9 +102,14 @@ func start(t *testing.T, command *exec.Cmd) *process {
 	return p
 }
 
-func driver(language string, arguments ...string) *exec.Cmd {
+// driver takes the value of OUTBOX_TABLE, which is empty for the numbered outbox.
+func driver(language, table string, arguments ...string) *exec.Cmd {
 	words := slices.Concat(drivers[language], arguments)
-	return exec.Command(words[0], words[1:]...)
+	command := exec.Command(words[0], words[1:]...)
+	if table != "" {
+		command.Env = append(os.Environ(), "OUTBOX_TABLE="+table)
+	}
+	return command
 }
 
 // complete runs a command to its end.
@@ -113,9 +120,9 @@ func complete(command *exec.Cmd) error {
 	return nil
 }
 
-func startDriver(t *testing.T, language string, arguments ...string) *process {
+func startDriver(t testing.TB, language, table string, arguments ...string) *process {
 	t.Helper()
-	p := start(t, driver(language, arguments...))
+	p := start(t, driver(language, table, arguments...))
 	equal(t, "the driver's first line", must(p.output.ReadString('\n'))(t), "ready\n")
 	return p
 }
@@ -127,7 +134,7 @@ func (p *process) end(signal syscall.Signal) {
 }
 
 // finish closes the standard input, and expects a clean exit.
-func (p *process) finish(t *testing.T) {
+func (p *process) finish(t testing.TB) {
 	t.Helper()
 	check(t, p.input.Close())
 	if <-p.exited; !p.command.ProcessState.Success() {
@@ -135,7 +142,7 @@ func (p *process) finish(t *testing.T) {
 	}
 }
 
-func eventually(t *testing.T, what string, condition func() bool) {
+func eventually(t testing.TB, what string, condition func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); !condition(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(deadline) {
@@ -144,22 +151,22 @@ func eventually(t *testing.T, what string, condition func() bool) {
 	}
 }
 
-func must[T any](value T, err error) func(*testing.T) T {
-	return func(t *testing.T) T {
+func must[T any](value T, err error) func(testing.TB) T {
+	return func(t testing.TB) T {
 		t.Helper()
 		check(t, err)
 		return value
 	}
 }
 
-func check(t *testing.T, err error) {
+func check(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
 	}
 }
 
-func equal[T comparable](t *testing.T, what string, got, want T) {
+func equal[T comparable](t testing.TB, what string, got, want T) {
 	t.Helper()
 	if got != want {
 		t.Errorf("%s: got %v, want %v", what, got, want)

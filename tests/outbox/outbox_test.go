@@ -1,6 +1,7 @@
 package outbox_test
 
 import (
+	"database/sql"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -51,7 +52,9 @@ func TestConcurrentTransactionsWithTwoRelaysAndTenKills(t *testing.T) {
 			workUntilSending()
 			switch kill {
 			case 2:
-				s.commit(access(time.Now()), malformed(), access(time.Now()))
+				s.add("only", access(time.Now()))
+				s.insert(malformed())
+				s.commit(access(time.Now()))
 			case 4:
 				s.commit(access(time.Now()), withdrawal("dataset:"+letters()), access(time.Now()))
 			case 5:
@@ -90,13 +93,15 @@ func TestRefusedRowsAreSetAsideAndCanBeQueuedAgain(t *testing.T) {
 		contested := s.commit(withdrawal(contestedSet))
 		reasons := map[string]string{contested: "DECISION_REFUSED"}
 		for reason, refused := range map[string]muniment.Record{
-			"INVALID_":         malformed(),
 			"DECISION_REFUSED": withdrawal(dataSet),
 			"CLIENT_CLOCK":     publication(time.Now().Add(time.Hour), "dataset:"+letters()),
 			"NOT_PERMITTED":    record(time.Now(), muniment.Generated{Message: &munimentv1.BureauSuspended{Number: 1}}),
-			"RECORD_TOO_LARGE": record(time.Now(), muniment.AccessExecuted{Purpose: strings.Repeat("x", 70000)}),
 		} {
 			reasons[s.commit(append(accesses(5), refused)...)] = reason
+		}
+		for reason, refused := range map[string]muniment.Record{"INVALID_": malformed(), "RECORD_TOO_LARGE": oversized()} {
+			s.commit(accesses(5)...)
+			reasons[s.insert(refused)] = reason
 		}
 		reasons[s.value(`INSERT INTO muniment_outbox (record, kind, occurred_at, historic)
 			VALUES ('damaged', 'access_executed', now(), false) RETURNING id`)] = "NOT_CANONICAL"
@@ -119,11 +124,7 @@ func TestRefusedRowsAreSetAsideAndCanBeQueuedAgain(t *testing.T) {
 
 		s.commit(publication(time.Now(), dataSet), publication(time.Now(), contestedSet))
 		s.verify(len(reasons))
-		for _, statements := range blocks(t, "sql") {
-			for id := range reasons {
-				s.exec(strings.ReplaceAll(statements, "id = 17", "id = "+id))
-			}
-		}
+		s.exec("UPDATE muniment_outbox SET state = 'waiting' WHERE state = 'set_aside'")
 		s.verify(len(reasons) - 2)
 	})
 }
@@ -132,35 +133,70 @@ func TestARestoreLosesAndDoublesNothing(t *testing.T) {
 	inBothLanguages(t, func(t *testing.T, language, other string) {
 		s := newScene(t, other, sharedLedger.ContextsFile())
 		orphans := 0
-		for _, isPhysical := range []bool{false, true} {
+		for _, method := range []backupMethod{dump, physicalCopy} {
 			// The backup has a numbered batch with a malformed row, and waiting rows.
 			relay := s.relay(language)
 			s.commit(accesses(3)...)
 			s.awaitNone(unfinished)
 			relay.finish(t)
-			s.commit(append(append(accesses(3), malformed()), accesses(280)...)...)
+			s.commit(accesses(3)...)
+			s.insert(malformed())
+			s.commit(accesses(280)...)
 			s.commit(access(time.Now().Add(-time.Hour)), publication(time.Now(), "dataset:"+letters()))
 			s.exec("SELECT muniment_outbox_claim(prefix) FROM muniment_outbox_settings")
-			restore := s.backUp(isPhysical)
+			restore := s.backUp(method)
 
 			relay = s.relay(language)
 			s.commit(accesses(4)...)
 			orphans += 4
 			s.awaitNone(unfinished)
 			s.service.finish(t)
-			if !isPhysical {
+			if method == dump {
 				relay.finish(t)
 			}
 			restore()
 			s.startService(other)
 			s.commit(accesses(6)...)
-			if !isPhysical {
+			if method == dump {
 				relay = s.relay(language)
 			}
 			s.verify(orphans / 4)
 			equal(t, "orphans", s.value("SELECT count(*) FROM muniment_outbox_orphans"), strconv.Itoa(orphans))
 			relay.finish(t)
 		}
+	})
+}
+
+// A copy of a database's pages has the same transaction IDs, and the server has not restarted.
+func TestACopyOfTheDatabaseCausesNoFlag(t *testing.T) {
+	inBothLanguages(t, func(t *testing.T, language, _ string) {
+		s := newScene(t, "go", sharedLedger.ContextsFile())
+		url := strings.Replace(s.url("test"), "/postgres?", "/template1?", 1)
+		admin := database{DB: must(sql.Open("postgres", url))(t), t: t}
+		defer admin.Close()
+		s.SetMaxIdleConns(0)
+		// The relay keeps running, so it must also notice that the tables have gone back.
+		s.relay(language)
+		whileClosed := func(statements ...string) {
+			s.service.finish(t)
+			admin.exec("ALTER DATABASE postgres ALLOW_CONNECTIONS false")
+			admin.exec("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'postgres'")
+			for _, statement := range append(statements, "ALTER DATABASE postgres ALLOW_CONNECTIONS true") {
+				admin.exec(statement)
+			}
+			s.startService("go")
+		}
+		s.commit(accesses(5)...)
+		s.awaitNone(unfinished)
+		whileClosed("CREATE DATABASE saved TEMPLATE postgres")
+		for range 2 {
+			s.commit(accesses(10)...)
+			s.awaitNone(unfinished)
+		}
+		whileClosed("DROP DATABASE postgres WITH (FORCE)", "ALTER DATABASE saved RENAME TO postgres")
+		s.commit(accesses(10)...)
+		s.verify(0)
+		equal(t, "orphans", s.value("SELECT count(*) FROM muniment_outbox_orphans"), "20")
 	})
 }
 
@@ -239,11 +275,14 @@ func TestIdenticalRowsAreSeparateRecordsAndIdleStreamsAreNotUsed(t *testing.T) {
 	}
 }
 
-func TestBothLibrariesHaveTheSameSchema(t *testing.T) {
+func TestBothLibrariesHaveTheSameSchemas(t *testing.T) {
 	t.Parallel()
-	java := must(driver("java", "schema").Output())(t)
-	if string(java) != outbox.Schema {
-		t.Error("copy clients/go/outbox/schema.sql to the Java client's resource outbox.sql")
+	for table, schema := range map[string]string{
+		"": outbox.Schema, "mysql": outbox.MySQL.Schema, "postgresql": outbox.PostgreSQL.Schema,
+	} {
+		if java := must(driver("java", table, "schema").Output())(t); string(java) != schema {
+			t.Errorf("table %q: copy the SQL file from clients/go/outbox to the Java client's resources", table)
+		}
 	}
 }
 

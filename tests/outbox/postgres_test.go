@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"os/user"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -68,14 +67,13 @@ func asOwner(name string, arguments ...string) *exec.Cmd {
 
 // A postgres is a server of one test, on a loopback port.
 type postgres struct {
-	*sql.DB
-	t         *testing.T
+	database
 	dir, port string
 	server    *process
 }
 
-func startPostgres(t *testing.T) *postgres {
-	p := &postgres{t: t, dir: must(template.newDir())(t)}
+func startPostgres(t testing.TB, table string) *postgres {
+	p := &postgres{database: database{t: t, table: table}, dir: must(template.newDir())(t)}
 	t.Cleanup(func() { os.RemoveAll(p.dir) })
 	check(t, complete(asOwner("cp", "-pR", filepath.Join(template.dir, "data"), p.dir)))
 	_, p.port, _ = strings.Cut(testenv.ReservePorts(t).FreeAddress(t), ":")
@@ -90,6 +88,8 @@ func (p *postgres) url(user string) string {
 		p.port, user, template.password)
 }
 
+func (p *postgres) address(_, user string) string { return p.url(user) }
+
 func (p *postgres) file(name string) string { return filepath.Join(p.dir, name) }
 
 func program(name string) string { return filepath.Join(os.Getenv("MUNIMENT_POSTGRES_BIN"), name) }
@@ -99,53 +99,54 @@ func (p *postgres) run(name string, arguments ...string) {
 	check(p.t, complete(asOwner(program(name), arguments...)))
 }
 
-func (p *postgres) start() {
-	server := start(p.t, asOwner(program("postgres"), "-D", p.file("data"), "-p", p.port, "-h", "127.0.0.1", "-k", "",
+func (p *postgres) start() { p.server = p.serve(p.file("data"), p.port, p.DB) }
+
+func (p *postgres) serve(data, port string, db *sql.DB) *process {
+	server := start(p.t, asOwner(program("postgres"), "-D", data, "-p", port, "-h", "127.0.0.1", "-k", "",
 		"-c", "fsync=off", "-c", "shared_buffers=16MB", "-c", "log_min_messages=panic"))
 	// Unlike SIGKILL, this also ends the server's children and frees its shared memory.
 	p.t.Cleanup(func() { server.end(syscall.SIGQUIT) })
-	p.server = server
-	eventually(p.t, "PostgreSQL's start", func() bool { return p.QueryRow("SELECT 1").Scan(new(int)) == nil })
+	eventually(p.t, "PostgreSQL's start", func() bool { return db.QueryRow("SELECT 1").Scan(new(int)) == nil })
+	return server
 }
 
-// backUp returns a function that restores the database to its present state.
-func (p *postgres) backUp(isPhysical bool) (restore func()) {
+func (p *postgres) backUp(method backupMethod) (restore func()) {
 	backup := p.file(rand.Text())
-	if !isPhysical {
+	if method == dump {
 		p.run("pg_dump", "--format=custom", "--file="+backup, p.url("test"))
 		return func() { p.run("pg_restore", "--clean", "--single-transaction", "--dbname="+p.url("test"), backup) }
 	}
-	p.run("pg_basebackup", "--no-sync", "--checkpoint=fast", "--pgdata="+backup, "--dbname="+p.url("test"))
+	arguments := []string{"--no-sync", "--checkpoint=fast", "--pgdata=" + backup, "--dbname=" + p.url("test")}
+	if method == laggingStandby {
+		arguments = append(arguments, "--write-recovery-conf")
+	}
+	p.run("pg_basebackup", arguments...)
+	if method == laggingStandby {
+		p.replicateOnce(backup)
+	}
 	return func() {
 		p.server.end(syscall.SIGQUIT)
 		check(p.t, os.RemoveAll(p.file("data")))
 		check(p.t, os.Rename(backup, p.file("data")))
 		p.start()
+		if method == laggingStandby {
+			equal(p.t, "the promotion", p.value("SELECT pg_promote()"), "true")
+		}
 	}
 }
 
-func (p *postgres) exec(statement string, arguments ...any) {
-	p.t.Helper()
-	must(p.Exec(statement, arguments...))(p.t)
-}
-
-// value returns the result of a scalar query as text.
-func (p *postgres) value(query string, arguments ...any) string {
-	p.t.Helper()
-	var text sql.NullString
-	check(p.t, p.QueryRow(query, arguments...).Scan(&text))
-	return text.String
-}
-
-// count counts the outbox's rows that meet a condition.
-func (p *postgres) count(condition string) int {
-	p.t.Helper()
-	return must(strconv.Atoi(p.value("SELECT count(*) FROM muniment_outbox WHERE " + condition)))(p.t)
-}
-
-func (p *postgres) await(condition string) {
-	p.t.Helper()
-	eventually(p.t, "a row with "+condition, func() bool { return p.count(condition) > 0 })
+// replicateOnce runs a standby until it has applied a change of the server.
+func (p *postgres) replicateOnce(data string) {
+	_, port, _ := strings.Cut(testenv.ReservePorts(p.t).FreeAddress(p.t), ":")
+	db := must(sql.Open("postgres", strings.Replace(p.url("test"), p.port, port, 1)))(p.t)
+	defer db.Close()
+	standby, marker := p.serve(data, port, db), letters()
+	p.exec("CREATE TABLE " + marker + " ()")
+	eventually(p.t, "replication", func() bool {
+		return db.QueryRow("SELECT count(*) FROM "+marker).Scan(new(int)) == nil
+	})
+	must(db.Exec("ALTER SYSTEM RESET primary_conninfo"))(p.t)
+	standby.end(syscall.SIGINT)
 }
 
 // awaitSending reports whether it saw a batch being sent before the last waiting row was finished. It does not pause,
@@ -159,9 +160,4 @@ func (p *postgres) awaitSending() bool {
 		}
 	}
 	return false
-}
-
-func (p *postgres) awaitNone(condition string) {
-	p.t.Helper()
-	eventually(p.t, "no row with "+condition, func() bool { return p.count(condition) == 0 })
 }

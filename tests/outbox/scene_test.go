@@ -1,15 +1,11 @@
 package outbox_test
 
 import (
-	"crypto/rand"
-	"encoding/base64"
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/lib/pq"
 	"google.golang.org/protobuf/proto"
@@ -22,19 +18,17 @@ import (
 
 const unfinished = "state IN ('waiting', 'sending')"
 
-// A scene is an outbox with its service. Records are named in their actor's terminal.
+// A scene is a numbered outbox with its service.
 type scene struct {
 	*postgres
+	transactions
 	t        *testing.T
 	contexts string
-	service  *process
-	// pending has the names in each open transaction, and committed those of all committed records.
-	pending   map[string][]string
-	committed []string
 }
 
 func newScene(t *testing.T, serviceLanguage, contexts string) *scene {
-	s := &scene{postgres: startPostgres(t), t: t, contexts: contexts, pending: map[string][]string{}}
+	s := &scene{postgres: startPostgres(t, "muniment_outbox"), t: t, contexts: contexts}
+	s.transactions = transactions{t: t, pending: map[string][]string{}}
 	s.exec(outbox.Schema)
 	s.exec(fmt.Sprintf(`CREATE USER service PASSWORD '%s'; CREATE USER relay PASSWORD '%[1]s';
 		GRANT INSERT, SELECT (id) ON muniment_outbox TO service;
@@ -45,93 +39,45 @@ func newScene(t *testing.T, serviceLanguage, contexts string) *scene {
 }
 
 func (s *scene) startService(language string) {
-	s.service = startDriver(s.t, language, "service", s.url("service"))
+	s.service = startDriver(s.t, language, "", "service", s.url("service"))
 }
 
-// relay starts a relay whose context is edited by pairs of old and new text. Its state directory is its own: a
-// stopped process would keep the lock on a shared one.
 func (s *scene) relay(language string, edits ...string) *process {
+	return startDriver(s.t, language, "", "relay", s.url("relay"), editContexts(s.t, s.contexts, edits...), "hefei")
+}
+
+// editContexts returns a copy of a file, edited by pairs of old and new text. Its state directory is its own: a
+// stopped process would keep the lock on a shared one.
+func editContexts(t testing.TB, contexts string, edits ...string) string {
 	edits = append(edits, `"state/`, `"state/`+letters()+"/")
-	text := strings.NewReplacer(edits...).Replace(string(must(os.ReadFile(s.contexts))(s.t)))
-	file := filepath.Join(filepath.Dir(s.contexts), letters()+".toml")
-	check(s.t, os.WriteFile(file, []byte(text), 0o600))
-	return startDriver(s.t, language, "relay", s.url("relay"), file, "hefei")
+	text := strings.NewReplacer(edits...).Replace(string(must(os.ReadFile(contexts))(t)))
+	file := filepath.Join(filepath.Dir(contexts), letters()+".toml")
+	check(t, os.WriteFile(file, []byte(text), 0o600))
+	return file
 }
 
-// letters returns a unique name that cannot be taken for personal data.
-func letters() string {
-	return strings.ToLower(strings.NewReplacer("2", "", "3", "", "4", "", "5", "", "6", "", "7", "").Replace(rand.Text()))
+// insert commits a record that Add refuses, as an earlier library would have. It returns the row's ID.
+func (s *scene) insert(record muniment.Record) string {
+	s.committed = append(s.committed, record.Actor.Terminal)
+	return s.value(`INSERT INTO muniment_outbox (record, kind, occurred_at, historic)
+		VALUES ($1, 'access_executed', now(), false) RETURNING id`, encoded(s.t, record))
 }
 
-func record(at time.Time, body muniment.Body) muniment.Record {
-	return muniment.Record{OccurredAt: at, Body: body, Actor: muniment.Actor{System: "system:test", Terminal: letters()}}
+func encoded(t testing.TB, record muniment.Record) []byte {
+	return must(proto.MarshalOptions{Deterministic: true}.Marshal(must(record.Message())(t)))(t)
 }
 
-func access(at time.Time) muniment.Record {
-	return record(at, muniment.AccessExecuted{
-		Side: muniment.SideProvider, Exchange: letters(), Provider: "bureau:hefei", Consumer: "bureau:bozhou",
-		DataSet: "dataset:lawyers", Items: []string{"a", "姓名"},
-	})
-}
+func (s *scene) client(name string) *muniment.Client { return newClient(s.t, s.contexts, name) }
 
-func malformed() muniment.Record {
-	return record(time.Now(), muniment.AccessExecuted{Side: muniment.SideProvider, Exchange: letters()})
-}
-
-func publication(at time.Time, dataSet string) muniment.Record {
-	return record(at, muniment.CataloguePublished{
-		DataSet: dataSet, Provider: "bureau:hefei", Title: "Notaries", ShareClass: muniment.ShareClassUnconditional,
-	})
-}
-
-// withdrawal is refused unless the data set is published.
-func withdrawal(dataSet string) muniment.Record {
-	return record(time.Now(), muniment.CatalogueWithdrawn{DataSet: dataSet, Reason: "outdated"})
-}
-
-func (s *scene) ask(transaction, command string) string {
-	must(fmt.Fprintln(s.service.input, transaction, command))(s.t)
-	return strings.TrimSpace(must(s.service.output.ReadString('\n'))(s.t))
-}
-
-// add returns the row's ID.
-func (s *scene) add(transaction string, record muniment.Record) string {
-	message := must(record.Message())(s.t)
-	if body := message.GetAccessExecuted(); body != nil {
-		slices.Reverse(body.Items) // The libraries must sort it.
-	}
-	s.pending[transaction] = append(s.pending[transaction], record.Actor.Terminal)
-	return s.ask(transaction, base64.StdEncoding.EncodeToString(must(proto.Marshal(message))(s.t)))
-}
-
-func (s *scene) end(transaction, command string) {
-	if s.ask(transaction, command) == "commit" {
-		s.committed = append(s.committed, s.pending[transaction]...)
-	}
-	delete(s.pending, transaction)
-}
-
-// commit adds records in one transaction, and returns the last row's ID.
-func (s *scene) commit(records ...muniment.Record) (id string) {
-	for _, record := range records {
-		id = s.add("only", record)
-	}
-	s.end("only", "commit")
-	return id
-}
-
-func accesses(count int) (records []muniment.Record) {
-	for range count {
-		records = append(records, access(time.Now()))
-	}
-	return records
-}
-
-func (s *scene) client(name string) *muniment.Client {
-	config := must(muniment.LoadContext(s.contexts, name))(s.t)
+func loadConfig(t testing.TB, contexts, name string) muniment.Config {
+	config := must(muniment.LoadContext(contexts, name))(t)
 	config.State = ""
-	client := must(muniment.New(config, muniment.WithTimeout(patience)))(s.t)
-	s.t.Cleanup(func() { client.Close() })
+	return config
+}
+
+func newClient(t testing.TB, contexts, name string) *muniment.Client {
+	client := must(muniment.New(loadConfig(t, contexts, name), muniment.WithTimeout(patience)))(t)
+	t.Cleanup(func() { client.Close() })
 	return client
 }
 

@@ -5,6 +5,8 @@
 //
 // Both print "ready", and end with their standard input. The service reads lines "NAME commit", "NAME rollback" and
 // "NAME RECORD", where NAME is a transaction's and RECORD is in Base64. It answers each with a line.
+//
+// OUTBOX_TABLE is "mysql" or "postgresql". Without it, the driver uses the numbered outbox.
 package main
 
 import (
@@ -18,6 +20,7 @@ import (
 	"os"
 	"strings"
 
+	_ "github.com/go-sql-driver/mysql"
 	_ "github.com/lib/pq"
 	"google.golang.org/protobuf/proto"
 
@@ -26,8 +29,14 @@ import (
 	"muniment.example/muniment/outbox"
 )
 
+var table = map[string]*outbox.Table{"mysql": outbox.MySQL, "postgresql": outbox.PostgreSQL}[os.Getenv("OUTBOX_TABLE")]
+
 func main() {
-	db := must(sql.Open("postgres", os.Args[2]))
+	driverName := "postgres"
+	if table == outbox.MySQL {
+		driverName = "mysql"
+	}
+	db := must(sql.Open(driverName, os.Args[2]))
 	fmt.Println("ready")
 	if os.Args[1] == "service" {
 		serve(context.Background(), db)
@@ -46,7 +55,7 @@ func runRelay(ctx context.Context, db *sql.DB, contextsFile, name string) error 
 	if err != nil {
 		return err
 	}
-	relay := outbox.Relay{DB: db, Config: config}
+	relay := outbox.Relay{DB: db, Table: table, Config: config}
 	return relay.Run(ctx)
 }
 
@@ -71,11 +80,18 @@ func serve(ctx context.Context, db *sql.DB) {
 			var message munimentv1.Record
 			check(proto.Unmarshal(must(base64.StdEncoding.DecodeString(command)), &message))
 			record := must(muniment.RecordFromMessage(&message))
-			rowID, err := outbox.Add(ctx, tx, record)
-			command = fmt.Sprint(must(rowID, err))
+			command = fmt.Sprint(must(add(ctx, tx, record)))
 		}
 		fmt.Println(command)
 	}
+}
+
+func add(ctx context.Context, tx *sql.Tx, record muniment.Record) (int64, error) {
+	if table == nil {
+		return outbox.Add(ctx, tx, record)
+	}
+	rowID, err := table.Add(ctx, tx, record)
+	return rowID, err
 }
 
 func must[T any](value T, err error) T {
