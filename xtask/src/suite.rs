@@ -45,7 +45,7 @@ const PARTS: &[Part] = &[
     part("go", clients::go, "the Go library against real members"),
     part("java", clients::java, "the Java library against real members, and javac -Xlint"),
     part("scenarios", scenarios::test, "the retry policy's scenarios against all three libraries"),
-    part("outbox", outbox::test, "the Go and Java outboxes against PostgreSQL and real members"),
+    part("outbox", outbox::test, "the Go and Java outboxes against PostgreSQL, MariaDB and real members"),
     part("gateway", gateway::test, "the bridge, alone and with nginx, Traefik and syslog-ng"),
     part("monitoring", monitoring::test, "the alerts about findings and cases, with watchers and Prometheus"),
     part("compat-clients", compat::libraries, "releases' Go and Java programs with the current libraries"),

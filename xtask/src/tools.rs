@@ -95,8 +95,9 @@ pub(crate) fn install_all(root: &Path) -> Outcome {
     // Parts that need these fail or say SKIPPED by themselves.
     let basics = debian_packages(&[("faketime", "faketime"), ("strip", "binutils")], "faketime and binutils");
     let (haproxy, postgres) = (crate::scenarios::haproxy(), crate::outbox::postgres().map(drop));
+    let mariadb = crate::outbox::debian_programs();
     for installed in
-        [basics, java(), crate::explorer::chromium(), haproxy, postgres, crate::gateway::servers()]
+        [basics, java(), crate::explorer::chromium(), haproxy, postgres, mariadb, crate::gateway::servers()]
     {
         installed.unwrap_or_else(|error| println!("{error}"));
     }
