@@ -5,11 +5,14 @@ use std::process::Command;
 
 use crate::clients::Language;
 use crate::part::{self, Outcome};
-use crate::{compat, dist, files, tools};
+use crate::{compat, dist, files, outbox, tools};
 
 /// Tests the jars' contents, the shipped example, and the oldest combinations of Spring Boot and gRPC.
 pub(crate) fn usual(root: &Path, unpacked_archive: &Path) -> Result<Outcome, String> {
-    let mut paths = vec![("MUNIMENT_PACKAGE", unpacked_archive.to_path_buf())];
+    let mut paths = vec![
+        ("MUNIMENT_PACKAGE", unpacked_archive.to_path_buf()),
+        ("MUNIMENT_POSTGRES_BIN", outbox::postgres()?),
+    ];
     let runtime = if let Some(java) = java_11(root)? {
         paths.push(("MUNIMENT_JAVA_11", java));
         Outcome::default()
@@ -25,7 +28,10 @@ pub(crate) fn others(root: &Path) -> Outcome {
     let check = || {
         let package = files::Scratch::new("package")?;
         dist::stage_library(Language::Java, package.path())?;
-        let paths = [("MUNIMENT_PACKAGE", package.path().to_path_buf())];
+        let paths = [
+            ("MUNIMENT_PACKAGE", package.path().to_path_buf()),
+            ("MUNIMENT_POSTGRES_BIN", outbox::postgres()?),
+        ];
         Ok(compat::unittest(root, "python3", &["test_applications.Others"], &tools::tests()?, &paths))
     };
     check().unwrap_or_else(|error: String| Outcome::broken(&error))

@@ -81,7 +81,13 @@ pub(crate) fn stage_library(language: Language, staged: &Path) -> Result<(), Str
             let sources = files::Scratch::new("java")?;
             copy_tracked(&["LICENSE", "clients/java", "proto"], sources.path())?;
             let mut maven = tools::maven();
-            maven.args(["--quiet", "deploy", "--projects", "junit,shaded", "--also-make"]);
+            maven.args([
+                "--quiet",
+                "deploy",
+                "--projects",
+                "junit,shaded,spring-boot-starter",
+                "--also-make",
+            ]);
             maven.arg(format!("-Ddist={}", language.library(staged).join("repository").display()));
             // Stdout is for the archive's path.
             part::succeed(maven.current_dir(language.library(sources.path())).stdout(std::io::stderr()))

@@ -14,11 +14,12 @@ pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
 const PLACES: [&str; 5] = ["README.md", "clients", "deploy", "docs", "examples"];
 
 /// What precedes a copy: in Maven's files, in Go's, and in an overlay.
-const ANCHORS: [&str; 7] = [
+const ANCHORS: [&str; 8] = [
     "<artifactId>muniment-parent</artifactId>",
     "<artifactId>muniment-client</artifactId>",
     "<artifactId>muniment-client-shaded</artifactId>",
     "<artifactId>muniment-junit</artifactId>",
+    "<artifactId>muniment-spring-boot-starter</artifactId>",
     "muniment.example/muniment v",
     "muniment.example/muniment@v",
     "newTag:",
