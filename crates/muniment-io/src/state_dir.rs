@@ -1,5 +1,5 @@
-//! Creates the files of a client's state directory so that the directory's owner can use them, whoever runs
-//! this process and whatever its umask. They hold no secret. The Go and Java libraries do the same.
+//! Creates the files of a client's state directory so that the directory's owner can use them, whatever this
+//! process's user and umask. They hold no secret. The Go and Java libraries do the same.
 
 use std::fs::{self, DirBuilder, File, OpenOptions, Permissions};
 use std::io::{self, ErrorKind};
