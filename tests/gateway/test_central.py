@@ -27,6 +27,11 @@ def data_set(bureau):
     return f"http:{bureau}-{ROUTES[bureau]}"
 
 
+def stated(expected):
+    """The headers with which `tax` calls the central gateway directly."""
+    return [("Muniment-Consumer", PARTIES["tax"]), ("Muniment-Data-Set", expected)]
+
+
 class SharedBridge(Bridge):
     def command(self, *options):
         return [*self.muniment(), "bridge", self.config, *options]
@@ -140,11 +145,11 @@ class CentralGateway(unittest.TestCase):
         )
         return statuses[-1]
 
-    def assert_denied(self, path, account, reason, logged):
+    def assert_denied(self, path, account, reason, logged, expected="http:none"):
         """The request is not recorded. It is repeated, because the bridge logs a reason only now and then."""
 
         def is_logged():
-            response, _ = self.central.get_decided(path, credentials(account))
+            response, _ = self.central.get_decided(path, credentials(account), *stated(expected))
             self.assertEqual((response.status, response.headers["X-Request-Id"]), (403, None))
             self.assertEqual(response.headers["Muniment-Check"], f"decision=deny&reason={reason}")
             return logged in self.central.bridge.log()
@@ -215,7 +220,7 @@ class CentralGateway(unittest.TestCase):
         self.wait_for_log("revoked")
         self.assert_only_out("hefei")
         # As long as it has no verdict, a route that may be mistyped is not recorded either.
-        response = self.central.get("/hefei/lawyers/1", credentials("tax"))
+        response = self.central.get("/hefei/lawyers/1", credentials("tax"), *stated("http:hefei-lawyers"))
         self.assertEqual((response.status, response.headers["X-Request-Id"]), (503, None))
         # `munimentd setup issue` does not sign with the CAs of `munimentd dev`.
         commands = re.findall(r"(?s)```sh job\n(.*?)```", (ROOT / "docs/operate/certificates.md").read_text())[0]
@@ -251,12 +256,28 @@ class CentralGateway(unittest.TestCase):
         self.assert_denied("/bozhou/herbs/1", "unlisted", "account", "accounts.csv lacks a request's account")
         self.assert_denied("/bozhou/unlisted/1", "tax", "route", "routes-bozhou.csv lacks a request's route")
         # The example has this route, but nobody has granted its data set.
-        self.assert_denied("/hefei/lawyers/1", "tax", "data_set", "names the data set http:hefei-lawyers")
+        self.assert_denied(
+            "/hefei/lawyers/1", "tax", "data_set", "names the data set http:hefei-lawyers", "http:hefei-lawyers"
+        )
         for bureau, count in readings.items():
             self.wait_for_log(f"routes-{bureau}.csv is in use", count + 1)
-        self.assert_denied("/wuhu/copied/1", "tax", "provider", "names org:hefei, but another bureau owns the provider")
-        self.assert_denied("/bozhou/mistyped/1", "tax", "provider", "names org:bozhuo, but no bureau owns the provider")
-        self.assert_denied("/bozhou/copied/1", "tax", "data_set", "names the data set http:hefei-vaccinations")
+        self.assert_denied(
+            "/wuhu/copied/1",
+            "tax",
+            "provider",
+            "names org:hefei, but another bureau owns the provider",
+            data_set("hefei"),
+        )
+        self.assert_denied(
+            "/bozhou/mistyped/1",
+            "tax",
+            "provider",
+            "names org:bozhuo, but no bureau owns the provider",
+            data_set("bozhou"),
+        )
+        self.assert_denied(
+            "/bozhou/copied/1", "tax", "data_set", "names the data set http:hefei-vaccinations", data_set("hefei")
+        )
 
     def test_a_wrong_but_existing_name_is_refused_and_a_backend_cannot_redirect(self):
         for name, right, wrong in [
@@ -270,6 +291,9 @@ class CentralGateway(unittest.TestCase):
             self.assertNotIn("X-Request-Id", self.call("hefei").headers)
             table.write_bytes(saved)
             wait_until("it is served again", lambda: self.decided("hefei") == 200)
+        for partial in stated(data_set("hefei")):
+            response, _ = self.central.get_decided("/hefei/vaccinations/1", credentials("tax"), partial)
+            self.assertEqual((response.status, response.headers["X-Request-Id"]), (403, None))
         self.assertEqual(self.decided("wuhu", path="moved"), 302)
         headers = self.call("wuhu", path="moved").headers
         self.assertNotIn("Location", headers)
