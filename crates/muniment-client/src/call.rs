@@ -6,9 +6,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
+use muniment_core::v1::Question;
 use muniment_core::{Reason, RequestId};
 use muniment_proto::error_code::{Retry, Written, retry_of, written_of};
 use muniment_proto::error_report::{ErrorReport, Unreported};
+use muniment_proto::v1;
 use tokio::time::{Instant, timeout};
 use tonic::transport::Channel;
 use tonic::{Code, Request, Response, Status};
@@ -33,6 +35,8 @@ pub(crate) enum Purpose {
     ReadAfter(usize),
     /// A read that only the first endpoint may see.
     Private,
+    /// A read that names persons, and that only the own bureau's nodes may see.
+    Personal,
     /// A write with this request ID, which the client's own member must sign.
     Write(RequestId),
     /// A write that the client can sign itself for a member of another bureau.
@@ -40,11 +44,6 @@ pub(crate) enum Purpose {
 }
 
 impl Purpose {
-    /// The purpose of a query. An unproven query must not reach other bureaus.
-    pub(crate) const fn of_query(unproven: bool) -> Self {
-        if unproven { Self::Private } else { Self::Read }
-    }
-
     /// Updates the routing after a fault at a member. Returns whether to try the next member, even if the
     /// refusal's reason does not call for that.
     pub(crate) fn reroute(&mut self, member: &Member, fault: &Fault) -> bool {
@@ -53,7 +52,7 @@ impl Purpose {
             // The member may be cut off from a majority that the client can reach.
             (_, Reason::NoQuorum | Reason::NotLeader | Reason::OutcomeUnknown) => {
                 member.lost_quorum();
-                return !matches!(self, Self::Write(_) | Self::Private);
+                return !matches!(self, Self::Write(_) | Self::Private | Self::Personal);
             }
             // The key has expired or is revoked, so only the client's own member is left.
             (Self::Signed(id) | Self::Write(id), Reason::BadSignature)
@@ -129,6 +128,7 @@ impl Caller {
         let mut order = self.members.clone();
         match purpose {
             Purpose::Private => return order.into_iter().take(1).collect(),
+            Purpose::Personal => {}
             Purpose::ReadAfter(position) => order.rotate_left(position + 1),
             Purpose::Read | Purpose::Write(_) | Purpose::Signed(_) => {
                 order.sort_by_key(|member| member.bureau());
@@ -148,6 +148,16 @@ impl Caller {
         order
     }
 
+    /// The purpose of a query. An unproven one must not spread to other bureaus.
+    pub(crate) fn purpose_of(&self, query: &v1::QueryRequest) -> Purpose {
+        let names_persons = |it: &Question| !(it.subject_tags.is_empty() && it.holder_tags.is_empty());
+        match query.question.as_ref().is_some_and(names_persons) {
+            _ if !query.unproven => Purpose::Read,
+            true if !self.dialler.is_outside() => Purpose::Personal,
+            _ => Purpose::Private,
+        }
+    }
+
     /// How much of the time left one attempt gets. A write that another member can take moves on sooner.
     pub(crate) fn share(&self, purpose: Purpose, left: Duration) -> Duration {
         left / if matches!(purpose, Purpose::Signed(_)) && self.members.len() > 1 { 3 } else { 2 }
@@ -159,8 +169,12 @@ impl Caller {
     }
 
     fn is_candidate(&self, member: &Member, purpose: Purpose) -> bool {
-        let needs_own = matches!(purpose, Purpose::Write(_)) || self.is_own_only.load(Ordering::Relaxed);
+        let needs_own = matches!(purpose, Purpose::Write(_)) || self.is_own_only(purpose);
         !needs_own || may_sign(member, &self.members)
+    }
+
+    fn is_own_only(&self, purpose: Purpose) -> bool {
+        purpose == Purpose::Personal || self.is_own_only.load(Ordering::Relaxed)
     }
 
     /// Follows a leader hint only to a configured endpoint: no response may make the client dial elsewhere.
@@ -202,7 +216,7 @@ impl Caller {
                 // Reserve time for another attempt, in case this member hangs.
                 let limit = if attempt < attempts { self.share(purpose, left) } else { left };
                 tried.tries += 1;
-                let fault = match self.once(&member, request.clone(), limit, &send).await {
+                let fault = match self.attempt(purpose, &member, request.clone(), limit, &send).await {
                     Ok(response) => return Ok(Reply { response, member }),
                     Err(fault) => fault,
                 };
@@ -219,7 +233,7 @@ impl Caller {
                 }
             }
             let is_foreign = self.members.iter().all(|member| member.bureau() == Bureau::Other);
-            if all_refused || (is_foreign && matches!(purpose, Purpose::Write(_))) {
+            if all_refused || (is_foreign && matches!(purpose, Purpose::Write(_) | Purpose::Personal)) {
                 break;
             }
             let left = end.saturating_duration_since(Instant::now());
@@ -258,6 +272,21 @@ impl Caller {
         F: Fn(Channel, Request<R>) -> Fut,
         Fut: Future<Output = Result<Response<T>, Status>>,
     {
+        self.attempt(Purpose::Read, member, request, limit, send).await
+    }
+
+    async fn attempt<R, T, F, Fut>(
+        &self,
+        purpose: Purpose,
+        member: &Member,
+        request: R,
+        limit: Duration,
+        send: F,
+    ) -> Result<T, Fault>
+    where
+        F: Fn(Channel, Request<R>) -> Fut,
+        Fut: Future<Output = Result<Response<T>, Status>>,
+    {
         let end = Instant::now() + limit;
         let channel = match member.channel(&self.dialler, limit).await {
             Ok(channel) => channel,
@@ -266,7 +295,7 @@ impl Caller {
                 return Err(Fault::Dial(error));
             }
         };
-        if self.is_own_only.load(Ordering::Relaxed) && member.bureau() == Bureau::Other {
+        if self.is_own_only(purpose) && member.bureau() == Bureau::Other {
             return Err(Fault::Dial(DialError::Io(
                 "it belongs to another bureau, and is not asked".to_owned(),
             )));

@@ -44,6 +44,11 @@ impl Identity {
         }
     }
 
+    pub(crate) fn is_outside(&self) -> bool {
+        let key = Arc::clone(&self.current.lock());
+        uri_of(&key.cert[0]).and_then(|uri| trust_domain(&uri, Some("outside"))).is_ok()
+    }
+
     fn read_again(&self) -> Result<CertifiedKey, OptionsError> {
         let (key, found) = read(&self.files, &self.provider)?;
         if found != self.trust_domain {

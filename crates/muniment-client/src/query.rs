@@ -9,7 +9,7 @@ use muniment_proto::header::Freshness;
 use muniment_proto::{FieldError, v1};
 use thiserror::Error;
 
-use crate::call::{Purpose, Reply};
+use crate::call::Reply;
 use crate::client::{Client, malformed, refuted};
 use crate::consistency::Source;
 use crate::error::{Class, Error};
@@ -26,6 +26,7 @@ pub struct QueryOptions {
     /// By default, the answer covers every record that was acknowledged before the call.
     pub freshness: Freshness,
     /// Asks only the first endpoint, ideally the caller's node. Records are proven, but completeness is not.
+    /// A question that names persons goes only to the own bureau's nodes, wherever they are in the list.
     pub unproven: bool,
     /// The maximum number of records in a page; `None` = 1,000.
     pub page_size: Option<u32>,
@@ -153,7 +154,7 @@ impl Client {
             ledger.query(request).await
         };
         let Reply { response, member } =
-            self.call(CALL, Purpose::of_query(request.unproven), request, send).await?;
+            self.call(CALL, self.caller().purpose_of(&request), request, send).await?;
         self.header(CALL, &member.address, response.header.clone())?;
         Ok((member.address.clone(), response))
     }

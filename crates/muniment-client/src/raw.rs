@@ -61,8 +61,11 @@ impl Client {
             grpc.ready().await.map_err(|error| Status::unavailable(format!("not ready: {error}")))?;
             grpc.unary(request, PathAndQuery::from_static(method.path), Unchanged).await
         };
-        let is_unproven = || v1::QueryRequest::decode(request.clone()).map_or(true, |query| query.unproven);
-        let purpose = Purpose::of_query(method.name == "Query" && is_unproven());
+        let purpose = match method.name {
+            "Query" => v1::QueryRequest::decode(request.clone())
+                .map_or(Purpose::Private, |query| self.caller().purpose_of(&query)),
+            _ => Purpose::Read,
+        };
         Ok(self.caller().call(method.name, purpose, request, send).await?.response)
     }
 }

@@ -116,6 +116,11 @@ impl Dialler {
         Ok(Self { config: Arc::new(config), identity })
     }
 
+    /// Whether the certificate is that of a bureau without a member.
+    pub(crate) fn is_outside(&self) -> bool {
+        self.identity.is_outside()
+    }
+
     /// Dials a member with the certificate that is in the files now, within `limit` and [`DIAL_TIMEOUT`].
     pub(crate) async fn dial(&self, address: &str, limit: Duration) -> Result<Dialled, DialError> {
         let limit = limit.min(DIAL_TIMEOUT);
