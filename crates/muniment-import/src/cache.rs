@@ -1,6 +1,6 @@
 //! An on-disk cache of the bureau's events, read from the ledger once and rebuilt if the file is deleted.
 
-use std::fs::{self, File, TryLockError};
+use std::fs::{File, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -12,6 +12,7 @@ use muniment_core::v1::record::Body;
 use muniment_core::v1::{Record, Stream};
 use muniment_core::{BureauNumber, LeafIndex, Stub};
 use muniment_intake::event;
+use muniment_io::state_dir;
 use muniment_proto::v1::RecordFilter;
 
 use crate::Observer;
@@ -50,10 +51,10 @@ impl Cache {
         key: ImportKey,
         observer: &dyn Observer,
     ) -> anyhow::Result<Self> {
-        fs::create_dir_all(dir).with_context(|| format!("create {}", dir.display()))?;
+        state_dir::create_all(dir).with_context(|| format!("create {}", dir.display()))?;
         let path = dir.join("import.lock");
         let locking = || format!("lock {}", path.display());
-        let lock_file = File::create(&path).with_context(locking)?;
+        let lock_file = state_dir::open_lock(&path).with_context(locking)?;
         match lock_file.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {

@@ -1,9 +1,11 @@
 //! The file `import.answers`: rows that the user declared the same as records in the ledger. The ledger does
 //! not record that, so if the file is lost, those rows are reported again.
 
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Read as _, Write as _};
 use std::path::Path;
+
+use muniment_io::state_dir;
 
 use crate::key::Name;
 use crate::tally::Tally;
@@ -16,8 +18,7 @@ pub(crate) struct SameRows {
 
 impl SameRows {
     pub(crate) fn open(dir: &Path) -> io::Result<Self> {
-        let file =
-            OpenOptions::new().read(true).append(true).create(true).open(dir.join("import.answers"))?;
+        let file = state_dir::open_log(&dir.join("import.answers"))?;
         let mut same = Tally::temporary(dir)?;
         let mut name = Name::default();
         let names = file.metadata()?.len() / name.len() as u64;

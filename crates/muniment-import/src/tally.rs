@@ -4,13 +4,14 @@
 //! them, and leaves a file without its mark, which is never opened again.
 
 use std::cell::RefCell;
-use std::fs::{self, File, OpenOptions};
+use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
 use foldhash::{HashMap, HashMapExt as _};
 use muniment_core::Suite;
+use muniment_io::state_dir;
 
 use crate::key::Name;
 
@@ -67,11 +68,7 @@ impl<const N: usize> Tally<N> {
             None => tempfile::tempfile_in(dir)?,
             Some(path) => {
                 // Replace the file by a rename, so that open handles keep the old one.
-                let draft = path.with_extension("new");
-                let file =
-                    OpenOptions::new().read(true).write(true).create(true).truncate(true).open(&draft)?;
-                fs::rename(&draft, path)?;
-                file
+                state_dir::draft(dir)?.persist(path)?
             }
         };
         file.set_len(page_offset(pages))?;

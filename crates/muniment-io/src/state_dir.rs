@@ -58,6 +58,15 @@ pub fn open_lock(path: &Path) -> io::Result<File> {
     }
 }
 
+/// Opens a file for reading and appending, and creates it if it is missing.
+///
+/// # Errors
+/// If it can be neither created nor written.
+pub fn open_log(path: &Path) -> io::Result<File> {
+    open_lock(path)?;
+    OpenOptions::new().read(true).append(true).open(path)
+}
+
 /// Gives a new file its directory's permissions within these bounds, its group and its owner. A failure is no
 /// error: only root may change the owner, and some file systems have no modes.
 fn share(created: &File, dir: &Path, (least, most): (u32, u32)) {
