@@ -11,7 +11,7 @@ import (
 const roundTrip = 30 * time.Millisecond
 
 // BenchmarkRelay measures how fast one relay works off a backlog, at a distance from a ledger of three members. The
-// database is near. Run it with `-run '^$' -bench Relay -benchtime 20000x`.
+// database is near. `cargo xtask bench outbox` runs it.
 func BenchmarkRelay(b *testing.B) {
 	contexts := munimenttest.Start(b, munimenttest.WithMembers(3)).ContextsFile()
 	var edits []string

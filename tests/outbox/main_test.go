@@ -53,6 +53,9 @@ func run(m *testing.M) error {
 		"java": {"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData",
 			"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", dir + ":" + classpath, "Driver"},
 	}
+	if flag.Parse(); flag.Lookup("test.bench").Value.String() != "" {
+		drivers["java"] = slices.Delete(drivers["java"], 1, 3) // A benchmark needs the JVM's defaults.
+	}
 	if err := errors.Join(
 		complete(exec.Command("go", "build", "-ldflags=-s", "-o", drivers["go"][0], "./driver")),
 		complete(exec.Command("javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-Xlint:all,-path", "-Werror",

@@ -1,10 +1,9 @@
 //! The packaged Java libraries in Spring Boot applications. The tests are in `tests/compat`.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use crate::clients::Language;
-use crate::part::{self, Outcome};
+use crate::part::Outcome;
 use crate::{compat, dist, files, outbox, tools};
 
 /// Tests the jars' contents, the shipped example, and the oldest combinations of Spring Boot and gRPC.
@@ -39,18 +38,7 @@ pub(crate) fn others(root: &Path) -> Outcome {
 
 /// conda-forge's Java 11, installed once into `target/java-11`. `None` without micromamba.
 fn java_11(root: &Path) -> Result<Option<PathBuf>, String> {
-    let prefix = root.join("target/java-11");
-    let java = prefix.join("bin/java");
-    if !java.exists() {
-        if Command::new("micromamba").arg("--version").output().is_err() {
-            return Ok(None);
-        }
-        files::remove_dir(&prefix)?;
-        let mut micromamba = Command::new("micromamba");
-        // Its dependencies are for fonts, sound and windows, apart from zlib.
-        micromamba.args(["create", "--quiet", "--yes", "--no-deps", "--override-channels"]);
-        micromamba.args(["--channel", "conda-forge", "--prefix"]).arg(&prefix);
-        part::succeed(micromamba.args(["openjdk=11", "libzlib"]))?;
-    }
-    Ok(Some(java))
+    // Its dependencies are for fonts, sound and windows, apart from zlib.
+    let prefix = tools::conda(root, "java-11", &["--no-deps", "openjdk=11", "libzlib"])?;
+    Ok(prefix.map(|prefix| prefix.join("bin/java")))
 }

@@ -3,17 +3,19 @@
 
 mod cities;
 pub(crate) mod clients;
+mod library;
 mod options;
 mod plot;
 #[path = "../../crates/muniment-local/src/bench/relay.rs"]
 mod relay;
 mod spread;
 
-use std::ffi::OsStr;
+use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use crate::{files, part, tools};
+use library::Library;
 use options::Part;
 pub(crate) use options::{Options, USAGE, with_current_name};
 use spread::Spread;
@@ -27,6 +29,8 @@ struct Load {
     title: &'static str,
     /// Its name in `muniment bench`.
     name: &'static str,
+    /// The library that makes the calls, or none for `muniment bench` itself.
+    library: Option<Library>,
     /// Callers and puts per call for etcd, whose transactions have at most 128 by default.
     etcd: [&'static str; 2],
     /// The figure that is compared, and its unit.
@@ -35,19 +39,40 @@ struct Load {
 
 const RATE: (&str, &str) = ("records_per_s", "records/s");
 const MEDIAN: (&str, &str) = ("p50_ms", "ms");
-const SINGLE_64: &str = "single-64";
-const LOADS: [Load; 3] = [
-    Load { title: "Batches, 8 callers", name: "batch-256x8", etcd: ["8", "128"], figure: RATE },
-    Load { title: "Single records, 64 callers", name: SINGLE_64, etcd: ["64", "1"], figure: RATE },
-    Load { title: "Median latency, 1 caller", name: "single-1", etcd: ["1", "1"], figure: MEDIAN },
+const fn callers_64(title: &'static str, name: &'static str, library: Library) -> Load {
+    Load { title, name, library: Some(library), etcd: ["64", "1"], figure: RATE }
+}
+const LOADS: [Load; 8] = [
+    Load {
+        title: "Batches, 8 callers, Rust",
+        name: "batch-256x8",
+        library: None,
+        etcd: ["8", "128"],
+        figure: RATE,
+    },
+    Load {
+        title: "Median latency, 1 caller, Go",
+        name: "single-1",
+        library: Some(Library::Go),
+        etcd: ["1", "1"],
+        figure: MEDIAN,
+    },
+    callers_64("64 callers, committed, Go", "single-64", Library::Go),
+    callers_64("64 callers, with receipts, Go", "cosigned-64", Library::Go),
+    callers_64("64 callers, committed, Rust", "single-64", Library::Rust),
+    callers_64("64 callers, with receipts, Rust", "cosigned-64", Library::Rust),
+    callers_64("64 callers, committed, Java", "single-64", Library::Java),
+    callers_64("64 callers, with receipts, Java", "cosigned-64", Library::Java),
 ];
+/// The plot has the first loads.
+const PLOTTED: usize = 4;
 
 /// The results of one load in each round: Muniment's figure, and etcd's.
 type Pairs = Vec<[f64; 2]>;
 
 /// Builds both systems, and runs the chosen parts.
 pub(crate) fn run(options: &Options) -> Result<(), String> {
-    let bench = Bench::prepare(&tools::root(), options.programs.as_deref())?;
+    let bench = Bench::prepare(&tools::root(), options)?;
     for part in &options.parts {
         match part {
             Part::Cities => cities::compare(&bench, cities::CITIES, options.rounds)?,
@@ -76,40 +101,44 @@ pub(crate) fn registry(root: &Path) -> Result<Command, String> {
 
 /// Measures with no delay between the members, prints a table and draws the plot.
 fn loopback(bench: &Bench, rounds: u8) -> Result<(), String> {
-    let (mut results, mut waits): ([Pairs; 3], Vec<f64>) = Default::default();
+    let mut results: Vec<(&Load, Pairs)> = (LOADS.iter())
+        .filter(|load| load.library.is_none_or(|library| bench.has(library)))
+        .map(|load| (load, Vec::new()))
+        .collect();
     for round in 1..=rounds {
-        for (load, pairs) in LOADS.iter().zip(&mut results) {
-            let ours = bench.muniment(&["--only", load.name, "--leaves", "0"])?;
-            let theirs = bench.etcd(&["-workers", load.etcd[0], "-batch", load.etcd[1]])?;
-            let pair = [number(&ours, load.figure.0)?, number(&theirs, load.figure.0)?];
+        // Loads that follow each other share a run of etcd.
+        let mut theirs = (None, String::new());
+        for (load, pairs) in &mut results {
+            if theirs.0 != Some(load.etcd) {
+                theirs = (Some(load.etcd), bench.etcd(&["-workers", load.etcd[0], "-batch", load.etcd[1]])?);
+            }
+            let ours = bench.muniment(load.library, &["--only", load.name, "--leaves", "0"])?;
+            let pair = [number(&ours, load.figure.0)?, number(&theirs.1, load.figure.0)?];
+            let [member, client] = [number(&ours, "node_cpu_us")?, number(&ours, "load_cpu_us")?];
             eprintln!(
-                "round {round} of {rounds}, {}: Muniment {:.2}, etcd {:.2} {}",
-                load.name, pair[0], pair[1], load.figure.1
+                "round {round} of {rounds}, {}: Muniment {:.2}, etcd {:.2} {}; {member:.0} µs for a record at \
+                 each member, and {client:.0} at the client",
+                load.title, pair[0], pair[1], load.figure.1
             );
             pairs.push(pair);
-            if load.name == SINGLE_64 {
-                let cosigned = bench.muniment(&["--only", "cosigned-64", "--leaves", "0"])?;
-                waits.push(number(&cosigned, MEDIAN.0)? - number(&ours, MEDIAN.0)?);
-            }
         }
     }
     println!(
         "\nMedians of {rounds} rounds, with the lowest and the highest. A ratio is taken within its round.\n"
     );
     println!("| Load | Muniment | etcd | Ratio |\n|---|---|---|---|");
-    for (load, pairs) in LOADS.iter().zip(&results) {
+    for (load, pairs) in &results {
         let [ours, theirs, ratio] = Spread::of_pairs(pairs);
         println!("| {} ({}) | {ours} | {theirs} | {ratio} |", load.title, load.figure.1);
     }
-    println!("\nWaiting for receipts adds {} ms to the median of 64 callers.", Spread::of(waits));
-    files::write(&tools::root().join(PLOT), plot::draw(&LOADS, &results))?;
+    files::write(&tools::root().join(PLOT), plot::draw(&results[..PLOTTED.min(results.len())]))?;
     println!("The plot is in {PLOT}.");
     Ok(())
 }
 
 fn receipts(bench: &Bench) -> Result<(), String> {
     for leaves in LEAVES {
-        let report = bench.muniment(&["--only", "single-1", "--window", "1", "--leaves", leaves])?;
+        let report = bench.muniment(None, &["--only", "single-1", "--window", "1", "--leaves", leaves])?;
         let (first, again) = (number(&report, "receipt_making_us")?, number(&report, "receipt_remaking_us")?);
         println!(
             "Making a receipt at {leaves} leaves takes {first:.0} µs, and {again:.0} µs when its files are cached."
@@ -122,11 +151,14 @@ fn receipts(bench: &Bench) -> Result<(), String> {
 struct Bench {
     programs: PathBuf,
     dir: PathBuf,
+    /// The command of each chosen library's program.
+    libraries: Vec<(Library, Vec<OsString>)>,
 }
 
 impl Bench {
-    fn prepare(root: &Path, built: Option<&Path>) -> Result<Self, String> {
-        let programs = built.map_or_else(tools::release_programs, |built| Ok(built.to_owned()))?;
+    fn prepare(root: &Path, options: &Options) -> Result<Self, String> {
+        let programs =
+            options.programs.clone().map_or_else(|| tools::release_build(&library::TARGETS), Ok)?;
         for program in ["muniment", "munimentd"].map(|name| programs.join(name)) {
             if !program.is_file() {
                 return Err(format!("{} does not exist: check --programs", program.display()));
@@ -142,15 +174,24 @@ impl Bench {
         // etcd gets the same kind of certificates.
         let mut keys = Command::new(programs.join("munimentd"));
         part::output(keys.args(["dev", "--nodes", "1", "--files-only", "--data"]).arg(dir.join("keys")))?;
-        Ok(Self { programs, dir })
+        let build = |library: &Library| Ok((*library, library.build(&programs, &dir)?));
+        let libraries = options.libraries.iter().map(build).collect::<Result<_, String>>()?;
+        Ok(Self { programs, dir, libraries })
+    }
+
+    fn has(&self, library: Library) -> bool {
+        self.libraries.iter().any(|(chosen, _)| *chosen == library)
     }
 
     /// The JSON report of a run on a new ledger.
-    fn muniment(&self, options: &[&str]) -> Result<String, String> {
+    fn muniment(&self, library: Option<Library>, options: &[&str]) -> Result<String, String> {
         let mut bench = Command::new(self.programs.join("muniment"));
-        part::output(
-            bench.args(["bench", "-o", "json", "--dir"]).arg(&self.dir).args(options).stdin(Stdio::null()),
-        )
+        bench.args(["bench", "-o", "json", "--dir"]).arg(&self.dir).args(options).stdin(Stdio::null());
+        for (library, command) in self.libraries.iter().filter(|(chosen, _)| Some(*chosen) == library) {
+            bench.args(["--warm-up", library.warm_up()]);
+            bench.args(command.iter().flat_map(|word| [OsStr::new("--library"), word]));
+        }
+        part::output(&mut bench)
     }
 
     /// The JSON report of a run on a new etcd cluster.

@@ -78,6 +78,7 @@ fn main() -> ExitCode {
         ["example", "java"] => example::run(Language::Java).map(|()| ExitCode::SUCCESS),
         ["scenarios", ref options @ ..] => run(scenarios::play(&tools::root()), options),
         ["bench", "clients"] => bench::clients::run().map(|()| ExitCode::SUCCESS),
+        ["bench", "outbox"] => run(outbox::measure(&tools::root()), &[]),
         ["bench", "links", ref options @ ..] => run(scenarios::measure(&tools::root()), options),
         ["bench", "gateway", ref options @ ..] => run(gateway::measure(&tools::root()), options),
         ["bench", "registry", ref options @ ..] => run(bench::registry(&tools::root()), options),

@@ -1,21 +1,43 @@
 //! The tests in `tests/outbox`, which run the Go and Java outboxes against PostgreSQL and MariaDB.
 
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use crate::part::{self, Outcome};
 use crate::{clients, tools};
 
 /// Runs the tests.
 pub(crate) fn test(root: &Path) -> Outcome {
+    go_test(root).map_or_else(|error| Outcome::broken(&error), |mut go| part::go_test(go.arg(".")))
+}
+
+/// Runs the tests that use MariaDB on conda-forge's MySQL instead.
+pub(crate) fn mysql(root: &Path) -> Outcome {
     let tests = || {
-        clients::java_build(root)?;
-        debian_programs()?;
-        let mut go = clients::go_test(root, "tests/outbox")?;
-        go.env("MUNIMENT_POSTGRES_BIN", postgres()?);
-        go.env("MUNIMENT_CLASSPATH", clients::java_dependencies(root, "tests")?);
-        Ok(part::go_test(go.arg(".")))
+        let prefix = tools::conda(root, "mysql", &["mysql-server", "mysql-client"])?;
+        let prefix = prefix.ok_or("MySQL comes from conda-forge: install micromamba")?;
+        let mut go = go_test(root)?;
+        go.env("MUNIMENT_MYSQL_BIN", prefix.join("bin"));
+        Ok(part::go_test(go.args(["-run=Portable", "-skip=/postgresql", "."])))
     };
     tests().unwrap_or_else(|error: String| Outcome::broken(&error))
+}
+
+/// The command of `cargo xtask bench outbox`.
+pub(crate) fn measure(root: &Path) -> Result<Command, String> {
+    let mut go = go_test(root)?;
+    go.env("MUNIMENTD", tools::release_programs()?.join("munimentd"));
+    go.args(["-run=^$", "-bench=Relay", "-benchtime=50000x", "."]);
+    Ok(go)
+}
+
+fn go_test(root: &Path) -> Result<Command, String> {
+    clients::java_build(root)?;
+    debian_programs()?;
+    let mut go = clients::go_test(root, "tests/outbox")?;
+    go.env("MUNIMENT_POSTGRES_BIN", postgres()?);
+    go.env("MUNIMENT_CLASSPATH", clients::java_dependencies(root, "tests")?);
+    Ok(go)
 }
 
 /// Installs MariaDB and libfaketime if they are missing. These packages start no service.

@@ -69,6 +69,7 @@ const PARTS: &[Part] = &[
     part("format-8001", compat::format_8001, "export and verify ledgers written by commit 30fe4a2"),
     part("package", compat::package, "the demo from the release archive and after cargo install"),
     part("spring", applications::others, "the Java libraries under more versions of Spring Boot and gRPC"),
+    part("mysql", outbox::mysql, "the Go and Java outboxes against MySQL; needs micromamba"),
     part("advisories", advisories::check, "known vulnerabilities of dependencies; needs the internet"),
 ];
 
@@ -123,7 +124,7 @@ mod tests {
     #[test]
     fn a_full_run_has_every_part_once_but_those_on_demand() {
         let mut named: Vec<&str> = lanes::parts()
-            .chain(["soak", "upgrade", "format-8001", "package", "spring", "advisories"])
+            .chain(["soak", "upgrade", "format-8001", "package", "spring", "mysql", "advisories"])
             .collect();
         let mut parts: Vec<&str> = PARTS.iter().map(|part| part.name).collect();
         named.sort_unstable();

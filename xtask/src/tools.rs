@@ -90,6 +90,24 @@ pub(crate) fn cargo_tool(root: &Path, program: &str, version: &str) -> Result<Pa
     Ok(path)
 }
 
+/// Installs packages of conda-forge once into `target/NAME`, and returns that. `None` without micromamba.
+pub(crate) fn conda(root: &Path, name: &str, arguments: &[&str]) -> Result<Option<PathBuf>, String> {
+    let prefix = root.join("target").join(name);
+    let mark = prefix.join("installed");
+    if !mark.exists() {
+        if Command::new("micromamba").arg("--version").output().is_err() {
+            return Ok(None);
+        }
+        let _turn = take_turn("conda")?;
+        files::remove_dir(&prefix)?;
+        let mut micromamba = Command::new("micromamba");
+        micromamba.args(["create", "--quiet", "--yes", "--override-channels", "--channel", "conda-forge"]);
+        part::succeed(micromamba.arg("--prefix").arg(&prefix).args(arguments))?;
+        files::write(&mark, "")?;
+    }
+    Ok(Some(prefix))
+}
+
 /// Installs what later parts need, since two that run side by side must not install at the same time.
 pub(crate) fn install_all(root: &Path) -> Outcome {
     // Parts that need these fail or say SKIPPED by themselves.

@@ -5,6 +5,7 @@
 mod copies;
 mod disk;
 mod distance;
+mod library;
 mod load;
 mod mix;
 mod queries;
@@ -17,6 +18,7 @@ mod reports;
 mod resource_usage;
 mod tree;
 
+use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -26,7 +28,7 @@ use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser as _};
 use muniment_core::Suite;
 use muniment_io::{UsageError, console};
 
-use load::{DISTANT_LOADS, LOADS, Load};
+use load::{DISTANT_LOADS, LOADS, Load, Plan};
 pub use report::Report;
 
 use crate::Processes;
@@ -88,6 +90,9 @@ pub struct BenchArguments {
     /// Size of each record, in bytes.
     #[arg(long, value_name = "NUMBER", default_value_t = 512, value_parser = clap::value_parser!(u64).range(400..=2_000))]
     record_bytes: u64,
+    /// A word of the command that generates the load, for `cargo xtask bench`.
+    #[arg(long, value_name = "WORD", hide = true, allow_hyphen_values = true)]
+    library: Vec<OsString>,
 }
 
 /// Runs the benchmark and removes the data directory.
@@ -157,11 +162,12 @@ async fn measure(
     let window = Duration::from_secs(arguments.window);
     let warm_up = Duration::from_secs(arguments.warm_up);
     let record_bytes = usize::try_from(arguments.record_bytes).context("the size of a record")?;
+    let (round_trip, library) = (report.round_trip, &arguments.library[..]);
+    let plan = Plan { record_bytes, warm_up, window, round_trip, library };
     let (mixes, accesses): (Vec<&Load>, Vec<&Load>) = loads.iter().partition(|load| load.is_mix());
     let run = async |load: &Load, processes: &Processes, leader: usize, report: &mut Report| {
         console::note(format_args!("{} ...", load.name))?;
-        let row =
-            load::run(load, processes, leader, record_bytes, (warm_up, window), report.round_trip).await?;
+        let row = load::run(load, processes, leader, &plan).await?;
         if processes.leader(&members, READY_TIMEOUT).await? != leader {
             bail!("{}: the leader changed; the machine is too busy to measure", load.name);
         }

@@ -142,6 +142,11 @@ impl Processes {
         self.members.len()
     }
 
+    /// The directory of the ledger's files.
+    pub fn dir(&self) -> &Path {
+        &self.dir
+    }
+
     /// The path of the trust file.
     pub fn trust_file(&self) -> PathBuf {
         self.dir.join("trust.json")

@@ -2,19 +2,24 @@
 //!
 //! `client_bench throughput CONTEXTS RECORDS` writes batches as the first bureau of a ledger that
 //! `munimentd dev` created. `client_bench verify TRUST RECEIPT` verifies a receipt.
+//! `client_bench callers ...` is the program that `bench/library.rs` in `muniment-local` describes.
 
+use std::fmt::Write as _;
 use std::fs;
 use std::io::{self, Write as _};
 use std::ops::Range;
 use std::path::Path;
-use std::time::Instant;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Instant, UNIX_EPOCH};
 
 use muniment_client::{Authority, Client, IdentityFiles, Options};
 use muniment_core::founding::Founding;
 use muniment_core::trust::TrustFile;
 use muniment_core::v1::record::Body;
-use muniment_core::{UnixMillis, v1, verify};
+use muniment_core::{UnixMillis, Verdict, v1, verify};
 use muniment_proto::submission::Level;
+use prost::Message as _;
 
 type Outcome<T> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
@@ -33,8 +38,57 @@ async fn main() -> Outcome<()> {
         ["verify", trust, receipt] => {
             time_verification(&TrustFile::from_json(&fs::read(trust)?)?, &fs::read(receipt)?)
         }
-        _ => Err("usage: client_bench throughput CONTEXTS RECORDS | verify TRUST RECEIPT".into()),
+        ["callers", file, level, contexts @ ..] => {
+            let level = if *level == "commit" { Level::Committed } else { Level::Cosigned };
+            callers(Path::new(file), level, contexts).await
+        }
+        _ => {
+            Err("usage: client_bench throughput CONTEXTS RECORDS | verify TRUST RECEIPT | callers ...".into())
+        }
     }
+}
+
+async fn callers(file: &Path, level: Level, contexts: &[&str]) -> Outcome<()> {
+    let (is_stopping, mut workers) = (Arc::new(AtomicBool::new(false)), tokio::task::JoinSet::new());
+    for argument in contexts {
+        let (name, count) = argument.split_once('=').ok_or("expected CONTEXT=WORKERS")?;
+        let record = v1::Record::decode(&fs::read(file.with_file_name(format!("{name}.record")))?[..])?;
+        let client = Client::from_context(file, Some(name))?;
+        for worker in 0..count.parse()? {
+            let caller = (name.to_owned(), worker);
+            workers.spawn(call(caller, client.clone(), record.clone(), level, Arc::clone(&is_stopping)));
+        }
+    }
+    writeln!(io::stdout(), "ready")?;
+    tokio::task::spawn_blocking(|| io::copy(&mut io::stdin(), &mut io::sink())).await??;
+    is_stopping.store(true, Ordering::Relaxed);
+    let lines: Outcome<String> = workers.join_all().await.into_iter().collect();
+    Ok(io::stdout().write_all(lines?.as_bytes())?)
+}
+
+/// Returns the lines of one worker's calls.
+async fn call(
+    (context, worker): (String, u32),
+    client: Client,
+    template: v1::Record,
+    level: Level,
+    is_stopping: Arc<AtomicBool>,
+) -> Outcome<String> {
+    let mut lines = String::new();
+    for serial in (0_u64..).take_while(|_| !is_stopping.load(Ordering::Relaxed)) {
+        let mut record = template.clone();
+        if let Some(Body::AccessExecuted(access)) = &mut record.body {
+            write!(access.exchange, "-{worker:x}-{serial:x}")?;
+        }
+        let began = Instant::now();
+        record.occurred_at = Some(v1::Time::at(muniment_io::now()));
+        let written = client.submit(&client.prepare(record)?, level).await?;
+        if written.place.is_none_or(|place| place.verdict != Verdict::NONE) {
+            return Err(format!("a record was flagged: {:?}", written.place).into());
+        }
+        writeln!(lines, "{context} {} {}", UNIX_EPOCH.elapsed()?.as_micros(), began.elapsed().as_micros())?;
+    }
+    Ok(lines)
 }
 
 fn connect(dir: &Path) -> Outcome<Client> {

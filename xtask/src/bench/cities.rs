@@ -3,6 +3,7 @@
 use std::net::{SocketAddr, TcpListener};
 use std::time::Duration;
 
+use super::library::Library;
 use super::relay::{self, Relay};
 use super::spread::Spread;
 use super::{Bench, first_number};
@@ -23,6 +24,7 @@ struct Load {
     name: &'static str,
     /// The options of etcd's driver.
     etcd: [&'static str; 4],
+    libraries: &'static [Library],
     /// The title of each row, and the object with its figures in both systems' reports.
     rows: &'static [(&'static str, &'static str)],
 }
@@ -30,25 +32,29 @@ struct Load {
 const EACH: Load = Load {
     name: "cities",
     etcd: ["-at", "each", "-workers", "16"],
+    libraries: &Library::ALL,
     rows: &[("16 per member, at the leader", "at_leader"), ("16 per member, at followers", "at_followers")],
 };
+const EACH_IN_GO: Load = Load { libraries: &[Library::Go], ..EACH };
 const LEADER: Load = Load {
     name: "leader",
     etcd: ["-at", "leader", "-workers", "1"],
+    libraries: &[Library::Go],
     rows: &[("1, at the leader", "at_leader")],
 };
 const FOLLOWER: Load = Load {
     name: "follower",
     etcd: ["-at", "follower", "-workers", "1"],
+    libraries: &[Library::Go],
     rows: &[("1, at a follower", "at_followers")],
 };
 
 pub(super) const CITIES: &[Setting] =
     &[Setting { round_trip_ms: 30, members: 3, loads: &[EACH, LEADER, FOLLOWER] }];
 pub(super) const DISTANCES: &[Setting] = &[
-    Setting { round_trip_ms: 5, members: 3, loads: &[EACH] },
-    Setting { round_trip_ms: 60, members: 3, loads: &[EACH] },
-    Setting { round_trip_ms: 30, members: 5, loads: &[EACH] },
+    Setting { round_trip_ms: 5, members: 3, loads: &[EACH_IN_GO] },
+    Setting { round_trip_ms: 60, members: 3, loads: &[EACH_IN_GO] },
+    Setting { round_trip_ms: 30, members: 5, loads: &[EACH_IN_GO] },
 ];
 
 /// One system's latency in one round.
@@ -95,9 +101,10 @@ pub(super) fn compare(bench: &Bench, settings: &[Setting], rounds: u8) -> Result
         }
     }
     println!("\nMedians of {rounds} rounds, with the lowest and the highest.");
-    print_table("Median latency, in round trips", &rows, |it| it.median_ms / it.round_trip_ms);
-    print_table("Median latency, in ms", &rows, |it| it.median_ms);
-    print_table("99th percentile, in ms", &rows, |it| it.p99_ms);
+    print_table("Median latency, as a multiple of etcd's", &rows, |it, etcd| it.median_ms / etcd.median_ms);
+    print_table("Median latency, in round trips", &rows, |it, _| it.median_ms / it.round_trip_ms);
+    print_table("Median latency, in ms", &rows, |it, _| it.median_ms);
+    print_table("99th percentile, in ms", &rows, |it, _| it.p99_ms);
     let measured = |setting: &Setting| {
         let prefix = format!("{} ms | {} |", setting.round_trip_ms, setting.members);
         let runs =
@@ -108,32 +115,40 @@ pub(super) fn compare(bench: &Bench, settings: &[Setting], rounds: u8) -> Result
     Ok(())
 }
 
-fn print_table(title: &str, rows: &[Row], figure: fn(Latency) -> f64) {
-    println!("\n{title}:\n\n| Round trip | Members | Callers | {} |", SYSTEMS.join(" | "));
-    println!("|---|---|---|---|---|---|");
+fn print_table(title: &str, rows: &[Row], figure: fn(Latency, Latency) -> f64) {
+    println!("\n{title}:\n\n| Round trip | Members | Callers | Library | {} |", SYSTEMS.join(" | "));
+    println!("|---|---|---|---|---|---|---|");
     for row in rows {
-        let [etcd, commit, receipt] = [0, 1, 2]
-            .map(|system| Spread::of(row.rounds.iter().map(|round| figure(round[system])).collect()));
+        let [etcd, commit, receipt] = [0, 1, 2].map(|system| {
+            Spread::of(row.rounds.iter().map(|round| figure(round[system], round[0])).collect())
+        });
         println!("| {} | {etcd} | {commit} | {receipt} |", row.title);
     }
 }
 
 impl Setting {
     /// Runs a load on each system in turn, and returns the latencies for each of its rows.
-    fn measure(&self, bench: &Bench, load: &Load) -> Result<Vec<(&'static str, [Latency; 3])>, String> {
+    fn measure(&self, bench: &Bench, load: &Load) -> Result<Vec<(String, [Latency; 3])>, String> {
         let (round_trip, members) = (self.round_trip_ms.to_string(), self.members.to_string());
-        let ours =
-            bench.muniment(&["--round-trip", &round_trip, "--members", &members, "--only", load.name])?;
-        let our_round_trip_ms = first_number(&ours, "measured_ms")?;
         let (theirs, their_round_trip_ms) = self.etcd(bench, load)?;
-        let row = |&(callers, object): &(&'static str, &str)| {
-            let our = |level: &str| {
-                Latency::read(load_in(&ours, &format!("{}-{level}", load.name))?, object, our_round_trip_ms)
-            };
-            let etcd = Latency::read(&theirs, object, their_round_trip_ms)?;
-            Ok((callers, [etcd, our("commit")?, our("receipt")?]))
-        };
-        load.rows.iter().map(row).collect()
+        let mut rows = Vec::new();
+        for library in load.libraries.iter().copied().filter(|library| bench.has(*library)) {
+            let options = ["--round-trip", &round_trip, "--members", &members, "--only", load.name];
+            let ours = bench.muniment(Some(library), &options)?;
+            let our_round_trip_ms = first_number(&ours, "measured_ms")?;
+            for (callers, object) in load.rows {
+                let our = |level: &str| {
+                    Latency::read(
+                        load_in(&ours, &format!("{}-{level}", load.name))?,
+                        object,
+                        our_round_trip_ms,
+                    )
+                };
+                let etcd = Latency::read(&theirs, object, their_round_trip_ms)?;
+                rows.push((format!("{callers} | {library:?}"), [etcd, our("commit")?, our("receipt")?]));
+            }
+        }
+        Ok(rows)
     }
 
     /// Runs etcd with a relay before each peer port. Returns its report and the measured round trip in ms.

@@ -5,36 +5,26 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
+use super::library::{Library, TARGETS};
 use crate::clients::Language;
 use crate::{dev_ledger, files, part, tools};
 
 const RECORDS: &str = "1000000";
 const ROUNDS: usize = 3;
 const UNLIMITED: [&str; 2] = ["rate.records_per_second=1000000000", "rate.bytes_per_second=1000000000000"];
-/// The JVM otherwise sizes its heap by the machine's memory, and keeps whatever it has once touched.
-const JAVA_HEAP: &str = "-Xmx256m";
 
 /// The numbers that a benchmark program printed in each round, keyed by the name that starts each line.
 type Figures = BTreeMap<String, Vec<Vec<u64>>>;
 
 /// Builds and runs the three programs, and prints a table.
 pub(crate) fn run() -> Result<(), String> {
-    let (root, release) =
-        (tools::root(), tools::release_build(&["--bin=munimentd", "--example=client_bench"])?);
+    let (root, release) = (tools::root(), tools::release_build(&TARGETS)?);
     let dir = root.join("target/bench-clients");
     files::empty_dir(&dir)?;
-    let mut go = Command::new("go");
-    go.args(["build", "-o"]).arg(dir.join("go")).arg("./internal/bench");
-    part::succeed(go.current_dir(Language::Go.library(&root)))?;
-    tools::java()?;
-    let java = Language::Java.library(&root);
-    part::succeed(tools::maven().args(["--quiet", "-DskipTests", "package"]).current_dir(&java))?;
-    let jar = java.join("benchmark/target/benchmark.jar");
-    let programs: [(&str, Vec<OsString>); 3] = [
-        ("Rust", vec![release.join("examples/client_bench").into()]),
-        ("Go", vec![dir.join("go").into()]),
-        ("Java", vec!["java".into(), JAVA_HEAP.into(), "-jar".into(), jar.into()]),
-    ];
+    let mut programs = Vec::new();
+    for library in [Library::Rust, Library::Go, Library::Java] {
+        programs.push((format!("{library:?}"), library.build(&release, &dir)?));
+    }
     let mut results: [Figures; 3] = Default::default();
     for _ in 0..ROUNDS {
         for ((name, program), figures) in programs.iter().zip(&mut results) {

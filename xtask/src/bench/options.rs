@@ -2,10 +2,12 @@
 
 use std::path::PathBuf;
 
-pub(crate) const USAGE: &str = "usage: cargo xtask bench [NAME...] [--rounds NUMBER] [--programs DIR]
+use super::library::Library;
+
+pub(crate) const USAGE: &str = "usage: cargo xtask bench [NAME...] [--rounds NUMBER] [--programs DIR] [--library NAME]...
        cargo xtask bench NAME [OPTIONS]
 
-These compare Muniment with etcd, and print Markdown tables. They need Go. Without a name, all four run.
+These compare Muniment with etcd, and print Markdown tables. They need Go and Java. Without a name, all four run.
 
   cities      three members with a round trip of 30 ms between them
   distances   the same with 5 ms, with 60 ms, and with five members
@@ -13,11 +15,13 @@ These compare Muniment with etcd, and print Markdown tables. They need Go. Witho
   receipts    the time to make a receipt in a large ledger; Muniment alone, and once
 
   --rounds NUMBER   how often each system runs each load, 1 to 99 (default: 5)
-  --programs DIR    use muniment and munimentd from this directory, instead of building them
+  --programs DIR    use muniment, munimentd and examples/client_bench from there, instead of building them
+  --library NAME    measure only go, rust or java (default: all three)
 
 These run one at a time:
 
   clients     the Rust, Go and Java libraries under the same load
+  outbox      one relay in each language, at a distance from its member
   links       the libraries at a distance and in a failover (try --help)
   gateway     the bridge's intake and check (try --help)
   explorer    the explorer's first view of a ledger with a million records
@@ -26,7 +30,8 @@ These run one at a time:
   registry    members with millions of licences (try --help)";
 
 /// Benchmarks that run one at a time. The first four also answer to `cargo xtask bench-NAME`.
-const SINGLE: [&str; 7] = ["clients", "links", "gateway", "explorer", "ledger", "state", "registry"];
+const SINGLE: [&str; 8] =
+    ["clients", "links", "gateway", "explorer", "ledger", "state", "registry", "outbox"];
 
 /// Rewrites `bench-NAME` at the start of a command line to `bench NAME`.
 pub(crate) fn with_current_name(mut arguments: Vec<&str>) -> Vec<&str> {
@@ -57,11 +62,12 @@ pub(crate) struct Options {
     pub(super) parts: Vec<Part>,
     pub(super) rounds: u8,
     pub(super) programs: Option<PathBuf>,
+    pub(super) libraries: Vec<Library>,
 }
 
 impl Options {
     pub(crate) fn parse(arguments: &[&str]) -> Result<Self, String> {
-        let mut options = Self { parts: Vec::new(), rounds: 5, programs: None };
+        let mut options = Self { parts: Vec::new(), rounds: 5, programs: None, libraries: Vec::new() };
         let mut arguments = arguments.iter().copied();
         while let Some(argument) = arguments.next() {
             let mut value = || arguments.next().ok_or_else(|| format!("{argument} needs a value"));
@@ -72,6 +78,14 @@ impl Options {
                     options.rounds = rounds.ok_or_else(|| format!("--rounds {text}: choose 1 to 99"))?;
                 }
                 "--programs" => options.programs = Some(value()?.into()),
+                "--library" => {
+                    let name = value()?;
+                    let library =
+                        Library::ALL.into_iter().find(|it| format!("{it:?}").eq_ignore_ascii_case(name));
+                    options
+                        .libraries
+                        .push(library.ok_or_else(|| format!("--library {name}: choose go, rust or java"))?);
+                }
                 _ if SINGLE.contains(&argument) => {
                     return Err(format!("{argument} runs alone, and with no options but its own"));
                 }
@@ -86,6 +100,9 @@ impl Options {
         if options.parts.is_empty() {
             options.parts = PARTS.map(|(_, part)| part).to_vec();
         }
+        if options.libraries.is_empty() {
+            options.libraries = Library::ALL.to_vec();
+        }
         Ok(options)
     }
 }
@@ -98,8 +115,16 @@ mod tests {
     fn cities_come_first_and_a_part_can_be_chosen() {
         let all = Options::parse(&[]).unwrap();
         assert_eq!((all.parts[0], all.parts.len(), all.rounds), (Part::Cities, 4, 5));
-        let chosen = Options { parts: vec![Part::Loopback], rounds: 3, programs: Some("built".into()) };
-        assert_eq!(Options::parse(&["--rounds", "3", "loopback", "--programs", "built"]), Ok(chosen));
+        let chosen = Options {
+            parts: vec![Part::Loopback],
+            rounds: 3,
+            programs: Some("built".into()),
+            libraries: vec![Library::Go],
+        };
+        assert_eq!(
+            Options::parse(&["--rounds", "3", "loopback", "--programs", "built", "--library", "go"]),
+            Ok(chosen)
+        );
     }
 
     #[test]

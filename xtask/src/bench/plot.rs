@@ -9,14 +9,14 @@ const PANEL_HEIGHT: usize = 96;
 const LEFT: f64 = 96.0;
 const LENGTH: f64 = 460.0;
 
-pub(super) fn draw(loads: &[Load], results: &[Pairs]) -> String {
-    let height = PANEL_HEIGHT * loads.len() + 8;
+pub(super) fn draw(results: &[(&Load, Pairs)]) -> String {
+    let height = PANEL_HEIGHT * results.len() + 8;
     let mut lines = vec![
         format!(r#"<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 680 {height}" width="680" "#)
             + r##"font-family="sans-serif" font-size="13" fill="#1c2430">"##,
         r##"<rect width="100%" height="100%" fill="#fff"/>"##.to_owned(),
     ];
-    for (panel, (load, pairs)) in loads.iter().zip(results).enumerate() {
+    for (panel, (load, pairs)) in results.iter().enumerate() {
         let [ours, theirs, ratio] = Spread::of_pairs(pairs);
         let (top, scale) = (PANEL_HEIGHT * panel + 26, LENGTH / ours.highest.max(theirs.highest));
         let better = if load.figure == MEDIAN { "lower" } else { "higher" };

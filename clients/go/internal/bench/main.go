@@ -2,6 +2,7 @@
 //
 //	bench throughput CONTEXTS_FILE RECORDS
 //	bench verify TRUST_FILE RECEIPT_FILE
+//	bench callers CONTEXTS_FILE commit|receipt CONTEXT=WORKERS...
 package main
 
 import (
@@ -14,10 +15,17 @@ import (
 	"muniment.example/muniment/verify"
 )
 
-const usage = "usage: bench throughput CONTEXTS_FILE RECORDS | bench verify TRUST_FILE RECEIPT_FILE"
+const usage = "usage: bench throughput CONTEXTS_FILE RECORDS | bench verify TRUST_FILE RECEIPT_FILE | " +
+	"bench callers CONTEXTS_FILE commit|receipt CONTEXT=WORKERS..."
 
 func main() {
 	log.SetFlags(0)
+	if len(os.Args) > 4 && os.Args[1] == "callers" {
+		if err := callers(os.Args[2], os.Args[3], os.Args[4:]); err != nil {
+			log.Fatal(err)
+		}
+		return
+	}
 	commands := map[string]func(string, string) error{"throughput": throughput, "verify": verifyTime}
 	if len(os.Args) != 4 || commands[os.Args[1]] == nil {
 		log.Fatal(usage)

@@ -1,9 +1,11 @@
 //! The workloads. Each is a closed loop, with one outstanding call per worker.
 
+use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, anyhow};
 use futures::StreamExt as _;
 use muniment_client::{Client, StreamOptions};
 use muniment_proto::submission::Level;
@@ -14,7 +16,7 @@ use super::disk::ms;
 use super::distance::{Latency, RoundTrip};
 use super::mix::{Mix, ensure_unflagged};
 use super::records::Records;
-use super::resource_usage as cost;
+use super::{library, resource_usage as cost};
 use crate::Processes;
 
 /// The most connections that the workers share, across all members.
@@ -124,19 +126,80 @@ struct Window {
     until: Instant,
 }
 
+/// How every workload is run.
+pub(super) struct Plan<'a> {
+    pub(super) record_bytes: usize,
+    pub(super) warm_up: Duration,
+    pub(super) window: Duration,
+    pub(super) round_trip: Option<RoundTrip>,
+    /// The command of a [`library`] program. If it is empty, this process makes the calls.
+    pub(super) library: &'a [OsString],
+}
+
+/// What all workers counted in the window.
+#[derive(Default)]
+pub(super) struct Measured {
+    pub(super) at_leader: Vec<Duration>,
+    pub(super) at_followers: Vec<Duration>,
+    pub(super) records: u64,
+    /// The members' usage and the load's CPU time, at the window's start and end.
+    pub(super) before: (cost::Usage, Duration),
+    pub(super) after: (cost::Usage, Duration),
+}
+
 /// Fails as soon as a call has used up its retries.
 pub(super) async fn run(
     load: &Load,
     processes: &Processes,
     leader: usize,
-    record_bytes: usize,
-    (warm_up, window): (Duration, Duration),
-    round_trip: Option<RoundTrip>,
+    plan: &Plan<'_>,
 ) -> anyhow::Result<Row> {
     let (worker_count, members) = load.workers_and_members(processes.len(), leader);
-    let callers = callers(load, &members, processes, record_bytes).await?;
-    let from = Instant::now() + warm_up;
-    let span = Window { from, until: from + window };
+    let measured = match (load.shape, plan.library) {
+        (_, []) => run_here(load, (worker_count, &members), processes, leader, plan).await,
+        (Shape::Single(level), _) => {
+            let mut workers = BTreeMap::new();
+            members.iter().cycle().take(worker_count).for_each(|it| *workers.entry(*it).or_default() += 1);
+            library::run(plan, level, &workers, processes, leader).await
+        }
+        _ => Err(anyhow!("--library runs only workloads of single records: choose some with --only")),
+    };
+    let Measured { mut at_leader, mut at_followers, records, before, after } =
+        measured.with_context(|| format!("load {}", load.name))?;
+    let mut all = [&at_leader[..], &at_followers].concat();
+    for times in [&mut all, &mut at_leader, &mut at_followers] {
+        times.sort_unstable();
+    }
+    let nodes = as_f64(u64::try_from(processes.len()).unwrap_or(u64::MAX));
+    let records_per_s = (as_f64(records) / plan.window.as_secs_f64()).round();
+    let records = as_f64(records.max(1));
+    let written = as_f64(after.0.written.saturating_sub(before.0.written));
+    Ok(Row {
+        name: load.name,
+        workers: worker_count,
+        calls: all.len(),
+        records_per_s,
+        p50_ms: ms(quantile(&all, 50)),
+        p99_ms: ms(quantile(&all, 99)),
+        max_ms: ms(quantile(&all, 100)),
+        node_cpu_us: tenths(after.0.cpu.saturating_sub(before.0.cpu).as_secs_f64() * 1e6 / records / nodes),
+        load_cpu_us: tenths(after.1.saturating_sub(before.1).as_secs_f64() * 1e6 / records),
+        written_ratio: tenths(written / nodes / records / as_f64(u64::try_from(plan.record_bytes)?)),
+        at_leader: plan.round_trip.and_then(|round_trip| round_trip.latency(&at_leader)),
+        at_followers: plan.round_trip.and_then(|round_trip| round_trip.latency(&at_followers)),
+    })
+}
+
+async fn run_here(
+    load: &Load,
+    (worker_count, members): (usize, &[usize]),
+    processes: &Processes,
+    leader: usize,
+    plan: &Plan<'_>,
+) -> anyhow::Result<Measured> {
+    let callers = callers(load, members, processes, plan.record_bytes).await?;
+    let from = Instant::now() + plan.warm_up;
+    let span = Window { from, until: from + plan.window };
     let mut workers = JoinSet::new();
     for worker in 0..worker_count {
         let caller = &callers[worker % callers.len()];
@@ -147,34 +210,13 @@ pub(super) async fn run(
     let before = (cost::usage(processes)?, cost::own_cpu()?);
     tokio::time::sleep_until(span.until.into()).await;
     let after = (cost::usage(processes)?, cost::own_cpu()?);
-    let (mut all, mut at_leader, mut at_followers) = (Samples::default(), Vec::new(), Vec::new());
+    let mut measured = Measured { before, after, ..Measured::default() };
     while let Some(done) = workers.join_next().await {
-        let (is_at_leader, samples) =
-            done.context("a worker")?.with_context(|| format!("load {}", load.name))?;
-        if is_at_leader { &mut at_leader } else { &mut at_followers }.extend(&samples.times);
-        all.times.extend(samples.times);
-        all.records += samples.records;
+        let (is_at_leader, samples) = done.context("a worker")??;
+        if is_at_leader { &mut measured.at_leader } else { &mut measured.at_followers }.extend(samples.times);
+        measured.records += samples.records;
     }
-    for times in [&mut all.times, &mut at_leader, &mut at_followers] {
-        times.sort_unstable();
-    }
-    let nodes = as_f64(u64::try_from(processes.len()).unwrap_or(u64::MAX));
-    let records = as_f64(all.records.max(1));
-    let written = as_f64(after.0.written.saturating_sub(before.0.written));
-    Ok(Row {
-        name: load.name,
-        workers: worker_count,
-        calls: all.times.len(),
-        records_per_s: (as_f64(all.records) / window.as_secs_f64()).round(),
-        p50_ms: ms(quantile(&all.times, 50)),
-        p99_ms: ms(quantile(&all.times, 99)),
-        max_ms: ms(quantile(&all.times, 100)),
-        node_cpu_us: tenths(after.0.cpu.saturating_sub(before.0.cpu).as_secs_f64() * 1e6 / records / nodes),
-        load_cpu_us: tenths(after.1.saturating_sub(before.1).as_secs_f64() * 1e6 / records),
-        written_ratio: tenths(written / nodes / records / as_f64(u64::try_from(record_bytes)?)),
-        at_leader: round_trip.and_then(|round_trip| round_trip.latency(&at_leader)),
-        at_followers: round_trip.and_then(|round_trip| round_trip.latency(&at_followers)),
-    })
+    Ok(measured)
 }
 
 impl Load {

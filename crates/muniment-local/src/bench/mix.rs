@@ -84,7 +84,7 @@ impl Mix {
         }
     }
 
-    fn access(&self, grant: u64) -> Record {
+    pub(super) fn access(&self, grant: u64) -> Record {
         let mut record = self.records.next();
         if let Some(Body::AccessExecuted(access)) = &mut record.body {
             let leaf = usize::try_from(grant).ok().and_then(|grant| self.grants.get(grant));

@@ -66,7 +66,8 @@ fn pids(processes: &Processes) -> anyhow::Result<Vec<String>> {
     (0..processes.len()).map(of).collect()
 }
 
-fn cpu(pid: &str) -> anyhow::Result<Duration> {
+/// Returns the CPU time of a process.
+pub(super) fn cpu(pid: &str) -> anyhow::Result<Duration> {
     let stat = read(pid, "stat")?;
     // The process name in parentheses may contain any character, so split after the last parenthesis.
     let fields = stat.rsplit_once(") ").map_or("", |(_, fields)| fields);

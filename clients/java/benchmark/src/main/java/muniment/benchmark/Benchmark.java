@@ -14,7 +14,7 @@ public final class Benchmark {
 
   private Benchmark() {}
 
-  /** Runs {@code throughput CONTEXTS_FILE RECORDS} or {@code verify TRUST_FILE RECEIPT_FILE}. */
+  /** Runs the command {@code throughput}, {@code verify} or {@code callers}. */
   public static void main(String[] args) throws Exception {
     if (args.length == 3 && args[0].equals("throughput")) {
       try (MunimentClient client = MunimentClient.builder().context(Path.of(args[1])).build()) {
@@ -24,9 +24,12 @@ public final class Benchmark {
       verify(
           ReceiptVerifier.of(TrustFile.read(Path.of(args[1]))),
           Files.readAllBytes(Path.of(args[2])));
+    } else if (args.length > 3 && args[0].equals("callers")) {
+      new Callers(args[2]).run(Path.of(args[1]), Arrays.asList(args).subList(3, args.length));
     } else {
       System.err.println(
-          "usage: throughput CONTEXTS_FILE RECORDS | verify TRUST_FILE RECEIPT_FILE");
+          "usage: throughput CONTEXTS_FILE RECORDS | verify TRUST_FILE RECEIPT_FILE"
+              + " | callers CONTEXTS_FILE commit|receipt CONTEXT=WORKERS...");
       System.exit(2);
     }
   }

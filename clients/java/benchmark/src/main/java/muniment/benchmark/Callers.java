@@ -1,0 +1,81 @@
+package muniment.benchmark;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
+import muniment.client.Confirmation;
+import muniment.client.MunimentClient;
+import muniment.client.Submitted;
+import muniment.client.records.LedgerRecord;
+import muniment.v1.RecordOuterClass.Record;
+
+/** The program that {@code crates/muniment-local/src/bench/library.rs} describes. */
+final class Callers {
+  private final Confirmation confirmation;
+  private final AtomicLong serial = new AtomicLong();
+  private volatile boolean isStopping;
+
+  Callers(String level) {
+    confirmation = level.equals("commit") ? Confirmation.COMMIT : Confirmation.RECEIPT;
+  }
+
+  void run(Path contextsFile, List<String> contexts)
+      throws IOException, InterruptedException, ExecutionException {
+    ExecutorService threads = Executors.newCachedThreadPool();
+    List<MunimentClient> clients = new ArrayList<>();
+    List<Future<String>> workers = new ArrayList<>();
+    try {
+      for (String argument : contexts) {
+        String[] parts = argument.split("=");
+        Path file = contextsFile.resolveSibling(parts[0] + ".record");
+        Record record = Record.parseFrom(Files.readAllBytes(file));
+        MunimentClient client = MunimentClient.builder().context(contextsFile, parts[0]).build();
+        clients.add(client);
+        for (int left = Integer.parseInt(parts[1]); left > 0; left--) {
+          workers.add(threads.submit(() -> work(parts[0], client, record)));
+        }
+      }
+      System.out.println("ready");
+      System.in.transferTo(OutputStream.nullOutputStream());
+      isStopping = true;
+      for (Future<String> worker : workers) {
+        System.out.print(worker.get());
+      }
+    } finally {
+      threads.shutdownNow();
+      clients.forEach(MunimentClient::close);
+    }
+  }
+
+  /** Returns the lines of its calls. */
+  private String work(String context, MunimentClient client, Record template) {
+    StringBuilder lines = new StringBuilder();
+    String exchange = template.getAccessExecuted().getExchange() + "-";
+    while (!isStopping) {
+      Record.Builder message = template.toBuilder();
+      message
+          .getAccessExecutedBuilder()
+          .setExchange(exchange + Long.toString(serial.incrementAndGet(), Character.MAX_RADIX));
+      LedgerRecord record = LedgerRecord.fromMessage(message.build());
+      long began = System.nanoTime();
+      Submitted result = client.submit(record, confirmation);
+      long micros = (System.nanoTime() - began) / 1000;
+      if (result.verdict().bits() != 0) {
+        throw new IllegalStateException("leaf " + result.leaf() + " has " + result.verdict());
+      }
+      long ended = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
+      lines.append(context).append(' ').append(ended).append(' ').append(micros).append('\n');
+    }
+    return lines.toString();
+  }
+}

@@ -1,0 +1,98 @@
+//! Loads that another program generates, so that each client library is measured as a service uses it.
+//!
+//! The program gets `callers CONTEXTS_FILE commit|receipt CONTEXT=WORKERS...`, and makes one client with
+//! default settings for each context. Its workers submit the record in the file `CONTEXT.record` beside the
+//! contexts, each time with another number after its exchange ID. The program prints `ready`, and works until
+//! its input ends. It then prints a line for each call: the context, the end in µs since 1970, and the µs
+//! that it took.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::io::{BufRead as _, BufReader};
+use std::process::{Child, Command, Stdio};
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use anyhow::{Context as _, ensure};
+use muniment_core::v1::Record;
+use muniment_proto::submission::Level;
+use prost::Message as _;
+
+use super::load::{Measured, Plan};
+use super::mix::Mix;
+use super::records::Records;
+use super::resource_usage as cost;
+use crate::Processes;
+
+/// Kills the program if the benchmark fails.
+struct Program(Child);
+
+impl Drop for Program {
+    fn drop(&mut self) {
+        // It has usually exited.
+        drop(self.0.kill());
+        drop(self.0.wait());
+    }
+}
+
+/// Runs this many workers at each member.
+pub(super) async fn run(
+    plan: &Plan<'_>,
+    level: Level,
+    workers: &BTreeMap<usize, usize>,
+    processes: &Processes,
+    leader: usize,
+) -> anyhow::Result<Measured> {
+    let (name, arguments): (&OsString, _) = plan.library.split_first().context("no program is named")?;
+    let mut command = Command::new(name);
+    command.args(arguments).arg("callers").arg(processes.dir().join("contexts.toml"));
+    command.arg(if level == Level::Cosigned { "receipt" } else { "commit" });
+    let context = |member: usize| &processes.founding.founders[member].code;
+    for (&member, count) in workers {
+        let record = access(processes, member, plan.record_bytes).await?;
+        let file = processes.dir().join(format!("{}.record", context(member)));
+        std::fs::write(&file, record.encode_to_vec()).with_context(|| format!("write {}", file.display()))?;
+        command.arg(format!("{}={count}", context(member)));
+    }
+    let started = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
+    let mut program = Program(started.with_context(|| format!("run {}", name.display()))?);
+    let mut lines = BufReader::new(program.0.stdout.take().context("the program has no output")?).lines();
+    ensure!(lines.next().transpose()?.as_deref() == Some("ready"), "{} did not start", name.display());
+
+    let pid = program.0.id().to_string();
+    let sample = || anyhow::Ok((SystemTime::now(), (cost::usage(processes)?, cost::cpu(&pid)?)));
+    tokio::time::sleep(plan.warm_up).await;
+    let (from, before) = sample()?;
+    tokio::time::sleep(plan.window).await;
+    let (until, after) = sample()?;
+    drop(program.0.stdin.take());
+
+    let mut measured = Measured { before, after, ..Measured::default() };
+    for line in lines {
+        let line = line?;
+        let (called, ended, took) = parse(&line).with_context(|| format!("{line:?} describes no call"))?;
+        if (from..until).contains(&(SystemTime::UNIX_EPOCH + ended)) {
+            let is_at_leader = called == context(leader);
+            if is_at_leader { &mut measured.at_leader } else { &mut measured.at_followers }.push(took);
+            measured.records += 1;
+        }
+    }
+    let status = program.0.wait()?;
+    ensure!(status.success(), "{} failed: {status}", name.display());
+    Ok(measured)
+}
+
+fn parse(line: &str) -> Option<(&str, Duration, Duration)> {
+    let mut words = line.split(' ');
+    let context = words.next()?;
+    let mut time = || words.next()?.parse().ok().map(Duration::from_micros);
+    Some((context, time()?, time()?))
+}
+
+/// Makes a grant, and returns an access that cites it, as a service would pass it to its library.
+async fn access(processes: &Processes, member: usize, bytes: usize) -> anyhow::Result<Record> {
+    let (client, run) = (processes.client(member, &[member])?, getrandom::u64()?);
+    let records = Records::new(&client, &processes.founding.founders[member].region, bytes, run)?;
+    let Record { region, actor, body, .. } = Mix::prepare(&client, Arc::new(records), run).await?.access(0);
+    Ok(Record { region, actor, body, ..Record::default() })
+}
