@@ -42,7 +42,7 @@ func (c *Client) checkpoint(ctx context.Context, minSize uint64) (*verify.Checkp
 		return nil, from.invalid("the checkpoint has size %d, but at least %d was requested", offered.Size, minSize)
 	}
 	// Not accept, which skips recent checkpoints: an old one may be all that a rollback has left.
-	if err := c.reconcile(ctx, []offer{{offered, from}}, func() bool { return false }); err != nil {
+	if err := c.reconcile(ctx, []offer{{offered, from}}, false); err != nil {
 		return nil, err
 	}
 	return c.pin.get(), nil
@@ -72,29 +72,44 @@ type offer struct {
 
 // accept proves that the checkpoints are consistent with the pin, and pins the newest.
 func (c *Client) accept(ctx context.Context, offers ...offer) error {
-	isDone := func() bool { return c.pin.areRecent(offers) }
-	if isDone() {
+	if areRecent, _ := c.pin.areRecent(offers); areRecent {
 		return nil
 	}
-	return c.reconcile(ctx, offers, isDone)
+	return c.reconcile(ctx, offers, true)
 }
 
-// reconcile waits for its turn. Unless isDone reports that another call did the work meanwhile, it then
-// compares the pin's file and the offers with the pin, and stores the newest of them. It includes the offers of
-// all calls that are waiting, so that they share one round trip and one write.
-func (c *Client) reconcile(ctx context.Context, offers []offer, isDone func() bool) error {
+// awaitTurn returns false if mayReuse is set and another call has done the work. Such a call leaves the queue at
+// once, and waits for no later write of the file.
+func (c *Client) awaitTurn(ctx context.Context, offers []offer, mayReuse bool) (hasTurn bool, _ error) {
+	for {
+		areRecent, changed := c.pin.areRecent(offers)
+		if areRecent && mayReuse {
+			return false, nil
+		}
+		select {
+		case c.pin.turn <- struct{}{}:
+			return true, nil
+		case <-changed:
+		case <-ctx.Done():
+			return false, contextError(ctx, offers[0].from.method)
+		}
+	}
+}
+
+// reconcile compares the pin's file and the offers with the pin, and stores the newest of them. It includes the
+// offers of all calls that are waiting, so that they share one write. With mayReuse, earlier proofs count.
+func (c *Client) reconcile(ctx context.Context, offers []offer, mayReuse bool) error {
 	if _, err := c.pinned(ctx); err != nil {
 		return err
 	}
 	from := offers[0].from
 	defer c.pin.enqueue(offers)()
-	select {
-	case c.pin.turn <- struct{}{}:
-		defer func() { <-c.pin.turn }()
-	case <-ctx.Done():
-		return contextError(ctx, from.method)
+	if hasTurn, err := c.awaitTurn(ctx, offers, mayReuse); !hasTurn {
+		return err
 	}
-	for done := isDone(); !done; {
+	defer func() { <-c.pin.turn }()
+	areRecent, _ := c.pin.areRecent(offers)
+	for done := areRecent && mayReuse; !done; {
 		later, err := c.pin.load()
 		if err != nil {
 			return fmt.Errorf("muniment: %w", err)
@@ -109,7 +124,7 @@ func (c *Client) reconcile(ctx context.Context, offers []offer, isDone func() bo
 		if c.pin.stored != nil {
 			all = append(all, offer{c.pin.stored, from})
 		}
-		if all, err = c.advance(ctx, all); err != nil {
+		if all, err = c.advance(ctx, all, mayReuse); err != nil {
 			return err
 		}
 		if done, err = c.pin.store(ctx); err != nil {
@@ -124,21 +139,27 @@ func (c *Client) reconcile(ctx context.Context, offers []offer, isDone func() bo
 
 // advance proves that the newest of the offers and the pin in memory extends all the others, and makes it that
 // pin. It returns them all, in ascending order and without repetitions.
-func (c *Client) advance(ctx context.Context, offers []offer) ([]offer, error) {
+func (c *Client) advance(ctx context.Context, offers []offer, mayReuse bool) ([]offer, error) {
 	if pinned := c.pin.get(); pinned != nil {
 		offers = slices.Insert(offers, 0, offer{pinned, offers[0].from})
 	}
 	slices.SortStableFunc(offers, func(a, b offer) int { return cmp.Compare(a.Size, b.Size) })
 	offers = slices.CompactFunc(offers, func(a, b offer) bool { return isSameTree(a.Checkpoint, b.Checkpoint) })
-	older, newest := offers[:len(offers)-1], offers[len(offers)-1].Checkpoint
-	for i, known := range older {
-		if next := offers[i+1]; next.Size == known.Size {
+	newest := offers[len(offers)-1].Checkpoint
+	var unproven []*verify.Checkpoint
+	for i, next := range offers[1:] {
+		known := offers[i].Checkpoint
+		if next.Size == known.Size {
 			return nil, next.from.invalid("%w: a checkpoint of %v was cosigned, but the member offered %v",
-				ErrForked, known.Checkpoint, next.Checkpoint)
+				ErrForked, known, next.Checkpoint)
+		}
+		// The next one is proven in its own turn.
+		if !mayReuse || !c.hasProof(known, next.Checkpoint) && !c.hasProof(known, newest) {
+			unproven = append(unproven, known)
 		}
 	}
-	errs := make([]error, len(older))
-	inParallel(len(older), func(i int) { errs[i] = c.proveConsistent(ctx, older[i].Checkpoint, newest) })
+	errs := make([]error, len(unproven))
+	inParallel(len(unproven), func(i int) { errs[i] = c.proveConsistent(ctx, unproven[i], newest) })
 	if i := slices.IndexFunc(errs, isVerification); i >= 0 {
 		return nil, errs[i]
 	}
@@ -147,6 +168,12 @@ func (c *Client) advance(ctx context.Context, offers []offer) ([]offer, error) {
 	}
 	c.pin.set(newest)
 	return offers, nil
+}
+
+// hasProof reports whether a valid consistency proof came with a receipt.
+func (c *Client) hasProof(older, newer *verify.Checkpoint) bool {
+	path, isKept := c.offered.path(older.Size, newer.Size)
+	return isKept && c.Trust().VerifyConsistency(older, newer, path) == nil
 }
 
 func (c *Client) proveConsistent(ctx context.Context, older, newer *verify.Checkpoint) error {

@@ -27,6 +27,7 @@ type Client struct {
 	suite   *suite.Suite
 	pool    *transport.Pool
 	pin     *pin
+	offered offeredProofs
 	clock   clock
 	timeout time.Duration
 
@@ -77,7 +78,7 @@ func newClient(config Config, o options) (*Client, error) {
 	}
 	c := &Client{suite: suite.ByName(o.trust.Suite()), timeout: o.timeout, bureau: config.Bureau}
 	c.pending, c.closeTimeout = newPendingWrites(), o.closeTimeout
-	c.trust.Store(o.trust)
+	c.trust.Store(o.trust.Caching())
 	if c.pin, err = loadPin(c.Trust, config.State); err != nil {
 		return nil, err
 	}

@@ -41,12 +41,14 @@ type pin struct {
 	mu     sync.Mutex
 	newest *verify.Checkpoint
 	recent []offer
+	// added is closed and replaced whenever recent grows.
+	added chan struct{}
 	// waiting holds the offers of each call that waits for its turn.
 	waiting map[*[]offer]bool
 }
 
 func loadPin(trust func() *verify.Trust, dir string) (*pin, error) {
-	p := &pin{trust: trust, turn: make(chan struct{}, 1), waiting: map[*[]offer]bool{}}
+	p := &pin{trust: trust, turn: make(chan struct{}, 1), added: make(chan struct{}), waiting: map[*[]offer]bool{}}
 	if dir != "" {
 		p.path = filepath.Join(dir, trust().LedgerID().String()+".checkpoint")
 		if err := p.checkWritable(); err != nil {
@@ -87,6 +89,14 @@ func (p *pin) get() *verify.Checkpoint {
 	return p.newest
 }
 
+// size returns the size of the newest verified checkpoint, or 0.
+func (p *pin) size() uint64 {
+	if newest := p.get(); newest != nil {
+		return newest.Size
+	}
+	return 0
+}
+
 func (p *pin) set(newest *verify.Checkpoint) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -101,16 +111,22 @@ func (p *pin) setFirst(first *verify.Checkpoint) *verify.Checkpoint {
 	return p.newest
 }
 
-// areRecent reports whether all the offers are known to be consistent with the pin.
-func (p *pin) areRecent(offers []offer) bool {
+// areRecent reports whether all the offers are known to be consistent with the pin, and covered by its file. Until
+// changed is closed, the result stays the same.
+func (p *pin) areRecent(offers []offer) (_ bool, changed <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return !slices.ContainsFunc(offers, func(o offer) bool { return !p.isRecent(o) })
+	return !slices.ContainsFunc(offers, func(o offer) bool { return !p.isRecent(o) }), p.added
 }
 
 // isRecent needs p.mu.
 func (p *pin) isRecent(o offer) bool {
-	return slices.ContainsFunc(p.recent, func(r offer) bool { return isSameTree(r.Checkpoint, o.Checkpoint) })
+	for _, r := range slices.Backward(p.recent) {
+		if isSameTree(r.Checkpoint, o.Checkpoint) {
+			return true
+		}
+	}
+	return false
 }
 
 func (p *pin) addRecent(offers []offer) {
@@ -121,6 +137,8 @@ func (p *pin) addRecent(offers []offer) {
 			p.recent = append(p.recent[max(0, len(p.recent)+1-maxRecent):], o)
 		}
 	}
+	close(p.added)
+	p.added = make(chan struct{})
 }
 
 // enqueue shows a call's offers to the call that has the turn, until dequeue is called.

@@ -29,7 +29,9 @@ func (c *Client) Receipt(ctx context.Context, leaf uint64) (*verify.Receipt, err
 
 func (c *Client) fetchReceipt(ctx context.Context, leaf uint64) (origin, []byte, error) {
 	var response munimentv1.GetReceiptResponse
-	from, err := c.read(ctx, methodReceipt, &munimentv1.GetReceiptRequest{LeafIndex: leaf}, &response)
+	request := &munimentv1.GetReceiptRequest{LeafIndex: leaf, PinnedSize: c.pin.size()}
+	from, err := c.read(ctx, methodReceipt, request, &response)
+	c.offered.keep(response.Consistency)
 	return from, response.Receipt, err
 }
 

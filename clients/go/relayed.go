@@ -21,6 +21,9 @@ func init() {
 		c.admissionKey = nil // With it, writes would go to other bureaus' members too.
 		return relayedLedger{c}
 	}
+	relayed.WithRequestID = func(id [16]byte) any {
+		return SubmitOption(func(w *write) { w.fixedID = &id })
+	}
 }
 
 // A relayedLedger implements [relayed.Ledger].

@@ -202,6 +202,10 @@ func (c *Client) receiptOf(ctx context.Context, o *outcome) (_ *verify.Receipt, 
 
 // inParallel calls work for 0 to n-1, on at most maxParallelReads goroutines, and waits for all.
 func inParallel(n int, work func(i int)) {
+	if n == 1 {
+		work(0)
+		return
+	}
 	var group sync.WaitGroup
 	for first := range min(n, maxParallelReads) {
 		group.Go(func() {

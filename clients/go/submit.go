@@ -42,6 +42,8 @@ type write struct {
 	commitOnly bool
 	// mayBeWritten reports that an earlier attempt has an unknown outcome.
 	mayBeWritten bool
+	// fixedID is nil if the client chooses the request ID, and replaces one that has expired.
+	fixedID *[16]byte
 }
 
 func newWrite(method string, opts []SubmitOption) write {
@@ -80,6 +82,9 @@ func (c *Client) Submit(ctx context.Context, record Record, opts ...SubmitOption
 	}
 	w := newWrite(methodSubmit, opts)
 	w.submission = submission{c.clock.newRequestID(), []*prepared{p}}
+	if w.fixedID != nil {
+		w.id = *w.fixedID
+	}
 	outcomes, err := c.submit(ctx, w)
 	if err != nil {
 		return Result{}, err
@@ -155,7 +160,7 @@ func (c *Client) submit(ctx context.Context, w write) ([]outcome, error) {
 	ctx, cancel := c.withDeadline(ctx)
 	defer cancel()
 	outcomes, err := c.send(ctx, &w)
-	if refusal, ok := err.(*RefusedError); ok && refusal.isOfTime() {
+	if refusal, ok := err.(*RefusedError); ok && refusal.isOfTime() && w.fixedID == nil {
 		outcomes, err = c.sendMissing(ctx, &w, refusal)
 	}
 	if err != nil {
@@ -228,12 +233,13 @@ func (c *Client) send(ctx context.Context, w *write) (outcomes []outcome, err er
 func (c *Client) sendOne(ctx context.Context, conn *transport.Conn, w *write, admission []byte) ([]outcome, error) {
 	request := &munimentv1.SubmitRequest{RequestId: w.id[:], Record: w.records[0].message(), Admission: admission}
 	if !w.commitOnly {
-		request.WaitFor = munimentv1.Level_LEVEL_COSIGNED
+		request.WaitFor, request.PinnedSize = munimentv1.Level_LEVEL_COSIGNED, c.pin.size()
 	}
 	var response munimentv1.SubmitResponse
 	if err := c.invoke(ctx, conn, w.method, request, &response); err != nil {
 		return nil, err
 	}
+	c.offered.keep(response.Consistency)
 	o := c.acknowledged(origin{w.method, conn.Member.Address}, w.records[0], response.Submitted)
 	if !w.commitOnly && o.err == nil && !o.needsLookup && len(o.receipt) == 0 {
 		// The member may have been cut off after the commit. Asking it for the receipt would wait as long again.

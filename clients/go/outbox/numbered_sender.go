@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,8 @@ import (
 
 const foundPageSize = 256
 
+var errOtherOrigin = errors.New("outbox: the tables were restored or their settings changed while a batch was claimed")
+
 // A numberedSender sends the rows of [Schema], which get positions in streams.
 type numberedSender struct {
 	relay     Relay
@@ -24,6 +27,7 @@ type numberedSender struct {
 	// client has the outbox's stream key, and is nil until the database has supplied that.
 	client *muniment.Client
 	prober relayed.Ledger
+	fence  fence
 	// The tables know all of their records from leaf clearFrom to the one before clearUntil.
 	clearFrom, clearUntil uint64
 }
@@ -47,26 +51,31 @@ func (s *numberedSender) step(ctx context.Context) (didWork bool, err error) {
 	if s.client == nil {
 		return true, s.open(ctx)
 	}
+	origin, err := s.table.origin(ctx)
+	switch {
+	case err != nil || !s.fence.isOpen(origin):
+		return false, err
+	case !origin.isChecked:
+		return true, s.compare(ctx)
+	case origin.isRestored:
+		return true, s.table.requestCheck(ctx)
+	}
 	batch, err := s.table.claim(ctx)
-	if err != nil {
+	if err != nil || len(batch) == 0 {
 		return false, err
 	}
-	if len(batch) > 0 {
-		isBehind, err := s.isBehindLedger(ctx)
-		switch {
-		case err != nil:
-			return false, err
-		case isBehind:
-			return true, s.table.requestCheck(ctx)
-		}
-		_, err = s.send(ctx, batch)
-		return true, err
-	}
-	c, err := s.table.unchecked(ctx)
-	if err != nil || c == nil {
+	if err := s.fence.flush(ctx, s.client); err != nil {
 		return false, err
 	}
-	return true, s.compare(ctx, c)
+	isBehind, err := s.isBehindLedger(ctx)
+	switch {
+	case err != nil:
+		return false, err
+	case isBehind:
+		return true, s.table.requestCheck(ctx)
+	}
+	_, err = s.send(ctx, batch)
+	return true, err
 }
 
 // send writes rows in order, up to the first one that is refused. It finds that one by halving the batch.
@@ -102,7 +111,7 @@ func (s *numberedSender) submit(ctx context.Context, batch []numberedRow) (_ []w
 		}
 		records[i].Stream, records[i].Sequence = s.table.prefix+strconv.Itoa(int(r.stream)), uint64(r.sequence)
 	}
-	results, err := s.client.SubmitBatch(ctx, records)
+	results, err := s.write(ctx, records)
 	if err != nil {
 		return nil, err
 	}
@@ -111,6 +120,16 @@ func (s *numberedSender) submit(ctx context.Context, batch []numberedRow) (_ []w
 		all[i] = batch[i].writtenAs(records[i].OccurredAt, result.Leaf, result.Flags)
 	}
 	return all, nil
+}
+
+// write submits records, unless the tables are no longer those that gave them their positions.
+func (s *numberedSender) write(ctx context.Context, records []muniment.Record) ([]muniment.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	if origin, err := s.table.origin(ctx); err != nil || origin != s.fence.seen {
+		return nil, cmp.Or(err, errOtherOrigin)
+	}
+	return s.client.SubmitBatch(ctx, records)
 }
 
 func (s *numberedSender) setAside(ctx context.Context, r numberedRow, reason error) error {
@@ -125,7 +144,14 @@ func (s *numberedSender) setAside(ctx context.Context, r numberedRow, reason err
 }
 
 // compare reports the outbox's records that the table may not know, because the database may have been restored.
-func (s *numberedSender) compare(ctx context.Context, c *check) error {
+func (s *numberedSender) compare(ctx context.Context) error {
+	if err := s.fence.flush(ctx, s.client); err != nil {
+		return err
+	}
+	c, err := s.table.unchecked(ctx)
+	if err != nil || c == nil || c.incarnation != s.fence.seen.incarnation {
+		return err
+	}
 	var page []written
 	for entry, err := range s.list(ctx, c.fromLeaf, c.acceptedFromMs) {
 		if err != nil {
@@ -154,7 +180,7 @@ func (s *numberedSender) compare(ctx context.Context, c *check) error {
 			page = nil
 		}
 	}
-	_, err := s.table.found(ctx, c, page, true)
+	_, err = s.table.found(ctx, c, page, true)
 	return err
 }
 

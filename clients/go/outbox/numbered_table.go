@@ -66,6 +66,26 @@ func (t *numberedTable) open(ctx context.Context, submitter string) (streamKey [
 	return streamKey, err
 }
 
+// An origin tells one copy of the tables from another.
+type origin struct {
+	// database changes with a restart, a failover and a copy of the database's pages.
+	database string
+	// incarnation also changes with a logical restore, and with each change of the settings.
+	incarnation string
+	// isRestored reports that one of the two has changed since the tables were compared with the ledger.
+	isRestored bool
+	isChecked  bool
+}
+
+func (t *numberedTable) origin(ctx context.Context) (o origin, err error) {
+	err = t.call(ctx, `SELECT extract(epoch FROM pg_postmaster_start_time()) || '/' || d.oid, incarnation,
+		checked IS NOT NULL AND (checked <> incarnation OR age(d.xmin) < age(s.xmin)),
+		checked IS NOT DISTINCT FROM incarnation
+		FROM muniment_outbox_settings s, muniment_outbox_incarnation(s.xmin) incarnation, pg_database d
+		WHERE d.datname = current_database()`, nil, &o.database, &o.incarnation, &o.isRestored, &o.isChecked)
+	return o, err
+}
+
 // A check is the part of the ledger that may have records which the table does not know.
 type check struct {
 	incarnation    string

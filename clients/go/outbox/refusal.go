@@ -33,19 +33,23 @@ func violates(refusal *muniment.RefusedError, field string) bool {
 		slices.ContainsFunc(refusal.Violations, func(v muniment.Violation) bool { return v.Subject == field })
 }
 
-// mayWrite reports whether the certificate is shown to allow an ordinary record. It submits one under a request ID
-// from 1970, which the ledger never accepts, and which a member looks at only after the caller's rights.
+// mayWrite reports whether the certificate is shown to allow an ordinary record. A member looks at the request ID
+// only after the caller's rights.
 func mayWrite(ctx context.Context, ledger relayed.Ledger) bool {
-	_, encoded, err := encode(muniment.Record{
+	_, encoded, err := encode(probe())
+	if err == nil {
+		_, err = ledger.Submit(ctx, window(0).requestID([16]byte{}), relayed.Record{Bytes: encoded})
+	}
+	return errors.Is(err, muniment.ErrExpired)
+}
+
+// probe returns an ordinary record. Submit it only under a request ID from 1970, which the ledger never accepts.
+func probe() muniment.Record {
+	return muniment.Record{
 		OccurredAt: time.Now(), Actor: muniment.Actor{System: "system:outbox-relay"},
 		Body: muniment.AccessExecuted{
 			Side: muniment.SideProvider, Exchange: "probe", Provider: "bureau:probe", Consumer: "bureau:other",
 			DataSet: "dataset:probe",
 		},
-	})
-	if err == nil {
-		probe := relayed.Record{Bytes: encoded}
-		_, err = ledger.Submit(ctx, window(0).requestID(probe.Blind), probe)
 	}
-	return errors.Is(err, muniment.ErrExpired)
 }

@@ -54,6 +54,7 @@ func (r Relay) Run(ctx context.Context) error {
 		return nil
 	}
 	s := numberedSender{relay: r, submitter: submitter, table: numberedTable{db: r.DB}, prober: ledger}
+	s.fence.log = r.Log
 	defer s.close()
 	r.repeat(ctx, s.step)
 	return nil

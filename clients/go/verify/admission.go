@@ -66,7 +66,7 @@ func (a admissions) signer(leaf *Leaf, proof *munimentv1.AdmissionProof) (key Ha
 		return key, 0, tampered("the admission was not signed within two minutes of leaf %d", leaf.Index)
 	case !tree.Includes(uint64(records), root, uint64(proof.Position), tree.HashLeaf(leaf.Digest[:]), proof.Path):
 		return key, 0, tampered("the admission does not contain leaf %d", leaf.Index)
-	case !isAcceptableKey(key[:]) || !isSigned(key[:], message, signature):
+	case !a.trust.signatures.isSigned(key[:], message, signature):
 		return key, 0, tampered("the admission's signature is invalid")
 	}
 	list, err := a.epochs.atLeaf(leaf.Index)

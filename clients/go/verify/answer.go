@@ -77,7 +77,7 @@ func (t *Trust) NewAnswerVerifier(head *munimentv1.AnswerHead) (*AnswerVerifier,
 	if err != nil {
 		return nil, at(StepHandover, err)
 	}
-	if err := checkpoint.verify(known); err != nil {
+	if err := checkpoint.verify(known, t.signatures); err != nil {
 		return nil, err
 	}
 	return &AnswerVerifier{

@@ -54,7 +54,7 @@ func (t *Trust) VerifyCheckpoint(note []byte) (*Checkpoint, error) {
 	if err := t.checkLedger(c); err != nil {
 		return nil, at(StepLedger, err)
 	}
-	if err := c.verify(t.epochs); err != nil {
+	if err := c.verify(t.epochs, t.signatures); err != nil {
 		return nil, err
 	}
 	return c, nil
@@ -77,12 +77,12 @@ func (t *Trust) checkLedger(c *Checkpoint) error {
 }
 
 // verify takes rows 23 to 25 and sets ExistedBy.
-func (c *Checkpoint) verify(known epochs) error {
+func (c *Checkpoint) verify(known epochs, cache *signatureCache) error {
 	list, err := known.of(c)
 	if err != nil {
 		return at(StepMembers, err)
 	}
-	times, err := c.cosignedBy(list)
+	times, err := c.cosignedBy(list, cache)
 	if err != nil {
 		return at(StepCosignatures, err)
 	}
@@ -94,7 +94,7 @@ func (c *Checkpoint) verify(known epochs) error {
 
 // cosignedBy checks that the checkpoint is valid under a member list. It returns the times of the
 // cosignatures in seconds, ascending.
-func (c *Checkpoint) cosignedBy(list *memberList) ([]int64, error) {
+func (c *Checkpoint) cosignedBy(list *memberList, cache *signatureCache) ([]int64, error) {
 	var times []int64
 	for _, member := range list.members {
 		for _, key := range member.keys {
@@ -102,7 +102,7 @@ func (c *Checkpoint) cosignedBy(list *memberList) ([]int64, error) {
 			if i < 0 {
 				continue
 			}
-			second, ok := c.checkSignature(key, c.signatures[i].value)
+			second, ok := c.checkSignature(key, c.signatures[i].value, cache)
 			if !ok {
 				return nil, tampered("the signature of bureau %d is invalid", member.bureau)
 			}
@@ -118,9 +118,9 @@ func (c *Checkpoint) cosignedBy(list *memberList) ([]int64, error) {
 	return times, nil
 }
 
-func (c *Checkpoint) checkSignature(key verifierKey, value []byte) (second int64, ok bool) {
+func (c *Checkpoint) checkSignature(key verifierKey, value []byte, cache *signatureCache) (second int64, ok bool) {
 	if key.keyType == logKey {
-		return 0, isSigned(key.public, []byte(c.body), value)
+		return 0, cache.isSigned(key.public, []byte(c.body), value)
 	}
 	if len(value) < 8 {
 		return 0, false
@@ -130,7 +130,7 @@ func (c *Checkpoint) checkSignature(key verifierKey, value []byte) (second int64
 		title = "cosignature/v1"
 	}
 	message := fmt.Appendf(nil, "%s\ntime %d\n%s", title, stated, c.body)
-	return int64(stated), stated <= math.MaxInt64 && isSigned(key.public, message, value[8:])
+	return int64(stated), stated <= math.MaxInt64 && cache.isSigned(key.public, message, value[8:])
 }
 
 func (c *Checkpoint) signaturesAscend() bool {

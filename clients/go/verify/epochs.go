@@ -156,7 +156,7 @@ func (t *Trust) verifyHandover(h handover, old *memberList) (*memberList, error)
 		return nil, tampered("the handover's signature lines do not ascend")
 	}
 	for _, signers := range []*memberList{old, list} {
-		if _, err := c.cosignedBy(signers); err != nil {
+		if _, err := c.cosignedBy(signers, t.signatures); err != nil {
 			return nil, err
 		}
 	}

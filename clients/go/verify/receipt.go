@@ -56,7 +56,7 @@ func (t *Trust) VerifyReceipt(text []byte) (*Receipt, error) {
 	if err != nil {
 		return nil, at(StepHandover, err)
 	}
-	if err := checkpoint.verify(known); err != nil {
+	if err := checkpoint.verify(known, t.signatures); err != nil {
 		return nil, err
 	}
 	if err := (admissions{t, known, checkpoint}).verify(leaf, extra); err != nil {

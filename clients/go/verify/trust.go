@@ -28,6 +28,8 @@ type Trust struct {
 	suite    *suite.Suite
 	ledgerID Hash
 	epochs   epochs
+	// signatures is nil unless the trust is from Caching.
+	signatures *signatureCache
 }
 
 // Origin returns the ledger's name.

@@ -271,7 +271,13 @@ public final class ClientBuilder {
     Receipts receipts = new Receipts(cluster, reads, pin);
     Writes writes =
         new Writes(
-            cluster, trusted, reads, receipts, new Encoder(trusted, bureau, streamKey.get()), key);
+            cluster,
+            trusted,
+            reads,
+            receipts,
+            pin,
+            new Encoder(trusted, bureau, streamKey.get()),
+            key);
     Executor async = executor != null ? executor : pool("muniment-async", ASYNC_THREADS);
     PendingWrites pending = new PendingWrites(cluster, closeTimeout);
     return new MunimentClient(

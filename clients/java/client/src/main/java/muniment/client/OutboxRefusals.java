@@ -34,12 +34,8 @@ final class OutboxRefusals {
     return refusal.violations().stream().anyMatch(each -> each.subject().equals(field));
   }
 
-  /**
-   * NOT_PERMITTED names no field, so its cause may be the row's kind or the certificate. This
-   * submits an ordinary record under a request id from 1970, which the ledger never accepts, and
-   * which a member looks at only after the caller's rights.
-   */
-  private static boolean mayWrite(MunimentClient client) {
+  /** An ordinary record. Submit it only under an id from 1970, which the ledger never accepts. */
+  static LedgerRecord probe() {
     AccessExecuted access =
         AccessExecuted.builder()
             .side(Side.PROVIDER)
@@ -48,10 +44,16 @@ final class OutboxRefusals {
             .consumer("bureau:other")
             .dataSet("dataset:probe")
             .build();
-    LedgerRecord probe =
-        LedgerRecord.builder(access).actor(Actor.ofSystem("system:outbox-relay")).build();
+    return LedgerRecord.builder(access).actor(Actor.ofSystem("system:outbox-relay")).build();
+  }
+
+  /**
+   * NOT_PERMITTED names no field, so its cause may be the row's kind or the certificate. A member
+   * looks at the request id only after the caller's rights.
+   */
+  private static boolean mayWrite(MunimentClient client) {
     NewRecord encoded =
-        client.session().writes().prepare(List.of(probe)).slots.get(0).record.encoded();
+        client.session().writes().prepare(List.of(probe())).slots.get(0).record.encoded();
     RefusedException refusal =
         new OutboxLedger(client).submit(List.of(encoded), OutboxWindow.at(0)).get(0).refusal();
     return refusal != null && refusal.reason() == Reason.EXPIRED;

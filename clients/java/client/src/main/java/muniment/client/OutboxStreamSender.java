@@ -1,5 +1,6 @@
 package muniment.client;
 
+import io.grpc.Deadline;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import muniment.client.OutboxTable.Check;
 import muniment.client.OutboxTable.Claim;
+import muniment.client.OutboxTable.Origin;
 import muniment.client.OutboxTable.Row;
 import muniment.client.records.LedgerRecord;
 import muniment.v1.RecordOuterClass.Record;
@@ -23,6 +25,7 @@ final class OutboxStreamSender implements OutboxSender {
   private final ClientBuilder builder;
   private final String submitter;
   private final OutboxProgress progress;
+  private final OutboxFence fence = new OutboxFence();
 
   /** Both are null until the database has responded. Only the relay's thread uses them. */
   private OutboxTable table;
@@ -48,20 +51,33 @@ final class OutboxStreamSender implements OutboxSender {
       table = OutboxTable.open(sql, submitter);
       client = builder.streamKey(table.streamKey()).build();
     }
-    Optional<Claim> claim = table.claim();
-    if (claim.isPresent()) {
-      if (isOutOfDate(claim.get())) {
-        table.requestCheck();
-      } else {
-        send(claim.get().rows());
+    Origin origin = table.origin();
+    if (!fence.isOpen(origin)) {
+      return false;
+    }
+    if (!origin.isChecked()) {
+      fence.flush(client);
+      Optional<Check> check = table.unchecked();
+      if (check.isPresent() && check.get().incarnation().equals(origin.incarnation())) {
+        compare(check.get());
       }
       return true;
     }
-    Optional<Check> check = table.unchecked();
-    if (check.isPresent()) {
-      compare(check.get());
+    if (origin.isRestored()) {
+      table.requestCheck();
+      return true;
     }
-    return check.isPresent();
+    Optional<Claim> claim = table.claim();
+    if (claim.isEmpty()) {
+      return false;
+    }
+    fence.flush(client);
+    if (isOutOfDate(claim.get())) {
+      table.requestCheck();
+    } else {
+      send(claim.get().rows());
+    }
+    return true;
   }
 
   @Override
@@ -110,7 +126,7 @@ final class OutboxStreamSender implements OutboxSender {
     return send(batch.subList(0, half)) && send(batch.subList(half, batch.size()));
   }
 
-  private List<String> submit(List<Row> batch) {
+  private List<String> submit(List<Row> batch) throws SQLException {
     List<LedgerRecord> records = new ArrayList<>();
     for (Row row : batch) {
       Stream.Builder position =
@@ -118,7 +134,7 @@ final class OutboxStreamSender implements OutboxSender {
       Record record = Outbox.decode(row.record()).toBuilder().setStream(position).build();
       records.add(LedgerRecord.fromMessage(record));
     }
-    List<Submitted> results = client.submitBatch(records);
+    List<Submitted> results = write(records);
     List<String> written = new ArrayList<>();
     for (int i = 0; i < batch.size(); i++) {
       long occurredMs = records.get(i).toMessage().getOccurredAt().getFromMs();
@@ -126,6 +142,17 @@ final class OutboxStreamSender implements OutboxSender {
       written.add(batch.get(i).writtenAs(occurredMs, result.leaf(), result.verdict()));
     }
     return written;
+  }
+
+  /** Submits records, unless the tables are no longer those that gave them their positions. */
+  private List<Submitted> write(List<LedgerRecord> records) throws SQLException {
+    Deadline deadline = Deadlines.after(OutboxFence.WRITE_TIMEOUT);
+    if (!table.origin().equals(fence.seen())) {
+      throw new SQLException(
+          "the tables were restored or their settings changed while a batch was claimed");
+    }
+    Writes writes = client.session().writes();
+    return writes.write(List.of(writes.prepare(records)), Confirmation.RECEIPT, deadline);
   }
 
   private void setAside(Row row, String reason) throws SQLException {

@@ -40,6 +40,15 @@ final class OutboxTable {
     }
   }
 
+  /**
+   * What tells one copy of the tables from another.
+   *
+   * @param database changes with a restart, a failover and a copy of the database's pages
+   * @param incarnation also changes with a logical restore, and with each change of the settings
+   * @param isRestored whether one of them changed since the tables were compared with the ledger
+   */
+  record Origin(String database, String incarnation, boolean isRestored, boolean isChecked) {}
+
   /** The part of the ledger that may have records which the table does not know. */
   record Check(String incarnation, long fromLeaf, Instant acceptedFrom) {}
 
@@ -77,6 +86,24 @@ final class OutboxTable {
 
   byte[] streamKey() {
     return streamKey;
+  }
+
+  Origin origin() throws SQLException {
+    List<Origin> origins =
+        sql.query(
+            row ->
+                new Origin(
+                    row.getString(1), row.getString(2), row.getBoolean(3), row.getBoolean(4)),
+            "SELECT extract(epoch FROM pg_postmaster_start_time()) || '/' || d.oid, incarnation,"
+                + " checked IS NOT NULL AND (checked <> incarnation OR age(d.xmin) < age(s.xmin)),"
+                + " checked IS NOT DISTINCT FROM incarnation"
+                + " FROM muniment_outbox_settings s,"
+                + " muniment_outbox_incarnation(s.xmin) incarnation, pg_database d"
+                + " WHERE d.datname = current_database()");
+    if (origins.isEmpty()) {
+      throw new SQLException("muniment_outbox_settings is empty: finish the restore");
+    }
+    return origins.get(0);
   }
 
   Optional<Check> unchecked() throws SQLException {

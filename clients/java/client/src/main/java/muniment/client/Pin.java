@@ -12,15 +12,13 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import muniment.v1.LedgerServiceGrpc;
+import muniment.v1.Proof.ConsistencyPath;
 import muniment.v1.Proof.GetConsistencyProofRequest;
 import muniment.v1.Proof.GetConsistencyProofResponse;
 import muniment.verifier.Checkpoint;
@@ -29,8 +27,8 @@ import muniment.verifier.InvalidEvidenceException;
 /**
  * The newest verified checkpoint. Every other checkpoint must be consistent with it. Thread-safe.
  *
- * <p>The thread that gets the lock handles the checkpoints of all waiting threads: it proves them
- * side by side against the largest, and writes the file once.
+ * <p>The thread that has the turn handles the checkpoints of all waiting threads: it proves them,
+ * and writes the file once.
  */
 final class Pin {
   private static final int KNOWN_MAX = 64;
@@ -43,8 +41,10 @@ final class Pin {
 
   private final Queue<Offer> waiting = new ConcurrentLinkedQueue<>();
 
-  /** Held while new checkpoints are compared with the newest one. */
-  private final ReentrantLock lock = new ReentrantLock();
+  /** Taken while new checkpoints are compared with the newest one. */
+  private final Turn turn = new Turn();
+
+  private final OfferedProofs proofs = new OfferedProofs();
 
   /** Recent checkpoints that are verified and consistent. */
   private final Queue<Checkpoint> known = new ConcurrentLinkedQueue<>();
@@ -58,8 +58,7 @@ final class Pin {
   private static final class Offer {
     final Map<Checkpoint, String> checkpoints;
 
-    /** Guarded by the lock. */
-    boolean isAccepted;
+    volatile boolean isAccepted;
 
     Offer(Map<Checkpoint, String> checkpoints) {
       this.checkpoints = checkpoints;
@@ -82,14 +81,20 @@ final class Pin {
     if (newest == null && inherited != null) {
       epochs.reach(inherited, deadline);
       file.verify(inherited);
-      lock(deadline);
-      try {
-        newest = Objects.requireNonNullElse(newest, inherited);
-      } finally {
-        lock.unlock();
-      }
+      turn.run(() -> newest != null, () -> newest = inherited, deadline);
     }
     return Optional.ofNullable(newest);
+  }
+
+  /** Returns the size from which a receipt should bring consistency proofs, or 0. */
+  long size() {
+    Checkpoint pinned = newest;
+    return pinned == null ? 0 : pinned.size();
+  }
+
+  /** Keeps the consistency proofs that came with a receipt. */
+  void offer(List<ConsistencyPath> paths) {
+    proofs.keep(paths);
   }
 
   /**
@@ -118,14 +123,10 @@ final class Pin {
     Offer offer = new Offer(Map.copyOf(offered));
     waiting.add(offer);
     try {
-      lock(deadline);
-      try {
-        if (!offer.isAccepted) {
-          acceptWaiting(deadline);
-        }
-      } finally {
-        lock.unlock();
-      }
+      turn.run(
+          () -> offer.isAccepted || known.containsAll(offered.keySet()),
+          () -> acceptWaiting(deadline),
+          deadline);
     } finally {
       waiting.remove(offer);
     }
@@ -200,7 +201,16 @@ final class Pin {
         throw forked(offered.getOrDefault(each, "the ledger"), largest, each);
       }
     }
-    proveConsistent(smaller, largest, deadline);
+    smaller.sort(Comparator.comparingLong(Checkpoint::size));
+    List<Checkpoint> unproven = new ArrayList<>();
+    for (int i = 0; i < smaller.size(); i++) {
+      // The next one is proven in its own turn.
+      Checkpoint next = i + 1 < smaller.size() ? smaller.get(i + 1) : largest;
+      if (!proofs.prove(smaller.get(i), next) && !proofs.prove(smaller.get(i), largest)) {
+        unproven.add(smaller.get(i));
+      }
+    }
+    proveConsistent(unproven, largest, deadline);
     newest = largest;
   }
 
@@ -229,18 +239,5 @@ final class Pin {
     return new VerificationException(
         endpoint,
         "the ledger forked, or the proof is wrong: " + one + " is not consistent with " + other);
-  }
-
-  private void lock(Deadline deadline) {
-    try {
-      if (!lock.tryLock(Deadlines.nanosLeft(deadline), TimeUnit.NANOSECONDS)) {
-        throw new UnavailableException(
-            "the deadline passed while waiting for a consistency proof", null);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new UnavailableException(
-          "the thread was interrupted while waiting for a consistency proof", e);
-    }
   }
 }

@@ -90,12 +90,17 @@ final class Reads {
 
   /** Returns a leaf's receipt, waiting until the leaf is cosigned. */
   Receipt receipt(long leaf, Deadline deadline) {
-    var request = GetReceiptRequest.newBuilder().setLeafIndex(leaf).build();
+    var request = receiptRequest(leaf);
     var method = LedgerServiceGrpc.getGetReceiptMethod();
     var response = cluster.read(method, request, GetReceiptResponse::getHeader, deadline);
+    pin.offer(response.message().getConsistencyList());
     Receipt receipt = verify(response.endpoint(), leaf, response.message().getReceipt(), deadline);
     pin.acceptVerified(Map.of(receipt.checkpoint(), response.endpoint()), deadline);
     return receipt;
+  }
+
+  GetReceiptRequest receiptRequest(long leaf) {
+    return GetReceiptRequest.newBuilder().setLeafIndex(leaf).setPinnedSize(pin.size()).build();
   }
 
   /** Verifies a receipt. The caller must still pass its checkpoint to the pin. */

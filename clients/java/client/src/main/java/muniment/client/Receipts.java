@@ -143,8 +143,7 @@ final class Receipts {
       for (Slot slot : slots) {
         if (slot.receipt.isEmpty()) {
           missing.add(slot);
-          requests.add(
-              GetReceiptRequest.newBuilder().setLeafIndex(slot.acknowledged.leaf()).build());
+          requests.add(reads.receiptRequest(slot.acknowledged.leaf()));
         } else {
           add(slot, slot.endpoint, slot.receipt);
         }
@@ -154,7 +153,10 @@ final class Receipts {
         new Pipeline<>(cluster, method, requests, GetReceiptResponse::getHeader)
             .run(
                 deadline,
-                (sent, i) -> add(missing.get(i), sent.endpoint(), sent.message().getReceipt()));
+                (sent, i) -> {
+                  pin.offer(sent.message().getConsistencyList());
+                  add(missing.get(i), sent.endpoint(), sent.message().getReceipt());
+                });
       } catch (RefusedException e) {
         if (e.reason() != Reason.NOT_FOUND) {
           throw e;

@@ -39,6 +39,9 @@ final class Submission {
   final List<Slot> slots;
   ByteString requestId;
 
+  /** Whether the write fails if that id has expired. */
+  boolean keepsRequestId;
+
   /** The records that are sent under the current request id. */
   List<Slot> sent;
 

@@ -35,6 +35,7 @@ final class Writes {
   private final TrustFile trust;
   private final Reads reads;
   private final Receipts receipts;
+  private final Pin pin;
   private final Encoder encoder;
 
   /** Null if none is configured. */
@@ -45,12 +46,14 @@ final class Writes {
       TrustFile trust,
       Reads reads,
       Receipts receipts,
+      Pin pin,
       Encoder encoder,
       Reloading<AdmissionKey> key) {
     this.cluster = cluster;
     this.trust = trust;
     this.reads = reads;
     this.receipts = receipts;
+    this.pin = pin;
     this.encoder = encoder;
     this.key = key;
   }
@@ -107,7 +110,7 @@ final class Writes {
     synchronized (submission) {
       RefusedException untimely =
           needsSending(submission) ? send(submission, level, deadline) : null;
-      if (untimely != null) {
+      if (untimely != null && !submission.keepsRequestId) {
         renew(submission, untimely, deadline);
         untimely = needsSending(submission) ? send(submission, level, deadline) : null;
       }
@@ -203,11 +206,13 @@ final class Writes {
             .setRequestId(submission.requestId)
             .setRecord(submission.sent.get(0).record.encoded())
             .setWaitFor(level)
+            .setPinnedSize(level == Level.LEVEL_COSIGNED ? pin.size() : 0)
             .setAdmission(admission(attempts.signsFor(connection), List.of(submission)))
             .build();
     SubmitResponse response =
         attempts.send(connection, LedgerServiceGrpc.getSubmitMethod(), request);
     cluster.checkHeader(connection.endpoint(), response.getHeader());
+    pin.offer(response.getConsistencyList());
     return List.of(SubmitResult.newBuilder().setSubmitted(response.getSubmitted()).build());
   }
 
