@@ -2,7 +2,9 @@ package outbox_test
 
 import (
 	"context"
+	"fmt"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -55,4 +57,28 @@ func TestABatchThatOutlivesItsDatabaseCausesNoFlag(t *testing.T) {
 		s.verify(0)
 		equal(t, "orphans", s.value("SELECT count(*) FROM muniment_outbox_orphans"), "1")
 	})
+}
+
+// The age of a row is negative after 2^31 transactions.
+func TestAnOldDatabaseIsNotTakenForACopy(t *testing.T) {
+	t.Parallel()
+	s := newScene(t, "go", sharedLedger.ContextsFile())
+	s.exec("GRANT CONNECT ON DATABASE postgres TO relay")
+	s.exec("ALTER DATABASE template0 ALLOW_CONNECTIONS true")
+	for _, next := range []int64{1100 << 20, 2100 << 20} {
+		s.run("vacuumdb", "--all", "--freeze", "--quiet", "--maintenance-db="+s.url("test"))
+		s.server.end(syscall.SIGINT)
+		s.run("pg_resetwal", fmt.Sprint("--next-transaction-id=", next), s.file("data"))
+		s.start()
+	}
+	equal(t, "the database's age is negative",
+		s.value("SELECT age(xmin) < 0 FROM pg_database WHERE datname = 'postgres'"), "true")
+	s.exec("UPDATE muniment_outbox_settings SET created_at = now()")
+	s.startService("go")
+	for _, language := range languages {
+		relay := s.relay(language)
+		s.commit(accesses(2)...)
+		s.verify(0)
+		relay.finish(t)
+	}
 }

@@ -131,40 +131,44 @@ func TestRefusedRowsAreSetAsideAndCanBeQueuedAgain(t *testing.T) {
 
 func TestARestoreLosesAndDoublesNothing(t *testing.T) {
 	inBothLanguages(t, func(t *testing.T, language, other string) {
-		s := newScene(t, other, sharedLedger.ContextsFile())
-		orphans := 0
 		for _, method := range []backupMethod{dump, physicalCopy} {
-			// The backup has a numbered batch with a malformed row, and waiting rows.
-			relay := s.relay(language)
-			s.commit(accesses(3)...)
-			s.awaitNone(unfinished)
-			relay.finish(t)
-			s.commit(accesses(3)...)
-			s.insert(malformed())
-			s.commit(accesses(280)...)
-			s.commit(access(time.Now().Add(-time.Hour)), publication(time.Now(), "dataset:"+letters()))
-			s.exec("SELECT muniment_outbox_claim(prefix) FROM muniment_outbox_settings")
-			restore := s.backUp(method)
-
-			relay = s.relay(language)
-			s.commit(accesses(4)...)
-			orphans += 4
-			s.awaitNone(unfinished)
-			s.service.finish(t)
-			if method == dump {
-				relay.finish(t)
-			}
-			restore()
-			s.startService(other)
-			s.commit(accesses(6)...)
-			if method == dump {
-				relay = s.relay(language)
-			}
-			s.verify(orphans / 4)
-			equal(t, "orphans", s.value("SELECT count(*) FROM muniment_outbox_orphans"), strconv.Itoa(orphans))
-			relay.finish(t)
+			t.Run(string(method), func(t *testing.T) {
+				t.Parallel()
+				testRestore(newScene(t, other, sharedLedger.ContextsFile()), method, language, other)
+			})
 		}
 	})
+}
+
+func testRestore(s *scene, method backupMethod, language, other string) {
+	// The backup has a numbered batch with a malformed row, and waiting rows.
+	relay := s.relay(language)
+	s.commit(accesses(3)...)
+	s.awaitNone(unfinished)
+	relay.finish(s.t)
+	s.commit(accesses(3)...)
+	s.insert(malformed())
+	s.commit(accesses(280)...)
+	s.commit(access(time.Now().Add(-time.Hour)), publication(time.Now(), "dataset:"+letters()))
+	s.exec("SELECT muniment_outbox_claim(prefix) FROM muniment_outbox_settings")
+	restore := s.backUp(method)
+
+	relay = s.relay(language)
+	s.commit(accesses(4)...)
+	s.awaitNone(unfinished)
+	s.service.finish(s.t)
+	if method == dump {
+		relay.finish(s.t)
+	}
+	restore()
+	s.startService(other)
+	s.commit(accesses(6)...)
+	if method == dump {
+		relay = s.relay(language)
+	}
+	s.verify(1)
+	equal(s.t, "orphans", s.value("SELECT count(*) FROM muniment_outbox_orphans"), "4")
+	relay.finish(s.t)
 }
 
 // A copy of a database's pages has the same transaction IDs, and the server has not restarted.
@@ -179,9 +183,9 @@ func TestACopyOfTheDatabaseCausesNoFlag(t *testing.T) {
 		s.relay(language)
 		whileClosed := func(statements ...string) {
 			s.service.finish(t)
-			admin.exec("ALTER DATABASE postgres ALLOW_CONNECTIONS false")
+			admin.exec("ALTER ROLE relay NOLOGIN")
 			admin.exec("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'postgres'")
-			for _, statement := range append(statements, "ALTER DATABASE postgres ALLOW_CONNECTIONS true") {
+			for _, statement := range append(statements, "ALTER ROLE relay LOGIN") {
 				admin.exec(statement)
 			}
 			s.startService("go")

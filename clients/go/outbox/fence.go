@@ -14,8 +14,9 @@ import (
 const (
 	// writeTimeout is how long a relay sends a numbered batch after it has last seen the database.
 	writeTimeout = 20 * time.Second
-	// settlingTime adds the time for which a member tries to deliver a write.
-	settlingTime = writeTimeout + 10*time.Second
+	// settlingTime adds the 30 seconds for which a member keeps a silent connection, and the 10 for which it tries
+	// to deliver a write.
+	settlingTime = writeTimeout + 40*time.Second
 )
 
 // A fence keeps a batch that was claimed before a restore from reaching the ledger after the restored tables were
@@ -30,16 +31,25 @@ type fence struct {
 	isFlushed bool
 }
 
-// isOpen takes the tables' present origin, and reports whether the wait is over.
-func (f *fence) isOpen(o origin) bool {
-	isMoved := f.seen.database != "" && o.database != f.seen.database
-	if isMoved || o.isRestored && o != f.seen {
-		f.log.Info("the outbox's database was restarted or restored, so rows wait", "time", settlingTime)
+// note takes the tables' present origin.
+func (f *fence) note(o origin) {
+	isMoved := o.database != f.seen.database
+	if f.seen.database == "" {
+		isMoved = !o.isChecked && !o.isNew
+	}
+	if isMoved || o.isRestored && !f.isSame(o) {
+		f.log.Info("the outbox's database may have been restored, so rows wait", "time", settlingTime)
 		f.opensAt, f.isFlushed = time.Now().Add(settlingTime), false
 	}
 	f.seen = o
-	return !time.Now().Before(f.opensAt)
 }
+
+func (f *fence) isSame(o origin) bool {
+	return o.database == f.seen.database && o.incarnation == f.seen.incarnation
+}
+
+// isOpen reports whether the tables may be compared with the ledger.
+func (f *fence) isOpen() bool { return !time.Now().Before(f.opensAt) }
 
 // flush passes a probe through the ledger's log, behind any batch that has yet to commit.
 func (f *fence) flush(ctx context.Context, client *muniment.Client) error {

@@ -52,9 +52,12 @@ func (s *numberedSender) step(ctx context.Context) (didWork bool, err error) {
 		return true, s.open(ctx)
 	}
 	origin, err := s.table.origin(ctx)
-	switch {
-	case err != nil || !s.fence.isOpen(origin):
+	if err != nil {
 		return false, err
+	}
+	switch s.fence.note(origin); {
+	case !origin.isChecked && !s.fence.isOpen():
+		return false, nil
 	case !origin.isChecked:
 		return true, s.compare(ctx)
 	case origin.isRestored:
@@ -126,7 +129,7 @@ func (s *numberedSender) submit(ctx context.Context, batch []numberedRow) (_ []w
 func (s *numberedSender) write(ctx context.Context, records []muniment.Record) ([]muniment.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	if origin, err := s.table.origin(ctx); err != nil || origin != s.fence.seen {
+	if origin, err := s.table.origin(ctx); err != nil || !s.fence.isSame(origin) {
 		return nil, cmp.Or(err, errOtherOrigin)
 	}
 	return s.client.SubmitBatch(ctx, records)

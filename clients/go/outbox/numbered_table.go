@@ -68,21 +68,27 @@ func (t *numberedTable) open(ctx context.Context, submitter string) (streamKey [
 
 // An origin tells one copy of the tables from another.
 type origin struct {
-	// database changes with a restart, a failover and a copy of the database's pages.
+	// database changes with a restart, a failover, a copy of the database's pages, and most logical restores.
 	database string
-	// incarnation also changes with a logical restore, and with each change of the settings.
+	// incarnation changes with a restart, every logical restore, and each change of the settings.
 	incarnation string
-	// isRestored reports that one of the two has changed since the tables were compared with the ledger.
+	// isRestored reports a restart, a restore or a copy since the tables were compared with the ledger.
 	isRestored bool
 	isChecked  bool
+	// isNew reports that the tables were created within the last minute.
+	isNew bool
 }
 
 func (t *numberedTable) origin(ctx context.Context) (o origin, err error) {
-	err = t.call(ctx, `SELECT extract(epoch FROM pg_postmaster_start_time()) || '/' || d.oid, incarnation,
-		checked IS NOT NULL AND (checked <> incarnation OR age(d.xmin) < age(s.xmin)),
-		checked IS NOT DISTINCT FROM incarnation
+	// The age of an old row wraps around, and is then negative.
+	err = t.call(ctx, `SELECT
+			concat_ws('/', extract(epoch FROM pg_postmaster_start_time()), d.oid, pg_relation_filenode(s.tableoid)),
+			incarnation,
+			checked IS NOT NULL AND (checked <> incarnation OR (age(d.xmin) & 4294967295) < (age(s.xmin) & 4294967295)),
+			checked IS NOT DISTINCT FROM incarnation,
+			created_at > now() - interval '1 minute'
 		FROM muniment_outbox_settings s, muniment_outbox_incarnation(s.xmin) incarnation, pg_database d
-		WHERE d.datname = current_database()`, nil, &o.database, &o.incarnation, &o.isRestored, &o.isChecked)
+		WHERE d.datname = current_database()`, nil, &o.database, &o.incarnation, &o.isRestored, &o.isChecked, &o.isNew)
 	return o, err
 }
 

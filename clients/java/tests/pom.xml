@@ -37,6 +37,18 @@
       <artifactId>junit-platform-console</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>example.muniment</groupId>
+      <artifactId>muniment-spring-boot-starter</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-jdbc</artifactId>
+      <version>5.3.31</version>
+      <scope>test</scope>
+    </dependency>
     <!-- These three are for the repository's tests/outbox, which uses this module's class path. -->
     <dependency>
       <groupId>org.postgresql</groupId>

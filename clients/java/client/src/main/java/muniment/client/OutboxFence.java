@@ -20,8 +20,11 @@ final class OutboxFence {
   /** How long a relay sends a numbered batch after it has last seen the database. */
   static final Duration WRITE_TIMEOUT = Duration.ofSeconds(20);
 
-  /** This adds the time for which a member tries to deliver a write. */
-  private static final Duration SETTLING_TIME = WRITE_TIMEOUT.plusSeconds(10);
+  /**
+   * This adds the 30 seconds for which a member keeps a silent connection, and the 10 for which it
+   * tries to deliver a write.
+   */
+  private static final Duration SETTLING_TIME = WRITE_TIMEOUT.plusSeconds(40);
 
   private static final Logger LOG = LoggerFactory.getLogger(OutboxRelay.class);
 
@@ -33,21 +36,30 @@ final class OutboxFence {
   /** Whether the ledger has applied or dropped all that it accepted before the opening. */
   private boolean isFlushed;
 
-  Origin seen() {
-    return seen;
-  }
-
-  /** Takes the tables' present origin, and returns whether the wait is over. */
-  boolean isOpen(Origin origin) {
-    boolean isMoved = seen != null && !origin.database().equals(seen.database());
-    if (isMoved || origin.isRestored() && !origin.equals(seen)) {
+  /** Takes the tables' present origin. */
+  void note(Origin origin) {
+    boolean isMoved =
+        seen == null
+            ? !origin.isChecked() && !origin.isNew()
+            : !origin.database().equals(seen.database());
+    if (isMoved || origin.isRestored() && !isSame(origin)) {
       LOG.info(
-          "the outbox's database was restarted or restored, so rows wait for {} s",
+          "the outbox's database may have been restored, so rows wait for {} s",
           SETTLING_TIME.toSeconds());
       opening = Deadlines.after(SETTLING_TIME);
       isFlushed = false;
     }
     seen = origin;
+  }
+
+  boolean isSame(Origin origin) {
+    return seen != null
+        && origin.database().equals(seen.database())
+        && origin.incarnation().equals(seen.incarnation());
+  }
+
+  /** Returns whether the tables may be compared with the ledger. */
+  boolean isOpen() {
     return opening.isExpired();
   }
 

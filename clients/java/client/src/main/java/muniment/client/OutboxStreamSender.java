@@ -52,10 +52,11 @@ final class OutboxStreamSender implements OutboxSender {
       client = builder.streamKey(table.streamKey()).build();
     }
     Origin origin = table.origin();
-    if (!fence.isOpen(origin)) {
-      return false;
-    }
+    fence.note(origin);
     if (!origin.isChecked()) {
+      if (!fence.isOpen()) {
+        return false;
+      }
       fence.flush(client);
       Optional<Check> check = table.unchecked();
       if (check.isPresent() && check.get().incarnation().equals(origin.incarnation())) {
@@ -147,7 +148,7 @@ final class OutboxStreamSender implements OutboxSender {
   /** Submits records, unless the tables are no longer those that gave them their positions. */
   private List<Submitted> write(List<LedgerRecord> records) throws SQLException {
     Deadline deadline = Deadlines.after(OutboxFence.WRITE_TIMEOUT);
-    if (!table.origin().equals(fence.seen())) {
+    if (!fence.isSame(table.origin())) {
       throw new SQLException(
           "the tables were restored or their settings changed while a batch was claimed");
     }

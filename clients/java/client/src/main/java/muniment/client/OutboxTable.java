@@ -43,11 +43,16 @@ final class OutboxTable {
   /**
    * What tells one copy of the tables from another.
    *
-   * @param database changes with a restart, a failover and a copy of the database's pages
-   * @param incarnation also changes with a logical restore, and with each change of the settings
-   * @param isRestored whether one of them changed since the tables were compared with the ledger
+   * @param database changes with a restart, a failover, a copy of the database's pages, and most
+   *     logical restores
+   * @param incarnation changes with a restart, every logical restore, and each change of the
+   *     settings
+   * @param isRestored whether there was a restart, a restore or a copy since the tables were
+   *     compared with the ledger
+   * @param isNew whether the tables were created within the last minute
    */
-  record Origin(String database, String incarnation, boolean isRestored, boolean isChecked) {}
+  record Origin(
+      String database, String incarnation, boolean isRestored, boolean isChecked, boolean isNew) {}
 
   /** The part of the ledger that may have records which the table does not know. */
   record Check(String incarnation, long fromLeaf, Instant acceptedFrom) {}
@@ -89,14 +94,22 @@ final class OutboxTable {
   }
 
   Origin origin() throws SQLException {
+    // The age of an old row wraps around, and is then negative.
     List<Origin> origins =
         sql.query(
             row ->
                 new Origin(
-                    row.getString(1), row.getString(2), row.getBoolean(3), row.getBoolean(4)),
-            "SELECT extract(epoch FROM pg_postmaster_start_time()) || '/' || d.oid, incarnation,"
-                + " checked IS NOT NULL AND (checked <> incarnation OR age(d.xmin) < age(s.xmin)),"
-                + " checked IS NOT DISTINCT FROM incarnation"
+                    row.getString(1),
+                    row.getString(2),
+                    row.getBoolean(3),
+                    row.getBoolean(4),
+                    row.getBoolean(5)),
+            "SELECT concat_ws('/', extract(epoch FROM pg_postmaster_start_time()), d.oid,"
+                + " pg_relation_filenode(s.tableoid)), incarnation,"
+                + " checked IS NOT NULL AND (checked <> incarnation"
+                + " OR (age(d.xmin) & 4294967295) < (age(s.xmin) & 4294967295)),"
+                + " checked IS NOT DISTINCT FROM incarnation,"
+                + " created_at > now() - interval '1 minute'"
                 + " FROM muniment_outbox_settings s,"
                 + " muniment_outbox_incarnation(s.xmin) incarnation, pg_database d"
                 + " WHERE d.datname = current_database()");

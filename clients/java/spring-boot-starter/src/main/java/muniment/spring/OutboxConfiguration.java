@@ -15,7 +15,6 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Creates the outbox and its relay on the application's primary data source. */
 @Configuration(proxyBeanMethods = false)
@@ -29,11 +28,7 @@ class OutboxConfiguration {
     OutboxDialect dialect = dialect(environment);
     JdbcTemplate jdbc = new JdbcTemplate(database);
     return record -> {
-      // A pool with auto-commit turned off would otherwise discard the row silently.
-      if (!TransactionSynchronizationManager.isActualTransactionActive()) {
-        throw new IllegalStateException(
-            "there is no transaction: add the record in a @Transactional method");
-      }
+      Transactions.require(database);
       ConnectionCallback<Long> add = connection -> dialect.add(connection, record);
       return jdbc.execute(add);
     };

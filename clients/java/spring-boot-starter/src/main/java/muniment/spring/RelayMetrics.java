@@ -36,6 +36,10 @@ final class RelayMetrics implements MeterBinder {
 
   private static ToDoubleFunction<OutboxRelay> ofBacklog(ToDoubleFunction<OutboxBacklog> value) {
     return relay -> {
+      // Each query would wait for a connection, and the scrape would time out.
+      if (relay.status().error().filter(SQLException.class::isInstance).isPresent()) {
+        return Double.NaN;
+      }
       try {
         return value.applyAsDouble(relay.backlog());
       } catch (SQLException e) {

@@ -1,0 +1,27 @@
+package outbox
+
+import (
+	"log/slog"
+	"testing"
+)
+
+func TestWhenTheFenceCloses(t *testing.T) {
+	running := origin{database: "a", incarnation: "1", isChecked: true}
+	for name, c := range map[string]struct {
+		before, now origin
+		waits       bool
+	}{
+		"a relay starts":                   {now: running},
+		"the first relay of new tables":    {now: origin{database: "a", isNew: true}},
+		"a relay starts on a restore":      {now: origin{database: "a", isRestored: true, isNew: true}, waits: true},
+		"it starts on an unchecked backup": {now: origin{database: "a"}, waits: true},
+		"another relay requests a check":   {running, origin{database: "a", incarnation: "2"}, false},
+		"an unchecked backup is restored":  {running, origin{database: "b", incarnation: "2", isNew: true}, true},
+		"only the rows are restored":       {running, origin{database: "a", incarnation: "2", isRestored: true}, true},
+	} {
+		f := fence{log: slog.New(slog.DiscardHandler), seen: c.before}
+		if f.note(c.now); f.isOpen() == c.waits {
+			t.Errorf("%s: got the wait %v, want %v", name, !c.waits, c.waits)
+		}
+	}
+}
