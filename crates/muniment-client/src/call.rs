@@ -127,8 +127,8 @@ impl Caller {
     pub(crate) fn order(&self, purpose: Purpose) -> Vec<Arc<Member>> {
         let mut order = self.members.clone();
         match purpose {
-            Purpose::Private => return order.into_iter().take(1).collect(),
-            Purpose::Personal => {}
+            Purpose::Private if !self.is_own_only(purpose) => return order.into_iter().take(1).collect(),
+            Purpose::Private | Purpose::Personal => {}
             Purpose::ReadAfter(position) => order.rotate_left(position + 1),
             Purpose::Read | Purpose::Write(_) | Purpose::Signed(_) => {
                 order.sort_by_key(|member| member.bureau());
@@ -233,7 +233,9 @@ impl Caller {
                 }
             }
             let is_foreign = self.members.iter().all(|member| member.bureau() == Bureau::Other);
-            if all_refused || (is_foreign && matches!(purpose, Purpose::Write(_) | Purpose::Personal)) {
+            if all_refused
+                || (is_foreign && (matches!(purpose, Purpose::Write(_)) || self.is_own_only(purpose)))
+            {
                 break;
             }
             let left = end.saturating_duration_since(Instant::now());
@@ -297,7 +299,8 @@ impl Caller {
         };
         if self.is_own_only(purpose) && member.bureau() == Bureau::Other {
             return Err(Fault::Dial(DialError::Io(
-                "it belongs to another bureau, and is not asked".to_owned(),
+                "it belongs to another bureau, and is not asked: add your own member to the endpoints"
+                    .to_owned(),
             )));
         }
         let left = end.saturating_duration_since(Instant::now()).max(Duration::from_millis(1));

@@ -107,6 +107,14 @@ impl Client {
         self.inner.caller.is_own_only.store(true, Ordering::Relaxed);
     }
 
+    /// As [`Self::keep_to_own_bureau`], for reads that follow a search for a person and would identify them.
+    /// It does nothing for a bureau without a member, which has no private search.
+    pub fn keep_search_private(&self) {
+        if !self.inner.caller.dialler.is_outside() {
+            self.keep_to_own_bureau();
+        }
+    }
+
     /// The trust file as it was read. [`Self::current_trust`] also has the epochs that were verified since.
     #[must_use]
     pub fn trust(&self) -> &TrustFile {

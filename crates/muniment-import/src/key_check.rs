@@ -13,8 +13,8 @@ use muniment_core::record::is_import_stream;
 use muniment_core::v1::Record;
 use muniment_core::{BureauNumber, Kind, LeafIndex};
 use muniment_intake::event::{self, WITHHELD};
-use muniment_io::draft::{write_new, write_public};
-use muniment_io::read_small;
+use muniment_io::draft::write_new;
+use muniment_io::{read_small, state_dir};
 use muniment_proto::v1::RecordFilter;
 
 use crate::cache::{CACHE, PAGE_SIZE, mark};
@@ -48,6 +48,7 @@ pub async fn open_key(
         let advice = "choose another path with `muniment context set NAME --import-key FILE`";
         let failed = |error| anyhow!("cannot create the import key {shown}: {error}; {advice}");
         if write_new(key_file, &key).map_err(failed)? {
+            state_dir::hand_over_key(key_file);
             observer
                 .note(&format!("created the import key {shown}: back it up with the bureau's other keys"))?;
         }
@@ -55,8 +56,8 @@ pub async fn open_key(
     let key = ImportKey::read(key_file)?;
     let mark = mark(client, bureau, &key);
     if !is_accepted(dir, &mark) {
-        std::fs::create_dir_all(dir).with_context(|| format!("create {}", dir.display()))?;
-        write_public(&dir.join(ACCEPTED), &mark)?;
+        let file = dir.join(ACCEPTED);
+        state_dir::replace(&file, &mark).with_context(|| format!("write {}", file.display()))?;
     }
     Ok(key)
 }

@@ -97,7 +97,7 @@ impl<const N: usize> Tally<N> {
     /// Opens a table that [`Self::finish`] left with this mark, and clears the mark until it is finished
     /// again. Also returns its stored cursor. `None` if there is no such table, or it is damaged.
     pub(crate) fn open(path: &Path, dir: &Path, mark: &Name) -> io::Result<Option<(Self, u64)>> {
-        let file = match OpenOptions::new().read(true).write(true).open(path) {
+        let file = match state_dir::open(path, OpenOptions::new().read(true).write(true)) {
             Ok(file) => file,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             Err(error) => return Err(error),

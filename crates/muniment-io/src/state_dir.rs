@@ -2,14 +2,16 @@
 //! process's user and umask. They hold no secret. The Go and Java libraries do the same.
 
 use std::fs::{self, DirBuilder, File, OpenOptions, Permissions};
-use std::io::{self, ErrorKind};
-use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, PermissionsExt as _, fchown};
+use std::io::{self, ErrorKind, Write as _};
+use std::os::unix::fs::{
+    DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _, fchown,
+};
 use std::path::Path;
 
 use rustix::fs::{Mode, OFlags};
 use tempfile::NamedTempFile;
 
-use crate::draft::directory_of;
+use crate::draft::{directory_of, sync_directory};
 
 /// The least and the most permissions.
 const FILE_MODES: (u32, u32) = (0o644, 0o666);
@@ -44,6 +46,30 @@ pub fn draft(dir: &Path) -> io::Result<NamedTempFile> {
     NamedTempFile::new_in(dir).inspect(|draft| share(draft.as_file(), dir, FILE_MODES))
 }
 
+/// Replaces a file durably. A symbolic link in its place is replaced, not followed.
+///
+/// # Errors
+/// If the directory is not writable.
+pub fn replace(path: &Path, content: &[u8]) -> io::Result<()> {
+    let dir = directory_of(path);
+    create_all(dir)?;
+    let mut draft = draft(dir)?;
+    draft.write_all(content)?;
+    draft.as_file().sync_all()?;
+    draft.persist(path)?;
+    sync_directory(dir)
+}
+
+/// Opens an existing file. The directory's owner must not be able to point root at another one.
+///
+/// # Errors
+/// Also if it is a symbolic link.
+pub fn open(path: &Path, options: &mut OpenOptions) -> io::Result<File> {
+    options.custom_flags(OFlags::NOFOLLOW.bits().cast_signed()).open(path).map_err(|error| {
+        if path.is_symlink() { io::Error::other("it is a symbolic link: remove it") } else { error }
+    })
+}
+
 /// Opens a lock file, and creates it if it is missing.
 ///
 /// # Errors
@@ -52,7 +78,7 @@ pub fn open_lock(path: &Path) -> io::Result<File> {
     match File::create_new(path) {
         // Another user's file may be read-only. Only NFS needs more for a lock.
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {
-            OpenOptions::new().write(true).open(path).or_else(|_| File::open(path))
+            open(path, OpenOptions::new().write(true)).or_else(|_| open(path, OpenOptions::new().read(true)))
         }
         created => created.inspect(|file| share(file, directory_of(path), FILE_MODES)),
     }
@@ -64,7 +90,14 @@ pub fn open_lock(path: &Path) -> io::Result<File> {
 /// If it can be neither created nor written.
 pub fn open_log(path: &Path) -> io::Result<File> {
     open_lock(path)?;
-    OpenOptions::new().read(true).append(true).open(path)
+    open(path, OpenOptions::new().read(true).append(true))
+}
+
+/// Gives a key that this process has just created to its directory's owner, if this process may.
+pub fn hand_over_key(path: &Path) {
+    if let Ok(key) = open(path, OpenOptions::new().read(true)) {
+        share(&key, directory_of(path), (0o600, 0o600));
+    }
 }
 
 /// Gives a new file its directory's permissions within these bounds, its group and its owner. A failure is no
@@ -94,5 +127,18 @@ mod tests {
             let found = path.metadata().unwrap();
             assert_eq!((found.uid(), found.mode() & 0o777), (owner, mode), "{}", path.display());
         }
+    }
+
+    #[test]
+    fn no_symbolic_link_is_followed() {
+        let dir = tempfile::tempdir().unwrap();
+        let (victim, link) = (dir.path().join("victim"), dir.path().join("link"));
+        fs::write(&victim, "kept").unwrap();
+        std::os::unix::fs::symlink(&victim, &link).unwrap();
+        for opened in [open_log(&link), open_lock(&link)] {
+            assert_eq!(opened.unwrap_err().to_string(), "it is a symbolic link: remove it");
+        }
+        replace(&link, b"new").unwrap();
+        assert_eq!([victim, link].map(|file| fs::read_to_string(file).unwrap()), ["kept", "new"]);
     }
 }

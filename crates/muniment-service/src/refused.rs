@@ -66,7 +66,11 @@ impl Refused {
         };
         let seconds = client_time.0.abs_diff(ledger_time.0) / 1_000;
         let times = format!("{client_time} against {ledger_time} ms since 1970");
-        let message = format!("{subject}: its time is {seconds} s {what} the ledger's ({times}): {advice}");
+        let message = match rejection.reason {
+            // This is about a time in the record, which `client_time` is not.
+            Reason::ClientClock => format!("{subject}: {detail}"),
+            _ => format!("{subject}: its time is {seconds} s {what} the ledger's ({times}): {advice}"),
+        };
         report(message)
             .with(metadata::CLIENT_TIME_MS, client_time)
             .with(metadata::LEDGER_TIME_MS, ledger_time)
@@ -214,6 +218,13 @@ mod tests {
 
     fn rejection(reason: Reason) -> Rejection {
         Rejection::new(reason, "request_id", "is off")
+    }
+
+    #[test]
+    fn a_decision_from_the_future_is_not_described_by_its_request_id() {
+        let rejection = Rejection::new(Reason::ClientClock, "occurred_at", "is in the future");
+        let report = Refused::rejected(&rejection, UnixMillis(7), UnixMillis(7)).into_report();
+        assert_eq!(report.message, "occurred_at: is in the future");
     }
 
     #[test]

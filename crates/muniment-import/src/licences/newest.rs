@@ -6,8 +6,7 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use muniment_core::{Suite, UnixMillis};
-use muniment_io::draft::write_public;
-use muniment_io::{read_small_text, utc};
+use muniment_io::{read_small_text, state_dir, utc};
 
 use crate::{Job, Unusable};
 
@@ -30,6 +29,6 @@ pub(super) fn admit(dir: &Path, job: &Job) -> anyhow::Result<()> {
         return Err(Unusable(what).into());
     }
     let Some(UnixMillis(exported)) = job.exported else { return Ok(()) };
-    write_public(&file, format!("{exported}\n").as_bytes())
+    state_dir::replace(&file, format!("{exported}\n").as_bytes())
         .with_context(|| format!("write {}", file.display()))
 }

@@ -43,7 +43,7 @@ pub(crate) struct QueryArguments {
     #[arg(long, value_name = "FILE")]
     save: Option<PathBuf>,
     /// Ask only the context's first endpoint. If that is your own node, no other bureau sees the question.
-    /// Nothing proves that the answer is complete.
+    /// With a tag, ask only your own nodes. Nothing proves that the answer is complete.
     #[arg(long, conflicts_with = "save")]
     unproven: bool,
     /// Output format.
@@ -140,6 +140,10 @@ impl Conditions {
 
 /// Prints nothing, and saves nothing, before the whole answer is verified.
 pub(super) async fn run(client: &Client, arguments: &QueryArguments) -> anyhow::Result<Exit> {
+    let Conditions { subject_tags, holder_tags, .. } = &arguments.conditions;
+    if arguments.unproven && !(subject_tags.is_empty() && holder_tags.is_empty()) {
+        client.keep_search_private();
+    }
     let ledger = stale::ledger(client, if arguments.unproven { Proof::FirstEndpoint } else { Proof::Quorum });
     let (names, save) = (Names::read(client).await?, arguments.save.as_deref());
     let read =

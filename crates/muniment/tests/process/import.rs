@@ -171,6 +171,26 @@ fn a_bad_row_is_reported_and_saved_and_the_other_rows_are_imported() {
 
 /// A new day's log under yesterday's name must not lose the rows at the positions that yesterday's rows had.
 #[test]
+fn an_import_leaves_its_state_to_the_directorys_owner_and_follows_no_link() {
+    use std::os::unix::fs::{MetadataExt as _, chown, symlink};
+    let logs = Logs::new(MAPPING);
+    let (log, victim) = (logs.write("log", rows("owned", 0..2)), logs.write("victim", "another user's file"));
+    fs::create_dir_all(&logs.state).unwrap();
+    // Only root can give it away. For others, the owner is the same anyway.
+    drop(chown(&logs.state, Some(65_534), None));
+    for name in ["import.accepted", "import.answers"] {
+        symlink(&victim, logs.state.join(name)).unwrap();
+    }
+    assert!(logs.run(&[&log], &[]).stderr.contains("it is a symbolic link"));
+    assert_eq!(fs::read_to_string(victim).unwrap(), "another user's file");
+    fs::remove_file(logs.state.join("import.answers")).unwrap();
+    assert_eq!(logs.import(&[&log]), (2, 0));
+    for file in fs::read_dir(&logs.state).unwrap().map(Result::unwrap) {
+        assert_eq!(file.metadata().unwrap().uid(), logs.state.metadata().unwrap().uid(), "{file:?}");
+    }
+}
+
+#[test]
 fn a_new_log_under_a_known_name_is_written_whole() {
     let logs = Logs::new(MAPPING);
     let (yesterday, today) = (rows("yesterday", 0..644), rows("today", 1_000..1_600));

@@ -253,7 +253,7 @@ fn an_import_that_races_another_reads_back_the_outcome_of_its_rows() {
     assert_eq!((&again["appended"], &again["rows"]), (&lost, &600.into()), "{again}");
 }
 
-fn metrics(config: &Path) -> String {
+pub(crate) fn metrics(config: &Path) -> String {
     let config = fs::read_to_string(config).unwrap();
     let (_, internal) = config.split_once("[internal]\nlisten = \"").unwrap();
     let mut member = TcpStream::connect(internal.split('"').next().unwrap()).unwrap();

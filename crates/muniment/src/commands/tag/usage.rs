@@ -26,7 +26,7 @@ pub(crate) struct UsageArguments {
     #[arg(long, value_name = "DIR")]
     keys: PathBuf,
     /// Have a quorum sign that no record is missing. All members then see the person's tags, and can link the
-    /// years. By default only the context's first endpoint is asked.
+    /// years. By default only your own bureau's nodes are asked.
     #[arg(long)]
     proven: bool,
     /// Output format.
@@ -43,6 +43,9 @@ pub(super) async fn run(client: &Client, arguments: &UsageArguments) -> anyhow::
     let (mut years, tags): (Vec<u16>, Vec<Vec<u8>>) =
         tags.iter().map(|(year, tag)| (year.get(), tag.to_vec())).unzip();
     years.dedup();
+    if !arguments.proven {
+        client.keep_search_private();
+    }
     let ledger = stale::ledger(client, if arguments.proven { Proof::Quorum } else { Proof::FirstEndpoint });
     let Usage { uses, not_covered: gaps, extent, bureaus } =
         Box::pin(Usage::read(&ledger, &keys, &tags)).await?;

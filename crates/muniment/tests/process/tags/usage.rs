@@ -5,6 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
 use super::{PERSON, column, create_keys, run, usage};
+use crate::import_silent_failures::metrics;
 use crate::ledger::{Ledger, json};
 use crate::samples::with;
 
@@ -122,7 +123,14 @@ fn usage_lists_each_of_the_bureaus_own_uses_of_a_person_once() {
     scene.licences();
     let Scene { ledger, expected, .. } = scene;
 
+    // The person's licence numbers must not reach the first endpoint either.
+    let endpoints = &json(&run(&ledger, "hefei", "context show -o json", ""))["context"]["endpoints"];
+    let [own, rival] = [0, 1].map(|i| endpoints[i].as_str().unwrap());
+    run(&ledger, "hefei", &format!("context set hefei --endpoint {rival} --endpoint {own}"), "")
+        .expect_code(0);
     let found = usage(&ledger, "hefei", PERSON);
+    let calls = metrics(&ledger.dir.join("bozhou/munimentd.toml"));
+    assert!(calls.contains("\"Submit\"") && !calls.contains("\"Query\""), "{calls}");
     assert_eq!(
         (column(&found["uses"], "leaf"), &found["complete"]),
         (json!(expected), &json!(false)),
