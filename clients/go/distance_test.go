@@ -102,7 +102,8 @@ func hold(method string, held *atomic.Int64, release <-chan struct{}) muniment.O
 	})
 }
 
-// oldReceipts returns an option that answers GetReceipt from a map of leaves to receipts, where it can.
+// oldReceipts returns an option that answers GetReceipt from a map of leaves to receipts, where it can. It drops
+// the proofs that come with them, so that a proofCounter sees every round.
 func oldReceipts(receipts *sync.Map) muniment.Option {
 	return muniment.WithUnaryInterceptors(func(
 		ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
@@ -110,8 +111,10 @@ func oldReceipts(receipts *sync.Map) muniment.Option {
 	) error {
 		err := invoke(ctx, method, request, reply, conn, opts...)
 		if asked, ok := request.(*munimentv1.GetReceiptRequest); ok {
+			response := reply.(*munimentv1.GetReceiptResponse)
+			response.Consistency = nil
 			if receipt, ok := receipts.Load(asked.LeafIndex); ok {
-				reply.(*munimentv1.GetReceiptResponse).Receipt = receipt.(*verify.Receipt).Text
+				response.Receipt = receipt.(*verify.Receipt).Text
 			}
 		}
 		return err

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -194,21 +193,30 @@ func TestAWellFormedLieIsAVerificationError(t *testing.T) {
 	}
 }
 
-func TestARolledBackOrForkedLedgerContradictsThePin(t *testing.T) {
-	t.Parallel()
+// startRestorable starts a ledger of one member. After rollBack, it runs on the data that it had at the start.
+func startRestorable(t *testing.T) (dir string, rollBack func()) {
+	t.Helper()
 	c, backup := cluster.New(t, 1), t.TempDir()
 	data := c.File("hefei", "data")
 	check(t, os.CopyFS(backup, os.DirFS(data)))
 	c.Start(t, "hefei")
-	config := configOf(t, c.Dir, "hefei")
+	return c.Dir, func() {
+		c.Kill(t, "hefei")
+		check(t, os.RemoveAll(data))
+		check(t, os.CopyFS(data, os.DirFS(backup)))
+		c.Start(t, "hefei")
+	}
+}
+
+func TestARolledBackOrForkedLedgerContradictsThePin(t *testing.T) {
+	t.Parallel()
+	dir, rollBack := startRestorable(t)
+	config := configOf(t, dir, "hefei")
 	config.State = t.TempDir()
 	running := connect(t, config)
 	leaf := must(running.SubmitBatch(t.Context(), accesses(20)))(t)[10].Leaf
 
-	c.Kill(t, "hefei")
-	check(t, os.RemoveAll(data))
-	check(t, os.CopyFS(data, os.DirFS(backup)))
-	c.Start(t, "hefei")
+	rollBack()
 	// One client has the pin in memory, and a new one reads it from the state directory.
 	wantEvidence := func(cause error, methods ...string) {
 		for _, client := range []*muniment.Client{running, connect(t, config)} {
@@ -220,10 +228,10 @@ func TestARolledBackOrForkedLedgerContradictsThePin(t *testing.T) {
 	}
 	wantEvidence(muniment.ErrRolledBack, "GetCheckpoint", "GetRecord", "ListRecords", "WatchRecords", "Submit")
 
-	must(connect(t, configOf(t, c.Dir, "hefei")).SubmitBatch(t.Context(), accesses(40)))(t)
+	must(connect(t, configOf(t, dir, "hefei")).SubmitBatch(t.Context(), accesses(40)))(t)
 	wantEvidence(muniment.ErrForked, "GetCheckpoint", "GetReceipt", "ListRecords", "WatchRecords", "Submit")
 
-	pin := filepath.Join(config.State, running.Trust().LedgerID().String()+".checkpoint")
+	pin := pinFile(config, running)
 	check(t, os.WriteFile(pin, must(os.ReadFile(pin))(t)[1:], 0o600))
 	if _, err := muniment.New(config); err == nil || !strings.Contains(err.Error(), pin) {
 		t.Errorf("with a damaged pin: %v", err)

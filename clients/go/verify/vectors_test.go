@@ -59,6 +59,19 @@ func mustParseTrust(t testing.TB, data []byte) *Trust {
 	return trust
 }
 
+// verifyAlike verifies a receipt with a plain trust. Its caching copy must agree, also from its cache.
+func verifyAlike(t *testing.T, plain, caching *Trust, file []byte) (*Receipt, error) {
+	t.Helper()
+	want, wantErr := plain.VerifyReceipt(file)
+	for range 2 {
+		got, err := caching.VerifyReceipt(file)
+		if outcomeOf(t, err) != outcomeOf(t, wantErr) || err == nil && describeReceipt(got) != describeReceipt(want) {
+			t.Errorf("got %v with a cache and %v without, or different receipts, for %q", err, wantErr, file)
+		}
+	}
+	return want, wantErr
+}
+
 type receiptVectors struct {
 	Trust    json.RawMessage
 	Verified []struct {
@@ -73,9 +86,10 @@ type receiptVectors struct {
 func TestReceiptVectors(t *testing.T) {
 	testenv.SuiteVectors(t, "receipt", func(t *testing.T, _ string, vectors receiptVectors) {
 		trust := mustParseTrust(t, vectors.Trust)
+		caching := trust.Caching()
 		var original string
 		for _, c := range vectors.Verified {
-			receipt, err := trust.VerifyReceipt([]byte(c.Text))
+			receipt, err := verifyAlike(t, trust, caching, []byte(c.Text))
 			if err != nil {
 				t.Fatalf("%s: %v", c.Name, err)
 			}
@@ -93,8 +107,14 @@ func TestReceiptVectors(t *testing.T) {
 			t.Fatal("no tampered vectors")
 		}
 		for _, c := range vectors.Tampered {
-			if _, err := trust.VerifyReceipt(c.apply(original)); outcomeOf(t, err) != c.outcome {
-				t.Errorf("%s: got %v, want %+v", c.Name, err, c.outcome)
+			// One cache knows the valid receipt's signatures, and the other sees the changed ones first.
+			for _, caching := range []*Trust{caching, trust.Caching()} {
+				if _, err := verifyAlike(t, trust, caching, c.apply(original)); outcomeOf(t, err) != c.outcome {
+					t.Errorf("%s: got %v, want %+v", c.Name, err, c.outcome)
+				}
+				if _, err := caching.VerifyReceipt([]byte(original)); err != nil {
+					t.Errorf("the valid receipt after %s: %v", c.Name, err)
+				}
 			}
 		}
 	})
@@ -108,7 +128,7 @@ func TestMutatedReceiptsHaveRustsOutcome(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var trust *Trust
+		var trust, caching *Trust
 		for line := range bytes.Lines(data) {
 			var c struct {
 				outcome
@@ -120,10 +140,11 @@ func TestMutatedReceiptsHaveRustsOutcome(t *testing.T) {
 			}
 			if c.Trust != "" {
 				trust = mustParseTrust(t, []byte(c.Trust))
+				caching = trust.Caching()
 				continue
 			}
 			count++
-			if _, err := trust.VerifyReceipt(c.File); outcomeOf(t, err) != c.outcome {
+			if _, err := verifyAlike(t, trust, caching, c.File); outcomeOf(t, err) != c.outcome {
 				t.Errorf("%s, %s: got %v, want %+v", name, c.Name, err, c.outcome)
 			}
 		}
