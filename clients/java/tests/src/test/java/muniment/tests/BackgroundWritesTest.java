@@ -16,7 +16,6 @@ import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,32 +31,30 @@ import muniment.client.OutcomeUnknownException;
 import muniment.client.RecordWriter;
 import muniment.client.Submitted;
 import muniment.client.UnavailableException;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Writes on the client's threads: what closing does to them, and which context they have. */
-final class BackgroundWritesTest {
-  private static Ledger ledger;
-
-  @BeforeAll
-  static void start(@TempDir Path directory) throws Exception {
-    ledger = Ledger.ofOne(directory.resolve("ledger"));
-  }
-
-  @AfterAll
-  static void stop() {
-    ledger.close();
-  }
-
-  @Test
-  void closingWaitsForAcceptedWritesDespiteAnInterrupt() {
-    MunimentClient client = ledger.client("hefei").closeTimeout(PATIENCE).build();
+final class BackgroundWritesTest extends OneLedger {
+  /** Each kind of write is tried alone, since it could finish while closing waits for the other. */
+  @ParameterizedTest
+  @CsvSource({"100, 0", "0, 10", "100, 10"})
+  void closingWaitsForAcceptedWritesDespiteAnInterrupt(int calls, int streamed) {
+    CompletableFuture<Void> closing = new CompletableFuture<>();
+    var builder = ledger.client("hefei").closeTimeout(PATIENCE);
+    builder.taskDecorator(
+        task ->
+            () -> {
+              closing.join();
+              task.run();
+            });
+    MunimentClient client = builder.build();
     RecordWriter writer = client.writer();
     List<CompletableFuture<Submitted>> results = new ArrayList<>();
-    accesses(100).forEach(record -> results.add(client.submitAsync(record)));
-    accesses(10).forEach(record -> results.add(writer.submit(record)));
+    accesses(calls).forEach(record -> results.add(client.submitAsync(record)));
+    accesses(streamed).forEach(record -> results.add(writer.submit(record)));
+    closing.complete(null);
     Thread.currentThread().interrupt();
     client.close();
     assertTrue(Thread.interrupted());

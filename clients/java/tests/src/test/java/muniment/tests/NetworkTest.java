@@ -15,7 +15,6 @@ import java.io.DataInputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -28,11 +27,8 @@ import muniment.client.Query;
 import muniment.client.RecordWriter;
 import muniment.client.UnavailableException;
 import muniment.client.records.LedgerRecord;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,19 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Connections that are idle, silent or moved. These tests mostly wait. */
 @Execution(ExecutionMode.CONCURRENT)
-final class NetworkTest {
-  private static Ledger ledger;
-
-  @BeforeAll
-  static void start(@TempDir Path directory) throws Exception {
-    ledger = Ledger.ofOne(directory.resolve("ledger"));
-  }
-
-  @AfterAll
-  static void stop() {
-    ledger.close();
-  }
-
+final class NetworkTest extends OneLedger {
   @Test
   void anIdleConnectionSurvivesKeepalive() throws Exception {
     try (Relay relay = new Relay(ledger.address("hefei"));

@@ -8,21 +8,32 @@ import static muniment.tests.Support.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import muniment.client.ConfigurationException;
 import muniment.client.MunimentClient;
 import muniment.client.Query;
 import muniment.client.UnavailableException;
 import muniment.client.VerificationException;
+import muniment.verifier.Checkpoint;
 import muniment.verifier.TrustFile;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The state directory, and a ledger that contradicts the checkpoint in it. */
@@ -100,23 +111,92 @@ final class PinTest {
         .formatHex(TrustFile.read(ledger.file("trust.json")).ledgerId().toByteArray());
   }
 
+  private static Path pinOf(Ledger ledger) throws Exception {
+    return ledger.file("state/hefei/" + nameOf(ledger) + ".checkpoint");
+  }
+
+  private static void backUpAndStart(Ledger ledger) throws Exception {
+    Ledger.run("cp", "-a", ledger.file("hefei/data").toString(), ledger.file("empty").toString());
+    ledger.start("hefei");
+  }
+
+  private static void rollBack(Ledger ledger) throws Exception {
+    ledger.kill("hefei");
+    Files.move(ledger.file("hefei/data"), ledger.file("forgotten"));
+    Files.move(ledger.file("empty"), ledger.file("hefei/data"));
+    ledger.start("hefei");
+  }
+
+  @Test
+  void theStoredCheckpointCoversEachReceiptWhenItIsReturned(@TempDir Path directory)
+      throws Exception {
+    ExecutorService threads = Executors.newCachedThreadPool();
+    try (Ledger ledger = new Ledger(directory.resolve("ledger"), 1)) {
+      backUpAndStart(ledger);
+      Path pin = pinOf(ledger);
+      List<Future<byte[]>> left;
+      try (MunimentClient client = ledger.client("hefei").build()) {
+        Callable<byte[]> caller = () -> submitAndReadPin(client, pin);
+        left = threads.invokeAll(Collections.nCopies(8, caller));
+      }
+      rollBack(ledger);
+      for (Future<byte[]> note : left) {
+        Files.write(pin, note.get());
+        try (MunimentClient client = ledger.client("hefei").build()) {
+          assertMentions(
+              "rolled back",
+              assertThrows(VerificationException.class, () -> client.list(Query.all()).toList()));
+        }
+      }
+    } finally {
+      threads.shutdown();
+    }
+  }
+
+  /** Returns what a crash right after the last receipt would have left in the file. */
+  private static byte[] submitAndReadPin(MunimentClient client, Path pin) throws Exception {
+    byte[] note = null;
+    for (int i = 0; i < 10; i++) {
+      long returned = client.submit(access()).receipt().orElseThrow().checkpoint().size();
+      note = Files.readAllBytes(pin);
+      long stored = Checkpoint.parse(ByteString.copyFrom(note)).size();
+      assertTrue(stored >= returned, "the file has size " + stored + ", a receipt " + returned);
+    }
+    return note;
+  }
+
+  /** The member proves that its new history extends its own tree of the pinned size. */
+  private static void assertForkedDespiteOfferedProofs(Ledger ledger, String pinned)
+      throws Exception {
+    try (Proxy proxy = new Proxy(ledger);
+        MunimentClient client = ledger.client("hefei").endpoints(proxy.endpoints()).build()) {
+      Set<Long> starts = ConcurrentHashMap.newKeySet();
+      proxy.editOfferedProofs(
+          proofs -> {
+            proofs.forEach(proof -> starts.add(proof.getFromSize()));
+            return proofs;
+          });
+      for (Executable write :
+          List.<Executable>of(
+              () -> client.submit(access()), () -> client.submitBatch(accesses(1)))) {
+        starts.clear();
+        assertMentions("forked", assertThrows(VerificationException.class, write));
+        assertTrue(starts.contains(Checkpoint.parse(ByteString.copyFromUtf8(pinned)).size()));
+      }
+    }
+  }
+
   @Test
   void aRollbackAndAForkAreDetectedByALaterProcess(@TempDir Path directory) throws Exception {
     try (Ledger ledger = new Ledger(directory.resolve("ledger"), 1)) {
-      Path data = ledger.file("hefei/data");
-      Path empty = directory.resolve("empty");
-      Ledger.run("cp", "-a", data.toString(), empty.toString());
-      ledger.start("hefei");
+      backUpAndStart(ledger);
       try (MunimentClient client = ledger.client("hefei").build()) {
         client.submitBatch(accesses(20));
       }
-      Path pin = ledger.file("state/hefei/" + nameOf(ledger) + ".checkpoint");
+      Path pin = pinOf(ledger);
       String pinned = Files.readString(pin);
 
-      ledger.kill("hefei");
-      Files.move(data, directory.resolve("forgotten"));
-      Files.move(empty, data);
-      ledger.start("hefei");
+      rollBack(ledger);
       try (MunimentClient client = ledger.client("hefei").build();
           MunimentClient unaware =
               ledger.client("hefei").stateDirectory(directory.resolve("state")).build()) {
@@ -136,6 +216,7 @@ final class PinTest {
             "forked", assertThrows(VerificationException.class, () -> client.submit(access())));
         assertThrows(VerificationException.class, () -> client.get(leaf));
       }
+      assertForkedDespiteOfferedProofs(ledger, pinned);
       assertEquals(pinned, Files.readString(pin));
 
       Files.writeString(pin, pinned.replaceFirst("\n\\d+\n", "\n1\n"));

@@ -35,6 +35,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import muniment.client.Reason;
+import muniment.v1.Proof.ConsistencyPath;
+import muniment.v1.Proof.GetReceiptResponse;
+import muniment.v1.Submit.SubmitResponse;
 
 /**
  * A gRPC proxy in front of Hefei's member that can change messages, or drop them by returning null.
@@ -105,6 +108,28 @@ final class Proxy implements AutoCloseable {
             .setCode(code.value())
             .addDetails(Any.pack(info))
             .build());
+  }
+
+  /** Replaces the consistency proofs that come with each receipt. */
+  void editOfferedProofs(UnaryOperator<List<ConsistencyPath>> change) {
+    responses.put(
+        "Submit",
+        edit(
+            SubmitResponse.parser(),
+            response ->
+                response.toBuilder()
+                    .clearConsistency()
+                    .addAllConsistency(change.apply(response.getConsistencyList()))
+                    .build()));
+    responses.put(
+        "GetReceipt",
+        edit(
+            GetReceiptResponse.parser(),
+            response ->
+                response.toBuilder()
+                    .clearConsistency()
+                    .addAllConsistency(change.apply(response.getConsistencyList()))
+                    .build()));
   }
 
   List<String> endpoints() {

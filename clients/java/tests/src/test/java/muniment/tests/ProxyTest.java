@@ -17,7 +17,6 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.File;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -46,31 +45,17 @@ import muniment.v1.Submit.Level;
 import muniment.v1.Submit.SubmitBatchResponse;
 import muniment.v1.Submit.SubmitResponse;
 import muniment.verifier.Suite;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Responses that a proxy changes or loses. */
-final class ProxyTest {
+final class ProxyTest extends OneLedger {
   private static final Duration SHORT = Duration.ofSeconds(3);
 
-  private static Ledger ledger;
   private Proxy proxy;
   private MunimentClient client;
-
-  @BeforeAll
-  static void start(@TempDir Path directory) throws Exception {
-    ledger = Ledger.ofOne(directory.resolve("ledger"));
-  }
-
-  @AfterAll
-  static void stop() {
-    ledger.close();
-  }
 
   @BeforeEach
   void connect() throws Exception {

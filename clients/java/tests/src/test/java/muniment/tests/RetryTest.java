@@ -8,6 +8,7 @@ import static muniment.tests.Support.await;
 import static muniment.tests.Support.isSignedByClient;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -134,6 +135,7 @@ final class RetryTest {
   /** Another bureau's member may have been removed, and then waits for a leaf that never comes. */
   @Test
   void readsAndRateLimitedWritesStayWithTheOwnMember() {
+    own.editOfferedProofs(proofs -> List.of());
     try (MunimentClient client = client().build()) {
       own.refusals.put("Submit", refusal(Reason.RATE_LIMITED));
       long leaf = client.submit(access()).leaf();
@@ -141,6 +143,7 @@ final class RetryTest {
         client.receipt(leaf);
       }
       assertEquals(List.of(2L, 3L), List.of(own.calls("Submit"), own.calls("GetReceipt")));
+      assertNotEquals(0, own.calls("GetConsistencyProof"));
       assertEquals(0, other.calls("GetConsistencyProof"));
     }
   }

@@ -95,7 +95,11 @@ final class RoundTripTest {
               String index =
                   response.getReceipt().toStringUtf8().split("\nindex ")[1].split("\n")[0];
               byte[] text = receipts.get(Long.parseLong(index)).toByteArray();
-              return response.toBuilder().setReceipt(ByteString.copyFrom(text)).build();
+              // Without the offered proofs, the writer must ask for every one.
+              return response.toBuilder()
+                  .setReceipt(ByteString.copyFrom(text))
+                  .clearConsistency()
+                  .build();
             });
     AtomicInteger proven = new AtomicInteger();
     proxy.responses.put(
