@@ -117,6 +117,28 @@ func (s *portableScene) startRelay(language string, edits ...string) {
 		editContexts(s.t, s.contexts, edits...), "hefei")
 }
 
+// askJava returns the Java relay's answer to a line.
+func (s *portableScene) askJava(question string) string {
+	relay := s.relays["java"]
+	must(fmt.Fprintln(relay.input, question))(s.t)
+	return strings.TrimSpace(must(relay.output.ReadString('\n'))(s.t))
+}
+
+// awaitJavasListener expects it to be told the leaf of each sent row after this one, and nothing else.
+func (s *portableScene) awaitJavasListener(afterID string) {
+	var pairs []string
+	query := "SELECT id, leaf FROM " + s.table + " WHERE leaf IS NOT NULL AND id > " + afterID + " ORDER BY id"
+	rows := must(s.Query(query))(s.t)
+	for rows.Next() {
+		var id, leaf string
+		check(s.t, rows.Scan(&id, &leaf))
+		pairs = append(pairs, id+"="+leaf)
+	}
+	check(s.t, rows.Err())
+	want := "{" + strings.Join(pairs, ", ") + "}"
+	eventually(s.t, "the listener to have "+want, func() bool { return s.askJava("sent") == want })
+}
+
 // only lets the relays of these languages run, and suspends the others wherever they are.
 func (s *portableScene) only(running ...string) {
 	for language, relay := range s.relays {

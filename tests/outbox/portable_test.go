@@ -125,6 +125,7 @@ func TestPortableRefusedRowsAreSetAsideAndCanBeQueuedAgain(t *testing.T) {
 	onBothDatabases(t, func(t *testing.T, s *portableScene) {
 		for i, language := range languages {
 			dataSet, reasons := "dataset:"+letters(), map[string]string{}
+			lastOldID := s.value("SELECT coalesce(max(id), 0) FROM " + s.table)
 			for reason, refused := range map[string]muniment.Record{
 				"DECISION_REFUSED": withdrawal(dataSet),
 				"CLIENT_CLOCK":     publication(time.Now().Add(time.Hour), "dataset:"+letters()),
@@ -160,6 +161,10 @@ func TestPortableRefusedRowsAreSetAsideAndCanBeQueuedAgain(t *testing.T) {
 				}
 			}
 			s.verify(len(reasons)-1, i+1)
+			if language == "java" {
+				s.awaitJavasListener(lastOldID)
+				equal(t, "Java's backlog", s.askJava("backlog"), "0 waiting for 0 h, 5 set aside")
+			}
 			s.relays[language].finish(t)
 			written := s.written()
 			s.committed = slices.DeleteFunc(s.committed, func(name string) bool { return written[name].Record == nil })
@@ -196,6 +201,7 @@ func TestPortableRelaysOfAnotherBureauSetNothingAsideAndSayWhy(t *testing.T) {
 		s.exec("UPDATE " + s.table + " SET submitter = NULL")
 		s.startRelay("java", "bureau = 1", "bureau = 2")
 		s.await("submitter IS NOT NULL AND leased_until_ms = 0")
+		equal(t, "Java's backlog", s.askJava("backlog"), "2 waiting for 1 h, 0 set aside")
 		s.relays["java"].finish(t)
 		equal(t, "waiting rows", s.count("state = 'waiting'"), 2)
 

@@ -12,16 +12,21 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
 import javax.sql.DataSource;
 import muniment.client.ClientBuilder;
 import muniment.client.MunimentClient;
 import muniment.client.Outbox;
+import muniment.client.OutboxBacklog;
 import muniment.client.OutboxDialect;
 import muniment.client.OutboxRelay;
 import muniment.client.records.LedgerRecord;
 import muniment.v1.RecordOuterClass;
 
-/** A service or a relay for the outbox's tests, as main.go describes. "schema" prints the SQL. */
+/**
+ * A service or a relay for the outbox's tests, as main.go describes. "schema" prints the SQL. The
+ * relay also answers the lines "backlog" and "sent", the latter with what its listener was told.
+ */
 final class Driver {
   private static final String TABLE = System.getenv().getOrDefault("OUTBOX_TABLE", "");
 
@@ -55,12 +60,25 @@ final class Driver {
   }
 
   private static void relay(DataSource dataSource, Path contextsFile, String name)
-      throws IOException {
+      throws IOException, SQLException {
     ClientBuilder builder = MunimentClient.builder().context(contextsFile, name);
-    OutboxRelay relay = start(dataSource, builder);
+    Map<Long, Long> sent = new ConcurrentSkipListMap<>();
+    OutboxRelay relay =
+        DIALECT == null
+            ? start(dataSource, builder)
+            : OutboxRelay.start(dataSource, builder, DIALECT, sent::put);
     System.out.println("ready");
-    System.in.readAllBytes();
+    BufferedReader lines = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+    for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+      System.out.println(line.equals("sent") ? sent : describe(relay.backlog()));
+    }
     relay.close();
+  }
+
+  private static String describe(OutboxBacklog backlog) {
+    return String.format(
+        "%d waiting for %d h, %d set aside",
+        backlog.waiting(), backlog.oldestAge().toHours(), backlog.setAside());
   }
 
   private static OutboxRelay start(DataSource dataSource, ClientBuilder builder) {
