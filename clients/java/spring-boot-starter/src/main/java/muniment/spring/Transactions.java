@@ -1,8 +1,11 @@
 package muniment.spring;
 
 import java.lang.reflect.Method;
+import java.sql.Connection;
+import java.sql.SQLException;
 import javax.sql.DataSource;
 import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ReflectionUtils;
 
@@ -27,15 +30,47 @@ final class Transactions {
       throw new IllegalStateException(
           "the transaction has ended: give a @TransactionalEventListener the phase BEFORE_COMMIT");
     }
-    // JPA's manager binds a connection that is neither active nor synchronised.
-    boolean isManaged =
-        TransactionSynchronizationManager.getResource(database) instanceof ConnectionHolder holder
-            && (Boolean.TRUE.equals(ReflectionUtils.invokeMethod(IS_ACTIVE, holder))
-                || !holder.isSynchronizedWithTransaction());
-    if (!isManaged) {
+    if (!(TransactionSynchronizationManager.getResource(database) instanceof ConnectionHolder holder
+        && isManaged(holder))) {
       throw new IllegalStateException(
           "the transaction is not on the primary DataSource: use that one's transaction manager,"
               + " or pass your connection to OutboxDialect.add");
+    }
+    TransactionSynchronizationManager.registerSynchronization(new LateRow(holder.getConnection()));
+  }
+
+  /** JPA's manager binds a connection that is neither active nor synchronised. */
+  private static boolean isManaged(ConnectionHolder holder) {
+    return Boolean.TRUE.equals(ReflectionUtils.invokeMethod(IS_ACTIVE, holder))
+        || !holder.isSynchronizedWithTransaction();
+  }
+
+  /**
+   * Commits a row that was added in an {@code afterCommit} callback. To the caller of {@link
+   * #require}, that looks like an open transaction.
+   */
+  private static final class LateRow implements TransactionSynchronization {
+    private final Connection connection;
+    private boolean isInTime;
+
+    LateRow(Connection connection) {
+      this.connection = connection;
+    }
+
+    @Override
+    public void beforeCompletion() {
+      isInTime = true;
+    }
+
+    @Override
+    public void afterCompletion(int status) {
+      try {
+        if (!isInTime && status == STATUS_COMMITTED && !connection.getAutoCommit()) {
+          connection.commit();
+        }
+      } catch (SQLException e) {
+        throw new IllegalStateException("a record that was added after the commit is lost", e);
+      }
     }
   }
 }

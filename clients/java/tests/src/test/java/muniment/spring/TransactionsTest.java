@@ -19,14 +19,18 @@ import org.springframework.transaction.support.TransactionTemplate;
 class TransactionsTest {
   private final DataSource database = dataSource();
   private final List<String> outcomes = new ArrayList<>();
+  private int commits;
 
   /** Its connection does nothing, and has auto-commit turned off. */
-  private static DataSource dataSource() {
+  private DataSource dataSource() {
     Object connection =
         Proxy.newProxyInstance(
             TransactionsTest.class.getClassLoader(),
             new Class<?>[] {Connection.class},
-            (proxy, method, arguments) -> method.getReturnType() == boolean.class ? false : null);
+            (proxy, method, arguments) -> {
+              commits += method.getName().equals("commit") ? 1 : 0;
+              return method.getReturnType() == boolean.class ? false : null;
+            });
     return new SingleConnectionDataSource((Connection) connection, true);
   }
 
@@ -68,6 +72,20 @@ class TransactionsTest {
     assertEquals(
         List.of("there is no transaction", "accepted", "accepted", "the transaction has ended"),
         outcomes);
+    assertEquals(1, commits);
+  }
+
+  @Test
+  void aRowFromAnAfterCommitCallbackIsCommittedToo() {
+    TransactionSynchronization late =
+        new TransactionSynchronization() {
+          @Override
+          public void afterCommit() {
+            check();
+          }
+        };
+    inTransaction(database, () -> TransactionSynchronizationManager.registerSynchronization(late));
+    assertEquals(List.of(List.of("accepted"), 2), List.of(outcomes, commits));
   }
 
   @Test
