@@ -14,6 +14,7 @@ use crate::call::{Purpose, Reply};
 use crate::client::{Client, malformed};
 use crate::error::{Class, Error};
 use crate::offered_proofs::OfferedProofs;
+use crate::pin::StateError;
 use crate::verifier::{forked, rolled_back};
 
 /// The maximum number of checkpoints that are proven concurrently. The pin's cache holds twice as many.
@@ -136,7 +137,7 @@ impl Client {
         loop {
             let pinned = self.pin().await?;
             let Some(pinned) = pinned else {
-                if pins.replace(None, offered)? {
+                if self.store(None, offered).await? {
                     return Ok(offered.clone());
                 }
                 continue;
@@ -156,9 +157,23 @@ impl Client {
                 return Ok(pinned);
             }
             self.prove_growth(old, old, new).await?;
-            if pins.replace(Some(&pinned), offered)? {
+            if self.store(Some(pinned), offered).await? {
                 return Ok(offered.clone());
             }
+        }
+    }
+
+    /// Replaces the pin, unless another process came first. Other calls go on while its file is flushed.
+    async fn store(&self, expected: Option<Checkpoint>, new: &Checkpoint) -> Result<bool, StateError> {
+        if self.state_dir().is_none() {
+            return self.pins().replace(expected.as_ref(), new);
+        }
+        let (client, new) = (self.clone(), new.clone());
+        match tokio::task::spawn_blocking(move || client.pins().replace(expected.as_ref(), &new)).await {
+            Ok(stored) => stored,
+            Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
+            // The runtime is shutting down, and drops this task too.
+            Err(_) => std::future::pending().await,
         }
     }
 

@@ -116,7 +116,11 @@ impl Pins {
         {
             return Ok(false);
         }
-        *self.newest.lock() = Some(new.clone());
+        // The write of a cancelled call may end after a later one.
+        let mut newest = self.newest.lock();
+        if newest.as_ref().is_none_or(|it| it.body.size <= new.body.size) {
+            *newest = Some(new.clone());
+        }
         Ok(true)
     }
 
