@@ -143,3 +143,26 @@ async fn a_lone_survivor_with_a_backlog_reports_the_lost_quorum() {
     assert_eq!(refused.reason(), muniment_core::Reason::NoQuorum, "{refused}");
     scene.stop(1).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_write_for_a_checkpoint_waits_for_the_seal_but_holds_back_no_other() {
+    let never = Duration::from_secs(3_600);
+    let mut scene = Scene::bootstrap(|options| {
+        (options.timings.seal_interval, options.timings.seal_interval_min) = (never, never);
+    })
+    .await;
+    scene.make_leader(1).await;
+    let ledger_id = scene.cluster.founding().ledger_id();
+    for (id, wait) in [(1, Wait::Committed), (2, Wait::Committed), (2, Wait::Cosigned)] {
+        scene.serial += 2;
+        let number = u32::try_from(id).expect("a small id");
+        let patient = submission(&ledger_id, number, scene.serial, 1, SystemEnvironment.now(), Wait::CosignedOnly);
+        let node = scene.cluster.node(id).clone();
+        let mut held = tokio::spawn(async move { node.submit_local(patient).await });
+        assert!(tokio::time::timeout(Duration::from_millis(200), &mut held).await.is_err(), "it is held");
+        let hurried = scene.try_submit(id, 1, wait).await.expect("it is written");
+        let held = held.await.expect("it does not panic").expect("it is written");
+        assert!(held.log_index <= hurried.log_index, "it goes with the next entry");
+    }
+    scene.cluster.stop_all().await;
+}

@@ -33,12 +33,22 @@ pub struct SignedPart {
 }
 
 /// The stage that a submitter waits for. It decides when the leader marks the next seal.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wait {
     /// Durable on a majority. This gives an acknowledgement, but no evidence yet.
     Committed,
     /// Under a checkpoint that q bureaus cosigned; see [`crate::Handle::wait_cosigned`].
     Cosigned,
+    /// The same, for a submitter that has no use for the commit alone. Its entry may wait for the next seal.
+    /// Only leaders that support rules version 4 accept it from another node.
+    CosignedOnly,
+}
+
+impl Wait {
+    /// What submitters that share an admission wait for.
+    pub(crate) fn of_all(waits: impl Iterator<Item = Self>) -> Self {
+        waits.reduce(|all, next| if all == next { all } else { Self::Cosigned }).unwrap_or(Self::Committed)
+    }
 }
 
 /// The outcome of a submission's records.

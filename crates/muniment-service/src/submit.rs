@@ -91,7 +91,8 @@ async fn write(
         admit::check_clock(service, request_id)?;
     }
     let late = admit::may_expire(service, request_id).then(|| records.clone());
-    let candidates = Candidates { submissions: vec![(request_id, records)], admission, wait_for };
+    let candidates =
+        Candidates { submissions: vec![(request_id, records)], admission, wait_for, is_unary: true };
     let admitted = admit::admit(service, caller, candidates)?;
     let outcome = admit::deliver(service, caller, admitted, in_flight, deadline).await?;
     match (check_request_id(&outcome, request_id), late) {

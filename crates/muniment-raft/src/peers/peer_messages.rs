@@ -80,14 +80,23 @@ impl Kind {
 
 pub(crate) fn encode_submit(part: &SignedPart) -> Bytes {
     let mut bytes = Kind::Submit.message();
-    bytes.push(u8::from(part.wait == Wait::Cosigned));
+    bytes.push(match part.wait {
+        Wait::Committed => 0,
+        Wait::Cosigned => 1,
+        Wait::CosignedOnly => 2,
+    });
     bytes.extend_from_slice(&part.records.to_be_bytes());
     bytes.extend_from_slice(&part.bytes);
     bytes.into()
 }
 
 pub(crate) fn read_submit(reader: &mut Reader<'_>, message: &Bytes) -> Result<SignedPart, CodecError> {
-    let wait = if read_bool(reader, "wait mark")? { Wait::Cosigned } else { Wait::Committed };
+    let wait = match reader.u8()? {
+        0 => Wait::Committed,
+        1 => Wait::Cosigned,
+        2 => Wait::CosignedOnly,
+        found => return Err(CodecError::Unknown { what: "wait mark", found }),
+    };
     let records = reader.u32()?;
     Ok(SignedPart { bytes: message.slice(reader.at()..), records, wait })
 }

@@ -12,7 +12,7 @@ use muniment_core::limits::{BATCH_BYTES_MAX, BATCH_RECORDS_MAX};
 use prost::Message as _;
 
 use crate::messages::Waiting;
-use crate::submission::Submission;
+use crate::submission::{Submission, Wait};
 
 /// Bytes of a part beside its records: type, length, counts, root, key, signature.
 pub(super) const PART_OVERHEAD: usize = 256;
@@ -20,6 +20,10 @@ pub(super) const PART_OVERHEAD: usize = 256;
 const SUBMISSION_OVERHEAD: usize = 20;
 
 impl Waiting {
+    pub(super) fn wait(&self) -> Wait {
+        Wait::of_all(self.submissions.iter().map(|submission| submission.wait))
+    }
+
     pub(super) fn records(&self) -> usize {
         self.submissions.iter().map(|submission| submission.records.len()).sum()
     }
@@ -71,9 +75,12 @@ impl AdmissionQueue {
         self.queued.push_back(Queued { records: waiting.records(), waiting, bytes, streams });
     }
 
-    /// Takes the submissions for one admission, if `may_go` accepts it, given whether it is full. Its streams
-    /// are in flight until [`Self::finish`].
-    pub(super) fn take(&mut self, may_go: impl FnOnce(bool) -> bool) -> Option<(Vec<Waiting>, Streams)> {
+    /// Takes the submissions for one admission, if `may_go` accepts it, given whether it is full and what it
+    /// waits for. Its streams are in flight until [`Self::finish`].
+    pub(super) fn take(
+        &mut self,
+        may_go: impl FnOnce(bool, Wait) -> bool,
+    ) -> Option<(Vec<Waiting>, Streams)> {
         let (mut bytes, mut records, mut is_full) = (BATCH_HEADER_LENGTH + PART_OVERHEAD, 0, false);
         let (mut chosen, mut held) = (Vec::new(), BTreeSet::new());
         for (position, it) in self.queued.iter().enumerate() {
@@ -88,7 +95,8 @@ impl AdmissionQueue {
             }
             chosen.push(position);
         }
-        if chosen.is_empty() || !may_go(is_full) {
+        let wait = Wait::of_all(chosen.iter().map(|position| self.queued[*position].waiting.wait()));
+        if chosen.is_empty() || !may_go(is_full, wait) {
             return None;
         }
         let (mut group, mut streams) = (Vec::with_capacity(chosen.len()), Streams::new());
@@ -113,7 +121,6 @@ mod tests {
     use muniment_core::{Blind, RequestId, v1};
 
     use super::*;
-    use crate::submission::Wait;
 
     /// A submission with a record for each stream name. An empty name gives one without a stream.
     fn waiting(number: u8, streams: &[&str]) -> Waiting {
@@ -128,7 +135,7 @@ mod tests {
     }
 
     fn take(queue: &mut AdmissionQueue) -> (Vec<u8>, Streams) {
-        let (group, streams) = queue.take(|_| true).unwrap_or_default();
+        let (group, streams) = queue.take(|_, _| true).unwrap_or_default();
         (group.iter().map(|it| it.submissions[0].request_id.0[0]).collect(), streams)
     }
 
@@ -151,9 +158,9 @@ mod tests {
     fn an_admission_is_full_only_if_a_submission_does_not_fit() {
         let mut queue = AdmissionQueue::default();
         queue.push(waiting(1, &[""; BATCH_RECORDS_MAX]));
-        assert!(queue.take(|is_full| is_full).is_none());
+        assert!(queue.take(|is_full, _| is_full).is_none());
         queue.push(waiting(2, &[""]));
-        assert_eq!(queue.take(|is_full| is_full).map(|(group, _)| group.len()), Some(1));
+        assert_eq!(queue.take(|is_full, _| is_full).map(|(group, _)| group.len()), Some(1));
         assert_eq!(take(&mut queue).0, [2]);
     }
 }

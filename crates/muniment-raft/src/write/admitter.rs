@@ -69,18 +69,23 @@ impl<R: Environment> Admitter<R> {
     pub(crate) async fn run(mut self) {
         let (mut queue, mut flights) = (AdmissionQueue::default(), FuturesUnordered::new());
         let mut next_at = Duration::ZERO;
+        // The admissions in flight that the leader may hold until its next seal. Only their like wait for them.
+        let mut patient = 0;
         loop {
             let window = Window::of(window::to_leader(&self.core) + window::to_majority(&self.core));
             let (now, mut pause) = (self.core.time.uptime.elapsed(), None);
             loop {
-                let may_go = |is_full: bool| {
-                    let has_room = window.has_room(flights.len(), is_full);
+                let may_go = |is_full: bool, wait: Wait| {
+                    let ahead = flights.len() - if wait == Wait::CosignedOnly { 0 } else { patient };
+                    let has_room = window.has_room(ahead, is_full);
                     let is_early = !flights.is_empty() && !is_full && now < next_at;
                     pause = (has_room && is_early).then(|| next_at.saturating_sub(now));
                     has_room && !is_early
                 };
                 let Some((group, streams)) = queue.take(may_go) else { break };
-                flights.push(self.send(group, streams));
+                let is_patient = wait_of(&group) == Wait::CosignedOnly;
+                patient += usize::from(is_patient);
+                flights.push(self.send(group, streams).map(move |streams| (streams, is_patient)));
                 next_at = now + PACE;
             }
             let mut stopped = std::pin::pin!(self.core.lifecycle.stopped().fuse());
@@ -88,7 +93,10 @@ impl<R: Environment> Admitter<R> {
                 std::pin::pin!(pause.map_or_else(Fuse::terminated, |it| R::Runtime::sleep(it).fuse()));
             futures::select_biased! {
                 () = stopped => return,
-                streams = flights.select_next_some() => queue.finish(&streams),
+                (streams, is_patient) = flights.select_next_some() => {
+                    patient -= usize::from(is_patient);
+                    queue.finish(&streams);
+                }
                 waiting = self.submissions.recv().fuse() => match waiting {
                     Some(waiting) => queue.push(waiting),
                     None => return,
@@ -145,12 +153,15 @@ fn sign<R: Environment>(core: &Core<R>, key: &SigningKey, now: UnixMillis, group
     let (suite, origin) = (core.membership.suite(), core.membership.origin());
     let digests = record_digests(suite, records.iter().map(|record| (&record.blind, record.bytes)));
     let admission = Admission::sign(suite, origin, key, now, submissions, digests);
-    let wait = in_order().map(|submission| submission.wait).max().unwrap_or(Wait::Committed);
     SignedPart {
         bytes: encode_admission_part(&admission, &records).into(),
         records: u32::try_from(records.len()).expect("the queue bounds a part"),
-        wait,
+        wait: wait_of(group),
     }
+}
+
+fn wait_of(group: &[Waiting]) -> Wait {
+    Wait::of_all(group.iter().map(Waiting::wait))
 }
 
 /// Gives each submission, or group, its own records' outcomes.

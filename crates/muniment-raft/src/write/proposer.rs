@@ -1,7 +1,8 @@
-//! Turns parts into Raft entries, batching them without a timer.
+//! Turns parts into Raft entries.
 //!
 //! All waiting parts go into one entry. A second entry is sent while the first is in flight only if it is
-//! full, if entries are slow, or if the [`Window`] for a distant quorum has room.
+//! full, if entries are slow, or if the [`Window`] for a distant quorum has room. Parts whose submitters
+//! need only a checkpoint wait until the next seal is due, and share its entry.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -112,6 +113,12 @@ impl PartQueue {
 
     fn fills_an_entry(&self) -> bool {
         self.bytes >= BATCH_BYTES_MAX / 2 || self.records >= BATCH_RECORDS_MAX
+    }
+
+    /// Whether there are parts, and none of them gains by an entry before the next seal.
+    fn awaits_seal(&self) -> bool {
+        let is_patient = |proposal: &Proposal| proposal.part.wait == Wait::CosignedOnly;
+        !self.is_empty() && !self.fills_an_entry() && self.parts.values().flatten().all(is_patient)
     }
 
     /// Takes parts for one entry: one of each node in turn, while they fit.
@@ -242,6 +249,9 @@ impl<R: Environment> Proposer<R> {
     /// The parts of the next entry, if one may be sent now. Empty if the entry only carries a mark.
     fn next_entry(&mut self, in_flight: usize) -> Option<Vec<Proposal>> {
         self.pace.distance = window::to_majority(&self.core);
+        if !self.hold().is_zero() {
+            return None;
+        }
         let is_slow = self.pace.latency > SLOW_LATENCY;
         if !self.queue.is_empty() && self.window().has_room(in_flight, self.queue.fills_an_entry() || is_slow)
         {
@@ -252,6 +262,15 @@ impl<R: Environment> Proposer<R> {
             || self.snapshot_is_due() && self.core.time.uptime.elapsed() >= self.pace.quiet_until;
         let seal_alone = sealed_too_late() || in_flight == 0 && snapshot_too_late();
         seal_alone.then(Vec::new)
+    }
+
+    /// How long the waiting parts are still held for the next seal.
+    fn hold(&self) -> Duration {
+        if !self.queue.awaits_seal() || !self.may_mark() {
+            return Duration::ZERO;
+        }
+        let interval = self.pace.interval(&self.core.timings, true, self.core.gauges.seal_round());
+        (self.pace.last_mark + interval).saturating_sub(self.core.time.uptime.elapsed())
     }
 
     /// Whether an entry may carry only a seal mark, once that is due. At a distance, a waiting submitter's
@@ -325,8 +344,13 @@ impl<R: Environment> Proposer<R> {
             .saturating_sub(self.core.time.uptime.elapsed())
     }
 
-    /// Completes when an empty entry is due to seal the end of a burst.
+    /// Completes when held parts are due, or an empty entry that seals the end of a burst.
     fn until_seal_is_due(&self, in_flight: usize) -> BoxFuture<'static, ()> {
+        let hold = self.hold();
+        // The hold may have ended since the parts were left in the queue.
+        if !hold.is_zero() || !self.queue.is_empty() && self.window().has_room(in_flight, false) {
+            return Box::pin(R::Runtime::sleep(hold));
+        }
         if !self.may_seal_alone(in_flight) {
             // This is checked again after the next event, such as a new leader's blank entry.
             let again = R::Runtime::sleep(self.core.timings.seal_interval);
@@ -346,12 +370,12 @@ impl<R: Environment> Proposer<R> {
             let flight = Flight { parts: Vec::new(), mark: SealMark::None, proposed_at: now, result: None };
             return Box::pin(std::future::ready(flight));
         }
-        let waits = proposals.iter().any(|proposal| proposal.part.wait == Wait::Cosigned);
+        let waits = proposals.iter().any(|proposal| proposal.part.wait != Wait::Committed);
+        let interval = self.pace.interval(&self.core.timings, waits, self.core.gauges.seal_round());
         if !proposals.is_empty() {
             self.pace.is_shared =
                 proposals.iter().map(|proposal| record_count(&proposal.part)).sum::<usize>() > 1;
         }
-        let interval = self.pace.interval(&self.core.timings, waits, self.core.gauges.seal_round());
         let sealed = proposals.is_empty() || now.saturating_sub(self.pace.last_mark) >= interval;
         let mark = match (self.snapshot_is_due(), sealed) {
             (true, _) => SealMark::Derive,

@@ -183,7 +183,12 @@ impl Writer {
 
     fn candidates(&self, items: &[Item], admission: Option<Admission>) -> Candidates {
         let submissions = items.iter().map(|item| (item.request_id, vec![item.record.clone()]));
-        Candidates { submissions: submissions.collect(), admission, wait_for: *self.wait_for.borrow() }
+        Candidates {
+            submissions: submissions.collect(),
+            admission,
+            wait_for: *self.wait_for.borrow(),
+            is_unary: false,
+        }
     }
 
     /// Passes a result to the responder. It is dropped if the responder has stopped.

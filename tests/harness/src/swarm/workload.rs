@@ -273,7 +273,8 @@ impl Client {
             let Some((id, mode)) = self.choose(&sent) else { continue };
             sent.push((id, mode));
             let cosigned = self.random.chance(self.cosigned_percent);
-            let wait = if cosigned { Wait::Cosigned } else { Wait::Committed };
+            let wait =
+                if cosigned { [Wait::Cosigned, Wait::CosignedOnly][sent.len() % 2] } else { Wait::Committed };
             let (sender, via, in_flight) = (self.sender.clone(), self.via(mode), Arc::clone(&in_flight));
             in_flight.fetch_add(1, Ordering::Relaxed);
             drop(SimRuntime::spawn(async move {

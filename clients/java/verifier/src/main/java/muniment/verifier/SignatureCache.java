@@ -2,35 +2,29 @@ package muniment.verifier;
 
 import com.google.protobuf.ByteString;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Remembers valid signatures: the receipts of one batch share their admission and checkpoint. */
+/** Remembers signatures: the receipts of one batch share their admission and checkpoint. */
 final class SignatureCache {
   static final SignatureCache NONE = new SignatureCache(0);
 
   private final int capacity;
-  private final Set<List<ByteString>> valid = ConcurrentHashMap.newKeySet();
+  private final Map<List<ByteString>, Boolean> results = new ConcurrentHashMap<>();
 
   SignatureCache(int capacity) {
     this.capacity = capacity;
   }
 
+  /** Threads that ask for the same signature wait for one verification. */
   boolean verifies(Ed25519Key key, ByteString message, ByteString signature) {
-    if (capacity == 0) {
+    if (capacity == 0 || signature.size() != Ed25519Key.SIGNATURE_BYTES) {
       return key.verifies(message, signature);
     }
-    List<ByteString> signed = List.of(key.bytes(), message, signature);
-    if (valid.contains(signed)) {
-      return true;
+    if (results.size() >= capacity) {
+      results.clear();
     }
-    if (!key.verifies(message, signature)) {
-      return false;
-    }
-    if (valid.size() >= capacity) {
-      valid.clear();
-    }
-    valid.add(signed);
-    return true;
+    return results.computeIfAbsent(
+        List.of(key.bytes(), message, signature), signed -> key.verifies(message, signature));
   }
 }
