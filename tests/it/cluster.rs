@@ -156,7 +156,8 @@ async fn a_write_for_a_checkpoint_waits_for_the_seal_but_holds_back_no_other() {
     for (id, wait) in [(1, Wait::Committed), (2, Wait::Committed), (2, Wait::Cosigned)] {
         scene.serial += 2;
         let number = u32::try_from(id).expect("a small id");
-        let patient = submission(&ledger_id, number, scene.serial, 1, SystemEnvironment.now(), Wait::CosignedOnly);
+        let patient =
+            submission(&ledger_id, number, scene.serial, 1, SystemEnvironment.now(), Wait::CosignedOnly);
         let node = scene.cluster.node(id).clone();
         let mut held = tokio::spawn(async move { node.submit_local(patient).await });
         assert!(tokio::time::timeout(Duration::from_millis(200), &mut held).await.is_err(), "it is held");

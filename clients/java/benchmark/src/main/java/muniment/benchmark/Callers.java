@@ -18,9 +18,15 @@ import muniment.client.MunimentClient;
 import muniment.client.Submitted;
 import muniment.client.records.LedgerRecord;
 import muniment.v1.RecordOuterClass.Record;
+import muniment.verifier.InvalidEvidenceException;
+import muniment.verifier.Receipt;
+import muniment.verifier.ReceiptVerifier;
 
 /** The program that {@code crates/muniment-local/src/bench/library.rs} describes. */
 final class Callers {
+  private static final int WARM_UP_CALLS = 20_000;
+  private static final int CALLS_PER_VERIFICATION = 10;
+
   private final Confirmation confirmation;
   private final AtomicLong serial = new AtomicLong();
   private volatile boolean isStopping;
@@ -30,7 +36,7 @@ final class Callers {
   }
 
   void run(Path contextsFile, List<String> contexts)
-      throws IOException, InterruptedException, ExecutionException {
+      throws IOException, InterruptedException, ExecutionException, InvalidEvidenceException {
     ExecutorService threads = Executors.newCachedThreadPool();
     List<MunimentClient> clients = new ArrayList<>();
     List<Future<String>> workers = new ArrayList<>();
@@ -41,6 +47,9 @@ final class Callers {
         Record record = Record.parseFrom(Files.readAllBytes(file));
         MunimentClient client = MunimentClient.builder().context(contextsFile, parts[0]).build();
         clients.add(client);
+        if (clients.size() == 1) {
+          compile(client, record);
+        }
         for (int left = Integer.parseInt(parts[1]); left > 0; left--) {
           workers.add(threads.submit(() -> work(parts[0], client, record)));
         }
@@ -54,6 +63,21 @@ final class Callers {
     } finally {
       threads.shutdownNow();
       clients.forEach(MunimentClient::close);
+    }
+  }
+
+  /**
+   * Gets the library's code compiled, as it is in a service that has run for a while. Under the
+   * load, the JVM's compiler would get too little of the shared cores to finish.
+   */
+  private void compile(MunimentClient client, Record template) throws InvalidEvidenceException {
+    ReceiptVerifier verifier = ReceiptVerifier.of(client.trustFile());
+    long leaf = client.submit(LedgerRecord.fromMessage(template)).leaf();
+    for (int call = 0; call < WARM_UP_CALLS; call++) {
+      Receipt receipt = client.receipt(leaf);
+      if (call % CALLS_PER_VERIFICATION == 0) {
+        verifier.verify(receipt.toByteArray());
+      }
     }
   }
 
