@@ -161,9 +161,13 @@ async fn a_write_for_a_checkpoint_waits_for_the_seal_but_holds_back_no_other() {
         let node = scene.cluster.node(id).clone();
         let mut held = tokio::spawn(async move { node.submit_local(patient).await });
         assert!(tokio::time::timeout(Duration::from_millis(200), &mut held).await.is_err(), "it is held");
-        let hurried = scene.try_submit(id, 1, wait).await.expect("it is written");
+        // On a busy machine, the first of these may reach the leader before it.
+        let mut entries = Vec::new();
+        while !held.is_finished() {
+            entries.push(scene.try_submit(id, 1, wait).await.expect("it is written").log_index);
+        }
         let held = held.await.expect("it does not panic").expect("it is written");
-        assert!(held.log_index <= hurried.log_index, "it goes with the next entry");
+        assert!(entries.contains(&held.log_index), "it goes with the next entry");
     }
     scene.cluster.stop_all().await;
 }

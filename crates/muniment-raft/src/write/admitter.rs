@@ -69,7 +69,7 @@ impl<R: Environment> Admitter<R> {
     pub(crate) async fn run(mut self) {
         let (mut queue, mut flights) = (AdmissionQueue::default(), FuturesUnordered::new());
         let mut next_at = Duration::ZERO;
-        // The admissions in flight that the leader may hold until its next seal. Only their like wait for them.
+        // How many admissions in flight the leader may hold for its next seal. They block no other kind.
         let mut patient = 0;
         loop {
             let window = Window::of(window::to_leader(&self.core) + window::to_majority(&self.core));

@@ -45,6 +45,18 @@ pub(crate) fn report(ledger: &Ledger, bureau: &str, (exchange, from_ms): (&str, 
     ledger.submit(bureau, &record)["leaf"].as_u64().unwrap()
 }
 
+fn a_search_for_a_person_reaches_only_the_own_member(ledger: &Ledger, endpoints: &Value) {
+    let [own, other] = [0, 1].map(|i| endpoints[i].as_str().unwrap());
+    let search = |endpoints: String| {
+        run(ledger, "bozhou", &format!("context set bozhou {endpoints}")).expect_code(0);
+        run(ledger, "bozhou", &format!("query --unproven --subject-tag {}", "ab".repeat(32)))
+    };
+    let refused = search(format!("--endpoint {other}")).stderr;
+    assert!(refused.contains("it belongs to another bureau, and is not asked"), "{refused}");
+    let asked = search(format!("--endpoint {other} --endpoint {own}")).expect_code(6).stderr;
+    assert!(asked.contains(&format!("Query at {own}:")), "{asked}");
+}
+
 #[test]
 fn a_query_is_answered_completely_saved_and_verified_offline() {
     let ledger = audited();
@@ -83,15 +95,7 @@ fn a_query_is_answered_completely_saved_and_verified_offline() {
     let endpoints = &json(&run(&ledger, "bozhou", "context show -o json"))["context"]["endpoints"];
     let refused = query("bozhou", "--data-set dataset:a --unproven").expect_code(6).stderr;
     assert!(refused.contains(&format!("Query at {}:", endpoints[0].as_str().unwrap())), "{refused}");
-    let [own, other] = [0, 1].map(|i| endpoints[i].as_str().unwrap());
-    let search = |endpoints: String| {
-        run(&ledger, "bozhou", &format!("context set bozhou {endpoints}")).expect_code(0);
-        query("bozhou", &format!("--unproven --subject-tag {}", "ab".repeat(32)))
-    };
-    let refused = search(format!("--endpoint {other}")).stderr;
-    assert!(refused.contains("it belongs to another bureau, and is not asked"), "{refused}");
-    let asked = search(format!("--endpoint {other} --endpoint {own}")).expect_code(6).stderr;
-    assert!(asked.contains(&format!("Query at {own}:")), "{asked}");
+    a_search_for_a_person_reaches_only_the_own_member(&ledger, endpoints);
     for wrong in ["--data-set a", "--provider nobody", "--subject-tag ab", "--since 2023-12 --until 2023-11"]
     {
         query("auditor", wrong).expect_code(2);
