@@ -83,7 +83,9 @@ func (c *Client) accept(ctx context.Context, offers ...offer) error {
 func (c *Client) awaitTurn(ctx context.Context, offers []offer, mayReuse bool) (hasTurn bool, _ error) {
 	for {
 		areRecent, changed := c.pin.areRecent(offers)
-		if areRecent && mayReuse {
+		if !mayReuse {
+			changed = nil // Waking up would only lose the call's place in the queue.
+		} else if areRecent {
 			return false, nil
 		}
 		select {

@@ -149,6 +149,7 @@ async fn a_write_for_a_checkpoint_waits_for_the_seal_but_holds_back_no_other() {
     let never = Duration::from_secs(3_600);
     let mut scene = Scene::bootstrap(|options| {
         (options.timings.seal_interval, options.timings.seal_interval_min) = (never, never);
+        options.timings.peer_call = never;
     })
     .await;
     scene.make_leader(1).await;

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::pin::pin;
+use std::sync::Arc;
 
 use futures::future::{Either, join, join_all, select};
 use muniment_core::checkpoint::{Checkpoint, CheckpointBody};
 use muniment_core::{Reason, TreeSize};
 use muniment_proto::proof::ConsistencyProof;
 use muniment_proto::{metadata, v1};
-use tokio::sync::Notify;
+use tokio::sync::{Notify, OwnedMutexGuard};
 
 use crate::call::{Purpose, Reply};
 use crate::client::{Client, malformed};
@@ -29,10 +30,13 @@ pub(crate) enum Source {
     Newest,
 }
 
+/// A write of the pin keeps the turn if its call is cancelled, so that no call reads an unflushed pin.
+type Turn = Arc<OwnedMutexGuard<()>>;
+
 /// Lets one task at a time compare checkpoints with the pin.
 #[derive(Default)]
 pub(crate) struct Comparisons {
-    turn: tokio::sync::Mutex<()>,
+    turn: Arc<tokio::sync::Mutex<()>>,
     /// The checkpoints of receipts that wait for their turn. The task that has the turn proves them all.
     waiting: parking_lot::Mutex<BTreeMap<TreeSize, Checkpoint>>,
     /// Wakes the waiting tasks when checkpoints were proven and the pin is stored.
@@ -81,23 +85,23 @@ impl Client {
             self.comparisons().wait(&offered);
         }
         // A task whose checkpoint another one has pinned leaves the queue, and waits for no later flush.
-        let mut turn = pin!(self.comparisons().turn.lock());
-        let _turn = loop {
+        let mut turn = pin!(Arc::clone(&self.comparisons().turn).lock_owned());
+        let turn = loop {
             let proven = self.comparisons().proven.notified();
             if let Some(newest) = known() {
                 return Ok(newest);
             }
             if let Either::Left((turn, _)) = select(turn.as_mut(), pin!(proven)).await {
-                break turn;
+                break Arc::new(turn);
             }
         };
         if source == Source::Receipt && known().is_none() {
-            Box::pin(self.prove_waiting(call, endpoint)).await?;
+            Box::pin(self.prove_waiting(&turn, call, endpoint)).await?;
         }
         if let Some(newest) = known() {
             return Ok(newest);
         }
-        let newest = self.prove_and_pin(call, endpoint, &offered).await?;
+        let newest = self.prove_and_pin(&turn, call, endpoint, &offered).await?;
         pins.mark_proven(&offered.body);
         self.comparisons().proven.notify_waiters();
         Ok(newest)
@@ -105,13 +109,13 @@ impl Client {
 
     /// Proves all waiting checkpoints in at most one round trip, and stores the pin once. One that fails is
     /// left for its own task, which repeats the proof and reports the fault.
-    async fn prove_waiting(&self, call: &'static str, endpoint: &str) -> Result<(), Error> {
+    async fn prove_waiting(&self, turn: &Turn, call: &'static str, endpoint: &str) -> Result<(), Error> {
         let is_unproven =
             |it: &Checkpoint| !self.is_proven(&it.body) && self.verifier().checkpoint(it).is_ok();
         let mut older: Vec<Checkpoint> = self.comparisons().take().filter(is_unproven).collect();
         let Some(newest) = older.pop().filter(|_| !older.is_empty()) else { return Ok(()) };
         let proofs = join_all(older.iter().map(|it| self.prove_growth(&newest.body, &it.body, &newest.body)));
-        match join(self.prove_and_pin(call, endpoint, &newest), proofs).await {
+        match join(self.prove_and_pin(turn, call, endpoint, &newest), proofs).await {
             (Ok(_), proofs) => {
                 let proven = older.iter().zip(proofs).filter(|(_, proof)| proof.is_ok());
                 proven.map(|(it, _)| it).chain([&newest]).for_each(|it| self.pins().mark_proven(&it.body));
@@ -126,6 +130,7 @@ impl Client {
     /// The part of [`Self::accept_checkpoint`] for an unproven checkpoint. Only one task runs it at a time.
     async fn prove_and_pin(
         &self,
+        turn: &Turn,
         call: &'static str,
         endpoint: &str,
         offered: &Checkpoint,
@@ -137,7 +142,7 @@ impl Client {
         loop {
             let pinned = self.pin().await?;
             let Some(pinned) = pinned else {
-                if self.store(None, offered).await? {
+                if self.store(turn, None, offered).await? {
                     return Ok(offered.clone());
                 }
                 continue;
@@ -157,19 +162,28 @@ impl Client {
                 return Ok(pinned);
             }
             self.prove_growth(old, old, new).await?;
-            if self.store(Some(pinned), offered).await? {
+            if self.store(turn, Some(pinned), offered).await? {
                 return Ok(offered.clone());
             }
         }
     }
 
     /// Replaces the pin, unless another process came first. Other calls go on while its file is flushed.
-    async fn store(&self, expected: Option<Checkpoint>, new: &Checkpoint) -> Result<bool, StateError> {
+    async fn store(
+        &self,
+        turn: &Turn,
+        expected: Option<Checkpoint>,
+        new: &Checkpoint,
+    ) -> Result<bool, StateError> {
         if self.state_dir().is_none() {
             return self.pins().replace(expected.as_ref(), new);
         }
-        let (client, new) = (self.clone(), new.clone());
-        match tokio::task::spawn_blocking(move || client.pins().replace(expected.as_ref(), &new)).await {
+        let (client, new, turn) = (self.clone(), new.clone(), Arc::clone(turn));
+        let write = move || {
+            let _turn = turn;
+            client.pins().replace(expected.as_ref(), &new)
+        };
+        match tokio::task::spawn_blocking(write).await {
             Ok(stored) => stored,
             Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
             // The runtime is shutting down, and drops this task too.

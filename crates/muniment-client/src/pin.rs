@@ -116,11 +116,7 @@ impl Pins {
         {
             return Ok(false);
         }
-        // The write of a cancelled call may end after a later one.
-        let mut newest = self.newest.lock();
-        if newest.as_ref().is_none_or(|it| it.body.size <= new.body.size) {
-            *newest = Some(new.clone());
-        }
+        *self.newest.lock() = Some(new.clone());
         Ok(true)
     }
 

@@ -170,9 +170,13 @@ pub(crate) fn admit(service: &Service, caller: &Caller, candidates: Candidates) 
     Ok(Admitted::Own(candidates.submissions.into_iter().map(submission).collect()))
 }
 
-/// Whether every possible leader knows [`Wait::CosignedOnly`], which came with rules version 4.
+/// Whether every possible leader knows [`Wait::CosignedOnly`], which came with rules version 4. A founder
+/// with an earlier release halts only at the first batch.
 fn has_current_leaders(service: &Service) -> bool {
-    service.node.view().is_ok_and(|view| view.state.head().rules >= RulesVersion::FOLLOW_UP)
+    service
+        .node
+        .view()
+        .is_ok_and(|view| view.state.head().rules >= RulesVersion::FOLLOW_UP && view.size.0 > 0)
 }
 
 /// Checks the admission's signature early. Apply checks its key again, against the state at its entry.

@@ -270,7 +270,9 @@ impl<R: Environment> Proposer<R> {
             return Duration::ZERO;
         }
         let interval = self.pace.interval(&self.core.timings, true, self.core.gauges.seal_round());
-        (self.pace.last_mark + interval).saturating_sub(self.core.time.uptime.elapsed())
+        // Whatever interval is configured, a forwarded part must not time out.
+        let due = self.pace.last_mark + interval.min(self.core.timings.peer_call);
+        due.saturating_sub(self.core.time.uptime.elapsed())
     }
 
     /// Whether an entry may carry only a seal mark, once that is due. At a distance, a waiting submitter's
