@@ -78,7 +78,7 @@ func TestOnePersonsImportedAccessesOfTwoYears(t *testing.T) {
 	running.want("/v2/usagePeriod", `200 {"periodStart":"2025-01-01T00:00:00Z"}`)
 }
 
-func TestOnlyAProvenSearchGoesBeyondTheFirstEndpoint(t *testing.T) {
+func TestASearchFindsTheOwnMemberBehindAnotherEndpoint(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, munimenttest.WithMembers(1))
 	s.submit(s.hefei, 1, access("found", s.tag(anna, 2025)))
@@ -96,7 +96,7 @@ func TestOnlyAProvenSearchGoesBeyondTheFirstEndpoint(t *testing.T) {
 		requests.Go(func() { a.wantActions("userCode="+anna, 1, "found") })
 	}
 	requests.Wait()
-	s.start("-contexts", file, "-timeout", "2s").want("/v2/findUsage?userCode="+anna, "500")
+	s.start("-contexts", file).wantActions("userCode="+anna, 1, "found")
 }
 
 // access returns an access whose exchange ID and purpose are the name.
