@@ -82,9 +82,6 @@ func (c *Client) Submit(ctx context.Context, record Record, opts ...SubmitOption
 	}
 	w := newWrite(methodSubmit, opts)
 	w.submission = submission{c.clock.newRequestID(), []*prepared{p}}
-	if w.fixedID != nil {
-		w.id = *w.fixedID
-	}
 	outcomes, err := c.submit(ctx, w)
 	if err != nil {
 		return Result{}, err
@@ -159,9 +156,16 @@ func (c *Client) submit(ctx context.Context, w write) ([]outcome, error) {
 	defer c.pending.done()
 	ctx, cancel := c.withDeadline(ctx)
 	defer cancel()
+	if w.fixedID != nil {
+		w.id = *w.fixedID
+	}
 	outcomes, err := c.send(ctx, &w)
-	if refusal, ok := err.(*RefusedError); ok && refusal.isOfTime() && w.fixedID == nil {
-		outcomes, err = c.sendMissing(ctx, &w, refusal)
+	if refusal, ok := err.(*RefusedError); ok && refusal.isOfTime() {
+		if w.fixedID == nil {
+			outcomes, err = c.sendMissing(ctx, &w, refusal)
+		} else if ledgerTime, ok := refusal.number("ledger_time_ms"); ok {
+			c.clock.follow(fromMillis(ledgerTime)) // The next admission is signed with this time.
+		}
 	}
 	if err != nil {
 		return nil, w.failed(err)

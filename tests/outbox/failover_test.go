@@ -25,6 +25,7 @@ func TestABatchThatOutlivesItsDatabaseCausesNoFlag(t *testing.T) {
 		s.commit(accesses(3)...)
 		promote := s.backUp(laggingStandby)
 		s.commit(access(time.Now().Add(-time.Minute)))
+		s.committed = s.committed[:len(s.committed)-1]
 
 		isHeld, resume, isSent := make(chan struct{}), make(chan struct{}), make(chan error, 1)
 		stop := runRelay(t, outbox.Relay{
@@ -48,14 +49,14 @@ func TestABatchThatOutlivesItsDatabaseCausesNoFlag(t *testing.T) {
 		s.service.finish(t)
 		promote()
 		s.relay(language)
-		// A relay that does not wait sends the three rows in this time.
-		for end := time.Now().Add(10 * time.Second); time.Now().Before(end) && s.count(unfinished) > 0; {
-			time.Sleep(100 * time.Millisecond)
-		}
+		// The batch is held for longer than any relay waits, as a proxy or a frozen member could.
+		s.awaitNone(unfinished)
 		close(resume)
-		check(t, <-isSent)
+		if err := <-isSent; !strings.Contains(fmt.Sprint(err), "request_id: its time is") {
+			t.Errorf("got %v, want the late batch to have expired", err)
+		}
 		s.verify(0)
-		equal(t, "orphans", s.value("SELECT count(*) FROM muniment_outbox_orphans"), "1")
+		equal(t, "orphans", s.value("SELECT count(*) FROM muniment_outbox_orphans"), "0")
 	})
 }
 

@@ -3,6 +3,7 @@ package outbox
 import (
 	"log/slog"
 	"testing"
+	"time"
 )
 
 func TestWhenTheFenceCloses(t *testing.T) {
@@ -20,8 +21,24 @@ func TestWhenTheFenceCloses(t *testing.T) {
 		"only the rows are restored":       {running, origin{database: "a", incarnation: "2", isRestored: true}, true},
 	} {
 		f := fence{log: slog.New(slog.DiscardHandler), seen: c.before}
-		if f.note(c.now); f.isOpen() == c.waits {
+		if f.note(c.now); f.opensAt.IsZero() == c.waits {
 			t.Errorf("%s: got the wait %v, want %v", name, !c.waits, c.waits)
 		}
 	}
+}
+
+func TestTheFenceOpensOnlyAfterTheLedgerHasPassedEveryDeadline(t *testing.T) {
+	f := fence{log: slog.New(slog.DiscardHandler)}
+	f.note(origin{database: "a"})
+	expect := func(ledgerTimeMs uint64, want bool) {
+		t.Helper()
+		if got, err := f.isOpen(func() (uint64, error) { return ledgerTimeMs, nil }); got != want || err != nil {
+			t.Fatalf("at %d: got %v, %v, want %v", ledgerTimeMs, got, err, want)
+		}
+	}
+	expect(1000, false)
+	expect(1001+lifetimeMs, false)
+	f.opensAt = time.Now()
+	expect(1000+lifetimeMs, false)
+	expect(1001+lifetimeMs, true)
 }

@@ -56,9 +56,10 @@ func (s *numberedSender) step(ctx context.Context) (didWork bool, err error) {
 		return false, err
 	}
 	switch s.fence.note(origin); {
-	case !origin.isChecked && !s.fence.isOpen():
-		return false, nil
 	case !origin.isChecked:
+		if isOpen, err := s.fence.isOpen(func() (uint64, error) { return flush(ctx, s.client) }); !isOpen {
+			return false, err
+		}
 		return true, s.compare(ctx)
 	case origin.isRestored:
 		return true, s.table.requestCheck(ctx)
@@ -67,8 +68,12 @@ func (s *numberedSender) step(ctx context.Context) (didWork bool, err error) {
 	if err != nil || len(batch) == 0 {
 		return false, err
 	}
-	if err := s.fence.flush(ctx, s.client); err != nil {
-		return false, err
+	if s.fence.ledgerTimeMs == 0 {
+		ledgerTimeMs, err := flush(ctx, s.client)
+		if err != nil {
+			return false, err
+		}
+		s.fence.follow(ledgerTimeMs)
 	}
 	isBehind, err := s.isBehindLedger(ctx)
 	switch {
@@ -129,10 +134,20 @@ func (s *numberedSender) submit(ctx context.Context, batch []numberedRow) (_ []w
 func (s *numberedSender) write(ctx context.Context, records []muniment.Record) ([]muniment.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	if origin, err := s.table.origin(ctx); err != nil || !s.fence.isSame(origin) {
-		return nil, cmp.Or(err, errOtherOrigin)
+	for {
+		deadline := s.fence.deadline()
+		if origin, err := s.table.origin(ctx); err != nil || !s.fence.isSame(origin) {
+			return nil, cmp.Or(err, errOtherOrigin)
+		}
+		results, err := s.client.SubmitBatch(ctx, records, deadline)
+		if err == nil {
+			s.fence.follow(uint64(results[len(results)-1].AcceptedAt.UnixMilli()))
+		}
+		// After an idle minute, the known time is too old.
+		if !s.fence.follow(timeOfExpiry(err)) {
+			return results, err
+		}
 	}
-	return s.client.SubmitBatch(ctx, records)
 }
 
 func (s *numberedSender) setAside(ctx context.Context, r numberedRow, reason error) error {
@@ -148,9 +163,6 @@ func (s *numberedSender) setAside(ctx context.Context, r numberedRow, reason err
 
 // compare reports the outbox's records that the table may not know, because the database may have been restored.
 func (s *numberedSender) compare(ctx context.Context) error {
-	if err := s.fence.flush(ctx, s.client); err != nil {
-		return err
-	}
 	c, err := s.table.unchecked(ctx)
 	if err != nil || c == nil || c.incarnation != s.fence.seen.incarnation {
 		return err

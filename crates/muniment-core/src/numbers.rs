@@ -166,6 +166,12 @@ impl RequestId {
         self.0[6] >> 4 == 7 && self.0[8] >> 6 == 0b10
     }
 
+    /// The last ledger time at which the submission is accepted, if the ID ends with the mark of a deadline.
+    #[must_use]
+    pub fn deadline(&self) -> Option<UnixMillis> {
+        self.0.ends_with(b"\x80expires").then(|| self.time())
+    }
+
     /// The time inside the id.
     #[must_use]
     pub fn time(&self) -> UnixMillis {

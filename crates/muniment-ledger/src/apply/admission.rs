@@ -31,6 +31,8 @@ enum SubmissionStatus {
     New(u8),
     Duplicate(Request),
     Refused(Rejection),
+    /// Its ID has a deadline, which has passed. This also applies to the records of a stream.
+    Overdue,
 }
 
 /// Caches the locations of the last bureau and stream, which consecutive records usually share.
@@ -150,7 +152,10 @@ impl BatchRun<'_> {
         // A stream's record is deduplicated by sequence number alone. Only others need the request ID.
         let needs_id = records.iter().any(is_checked_without_stream);
         let digest = needs_id.then(|| submission_digest(self.ledger.state.suite, records));
+        let is_overdue = self.ledger.state.head.rules >= RulesVersion::FOLLOW_UP
+            && request_id.deadline().is_some_and(|deadline| deadline < self.applied.accepted_at);
         let status = match &digest {
+            _ if is_overdue => SubmissionStatus::Overdue,
             Some(digest) => self.status(signer.bureau, request_id, count, digest),
             None => SubmissionStatus::New(0),
         };
@@ -297,8 +302,13 @@ fn deduplicate(
     record: &VerifiedRecord,
     checked: &CheckedRecord,
 ) -> Result<NewRecord, Outcome> {
-    let Some((stream, located)) = checked.record.stream.as_ref().zip(located) else {
+    let in_time = !matches!(source.status, SubmissionStatus::Overdue);
+    let Some((stream, located)) = checked.record.stream.as_ref().zip(located).filter(|_| in_time) else {
         return match source.status {
+            SubmissionStatus::Overdue => {
+                let detail = "has a deadline that has passed: submit under a later one";
+                Err(Outcome::Rejected(Rejection::new(Reason::Expired, "request_id", detail)))
+            }
             SubmissionStatus::New(0) => Ok((Verdict::NONE, None)),
             SubmissionStatus::New(_) => Ok((Verdict::NONE.with(Flag::I01), None)),
             SubmissionStatus::Refused(rejection) => Err(Outcome::Rejected(rejection.clone())),

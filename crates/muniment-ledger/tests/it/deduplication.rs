@@ -1,7 +1,8 @@
 //! Retries, reused IDs and streams: each pair of ID and content gives at most one leaf, and nothing vanishes.
 
+use muniment_core::founding::Founding;
 use muniment_core::v1::{Record, Stream};
-use muniment_core::{RequestId, Suite, UnixMillis};
+use muniment_core::{RequestId, RulesVersion, Suite, UnixMillis};
 
 use muniment_ledger::state::streams::{ACTIVE_MAX, STREAMS_MAX};
 
@@ -92,6 +93,22 @@ fn a_retry_after_the_window_is_expired_never_a_second_leaf() {
     scene.now += 2 * MINUTE + 1_000;
     scene.apply(&[]);
     assert_eq!(scene.ledger.state().requests().len(), 0, "the window let go of it, and of its refusals");
+}
+
+#[test]
+fn a_deadline_ends_the_records_of_a_stream_from_rules_version_4() {
+    let (marked, ordinary) = (*b"\0\0\x80expires", [7; 10]);
+    for (rules, time, tail, expected) in [
+        (4, START, marked, "leaf A01"),
+        (4, START - 1, marked, "EXPIRED request_id"),
+        (4, START - DAY, ordinary, "leaf A01"),
+        (3, START - DAY, marked, "leaf A01"),
+    ] {
+        let mut scene = Scene::of(Founding { rules: RulesVersion(rules), ..founding(Suite::Blake3) });
+        let records = [streamed(&scene, "rows", 0, "a"), streamed(&scene, "rows", 1, "b")];
+        let outcomes = scene.submit_as(BOZHOU, RequestId::new(UnixMillis(time), tail), &records);
+        assert_eq!(describe_all(&outcomes), [expected; 2], "{rules} {time}");
+    }
 }
 
 #[test]

@@ -30,7 +30,19 @@ final class OutboxRefusals {
     };
   }
 
-  static boolean violates(RefusedException refusal, String field) {
+  /**
+   * Returns the ledger's time if a request id was refused as expired, or else 0. Only that refusal
+   * has the time of an applied entry. Others have a member's clock, which may be ahead.
+   */
+  static long timeOfExpiry(MunimentException error) {
+    return error instanceof RefusedException refusal
+            && refusal.reason() == Reason.EXPIRED
+            && violates(refusal, "request_id")
+        ? refusal.number("ledger_time_ms").orElse(0)
+        : 0;
+  }
+
+  private static boolean violates(RefusedException refusal, String field) {
     return refusal.violations().stream().anyMatch(each -> each.subject().equals(field));
   }
 

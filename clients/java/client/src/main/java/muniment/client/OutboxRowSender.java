@@ -123,13 +123,11 @@ final class OutboxRowSender implements OutboxSender {
     if (refusal == null) {
       return;
     }
-    // CLIENT_CLOCK also reports a time, but that may be the member's clock.
-    if (refusal.reason() == Reason.EXPIRED && OutboxRefusals.violates(refusal, "request_id")) {
-      ledgerTimeMs = Math.max(ledgerTimeMs, refusal.number("ledger_time_ms").orElse(0));
-      if (!OutboxWindow.at(ledgerTimeMs).equals(window)) {
-        // The next round looks the rows up again, before it uses the new ids.
-        return;
-      }
+    long expiredAtMs = OutboxRefusals.timeOfExpiry(refusal);
+    ledgerTimeMs = Math.max(ledgerTimeMs, expiredAtMs);
+    if (expiredAtMs != 0 && !OutboxWindow.at(ledgerTimeMs).equals(window)) {
+      // The next round looks the rows up again, before it uses the new ids.
+      return;
     }
     throw refusal;
   }

@@ -25,7 +25,7 @@ final class OutboxStreamSender implements OutboxSender {
   private final ClientBuilder builder;
   private final String submitter;
   private final OutboxProgress progress;
-  private final OutboxFence fence = new OutboxFence();
+  private final OutboxFence fence = new OutboxFence(OutboxFence.SETTLING_TIME);
 
   /** Both are null until the database has responded. Only the relay's thread uses them. */
   private OutboxTable table;
@@ -54,10 +54,9 @@ final class OutboxStreamSender implements OutboxSender {
     Origin origin = table.origin();
     fence.note(origin);
     if (!origin.isChecked()) {
-      if (!fence.isOpen()) {
+      if (!fence.isOpen(() -> OutboxFence.flush(client))) {
         return false;
       }
-      fence.flush(client);
       Optional<Check> check = table.unchecked();
       if (check.isPresent() && check.get().incarnation().equals(origin.incarnation())) {
         compare(check.get());
@@ -72,7 +71,9 @@ final class OutboxStreamSender implements OutboxSender {
     if (claim.isEmpty()) {
       return false;
     }
-    fence.flush(client);
+    if (!fence.knowsTime()) {
+      fence.follow(OutboxFence.flush(client));
+    }
     if (isOutOfDate(claim.get())) {
       table.requestCheck();
     } else {
@@ -148,12 +149,25 @@ final class OutboxStreamSender implements OutboxSender {
   /** Submits records, unless the tables are no longer those that gave them their positions. */
   private List<Submitted> write(List<LedgerRecord> records) throws SQLException {
     Deadline deadline = Deadlines.after(OutboxFence.WRITE_TIMEOUT);
-    if (!fence.isSame(table.origin())) {
-      throw new SQLException(
-          "the tables were restored or their settings changed while a batch was claimed");
-    }
     Writes writes = client.session().writes();
-    return writes.write(List.of(writes.prepare(records)), Confirmation.RECEIPT, deadline);
+    while (true) {
+      Submission batch = writes.prepare(records);
+      batch.keep(fence.deadline());
+      if (!fence.isSame(table.origin())) {
+        throw new SQLException(
+            "the tables were restored or their settings changed while a batch was claimed");
+      }
+      try {
+        List<Submitted> results = writes.write(List.of(batch), Confirmation.RECEIPT, deadline);
+        fence.follow(results.get(results.size() - 1).acceptedAt().toEpochMilli());
+        return results;
+      } catch (MunimentException e) {
+        // After an idle minute, the known time is too old.
+        if (!fence.follow(OutboxRefusals.timeOfExpiry(e))) {
+          throw e;
+        }
+      }
+    }
   }
 
   private void setAside(Row row, String reason) throws SQLException {

@@ -54,6 +54,12 @@ final class Submission {
     sent = slots;
   }
 
+  /** Uses this request id for all tries. */
+  void keep(ByteString id) {
+    requestId = id;
+    keepsRequestId = true;
+  }
+
   List<Slot> unsettled() {
     return slots.stream().filter(slot -> !slot.isSettled()).collect(toUnmodifiableList());
   }

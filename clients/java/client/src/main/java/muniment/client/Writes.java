@@ -110,8 +110,11 @@ final class Writes {
     synchronized (submission) {
       RefusedException untimely =
           needsSending(submission) ? send(submission, level, deadline) : null;
+      if (untimely != null) {
+        untimely.number("ledger_time_ms").ifPresent(encoder::followClock);
+      }
       if (untimely != null && !submission.keepsRequestId) {
-        renew(submission, untimely, deadline);
+        renew(submission, deadline);
         untimely = needsSending(submission) ? send(submission, level, deadline) : null;
       }
       if (untimely != null) {
@@ -125,8 +128,7 @@ final class Writes {
     return submission.slots.stream().anyMatch(slot -> !slot.isSettled() && !slot.needsLookUp);
   }
 
-  private void renew(Submission submission, RefusedException refusal, Deadline deadline) {
-    refusal.number("ledger_time_ms").ifPresent(encoder::followClock);
+  private void renew(Submission submission, Deadline deadline) {
     if (submission.mayBeWritten) {
       submission.unsettled().forEach(slot -> lookUp(slot, deadline));
     }
