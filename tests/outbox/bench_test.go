@@ -23,8 +23,8 @@ func BenchmarkRelay(b *testing.B) {
 			b.Run(dialect+"/"+language, func(b *testing.B) {
 				s := newPortableScene(b, dialect, contexts)
 				s.startRelay(language, edits...)
-				// The first rows open the connections, and fetch the ledger's time.
-				s.commit(s.accesses(100)...)
+				// The first rows open the connections, fetch the ledger's time, and have the JVM compile the relay.
+				s.commit(s.accesses(b.N)...)
 				s.awaitNone("state = 'waiting'")
 				s.commit(s.accesses(b.N)...)
 				b.ResetTimer()

@@ -27,7 +27,7 @@ pub(crate) fn mysql(root: &Path) -> Outcome {
 pub(crate) fn measure(root: &Path) -> Result<Command, String> {
     let mut go = go_test(root)?;
     go.env("MUNIMENTD", tools::release_programs()?.join("munimentd"));
-    go.args(["-run=^$", "-bench=Relay", "-benchtime=50000x", "."]);
+    go.args(["-run=^$", "-bench=Relay", "-benchtime=30000x", "."]);
     Ok(go)
 }
 

@@ -1,20 +1,18 @@
 package muniment.client;
 
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
-import io.grpc.stub.ClientCalls;
-import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.Function;
 import muniment.v1.Header.ResponseHeader;
 
@@ -65,8 +63,11 @@ final class OutboxCalls<Q, T> {
     Queue<Call> inFlight = new ArrayDeque<>();
     while (!unanswered.isEmpty()) {
       Call call = new Call(unanswered.remove());
-      ClientCalls.asyncUnaryCall(
-          attempts.newCall(connection, method), requests.get(call.index), call);
+      ClientCall<Q, T> started = attempts.newCall(connection, method);
+      started.start(call, new Metadata());
+      started.request(1);
+      started.sendMessage(requests.get(call.index));
+      started.halfClose();
       inFlight.add(call);
     }
     StatusRuntimeException failure = null;
@@ -84,9 +85,13 @@ final class OutboxCalls<Q, T> {
     return outcomes;
   }
 
-  private final class Call implements StreamObserver<T> {
+  /** Not a stub's observer, which gets an exception with a stack trace for each NOT_FOUND. */
+  private final class Call extends ClientCall.Listener<T> {
     private final int index;
-    private final CompletableFuture<T> response = new CompletableFuture<>();
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private T message;
+    private Status status;
+    private Metadata trailers;
 
     Call(int index) {
       this.index = index;
@@ -95,40 +100,34 @@ final class OutboxCalls<Q, T> {
     /** Waits until the call ends, which it does at its deadline at the latest. */
     Outcome<T> await(String endpoint) {
       try {
-        T message = response.get();
-        cluster.checkHeader(endpoint, header.apply(message));
-        return new Outcome<>(message, null);
-      } catch (ExecutionException e) {
-        Throwable cause = e.getCause();
-        RefusedException refusal =
-            Optional.ofNullable(StatusProto.fromThrowable(cause))
-                .flatMap(status -> RefusedException.from(endpoint, status))
-                .orElse(null);
-        if (refusal != null && refusal.reason().retry == Reason.Retry.NO) {
-          return new Outcome<>(null, refusal);
-        }
-        throw Status.fromThrowable(cause).asRuntimeException(Status.trailersFromThrowable(cause));
+        closed.await();
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw Status.CANCELLED.withCause(e).asRuntimeException();
       }
-    }
-
-    @Override
-    public void onNext(T message) {
-      response.complete(message);
-    }
-
-    @Override
-    public void onError(Throwable error) {
-      response.completeExceptionally(error);
-    }
-
-    @Override
-    public void onCompleted() {
-      if (!response.isDone()) {
-        onError(Status.INTERNAL.withDescription("the response is missing").asRuntimeException());
+      if (!status.isOk()) {
+        return RefusedException.from(endpoint, StatusProto.fromStatusAndTrailers(status, trailers))
+            .filter(refusal -> refusal.reason().retry == Reason.Retry.NO)
+            .map(refusal -> new Outcome<T>(null, refusal))
+            .orElseThrow(() -> status.asRuntimeException(trailers));
       }
+      if (message == null) {
+        throw Status.INTERNAL.withDescription("the response is missing").asRuntimeException();
+      }
+      cluster.checkHeader(endpoint, header.apply(message));
+      return new Outcome<>(message, null);
+    }
+
+    @Override
+    public void onMessage(T response) {
+      message = response;
+    }
+
+    @Override
+    public void onClose(Status outcome, Metadata metadata) {
+      status = outcome;
+      trailers = metadata;
+      closed.countDown();
     }
   }
 }

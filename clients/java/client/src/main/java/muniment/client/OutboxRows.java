@@ -17,7 +17,11 @@ import muniment.verifier.Leaf;
  * restore gives ids out again. Thread-safe.
  */
 final class OutboxRows {
-  private static final int BATCH_ROWS = 500;
+  private static final int BATCH_ROWS = 1000;
+
+  /** A database evaluates a CASE in linear time, for each row. */
+  private static final int STATEMENT_ROWS = 250;
+
   private static final long LEASE_MS = 10_000;
 
   private final OutboxSql sql;
@@ -106,20 +110,26 @@ final class OutboxRows {
       byFlags.computeIfAbsent(flags, key -> new ArrayList<>()).add(each);
     }
     for (Map.Entry<String, List<Sent>> group : byFlags.entrySet()) {
-      List<Sent> same = group.getValue();
-      List<Object> parameters = new ArrayList<>(List.of(submitter, group.getKey()));
-      for (Sent each : same) {
-        Collections.addAll(parameters, each.row().blind().toByteArray(), each.leaf().index());
+      List<Sent> all = group.getValue();
+      for (int from = 0; from < all.size(); from += STATEMENT_ROWS) {
+        sent(all.subList(from, Math.min(all.size(), from + STATEMENT_ROWS)), group.getKey());
       }
-      same.forEach(each -> parameters.add(each.row().blind().toByteArray()));
-      sql.update(
-          update
-              + "state = 'sent', refusal = NULL, submitter = ?, flags = ?, leaf = CASE blind"
-              + " WHEN ? THEN ?".repeat(same.size())
-              + " END WHERE blind IN "
-              + placeholders(same.size()),
-          parameters.toArray());
     }
+  }
+
+  private void sent(List<Sent> same, String flags) throws SQLException {
+    List<Object> parameters = new ArrayList<>(List.of(submitter, flags));
+    for (Sent each : same) {
+      Collections.addAll(parameters, each.row().blind().toByteArray(), each.leaf().index());
+    }
+    same.forEach(each -> parameters.add(each.row().blind().toByteArray()));
+    sql.update(
+        update
+            + "state = 'sent', refusal = NULL, submitter = ?, flags = ?, leaf = CASE blind"
+            + " WHEN ? THEN ?".repeat(same.size())
+            + " END WHERE blind IN "
+            + placeholders(same.size()),
+        parameters.toArray());
   }
 
   /** Returns false if another relay was first. */
