@@ -342,7 +342,9 @@ type SubmitRequest struct {
 	// a node of the caller's own bureau, or to any node if the caller signs its own admissions. The ID's
 	// timestamp must be within two minutes of the ledger's time. Otherwise nothing is written, and the call
 	// fails with EXPIRED, or with CLIENT_CLOCK if the client's clock is wrong. Records of a stream are exempt
-	// from that limit.
+	// from that limit. From rules version 4, an ID that ends with the byte 0x80 and the text "expires" makes
+	// its timestamp a deadline for all its records: once the ledger's time is later, the call fails with
+	// EXPIRED.
 	RequestId []byte `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The record. Required.
 	Record *NewRecord `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
