@@ -248,7 +248,7 @@ text may change in any release.
 
 `muniment cluster status -o json` lists each member's alarms under `alarms`, oldest first. A member keeps up
 to 64 until it restarts, so a listed alarm may be over. When the list is full, a new alarm replaces the oldest
-with the same code, or else the oldest of all. The log has every alarm with its time, in the field `alarm`.
+with the same code, or else with the commonest code. The log has every alarm with its time, in the field `alarm`.
 The metric `muniment_alarms` counts them.
 
 | Code | Meaning | Action |

@@ -36,7 +36,7 @@ use crate::shared::core::Core;
 use crate::shared::evaluator::Evaluator;
 use crate::submission::{PartResult, Refusal, SignedPart, Submission, SubmissionOutcome, SubmitError};
 use crate::write::admitter;
-use crate::write::flow_control;
+use crate::write::flow_control::{self, Offer};
 
 /// A running node. Cheap to clone; the node runs until [`Handle::shutdown`].
 pub struct Handle<R: Environment> {
@@ -107,9 +107,7 @@ impl<R: Environment> Handle<R> {
     ) -> Result<SubmissionOutcome, SubmitError> {
         admitter::check(&submissions)?;
         admitter::check_member(&self.core)?;
-        let records = submissions.iter().flat_map(|submission| &submission.records);
-        let bytes = records.map(|record| record.bytes.len()).sum();
-        let _waiting = flow_control::admit(&self.core, bytes)?;
+        let _waiting = flow_control::admit(&self.core, Offer::Own(&submissions))?;
         let (done, result) = oneshot::channel();
         let stopped = |_| Refusal::NotRunning(self.core.lifecycle.state().to_string());
         self.core.workers.submissions.send(Waiting { submissions, done }).map_err(stopped)?;
@@ -134,7 +132,7 @@ impl<R: Environment> Handle<R> {
             let what = "bytes of one admission with its records";
             return Err(Refusal::TooLarge { what, found: part.bytes.len(), limit }.into());
         }
-        let _waiting = flow_control::admit(&self.core, part.bytes.len())?;
+        let _waiting = flow_control::admit(&self.core, Offer::Part(&part))?;
         self.core.router.deliver(part).await
     }
 

@@ -36,6 +36,7 @@ mod shared;
 pub mod standalone;
 mod submission;
 mod tasks;
+mod urgent;
 mod wait;
 pub mod wire;
 mod workers;

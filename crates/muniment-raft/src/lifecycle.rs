@@ -308,7 +308,10 @@ impl Lifecycle {
         alarms.raised += 1;
         if alarms.kept.len() == ALARMS_MAX {
             // An alarm that a peer can trigger repeatedly must not evict those with other codes.
-            let oldest = alarms.kept.iter().position(|kept| kept.code == code).unwrap_or_default();
+            let count = |code| alarms.kept.iter().filter(|kept| kept.code == code).count();
+            let commonest = alarms.kept.iter().map(|kept| kept.code).max_by_key(|code| count(*code));
+            let evicted = if count(code) > 0 { Some(code) } else { commonest };
+            let oldest = alarms.kept.iter().position(|kept| Some(kept.code) == evicted).unwrap_or_default();
             alarms.kept.remove(oldest);
         }
         alarms.kept.push(alarm);
@@ -395,6 +398,15 @@ mod tests {
             (kept.len(), kept.last().map(|alarm| alarm.text.as_str()), raised),
             (ALARMS_MAX, Some("alarm 99"), 100)
         );
+    }
+
+    #[test]
+    fn a_new_code_evicts_an_alarm_of_the_commonest() {
+        let lifecycle = Lifecycle::default();
+        lifecycle.alarm(AlarmCode::CheckpointConflict, String::new());
+        (0..100).for_each(|number| lifecycle.alarm(AlarmCode::AdmissionDropped, number.to_string()));
+        lifecycle.alarm(AlarmCode::SlowFlush, String::new());
+        assert_eq!(lifecycle.alarms().0[0].code, AlarmCode::CheckpointConflict);
     }
 
     #[test]

@@ -32,7 +32,7 @@ use crate::peers::raft_messages as raft;
 use crate::peers::transport::PeerService;
 use crate::shared::core::Core;
 use crate::submission::Refusal;
-use crate::write::flow_control::{self, Append};
+use crate::write::flow_control::{self, Append, Offer};
 
 /// The node's side of the peer protocol.
 pub(crate) struct Service<R: Environment> {
@@ -136,7 +136,7 @@ impl<R: Environment> Service<R> {
         message: &Bytes,
     ) -> Result<Option<Bytes>, CodecError> {
         let part = peer::read_submit(reader, message)?;
-        let result = match flow_control::admit(core, part.bytes.len()) {
+        let result = match flow_control::admit(core, Offer::Part(&part)) {
             Ok(_waiting) => core.router.propose(from, part).await,
             // This node has stepped down or is about to. The sender's next try finds the new leader.
             Err(Refusal::ClockUnsynced { .. } | Refusal::RolledBack(_) | Refusal::NoQuorum { .. }) => {

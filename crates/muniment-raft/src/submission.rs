@@ -21,6 +21,13 @@ pub struct Submission {
     pub wait: Wait,
 }
 
+impl Submission {
+    /// Whether all its records may use the disk reserve.
+    pub(crate) fn is_urgent(&self) -> bool {
+        self.records.iter().all(|record| crate::urgent::is_urgent(&record.bytes))
+    }
+}
+
 /// An admission that was signed elsewhere, with its records, as `batch::encode_admission_part` writes it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SignedPart {

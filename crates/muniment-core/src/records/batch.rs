@@ -197,6 +197,17 @@ impl Part<'_> {
         Admission::read(&mut content).map_err(|error| BatchError::Admission { part: 0, error })
     }
 
+    /// Reads the records of an encoded part; `None` for another type of part or an invalid one.
+    #[must_use]
+    pub fn read_records(bytes: &[u8]) -> Option<Vec<SubmittedRecord<'_>>> {
+        let mut reader = Reader::new(bytes);
+        reader.u8().ok().filter(|kind| *kind == PART_ADMISSION)?;
+        match read_admission(&mut Reader::new(reader.block().ok()?), 0, &mut 0).ok()? {
+            Part::Admission { records, .. } => Some(records),
+            Part::Derived(_) => None,
+        }
+    }
+
     /// Returns when an encoded part's admission was signed; `None` for another type of part or too few bytes.
     #[must_use]
     pub fn signed_at(bytes: &[u8]) -> Option<UnixMillis> {

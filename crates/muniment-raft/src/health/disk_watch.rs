@@ -9,6 +9,7 @@ use crate::alarm::AlarmCode;
 use crate::environment::Environment;
 use crate::health::quorum;
 use crate::log::type_config::RaftLogId;
+use crate::peers::capacity::ONLY_URGENT;
 use crate::shared::core::Core;
 use crate::shared::voting::Abstention;
 use crate::write::flow_control;
@@ -29,7 +30,7 @@ const LEADERLESS_AFTER: Duration = Duration::from_secs(3);
 /// refuse what a majority can store. That member must be healthy, since its last report remains after it
 /// stops, and have twice the reserve, so that leadership does not circulate when all disks are nearly full.
 async fn step_down_if_full<R: Environment>(core: &Core<R>) {
-    if core.router.leader() != Some(core.me) || core.capacity().spare_bytes > 0 {
+    if core.router.leader() != Some(core.me) || core.capacity().spare_bytes > ONLY_URGENT {
         return;
     }
     if let Some((peer, _)) = core

@@ -23,6 +23,7 @@ use openraft::{AsyncRuntime, Instant as _};
 use crate::alarm::AlarmCode;
 use crate::environment::Environment;
 use crate::messages::ApplyCommand;
+use crate::peers::capacity::ONLY_URGENT;
 use crate::peers::health_reports::{HealthReport, PeerReports};
 use crate::peers::peer_messages::Kind;
 use crate::peers::transport::Lane;
@@ -324,7 +325,7 @@ pub(crate) fn is_self_healthy<R: Environment>(core: &Core<R>) -> bool {
         && knows_size(core)
         && missing_leaves(core).is_none()
         && core.time.unsynced_ms().is_none()
-        && core.capacity().spare_bytes > 0
+        && core.capacity().spare_bytes > ONLY_URGENT
 }
 
 /// The members that can be stopped, ascending, according to this one or any that it reaches. A member

@@ -14,11 +14,14 @@ use parking_lot::Mutex;
 use crate::log::codec::CodecError;
 
 const REPORT_LENGTH: usize = 16;
+/// The spare bytes of a node that is below its reserve, but has room for urgent records. No part is this
+/// small, so a leader of an earlier release takes it for none.
+pub(crate) const ONLY_URGENT: u64 = 1;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Capacity {
     pub(crate) unapplied_bytes: u64,
-    /// Free bytes on its disk above the reserve.
+    /// Free bytes on its disk above the reserve, or [`ONLY_URGENT`].
     pub(crate) spare_bytes: u64,
 }
 

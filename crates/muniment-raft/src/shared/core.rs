@@ -99,9 +99,6 @@ impl<R: Environment> Core<R> {
     }
 
     pub(crate) fn capacity(&self) -> Capacity {
-        Capacity {
-            unapplied_bytes: self.gauges.unapplied_bytes(),
-            spare_bytes: self.space.available_bytes().saturating_sub(self.space.reserve_bytes()),
-        }
+        Capacity { unapplied_bytes: self.gauges.unapplied_bytes(), spare_bytes: self.space.spare_bytes() }
     }
 }

@@ -9,6 +9,8 @@ use muniment_store::disk::Disk;
 use crate::alarm::AlarmCode;
 use crate::apply::published::Published;
 use crate::lifecycle::Lifecycle;
+use crate::peers::capacity::ONLY_URGENT;
+use crate::urgent::Allowances;
 
 /// The disk that holds the data directory.
 pub(crate) struct DiskSpace {
@@ -19,6 +21,7 @@ pub(crate) struct DiskSpace {
     lifecycle: Lifecycle,
     /// Whether the disk was below the reserve at the last check.
     was_full: AtomicBool,
+    pub(crate) allowances: Allowances,
 }
 
 impl DiskSpace {
@@ -29,7 +32,8 @@ impl DiskSpace {
         published: Published,
         lifecycle: Lifecycle,
     ) -> Self {
-        Self { disk, data_dir, reserve_bytes, published, lifecycle, was_full: AtomicBool::new(false) }
+        let (was_full, allowances) = Default::default();
+        Self { disk, data_dir, reserve_bytes, published, lifecycle, was_full, allowances }
     }
 
     pub(crate) fn data_dir(&self) -> &Path {
@@ -40,6 +44,13 @@ impl DiskSpace {
     pub(crate) fn reserve_bytes(&self) -> u64 {
         const COMPACTION_BYTES_MAX: u64 = 1024 * 1024 * 1024;
         self.reserve_bytes.saturating_add(self.published.view().store_bytes().min(COMPACTION_BYTES_MAX))
+    }
+
+    /// The free bytes above the reserve. Urgent records stop a sixteenth of it before the node stalls, which
+    /// leaves room for those in flight.
+    pub(crate) fn spare_bytes(&self) -> u64 {
+        let (available, reserve) = (self.available_bytes(), self.reserve_bytes());
+        if available < reserve / 16 * 9 { 0 } else { available.saturating_sub(reserve).max(ONLY_URGENT) }
     }
 
     /// Whether this node accepts no entries for lack of disk space.

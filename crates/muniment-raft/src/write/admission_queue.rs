@@ -57,6 +57,8 @@ struct Queued {
     bytes: usize,
     records: usize,
     streams: Streams,
+    /// Such submissions share no admission with others, which a full leader would refuse as a whole.
+    is_urgent: bool,
 }
 
 #[derive(Default)]
@@ -72,7 +74,8 @@ impl AdmissionQueue {
         let streams =
             records.filter_map(|record| Some(StreamOfRecord::decode(record.bytes.clone()).ok()?.stream?.id));
         let (streams, bytes) = (streams.collect(), waiting.submissions.iter().map(weight).sum());
-        self.queued.push_back(Queued { records: waiting.records(), waiting, bytes, streams });
+        let is_urgent = waiting.submissions.iter().all(Submission::is_urgent);
+        self.queued.push_back(Queued { records: waiting.records(), waiting, bytes, streams, is_urgent });
     }
 
     /// Takes the submissions for one admission, if `may_go` accepts it, given whether it is full and what it
@@ -84,7 +87,9 @@ impl AdmissionQueue {
         let (mut bytes, mut records, mut is_full) = (BATCH_HEADER_LENGTH + PART_OVERHEAD, 0, false);
         let (mut chosen, mut held) = (Vec::new(), BTreeSet::new());
         for (position, it) in self.queued.iter().enumerate() {
-            if it.streams.iter().any(|stream| self.in_flight.contains(stream) || held.contains(stream)) {
+            let is_held = |stream| self.in_flight.contains(stream) || held.contains(stream);
+            let differs = |first: &usize| self.queued[*first].is_urgent != it.is_urgent;
+            if it.streams.iter().any(is_held) || chosen.first().is_some_and(differs) {
                 held.extend(&it.streams);
                 continue;
             }
@@ -132,6 +137,17 @@ mod tests {
         let records = streams.iter().map(record).collect();
         let submission = Submission { request_id: RequestId([number; 16]), records, wait: Wait::Committed };
         Waiting { submissions: vec![submission], done: tokio::sync::oneshot::channel().0 }
+    }
+
+    #[test]
+    fn a_revocation_shares_no_admission_with_other_records() {
+        let mut queue = AdmissionQueue::default();
+        let body = Some(v1::record::Body::AuthorisationRevoked(Default::default()));
+        let mut revocation = waiting(2, &[""]);
+        revocation.submissions[0].records[0].bytes =
+            v1::Record { body, ..Default::default() }.encode_to_vec().into();
+        [waiting(1, &[""]), revocation, waiting(3, &[""])].into_iter().for_each(|it| queue.push(it));
+        assert_eq!([take(&mut queue).0, take(&mut queue).0], [vec![1, 3], vec![2]]);
     }
 
     fn take(queue: &mut AdmissionQueue) -> (Vec<u8>, Streams) {

@@ -1,9 +1,11 @@
 //! Flow control: decides which submissions and entries this node refuses before Raft sees them. One failed
 //! append stops openraft permanently, and an entry in the log cannot be taken back.
 
-use muniment_core::NodeId;
-use muniment_core::batch::{BATCH_HEADER_LENGTH, Batch};
+use muniment_core::batch::{BATCH_HEADER_LENGTH, Batch, Part};
+use muniment_core::limits::BATCH_BYTES_MAX;
 use muniment_core::roster::Standing;
+use muniment_core::{BureauNumber, NodeId};
+use muniment_ledger::state::entities::Node;
 use openraft::AsyncRuntime;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::raft::AppendEntriesRequest;
@@ -13,11 +15,12 @@ use crate::environment::Environment;
 use crate::gauges::WaitingBytes;
 use crate::lifecycle::NodeState;
 use crate::log::type_config::{RaftEntry, RaftLogId, RaftPayload, TypeConfig};
-use crate::peers::capacity::Capacity;
+use crate::peers::capacity::{Capacity, ONLY_URGENT};
 use crate::peers::network::is_credible_term;
 use crate::shared::core::Core;
 use crate::shared::disk_space::is_stalled;
-use crate::submission::Refusal;
+use crate::submission::{Refusal, SignedPart, Submission};
+use crate::urgent::is_urgent;
 use crate::write::voters;
 
 /// How far the timestamp of an entry not known to be committed may be from this node's clock. One further
@@ -56,9 +59,45 @@ impl Stamped {
     }
 }
 
-/// Applies back-pressure, so that nothing is proposed that this node could not handle. Counts `bytes` as
+/// Records that ask to be admitted.
+#[derive(Clone, Copy)]
+pub(crate) enum Offer<'a> {
+    /// From this bureau's callers, not yet signed.
+    Own(&'a [Submission]),
+    /// Signed by a member or by a client.
+    Part(&'a SignedPart),
+}
+
+impl Offer<'_> {
+    fn bytes(self) -> usize {
+        match self {
+            Self::Own(all) => all.iter().flat_map(|it| &it.records).map(|record| record.bytes.len()).sum(),
+            Self::Part(part) => part.bytes.len(),
+        }
+    }
+
+    /// The bureau whose share of the reserve it uses; `None` unless all its records are urgent.
+    fn urgent_for<R: Environment>(self, core: &Core<R>) -> Option<BureauNumber> {
+        let state = &core.published.view().state;
+        match self {
+            Self::Own(all) => {
+                all.iter().all(Submission::is_urgent).then_some(state.get::<Node>(&core.me)?.bureau)
+            }
+            Self::Part(part) => {
+                Part::read_records(&part.bytes).filter(|all| all.iter().all(|it| is_urgent(it.bytes)))?;
+                // Only its signer pays. The sender must not, or any caller could use up that member's share.
+                let admission = Part::read_admission(&part.bytes).ok()?;
+                admission.verify_signature(core.membership.suite(), core.membership.origin()).ok()?;
+                state.signer(&admission.public_key, state.head().accepted_at).ok()?
+            }
+        }
+    }
+}
+
+/// Applies back-pressure, so that nothing is proposed that this node could not handle. Counts the bytes as
 /// waiting until the guard is dropped.
-pub(crate) fn admit<R: Environment>(core: &Core<R>, bytes: usize) -> Result<WaitingBytes, Refusal> {
+pub(crate) fn admit<R: Environment>(core: &Core<R>, offer: Offer<'_>) -> Result<WaitingBytes, Refusal> {
+    let bytes = offer.bytes();
     match core.lifecycle.state() {
         NodeState::Running | NodeState::Recovering => {}
         state @ NodeState::RolledBack(_) => return Err(Refusal::RolledBack(state.to_string())),
@@ -80,7 +119,15 @@ pub(crate) fn admit<R: Environment>(core: &Core<R>, bytes: usize) -> Result<Wait
         // bureau, so a refusal would shut it out of a ledger that has space.
         return Ok(core.gauges.count_waiting(bytes));
     }
-    if own.spare_bytes.min(quorum.spare_bytes) < bytes as u64 {
+    let spare_bytes = own.spare_bytes.min(quorum.spare_bytes);
+    let may_use_reserve = |bureau| {
+        core.space.allowances.take(bureau, bytes as u64, core.space.reserve_bytes(), core.membership.voters())
+    };
+    if spare_bytes >= BATCH_BYTES_MAX as u64 {
+        core.space.allowances.renew();
+    } else if spare_bytes < bytes as u64
+        && !(spare_bytes >= ONLY_URGENT && offer.urgent_for(core).is_some_and(may_use_reserve))
+    {
         let mut nodes = core.peers.capacities.without_space(&present, bytes as u64);
         nodes.extend((own.spare_bytes < bytes as u64).then_some(core.me));
         nodes.sort_unstable();
@@ -97,13 +144,18 @@ fn quorum_capacity<R: Environment>(core: &Core<R>, own: Capacity, present: &[Nod
 /// A message if this node leads and has disk space, but too many other members have none.
 pub(crate) fn peer_disks_full<R: Environment>(core: &Core<R>) -> Option<String> {
     let own = core.capacity();
-    if core.router.leader() != Some(core.me) || own.spare_bytes == 0 {
+    if core.router.leader() != Some(core.me) || own.spare_bytes <= ONLY_URGENT {
         return None;
     }
     let present = core.peers.present();
-    (quorum_capacity(core, own, &present).spare_bytes == 0).then(|| {
-        let full: Vec<String> =
-            core.peers.capacities.without_space(&present, 1).iter().map(ToString::to_string).collect();
+    (quorum_capacity(core, own, &present).spare_bytes <= ONLY_URGENT).then(|| {
+        let full: Vec<String> = core
+            .peers
+            .capacities
+            .without_space(&present, ONLY_URGENT + 1)
+            .iter()
+            .map(ToString::to_string)
+            .collect();
         format!(
             "writes are refused because other members' disks are full (nodes {}); their bureaus must \
              free space or grow the disks",
@@ -359,9 +411,9 @@ fn is_in_log(entry: &RaftEntry, last: Option<RaftLogId>) -> bool {
 
 /// How many of a request's first entries are accepted below the disk reserve, by a log that ends at `last`.
 ///
-/// Down to half of the reserve, all are. No leader proposes more once it knows that a majority has no space
-/// (`peers/capacity.rs`), and entries in flight or committed by others must get an outcome. Below that, only
-/// two kinds are accepted:
+/// Down to half of the reserve, all are. A leader proposes only urgent records once it knows that a majority
+/// has no space (`peers/capacity.rs`), and entries in flight or committed by others must get an outcome.
+/// Below that, only two kinds are accepted:
 ///
 /// - Entries without a submission, which take a few bytes in preallocated segments. Without the blank entry
 ///   of its Raft term, a leader cannot know what is committed, and no read succeeds.

@@ -4,17 +4,20 @@ use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::process::Command;
 
-use muniment_client::{Class, Client, RetryPolicy};
-use muniment_core::Reason;
+use muniment_client::{Class, Client, Error, RetryPolicy, Submitted};
+use muniment_core::v1::record::Body;
 use muniment_core::verify::{Outcome, verify};
+use muniment_core::{Reason, v1};
 use muniment_proto::admin::v1::NodeStatus;
 use muniment_proto::header::Freshness;
 use muniment_proto::submission::Level;
+use muniment_proto::v1::CheckAccessRequest;
+use muniment_proto::v1::check_access_request::Access;
 use muniment_raft::AlarmCode;
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk as _;
 
-use crate::ledger::{Ledger, leaf, print_notice, until};
+use crate::ledger::{Ledger, leaf, now, print_notice, until};
 use crate::volume::{VOLUME_BYTES, Volume};
 
 /// The bytes that members keep free on a volume.
@@ -168,4 +171,100 @@ async fn members_whose_disks_fill_up_refuse_what_they_can_t_keep_and_go_on_when_
     let first = taken.first().expect("as many as were sent").as_ref().expect("accepted");
     assert_eq!(leaf(first).0, size, "what was refused is taken now");
     drop(ledger);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_grant_is_revoked_while_two_disks_are_at_their_reserve() {
+    let Some(volumes) = (0..2).map(|_| Volume::mount()).collect::<Option<Vec<_>>>() else {
+        return print_notice(
+            "SKIPPED: FULL DISKS ARE NOT TESTED, SINCE THIS PROCESS MAY NOT MOUNT A FILE SYSTEM",
+        );
+    };
+    let mut ledger = Ledger::bootstrap().await;
+    ledger.stop(&[1, 2]).await;
+    volumes.iter().zip(1..).for_each(|(volume, member)| move_to(&mut ledger, member, volume));
+    let mut options = ledger.options(1);
+    options.retry = RetryPolicy::ONCE;
+    let client = Client::new(&options).expect("the options hold");
+    let submit = async |body: Body| {
+        let (actor, occurred_at) = (ledger.access(&client, 1).actor, ledger.access(&client, 1).occurred_at);
+        let record = v1::Record { actor, occurred_at, body: Some(body), ..Default::default() };
+        client.submit(&client.prepare(record).expect("a valid record"), Level::Cosigned).await
+    };
+    let (grant, mut access) = grant_and_access(&submit).await;
+    let flags = async |access: &v1::AccessExecuted| {
+        let request =
+            CheckAccessRequest { access: Some(Access::AccessExecuted(access.clone())), ..Default::default() };
+        client.check_access(request).await.expect("reads go on").verdict.expect("a verdict").flags
+    };
+    assert_eq!(flags(&access).await, [0; 0]);
+
+    volumes.iter().for_each(|volume| volume.fill_up_to(RESERVE / 16 * 15));
+    let is_full = |result: Result<_, Error>| result.is_err_and(|it| it.reason() == Some(Reason::StorageFull));
+    until(async || is_full(submit(Body::AccessExecuted(access.clone())).await).then_some(())).await;
+    assert!(
+        ledger.metric(1, r#"muniment_submissions_total{role="client",result="STORAGE_FULL"}"#).await > 0.0
+    );
+    until(async || (ledger.metric(1, "muniment_storage_full").await > 0.0).then_some(())).await;
+    assert!(ledger.metric(1, r#"muniment_listed_alarms{code="STORAGE_FULL"}"#).await > 0.0);
+    let revocation =
+        v1::AuthorisationRevoked { authorisation: Some(grant), effective_ms: 1, ..Default::default() };
+    assert!(is_full(with_unbound_key(&ledger, Body::AuthorisationRevoked(revocation.clone())).await));
+    let revoked = until(async || submit(Body::AuthorisationRevoked(revocation.clone())).await.ok()).await;
+    assert_eq!(revoked.level, Level::Cosigned);
+    access.exchange = "later".to_owned();
+    until(async || (!flags(&access).await.is_empty()).then_some(())).await;
+    assert!(is_full(submit(Body::AccessExecuted(access.clone())).await));
+
+    // Followers would not take the entry any more.
+    volumes.iter().for_each(|volume| volume.fill_up_to(RESERVE / 32 * 17));
+    until(async || is_full(submit(Body::AuthorisationRevoked(revocation.clone())).await).then_some(())).await;
+    drop(ledger);
+}
+
+/// Submits as another bureau through member 1, which must not pay for it from its share of the reserve.
+async fn with_unbound_key(ledger: &Ledger, body: Body) -> Result<Submitted, Error> {
+    let key = ledger.dir.path().join("unbound.key");
+    fs::write(&key, muniment_core::key_file::encode(&[1; 32])).expect("there is room");
+    let mut options = ledger.options(2);
+    (options.endpoints, options.retry) = (vec![ledger.endpoint(1)], RetryPolicy::ONCE);
+    let client = Client::with_admission_key(&options, &key).expect("the options hold");
+    let record =
+        v1::Record { occurred_at: Some(v1::Time::at(now())), body: Some(body), ..Default::default() };
+    client.submit(&client.prepare(record).expect("a valid record"), Level::Committed).await
+}
+
+/// Publishes a data set and grants it. Returns the grant, and an access that it covers.
+async fn grant_and_access(
+    submit: &impl AsyncFn(Body) -> Result<Submitted, Error>,
+) -> (v1::Leaf, v1::AccessExecuted) {
+    let [data_set, provider, consumer] = ["dataset:c", "org:a", "org:b"].map(str::to_owned);
+    let entry = v1::CataloguePublished {
+        data_set: data_set.clone(),
+        provider: provider.clone(),
+        title: "Deeds".to_owned(),
+        share_class: v1::ShareClass::Conditional.into(),
+        version: 1,
+        ..Default::default()
+    };
+    until(async || submit(Body::CataloguePublished(entry.clone())).await.ok()).await;
+    let terms = v1::AuthorisationGranted {
+        grantor: provider.clone(),
+        grantee: consumer.clone(),
+        data_sets: vec![data_set.clone()],
+        valid: Some(v1::Period { from_ms: 1, ..Default::default() }),
+        ..Default::default()
+    };
+    let granted = until(async || submit(Body::AuthorisationGranted(terms.clone())).await.ok()).await;
+    let authorisation = v1::Leaf { index: leaf(&granted).0 };
+    let access = v1::AccessExecuted {
+        side: v1::Side::Provider.into(),
+        exchange: "first".to_owned(),
+        authorisation: Some(authorisation),
+        provider,
+        consumer,
+        data_set,
+        ..Default::default()
+    };
+    (authorisation, access)
 }
