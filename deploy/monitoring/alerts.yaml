@@ -45,6 +45,18 @@ spec:
             summary: Writes through {{ $labels.instance }} do not reach a majority.
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentMajorityLost.md
 
+        # An election or a restart is over before `for` has passed. A bureau over its rate has its own alert.
+        - alert: MunimentWritesRefused
+          expr: |-
+            sum without (role, result) (rate(muniment_submissions_total{result!~"committed|RATE_LIMITED|EXPIRED|CLIENT_CLOCK|BAD_SIGNATURE"}[5m]))
+            > sum without (role, result) (rate(muniment_submissions_total{result="committed"}[5m]))
+          for: 10m
+          labels:
+            severity: page
+          annotations:
+            summary: Most writes through {{ $labels.instance }} fail.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentWritesRefused.md
+
         - alert: MunimentNotReached
           expr: muniment_unreached == 1
           for: 5m
@@ -117,6 +129,15 @@ spec:
             summary: The node {{ $labels.instance }} raised an alarm within the last hour.
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentAlarmRaised.md
 
+        # It lasts until the node restarts, because these alarms do not end by themselves.
+        - alert: MunimentForkOrCompromise
+          expr: muniment_listed_alarms{code=~"CHECKPOINT_CONFLICT|STATE_DIGEST_CONFLICT|TREE_DIVERGED|CONFLICTING_LEADERS|COMMITTED_ENTRY_LOST|PEER_MESSAGE_REFUSED|INVALID_ENTRY"} > 0
+          labels:
+            severity: page
+          annotations:
+            summary: The node {{ $labels.instance }} raised {{ $labels.code }}. The ledger may have forked, or a member may be compromised.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentForkOrCompromise.md
+
         # A caller has seen a larger tree than the ledger has. This is how a rollback of a majority shows.
         # Not a page: one caller with a wrong number can trigger it.
         - alert: MunimentRollbackReported
@@ -138,7 +159,7 @@ spec:
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentLags.md
 
         # 268435456 is the default of `disk.reserve_bytes`, below which submissions are refused. Four days cover a long weekend.
-        # `condition` keeps these four rules from writing the same series when several fire.
+        # `condition` keeps these rules from writing the same series when several fire.
         - alert: MunimentDiskFilling
           expr: predict_linear(muniment_disk_available_bytes{job!="muniment-replica"}[1d], 4 * 86400) < 268435456
           for: 1h
@@ -167,6 +188,28 @@ spec:
             condition: low
           annotations:
             summary: The disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B free. The member is about to stop accepting records.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentDiskFilling.md
+        # Whatever the reserve is.
+        - alert: MunimentDiskFilling
+          expr: muniment_storage_full == 1
+          for: 1m
+          labels:
+            severity: page
+            condition: reserve
+          annotations:
+            summary: The disk of {{ $labels.instance }}, or too many of the other members', have reached the reserve.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentDiskFilling.md
+        # Time to buy a disk. A new member, which may be loading a registry, is spared for a week.
+        - alert: MunimentDiskFilling
+          expr: |-
+            predict_linear(muniment_disk_available_bytes{job!="muniment-replica"}[14d:1h], 90 * 86400) < 268435456
+            and muniment_disk_available_bytes offset 7d
+          for: 1d
+          labels:
+            severity: ticket
+            condition: months
+          annotations:
+            summary: The disk of {{ $labels.instance }} will be full within three months.
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentDiskFilling.md
         # No prediction for a replica: its disk fills quickly while it copies the ledger.
         - alert: MunimentDiskFilling
@@ -321,6 +364,50 @@ spec:
             summary: No backup from {{ $labels.instance }} has completed for 36 hours.
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentBackupOld.md
 
+        # The member cannot see a failed verification, upload or check. These series are those of kube-state-metrics and of
+        # the node exporter.
+        - alert: MunimentJobFailing
+          expr: |-
+            max_over_time(node_systemd_unit_state{name=~"muniment-(backup|timestamp).service", state="failed"}[30m]) == 1
+            or kube_cronjob_status_last_schedule_time{cronjob=~"muniment-(backup|timestamp)"}
+              - (kube_cronjob_status_last_successful_time or kube_cronjob_created) > 36 * 3600
+          for: 3h
+          labels:
+            severity: ticket
+          annotations:
+            summary: The job {{ or $labels.name $labels.cronjob }} fails. The off-site backup or the time stamps may be out of date.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentJobFailing.md
+
+        # The job runs every hour. A ledger that was never stamped raises nothing.
+        - alert: MunimentStampsStopped
+          expr: muniment_anchors > 0 and muniment_anchors == muniment_anchors offset 6h
+          for: 30m
+          labels:
+            severity: ticket
+          annotations:
+            summary: The ledger of {{ $labels.instance }} has had no time stamp for six hours.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentStampsStopped.md
+
+        # Four days cover a long weekend. Stamps and votes are not the records of a service.
+        - alert: MunimentBureauRecordsNothing
+          expr: |-
+            sum without (role, result) (increase(muniment_submissions_total{result="committed", role!~"admin|stamper"}[4d])) == 0
+            and muniment_anchors offset 4d
+          labels:
+            severity: ticket
+          annotations:
+            summary: No service has recorded anything through {{ $labels.instance }} for four days.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentBureauRecordsNothing.md
+
+        - alert: MunimentProposalWaiting
+          expr: muniment_proposals_waiting > 0
+          for: 1d
+          labels:
+            severity: ticket
+          annotations:
+            summary: "Proposals that have awaited the bureau of {{ $labels.instance }} for a day: {{ $value }}."
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentProposalWaiting.md
+
         # The other alerts about a bridge need its metrics. A bureau without a bridge has no such target.
         - alert: MunimentBridgeDown
           expr: up{job="muniment-bridge"} == 0
@@ -330,6 +417,28 @@ spec:
           annotations:
             summary: The bridge {{ $labels.instance }} is down. It records no rows and answers no checks.
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentBridgeDown.md
+
+        # A deleted pod is no target. Pods come and go under other names, so this looks at all bridges of a namespace.
+        - alert: MunimentBridgeDown
+          expr: |-
+            group by (job, namespace) (max_over_time(up{job="muniment-bridge"}[1d]))
+            unless group by (job, namespace) (up{job="muniment-bridge"})
+          for: 10m
+          labels:
+            severity: page
+            condition: gone
+          annotations:
+            summary: No bridge is left {{ with $labels.namespace }}in {{ . }} {{ end }}of those that ran within the last day.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentBridgeDown.md
+
+        - alert: MunimentTagKeyMissing
+          expr: muniment_bridge_next_tag_key_present == 0
+          for: 1h
+          labels:
+            severity: ticket
+          annotations:
+            summary: The bridge {{ $labels.instance }} lacks the tag key that the source {{ $labels.source }} needs within 60 days.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentTagKeyMissing.md
 
         # The size of the files, not a counter: the alert outlasts a restart, and ends when the files are removed.
         - alert: MunimentBridgeRejects

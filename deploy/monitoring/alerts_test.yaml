@@ -54,6 +54,17 @@ tests:
         values: 0x1440 0+50x10 500x500
       - series: muniment_peer_connections_closed_total{instance="hefei", reason="handshake"}
         values: 0x1440 0+1x10 10x500
+      # Every write fails during the restart, and a caller with a wrong clock is refused all the time.
+      - series: muniment_submissions_total{instance="hefei", role="client", result="committed"}
+        values: 0+600x1440 _x3 0x2 600+600x400
+      - series: muniment_submissions_total{instance="hefei", role="client", result="NO_QUORUM"}
+        values: _x1444 0+600x2 1200x400
+      - series: muniment_submissions_total{instance="hefei", role="client", result="EXPIRED"}
+        values: 0+900x1900
+      - series: muniment_listed_alarms{instance="hefei", code="SLOW_FLUSH"}
+        values: _x20 1x1419
+      - series: muniment_storage_full{instance="hefei"}
+        values: 0x1900
     promql_expr_test:
       - expr: count_over_time(ALERTS{alertstate="firing"}[28h])
         eval_time: 30h
@@ -168,6 +179,42 @@ tests:
           - {labels: '{alertname="MunimentBureauRateLimited", severity="ticket", instance="flooded"}', value: 1}
           - {labels: '{alertname="MunimentPeerConnectionsRefused", severity="ticket", instance="knocked at"}', value: 1}
 
+  - name: refused writes, a full majority, a fork and a vanished bridge page
+    interval: 1m
+    input_series:
+      - series: up{job="muniment", instance="member"}
+        values: 1x70
+      - series: muniment_submissions_total{instance="refusing", role="client", result="committed"}
+        values: 0+60x10 600x60
+      - series: muniment_submissions_total{instance="refusing", role="reporter", result="STORAGE_FULL"}
+        values: _x10 1+3x60
+      - series: muniment_storage_full{instance="full"}
+        values: 0x10 1x60
+      - series: muniment_listed_alarms{instance="forked", code="CHECKPOINT_CONFLICT"}
+        values: _x10 1x60
+      - series: muniment_listed_alarms{instance="attacked", code="PEER_MESSAGE_REFUSED"}
+        values: _x10 1x60
+      - series: up{job="muniment-bridge", namespace="gone", instance="a"}
+        values: 1x10 stale
+      - series: up{job="muniment-bridge", namespace="rolled", instance="b"}
+        values: 1x10 stale
+      - series: up{job="muniment-bridge", namespace="rolled", instance="c"}
+        values: _x13 1x60
+      - series: muniment_bridge_next_tag_key_present{instance="no key", source="a"}
+        values: 0x70
+      - series: muniment_bridge_next_tag_key_present{instance="key", source="a"}
+        values: 1x70
+    promql_expr_test:
+      - expr: group by (alertname, severity, instance, namespace) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{alertname="MunimentWritesRefused", severity="page", instance="refusing"}', value: 1}
+          - {labels: '{alertname="MunimentDiskFilling", severity="page", instance="full"}', value: 1}
+          - {labels: '{alertname="MunimentForkOrCompromise", severity="page", instance="forked"}', value: 1}
+          - {labels: '{alertname="MunimentForkOrCompromise", severity="page", instance="attacked"}', value: 1}
+          - {labels: '{alertname="MunimentBridgeDown", severity="page", namespace="gone"}', value: 1}
+          - {labels: '{alertname="MunimentTagKeyMissing", severity="ticket", instance="no key"}', value: 1}
+
   - name: a caller's certificate raises a ticket three weeks ahead and a page three days ahead, until it is renewed
     interval: 1m
     input_series:
@@ -250,38 +297,6 @@ tests:
           - {labels: '{alertname="MunimentReplicaDown", severity="ticket", instance="halted"}', value: 1}
           - {labels: '{alertname="MunimentReplicaLags", severity="ticket", instance="cut off"}', value: 1}
           - {labels: '{alertname="MunimentDiskFilling", severity="ticket", instance="full"}', value: 1}
-
-  - name: a missing backup and a long absence are reported, also across a restart
-    interval: 5m
-    input_series:
-      - series: up{job="muniment", instance="member"}
-        values: 1x600
-      # Backups after 2 and 26 hours, and a restart after 30.
-      - series: muniment_backup_timestamp_seconds{instance="daily"}
-        values: 0x23 7200x287 93600x47 0x240
-      - series: muniment_backup_timestamp_seconds{instance="only once"}
-        values: 0x23 7200x335 0x240
-      - series: muniment_backup_timestamp_seconds{instance="never"}
-        values: 0x600
-      - series: muniment_backup_timestamp_seconds{instance="new"}
-        values: _x400 0x200
-      - series: muniment_backup_timestamp_seconds{instance="removed"}
-        values: 0x23 7200x100
-      # The member that observes the silence restarts after 40 hours.
-      - series: muniment_peer_silence_seconds{instance="left alone", node_id="2"}
-        values: 0x200 0+300x279 0+300x120
-      - series: muniment_peer_silence_seconds{instance="alone overnight", node_id="2"}
-        values: 0x200 0+300x200 0x200
-    promql_expr_test:
-      - expr: group by (alertname, instance) (count_over_time(ALERTS{alertname!="MunimentOtherMemberSilent"}[48h]))
-        eval_time: 48h
-        exp_samples: &overdue
-          - {labels: '{alertname="MunimentBackupOld", instance="only once"}', value: 1}
-          - {labels: '{alertname="MunimentBackupOld", instance="never"}', value: 1}
-          - {labels: '{alertname="MunimentOtherMemberAbsent", instance="left alone"}', value: 1}
-      - expr: group by (alertname, instance) (ALERTS{alertname!="MunimentOtherMemberSilent", alertstate="firing"})
-        eval_time: 48h
-        exp_samples: *overdue
 
   - name: a bridge that restarts, waits out a short outage and has a quiet night is silent
     interval: 1m

@@ -42,8 +42,8 @@ print(json.dumps({"groups": [{"name": "dashboard", "rules": rules}]}, indent=1))
 PYTHON
 }
 
-# A counter by bureau is not there before the first refusal.
-there_later='^muniment_rate_limited_total$'
+# These are not there before the first refusal, the first alarm, and a source that tags persons.
+there_later='^muniment_(rate_limited_total|listed_alarms|bridge_next_tag_key_present)$'
 metrics_exist() {
     grep -ohE '\b(muniment|grpc_server)_[a-z_]+' "$work"/*.yaml | sort -u >"$work/used"
     grep -oE '^[a-z_]+' "$metrics" | sort -u >"$work/there"
@@ -62,7 +62,7 @@ runbooks_exist() {
 
 tests_exist() {
     sed -n 's/^ *- alert: //p' alerts.yaml | sort -u >"$work/alerts"
-    grep -oE 'Muniment[A-Za-z]+' alerts_test.yaml | sort -u | comm -23 "$work/alerts" - >"$work/untested"
+    grep -ohE 'Muniment[A-Za-z]+' alerts_test.yaml alerts_days_test.yaml | sort -u | comm -23 "$work/alerts" - >"$work/untested"
     cat "$work/untested"
     [ ! -s "$work/untested" ]
 }
@@ -71,10 +71,11 @@ tests_exist() {
 sed -e '1,/^spec:/d' -e 's/^  //' alerts.yaml >"$work/rules.yaml"
 panels_as_rules >"$work/panels.yaml"
 cp alerts_test.yaml "$work/alerts_test"
+cp alerts_days_test.yaml "$work/alerts_days_test"
 
 check "the alerts are valid" promtool check rules --lint-fatal "$work/rules.yaml"
 check "the dashboard's expressions are valid" promtool check rules "$work/panels.yaml"
-check "each alert fires when it should" promtool test rules "$work/alerts_test"
+check "each alert fires when it should" promtool test rules "$work/alerts_test" "$work/alerts_days_test"
 check "each alert has a test" tests_exist
 check "these metrics exist" metrics_exist
 check "each alert has its runbook" runbooks_exist

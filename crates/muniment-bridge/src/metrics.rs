@@ -1,6 +1,7 @@
 //! The bridge's metrics and probes, and the log lines for refused requests.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -19,6 +20,7 @@ use crate::listener::{Handler, Request, Response, respond, text};
 use crate::refusal::Refusal;
 use crate::rejects::Rejects;
 use crate::source::Sources;
+use crate::tag_keys;
 
 /// The values of the label `reason`.
 const REASONS: [&str; 12] = [
@@ -63,6 +65,9 @@ pub(crate) struct Metrics {
     certificate_expiry: Family<Labels, Gauge>,
     certificates: Certificates,
     intake_time: Histograms,
+    next_tag_key: Family<Labels, Gauge>,
+    /// The directories of tag keys, by source.
+    tag_keys: Vec<(String, PathBuf)>,
     check_time: Histograms,
     rejects: Option<(Arc<Rejects>, Vec<String>)>,
     logged_at: Mutex<BTreeMap<(String, &'static str), Instant>>,
@@ -96,6 +101,8 @@ impl Metrics {
             gauge("last_row_timestamp_seconds", "When the last row was taken, or the bridge started");
         let rejects_bytes = gauge("rejects_bytes", "Size of the rejects files");
         let certificate_expiry = gauge("certificate_expiry_timestamp_seconds", "When a certificate expires");
+        let next_tag_key =
+            gauge("next_tag_key_present", "1 if the tag key that is needed in 60 days is there");
         let buckets: fn() -> Histogram = || Histogram::new(exponential_buckets(0.000_25, 2.0, 17));
         let mut histogram =
             |name, help| register(&mut registry, name, help, Family::new_with_constructor(buckets));
@@ -111,6 +118,11 @@ impl Metrics {
             rejects_bytes,
             certificate_expiry,
             certificates,
+            next_tag_key,
+            tag_keys: sources
+                .iter()
+                .filter_map(|(name, it)| Some((name.clone(), it.tag_keys.clone()?)))
+                .collect(),
             intake_time,
             check_time,
             rejects: rejects.map(|rejects| (rejects, sources.keys().cloned().collect())),
@@ -177,6 +189,10 @@ impl Metrics {
         }
         for (name, expiry) in block_in_place(|| Vec::from_iter(self.certificates.expiries())) {
             self.certificate_expiry.get_or_create(&vec![("certificate", name.clone())]).set(expiry);
+        }
+        for (source, dir) in &self.tag_keys {
+            let is_present = block_in_place(|| tag_keys::has_next(dir));
+            self.next_tag_key.get_or_create(&labels(source, None)).set(is_present.into());
         }
         let mut page = String::new();
         encode(&mut page, &self.registry).map(|()| page).unwrap_or_default()

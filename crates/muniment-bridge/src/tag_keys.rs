@@ -1,9 +1,11 @@
 //! A source's tag keys. They are read for every body, so that a new or destroyed key needs no restart.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use muniment_client::Client;
 use muniment_client::tag::{self, Year};
+use muniment_core::UnixMillis;
 use muniment_intake::Import;
 
 use crate::source::Source;
@@ -21,4 +23,10 @@ pub(crate) fn with_tag_keys(
     keys.check_owner(client.trust(), import.submitter).map_err(|error| in_dir(&error))?;
     Year::of((import.now)()).map(|year| keys.key(year)).transpose().map_err(|error| in_dir(&error))?;
     Ok(Arc::new(Import { tag_keys: Some(Arc::new(keys)), ..Arc::unwrap_or_clone(import) }))
+}
+
+/// Whether a directory has the key that rows will need in 60 days.
+pub(crate) fn has_next(dir: &Path) -> bool {
+    let then = (chrono::Utc::now() + chrono::Days::new(60)).timestamp_millis().unsigned_abs();
+    tag::load(dir).is_ok_and(|keys| Year::of(UnixMillis(then)).is_some_and(|year| keys.key(year).is_ok()))
 }

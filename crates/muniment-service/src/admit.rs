@@ -18,6 +18,7 @@ use tokio::time::timeout_at;
 
 use crate::caller::Caller;
 use crate::deadline::Deadline;
+use crate::ledger_metrics::COMMITTED;
 use crate::rate_limit::InFlight;
 use crate::refused::{ApiResult, Refused};
 use crate::rights;
@@ -226,6 +227,8 @@ pub(crate) async fn deliver(
         Admitted::Own(_) => None,
         Admitted::Signed(part) => Part::signed_at(&part.bytes),
     };
+    // Another bureau must not be able to hide that this one records nothing.
+    let role = (caller.bureau == service.bureau).then_some(caller.role);
     let (caller, log) = (caller.clone(), service.write_log.clone());
     let task = tokio::spawn(async move {
         let outcome = match admitted {
@@ -248,13 +251,18 @@ pub(crate) async fn deliver(
     if let Err(SubmitError::NotWritten(Refusal::RateLimited(over))) = &outcome {
         service.metrics.rate_limited(over.bureau);
     }
-    match (outcome, signed_at) {
+    let outcome = match (outcome, signed_at) {
         (Err(SubmitError::NotWritten(Refusal::Rejected(rejection))), Some(signed_at)) => {
             let rejection = Rejection { field: "admission".to_owned(), ..rejection };
             Err(Refused::rejected(&rejection, signed_at, ledger_time(service)))
         }
-        (outcome, _) => Ok(outcome?),
+        (outcome, _) => outcome.map_err(Refused::from),
+    };
+    if let Some(role) = role {
+        let result = outcome.as_ref().map_or_else(|it| it.reason().name(), |_| COMMITTED);
+        service.metrics.ledger.submitted(role, result);
     }
+    outcome
 }
 
 /// The error for a reused request ID. The record was still appended, with flag I01.

@@ -59,7 +59,11 @@ async fn metrics(State(internal): State<Internal>) -> Response {
     service.metrics.revocations(&service.restart.trust);
     service.metrics.callers(service.access.expiries());
     let indexed = (service.index.size().0, service.index.indexed());
-    service.node.view().into_iter().for_each(|view| service.metrics.observe_state(&view));
+    service.metrics.ledger.observe_leaves(&service.index.present_counts(), Service::now());
+    if let Ok(view) = service.node.view() {
+        service.metrics.observe_state(&view);
+        service.metrics.ledger.observe_proposals(&view, service.bureau, Service::now());
+    }
     match service.metrics.text(&status, indexed, &internal.public, internal.peer.as_ref()) {
         Ok(text) => ([(CONTENT_TYPE, OPEN_METRICS)], text).into_response(),
         Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),

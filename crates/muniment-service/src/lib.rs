@@ -25,6 +25,7 @@ mod feed_service;
 mod forward;
 mod internal;
 mod ledger_access;
+mod ledger_metrics;
 mod ledger_service;
 mod members;
 mod metrics;

@@ -19,6 +19,7 @@ use tonic::Code;
 
 use parking_lot::Mutex;
 
+use crate::ledger_metrics::LedgerMetrics;
 use crate::options::ObservedPort;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -63,6 +64,7 @@ struct CallerLabel {
 #[derive(Clone)]
 pub(crate) struct Metrics {
     registry: Arc<Mutex<Registry>>,
+    pub(crate) ledger: LedgerMetrics,
     handled: Family<Handled, Counter>,
     handling: Family<Handling, Histogram, fn() -> Histogram>,
     rate_limited: Family<BureauLabel, Counter>,
@@ -117,6 +119,7 @@ impl Metrics {
     pub(crate) fn new(is_member: bool) -> Self {
         let metrics = Self {
             registry: Arc::new(Mutex::new(Registry::default())),
+            ledger: LedgerMetrics::default(),
             handled: Family::default(),
             handling: Family::new_with_constructor(histogram),
             rate_limited: Family::default(),
@@ -162,6 +165,7 @@ impl Metrics {
         metrics.started.set(i64::try_from(since_1970.as_secs()).unwrap_or(i64::MAX));
         let mut registry = metrics.registry.lock();
         metrics.register(&mut registry);
+        metrics.ledger.register(&mut registry, is_member);
         if is_member {
             metrics.register_member(&mut registry);
         } else {
@@ -413,8 +417,9 @@ impl Metrics {
                 counter.inner().store(observed.closed.of(reason), Ordering::Relaxed);
             }
         }
-        let mut text = String::new();
-        encode(&mut text, &self.registry.lock())?;
+        let (mut text, registry) = (String::new(), self.registry.lock());
+        self.ledger.observe_status(status);
+        encode(&mut text, &registry)?;
         Ok(text)
     }
 }
@@ -435,7 +440,7 @@ mod tests {
 <!-- Generated from crates/muniment-service/src/metrics.rs. To update, run its tests with MUNIMENT_UPDATE_DOCS=1. -->
 
 Members and [read replicas](../operate/replicas.md) serve these at `/metrics` on `internal.listen`, in the
-OpenMetrics text format. Series with a `bureau`, `caller` or `grpc_` label appear with their first event. `port` is `client`
+OpenMetrics text format. Series with a `bureau`, `caller`, `code`, `result` or `grpc_` label appear with their first event. `port` is `client`
 or `peer`. `deploy/monitoring` has alerts and a dashboard for them; each alert has a
 [runbook](../operate/runbooks/README.md). The watcher of findings has
 [its own](../operate/README.md#findings-and-cases).
@@ -449,6 +454,7 @@ or `peer`. `deploy/monitoring` has alerts and a dashboard for them; each alert h
         let metrics = Metrics::new(is_member);
         metrics.handled(None, Code::Ok, Duration::ZERO);
         metrics.rate_limited(BureauNumber(1));
+        metrics.ledger.list_alarm(muniment_raft::AlarmCode::SlowFlush);
         metrics.callers(vec![("client/service".to_owned(), 0)]);
         metrics.peer_silence.get_or_create(&NodeLabel { node_id: 1 }).set(0);
         for family in [&metrics.connections_closed, &metrics.peer_connections_closed] {

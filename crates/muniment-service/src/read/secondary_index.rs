@@ -205,6 +205,11 @@ impl SecondaryIndex {
         Ok(lock(&self.shared.counts).clone())
     }
 
+    /// Counts over the leaves that are processed so far.
+    pub(crate) fn present_counts(&self) -> Counts {
+        lock(&self.shared.counts).1.clone()
+    }
+
     /// Disables the index if the indexer is stuck in the database, so that the next start rebuilds it.
     pub(crate) fn check_stuck(&self) {
         let stuck = lock(&self.shared.busy_since).is_some_and(|since| since.elapsed() > STUCK_TIMEOUT);

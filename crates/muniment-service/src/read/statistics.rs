@@ -16,7 +16,7 @@ pub(crate) async fn get_statistics(
 ) -> ApiResult<v1::GetStatisticsResponse> {
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
     let (size, counts) = service.index.counts(view.size, call.deadline).await?;
-    let Counts { kinds, flags, submitters, flagged, days } = counts;
+    let Counts { kinds, flags, submitters, flagged, days, .. } = counts;
     let by_kind = kinds.into_iter().map(|(kind, count)| v1::KindCount { kind: i32::from(kind), count });
     let by_flag = Flag::ALL.iter().filter_map(|flag| {
         let count = flags.get(&flag.bit()).copied().filter(|count| *count > 0)?;

@@ -19,11 +19,16 @@ pub(crate) struct Counts {
     pub(crate) flagged: u64,
     /// All leaves and flagged ones, by days since 1970.
     pub(crate) days: BTreeMap<u64, [u64; 2]>,
+    /// When the last anchor record was accepted. It is not stored, so it is 0 after a start.
+    pub(crate) anchored_at_ms: u64,
 }
 
 impl Counts {
     pub(crate) fn add(&mut self, stub: &Stub) {
         *self.kinds.entry(stub.kind).or_default() += 1;
+        if stub.kind == muniment_core::Kind::Anchor.number() {
+            self.anchored_at_ms = stub.accepted_at.0;
+        }
         *self.submitters.entry(stub.submitter).or_default() += 1;
         for bit in stub.verdict.bits() {
             *self.flags.entry(bit).or_default() += 1;
@@ -121,6 +126,7 @@ mod tests {
             submitters: [(BureauNumber(1), 2), (BureauNumber(70_000), 4)].into(),
             flagged: 4,
             days: [(20_000, [5, 4]), (20_001, [1, 0])].into(),
+            anchored_at_ms: 0,
         };
         let mut bytes = Vec::new();
         counts.encode(&mut bytes);
