@@ -1,6 +1,7 @@
 //! `munimentd recover`: salvages a ledger that has lost its majority, and prepares its successor.
 
 mod decisions;
+mod governance;
 mod histories;
 mod missing_records;
 mod proofs;
@@ -119,6 +120,13 @@ fn recover(
         let mut files = resubmit::Files::new(&roster, (out, &name));
         decisions::each(&history.archive, &leaves, SystemEnvironment.now(), |decision| files.add(decision))?;
         report.push_str(&files.finish()?);
+        let proposals = governance::lines(&history.archive.view().state, &roster, SystemEnvironment.now())?;
+        write(&out.join(&name).join("governance.jsonl"), proposals.concat())?;
+        writeln!(
+            report,
+            "  {name}/governance.jsonl: {} proposals of roles and party lists",
+            proposals.len()
+        )?;
         save_history(history, &roster, &out.join(name))?;
     }
     write(&out.join(TRUST_FILE), roster.trust_file().to_json())?;
@@ -129,7 +137,8 @@ fn recover(
          1. Stop the old members for good, and keep the sources.\n  \
          2. Found a new ledger with --origin {new_origin} and new keys.\n  \
          3. Submit each anchor-*.json to it with `muniment record submit`.\n  \
-         4. Each bureau submits its file in resubmit/, and decides anew about each line in review/.\n\
+         4. One bureau submits governance.jsonl, and the others approve each proposal.\n  \
+         5. Each bureau submits its file in resubmit/, and decides anew about each line in review/.\n\
          Old receipts still verify with the old trust file."
     )?;
     write(&out.join("report.txt"), format!("{report}\n"))?;

@@ -1,6 +1,7 @@
 //! Recovery from a lost majority and from a fork, using the commands in `docs/operate/recovery.md`.
 
 mod damage;
+mod owners;
 
 use std::fs;
 use std::path::PathBuf;

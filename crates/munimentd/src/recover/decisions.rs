@@ -1,5 +1,5 @@
-//! The decisions of a history that have not ended: catalogue entries, authorisations and licences, each with
-//! its latest version.
+//! The decisions of a history that have not ended: catalogue entries, authorisations, licences and legal
+//! holds, each with its latest version.
 
 use std::collections::BTreeMap;
 
@@ -9,19 +9,25 @@ use muniment_core::v1::{self, Record};
 use muniment_core::{BureauNumber, Hash, Kind, LeafIndex, Stub, Suite, UnixMillis, record};
 use muniment_ledger::Reading;
 use muniment_ledger::state::entities::{Authorisation, CatalogueEntry, Licence, Suspension};
+use muniment_ledger::state::object::Hold;
 use prost::Message as _;
 
 use super::missing_records::MissingRecords;
 use super::proofs::ProvenLeaf;
 use super::sources::Named;
 
-const CREATING_KINDS: [Kind; 3] = [Kind::CataloguePublished, Kind::AuthorisationGranted, Kind::LicenceIssued];
+const CREATING_KINDS: [Kind; 4] =
+    [Kind::CataloguePublished, Kind::AuthorisationGranted, Kind::LicenceIssued, Kind::LegalHoldSet];
 /// The reason if the state was rebuilt without an earlier record that a decision needs.
 const NOT_IN_STATE: &str = "its later changes are unknown, because an earlier leaf is damaged";
+const ABOUT_OLD_LEAVES: &str =
+    "this legal hold names leaves of the old ledger: keep its archive, and name the successor's leaves";
 
 /// A decision with its latest terms.
 pub(super) struct Decision {
     pub(super) leaf: LeafIndex,
+    /// The bureau that controls it: the owner of its name, or else its submitter.
+    pub(super) owner: BureauNumber,
     pub(super) submitter: BureauNumber,
     /// `None` if it is lost.
     pub(super) record: Option<Record>,
@@ -57,6 +63,8 @@ pub(super) fn each(
     }
     let mut finish = |mut decision: Decision| {
         if let Some(record) = &decision.record {
+            let owner = name_of(record).and_then(|name| view.state.names().owner(name));
+            decision.owner = owner.unwrap_or(decision.owner);
             decision.reasons.extend(record::is_confidential(record).then(|| "it is confidential".to_owned()));
             decision.reasons.extend(missing.reasons(decision.leaf, record));
         }
@@ -66,7 +74,13 @@ pub(super) fn each(
     let mut elsewhere = elsewhere
         .map(|(source, ProvenLeaf { index, stub, record })| {
             let reasons = vec![format!("only {source} has it, so its later changes are unknown")];
-            Decision { leaf: *index, submitter: stub.submitter, record: record.clone(), reasons }
+            Decision {
+                leaf: *index,
+                owner: stub.submitter,
+                submitter: stub.submitter,
+                record: record.clone(),
+                reasons,
+            }
         })
         .peekable();
     for (leaf, stub) in leaves.filter_map(|leaf| Some((leaf, archive.stub(leaf).filter(is_creating)?))) {
@@ -88,10 +102,20 @@ pub(super) fn each(
             }
         };
         if is_listed {
-            finish(Decision { leaf, submitter: stub.submitter, record, reasons })?;
+            finish(Decision { leaf, owner: stub.submitter, submitter: stub.submitter, record, reasons })?;
         }
     }
     elsewhere.try_for_each(finish)
+}
+
+/// The name in which a decision was made.
+fn name_of(record: &Record) -> Option<&str> {
+    match record.body.as_ref()? {
+        Body::CataloguePublished(entry) => Some(&entry.provider),
+        Body::AuthorisationGranted(terms) => Some(&terms.grantor),
+        Body::LicenceIssued(issued) => Some(&issued.issuer),
+        _ => None,
+    }
 }
 
 /// Identifies a licence in less memory than its issuer and number take.
@@ -126,6 +150,11 @@ impl LatestTerms<'_> {
                     self.archive.stub(leaf).is_some_and(|it| it.submitter == state.submitter)
                 };
                 state.map(|state| is_own(state) && self.licence(leaf, state, issued, reasons))
+            }
+            Some(Body::LegalHoldSet(hold)) => {
+                let is_about_leaves = !hold.leaves.is_empty() || hold.authorisation.is_some();
+                reasons.extend(is_about_leaves.then(|| ABOUT_OLD_LEAVES.to_owned()));
+                self.state.get::<Hold>(&leaf).map(|Hold(matter)| matter.ended.is_none())
             }
             _ => None,
         };

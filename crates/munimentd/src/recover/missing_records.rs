@@ -60,9 +60,11 @@ impl<'a> MissingRecords<'a> {
 /// Whether a record of a kind, or of an unknown one, can change such a decision.
 fn may_change(kind: Option<Kind>, decision: &Record) -> bool {
     let is_licence = matches!(decision.body, Some(Body::LicenceIssued(_)));
+    let is_hold = matches!(decision.body, Some(Body::LegalHoldSet(_)));
     match kind {
         None => true,
-        Some(Kind::CatalogueUpdated | Kind::CatalogueWithdrawn) => !is_licence,
+        Some(Kind::LegalHoldLifted) => is_hold,
+        Some(Kind::CatalogueUpdated | Kind::CatalogueWithdrawn) => !is_licence && !is_hold,
         Some(Kind::AuthorisationAmended | Kind::AuthorisationSuspended | Kind::AuthorisationRevoked) => {
             matches!(decision.body, Some(Body::AuthorisationGranted(_)))
         }
@@ -84,6 +86,7 @@ fn changes(later: &Record, leaf: LeafIndex, decision: &Record) -> bool {
         Some(Body::AuthorisationAmended(it)) => is_about_leaf(it.authorisation),
         Some(Body::AuthorisationSuspended(it)) => is_about_leaf(it.authorisation),
         Some(Body::AuthorisationRevoked(it)) => is_about_leaf(it.authorisation),
+        Some(Body::LegalHoldLifted(it)) => is_about_leaf(it.hold),
         Some(Body::LicenceChanged(it)) => is_about_licence(&it.licence),
         Some(Body::LicenceSuspended(it)) => is_about_licence(&it.licence),
         Some(Body::LicenceRevoked(it)) => is_about_licence(&it.licence),

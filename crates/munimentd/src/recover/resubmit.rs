@@ -33,6 +33,8 @@ struct Lines {
     name: String,
     file: BufWriter<File>,
     count: usize,
+    /// How many of them another bureau recorded.
+    taken_over: usize,
     /// The report's lines about the first decisions to review.
     named: String,
 }
@@ -44,9 +46,10 @@ impl<'a> Files<'a> {
     }
 
     pub(super) fn add(&mut self, decision: Decision) -> anyhow::Result<()> {
-        let bureau = self.roster.nodes().find(|node| node.number == decision.submitter);
-        let code =
-            bureau.map_or_else(|| format!("bureau-{}", decision.submitter.0), |node| node.code.clone());
+        let [code, submitter] = [decision.owner, decision.submitter].map(|number| {
+            let bureau = self.roster.nodes().find(|node| node.number == number);
+            bureau.map_or_else(|| format!("bureau-{}", number.0), |node| node.code.clone())
+        });
         let needs_review = !decision.reasons.is_empty();
         let lines = match self.files.entry((needs_review, code.clone())) {
             Entry::Occupied(lines) => lines.into_mut(),
@@ -62,21 +65,28 @@ impl<'a> Files<'a> {
                     .append(true)
                     .open(&path)
                     .with_context(|| format!("cannot write {name}"))?;
-                slot.insert(Lines { name, file: BufWriter::new(file), count: 0, named: String::new() })
+                slot.insert(Lines {
+                    name,
+                    file: BufWriter::new(file),
+                    count: 0,
+                    taken_over: 0,
+                    named: String::new(),
+                })
             }
         };
         lines.count += 1;
+        lines.taken_over += usize::from(submitter != code);
         if needs_review && lines.count <= NAMED_MAX {
             writeln!(lines.named, "    leaf {}: {}", decision.leaf, decision.reasons.join("; "))?;
         }
-        let written = lines.file.write_all(decision_line(decision, &code)?.as_bytes());
+        let written = lines.file.write_all(decision_line(decision, &code, &submitter)?.as_bytes());
         written.with_context(|| format!("cannot write {}", lines.name))
     }
 
     /// Flushes the files, and returns the report's lines about them.
     pub(super) fn finish(self) -> anyhow::Result<String> {
         let mut report = String::new();
-        for ((needs_review, _), Lines { name, mut file, count, named }) in self.files {
+        for ((needs_review, _), Lines { name, mut file, count, taken_over, named }) in self.files {
             file.flush()
                 .and_then(|()| file.get_ref().sync_all())
                 .with_context(|| format!("cannot write {name}"))?;
@@ -86,6 +96,12 @@ impl<'a> Files<'a> {
                 "in force"
             };
             write!(report, "  {name}: {count} decisions {what}\n{named}")?;
+            if taken_over > 0 {
+                writeln!(
+                    report,
+                    "    OTHER BUREAUS recorded {taken_over} of them; see `recovered.recorded_by`"
+                )?;
+            }
         }
         Ok(report)
     }
@@ -97,9 +113,16 @@ fn for_successor(Record { region, actor, occurred_at, visibility, supervisor, bo
 }
 
 /// The line for a decision of the bureau `code`. `muniment record submit` refuses one with a `review` field.
-fn decision_line(Decision { leaf, record, reasons, .. }: Decision, code: &str) -> anyhow::Result<String> {
+fn decision_line(
+    Decision { leaf, record, reasons, .. }: Decision,
+    code: &str,
+    submitter: &str,
+) -> anyhow::Result<String> {
     let mut line = line(&record.map(for_successor).unwrap_or_default())?;
     line["recovered"]["bureau"] = code.into();
+    if submitter != code {
+        line["recovered"]["recorded_by"] = submitter.into();
+    }
     if !reasons.is_empty() {
         line["review"] = json!({"leaf": leaf.0, "reasons": reasons});
     }
