@@ -303,8 +303,8 @@ fn extend(
     feed: &dyn Feed,
     progress: &Progress,
 ) -> Result<u64, CopyError> {
-    const REMEDY: &str =
-        "if `munimentd backup verify` finds the earlier backup damaged, name a new directory";
+    const REMEDY: &str = "use the member's release. If `munimentd backup verify` then finds the earlier backup damaged, name a new \
+         directory";
     let missing = files.prepare(base, &snapshot.offer.manifest)?;
     let bytes = missing.iter().map(|file| file.bytes - held_bytes(base, &file.name)).sum();
     progress.begin(snapshot.offer.manifest.size(), bytes);
@@ -323,7 +323,7 @@ fn extend(
         return Ok(bytes);
     };
     files.trim(base)?;
-    Err(CopyError::Invalid(format!("the copy is damaged: {finding}; {REMEDY}")))
+    Err(CopyError::Invalid(format!("the copy is damaged, or needs a newer release: {finding}; {REMEDY}")))
 }
 
 /// Checks the state dump, and the evidence beyond `base`.

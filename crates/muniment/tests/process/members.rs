@@ -120,8 +120,10 @@ fn a_ledger_adopts_rules_2_and_a_bureau_joins_under_load() {
         ("bozhou", "version 3 has 1 of 2 approvals"),
         ("wuhu", "version 4 has 1 of 2 approvals"),
     ] {
-        let output = bureaus.admin(code, "muniment cluster upgrade").expect_code(0).stdout;
-        assert!(output.contains(state), "{code}: {output}");
+        let output = bureaus.admin(code, "muniment cluster upgrade").expect_code(0);
+        assert!(output.stdout.contains(state), "{code}: {}", output.stdout);
+        let approves = state.starts_with("version") && state.ends_with("approvals");
+        assert!(!approves || output.stderr.contains("replicas, backup jobs"), "{}", output.stderr);
     }
     for code in FOUNDERS {
         let output = bureaus
@@ -152,6 +154,7 @@ fn a_ledger_adopts_rules_2_and_a_bureau_joins_under_load() {
         let listed = bureaus.admin("hefei", "muniment checkpoint show; muniment bureau list").expect_code(0);
         assert!(listed.stdout.contains("epoch 1") && listed.stdout.contains("fuyang"), "{}", listed.stdout);
     }
+    assert!(bureaus.admin("hefei", "muniment member list").stderr.contains(" kB to each new receipt"));
     bureaus.admin("hefei", "muniment query --submitter fuyang --save joined.answer").expect_code(0);
     let verified = bureaus.run("hefei", "muniment verify joined.answer --trust hefei/trust.json");
     let verified = verified.expect_code(0).stdout;

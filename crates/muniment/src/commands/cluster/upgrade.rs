@@ -68,6 +68,11 @@ async fn advance(client: &Client) -> anyhow::Result<(bool, String)> {
         } else if let Some(state) = own_approval(client, rules + 1).await? {
             return Ok((false, state));
         } else {
+            console::note(format_args!(
+                "approving rules version {}: replicas, backup jobs and `audit run` of releases that do not know it \
+                 will stop",
+                rules + 1
+            ))?;
             Body::RuleSetAdopted(RuleSetAdopted { rules: rules + 1 })
         };
         match submit_body(client, body, Level::Committed).await {

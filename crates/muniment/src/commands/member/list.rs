@@ -8,6 +8,8 @@ use muniment_client::{Class, Client};
 use muniment_core::invitation::Invitation;
 use muniment_io::console;
 use muniment_proto::admin::v1::{ListMembersResponse, ListedNode, Member, Standing};
+use muniment_proto::header::Freshness;
+use prost::Message as _;
 use serde_json::json;
 
 use super::pending::Pending;
@@ -21,6 +23,7 @@ const COLUMNS: &[&str] =
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long reading the proposals may delay the list.
 const PROPOSALS_TIMEOUT: Duration = Duration::from_secs(10);
+const ROSTER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Arguments of `muniment member list`.
 #[derive(Debug, Args)]
@@ -65,6 +68,7 @@ pub(super) async fn run(client: &Client, arguments: &ListArguments) -> anyhow::R
                     rows.iter().filter_map(Row::progress).chain(unread.clone()).collect();
                 if waiting.is_empty() || !may_wait {
                     print(&response, rows, arguments.output)?;
+                    cost_of_changes(client, response.epoch).await.iter().try_for_each(console::note)?;
                     unread.iter().try_for_each(console::note)?;
                     return Ok(if waiting.is_empty() || until.is_none() {
                         Exit::Ok
@@ -94,6 +98,21 @@ async fn pending(client: &Client, response: &ListMembersResponse) -> (Vec<Pendin
         Err(_) => format!("no response within {PROPOSALS_TIMEOUT:?}"),
     };
     (Vec::new(), Some(format!("cannot read the proposed changes: {why}")))
+}
+
+/// What the membership changes so far take. `None` if there were none, or no node tells in time.
+async fn cost_of_changes(client: &Client, epoch: u64) -> Option<String> {
+    let roster = (epoch > 0).then(|| Box::pin(client.roster_with(Freshness::StaleOk { max_lag: None })))?;
+    let roster = tokio::time::timeout(ROSTER_TIMEOUT, roster).await.ok()?.ok()?;
+    let handovers = roster.handovers_to(roster.epoch()).iter();
+    // A receipt has them in base64.
+    let in_receipts = handovers.map(|it| it.to_message().encoded_len()).sum::<usize>() * 4 / 3;
+    let stored = roster.encode().len().saturating_sub(roster.founding().encode().len());
+    Some(format!(
+        "membership changes add about {} kB to each new receipt, and use about {} of the 2,097 kB that they may",
+        in_receipts.div_ceil(1_000),
+        stored.div_ceil(1_000)
+    ))
 }
 
 struct Row<'a> {
