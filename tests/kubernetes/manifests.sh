@@ -202,5 +202,12 @@ sed 's|/usr/local/bin/muniment-timestamp.sh|/bin/true|' "$root/deploy/timestamp/
 cp "$root/deploy/timestamp/muniment-timestamp.timer" "$work"
 check "systemd knows every word of the time-stamp timer" systemd-analyze verify --recursive-errors=no "$work"/muniment-timestamp.{service,timer}
 check "  and its service is exposed by 1.2 of 10 at most" exposed "$work/muniment-timestamp.service"
+for unit in muniment-{replica,watcher,backup}.service; do
+  sed 's|/usr/local/bin/[^ ]*|/bin/true|' "$root/deploy/systemd/$unit" >"$work/$unit"
+  check "systemd knows every word of $unit" systemd-analyze verify --recursive-errors=no "$work/$unit"
+  check "  which is exposed by 1.2 of 10 at most" exposed "$work/$unit"
+done
+cp "$root/deploy/systemd/muniment-backup.timer" "$work"
+check "systemd knows every word of the backup's timer" systemd-analyze verify --recursive-errors=no "$work/muniment-backup.timer"
 echo "manifests: $passed passed, $failed failed"
 [ "$failed" = 0 ]

@@ -34,7 +34,7 @@ eventually() { # SECONDS COMMAND...
 }
 
 install_packages() {
-  local packages=(curl openssl systemd)
+  local packages=(curl openssl restic systemd)
   [ "$(dpkg-query --show --showformat '${db:Status-Status}\n' "${packages[@]}" 2>/dev/null | grep -cx installed)" = ${#packages[@]} ] && return
   apt-get --quiet update
   DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends -o DPkg::Lock::Timeout=120 "${packages[@]}"
@@ -214,6 +214,48 @@ without_root() {
   eventually 30 server curl --silent --show-error --fail http://127.0.0.1:7445/readyz
 }
 
+# The same server again, with nothing of the above, by docs/operate/setup.md.
+deploys() {
+  cut_power && rm -rf "$disk"/{etc,var/lib}/muniment "$disk"/etc/systemd/system/* "${disk:?}$home" && mkdir "$disk$home" &&
+    cp "$root"/tests/{kubernetes/authority.py,evidence/authority.sh} "$disk$home" && start_server || return 1
+  echo 'CODE=hefei PEER=127.0.0.1:7444 CLIENT=127.0.0.1:7443 INTERNAL=127.0.0.1:7445 FIRST= PLACE=/srv/vault TSA_URL=http://127.0.0.1:3161/' \
+    >"$disk$home/member.env"
+  server bash -euc 'cd; sh authority.sh authority; cp authority/ca.pem tsa.pem
+    systemd-run python3 "$HOME/authority.py" 127.0.0.1 3161 "$HOME/authority/tsa.cnf"' && typed setup.md new &&
+    server bash -euc 'cd; munimentd founding --origin anhui.example/ledger/2026 --suite sha256 --out founding hefei/keys/founder.toml' &&
+    typed setup.md finish && typed setup.md systemd && typed setup.md begin-server && ready
+}
+adds_bridge() {
+  local before
+  before=$(of_service MainPID)
+  server bash -euc 'cd; muniment mapping show kubernetes-audit >audit.toml
+    munimentd setup issue hefei; munimentd setup deploy hefei --bridge audit.toml; sh hefei/deploy/generated/install.sh' &&
+    [ "$(of_service MainPID)" = "$before" ]
+}
+extras_run() {
+  local page
+  for page in 7446/readyz 7452/readyz 9466/metrics; do
+    eventually 30 server curl --silent --show-error --fail --output /dev/null "http://127.0.0.1:$page" || return 1
+  done
+}
+jobs_run() {
+  server bash -euc 'cd; muniment record example licence_used | muniment --config hefei/contexts.toml record submit -
+    systemctl is-active muniment-backup.timer muniment-timestamp.timer
+    systemctl start muniment-timestamp muniment-backup || { journalctl --unit "muniment-*" --lines 20; exit 1; }
+    munimentd setup save hefei; munimentd doctor hefei | tee /dev/stderr | grep --count "the last one was 0 hours ago" | grep 2
+    restic --repo /srv/vault/ledger --password-file hefei/restic/ledger.password snapshots | grep "^1 snapshots"'
+}
+# As after a restore on a machine where the job's user has another number.
+takes_over_repository() { server chown --recursive root /srv/vault/ledger && server systemctl start muniment-backup; }
+keeps_other_node() {
+  server bash -euc 'cd; cp --archive hefei/deploy/generated other; sed --in-place "s/^node = 1/node = 5/" other/etc/muniment/munimentd.toml' &&
+    ! server sh "$home/other/install.sh" && server grep '^node = 1' /etc/muniment/munimentd.toml
+}
+keeps_edit() {
+  server sed --in-place '$a # mine' /etc/muniment/munimentd.toml
+  ! server sh "$home/hefei/deploy/generated/install.sh" && server grep mine /etc/muniment/munimentd.toml
+}
+
 programs=$(realpath "$1")
 install_packages >/dev/null
 mount -t tmpfs -o mode=755 tmpfs "$work"
@@ -242,5 +284,13 @@ check "a certificate is revoked as documented" revoke
 check "it stops in time, and its files are whole" stop
 check "a removed member is not restarted" stays_down
 check "a member runs without root and without systemd" without_root
+check "a founder deploys by munimentd setup" deploys
+check "  and is as confined" confined
+check "  it renews and adds the bridge, and its member is not restarted" adds_bridge
+check "  the replica, the bridge and the watcher run" extras_run
+check "  the jobs stamp and back up, and the doctor finds no problem" jobs_run
+check "  the backup takes over a repository of another user" takes_over_repository
+check "  another node does not replace this one unasked" keeps_other_node
+check "  an edit in /etc is not overwritten" keeps_edit
 echo "systemd: $passed passed, $failed failed"
 [ "$failed" = 0 ]

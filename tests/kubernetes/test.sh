@@ -18,23 +18,7 @@ bureaus=(hefei bozhou wuhu)
 work=$(mktemp --directory)
 trap 'rm -f "$work/loading"; "$here/lab/down.sh" --keep-programs; rm -rf "$work"' EXIT
 
-passed=0 failed=0
-check() { # WHAT COMMAND...
-  local begun=$SECONDS status
-  # A function that is a condition goes on after a command that failed. This one is none, and in a shell of its own.
-  set +e
-  (set -e; "${@:2}") >"$work/out" 2>&1
-  status=$?
-  set -e
-  if [ "$status" = 0 ]; then
-    passed=$((passed + 1))
-    printf 'ok    %3d s  %s\n' $((SECONDS - begun)) "$1"
-  else
-    failed=$((failed + 1))
-    printf 'FAIL  %3d s  %s\n' $((SECONDS - begun)) "$1"
-    { tail --lines 40 "$work/out"; members_state; } 2>&1 | sed 's/^/      | /'
-  fi
-}
+. "$here/checks.sh"
 members_state() {
   kubectl get pods --all-namespaces --output wide
   kubectl get events --all-namespaces --field-selector type=Warning | tail --lines 10
@@ -42,35 +26,7 @@ members_state() {
   for code in "${bureaus[@]}"; do kubectl --namespace "$code" logs muniment-0 --all-containers --tail 5; done
   kubectl --namespace hefei logs --selector app.kubernetes.io/name=muniment-replica --tail 5
 }
-refused() { # TEXT COMMAND...: the command fails, and says TEXT
-  local said
-  if said=$("${@:2}" 2>&1); then
-    echo "it went through: $said"
-    return 1
-  fi
-  grep --quiet "$1" <<<"$said" || { echo "$said"; return 1; }
-}
-eventually() { # SECONDS COMMAND...
-  local until=$((SECONDS + $1))
-  until "${@:2}"; do
-    ((SECONDS < until)) || return 1
-    sleep 1
-  done
-}
 
-# The commands of the documents are typed as they stand there, with the lab's cluster behind them. `muniment` runs on the node,
-# whose own traffic no NetworkPolicy stops.
-mkdir "$work/bin" "$work/exchange"
-# The documents allow hours for a large ledger.
-printf '#!/bin/sh\nexec timeout --foreground 330 %q kubectl "$@"\n' "$lab" >"$work/bin/kubectl"
-printf '#!/bin/sh\nexec %q node %q "$@"\n' "$lab" "$programs/muniment" >"$work/bin/muniment"
-ln -s "$programs/munimentd" "$work/bin/"
-chmod +x "$work/bin"/*
-export PATH=$work/bin:$PATH MUNIMENT_CONFIG=$work/contexts.toml
-
-block() { # PAGE LABEL: its shell commands of that label, in order
-  awk -v fence="\`\`\`sh $2" '$0 == fence { on = 1; next } /^```/ { on = 0 } on' "$root/docs/operate/$1"
-}
 # typed PAGE LABEL BUREAU...: what each of these bureaus types, in a directory of its own
 typed() {
   local page=$1 label=$2 code

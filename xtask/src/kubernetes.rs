@@ -58,6 +58,18 @@ pub(crate) fn run(root: &Path) -> Outcome {
         .and(run("systemd.sh", &[&programs], "systemd: "))
 }
 
+/// Deploys three bureaus with all extras, by the commands of `docs/operate/setup.md`.
+pub(crate) fn deploy(root: &Path) -> Outcome {
+    let tests = root.join("tests/kubernetes");
+    let command = || {
+        tools::storage(root)?;
+        let mut script = Command::new(tests.join("deploy.sh"));
+        script.arg(image::build(Build::Debug)?).arg(tools::programs()?).env("LAB", root.join(LAB));
+        Ok(part::own_test(&mut script, "deploy: "))
+    };
+    obstacle(&tests).unwrap_or_else(|| command().unwrap_or_else(|error: String| Outcome::broken(&error)))
+}
+
 /// Whether the same programs make the same image again, byte for byte.
 fn is_reproducible(archive: &Path) -> Outcome {
     let read = || fs::read(archive).map_err(|error| format!("{}: {error}", archive.display()));

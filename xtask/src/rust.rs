@@ -22,6 +22,7 @@ pub(crate) fn build(root: &Path) -> Outcome {
 
 /// The tests that can share the machine.
 pub(crate) fn shared(root: &Path) -> Outcome {
+    tools::storage(root).unwrap_or_else(|error| println!("{error}"));
     let start = |programs: PathBuf| {
         DevLedger::start(&programs.join("munimentd"), root.join("target/shared-ledger"), "blake3")
     };

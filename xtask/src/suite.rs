@@ -64,6 +64,11 @@ const PARTS: &[Part] = &[
     part("compilers", clients::compile_ahead, "compile what the Go and Java parts need"),
     part("lab", kubernetes::prepare, "install what the Kubernetes part needs"),
     part("kubernetes", kubernetes::run, "manifests and the operator's guide, on Kubernetes and systemd"),
+    part(
+        "deploy",
+        kubernetes::deploy,
+        "`munimentd setup deploy` with all extras, on Kubernetes; needs micromamba",
+    ),
     part("soak", rust::soak, "long repetitions of the simulation, of kills and of power cuts"),
     part("upgrade", compat::upgrade, "a rolling upgrade from the last release under load"),
     part("format-8001", compat::format_8001, "export and verify ledgers written by commit 30fe4a2"),
@@ -124,7 +129,7 @@ mod tests {
     #[test]
     fn a_full_run_has_every_part_once_but_those_on_demand() {
         let mut named: Vec<&str> = lanes::parts()
-            .chain(["soak", "upgrade", "format-8001", "package", "spring", "mysql", "advisories"])
+            .chain(["deploy", "soak", "upgrade", "format-8001", "package", "spring", "mysql", "advisories"])
             .collect();
         let mut parts: Vec<&str> = PARTS.iter().map(|part| part.name).collect();
         named.sort_unstable();

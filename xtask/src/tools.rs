@@ -108,15 +108,23 @@ pub(crate) fn conda(root: &Path, name: &str, arguments: &[&str]) -> Result<Optio
     Ok(Some(prefix))
 }
 
+/// Installs restic, and SeaweedFS as an S3 server for it. Without micromamba, the test of S3 says SKIPPED.
+pub(crate) fn storage(root: &Path) -> Result<(), String> {
+    if Command::new("restic").arg("version").output().is_err() {
+        apt_install(&["restic"], "restic")?;
+    }
+    conda(root, "seaweedfs", &["seaweedfs"]).map(drop)
+}
+
 /// Installs what later parts need, since two that run side by side must not install at the same time.
 pub(crate) fn install_all(root: &Path) -> Outcome {
     // Parts that need these fail or say SKIPPED by themselves.
     let basics = debian_packages(&[("faketime", "faketime"), ("strip", "binutils")], "faketime and binutils");
     let (haproxy, postgres) = (crate::scenarios::haproxy(), crate::outbox::postgres().map(drop));
     let mariadb = crate::outbox::debian_programs();
-    for installed in
-        [basics, java(), crate::explorer::chromium(), haproxy, postgres, mariadb, crate::gateway::servers()]
-    {
+    let (chromium, servers, storage) =
+        (crate::explorer::chromium(), crate::gateway::servers(), storage(root));
+    for installed in [basics, java(), chromium, haproxy, postgres, mariadb, servers, storage] {
         installed.unwrap_or_else(|error| println!("{error}"));
     }
     let packages = [&PYTHON_TOOLS.map(|(_, package)| package)[..], &[third_party::CYCLONEDX.0]].concat();

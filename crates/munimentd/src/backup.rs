@@ -24,8 +24,8 @@ use crate::{access, describe, founding, fsck, init, print_line};
 pub(crate) enum Command {
     /// Back up the ledger from the bureau's running member. Only what DIR lacks is copied.
     ///
-    /// Use the member's configuration or a replica's. The backup has all records, and no keys. If the command
-    /// is interrupted, the previous backup in DIR stays valid.
+    /// Use the configuration that `setup issue --backup` writes, or the member's. The backup has all records,
+    /// and no keys. If the command is interrupted, the previous backup in DIR stays valid.
     #[command(
         after_help = "Example:\n  munimentd backup create /backups/hefei --config hefei/munimentd.toml"
     )]

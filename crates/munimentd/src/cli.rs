@@ -10,7 +10,7 @@ use crate::files::{self, Files};
 use crate::founding::{FoundingArguments, KeysArguments};
 use crate::init::{self, InitArguments};
 use crate::output::Output;
-use crate::{access, backup, dev, fsck, recover, setup};
+use crate::{access, backup, dev, doctor, fsck, recover, setup};
 
 /// The Muniment node: one member of a replicated, tamper-evident audit log.
 #[derive(Debug, Parser)]
@@ -22,7 +22,7 @@ pub(crate) struct Cli {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Set up a member for a bureau that has no CA: certificates, keys, configuration and contexts.
+    /// Set up a member: certificates, keys, configuration, contexts and deployment.
     #[command(after_help = r"Examples:
   munimentd setup finish hefei --founding founding --first
   munimentd setup issue hefei --client gateway")]
@@ -97,6 +97,14 @@ pub(crate) enum Command {
     /// Check or print the configuration.
     #[command(subcommand)]
     Config(ConfigCommand),
+    /// Check a bureau's installation, and give the remedy for each problem.
+    ///
+    /// It checks the expiries and secrets in DIR, and asks the running member about its peers, clock, backup,
+    /// time stamp and disk. Exit code: 0 no problem, 1 at least one.
+    #[command(after_help = r"Examples:
+  munimentd doctor hefei
+  munimentd doctor --config /etc/muniment/munimentd.toml --bundle support.json")]
+    Doctor(doctor::Arguments),
     /// Verify the whole data directory of a stopped node.
     ///
     /// Exit code: 0 sound, 1 damaged, 2 not checked.

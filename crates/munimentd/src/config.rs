@@ -25,9 +25,9 @@ use muniment_service::ServiceLimits;
 
 use crate::serve::descriptors;
 pub(crate) use copy::{LinkConfig, ReplicaConfig};
-pub(crate) use keys::Form;
 #[cfg(test)]
 pub(crate) use keys::KEYS;
+pub(crate) use keys::{Form, Key};
 pub(crate) use layers::{Layers, default_file};
 
 /// Least milliseconds for a call or a handshake: two ways there and back between distant bureaus.

@@ -175,7 +175,7 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<NewKeys> {
     };
     founding.validate()?;
     if let Some(certificate) = &arguments.certificate {
-        own_ca::check_member_certificate(certificate, founding)?;
+        own_ca::check_member_certificate(certificate, &founding.founders[0])?;
     }
     files.push((FOUNDER_FILE, toml::to_string(&file).context("cannot write the founder file")?));
     let request = JoinRequest::sign(origin, *suite, founder(&file, 1)?, &keys.admission)?;

@@ -8,6 +8,7 @@ mod backup;
 mod cli;
 mod config;
 mod dev;
+mod doctor;
 mod files;
 mod founding;
 mod fsck;
@@ -56,6 +57,7 @@ fn run(command: Command) -> anyhow::Result<ExitCode> {
         Command::Fsck(arguments) => return Ok(fsck::run(&arguments)),
         Command::Backup { command, output } => return backup::run(&command, output),
         Command::Recover(arguments) => return recover::run(&arguments),
+        Command::Doctor(arguments) => return doctor::run(&arguments),
         Command::Setup { command, output } => output.print(setup::run(&command)?),
         Command::Keys { arguments, output } => {
             output.print(founding::make_keys(&arguments)?.outcome(&arguments.out))

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::{Context as _, anyhow, bail, ensure};
-use muniment_core::founding::Founding;
+use muniment_core::founding::{Founder, Founding};
+use muniment_core::{RulesVersion, Suite};
 use muniment_peer::tls::{KINDS_OF_KEYS, Purpose, Trust, certificates, has_usable_key, out_of_date};
 use rustls_pki_types::{CertificateDer, UnixTime};
 use x509_parser::certificate::X509Certificate;
@@ -63,19 +64,31 @@ pub(crate) fn check_usable(der: &[u8]) -> anyhow::Result<()> {
     )
 }
 
-/// Checks that members would accept a certificate for the only founder of `alone`.
-pub(crate) fn check_member_certificate(file: &Path, alone: Founding) -> anyhow::Result<()> {
-    let wanted =
-        alone.founders.first().map(|it| format!("spiffe://{}/node/{}", it.contact.trust_domain, it.code));
+/// Checks that members would accept a certificate for a bureau's node.
+pub(crate) fn check_member_certificate(file: &Path, own: &Founder) -> anyhow::Result<()> {
+    let wanted = format!("spiffe://{}/node/{}", own.contact.trust_domain, own.code);
+    check_certificate(file, own, &wanted, &[Purpose::Server, Purpose::Client])
+}
+
+/// Checks that members would accept a bureau's certificate as the SPIFFE ID `wanted`.
+pub(crate) fn check_certificate(
+    file: &Path,
+    own: &Founder,
+    wanted: &str,
+    purposes: &[Purpose],
+) -> anyhow::Result<()> {
+    // Trust depends on the CA alone.
+    let (origin, founders) = ("unfounded".to_owned(), vec![own.clone()]);
+    let alone = Founding { origin, suite: Suite::Sha256, rules: RulesVersion::NEWEST, founders };
     let trust = Trust::new(&alone.into(), &BTreeMap::new())?;
     let chain = certificates(file).map_err(|reason| anyhow!("{}: {reason}", file.display()))?;
-    for purpose in [Purpose::Server, Purpose::Client] {
+    for purpose in purposes {
         let found =
-            trust.verify(&chain, purpose, UnixTime::now()).with_context(|| file.display().to_string())?;
-        let (found, wanted) = (found.spiffe_id().to_string(), wanted.as_deref().unwrap_or_default());
+            trust.verify(&chain, *purpose, UnixTime::now()).with_context(|| file.display().to_string())?;
+        let found = found.spiffe_id().to_string();
         ensure!(
             found == wanted,
-            "{} identifies {found}; a member's certificate must have {wanted}",
+            "{} identifies {found}; this certificate must have {wanted}",
             file.display()
         );
     }

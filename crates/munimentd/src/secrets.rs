@@ -1,6 +1,6 @@
 //! A node's signing keys as files: one PKCS #8 PEM file (RFC 8410) per key, readable only by its owner.
 //!
-//! They belong to one node ID. They are never copied or backed up, and never leave their original directory.
+//! They belong to one node ID, and must never be used by two processes at once.
 
 use std::fs::{self, OpenOptions};
 use std::io::Write as _;

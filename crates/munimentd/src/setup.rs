@@ -1,11 +1,15 @@
-//! `munimentd setup`: everything that a bureau without a CA needs, in one directory.
+//! `munimentd setup`: everything that a bureau needs, in one directory.
 
 pub(crate) mod authority;
 pub(crate) mod contexts;
 mod copy_config;
-mod issue;
+pub(crate) mod deploy;
+pub(crate) mod inventory;
+pub(crate) mod issue;
 pub(crate) mod member_config;
 mod predecessor;
+pub(crate) mod requests;
+pub(crate) mod restic;
 mod revoke;
 
 use std::fs::{self, File};
@@ -34,7 +38,8 @@ use predecessor::Predecessor;
 
 /// How long certificates are valid by default.
 const DAYS: u16 = 365;
-const CONFIG: &str = "munimentd.toml";
+pub(crate) const CONFIG: &str = "munimentd.toml";
+pub(crate) const TAG_KEYS: &str = "tag-keys";
 /// The largest file that is read or copied, in bytes. A member reads no larger revocation list.
 const FILE_BYTES_MAX: usize = 32 * 1024 * 1024;
 
@@ -52,13 +57,17 @@ pub(crate) enum Command {
         dir: PathBuf,
         #[command(flatten)]
         bureau: BureauArguments,
-        /// The directory of the member that this one replaces. Its import and stream keys and its revocation
-        /// lists are kept, and its CA if ca.key is there.
+        /// The directory of the member that this one replaces. Its import, stream and tag keys, its
+        /// revocation lists and its deployment are kept, and its CA if ca.key is there.
         #[arg(long, value_name = "OLD")]
         from: Option<PathBuf>,
         /// With --from, create a new CA even if the old one's key is there. Use this if that key was stolen.
         #[arg(long, requires = "from")]
         new_ca: bool,
+        /// The root certificate of the bureau's own CA (PEM). Then `setup` writes requests into requests/,
+        /// and takes the certificates that you put beside them.
+        #[arg(long, value_name = "FILE", conflicts_with = "new_ca")]
+        ca: Option<PathBuf>,
     },
     /// Add the founding or invitation file, and create the configuration, the contexts and the data
     /// directory.
@@ -67,6 +76,23 @@ pub(crate) enum Command {
     /// then replaced.
     #[command(after_help = "Example:\n  munimentd setup finish hefei --founding founding --first")]
     Finish(FinishArguments),
+    /// Write the deployment into DIR/deploy: a Kustomize overlay with its Secrets, or systemd units.
+    ///
+    /// Each extra gets a certificate that is limited to its job. The options are remembered in
+    /// DIR/deploy.toml. Run it again to renew the certificates that are due, after an upgrade, and after you
+    /// edit munimentd.toml or bridge/.
+    #[command(after_help = r"Example:
+  munimentd setup deploy hefei --to systemd --watcher --backups /mnt/vault")]
+    Deploy(Box<deploy::Arguments>),
+    /// Back up the directory's keys and settings with restic, to the repository that `setup deploy` was
+    /// given.
+    Save {
+        /// The directory that `setup new` created.
+        dir: PathBuf,
+        /// Also delete the earlier generations. Use this after `muniment tag destroy`.
+        #[arg(long)]
+        forget_earlier: bool,
+    },
     /// Renew all certificates in the directory, each with a new key.
     ///
     /// A running member loads its new certificate by itself. Every certificate is also kept in issued/,
@@ -132,10 +158,12 @@ pub(crate) struct FinishArguments {
 /// Runs a step, and returns what to tell the operator.
 pub(crate) fn run(command: &Command) -> anyhow::Result<Outcome> {
     let message = match command {
-        Command::New { dir, bureau, from, new_ca } => {
-            let old = from.as_deref().map(|old| Predecessor::open(old, bureau, *new_ca)).transpose()?;
-            return new(dir, bureau, old.as_ref());
+        Command::New { dir, bureau, from, new_ca, ca } => {
+            let open = |old| Predecessor::open(old, bureau, *new_ca || ca.is_some());
+            return new(dir, bureau, from.as_deref().map(open).transpose()?.as_ref(), ca.as_deref());
         }
+        Command::Deploy(arguments) => deploy::run(arguments)?,
+        Command::Save { dir, forget_earlier } => restic::save(dir, *forget_earlier)?,
         Command::Finish(arguments) => return finish(arguments),
         Command::Revoke { dir, certificates, days } => revoke::run(dir, certificates, *days)?,
         Command::Issue { dir, replica: Some(address), days, .. } => {
@@ -153,7 +181,12 @@ pub(crate) fn run(command: &Command) -> anyhow::Result<Outcome> {
     Ok(Outcome::with_message(message, json!({})))
 }
 
-fn new(dir: &Path, bureau: &BureauArguments, old: Option<&Predecessor>) -> anyhow::Result<Outcome> {
+fn new(
+    dir: &Path,
+    bureau: &BureauArguments,
+    old: Option<&Predecessor>,
+    own_ca: Option<&Path>,
+) -> anyhow::Result<Outcome> {
     let is_used = fs::read_dir(dir).is_ok_and(|mut entries| entries.next().is_some());
     ensure!(!is_used, "{} is not empty, and keys are never overwritten; name a new directory", dir.display());
     // Build it next to the target and then rename it, so that a mistyped argument leaves nothing behind.
@@ -163,12 +196,16 @@ fn new(dir: &Path, bureau: &BureauArguments, old: Option<&Predecessor>) -> anyho
         .and_then(|()| tempfile::Builder::new().permissions(owner_only()).tempdir_in(parent))
         .with_context(|| format!("cannot create a directory in {}", parent.display()))?;
     let at = |name: &str| draft.path().join(name);
-    let (certificate, key) = match old.and_then(Predecessor::authority) {
-        Some(kept) => kept,
-        None => Authority::create(&authority_name(&bureau.code)).map(|(ca, pem)| (pem, ca.key_pem()))?,
-    };
-    write(&at("ca.pem"), certificate)?;
-    write(&at("ca.key"), key)?;
+    if let Some(file) = own_ca {
+        write(&at("ca.pem"), pem::certificate(&crate::own_ca::root(file)?.0))?;
+    } else {
+        let (certificate, key) = match old.and_then(Predecessor::authority) {
+            Some(kept) => kept,
+            None => Authority::create(&authority_name(&bureau.code)).map(|(ca, pem)| (pem, ca.key_pem()))?,
+        };
+        write(&at("ca.pem"), certificate)?;
+        write(&at("ca.key"), key)?;
+    }
     let keys = KeysArguments {
         bureau: bureau.clone(),
         ca: at("ca.pem"),
@@ -185,13 +222,19 @@ fn new(dir: &Path, bureau: &BureauArguments, old: Option<&Predecessor>) -> anyho
         .with_context(|| format!("cannot create {}", dir.display()))?;
     let [founder_file, request] = [FOUNDER_FILE, JOIN_REQUEST].map(|name| dir.join("keys").join(name));
     let fingerprint = &keys.fingerprint;
-    let next = format!(
+    let mut next = format!(
         "to found a ledger, send {} to the bureau that assembles the founding file\n\
          to join one, send {} to a member; its fingerprint is {fingerprint}\n\
          neither file has secrets{kept}",
         founder_file.display(),
         request.display()
     );
+    if own_ca.is_some() {
+        let requests = dir.join(requests::DIR).display().to_string();
+        next.push_str(&format!(
+            "\nhave your CA sign each NAME.csr in {requests}, and save the result there as NAME.pem"
+        ));
+    }
     let Outcome { text: remark, json } = keys.outcome(&dir.join("keys"));
     Ok(Outcome::with_message(format!("{remark}\n{next}").trim_start().to_owned(), json))
 }
@@ -199,6 +242,13 @@ fn new(dir: &Path, bureau: &BureauArguments, old: Option<&Predecessor>) -> anyho
 fn finish(arguments: &FinishArguments) -> anyhow::Result<Outcome> {
     let dir = path::absolute(&arguments.dir)?;
     let (own, roster) = (own_founder(&dir)?, founding::read(&arguments.founding)?);
+    requests::take_signed(&dir, &own)?;
+    let unsigned = dir.join(requests::DIR).join("node.csr");
+    ensure!(
+        dir.join("node.pem").exists() || !unsigned.exists(),
+        "have your CA sign {}, and save the certificate beside it as node.pem",
+        unsigned.display()
+    );
     let is_own = |listed: &&Founder| {
         **listed == Founder { number: listed.number, node_id: listed.node_id, ..own.clone() }
     };
@@ -286,7 +336,7 @@ fn setting(key: &str, value: &str) -> String {
 }
 
 /// Loads a configuration file, if it exists, without variables or flags.
-fn settings(file: &Path) -> anyhow::Result<Option<Layers>> {
+pub(crate) fn settings(file: &Path) -> anyhow::Result<Option<Layers>> {
     file.exists().then(|| Layers::load(Some(file), std::iter::empty(), &[])).transpose()
 }
 
@@ -303,7 +353,7 @@ fn read_small(file: &Path) -> anyhow::Result<Vec<u8>> {
     Ok(muniment_io::read_small(file, FILE_BYTES_MAX)?)
 }
 
-fn own_founder(dir: &Path) -> anyhow::Result<Founder> {
+pub(crate) fn own_founder(dir: &Path) -> anyhow::Result<Founder> {
     founding::read_founder(&dir.join("keys").join(FOUNDER_FILE), 1)
         .with_context(|| format!("{} was not created by `munimentd setup new`", dir.display()))
 }
@@ -343,6 +393,35 @@ fn listen_on(address: &str) -> String {
         _ if host(address) == "localhost" => format!("127.0.0.1:{port}"),
         _ => format!("0.0.0.0:{port}"),
     }
+}
+
+/// The relative paths of the files below a directory, sorted. None if it does not exist.
+pub(crate) fn files_in(dir: &Path) -> anyhow::Result<Vec<String>> {
+    files_in_except(dir, &[])
+}
+
+/// As [`files_in`], without some paths. That of a directory ends with a slash.
+fn files_in_except(dir: &Path, unwanted: &[&str]) -> anyhow::Result<Vec<String>> {
+    let (mut files, mut unread) = (Vec::new(), Vec::from_iter(dir.exists().then(String::new)));
+    while let Some(below) = unread.pop() {
+        let about = || format!("cannot read {}", dir.join(&below).display());
+        for entry in fs::read_dir(dir.join(&below)).with_context(about)? {
+            let entry = entry.with_context(about)?;
+            let is_dir = entry.path().is_dir();
+            let name =
+                format!("{below}{}{}", entry.file_name().to_string_lossy(), if is_dir { "/" } else { "" });
+            if !unwanted.contains(&&*name) {
+                if is_dir { &mut unread } else { &mut files }.push(name);
+            }
+        }
+    }
+    files.sort_unstable();
+    Ok(files)
+}
+
+/// Writes a random password, unless the file exists.
+fn create_secret(file: &Path) -> anyhow::Result<()> {
+    if file.exists() { Ok(()) } else { write(file, format!("{}\n", muniment_core::Hash(secrets::random()?))) }
 }
 
 fn owner_only() -> fs::Permissions {

@@ -13,6 +13,7 @@ mod contexts;
 mod corrections;
 mod decisions;
 mod demo;
+mod deploy;
 mod evidence;
 mod findings;
 mod generate;

@@ -21,6 +21,36 @@ pub(crate) struct Issued {
     pub(crate) key: String,
 }
 
+/// What a certificate states. One without host names is for a client only.
+pub(crate) struct Subject<'a> {
+    pub(crate) name: &'a str,
+    /// A SPIFFE ID.
+    pub(crate) id: &'a str,
+    pub(crate) hosts: &'a [&'a str],
+}
+
+impl Subject<'_> {
+    fn params(&self) -> anyhow::Result<CertificateParams> {
+        let hosts: Vec<String> = self.hosts.iter().map(|&host| host.to_owned()).collect();
+        let serves = (!hosts.is_empty()).then_some(ExtendedKeyUsagePurpose::ServerAuth);
+        let mut params = CertificateParams::new(hosts).context("invalid host name")?;
+        params.distinguished_name = common_name(self.name);
+        params.subject_alt_names.push(SanType::URI(self.id.try_into().context("invalid SPIFFE ID")?));
+        params.extended_key_usages =
+            serves.into_iter().chain([ExtendedKeyUsagePurpose::ClientAuth]).collect();
+        // X509-SVID 4.3 requires it.
+        params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
+        Ok(params)
+    }
+
+    /// A new key, and a request in place of its certificate.
+    pub(crate) fn request(&self) -> anyhow::Result<Issued> {
+        let key = KeyPair::generate().context("cannot generate a key")?;
+        let request = self.params()?.serialize_request(&key).and_then(|request| request.pem());
+        Ok(Issued { certificate: request.context("cannot write a request")?, key: key.serialize_pem() })
+    }
+}
+
 impl Authority {
     /// A new CA and its certificate. It does not expire, because changing it needs a new node.
     pub(crate) fn create(name: &str) -> anyhow::Result<(Self, String)> {
@@ -60,15 +90,7 @@ impl Authority {
         hosts: &[&str],
         days: Option<u16>,
     ) -> anyhow::Result<Issued> {
-        let hosts: Vec<String> = hosts.iter().map(|&host| host.to_owned()).collect();
-        let serves = (!hosts.is_empty()).then_some(ExtendedKeyUsagePurpose::ServerAuth);
-        let mut params = CertificateParams::new(hosts).context("invalid host name")?;
-        params.distinguished_name = common_name(name);
-        params.subject_alt_names.push(SanType::URI(id.try_into().context("invalid SPIFFE ID")?));
-        params.extended_key_usages =
-            serves.into_iter().chain([ExtendedKeyUsagePurpose::ClientAuth]).collect();
-        // X509-SVID 4.3 requires it.
-        params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
+        let mut params = Subject { name, id, hosts }.params()?;
         params.use_authority_key_identifier_extension = true;
         if let Some(days) = days {
             let now = ASN1Time::now().to_datetime();

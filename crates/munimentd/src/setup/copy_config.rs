@@ -80,7 +80,7 @@ fn path_value(path: &Path) -> Value {
     path.display().to_string().into()
 }
 
-fn set(config: &mut Table, key: &str, value: Value) {
+pub(super) fn set(config: &mut Table, key: &str, value: Value) {
     let Some((table, key)) = key.split_once('.') else { return drop(config.insert(key.to_owned(), value)) };
     if let Value::Table(table) = config.entry(table).or_insert_with(|| Table::new().into()) {
         table.insert(key.to_owned(), value);

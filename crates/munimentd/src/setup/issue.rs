@@ -2,20 +2,24 @@
 
 use std::fs;
 use std::net::IpAddr;
-use std::path::Path;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, anyhow};
+use anyhow::{Context as _, anyhow, ensure};
 use muniment_core::Suite;
 use muniment_core::founding::Founder;
 use muniment_peer::tls::{Role, SpiffeId, certificates};
 use x509_parser::extensions::GeneralName;
+use x509_parser::time::ASN1Time;
 
-use super::authority::Authority;
+use super::authority::{Issued, Subject};
 use super::copy_config::{BACKUP, REPLICA};
-use super::{CONFIG, host, open_authority, own_founder, read_small, settings, write};
+use super::{
+    CONFIG, DAYS, authority_name, host, open_authority, own_founder, read_small, requests, settings, write,
+};
 
 /// The directory of the further services' certificates.
-const CLIENTS: &str = "clients";
+pub(super) const CLIENTS: &str = "clients";
 
 /// The holder of the certificates to issue.
 #[derive(Clone, Copy)]
@@ -30,7 +34,8 @@ pub(super) enum Bearer<'a> {
 }
 
 /// A certificate to issue.
-struct Wanted {
+#[derive(PartialEq)]
+pub(super) struct Wanted {
     /// Its path in the directory, without the extension.
     file: String,
     role: Role,
@@ -42,6 +47,27 @@ impl Wanted {
     fn new(file: &str, role: Role, name: &str, hosts: &[&str]) -> Self {
         let hosts = hosts.iter().map(|host| (*host).to_owned()).collect();
         Self { file: file.to_owned(), role, name: name.to_owned(), hosts }
+    }
+
+    pub(super) fn service(name: &str, role: Role, hosts: &[&str]) -> Self {
+        Self::new(&format!("{CLIENTS}/{name}"), role, name, hosts)
+    }
+
+    pub(super) fn replica(own: &Founder, address: &str) -> Self {
+        let id = SpiffeId::replica(&own.contact.trust_domain, &own.code);
+        Self::new(&format!("{REPLICA}/{REPLICA}"), id.role, &id.name, &[host(address)])
+    }
+
+    pub(super) fn backup(own: &Founder) -> Self {
+        let id = SpiffeId::backup(&own.contact.trust_domain, &own.code);
+        Self::new(&format!("{BACKUP}/{BACKUP}"), id.role, &id.name, &[])
+    }
+
+    /// Whether the directory has it, with this role and these hosts, and unexpired.
+    fn is_usable(&self, dir: &Path) -> anyhow::Result<bool> {
+        let Some(found) = Self::like(dir, self.file.clone())? else { return Ok(false) };
+        let is_same = found.role == self.role && self.hosts.iter().all(|host| found.hosts.contains(host));
+        Ok(is_same && validity(&dir.join(format!("{}.pem", self.file)))?.end > now())
     }
 
     /// The names of a certificate in the directory. `None` if there is none.
@@ -58,32 +84,56 @@ impl Wanted {
         path.exists().then(read).transpose().with_context(unreadable)
     }
 
-    /// Issues it with a new key, and returns what to tell the operator.
-    fn issue(
-        &self,
-        dir: &Path,
-        (authority, domain): (&Authority, &str),
-        days: u16,
-    ) -> anyhow::Result<String> {
-        let (file, path) = (&self.file, format!("{}/{}", self.role, self.name));
-        let hosts: Vec<&str> = self.hosts.iter().map(String::as_str).collect();
-        let issued = authority.issue(&path, &format!("spiffe://{domain}/{path}"), &hosts, Some(days))?;
-        let copy = |text: &[u8]| {
-            dir.join(format!("issued/{file}-{}.pem", &Suite::Sha256.hash(&[text]).to_string()[..16]))
-        };
+    /// Issues or requests it with a new key, and returns what to tell the operator.
+    fn issue(&self, dir: &Path, own: &Founder, days: u16) -> anyhow::Result<String> {
+        let (file, name) = (&self.file, &format!("{}/{}", self.role, self.name));
+        let id = &format!("spiffe://{}/{name}", own.contact.trust_domain);
+        let hosts = &self.hosts.iter().map(String::as_str).collect::<Vec<_>>();
+        if has_own_ca(dir, own) {
+            return requests::create(dir, file, &Subject { name, id, hosts });
+        }
+        let previous = keep(dir, file, open_authority(dir, own)?.issue(name, id, hosts, Some(days))?)?;
         let certificate = dir.join(format!("{file}.pem"));
-        let previous = read_small(&certificate).ok().map(|text| copy(&text)).filter(|copy| copy.exists());
-        write(&copy(issued.certificate.as_bytes()), &issued.certificate)?;
-        write(&dir.join(format!("{file}.key")), issued.key)?;
-        write(&certificate, issued.certificate)?;
-        let previous = previous
-            .map(|copy| format!("\n  the previous one stays valid; to revoke it, use {}", copy.display()));
-        Ok(format!(
-            "issued {}, valid for {days} days, as {path}{}",
-            certificate.display(),
-            previous.unwrap_or_default()
-        ))
+        Ok(format!("issued {}, valid for {days} days, as {name}{previous}", certificate.display()))
     }
+}
+
+/// Whether the bureau's CA is not one that `setup` created, and its key is elsewhere.
+pub(crate) fn has_own_ca(dir: &Path, own: &Founder) -> bool {
+    let name = format!("CN={}", authority_name(&own.code));
+    let ca = x509_parser::parse_x509_certificate(&own.contact.ca_certificate);
+    !dir.join("ca.key").exists() && ca.is_ok_and(|(_, ca)| ca.subject().to_string() != name)
+}
+
+/// Stores a certificate with its key, and a copy by which to revoke it. Returns a remark on the previous one.
+pub(super) fn keep(dir: &Path, file: &str, issued: Issued) -> anyhow::Result<String> {
+    let copy = |text: &[u8]| {
+        dir.join(format!("issued/{file}-{}.pem", &Suite::Sha256.hash(&[text]).to_string()[..16]))
+    };
+    let certificate = dir.join(format!("{file}.pem"));
+    let previous = read_small(&certificate).ok().map(|text| copy(&text)).filter(|copy| copy.exists());
+    write(&copy(issued.certificate.as_bytes()), &issued.certificate)?;
+    write(&dir.join(format!("{file}.key")), issued.key)?;
+    write(&certificate, issued.certificate)?;
+    let remark =
+        |copy: PathBuf| format!("\n  the previous one stays valid; to revoke it, use {}", copy.display());
+    Ok(previous.map(remark).unwrap_or_default())
+}
+
+pub(crate) fn now() -> i64 {
+    ASN1Time::now().timestamp()
+}
+
+/// When a file's first certificate is valid, in seconds since 1970.
+pub(crate) fn validity(file: &Path) -> anyhow::Result<Range<i64>> {
+    let chain = certificates(file).map_err(|reason| anyhow!("{}: {reason}", file.display()))?;
+    let (_, certificate) = x509_parser::parse_x509_certificate(&chain[0])?;
+    Ok(certificate.validity().not_before.timestamp()..certificate.validity().not_after.timestamp())
+}
+
+/// Whether less than a third of a validity is left.
+pub(crate) fn is_due(validity: &Range<i64>) -> bool {
+    validity.end - now() < (validity.end - validity.start) / 3
 }
 
 fn host_name(name: &GeneralName<'_>) -> Option<String> {
@@ -97,6 +147,26 @@ fn host_name(name: &GeneralName<'_>) -> Option<String> {
     }
 }
 
+/// All certificates that the directory has or must have, without their extensions.
+pub(crate) fn files(dir: &Path) -> anyhow::Result<Vec<String>> {
+    Ok(of_bureau(dir, &own_founder(dir)?)?.into_iter().map(|it| it.file).collect())
+}
+
+fn of_bureau(dir: &Path, Founder { code, contact, .. }: &Founder) -> anyhow::Result<Vec<Wanted>> {
+    let member = settings(&dir.join(CONFIG))?;
+    let advertised = |key| member.as_ref()?.require(key).ok().filter(|address| !address.is_empty());
+    let hosts = [
+        host(advertised("client.advertise").unwrap_or(&contact.client_address)),
+        host(advertised("peer.advertise").unwrap_or(&contact.peer_address)),
+    ];
+    let first = [
+        Wanted::new("node", Role::Node, code, &hosts),
+        Wanted::new("client", Role::Client, "service", &[]),
+        Wanted::new("admin", Role::Admin, "operator", &[]),
+    ];
+    Ok(first.into_iter().chain(others(dir)?).collect())
+}
+
 /// The certificates in the directory that are issued only on request.
 fn others(dir: &Path) -> anyhow::Result<Vec<Wanted>> {
     let entries = fs::read_dir(dir.join(CLIENTS)).into_iter().flatten().flatten();
@@ -107,40 +177,47 @@ fn others(dir: &Path) -> anyhow::Result<Vec<Wanted>> {
     files.into_iter().filter_map(|file| Wanted::like(dir, file).transpose()).collect()
 }
 
-/// Issues certificates with new keys, and returns what to tell the operator.
+/// Issues certificates with new keys, and returns what to tell the operator. If the bureau's own CA has
+/// answered requests, it only takes those certificates.
 pub(super) fn issue(dir: &Path, bearer: Bearer<'_>, days: u16) -> anyhow::Result<String> {
     let own = own_founder(dir)?;
-    let (authority, Founder { code, contact, .. }) = (open_authority(dir, &own)?, own);
-    let (member, domain) = (settings(&dir.join(CONFIG))?, contact.trust_domain.as_str());
-    let advertised = |key| member.as_ref()?.require(key).ok().filter(|address| !address.is_empty());
-    let of_copy = |name: &str, id: SpiffeId, hosts: &[&str]| {
-        vec![Wanted::new(&format!("{name}/{name}"), id.role, &id.name, hosts)]
-    };
+    let taken = requests::take_signed(dir, &own)?;
+    if !taken.is_empty() {
+        return Ok(taken.join("\n"));
+    }
     let wanted = match bearer {
         Bearer::Service(name, role) => {
-            let file = format!("{CLIENTS}/{name}");
-            let role = match role {
-                Some(role) => role,
-                None => Wanted::like(dir, file.clone())?.map_or(Role::Client, |it| it.role),
-            };
-            vec![Wanted::new(&file, role, name, &[])]
+            // An unreadable certificate is replaced if its role is given.
+            let known = Wanted::like(dir, format!("{CLIENTS}/{name}"))
+                .or_else(|error| role.map(|_| None).ok_or(error))?;
+            let known = known.unwrap_or_else(|| Wanted::service(name, Role::Client, &[]));
+            vec![Wanted { role: role.unwrap_or(known.role), name: name.to_owned(), ..known }]
         }
-        Bearer::Replica(address) => of_copy(REPLICA, SpiffeId::replica(domain, &code), &[host(address)]),
-        Bearer::Backup => of_copy(BACKUP, SpiffeId::backup(domain, &code), &[]),
-        Bearer::Bureau => {
-            let hosts = [
-                host(advertised("client.advertise").unwrap_or(&contact.client_address)),
-                host(advertised("peer.advertise").unwrap_or(&contact.peer_address)),
-            ];
-            let first = [
-                Wanted::new("node", Role::Node, &code, &hosts),
-                Wanted::new("client", Role::Client, "service", &[]),
-                Wanted::new("admin", Role::Admin, "operator", &[]),
-            ];
-            first.into_iter().chain(others(dir)?).collect()
-        }
+        Bearer::Replica(address) => vec![Wanted::replica(&own, address)],
+        Bearer::Backup => vec![Wanted::backup(&own)],
+        Bearer::Bureau => of_bureau(dir, &own)?,
     };
-    let lines: anyhow::Result<Vec<String>> =
-        wanted.iter().map(|it| it.issue(dir, (&authority, domain), days)).collect();
-    Ok(lines?.join("\n"))
+    Ok(wanted.iter().map(|it| it.issue(dir, &own, days)).collect::<anyhow::Result<Vec<_>>>()?.join("\n"))
+}
+
+/// Issues those of the directory's certificates and of `extras` that are missing or due. Fails if the
+/// bureau's own CA has yet to sign one that a deployment cannot do without.
+pub(super) fn renew_due(dir: &Path, extras: Vec<Wanted>) -> anyhow::Result<Vec<String>> {
+    let own = own_founder(dir)?;
+    let (mut lines, mut all) = (requests::take_signed(dir, &own)?, of_bureau(dir, &own)?);
+    let is_needed = |it: &Wanted| it.file == "node" || extras.contains(it);
+    all.retain(|it| extras.iter().all(|extra| extra.file != it.file));
+    let mut is_complete = true;
+    for wanted in all.iter().chain(&extras) {
+        if !wanted.is_usable(dir)? || is_due(&validity(&dir.join(format!("{}.pem", wanted.file)))?) {
+            lines.push(wanted.issue(dir, &own, DAYS)?);
+            is_complete &= !is_needed(wanted) || wanted.is_usable(dir)?;
+        }
+    }
+    ensure!(
+        is_complete,
+        "the deployment lacks certificates:\n{}\nthen repeat this command",
+        lines.join("\n")
+    );
+    Ok(lines)
 }

@@ -8,7 +8,10 @@ use muniment_core::pem;
 use muniment_peer::tls::certificates;
 
 use super::authority::Authority;
-use super::{CONFIG, DAYS, authority_name, own_founder, read_small, revoke, settings, write};
+use super::deploy::{STAMPS_CA, bridge, plan};
+use super::{
+    CONFIG, DAYS, TAG_KEYS, authority_name, own_founder, read_small, restic, revoke, settings, write,
+};
 use crate::founding::BureauArguments;
 
 /// The keys needed to recognise earlier imports and stream records. Clients look for them in their
@@ -47,6 +50,7 @@ impl Predecessor {
         let found: Vec<bool> = ["ca.key"]
             .iter()
             .chain(&RECORD_KEYS)
+            .chain(&[TAG_KEYS])
             .map(|file| dir.join(file).try_exists())
             .collect::<Result<_, _>>()
             .with_context(|| format!("cannot read {name}"))?;
@@ -95,7 +99,11 @@ impl Predecessor {
                 ));
             }
         }
-        for name in [revoke::DIR, &list] {
+        if self.copy(Path::new(TAG_KEYS), draft)? {
+            lines.push(format!("kept {TAG_KEYS}/"));
+        }
+        let deployment = [plan::FILE, STAMPS_CA, bridge::DIR, restic::DIR, "deploy/kustomization.yaml"];
+        for name in [revoke::DIR, &list].into_iter().chain(deployment) {
             self.copy(Path::new(name), draft)?;
         }
         if self.authority.is_some() {
@@ -107,7 +115,8 @@ impl Predecessor {
             );
         } else {
             lines.push("created a new CA: services, replicas and backups need new certificates".to_owned());
-            if [draft.join(&list), draft.join(revoke::DIR).join(&list)].iter().any(|file| file.exists()) {
+            let lists = [draft.join(&list), draft.join(revoke::DIR).join(&list)];
+            if draft.join("ca.key").exists() && lists.iter().any(|file| file.exists()) {
                 let advice = || format!("cannot take over {list}; fix or delete it in {old} and its crls/");
                 revoke::issue_list(draft, &[], DAYS).with_context(advice)?;
                 let list = dir.join(list);

@@ -5,6 +5,7 @@ use std::fs::{self, File};
 use std::path::{self, Path, PathBuf};
 
 use anyhow::{Context as _, anyhow, ensure};
+use muniment_core::founding::Founder;
 use muniment_core::pem;
 use muniment_peer::tls::certificates;
 use rcgen::{RevokedCertParams, SerialNumber};
@@ -14,7 +15,9 @@ use x509_parser::pem::Pem;
 use x509_parser::time::ASN1Time;
 use x509_parser::{parse_x509_certificate, parse_x509_crl};
 
-use super::{CONFIG, copy_config, open_authority, own_founder, read_small, setting, settings, write};
+use super::{
+    CONFIG, DAYS, copy_config, issue, open_authority, own_founder, read_small, setting, settings, write,
+};
 use crate::config;
 
 /// The directory with the lists of all bureaus.
@@ -54,6 +57,20 @@ pub(super) fn run(dir: &Path, revoked: &[PathBuf], days: u16) -> anyhow::Result<
             .to_owned(),
     );
     Ok(lines.join("\n"))
+}
+
+/// Issues the bureau's list again if it is due, as [`run`] does. The list of a bureau's own CA is left alone.
+pub(super) fn renew_due(dir: &Path, own: &Founder) -> anyhow::Result<Option<String>> {
+    let text = read_small(&dir.join(DIR).join(file_name(&own.code))).unwrap_or_default();
+    let validity = |pem: Pem| {
+        let (_, list) = parse_x509_crl(&pem.contents).ok()?;
+        Some(list.last_update().timestamp()..list.next_update()?.timestamp())
+    };
+    // The file may also have the older lists of previous CAs.
+    let newest =
+        Pem::iter_from_buffer(&text).map_while(Result::ok).filter_map(validity).max_by_key(|it| it.start);
+    let is_due = newest.is_some_and(|it| issue::is_due(&it)) && !issue::has_own_ca(dir, own);
+    is_due.then(|| run(dir, &[], DAYS)).transpose()
 }
 
 /// Writes the list into `dir` and into its [`DIR`], and returns how many certificates it revokes. Fails as

@@ -17,12 +17,16 @@ components:
   # - ../../components/backup
   # - ../../components/backup-secret # always with `backup`
   # - ../../components/backup-certificate # for `backup-secret`, with cert-manager
+  # - ../../components/offsite # after `backup`
   # - ../../components/restore # only during a restore
   # - ../../components/bridge # see docs/operate/bridge.md
   # - ../../components/watcher # for alerts about findings and cases
 images:
   - name: muniment
     newName: registry.example/muniment # your registry
+    newTag: 0.4.0
+  - name: muniment-jobs # for `offsite`
+    newName: registry.example/muniment-jobs
     newTag: 0.4.0
 configMapGenerator:
   - name: muniment-settings

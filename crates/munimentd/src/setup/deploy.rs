@@ -1,0 +1,253 @@
+//! `munimentd setup deploy`: turns a bureau's directory into a Kustomize overlay, or into systemd units.
+
+pub(crate) mod bridge;
+mod generated;
+mod kubernetes;
+pub(crate) mod plan;
+mod shipped;
+mod systemd;
+
+use std::fs;
+use std::path::{self, Path, PathBuf};
+
+use anyhow::{Context as _, anyhow, bail, ensure};
+use clap::Args;
+use muniment_core::founding::{Founder, Founding};
+use muniment_core::roster::Roster;
+use muniment_core::{NodeId, pem};
+use muniment_peer::tls::{Role, certificates};
+use toml::{Table, toml};
+
+use super::issue::{self, Wanted};
+use super::{CONFIG, files_in, host, restic, revoke, settings, write};
+use crate::config::Layers;
+use crate::founding::{self, TRUST_FILE};
+use crate::{init, secrets};
+use generated::Files;
+use plan::{Plan, Platform};
+
+/// The directory for the results.
+pub(super) const DIR: &str = "deploy";
+/// The time-stamp authority's CA.
+pub(super) const STAMPS_CA: &str = "tsa.pem";
+/// The settings that name a file that is deployed, with its place in the directory.
+const FILE_SETTINGS: [(&str, &str); 6] = [
+    ("keys", "keys"),
+    ("crls", revoke::DIR),
+    ("client.certificate", "node.pem"),
+    ("client.key", "node.key"),
+    ("peer.certificate", "node.pem"),
+    ("peer.key", "node.key"),
+];
+
+/// Arguments of `munimentd setup deploy`.
+#[derive(Debug, Args)]
+pub(crate) struct Arguments {
+    /// The directory that `setup finish` completed.
+    dir: PathBuf,
+    #[command(flatten)]
+    plan: Plan,
+    /// The time-stamp authority's CA certificates (PEM).
+    #[arg(long, value_name = "FILE")]
+    stamps_ca: Option<PathBuf>,
+    /// Add the bridge, with a source that has this mapping and its file's name. Repeatable.
+    #[arg(long, value_name = "MAPPING")]
+    bridge: Vec<PathBuf>,
+}
+
+/// A bureau's directory, with all certificates that its plan needs.
+struct Bureau<'a> {
+    dir: &'a Path,
+    plan: Plan,
+    founding: PathBuf,
+    roster: Roster,
+    own: Founder,
+    member: Layers,
+}
+
+/// Writes the deployment, and returns what to tell the operator.
+pub(super) fn run(arguments: &Arguments) -> anyhow::Result<String> {
+    let (dir, out) = (arguments.dir.as_path(), arguments.dir.join(DIR));
+    let member = settings(&dir.join(CONFIG))?.context("run `munimentd setup finish` first")?;
+    let earlier = Plan::read(dir)?.unwrap_or_default();
+    let plan = arguments.plan.clone().over(earlier.clone());
+    // The setting may name a later roster.
+    let configured = Some(PathBuf::from(member.require("founding")?)).filter(|file| file.exists());
+    let founding = path::absolute(configured.unwrap_or_else(|| dir.join("founding")))?;
+    let (platform, roster) = (plan.check()?, founding::read(&founding)?);
+    let own = founding::node_of(&roster, NodeId(member.parse("node")?))?.clone();
+    generated::check_unedited(&out.join("generated"))?;
+    let bureau = Bureau { dir, plan, founding, roster, own, member };
+    bureau.take_inputs(arguments, &earlier)?;
+    write(&dir.join(plan::FILE), toml::to_string(&bureau.plan)?)?;
+    let mut lines = issue::renew_due(dir, bureau.certificates(platform))?;
+    lines.extend(revoke::renew_due(dir, &bureau.own)?);
+    let (files, next) = match platform {
+        Platform::Kubernetes => kubernetes::files(&bureau, &out)?,
+        Platform::Systemd => systemd::files(&bureau, &out)?,
+    };
+    files.replace(&out.join("generated"))?;
+    lines.extend([format!("wrote {}; it has private keys. Next, run:\n  {next}", out.display())]);
+    lines.extend(bureau.retire_local_member()?);
+    if bureau.plan.keys_repository().is_some() && !restic::is_saved(dir)? {
+        lines.push(format!("back up the keys:\n  munimentd setup save {}", dir.display()));
+    }
+    Ok(lines.join("\n"))
+}
+
+impl Bureau<'_> {
+    /// Copies the given files into the directory, so that a later run needs none of them.
+    fn take_inputs(&self, arguments: &Arguments, earlier: &Plan) -> anyhow::Result<()> {
+        ensure!(
+            earlier.to != Some(Platform::Kubernetes) || earlier.storage == self.plan.storage,
+            "Kubernetes cannot resize a StatefulSet: grow its volume claims instead. If nothing is applied yet, set \
+             `storage` in {}",
+            plan::FILE
+        );
+        // The directory may have been moved since its configuration was written.
+        let keys = Path::new(self.member.require("keys")?);
+        for (key, name) in FILE_SETTINGS {
+            let (found, place) = (self.member.require(key)?, self.dir.join(name));
+            let is_usual = found.is_empty()
+                || Path::new(found) == keys.with_file_name(name)
+                || match fs::canonicalize(found) {
+                    Ok(real) => fs::canonicalize(&place).is_ok_and(|place| place == real),
+                    Err(_) => Path::new(found).ends_with(name),
+                };
+            ensure!(is_usual, "`{key}` names {found}, which is not deployed; use {}", place.display());
+        }
+        if let Some(file) = &arguments.stamps_ca {
+            let chain = certificates(file).map_err(|why| anyhow!("--stamps-ca {}: {why}", file.display()))?;
+            write(
+                &self.dir.join(STAMPS_CA),
+                chain.iter().map(|it| pem::certificate(it)).collect::<String>(),
+            )?;
+        }
+        if self.plan.stamps.is_some() && !self.dir.join(STAMPS_CA).exists() {
+            bail!("--stamps needs --stamps-ca, with the authority's root and issuing CAs");
+        }
+        restic::prepare(self.dir, &self.plan, earlier)?;
+        arguments.bridge.iter().try_for_each(|mapping| bridge::add_source(self.dir, mapping))
+    }
+
+    fn client_address(&self) -> &str {
+        let advertised = self.member.require("client.advertise").ok().filter(|address| !address.is_empty());
+        advertised.unwrap_or(&self.own.contact.client_address)
+    }
+
+    fn replica_address(&self, platform: Platform) -> String {
+        self.plan.replica_address.clone().unwrap_or_else(|| match platform {
+            Platform::Kubernetes => format!("muniment-read.{}.svc.cluster.local:7443", self.plan.namespace()),
+            Platform::Systemd => {
+                format!("{}:7447", self.client_address().rsplit_once(':').unwrap_or_default().0)
+            }
+        })
+    }
+
+    /// The limited certificates of the chosen extras.
+    fn certificates(&self, platform: Platform) -> Vec<Wanted> {
+        let (plan, replica) = (&self.plan, self.replica_address(platform));
+        let intake = match platform {
+            Platform::Kubernetes => format!("muniment-bridge.{}.svc", plan.namespace()),
+            Platform::Systemd => host(self.client_address()).to_owned(),
+        };
+        let all = [
+            (plan.replica, Wanted::replica(&self.own, &replica)),
+            (plan.backups.is_some(), Wanted::backup(&self.own)),
+            (plan.watcher, Wanted::service("watcher", Role::Reader, &[])),
+            (plan.stamps.is_some(), Wanted::service("timestamp", Role::Stamper, &[])),
+            (bridge::is_in(self.dir), Wanted::service("bridge", Role::Reporter, &[&intake])),
+        ];
+        all.into_iter().filter_map(|(is_chosen, wanted)| is_chosen.then_some(wanted)).collect()
+    }
+
+    /// The member's own settings, without those that name a place on this machine.
+    fn settings(&self) -> impl Iterator<Item = (&'static crate::config::Key, &String)> {
+        let set = self.member.values().filter_map(|(key, value)| Some((key, &value?.0)));
+        let is_place =
+            |name| ["data", "founding"].contains(&name) || FILE_SETTINGS.iter().any(|it| it.0 == name);
+        set.filter(move |(key, _)| self.member.is_set(key.name) && !is_place(key.name))
+    }
+
+    fn gather<'n>(&self, names: impl IntoIterator<Item = (&'n str, &'n str)>) -> anyhow::Result<Files> {
+        let mut files = Files::default();
+        names.into_iter().try_for_each(|(name, source)| files.copy(name, &self.dir.join(source)))?;
+        Ok(files)
+    }
+
+    /// A certificate and its key, as `tls.crt` and `tls.key`. `file` has no extension.
+    fn identity(&self, file: &str) -> anyhow::Result<Files> {
+        self.gather([("tls.crt", &*format!("{file}.pem")), ("tls.key", &*format!("{file}.key"))])
+    }
+
+    fn founding(&self) -> anyhow::Result<Files> {
+        let mut files = self.gather([(TRUST_FILE, TRUST_FILE)])?;
+        files.copy("founding", &self.founding)?;
+        Ok(files)
+    }
+
+    fn signing_keys(&self) -> anyhow::Result<Files> {
+        let (dir, mut files) = (self.dir.join("keys"), Files::default());
+        let Founding { origin, suite, .. } = self.roster.founding();
+        secrets::check_keys(&secrets::load(&dir, origin, &self.own.code, *suite)?, &self.own)?;
+        let mut present = secrets::NAMES.into_iter().filter(|name| dir.join(name).exists());
+        present.try_for_each(|name| files.copy(name, &dir.join(name)))?;
+        Ok(files)
+    }
+
+    fn revocation_lists(&self) -> anyhow::Result<Files> {
+        let (dir, mut files) = (self.dir.join(revoke::DIR), Files::default());
+        files_in(&dir)?.iter().try_for_each(|name| files.copy(name, &dir.join(name)))?;
+        Ok(files)
+    }
+
+    /// A job's context with its files. `import_key` is relative to them.
+    fn context(
+        &self,
+        job: &str,
+        endpoint: &str,
+        state: &str,
+        import_key: Option<&str>,
+    ) -> anyhow::Result<Files> {
+        let mut files = self.identity(&format!("{}/{job}", issue::CLIENTS))?;
+        files.copy(TRUST_FILE, &self.dir.join(TRUST_FILE))?;
+        files.add("ca.pem", pem::certificate(&self.own.contact.ca_certificate));
+        let bureau = self.own.number.0;
+        let mut context = toml! {
+            endpoints = [endpoint]
+            bureau = bureau
+            certificate = "tls.crt"
+            key = "tls.key"
+            authorities = [{ ca = "ca.pem" }]
+            trust = TRUST_FILE
+            state = state
+        };
+        context.extend(import_key.map(|file| ("import_key".to_owned(), file.into())));
+        let contexts = Table::from_iter([(job.to_owned(), context.into())]);
+        files.add(super::contexts::FILE, toml! { current = job contexts = contexts }.to_string());
+        Ok(files)
+    }
+
+    /// The variables of `muniment-timestamp.sh`, whose files are in `/etc/muniment-timestamp`.
+    fn stamp_settings(&self, url: &str) -> String {
+        let (dir, suite) = ("/etc/muniment-timestamp", self.roster.founding().suite);
+        let digest = if suite == muniment_core::Suite::Sm3 { "sm3" } else { "sha256" };
+        format!(
+            "TSA_URL={url}\nTSA_CA={dir}/{STAMPS_CA}\nTSA_DIGEST={digest}\nMUNIMENT_CONFIG={dir}/contexts.toml\n\
+             CURL_HOME={dir}\n"
+        )
+    }
+
+    /// Keeps the data directory that `setup finish` created from bootstrapping a second ledger.
+    fn retire_local_member(&self) -> anyhow::Result<Option<String>> {
+        let data = path::absolute(self.dir.join("data"))?;
+        if muniment_copies::has_been_used(&data) {
+            let warning = "Stop that member for good first: two must never run with the same keys";
+            return Ok(Some(format!("a member has run on {}. {warning}", data.display())));
+        }
+        let was_first = init::is_first(&data);
+        was_first.then(|| init::unmark_first(&data)).transpose()?;
+        Ok(was_first
+            .then(|| "to bootstrap the ledger, run `munimentd init --first` where the member runs".into()))
+    }
+}

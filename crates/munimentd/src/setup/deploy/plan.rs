@@ -1,0 +1,151 @@
+//! What a deployment consists of. The options are remembered in `deploy.toml`.
+
+use std::path::Path;
+
+use anyhow::{Context as _, bail, ensure};
+use clap::{Args, ValueEnum};
+use serde::{Deserialize, Serialize};
+
+pub(crate) const FILE: &str = "deploy.toml";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Platform {
+    Kubernetes,
+    Systemd,
+}
+
+#[derive(Clone, Debug, Default, Args, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Plan {
+    /// Where the member runs. Required the first time.
+    #[arg(long, value_enum, value_name = "PLATFORM")]
+    pub(crate) to: Option<Platform>,
+    /// Kubernetes: Muniment's image, with its tag.
+    #[arg(long, value_name = "NAME:TAG")]
+    pub(crate) image: Option<String>,
+    /// Kubernetes: the image of deploy/jobs, for backups and stamps. Default: NAME-jobs:TAG.
+    #[arg(long, value_name = "NAME:TAG")]
+    pub(crate) jobs_image: Option<String>,
+    /// Kubernetes: the namespace. Default: muniment.
+    #[arg(long)]
+    pub(crate) namespace: Option<String>,
+    /// Kubernetes: the size of each volume with a copy of the ledger. Default: 50Gi.
+    #[arg(long, value_name = "SIZE")]
+    pub(crate) storage: Option<String>,
+    /// Kubernetes: add the alerts and the dashboard. This needs prometheus-operator.
+    #[arg(long)]
+    pub(crate) monitoring: bool,
+    /// Add a read replica.
+    #[arg(long)]
+    pub(crate) replica: bool,
+    /// Where services reach the replica. Default: its Service, or port 7447 of the member's host.
+    #[arg(long, value_name = "HOST:PORT")]
+    pub(crate) replica_address: Option<String>,
+    /// Add the watcher, which raises alerts about findings and cases.
+    #[arg(long)]
+    pub(crate) watcher: bool,
+    /// Add daily encrypted backups, in the restic repository PLACE/ledger. PLACE is s3:https://HOST/BUCKET,
+    /// or with systemd a directory. S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment.
+    #[arg(long, value_name = "PLACE")]
+    pub(crate) backups: Option<String>,
+    /// The restic repository for `setup save`. Default: PLACE/keys.
+    #[arg(long, value_name = "REPOSITORY")]
+    pub(crate) keys_repository: Option<String>,
+    /// Add hourly time stamps from this RFC 3161 authority. The first time, also give --stamps-ca.
+    #[arg(long, value_name = "URL")]
+    pub(crate) stamps: Option<String>,
+}
+
+impl Plan {
+    /// The remembered options. `None` if the directory has not been deployed.
+    pub(crate) fn read(dir: &Path) -> anyhow::Result<Option<Self>> {
+        let file = dir.join(FILE);
+        let read = || anyhow::Ok(toml::from_str(&muniment_io::read_small_text(&file)?)?);
+        file.exists().then(read).transpose().with_context(|| format!("cannot read {}", file.display()))
+    }
+
+    /// These options, and the earlier ones that they do not replace.
+    pub(super) fn over(self, earlier: Self) -> Self {
+        Self {
+            to: self.to.or(earlier.to),
+            image: self.image.or(earlier.image),
+            jobs_image: self.jobs_image.or(earlier.jobs_image),
+            namespace: self.namespace.or(earlier.namespace),
+            storage: self.storage.or(earlier.storage),
+            monitoring: self.monitoring || earlier.monitoring,
+            replica: self.replica || self.replica_address.is_some() || earlier.replica,
+            replica_address: self.replica_address.or(earlier.replica_address),
+            watcher: self.watcher || earlier.watcher,
+            backups: self.backups.or(earlier.backups),
+            keys_repository: self.keys_repository.or(earlier.keys_repository),
+            stamps: self.stamps.or(earlier.stamps),
+        }
+    }
+
+    pub(super) fn namespace(&self) -> &str {
+        self.namespace.as_deref().unwrap_or("muniment")
+    }
+
+    pub(crate) fn ledger_repository(&self) -> Option<String> {
+        self.backups.as_ref().map(|place| format!("{}/ledger", place.trim_end_matches('/')))
+    }
+
+    pub(crate) fn keys_repository(&self) -> Option<String> {
+        let beside = || self.backups.as_ref().map(|place| format!("{}/keys", place.trim_end_matches('/')));
+        self.keys_repository.clone().or_else(beside)
+    }
+
+    /// Checks the options, whose values go into units, manifests and files of variables as they are.
+    pub(super) fn check(&self) -> anyhow::Result<Platform> {
+        let platform = self.to.context("say where the member runs: --to kubernetes, or --to systemd")?;
+        let is_image = |it: &str| split_image(it).is_some();
+        let is_place = |it: &str| {
+            it.starts_with("s3:") && !it.starts_with("s3://")
+                || it.starts_with('/') && !it.contains(['%', ':'])
+        };
+        let is_label =
+            |it: &str| it.len() <= 50 && it.bytes().all(|it| matches!(it, b'a'..=b'z' | b'0'..=b'9' | b'-'));
+        let is_size = |it: &str| ["Gi", "Ti"].iter().any(|unit| it.strip_suffix(unit).is_some_and(is_number));
+        let is_url = |it: &str| it.starts_with("https://") || it.starts_with("http://");
+        let check =
+            |name: &str, value: &Option<String>, is_valid: &dyn Fn(&str) -> bool, shape: &str| match value {
+                Some(value) if !is_plain(value) => bail!("--{name} {value:?}: {PLAIN}"),
+                Some(value) if !is_valid(value) => bail!("--{name} {value}: expected {shape}"),
+                _ => Ok(()),
+            };
+        let place = "s3:https://HOST/BUCKET, or a directory's absolute path";
+        check("image", &self.image, &is_image, "NAME:TAG")?;
+        check("jobs-image", &self.jobs_image, &is_image, "NAME:TAG")?;
+        check("namespace", &self.namespace, &is_label, "up to 50 lower-case letters, digits and hyphens")?;
+        check("storage", &self.storage, &is_size, "a size such as 200Gi")?;
+        check("replica-address", &self.replica_address, &muniment_core::contact::is_address, "HOST:PORT")?;
+        check("backups", &self.backups, &is_place, place)?;
+        check("keys-repository", &self.keys_repository, &is_place, place)?;
+        check("stamps", &self.stamps, &is_url, "an HTTP or HTTPS address")?;
+        if platform == Platform::Kubernetes {
+            ensure!(self.image.is_some(), "Kubernetes needs --image, such as registry.example/muniment:TAG");
+            let has_digest = self.image.as_ref().is_some_and(|image| image.contains('@'));
+            ensure!(!has_digest || self.jobs_image.is_some(), "an --image with a digest needs --jobs-image");
+            let is_local = self.backups.as_ref().is_some_and(|place| place.starts_with('/'));
+            ensure!(!is_local, "a pod cannot reach a directory of this machine; give --backups an S3 bucket");
+        }
+        Ok(platform)
+    }
+}
+
+pub(crate) const PLAIN: &str = "use printable ASCII without spaces, quotes, `\\`, `$` or `#`";
+
+/// Whether systemd and Kustomize both read a value in a file of variables as it is.
+pub(crate) fn is_plain(value: &str) -> bool {
+    !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_graphic() && !b"\"'`\\$#".contains(&byte))
+}
+
+fn is_number(text: &str) -> bool {
+    text.parse::<u32>().is_ok_and(|number| number > 0)
+}
+
+/// The name and the tag of an image. A registry's port is part of the name.
+pub(super) fn split_image(image: &str) -> Option<(&str, &str)> {
+    image.rsplit_once(':').filter(|(name, tag)| !name.is_empty() && !tag.is_empty() && !tag.contains('/'))
+}

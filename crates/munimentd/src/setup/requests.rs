@@ -1,0 +1,87 @@
+//! Certificate requests, for a bureau whose own CA signs. `requests/` has each request with its key, and the
+//! operator adds the certificate.
+
+use std::fs;
+use std::path::Path;
+
+use anyhow::{Context as _, anyhow, ensure};
+use muniment_core::founding::Founder;
+use muniment_core::pem;
+use muniment_peer::tls::{Purpose, certificates};
+use rcgen::KeyPair;
+use x509_parser::certification_request::X509CertificationRequest;
+use x509_parser::extensions::{GeneralName, ParsedExtension};
+use x509_parser::prelude::FromDer as _;
+
+use super::authority::{Issued, Subject};
+use super::{files_in, issue, read_small, write};
+use crate::own_ca;
+
+pub(crate) const DIR: &str = "requests";
+
+/// Writes a request for the certificate `file`, unless one waits. Returns what to tell the operator.
+pub(super) fn create(dir: &Path, file: &str, subject: &Subject<'_>) -> anyhow::Result<String> {
+    let at = |extension: &str| dir.join(DIR).join(format!("{}.{extension}", file.replace('/', ".")));
+    if !at("csr").exists() {
+        let Issued { certificate: request, key } = subject.request()?;
+        write(&at("key"), key)?;
+        write(&at("csr"), request)?;
+    }
+    Ok(format!(
+        "have your CA sign {}, and save the certificate as {}",
+        at("csr").display(),
+        at("pem").display()
+    ))
+}
+
+/// Puts the certificates that have arrived in their places, each with its key.
+pub(super) fn take_signed(dir: &Path, own: &Founder) -> anyhow::Result<Vec<String>> {
+    let (requests, mut lines) = (dir.join(DIR), Vec::new());
+    for name in files_in(&requests)?.iter().filter_map(|name| name.strip_suffix(".csr")) {
+        let [request, signed, key] = ["csr", "pem", "key"].map(|it| requests.join(format!("{name}.{it}")));
+        if signed.exists() {
+            let issued = checked(own, [&request, &signed, &key]).with_context(|| {
+                format!("{} does not answer {}; have it signed again", signed.display(), request.display())
+            })?;
+            let file = name.replace('.', "/");
+            lines.push(format!(
+                "installed {}{}",
+                dir.join(format!("{file}.pem")).display(),
+                issue::keep(dir, &file, issued)?
+            ));
+            [request, signed, key].iter().try_for_each(fs::remove_file)?;
+        }
+    }
+    Ok(lines)
+}
+
+fn checked(own: &Founder, [request, signed, key]: [&Path; 3]) -> anyhow::Result<Issued> {
+    let (chain, key) =
+        (certificates(signed).map_err(|why| anyhow!(why))?, String::from_utf8(read_small(key)?)?);
+    let (_, leaf) = x509_parser::parse_x509_certificate(&chain[0])?;
+    let is_same = *leaf.public_key().subject_public_key.data == *KeyPair::from_pem(&key)?.public_key_raw();
+    ensure!(is_same, "its first certificate is for another key");
+    let (_, request) =
+        x509_parser::pem::parse_x509_pem(&read_small(request)?).map_err(|why| anyhow!("{why}"))?;
+    let (_, request) = X509CertificationRequest::from_der(&request.contents)?;
+    let (mut id, mut purposes) = ("", vec![Purpose::Client]);
+    for extension in request.requested_extensions().into_iter().flatten() {
+        match extension {
+            ParsedExtension::ExtendedKeyUsage(usage) => {
+                purposes.extend(usage.server_auth.then_some(Purpose::Server))
+            }
+            ParsedExtension::SubjectAlternativeName(names) => {
+                let found = leaf.subject_alternative_name()?.map_or(&[][..], |it| &it.value.general_names);
+                for name in &names.general_names {
+                    ensure!(found.contains(name), "it lacks the requested name {name}");
+                    if let GeneralName::URI(uri) = name {
+                        id = uri;
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+    own_ca::check_certificate(signed, own, id, &purposes)?;
+    Ok(Issued { certificate: chain.iter().map(|it| pem::certificate(it)).collect(), key })
+}

@@ -1,0 +1,163 @@
+#!/usr/bin/env bash
+# Three bureaus go from nothing to running members with all extras, by the commands of docs/operate/setup.md.
+#
+#   deploy.sh IMAGE-ARCHIVE PROGRAMS    what `cargo xtask image` made, and the directory of the same programs
+set -euo pipefail
+here=$(cd "$(dirname "$0")" && pwd)
+root=$(cd "$here/../.." && pwd)
+archive=$(realpath "$1") programs=$(realpath "$2")
+: "${LAB:?a directory for the Kubernetes lab}"
+export LAB
+lab=$here/lab/lab
+version=$("$programs/munimentd" --version | cut --delimiter ' ' --fields 2)
+bureaus=(hefei bozhou wuhu)
+# The address of the lab's control plane, which exists only in the lab.
+outside=10.90.0.1
+work=$(mktemp --directory)
+trap '"$here/lab/down.sh" --keep-programs; rm -rf "$work"' EXIT
+. "$here/checks.sh"
+members_state() {
+  kubectl get pods --all-namespaces
+  kubectl get events --all-namespaces --field-selector type=Warning | tail --lines 10
+}
+# `setup save` calls the storage, and `doctor` a forwarded port.
+rm "$work/bin/munimentd"
+printf '#!/bin/sh\nexec %q host %q "$@"\n' "$lab" "$programs/munimentd" >"$work/bin/munimentd"
+chmod +x "$work/bin/munimentd"
+export AWS_ACCESS_KEY_ID=bureaus AWS_SECRET_ACCESS_KEY=secret
+cd "$work"
+
+typed() { # LABEL BUREAU...
+  local code first
+  block setup.md "$1" >"$1.sh"
+  [ -s "$1.sh" ]
+  for code in "${@:2}"; do
+    first=$([ "$code" != hefei ] || echo --first)
+    CODE=$code NAMESPACE=$code FIRST=$first INTERNAL=127.0.0.1:7445 IMAGE=localhost/muniment:$version \
+      PEER=muniment-peer.$code.svc.cluster.local:7444 CLIENT=muniment.$code.svc.cluster.local:7443 \
+      PLACE=s3:http://$outside:8333/$code TSA_URL=http://$outside:3161/ timeout 300 bash -euo pipefail "$1.sh"
+    [ "$code" != hefei ] || grep --count --invert-match '^ ' "$1.sh" >>commands
+  done
+}
+at_most_ten() { (($(paste --serial --delimiters + commands) <= 10)); }
+
+# The lab has no registry, so this has this machine's programs in place of Debian's image with its packages.
+load_jobs_image() {
+  local files=$work/jobs/root tag=localhost/muniment-jobs:$version program
+  local store=(buildah --storage-driver vfs --root "$work/jobs/store" --runroot "$work/jobs/run")
+  mkdir --parents "$files"/{bin,usr/bin,usr/local/bin}
+  cp "$root"/deploy/{timestamp,jobs}/*.sh "$root/target/image/context/root/usr/bin/muniment" "$files/usr/local/bin/"
+  cp --dereference /bin/sh "$files/bin/"
+  for program in curl date mktemp openssl restic rm; do cp --dereference "$(command -v "$program")" "$files/usr/bin/"; done
+  ldd "$files"/bin/* "$files"/usr/bin/* "$programs/muniment" | grep --only-matching '[[:space:]]/[^ ]*' | sort --unique |
+    xargs cp --dereference --parents --target-directory "$files" /usr/lib/ssl/openssl.cnf
+  { printf 'FROM scratch\nCOPY root/ /\n'; grep -e ^USER -e ^ENTRYPOINT "$root/deploy/jobs/Containerfile"; } >jobs/Containerfile
+  "${store[@]}" build --quiet --isolation chroot --tag "$tag" jobs
+  "${store[@]}" push --quiet "$tag" "docker-archive:$work/jobs.tar:$tag"
+  "$lab" load "$work/jobs.tar"
+}
+
+# Both end with the lab.
+start_neighbours() {
+  mkdir storage
+  echo '{"identities": [{"name": "bureaus", "credentials": [{"accessKey": "bureaus", "secretKey": "secret"}],
+    "actions": ["Admin", "Read", "Write", "List"]}]}' >s3.json
+  "$lab" host "$root/target/seaweedfs/bin/weed" server -dir=storage -ip="$outside" -ip.bind="$outside" -master.telemetry=false \
+    -master.volumeSizeLimitMB=256 -volume.max=40 -s3 -s3.port=8333 -s3.port.iceberg=0 -s3.config=s3.json >weed.log 2>&1 &
+  sh "$root/tests/evidence/authority.sh" authority
+  cp authority/ca.pem tsa.pem
+  "$lab" host python3 -B "$here/authority.py" "$outside" 3161 "$work/authority/tsa.cnf" >authority.log 2>&1 &
+  eventually 60 "$lab" host curl --silent --output /dev/null "http://$outside:8333/"
+}
+
+all_ready() {
+  local code workload
+  for code in "${bureaus[@]}"; do
+    for workload in statefulset/muniment{,-replica,-bridge} deployment/muniment-watcher; do
+      kubectl --namespace "$code" rollout status "$workload" --timeout 5m
+    done
+  done
+}
+# The lab's one node has two cores, and these pods have requested nearly all of that.
+make_room() {
+  local code
+  for code in bozhou wuhu; do kubectl --namespace "$code" scale statefulset/muniment-replica --replicas 0; done
+}
+as() { muniment --config "$1/contexts.toml" "${@:2}"; }
+bridge_records() {
+  echo '{"kind": "Event", "apiVersion": "audit.k8s.io/v1", "auditID": "a-b-c", "stage": "ResponseComplete", "verb": "get",
+    "requestURI": "/api/v1/namespaces/a/secrets/b", "user": {"username": "clerk"}, "sourceIPs": ["10.0.0.1"],
+    "objectRef": {"resource": "secrets", "namespace": "a", "name": "b"}, "responseStatus": {"code": 200},
+    "requestReceivedTimestamp": "NOW", "stageTimestamp": "NOW"}' | tr --delete '\n' | sed "s/NOW/$(date --utc +%FT%TZ)/g" >event.json
+  "$lab" node curl --silent --show-error --fail --max-time 60 --cacert hefei/ca.pem --data-binary @event.json \
+    --header "Authorization: Bearer $(<hefei/bridge/audit.token)" https://muniment-bridge.hefei.svc:7450/v1/rows/audit
+  as hefei record list --output json | grep k8s:clerk
+}
+run_job() { # NAMESPACE CRONJOB
+  kubectl --namespace "$1" create job now --from "cronjob/$2"
+  kubectl --namespace "$1" wait job/now --for 'jsonpath={.status.conditions[0].status}=True' --timeout 4m || true
+  kubectl --namespace "$1" logs --selector job-name=now --all-containers --ignore-errors --tail 20
+  kubectl --namespace "$1" wait job/now --for condition=Complete --timeout 10s
+}
+backs_up() {
+  run_job hefei muniment-backup
+  "$lab" host restic --no-cache --repo "s3:http://$outside:8333/hefei/ledger" --password-file hefei/restic/ledger.password \
+    restore latest --target restored
+  munimentd backup verify restored --trust hefei/trust.json
+}
+doctor() {
+  "$lab" kubectl --namespace hefei port-forward muniment-0 7445 &
+  trap 'kill $!; wait' EXIT
+  eventually 30 "$lab" host curl --silent --fail http://127.0.0.1:7445/readyz
+  munimentd doctor hefei | tee doctor.log
+  [ "$(grep --count 'the last one was 0 hours ago' doctor.log)" = 2 ]
+  kubectl --namespace hefei exec muniment-0 -- /usr/bin/munimentd doctor
+}
+expiry() {
+  local address
+  address=$(kubectl --namespace wuhu get pod muniment-0 --output 'jsonpath={.status.podIP}')
+  "$lab" node curl --silent "http://$address:7445/metrics" | sed -n 's/^muniment_certificate_expiry_timestamp_seconds{port="peer"} //p'
+}
+expires_after() { (($(expiry) > $1)); }
+renews() {
+  local pod before
+  pod=$(kubectl --namespace wuhu get pod muniment-0 --output 'jsonpath={.metadata.uid}') before=$(expiry)
+  munimentd setup issue wuhu
+  munimentd setup deploy wuhu
+  kubectl apply --kustomize wuhu/deploy
+  eventually 150 expires_after "$before"
+  [ "$(kubectl --namespace wuhu get pod muniment-0 --output 'jsonpath={.metadata.uid}')" = "$pod" ]
+}
+revokes() {
+  munimentd setup issue bozhou
+  munimentd setup revoke bozhou "$(find bozhou/issued -name 'client-*.pem' -printf '%T@ %p\n' | sort | head --lines 1 | cut -d' ' -f2)"
+  munimentd setup deploy bozhou
+  kubectl apply --kustomize bozhou/deploy
+  all_ready
+  kubectl --namespace bozhou exec muniment-0 -- /usr/bin/munimentd doctor | grep 'a revocation list expires'
+}
+
+"$here/lab/up.sh" || {
+  # 4: it is somebody else's.
+  [ $? != 4 ] || trap 'rm -rf "$work"' EXIT
+  exit 1
+}
+"$lab" load "$archive"
+check "the image of the jobs is loaded" load_jobs_image
+check "an S3 server and a time-stamp authority start" start_neighbours
+check "each bureau creates its files" typed new "${bureaus[@]}"
+check "one assembles the founding file" typed founding hefei
+check "each takes it" typed finish "${bureaus[@]}"
+check "each deploys" typed kubernetes "${bureaus[@]}"
+check "one bootstraps the ledger" typed begin hefei
+check "  which took it ten commands at most" at_most_ten
+check "all members, replicas, bridges and watchers are ready" all_ready
+check "  two replicas make room for jobs" make_room
+check "the bridge records a row" bridge_records
+check "the time-stamp job records a stamp" run_job hefei-timestamp muniment-timestamp
+check "the backup job uploads a backup that verifies" backs_up
+check "the doctor finds no problem" doctor
+check "renewed certificates are used without a restart" renews
+check "a revocation list reaches the member" revokes
+echo "deploy: $passed passed, $failed failed"
+[ "$failed" = 0 ]
