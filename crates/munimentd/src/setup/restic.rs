@@ -175,10 +175,10 @@ fn run(
     restic.args(["--no-cache", "--quiet", "--repo", repository, "--password-file", password]).args(arguments);
     restic.envs(variables(dir)?).current_dir(dir).env("PWD", dir).stdin(Stdio::null());
     let output = restic.output().context("cannot run restic; install it")?;
-    let (verb, said) = (arguments[0], String::from_utf8_lossy(&output.stderr));
+    let (command, said) = (arguments[0], String::from_utf8_lossy(&output.stderr));
     ensure!(
         output.status.success(),
-        "restic {verb} failed for {repository} ({}): {}",
+        "restic {command} failed for {repository} ({}): {}",
         output.status,
         said.trim()
     );
