@@ -1,11 +1,12 @@
 #!/bin/sh
 # Adds a verified backup directory to a restic repository, thins the generations, and checks the repository.
 #
-#   muniment-offsite.sh DIRECTORY
+#   muniment-offsite.sh DIRECTORY [FILE]
 #
 # restic takes the repository, its password and any credentials from its usual variables. KEEP has the options of
-# `restic forget`.
+# `restic forget`. FILE sets these, as lines of NAME=VALUE.
 set -eu
+while IFS= read -r line; do export "${line%%=*}=${line#*=}"; done <"${2:-/dev/null}"
 cd "${1:?name the directory that munimentd backup create wrote}"
 : "${RESTIC_REPOSITORY:?set it to the repository}"
 : "${KEEP:=--keep-daily 14 --keep-weekly 8 --keep-monthly 24}"

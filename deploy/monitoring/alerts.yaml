@@ -378,14 +378,18 @@ spec:
             summary: The job {{ or $labels.name $labels.cronjob }} fails. The off-site backup or the time stamps may be out of date.
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentJobFailing.md
 
-        # The job runs every hour. A ledger that was never stamped raises nothing.
+        # The job runs every hour. A ledger that was never stamped raises nothing. Any bureau can record an anchor, so
+        # a bureau that has stamped within a week also watches its own job.
         - alert: MunimentStampsStopped
-          expr: muniment_anchors > 0 and muniment_anchors == muniment_anchors offset 6h
+          expr: |-
+            muniment_anchors > 0 and muniment_anchors == muniment_anchors offset 6h
+            or sum without (role, result) (increase(muniment_submissions_total{role="stamper", result="committed"}[6h])) == 0
+              and sum without (role, result) (increase(muniment_submissions_total{role="stamper", result="committed"}[7d])) > 0
           for: 30m
           labels:
             severity: ticket
           annotations:
-            summary: The ledger of {{ $labels.instance }} has had no time stamp for six hours.
+            summary: The ledger, or the bureau of {{ $labels.instance }}, has recorded no time stamp for six hours.
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentStampsStopped.md
 
         # Four days cover a long weekend. Stamps and votes are not the records of a service.

@@ -59,6 +59,10 @@ tests:
         values: 0x240
       - series: muniment_anchors{instance="no stamps"}
         values: 0+2x100 200x140
+      - series: muniment_anchors{instance="anchors of others"}
+        values: 0+2x240
+      - series: muniment_submissions_total{instance="anchors of others", role="stamper", result="committed"}
+        values: 0+2x100 200x140
       - series: muniment_anchors{instance="only stamps"}
         values: 0+2x240
       - series: muniment_submissions_total{instance="only stamps", role="stamper", result="committed"}
@@ -80,6 +84,7 @@ tests:
         eval_time: 240h
         exp_samples:
           - {labels: '{alertname="MunimentStampsStopped", severity="ticket", instance="no stamps"}', value: 1}
+          - {labels: '{alertname="MunimentStampsStopped", severity="ticket", instance="anchors of others"}', value: 1}
           - {labels: '{alertname="MunimentBureauRecordsNothing", severity="ticket", instance="only stamps"}', value: 1}
           - {labels: '{alertname="MunimentProposalWaiting", severity="ticket", instance="undecided"}', value: 1}
           - {labels: '{alertname="MunimentDiskFilling", severity="ticket", instance="filling"}', value: 1}

@@ -150,7 +150,8 @@ for name in "replica", "backup":
     certificate = specs["Certificate", f"muniment-{name}"]
     assert certificate["uris"] == [specs["Certificate", "muniment-node"]["uris"][0] + f"-{name}"], certificate["uris"]
     secrets = [volume["secret"] for volume in pods[name]["spec"]["volumes"] if "secret" in volume]
-    assert secrets == [{"secretName": certificate["secretName"], "defaultMode": 0o400}], f"the {name} mounts {secrets}"
+    expected = [certificate["secretName"], *(["muniment-restic"] if name == "backup" else [])]
+    assert secrets == [{"secretName": secret, "defaultMode": 0o400} for secret in expected], f"the {name} mounts {secrets}"
 
 for name in "member", "replica":
     assert "startupProbe" in pods[name]["spec"]["containers"][0], f"a {name} that starts slowly is killed"

@@ -8,9 +8,7 @@
     name: offsite
     image: muniment-jobs
     imagePullPolicy: IfNotPresent
-    command: [/bin/sh, /usr/local/bin/muniment-offsite.sh, /backup/ledger]
-    envFrom:
-      - secretRef: { name: muniment-restic }
+    command: [/bin/sh, /usr/local/bin/muniment-offsite.sh, /backup/ledger, /etc/muniment/restic/restic.env]
     env:
       - { name: RESTIC_CACHE_DIR, value: /tmp/cache }
     resources:
@@ -23,6 +21,10 @@
     volumeMounts:
       - { name: backup, mountPath: /backup, readOnly: true }
       - { name: tmp, mountPath: /tmp }
+      - { name: restic, mountPath: /etc/muniment/restic, readOnly: true }
 - op: add
   path: /spec/jobTemplate/spec/template/spec/volumes/-
   value: { name: tmp, emptyDir: {} }
+- op: add
+  path: /spec/jobTemplate/spec/template/spec/volumes/-
+  value: { name: restic, secret: { secretName: muniment-restic, defaultMode: 0o400 } }

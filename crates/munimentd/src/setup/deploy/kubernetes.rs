@@ -58,9 +58,9 @@ impl Overlay {
         self.files.add_below(name, files);
     }
 
-    fn variables(&mut self, generator: &str, name: &str, lines: String) {
+    fn variables(&mut self, name: &str, lines: String) {
         self.files.add(format!("{name}.env"), lines);
-        self.push(generator, json!({"name": name, "envs": [format!("{name}.env")]}));
+        self.push(CONFIG_MAP, json!({"name": name, "envs": [format!("{name}.env")]}));
     }
 
     fn patch(&mut self, [kind, name]: [&str; 2], path: &str, value: Value) {
@@ -163,7 +163,9 @@ fn copies(bureau: &Bureau<'_>, overlay: &mut Overlay) -> anyhow::Result<()> {
     if let Some(repository) = bureau.plan.ledger_repository() {
         ["backup", "backup-secret", "offsite"].into_iter().for_each(|name| overlay.component(name));
         overlay.mount(SECRET, "muniment-backup-tls", bureau.identity("backup/backup")?, false);
-        overlay.variables(SECRET, "muniment-restic", restic::ledger_variables(bureau.dir, &repository)?);
+        let mut settings = Files::default();
+        settings.add("restic.env", restic::ledger_variables(bureau.dir, &repository)?);
+        overlay.mount(SECRET, "muniment-restic", settings, false);
         let (scheme, rest) = repository.split_once("://").unwrap_or(("", &repository));
         let usual = if scheme.ends_with("http") { 80 } else { 443 };
         let port = rest.split('/').next().and_then(port).unwrap_or(usual);
@@ -211,6 +213,6 @@ fn stamps(bureau: &Bureau<'_>, url: &str, image: (&str, &str)) -> anyhow::Result
     let mut files = bureau.context("timestamp", &endpoint(bureau), "/tmp/client", None)?;
     files.copy(STAMPS_CA, &bureau.dir.join(STAMPS_CA))?;
     overlay.mount(SECRET, "muniment-timestamp", files, false);
-    overlay.variables(CONFIG_MAP, "muniment-timestamp", bureau.stamp_settings(url));
+    overlay.variables("muniment-timestamp", bureau.stamp_settings(url));
     Ok(overlay.finish())
 }
