@@ -107,7 +107,9 @@ fn one_bureau_closes_a_certificate_everywhere_and_it_stays_closed() {
 
     // A member that is starting knows no revocation yet, and without a majority it stays so for a while.
     FOUNDERS.iter().for_each(|code| bureaus.kill(code));
-    bureaus.start_with("hefei", "--set disk.log_segment_bytes=2097152 --set disk.log_keep_bytes=1");
+    // Any member may lead, and the leader's settings decide when a snapshot lets the log be purged.
+    let short_log = "--set disk.log_segment_bytes=2097152 --set disk.log_keep_bytes=1";
+    bureaus.start_with("hefei", short_log);
     let write = script_at(
         &bureaus,
         "hefei",
@@ -117,7 +119,7 @@ fn one_bureau_closes_a_certificate_everywhere_and_it_stays_closed() {
     let mut write =
         bureaus.shell("hefei", &write).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
     bureaus.wait_page("hefei", "/livez", "200 OK");
-    FOUNDERS[1..].iter().for_each(|code| bureaus.start(code));
+    FOUNDERS[1..].iter().for_each(|code| bureaus.start_with(code, short_log));
     assert!(!write.wait().unwrap().success());
     bureaus.wait_healthy("hefei", &FOUNDERS);
     bureaus.kill("replica");

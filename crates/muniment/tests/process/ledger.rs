@@ -10,7 +10,9 @@ use serde_json::Value;
 use crate::muniment::{Ended, ended};
 
 /// Runs the ledger until its stdin closes, then stops it and removes its files, however this process exits.
-const LEDGER_SCRIPT: &str = r#""$0" dev --data "$1" --nodes $2 & read -r gone; kill $!; wait; rm -rf "$1""#;
+/// The shell closes its own stdout, so that the reader notices if the ledger fails to start.
+const LEDGER_SCRIPT: &str =
+    r#""$0" dev --data "$1" --nodes $2 & exec >&-; read -r gone; kill $!; wait; rm -rf "$1""#;
 
 /// A running `munimentd dev` ledger.
 pub(crate) struct Ledger {
@@ -53,6 +55,11 @@ impl Ledger {
 
     /// Starts a ledger of `count` members. Further options may follow the number.
     pub(crate) fn of_members(count: &str) -> Self {
+        // Another test can take a port between its choice and its use.
+        (0..3).find_map(|_| Self::try_start(count)).expect("the ledger is up")
+    }
+
+    fn try_start(count: &str) -> Option<Self> {
         let dir = tempfile::tempdir().expect("a directory").keep();
         let mut process = Command::new("sh")
             .args(["-c", LEDGER_SCRIPT])
@@ -64,8 +71,13 @@ impl Ledger {
             .expect("sh runs");
         let lines = BufReader::new(process.stdout.take().expect("its output")).lines();
         let mut lines = lines.map(|line| line.expect("output is text"));
-        assert!(lines.any(|line| line == "Ctrl-C ends it."), "the ledger is up");
-        Self { dir, process: Some(process) }
+        let is_up = lines.any(|line| line == "Ctrl-C ends it.");
+        let ledger = Self { dir, process: Some(process) };
+        if is_up {
+            return Some(ledger);
+        }
+        ledger.stop();
+        None
     }
 
     /// Stops the ledger and removes its files.
