@@ -8,11 +8,11 @@ use muniment_core::follow_up::CaseGround;
 use muniment_core::limits::REPEATED_MAX;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, CaseClosed, Leaf, Record};
-use muniment_io::UsageError;
 
 use crate::finding::Finding;
 use crate::follow_up::Case;
 use crate::read::Reader;
+use crate::refusal::Refusal;
 use crate::reports::{Findings, Selection};
 
 impl Reader<'_> {
@@ -26,10 +26,9 @@ impl Reader<'_> {
     ///
     /// # Errors
     /// If the caller can read none there.
-    pub fn case(&self, leaf: LeafIndex) -> Result<&Case, UsageError> {
-        let unknown =
-            || UsageError(format!("leaf {leaf} is no case that you may read: see `muniment case list`"));
-        self.context.follow_up.cases.get(&leaf).ok_or_else(unknown)
+    pub fn case(&self, leaf: LeafIndex) -> Result<&Case, Refusal> {
+        let what = || format!("leaf {leaf} is no case that you may read: see `muniment case list`");
+        self.context.follow_up.cases.get(&leaf).ok_or_else(|| Refusal::new("no_case", &[leaf], what()))
     }
 
     /// The upheld cases that a case retracts, as far as their records are the same, unless it is upheld too.
@@ -81,7 +80,8 @@ impl Reader<'_> {
         leaves: &BTreeSet<LeafIndex>,
     ) -> anyhow::Result<(Record, bool)> {
         if leaves.len() > REPEATED_MAX {
-            return Err(UsageError(format!("a case has at most {REPEATED_MAX} records: open several")).into());
+            let what = format!("a case has at most {REPEATED_MAX} records: open several");
+            return Err(Refusal::new("too_many_records", &[], what).into());
         }
         let (records, accused) = (self.get_all(leaves.iter().copied()).await?, ground.bureau.0);
         self.read_cited(&records).await?;
@@ -92,7 +92,7 @@ impl Reader<'_> {
             let what = format!(
                 "leaf {leaf} is no record of {name}, and names none of its parties: check the leaf and --against"
             );
-            return Err(UsageError(what).into());
+            return Err(Refusal::new("not_concerned", &[leaf], what).into());
         }
         let caller = self.source.caller().map_or(0, |it| it.0);
         let is_party = caller == accused
@@ -113,10 +113,8 @@ impl Reader<'_> {
     ) -> anyhow::Result<Record> {
         let case = self.case(leaf)?;
         if let Some(closing) = case.closing_in_words() {
-            return Err(UsageError(format!(
-                "case {leaf} is closed already, {closing}. To decide again, open a new one"
-            ))
-            .into());
+            let what = format!("case {leaf} is closed already, {closing}. To decide again, open a new one");
+            return Err(Refusal::new("closed", &[leaf], what).into());
         }
         let mut references = Vec::new();
         if outcome == v1::Result::Upheld && case.ground.is_some() {

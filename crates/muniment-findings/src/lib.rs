@@ -23,6 +23,7 @@ pub mod licences;
 mod names;
 mod read;
 mod recount;
+mod refusal;
 mod replying;
 pub mod reports;
 pub mod search;
@@ -43,7 +44,8 @@ pub use names::{Bureau, Bureaus, Parties};
 pub use read::{
     Basis, Directory, Ledger, NewerRules, Proof, Reader, Source, Visit, failure, is_not_permitted,
 };
-pub use replying::{Draft, Replying};
+pub use refusal::Refusal;
+pub use replying::{Draft, Replying, check_rules};
 pub use view::{Remark, View, Voice};
 pub use waiting::Waiting;
 

@@ -3,19 +3,40 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use muniment_client::LedgerRecord;
+use muniment_client::{Client, Error, LedgerRecord};
 use muniment_core::follow_up::{Answer, FindingType, ReplyNote};
 use muniment_core::limits::REPEATED_MAX;
 use muniment_core::v1::Record;
-use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
-use muniment_io::UsageError;
+use muniment_core::{BureauNumber, LeafIndex, RulesVersion, UnixMillis};
+use muniment_proto::header::Freshness;
 
 use crate::finding::Finding;
 use crate::follow_up::Decision;
 use crate::read::Reader;
+use crate::refusal::Refusal;
 use crate::reports::{Entry, Findings, Selection, arose_in};
 
 const ALWAYS: Range<UnixMillis> = UnixMillis(0)..UnixMillis(u64::MAX);
+
+/// Fails under older rules, where a reply or a case would not count.
+///
+/// # Errors
+/// A [`Refusal`], or if the call fails.
+pub async fn check_rules(client: &Client) -> anyhow::Result<()> {
+    let needed = RulesVersion::FOLLOW_UP;
+    match Box::pin(client.parties(Freshness::Linearizable)).await {
+        Ok(found) if found.rules >= needed.0.into() => Ok(()),
+        // Members before release 0.3.0 lack this call.
+        Ok(_) | Err(Error::Foreign { .. }) => {
+            let what = format!(
+                "replies and cases need rules version {needed}, so nothing was written: every bureau runs \
+                 `muniment cluster upgrade` first"
+            );
+            Err(Refusal::new("old_rules", &[], what).into())
+        }
+        Err(error) => Err(error.into()),
+    }
+}
 
 /// What a bureau wants to say.
 #[derive(Clone, Debug)]
@@ -94,19 +115,27 @@ impl Replying {
         leaf: LeafIndex,
         found: &BTreeMap<FindingType, Group>,
         selection: &Selection,
-    ) -> Result<(), UsageError> {
+    ) -> Result<(), Refusal> {
         let (name, types) =
             (reader.bureaus.label(self.bureau.0), Vec::from_iter(found.keys().map(|it| it.label())));
         let such = if selection.types.is_empty() && selection.claimant.is_none() { "" } else { "such " };
         match types.len() {
-            0 => Err(UsageError(format!(
-                "leaf {leaf} has no {such}finding that concerns {name}, and is no case against it: see `muniment \
+            0 => Err(Refusal::new(
+                "no_finding",
+                &[leaf],
+                format!(
+                    "leaf {leaf} has no {such}finding that concerns {name}, and is no case against it: see `muniment \
                  finding list` and `muniment case list`. A claim is in its claimant's leaf"
-            ))),
-            2.. if self.answer == Answer::Accept && selection.types.is_empty() => Err(UsageError(format!(
-                "leaf {leaf} has the findings {}: name those that you accept with --type",
-                types.join(" and ")
-            ))),
+                ),
+            )),
+            2.. if self.answer == Answer::Accept && selection.types.is_empty() => Err(Refusal::new(
+                "several_types",
+                &[leaf],
+                format!(
+                    "leaf {leaf} has the findings {}: name those that you accept with --type",
+                    types.join(" and ")
+                ),
+            )),
             _ => Ok(()),
         }
     }
@@ -124,7 +153,7 @@ impl Replying {
             let what = format!(
                 "case {leaf} is not against {name}, and only the accused can reply: see `muniment case list`"
             );
-            return Err(UsageError(what).into());
+            return Err(Refusal::new("not_accused", &[leaf], what).into());
         };
         if selection.types.iter().any(|it| *it != kind)
             || selection.claimant.is_some()
@@ -134,7 +163,7 @@ impl Replying {
                 "case {leaf} is about {} as a whole: leave out the filters, or name its records",
                 kind.label()
             );
-            return Err(UsageError(what).into());
+            return Err(Refusal::new("case_as_whole", &[leaf], what).into());
         }
         let (mut references, mut accepted) = (BTreeSet::new(), Vec::new());
         for found in reader.get_all(case.leaves.clone()).await? {
@@ -242,7 +271,7 @@ impl Replying {
         found: &LedgerRecord,
         kind: FindingType,
         through: Option<LeafIndex>,
-    ) -> Result<Vec<LeafIndex>, UsageError> {
+    ) -> Result<Vec<LeafIndex>, Refusal> {
         if self.answer == Answer::Accept {
             return reader.seen_corrections(found, self.seen);
         }
@@ -253,11 +282,15 @@ impl Replying {
         let last = Vec::from_iter(reader.context.open_corrections(found).pop());
         match standing.iter().find(|it| it.is_replaced_by(leaf, &last, through)) {
             None => Ok(last),
-            Some(it) => Err(UsageError(format!(
-                "you accepted leaf {leaf} in leaf {}: add --retract to take that back, or accept it again with \
+            Some(it) => Err(Refusal::new(
+                "accepted",
+                &[leaf, it.leaf],
+                format!(
+                    "you accepted leaf {leaf} in leaf {}: add --retract to take that back, or accept it again with \
                  another --text",
-                it.leaf
-            ))),
+                    it.leaf
+                ),
+            )),
         }
     }
 
@@ -298,11 +331,15 @@ fn is_selected(finding: &Finding, selection: &Selection) -> bool {
     selection.has(finding) && (finding.kind() != FindingType::Form || !selection.types.is_empty())
 }
 
-fn checked(leaf: LeafIndex, corrections: BTreeSet<LeafIndex>) -> Result<BTreeSet<LeafIndex>, UsageError> {
+fn checked(leaf: LeafIndex, corrections: BTreeSet<LeafIndex>) -> Result<BTreeSet<LeafIndex>, Refusal> {
     if corrections.len() > REPEATED_MAX {
-        return Err(UsageError(format!(
-            "leaf {leaf} has over {REPEATED_MAX} corrections, which no acceptance can cover: explain it instead"
-        )));
+        return Err(Refusal::new(
+            "too_many_corrections",
+            &[leaf],
+            format!(
+                "leaf {leaf} has over {REPEATED_MAX} corrections, which no acceptance can cover: explain it instead"
+            ),
+        ));
     }
     Ok(corrections)
 }
@@ -314,14 +351,18 @@ impl Reader<'_> {
         &self,
         found: &LedgerRecord,
         seen: Option<LeafIndex>,
-    ) -> Result<Vec<LeafIndex>, UsageError> {
+    ) -> Result<Vec<LeafIndex>, Refusal> {
         let (leaf, corrections) = (found.leaf, self.context.open_corrections(found));
         match corrections.last() {
             Some(last) if Some(*last) > seen && Some(found.stub.submitter) != self.source.caller() => {
-                Err(UsageError(format!(
-                    "leaf {leaf} was corrected by leaf {last}: read it with `muniment record explain {leaf}`, and add \
+                Err(Refusal::new(
+                    "corrected",
+                    &[leaf, *last],
+                    format!(
+                        "leaf {leaf} was corrected by leaf {last}: read it with `muniment record explain {leaf}`, and add \
                  --corrections-until {last} to include that"
-                )))
+                    ),
+                ))
             }
             _ => Ok(corrections),
         }

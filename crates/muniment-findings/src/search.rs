@@ -131,6 +131,19 @@ pub struct CorrectedMatches {
     pub unexamined: usize,
 }
 
+impl CorrectedMatches {
+    /// The warning that some records were not examined.
+    #[must_use]
+    pub fn warning(&self) -> Option<String> {
+        Some(self.unexamined).filter(|count| *count > 0).map(|count| {
+            format!(
+                "NOT EXAMINED: {count} more corrected records, because only the latest {EXAMINED_MAX} of each \
+                 submitter are; narrow the question"
+            )
+        })
+    }
+}
+
 impl Reader<'_> {
     /// Finds the records that match one of some questions only after correction. Corrected values have no
     /// index, so it fetches the targets of the corrections that mention a value of a question: the latest

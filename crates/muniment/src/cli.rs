@@ -98,6 +98,8 @@ pub(crate) enum Command {
     /// Prints an address on this machine, and serves the page there until it is interrupted. The page reads
     /// with this context's certificate, and cannot write. Anyone who has the address can read what the
     /// context may read.
+    ///
+    /// With --serve, it is the console instead: staff sign in, and can reply, run cases and end grants.
     Explore(ExploreArguments),
     /// Record a gateway's log rows as they arrive, and check its requests.
     ///

@@ -76,6 +76,10 @@ pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<E
     if connection.stale {
         stale::allow(&command)?;
     }
+    let connection = &match &command {
+        Command::Explore(arguments) => arguments.connection(connection)?,
+        _ => connection.clone(),
+    };
     let (client, import_key) = contexts::client(connection)?;
     let runtime = tokio::runtime::Runtime::new().context("start threads")?;
     let result = runtime.block_on(async {
@@ -116,7 +120,7 @@ async fn subcommand(
         Command::Record(subcommand) => record::run(connection, client, import_key, subcommand).await,
         Command::Bridge(arguments) => Box::pin(bridge::run(connection, client, import_key, arguments)).await,
         Command::Query(arguments) => Box::pin(query::run(client, &arguments)).await,
-        Command::Explore(arguments) => explore::run(connection, client, &arguments).await,
+        Command::Explore(arguments) => Box::pin(explore::run(connection, client, &arguments)).await,
         Command::Report(subcommand) => Box::pin(report::run(client, subcommand)).await,
         Command::Audit(AuditCommand::Run(arguments)) => Box::pin(audit::of_network(client, &arguments)).await,
         Command::Access(subcommand) => access::run(client, subcommand).await,

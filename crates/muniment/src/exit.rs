@@ -90,6 +90,7 @@ impl Exit {
             matches!(error, FileError::Open { .. } | FileError::Header { .. } | FileError::Citation { .. })
         };
         if error.is::<UsageError>()
+            || error.is::<muniment_findings::Refusal>()
             || error.is::<muniment_client::OptionsError>()
             || error.is::<MappingError>()
             || error.is::<muniment_import::Unusable>()

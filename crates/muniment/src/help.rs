@@ -24,7 +24,7 @@ const GROUPS: [(&str, &[&str]); 8] = [
 ];
 
 /// Examples, each with its command. Lines have at most 78 columns, so a terminal of 80 does not wrap them.
-const EXAMPLES: [(&str, &str); 26] = [
+const EXAMPLES: [(&str, &str); 27] = [
     ("record submit", "muniment record submit access.json --receipt receipt.txt"),
     (
         "record import",
@@ -82,6 +82,7 @@ const EXAMPLES: [(&str, &str); 26] = [
          muniment tag usage --keys tag-keys",
     ),
     ("explore", "muniment --context auditor explore"),
+    ("explore who", "muniment explore who 42 --settings console.toml"),
     ("audit run", "muniment audit run\nmuniment audit run --dir wuhu/data --founding founding"),
     ("bridge", "muniment --context hefei bridge bridge.toml"),
     ("cluster status", "muniment --context hefei-admin cluster status"),

@@ -5,7 +5,7 @@ use futures::{FutureExt as _, TryStreamExt as _};
 use muniment_client::{Answer, Client, Error, LedgerRecord, ListOptions, QueryError, QueryOptions};
 use muniment_core::limits::{CLAIMED_TIME_MS, FUTURE_MS};
 use muniment_core::v1::{Period, Question};
-use muniment_core::{BureauNumber, LeafIndex, Reason, UnixMillis};
+use muniment_core::{BureauNumber, LeafIndex, Reason, RulesVersion, UnixMillis};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::v1::RecordFilter;
@@ -94,6 +94,15 @@ impl Source for Ledger<'_> {
 }
 
 impl Ledger<'_> {
+    /// Whether the ledger started under rules that earlier releases know, and so may contain their imports.
+    pub async fn is_old(&self) -> bool {
+        match Box::pin(self.client.get(RecordName::Leaf(LeafIndex(0)), self.freshness)).await {
+            Ok(first) => first.stub.rules < RulesVersion::PARTIES,
+            // A recovered archive may lack the leaf.
+            Err(error) => error.reason() != Some(Reason::NotFound),
+        }
+    }
+
     async fn list(&self, question: &Question, visit: Visit<'_>) -> anyhow::Result<Basis> {
         let kinds = question.kinds.iter().map(|kind| kind.cast_signed()).collect();
         let (flags_any, accepted_from_ms) = (question.flags_any, earliest_acceptance(question));

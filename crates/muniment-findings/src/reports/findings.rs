@@ -27,7 +27,7 @@ use crate::words::{flags, kind_name, time};
 pub struct Selection {
     /// The bureau that they concern.
     pub bureau: Option<BureauNumber>,
-    /// The source of a claim.
+    /// The source of a claim. 0 selects the findings that have none.
     pub claimant: Option<BureauNumber>,
     /// Their types.
     pub types: Vec<FindingType>,
@@ -40,7 +40,7 @@ pub struct Selection {
 impl Selection {
     pub(crate) fn has(&self, finding: &Finding) -> bool {
         self.bureau.is_none_or(|it| finding.bureau == Some(it.0))
-            && self.claimant.is_none_or(|it| finding.claimant == Some(it.0))
+            && self.claimant.is_none_or(|it| finding.claimant.unwrap_or(0) == it.0)
             && (self.types.is_empty() || self.types.contains(&finding.kind()))
             && (self.standings.is_empty() || self.standings.contains(&finding.standing()))
             && (!self.unanswered || finding.awaits_reply())
@@ -281,8 +281,20 @@ impl Findings {
     /// # Errors
     /// If the temporary file fails.
     pub fn inbox(self, count: usize) -> anyhow::Result<Value> {
+        // A reply to a whole row ends at this time, so that it covers no finding that came later.
+        let mut until_ms = BTreeMap::new();
+        self.each(|Entry { finding, .. }| {
+            if finding.awaits_reply() {
+                let until_ms = until_ms.entry((finding.kind(), finding.claimant)).or_insert(0);
+                *until_ms = finding.accepted_ms.saturating_add(1).max(*until_ms);
+            }
+            Ok(())
+        })?;
         let found = self.latest(count, |it| it.accepted_ms)?;
-        let row = |((kind, claimant), count): (&(FindingType, Option<u32>), &usize)| json!({"type": kind.name(), "claimant": claimant, "count": count});
+        let row = |(group @ (kind, claimant), count): (&(FindingType, Option<u32>), &usize)| {
+            let until_ms = until_ms.get(group);
+            json!({"type": kind.name(), "claimant": claimant, "count": count, "until_ms": until_ms})
+        };
         let (awaiting, findings) =
             (found.awaiting.iter().map(row).collect::<Value>(), serde_json::to_value(found.list())?);
         Ok(json!({"basis": found.basis, "awaiting": awaiting, "findings": findings}))

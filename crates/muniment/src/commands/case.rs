@@ -6,7 +6,7 @@ use muniment_core::follow_up::CaseGround;
 use muniment_core::v1::{self, Record, Visibility};
 use muniment_core::{LeafIndex, UnixMillis};
 use muniment_findings::words::time;
-use muniment_findings::{Case, CaseState, FindingType, Reader};
+use muniment_findings::{Case, CaseState, FindingType, Reader, check_rules};
 use muniment_io::{UsageError, console, now};
 use serde_json::{Value, json};
 
@@ -117,9 +117,7 @@ pub(crate) async fn run(client: &Client, command: CaseCommand) -> anyhow::Result
     let unproven = match &command {
         CaseCommand::List(ListArguments { unproven, .. })
         | CaseCommand::Show(ShowArguments { unproven, .. }) => *unproven,
-        CaseCommand::Open(_) | CaseCommand::Close(_) => {
-            follow_up::check_rules(client).await.map(|()| false)?
-        }
+        CaseCommand::Open(_) | CaseCommand::Close(_) => check_rules(client).await.map(|()| false)?,
     };
     let ledger = stale::reported(client, unproven);
     let mut reader = Reader::open(&ledger, UnixMillis(0)).await?;

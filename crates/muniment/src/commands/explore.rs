@@ -1,34 +1,66 @@
-//! `muniment explore`: serves the explorer on loopback, and relays its reads (docs/explorer.md).
+//! `muniment explore`: arguments and output. `muniment-explorer` does the work.
 //!
 //! No node serves the page, because a dishonest node could serve a dishonest verifier.
 
-mod api;
-mod assets;
-mod guard;
-mod results;
+use std::io::IsTerminal as _;
+use std::path::{Path, PathBuf};
 
-use std::net::Ipv4Addr;
-use std::sync::Arc;
-
-use anyhow::Context as _;
-use axum::middleware::from_fn_with_state;
-use clap::Args;
+use anyhow::anyhow;
+use clap::{Args, Subcommand};
 use muniment_client::Client;
-use muniment_core::Hash;
-use muniment_io::console;
-use tokio::net::TcpListener;
+use muniment_explorer::console::{Server, Settings, Trace, who};
+use muniment_explorer::{Api, Local};
+use muniment_io::{UsageError, console};
+use tokio::signal::unix::{SignalKind, signal};
 
+use super::stale;
+use crate::certificate::Certificate;
 use crate::cli::Connection;
-use crate::exit::Exit;
-use crate::{contexts, secret};
-use guard::Guard;
+use crate::contexts;
+use crate::exit::{Exit, Missing};
 
 /// Arguments of `muniment explore`.
 #[derive(Debug, Args)]
+#[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct ExploreArguments {
+    #[command(subcommand)]
+    command: Option<ExploreCommand>,
     /// Port on 127.0.0.1. Default: any free port.
     #[arg(long, value_name = "PORT")]
     port: Option<u16>,
+    /// Serve the console to a bureau's staff, behind a proxy that signs them in. FILE has its settings.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["port", "demo"])]
+    serve: Option<PathBuf>,
+    /// Show the console without a login, and with every role. Only for a ledger of `munimentd dev`.
+    #[arg(long)]
+    demo: bool,
+}
+
+#[derive(Debug, Subcommand)]
+enum ExploreCommand {
+    /// Print the subject of the person who wrote a record in the console.
+    Who {
+        /// The record, or a tag from the console's log.
+        #[arg(value_name = "LEAF")]
+        trace: Trace,
+        /// The console's settings.
+        #[arg(long, value_name = "FILE")]
+        settings: PathBuf,
+    },
+}
+
+impl ExploreArguments {
+    pub(super) const fn can_write(&self) -> bool {
+        self.demo || self.serve.is_some()
+    }
+
+    /// The command line's connection, with the context that a settings file names.
+    pub(super) fn connection(&self, given: &Connection) -> Result<Connection, UsageError> {
+        let named = self.command.as_ref().map(|ExploreCommand::Who { settings, .. }| settings);
+        let Some(file) = named.or(self.serve.as_ref()) else { return Ok(given.clone()) };
+        let (Settings { contexts, context, .. }, given) = (Settings::read(file)?, given.clone());
+        Ok(Connection { config: contexts.or(given.config), context: context.or(given.context), ..given })
+    }
 }
 
 pub(super) async fn run(
@@ -37,17 +69,56 @@ pub(super) async fn run(
     arguments: &ExploreArguments,
 ) -> anyhow::Result<Exit> {
     let (context, port) = (contexts::name(connection)?, arguments.port.unwrap_or(0));
-    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await;
-    let listener =
-        listener.with_context(|| format!("cannot listen on port {port}; choose another with --port"))?;
-    let (address, token) = (listener.local_addr()?, Hash(secret::random()?).to_string());
-    let guard = Arc::new(Guard::new(address.port(), &token));
-    let routes = assets::routes()?.merge(api::routes(client.clone(), context.clone()));
-    // The token is in the fragment, which browsers never send in a request or a referrer.
-    console::result(format_args!("http://{address}/#token={token}"))?;
+    let api = Api { client: client.clone(), context: context.clone(), freshness: stale::freshness() };
+    if let Some(ExploreCommand::Who { trace, settings }) = &arguments.command {
+        let what =
+            format!("nobody in {} has that tag: list former staff there, without roles", settings.display());
+        console::result(
+            Box::pin(who(&api, &Settings::read(settings)?, *trace)).await?.ok_or(Missing(what))?,
+        )?;
+        return Ok(Exit::Ok);
+    }
+    if let Some(file) = &arguments.serve {
+        return serve(connection, api, file).await;
+    }
+    let (local, rights) = if arguments.demo {
+        check_certificate(connection)?;
+        (Local::demo(api, port).await?, "reads and writes")
+    } else {
+        (Local::explorer(api, port).await?, "reads")
+    };
+    console::result(&local.address)?;
     console::note(format_args!(
-        "open this address in a browser, and keep it private: it reads as context {context}. Ctrl-C ends it"
+        "open this address in a browser, and keep it private: it {rights} as context {context}. Ctrl-C ends it"
     ))?;
-    axum::serve(listener, routes.layer(from_fn_with_state(guard, guard::admit))).await?;
+    local.serve().await?;
     Ok(Exit::Ok)
+}
+
+async fn serve(connection: &Connection, api: Api, file: &Path) -> anyhow::Result<Exit> {
+    let log = tracing_subscriber::fmt().with_target(false).with_ansi(std::io::stderr().is_terminal());
+    log.with_writer(std::io::stderr).try_init().map_err(|error| anyhow!("start logging: {error}"))?;
+    if check_certificate(connection)? == "client" {
+        console::note(
+            "this certificate may do more than the console needs: issue one with the role `console`",
+        )?;
+    }
+    let (settings, mut terminated) = (Settings::read(file)?, signal(SignalKind::terminate())?);
+    let server = Server::bind(api, file, &settings)?;
+    console::result(format_args!("listening on {}", settings.socket.display()))?;
+    server.serve(async move { terminated.recv().await.unwrap_or_default() }).await?;
+    Ok(Exit::Ok)
+}
+
+/// Returns the certificate's role. An administrator's would put the bureau's vote behind a login.
+fn check_certificate(connection: &Connection) -> anyhow::Result<String> {
+    let file = contexts::certificate(connection)?;
+    let role = Certificate::read(&file)?.role;
+    if !["console", "reader", "client", "outside"].contains(&role.as_str()) {
+        let remedy = "issue one with `munimentd setup issue DIR --client console --role console`";
+        let what =
+            format!("{} has the role `{role}`, which the console does not accept: {remedy}", file.display());
+        return Err(UsageError(what).into());
+    }
+    Ok(role)
 }

@@ -3,9 +3,8 @@
 use anyhow::Context as _;
 use muniment_client::{Client, Error, Prepared};
 use muniment_core::v1::{Actor, Record, Time};
-use muniment_core::{BureauNumber, LeafIndex, RulesVersion, Verdict};
+use muniment_core::{BureauNumber, LeafIndex, Verdict};
 use muniment_io::{UsageError, console, now};
-use muniment_proto::header::Freshness;
 use muniment_proto::submission::Level;
 
 /// The context's bureau.
@@ -13,21 +12,6 @@ pub(super) fn own_bureau(client: &Client) -> Result<BureauNumber, UsageError> {
     client.bureau().ok_or_else(|| {
         UsageError("the context has no bureau: run `muniment context set NAME --bureau NUMBER`".to_owned())
     })
-}
-
-/// Fails under older rules, where a reply or a case would not count.
-pub(super) async fn check_rules(client: &Client) -> anyhow::Result<()> {
-    let needed = RulesVersion::FOLLOW_UP;
-    match Box::pin(client.parties(Freshness::Linearizable)).await {
-        Ok(found) if found.rules >= needed.0.into() => Ok(()),
-        // Members before release 0.3.0 lack this call.
-        Ok(_) | Err(Error::Foreign { .. }) => Err(UsageError(format!(
-            "replies and cases need rules version {needed}, so nothing was written: every bureau runs `muniment \
-             cluster upgrade` first"
-        ))
-        .into()),
-        Err(error) => Err(error.into()),
-    }
 }
 
 /// Parses a text for a record, which cannot have line breaks.

@@ -24,7 +24,6 @@ use muniment_io::{UsageError, console};
 use self::answers::Answers;
 pub(crate) use self::describe::{in_words, period_in_words};
 use self::names::Names;
-pub(crate) use self::names::is_old;
 use self::plan::Plan;
 use super::listing::{Beside, Listing};
 use super::record::{flag, hex, kind};
@@ -217,16 +216,7 @@ fn print_corrected(
             leaves.join(", ")
         ))?;
     }
-    Ok(unexamined(found).iter().try_for_each(console::note)?)
-}
-
-fn unexamined(found: &CorrectedMatches) -> Option<String> {
-    Some(found.unexamined).filter(|count| *count > 0).map(|count| {
-        format!(
-            "NOT EXAMINED: {count} more corrected records, because only the latest {EXAMINED_MAX} of each submitter \
-             are; narrow the question"
-        )
-    })
+    Ok(found.warning().iter().try_for_each(console::note)?)
 }
 
 /// Warns of corrections of saved records that are not among the `saved` leaves.
@@ -265,7 +255,7 @@ pub(super) async fn start(
     let unproven = Ledger { proof: Proof::FirstEndpoint, ..ledger };
     let reader = Box::pin(open_reader([&ledger, &unproven], corrected_since(&plan.whole))).await?;
     let corrected = reader.corrected_matches(&plan.parts, EXAMINED_MAX).await?;
-    let warnings = plan.warnings.into_iter().chain(unexamined(&corrected)).collect();
+    let warnings = plan.warnings.into_iter().chain(corrected.warning()).collect();
     Ok((answer, corrected.records, warnings))
 }
 

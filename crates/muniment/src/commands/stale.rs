@@ -23,11 +23,13 @@ static IS_ALLOWED: AtomicBool = AtomicBool::new(false);
 /// Whether a command only reads, so that `--stale` applies to it.
 pub(super) const fn applies_to(command: &Command) -> bool {
     use RecordCommand::{Explain, Get, List, Watch};
+    if let Command::Explore(arguments) = command {
+        return !arguments.can_write();
+    }
     matches!(
         command,
         Command::Record(Get(_) | List(_) | Watch(_) | Explain(_))
             | Command::Query(_)
-            | Command::Explore(_)
             | Command::Report(_)
             | Command::Audit(_)
             | Command::Access(_)

@@ -7,7 +7,7 @@ use clap::{ArgGroup, Args};
 use muniment_client::Client;
 use muniment_core::follow_up::Answer;
 use muniment_core::{LeafIndex, UnixMillis};
-use muniment_findings::{Draft, Reader, Replying};
+use muniment_findings::{Draft, Reader, Replying, check_rules};
 use muniment_io::{UsageError, console};
 use serde_json::json;
 
@@ -58,7 +58,7 @@ pub(super) async fn run(client: &Client, answer: Answer, arguments: ReplyArgumen
         return Err(UsageError("add --text with your bureau's reasons".to_owned()).into());
     }
     let (bureau, period) = (follow_up::own_bureau(client)?, filters.period()?);
-    follow_up::check_rules(client).await?;
+    check_rules(client).await?;
     let ledger = stale::reported(client, false);
     let mut reader = Reader::open(&ledger, UnixMillis(0)).await?;
     let selection = filters.selection(&reader.bureaus)?;

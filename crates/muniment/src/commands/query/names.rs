@@ -3,12 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_client::Client;
+use muniment_core::BureauNumber;
 use muniment_core::question::VALUES_MAX;
-use muniment_core::{BureauNumber, LeafIndex, Reason, RulesVersion};
 use muniment_findings::search::BureauNames;
 use muniment_findings::{Bureaus, Parties};
 use muniment_io::UsageError;
-use muniment_proto::record_filter::RecordName;
 
 use crate::commands::spellings::Spellings;
 use crate::commands::stale;
@@ -21,7 +20,7 @@ pub(super) const EARLIER_IMPORTS: &str = "rows that release 0.2.0 or earlier imp
 pub(super) struct Names {
     pub(super) bureaus: Bureaus,
     pub(super) parties: Parties,
-    /// The result of [`is_old`].
+    /// Whether the ledger may have the imports of an earlier release.
     pub(super) is_old: bool,
 }
 
@@ -40,16 +39,7 @@ impl Names {
             Bureaus::read(client, stale::freshness()).await?,
             Parties::read(client, stale::freshness()).await?,
         );
-        Ok(Self { bureaus, parties, is_old: is_old(client).await })
-    }
-}
-
-/// Whether the ledger started under rules that earlier releases know, and so may contain their imports.
-pub(crate) async fn is_old(client: &Client) -> bool {
-    match Box::pin(client.get(RecordName::Leaf(LeafIndex(0)), stale::freshness())).await {
-        Ok(first) => first.stub.rules < RulesVersion::PARTIES,
-        // A recovered archive may lack the leaf.
-        Err(error) => error.reason() != Some(Reason::NotFound),
+        Ok(Self { bureaus, parties, is_old: stale::reported(client, false).is_old().await })
     }
 }
 

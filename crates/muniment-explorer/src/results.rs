@@ -3,8 +3,7 @@
 use std::ops::Range;
 
 use axum::extract::State;
-use axum::http::header;
-use axum::response::{IntoResponse as _, Response};
+use axum::response::Response;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
@@ -18,11 +17,11 @@ use muniment_findings::search::{BureauNames, EXAMINED_MAX, corrected_since};
 use muniment_findings::{Basis, Ledger, Parties, Reader, Source as _};
 use muniment_io::{UsageError, now};
 use prost::Message as _;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::api::{Api, Failure, Shared};
-use crate::commands::stale;
+use crate::api::{Api, Shared, respond};
+use crate::failure::{Failure, invalid};
 
 /// How many exchanges or findings of each sort are listed, by default and at most.
 const LISTED: usize = 200;
@@ -54,7 +53,7 @@ struct Request {
 impl Request {
     fn parse<'a>(api: &'a Api, body: &[u8]) -> Result<(Self, Ledger<'a>), UsageError> {
         let request: Self = serde_json::from_slice(body).map_err(invalid)?;
-        let ledger = stale::reported(&api.client, request.unproven);
+        let ledger = api.ledger(request.unproven);
         Ok((request, ledger))
     }
 
@@ -68,7 +67,7 @@ impl Request {
 }
 
 /// The JSON of `muniment report reconcile --all`, with the latest exchanges of each status.
-pub(super) async fn reconcile(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(crate) async fn reconcile(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, ledger) = Request::parse(&api, &body)?;
     let bureau = request.bureau.map(|number| number.to_string());
     let listed = Listed { matched: true, involving: bureau.as_deref(), count: request.count() };
@@ -76,14 +75,14 @@ pub(super) async fn reconcile(State(api): Shared, body: Bytes) -> Result<Respons
 }
 
 /// The JSON of `muniment report effectiveness`.
-pub(super) async fn effectiveness(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(crate) async fn effectiveness(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, ledger) = Request::parse(&api, &body)?;
     let periods = [period(request.before)?, period(request.after)?];
     respond(&Box::pin(Effectiveness::read(&ledger, periods, TERMINALS)).await?.to_json())
 }
 
 /// A period's facts and claims, with the latest findings of each standing and type.
-pub(super) async fn findings(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(crate) async fn findings(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, ledger) = Request::parse(&api, &body)?;
     let [bureau, claimant] = [request.bureau, request.claimant].map(|number| number.map(BureauNumber));
     let selection = Selection { bureau, claimant, ..Selection::default() };
@@ -91,7 +90,7 @@ pub(super) async fn findings(State(api): Shared, body: Bytes) -> Result<Response
 }
 
 /// What concerns a bureau, by the time of acceptance.
-pub(super) async fn inbox(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(crate) async fn inbox(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, ledger) = Request::parse(&api, &body)?;
     let bureau = request.bureau.map(BureauNumber).ok_or_else(|| invalid("it needs a bureau"))?;
     let (period, selection) = (request.period()?, Selection { bureau: Some(bureau), ..Selection::default() });
@@ -102,7 +101,7 @@ pub(super) async fn inbox(State(api): Shared, body: Bytes) -> Result<Response, F
 }
 
 /// The JSON of `muniment case list`.
-pub(super) async fn cases(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(crate) async fn cases(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, ledger) = Request::parse(&api, &body)?;
     let (mut reader, bureau) =
         (Reader::open(&ledger, UnixMillis(0)).await?, request.bureau.map(BureauNumber));
@@ -114,7 +113,7 @@ pub(super) async fn cases(State(api): Shared, body: Bytes) -> Result<Response, F
 }
 
 /// The views of some leaves.
-pub(super) async fn views(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(crate) async fn views(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (Request { leaves, .. }, ledger) = Request::parse(&api, &body)?;
     if leaves.len() > VIEWS_MAX {
         return Err(invalid(format_args!("it has over {VIEWS_MAX} leaves")).into());
@@ -132,7 +131,7 @@ pub(super) async fn views(State(api): Shared, body: Bytes) -> Result<Response, F
 }
 
 /// The exact names that stand for a bureau as provider or consumer.
-pub(super) async fn bureau_names(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(crate) async fn bureau_names(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, ledger) = Request::parse(&api, &body)?;
     let side = Side::from_str_name(&format!("SIDE_{}", request.side.to_uppercase()));
     let wanted =
@@ -148,10 +147,9 @@ pub(super) async fn bureau_names(State(api): Shared, body: Bytes) -> Result<Resp
 }
 
 /// The leaves that match the questions of a search only after correction.
-pub(super) async fn corrected_matches(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(crate) async fn corrected_matches(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, ledger) = Request::parse(&api, &body)?;
-    let decode = |text| Question::decode(&STANDARD.decode(text).map_err(invalid)?[..]).map_err(invalid);
-    let questions = request.questions.iter().map(decode).collect::<Result<Vec<_>, _>>()?;
+    let questions = request.questions.iter().map(|text| question(text)).collect::<Result<Vec<_>, _>>()?;
     let reader =
         Reader::open(&ledger, questions.iter().map(corrected_since).min().unwrap_or_else(now)).await?;
     let found = reader.corrected_matches(&questions, EXAMINED_MAX).await?;
@@ -161,7 +159,7 @@ pub(super) async fn corrected_matches(State(api): Shared, body: Bytes) -> Result
 }
 
 /// The JSON of `muniment authorisation review`.
-pub(super) async fn review(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(crate) async fn review(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, ledger) = Request::parse(&api, &body)?;
     let options = ReviewOptions {
         at_ms: request.at_ms.unwrap_or_else(|| now().0),
@@ -171,15 +169,11 @@ pub(super) async fn review(State(api): Shared, body: Bytes) -> Result<Response, 
     respond(&Box::pin(Review::read(&ledger, options)).await?.with_counters(ledger).await?)
 }
 
+pub(crate) fn question(base64: &str) -> Result<Question, UsageError> {
+    Question::decode(&STANDARD.decode(base64).map_err(invalid)?[..]).map_err(invalid)
+}
+
 fn period([from_ms, until_ms]: [u64; 2]) -> Result<Range<UnixMillis>, UsageError> {
     let period = Some(UnixMillis(from_ms)..UnixMillis(until_ms)).filter(|period| !period.is_empty());
     period.ok_or_else(|| UsageError("a period must end after it begins".to_owned()))
-}
-
-fn invalid(why: impl std::fmt::Display) -> UsageError {
-    UsageError(format!("invalid request: {why}"))
-}
-
-fn respond(result: &impl Serialize) -> Result<Response, Failure> {
-    Ok(([(header::CONTENT_TYPE, "application/json")], serde_json::to_vec(result)?).into_response())
 }

@@ -12,13 +12,13 @@ use flate2::read::GzEncoder;
 
 /// Path, media type and content. The offline verifier is a download: it has its own content security policy.
 const FILES: [(&str, &str, &[u8]); 4] = [
-    ("/", "text/html; charset=utf-8", include_bytes!("../../../assets/index.html")),
-    ("/app.js", "text/javascript; charset=utf-8", include_bytes!("../../../assets/app.js")),
-    ("/app.css", "text/css; charset=utf-8", include_bytes!("../../../assets/app.css")),
-    ("/verifier.html", "application/octet-stream", include_bytes!("../../../assets/verifier.html")),
+    ("/", "text/html; charset=utf-8", include_bytes!("../assets/index.html")),
+    ("/app.js", "text/javascript; charset=utf-8", include_bytes!("../assets/app.js")),
+    ("/app.css", "text/css; charset=utf-8", include_bytes!("../assets/app.css")),
+    ("/verifier.html", "application/octet-stream", include_bytes!("../assets/verifier.html")),
 ];
 
-pub(super) fn routes() -> io::Result<Router> {
+pub(crate) fn routes() -> io::Result<Router> {
     FILES.into_iter().try_fold(Router::new(), |router, (path, media_type, content)| {
         let mut compressed = Vec::new();
         GzEncoder::new(content, Compression::default()).read_to_end(&mut compressed)?;

@@ -1,0 +1,142 @@
+//! The console: the explorer for a bureau's staff, with a few writes.
+//!
+//! A proxy signs people in, and names them in a header. So the console listens only on a Unix socket that it
+//! shares with that proxy: on a port, any local process could claim to be anybody.
+
+mod access;
+mod actor;
+mod confirm;
+mod drafts;
+mod export;
+mod follow_up;
+mod grants;
+mod limits;
+mod prepare;
+mod settings;
+mod socket;
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Router;
+use axum::extract::State;
+use axum::middleware::{from_fn_with_state, map_response};
+use axum::routing::post;
+use futures::FutureExt as _;
+use muniment_core::BureauNumber;
+use muniment_core::tag::{TagKey, TagKeys, Year};
+use muniment_io::{UsageError, now};
+use parking_lot::Mutex;
+use tokio::net::UnixListener;
+use tokio::sync::Semaphore;
+
+pub(crate) use self::access::Staff;
+pub use self::actor::{Trace, who};
+use self::drafts::Drafts;
+use self::limits::Limits;
+use self::prepare::route;
+pub use self::settings::Settings;
+use crate::api::Api;
+use crate::{headers, random};
+
+/// How the origin of each ledger of `munimentd dev` begins.
+const DEVELOPMENT_ORIGIN: &str = "dev.anhui.example/ledger/";
+/// How long a console that is told to stop waits for the calls that are under way.
+const STOP_TIMEOUT: Duration = Duration::from_secs(25);
+
+/// Who may use a console, and under which pseudonyms.
+enum Login {
+    /// The persons in a settings file, with its key directory.
+    Proxy(PathBuf),
+    /// One person with every role, and keys that last as long as the process.
+    Demo(TagKeys),
+}
+
+struct Console {
+    api: Api,
+    bureau: BureauNumber,
+    login: Login,
+    limits: Limits,
+    drafts: Mutex<Drafts>,
+    exports: Arc<Semaphore>,
+}
+
+type Shared = State<Arc<Console>>;
+
+impl Console {
+    fn routes(api: Api, login: Login) -> anyhow::Result<Router> {
+        let (bureau, pages) = (own_bureau(&api)?, api.clone().routes()?);
+        let (limits, drafts, exports) = (Limits::default(), Mutex::default(), Arc::new(Semaphore::new(1)));
+        let console = Arc::new(Self { api, bureau, login, limits, drafts, exports });
+        let writes = Router::new()
+            .merge(route::<follow_up::Reply>())
+            .merge(route::<follow_up::ReplyAll>())
+            .merge(route::<follow_up::OpenCase>())
+            .merge(route::<follow_up::CloseCase>())
+            .merge(route::<grants::Suspend>())
+            .merge(route::<grants::Resume>())
+            .merge(route::<grants::Revoke>())
+            .route("/api/confirm", post(confirm::confirm))
+            .route("/api/export", post(export::export))
+            .with_state(Arc::clone(&console));
+        Ok(pages.merge(writes).layer(from_fn_with_state(console, access::admit)))
+    }
+}
+
+fn own_bureau(api: &Api) -> Result<BureauNumber, UsageError> {
+    let what = "the context has no bureau: run `muniment context set NAME --bureau NUMBER`";
+    api.client.bureau().ok_or_else(|| UsageError(what.to_owned()))
+}
+
+/// The routes of a console without a login.
+pub(crate) fn demo(api: Api) -> anyhow::Result<Router> {
+    let trust = api.client.trust();
+    if !trust.origin.starts_with(DEVELOPMENT_ORIGIN) {
+        let what = format!(
+            "--demo has no login, so it works only with a ledger of `munimentd dev`, and {} is none: use --serve",
+            trust.origin
+        );
+        return Err(UsageError(what).into());
+    }
+    let (mut keys, year) = (TagKeys::new(&trust.origin, trust.suite, own_bureau(&api)?), Year::of(now()));
+    for year in year.into_iter().chain(year.and_then(Year::next)) {
+        keys.add(year, TagKey::new(random()?));
+    }
+    Console::routes(api, Login::Demo(keys))
+}
+
+/// A console behind a proxy.
+pub struct Server {
+    listener: UnixListener,
+    routes: Router,
+}
+
+impl Server {
+    /// Checks the keys, and creates the socket. `settings` is what `file` has now.
+    ///
+    /// # Errors
+    /// If the keys are missing or another bureau's, or the socket cannot be created.
+    pub fn bind(api: Api, file: &Path, settings: &Settings) -> anyhow::Result<Self> {
+        let keys = actor::keys(&api, settings)?;
+        let year = Year::of(now()).ok_or_else(|| UsageError("this machine's clock is wrong".to_owned()))?;
+        keys.key(year).map_err(|error| UsageError(format!("{}: {error}", settings.keys.display())))?;
+        if year.next().is_none_or(|next| keys.key(next).is_err()) {
+            tracing::warn!("there is no key for next year: add it with `muniment tag keys`");
+        }
+        let routes = Console::routes(api, Login::Proxy(file.to_owned()))?.layer(map_response(headers::add));
+        Ok(Self { listener: socket::bind(&settings.socket)?, routes })
+    }
+
+    /// Serves until `stop`, and then lets the calls that are under way finish.
+    ///
+    /// # Errors
+    /// If the listener fails.
+    pub async fn serve(self, stop: impl Future<Output = ()> + Send + 'static) -> std::io::Result<()> {
+        let stop = stop.shared();
+        tokio::select! {
+            served = axum::serve(self.listener, self.routes).with_graceful_shutdown(stop.clone()) => served,
+            () = stop.then(|()| tokio::time::sleep(STOP_TIMEOUT)) => Ok(()),
+        }
+    }
+}

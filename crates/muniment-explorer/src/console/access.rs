@@ -1,0 +1,124 @@
+//! Who is calling, and whether the call comes from the console's own page.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::time::Instant;
+
+use axum::body::{Body, to_bytes};
+use axum::extract::{Request, State};
+use axum::http::{HeaderMap, StatusCode};
+use axum::middleware::Next;
+use axum::response::{IntoResponse as _, Response};
+use serde::Serialize;
+
+use super::limits::{BODY_BYTES_MAX, Rate};
+use super::settings::{Role, Settings, is_subject};
+use super::{Console, Login, Shared};
+use crate::failure::{Failure, Problem};
+
+const USER: &str = "x-forwarded-user";
+/// Another site's page cannot send a header of its choice without CORS.
+const OWN_PAGE: &str = "x-muniment-console";
+const DEMO: &str = "demo";
+const WRITES: [&str; 3] = ["/api/prepare/", "/api/confirm", "/api/export"];
+
+/// The person who makes a call, with the roles that the settings give at that moment.
+#[derive(Clone, Serialize)]
+pub(crate) struct Staff {
+    pub(super) subject: String,
+    roles: BTreeSet<Role>,
+    demo: bool,
+}
+
+impl Staff {
+    pub(super) fn demo() -> Self {
+        Self { subject: DEMO.to_owned(), roles: Role::ALL.into(), demo: true }
+    }
+
+    pub(super) fn need(&self, role: Role) -> Result<(), Failure> {
+        let what = || format!("this needs the role {}", serde_json::json!(role));
+        self.roles.contains(&role).then_some(()).ok_or_else(|| Failure::refused("no_role", what()))
+    }
+}
+
+/// A header's value, unless the request has several.
+fn only<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+    let mut values = headers.get_all(name).iter();
+    values.next().filter(|_| values.next().is_none()).and_then(|it| str::from_utf8(it.as_bytes()).ok())
+}
+
+fn wrong(what: impl Into<String>) -> Failure {
+    Failure::new(StatusCode::FORBIDDEN, "request", what)
+}
+
+/// The file is read for each call, so that a removal works at once.
+fn listed(file: &Path, subject: &str, headers: &HeaderMap) -> Result<Staff, Failure> {
+    let mut settings = Settings::read(file)
+        .map_err(|error| Failure::new(StatusCode::SERVICE_UNAVAILABLE, "settings", error.0))?;
+    if only(headers, "host") != Some(settings.host()) || only(headers, "origin") != Some(&settings.origin) {
+        return Err(wrong(format!("wrong Host or Origin: the console's address is {}", settings.origin)));
+    }
+    if only(headers, OWN_PAGE).is_none() {
+        return Err(wrong(format!("the header {OWN_PAGE} is missing: load the page again")));
+    }
+    let roles = settings.staff.remove(subject).unwrap_or_default();
+    if roles.is_empty() {
+        let mut failure = Failure::new(StatusCode::FORBIDDEN, "unlisted", "this person has no role");
+        failure.0.subject = Some(subject.to_owned());
+        return Err(failure);
+    }
+    Ok(Staff { subject: subject.to_owned(), roles, demo: false })
+}
+
+/// Refuses a request or passes it on, and logs what fails.
+pub(super) async fn admit(State(console): Shared, request: Request, next: Next) -> Response {
+    let subject = match console.login {
+        Login::Proxy(_) => only(request.headers(), USER).filter(|it| is_subject(it)),
+        Login::Demo(_) => Some(DEMO),
+    };
+    let Some(subject) = subject.map(str::to_owned) else {
+        tracing::warn!("refused a request without exactly one {USER}: check the proxy's settings");
+        return wrong("the proxy must name exactly one person in X-Forwarded-User").into_response();
+    };
+    // The pages are the same for everybody, and tell an unlisted person what to do.
+    let Some(route) = request.uri().path().strip_prefix("/api/") else { return next.run(request).await };
+    let route: String = route.chars().take(40).collect();
+    let response = call(&console, &subject, request, next).await.unwrap_or_else(Failure::into_response);
+    if let Some(Failure(problem)) = response.extensions().get() {
+        log(&console, &subject, &route, problem);
+    }
+    response
+}
+
+async fn call(console: &Console, subject: &str, request: Request, next: Next) -> Result<Response, Failure> {
+    let (mut head, body) = request.into_parts();
+    let staff = match &console.login {
+        Login::Proxy(file) => listed(file, subject, &head.headers),
+        Login::Demo(_) => Ok(Staff::demo()),
+    };
+    let rate =
+        if WRITES.iter().any(|it| head.uri.path().starts_with(it)) { Rate::WRITES } else { Rate::READS };
+    let turns = console.limits.take(staff.is_ok().then_some(subject), rate, Instant::now());
+    let turns = turns.ok_or_else(|| {
+        Failure::new(StatusCode::TOO_MANY_REQUESTS, "rate", "too many calls: wait a minute")
+    })?;
+    head.extensions.insert(staff?);
+    let large = format!("a request has at most {BODY_BYTES_MAX} bytes");
+    let body = to_bytes(body, BODY_BYTES_MAX).await;
+    let body = body.map_err(|_| Failure::new(StatusCode::PAYLOAD_TOO_LARGE, "request", large))?;
+    let _turn = turns.acquire().await?;
+    Ok(next.run(Request::from_parts(head, Body::from(body))).await)
+}
+
+fn log(console: &Console, subject: &str, route: &str, problem: &Problem) {
+    let Problem { class, code, reason, recorded, message, .. } = problem;
+    // Pages ask for many things that do not exist.
+    if *class == "not_found" {
+        return;
+    }
+    // The other messages may quote what the person sent.
+    let is_for_operator = ["settings", "request", "unavailable", "tampered", "other"].contains(class);
+    let detail = (is_for_operator || *code == Some("no_key")).then_some(message.as_str());
+    let (tag, recorded) = (console.logged(subject), recorded.map(tracing::field::debug));
+    tracing::warn!(%tag, route, class, code, reason, recorded, detail, "refused");
+}

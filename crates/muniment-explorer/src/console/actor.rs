@@ -1,0 +1,104 @@
+//! A person's pseudonym in records and in the log, and the way back to the subject.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use muniment_core::tag::{Person, TagKeys, Year};
+use muniment_core::v1::{Actor, AuthenticationMethod};
+use muniment_core::{LeafIndex, Suite, UnixMillis};
+use muniment_findings::Source as _;
+use muniment_io::{UsageError, tag_keys};
+
+use super::settings::Settings;
+use super::{Console, Login, own_bureau};
+use crate::api::Api;
+
+const SYSTEM: &str = "system:console";
+
+/// Identifiers are put in upper case before they are tagged, so the subject's digest keeps its letter case.
+fn person(subject: &str) -> anyhow::Result<Person> {
+    Ok(Person::parse(&format!("staff:{}", Suite::Sha256.hash(&[subject.as_bytes()])))?)
+}
+
+pub(super) fn keys(api: &Api, settings: &Settings) -> Result<TagKeys, UsageError> {
+    let dir = settings.keys.display();
+    let keys = tag_keys::load(&settings.keys).map_err(|error| {
+        let remedy = format!(
+            "restore the console's keys, or create its first with `muniment tag keys {dir} --from YEAR`"
+        );
+        UsageError(format!("{error}; {remedy}"))
+    })?;
+    keys.check_owner(api.client.trust(), own_bureau(api)?)
+        .map_err(|error| UsageError(format!("{dir}: {error}")))?;
+    Ok(keys)
+}
+
+impl Console {
+    /// The keys are read each time, so that a new year's needs no restart.
+    pub(super) fn tag(&self, subject: &str, at: UnixMillis) -> anyhow::Result<[u8; 32]> {
+        let person = person(subject)?;
+        Ok(match &self.login {
+            Login::Proxy(file) => keys(&self.api, &Settings::read(file)?)?.tag(&person, at)?,
+            Login::Demo(keys) => keys.tag(&person, at)?,
+        })
+    }
+
+    /// The person's name in the log: the tag, as the JSON of a record has it.
+    pub(super) fn logged(&self, subject: &str) -> String {
+        self.tag(subject, muniment_io::now())
+            .map_or_else(|_| "unknown".to_owned(), |tag| STANDARD.encode(tag))
+    }
+}
+
+pub(super) fn actor(tag: [u8; 32]) -> Actor {
+    let authentication = AuthenticationMethod::Federated.into();
+    Actor { system: SYSTEM.to_owned(), tag: tag.to_vec(), authentication, ..Actor::default() }
+}
+
+/// What a person has left behind.
+#[derive(Clone, Copy, Debug)]
+pub enum Trace {
+    /// A record that the console wrote.
+    Leaf(LeafIndex),
+    /// A tag in its log.
+    Tag([u8; 32]),
+}
+
+impl std::str::FromStr for Trace {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let tag = || Some(Self::Tag(STANDARD.decode(text).ok()?.try_into().ok()?));
+        let leaf = text.parse().ok().map(|leaf| Self::Leaf(LeafIndex(leaf)));
+        leaf.or_else(tag).ok_or("expected a leaf, or a tag of 44 characters from the console's log")
+    }
+}
+
+/// The subject of the person who acted. `None` if the settings list nobody with that tag.
+///
+/// # Errors
+/// If the record is not from this bureau's console, its year's key is gone, or a call fails.
+pub async fn who(api: &Api, settings: &Settings, trace: Trace) -> anyhow::Result<Option<String>> {
+    let keys = keys(api, settings)?;
+    let (tag, years) = match trace {
+        Trace::Tag(tag) => (tag.to_vec(), Vec::from_iter(keys.years().filter(|it| keys.keys(*it).is_ok()))),
+        Trace::Leaf(leaf) => {
+            let found = api.ledger(false).get(leaf).await?;
+            // Another bureau can copy a tag into a record of its own.
+            let actor =
+                found.record.and_then(|it| it.actor).filter(|_| found.stub.submitter == keys.bureau());
+            let other = || UsageError(format!("leaf {leaf} was not written by this bureau's console"));
+            (
+                actor.filter(|it| it.system == SYSTEM).ok_or_else(other)?.tag,
+                Vec::from_iter(Year::of(found.stub.occurred_at)),
+            )
+        }
+    };
+    for subject in settings.staff.keys() {
+        for year in &years {
+            if keys.tags_in(&person(subject)?, *year)?.iter().any(|it| it[..] == tag) {
+                return Ok(Some(subject.clone()));
+            }
+        }
+    }
+    Ok(None)
+}

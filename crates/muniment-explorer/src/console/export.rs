@@ -1,0 +1,129 @@
+//! Exporting a package as one zip file.
+
+use std::fs::File;
+use std::io::{self, Read as _};
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Extension;
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::header;
+use axum::response::Response;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
+use futures::stream;
+use muniment_client::{QueryError, QueryOptions};
+use muniment_core::{BureauNumber, LeafIndex};
+use muniment_evidence::{Options, Tokens, Wanted};
+use muniment_findings::search::{EXAMINED_MAX, corrected_since};
+use muniment_findings::{Reader, failure};
+use serde::Deserialize;
+use serde_json::json;
+use tokio::runtime::Handle;
+use tokio::sync::oneshot;
+
+use super::access::Staff;
+use super::settings::Role;
+use super::{Console, Shared};
+use crate::failure::{Failure, invalid};
+use crate::results::question;
+
+/// It ends before the proxy's timeout of five minutes.
+const TIMEOUT: Duration = Duration::from_secs(270);
+const CHUNK_BYTES: u64 = 256 * 1024;
+/// The warnings travel in a header, and proxies limit those to a few kilobytes.
+const WARNINGS_MAX: usize = 6;
+const WARNING_CHARS_MAX: usize = 300;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Request {
+    #[serde(default)]
+    leaves: Vec<u64>,
+    /// In base64.
+    question: Option<String>,
+    stamps_by: Option<u32>,
+}
+
+/// A package whose file no longer has a name.
+struct Exported {
+    file: File,
+    not_stamped: usize,
+    warnings: Vec<String>,
+}
+
+pub(super) async fn export(
+    State(console): Shared,
+    Extension(staff): Extension<Staff>,
+    body: Bytes,
+) -> Result<Response, Failure> {
+    staff.need(Role::Exporter)?;
+    let request: Request = serde_json::from_slice(&body).map_err(invalid)?;
+    if request.leaves.is_empty() == request.question.is_none() {
+        return Err(invalid("give either leaves or a question").into());
+    }
+    let turn = Arc::clone(&console.exports).try_acquire_owned();
+    let turn =
+        turn.map_err(|_| Failure::refused("busy", "another export is running: try again when it has ended"))?;
+    let (tag, (mut sender, result)) = (console.logged(&staff.subject), oneshot::channel());
+    // An export writes files, so it gets a thread. It ends early if the browser goes away.
+    tokio::task::spawn_blocking(move || {
+        let exported = Handle::current().block_on(async {
+            tokio::select! {
+                exported = Box::pin(write(&console, &request)) => Some(exported),
+                () = sender.closed() => None,
+            }
+        });
+        drop(turn);
+        drop(exported.map(|it| sender.send(it)));
+    });
+    let late = || Failure::refused("timeout", "the export took too long: select fewer records");
+    let Exported { file, not_stamped, warnings } =
+        tokio::time::timeout(TIMEOUT, result).await.map_err(|_| late())???;
+    let bytes = file.metadata()?.len();
+    tracing::info!(%tag, bytes, "exported");
+    let shortened =
+        warnings.iter().take(WARNINGS_MAX).map(|it| String::from_iter(it.chars().take(WARNING_CHARS_MAX)));
+    let response = Response::builder()
+        .header(header::CONTENT_TYPE, "application/zip")
+        .header(header::CONTENT_LENGTH, bytes)
+        .header("x-muniment-not-stamped", not_stamped)
+        .header("x-muniment-warnings", STANDARD.encode(json!(Vec::from_iter(shortened)).to_string()));
+    Ok(response.body(Body::from_stream(stream::try_unfold(file, next_chunk)))?)
+}
+
+async fn next_chunk(file: File) -> io::Result<Option<(Vec<u8>, File)>> {
+    let read = move || {
+        let mut chunk = Vec::new();
+        Ok(((&file).take(CHUNK_BYTES).read_to_end(&mut chunk)? > 0).then_some((chunk, file)))
+    };
+    tokio::task::spawn_blocking(read).await?
+}
+
+async fn write(console: &Console, request: &Request) -> anyhow::Result<Exported> {
+    let (client, freshness, dir) = (&console.api.client, console.api.freshness, tempfile::tempdir()?);
+    let (leaves, mut warnings) = (Vec::from_iter(request.leaves.iter().copied().map(LeafIndex)), Vec::new());
+    let corrected;
+    let wanted = match request.question.as_deref().map(question).transpose()? {
+        Some(question) => {
+            let options =
+                QueryOptions { question: question.clone(), freshness, unproven: false, page_size: None };
+            let (answer, ledger) = (client.query(options).await.map_err(failure)?, console.api.ledger(false));
+            let reader = Reader::open(&ledger, corrected_since(&question)).await?;
+            corrected = reader.corrected_matches(&[question], EXAMINED_MAX).await?;
+            warnings.extend(corrected.warning());
+            Wanted::Answer(Box::new(answer), &corrected.records)
+        }
+        None => Wanted::Leaves(&leaves),
+    };
+    let (target, stamps_by) =
+        (dir.path().join("package.zip"), request.stamps_by.map_or(console.bureau, BureauNumber));
+    let options = Options { target: &target, freshness, stamps_by, tokens: Tokens::Any, progress: &|_| () };
+    let exported = Box::pin(muniment_evidence::export(client, wanted, &options)).await;
+    let (package, lacking) =
+        exported.map_err(|error| error.downcast::<QueryError>().map_or_else(|other| other, failure))?;
+    warnings.extend(lacking);
+    Ok(Exported { file: File::open(&target)?, not_stamped: package.stamp_counts().not_stamped, warnings })
+}

@@ -1,0 +1,129 @@
+//! The first step of every write: build its records, and show them to the person.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Instant;
+
+use axum::extract::State;
+use axum::response::Response;
+use axum::routing::post;
+use axum::{Extension, Router};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
+use muniment_client::Error;
+use muniment_core::v1::{Record, Time};
+use muniment_core::{Hash, LeafIndex, Reason};
+use muniment_io::now;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::json;
+
+use super::access::Staff;
+use super::actor::actor;
+use super::drafts::{Outcome, Write};
+use super::settings::Role;
+use super::{Console, Shared};
+use crate::api::respond;
+use crate::failure::{Failure, invalid};
+use crate::random;
+
+/// It leaves room for the fixed beginning of a reply or a case.
+const TEXT_BYTES_MAX: usize = 1_900;
+/// So many records with the longest text fit into one batch.
+const RECORDS_MAX: usize = 256;
+
+/// The request of one route under `/api/prepare/`.
+pub(super) trait Action: DeserializeOwned + Send + 'static {
+    const ROUTE: &'static str;
+    const ROLE: Role;
+
+    /// Checks the request against the ledger. It writes nothing.
+    fn plan(self, console: &Console) -> impl Future<Output = Result<Plan, Failure>> + Send;
+}
+
+/// Besides auditors and supervisors, who can read a write.
+#[derive(Clone, Copy, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Readers {
+    /// All who can read the record that it answers.
+    Record,
+    /// The accused and the supervisor.
+    Case,
+    /// The grant's parties.
+    Grant,
+}
+
+/// What a write would record.
+pub(super) struct Plan {
+    /// Without an actor or a time.
+    pub(super) records: Vec<Record>,
+    pub(super) about: BTreeSet<LeafIndex>,
+    pub(super) readers: Readers,
+    /// The codes of consequences that the person may not expect, with their leaves.
+    pub(super) notes: Vec<(&'static str, Vec<LeafIndex>)>,
+}
+
+pub(super) fn route<A: Action>() -> Router<Arc<Console>> {
+    Router::new().route(&format!("/api/prepare/{}", A::ROUTE), post(prepare::<A>))
+}
+
+async fn prepare<A: Action>(
+    State(console): Shared,
+    Extension(staff): Extension<Staff>,
+    body: Bytes,
+) -> Result<Response, Failure> {
+    staff.need(A::ROLE)?;
+    let action: A = serde_json::from_slice(&body).map_err(invalid)?;
+    let Plan { records, about, readers, notes } = Box::pin(action.plan(&console)).await?;
+    if records.len() > RECORDS_MAX {
+        return Err(Failure::refused(
+            "too_many_records",
+            "it needs too many records: choose a shorter period",
+        ));
+    }
+    let at = now();
+    let tag =
+        console.tag(&staff.subject, at).map_err(|error| Failure::refused("no_key", error.to_string()))?;
+    let complete = |record| Record { actor: Some(actor(tag)), occurred_at: Some(Time::at(at)), ..record };
+    let batch = console.api.client.prepare_batch(records.into_iter().map(complete)).map_err(refusal)?;
+    let (id, records) = (
+        Hash(random()?).to_string(),
+        Vec::from_iter(batch.records.iter().map(|it| STANDARD.encode(&it.bytes))),
+    );
+    let note = |(code, leaves): &(&str, Vec<LeafIndex>)| json!({"code": code, "leaves": Vec::from_iter(leaves.iter().map(|it| it.0))});
+    let notes = Vec::from_iter(notes.iter().map(note));
+    let shown =
+        json!({"id": id, "records": records, "covers": about.len(), "readers": readers, "notes": notes});
+    let (subject, outcome) = (staff.subject, Outcome::Nothing.into());
+    let write = Write { subject, role: A::ROLE, route: A::ROUTE, about, batch, outcome };
+    console.drafts.lock().add(id, write, Instant::now());
+    respond(&shown)
+}
+
+/// Gives a code to what the client or the ledger finds wrong with a record.
+pub(super) fn refusal(error: Error) -> Failure {
+    let code = match error.reason() {
+        Some(Reason::PersonalData) => "personal_data",
+        Some(Reason::InvalidRecord) => "invalid_text",
+        Some(Reason::DecisionRefused) => "ledger_refused",
+        Some(Reason::Expired | Reason::ClientClock) => "expired",
+        _ => return error.into(),
+    };
+    Failure::refused(code, error.to_string())
+}
+
+/// A person's words on one line, since a record has no line breaks.
+pub(super) fn words(text: &str, is_required: bool) -> Result<String, Failure> {
+    let line = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    if line.len() > TEXT_BYTES_MAX {
+        return Err(Failure::refused(
+            "long_text",
+            format!("the text has over {TEXT_BYTES_MAX} bytes: shorten it"),
+        ));
+    }
+    if is_required && line.is_empty() {
+        return Err(Failure::refused("no_text", "give your bureau's reasons"));
+    }
+    Ok(line)
+}

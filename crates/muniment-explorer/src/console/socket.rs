@@ -1,0 +1,36 @@
+//! The Unix socket that the console shares with its proxy.
+
+use std::fs::{self, Permissions};
+use std::io;
+use std::os::unix::fs::{FileTypeExt as _, PermissionsExt as _};
+use std::os::unix::net::UnixStream;
+use std::path::Path;
+
+use muniment_io::UsageError;
+use tokio::net::UnixListener;
+
+/// Creates the socket with mode 0660. It replaces one that an earlier process left.
+pub(super) fn bind(path: &Path) -> Result<UnixListener, UsageError> {
+    let failed =
+        |why: &dyn std::fmt::Display| UsageError(format!("cannot listen on {}: {why}", path.display()));
+    if fs::symlink_metadata(path).is_ok_and(|it| !it.file_type().is_socket()) {
+        return Err(failed(&"it is no socket; set `socket` to a free name"));
+    }
+    if UnixStream::connect(path).is_ok() {
+        return Err(failed(&"another process listens there; stop it first"));
+    }
+    create(path)
+        .map_err(|error| failed(&format_args!("{error}; use a short path in a directory of the console's")))
+}
+
+/// A socket can be called as soon as it exists, so it gets its mode in a private directory.
+fn create(path: &Path) -> io::Result<UnixListener> {
+    let mut builder = tempfile::Builder::new();
+    let private = builder.prefix(".").permissions(Permissions::from_mode(0o700));
+    let private = private.tempdir_in(path.parent().unwrap_or(Path::new(".")))?;
+    let draft = private.path().join("s");
+    let listener = UnixListener::bind(&draft)?;
+    fs::set_permissions(&draft, Permissions::from_mode(0o660))?;
+    fs::rename(&draft, path)?;
+    Ok(listener)
+}

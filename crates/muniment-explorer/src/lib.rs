@@ -1,0 +1,26 @@
+//! The server of the web explorer (`docs/explorer.md`), and of the console (`docs/console.md`).
+//!
+//! Owns: the embedded pages, who may call them, the relay of reads, and the console's writes and exports.
+//!
+//! Guarantees: the explorer cannot write. The console writes only records that it built itself and that a
+//! person with the right role confirmed, each once. No record or log line has a person's subject.
+//!
+//! Must never: relay a write, approve a proposal, log a person in, parse arguments, or print.
+
+mod api;
+mod assets;
+pub mod console;
+mod failure;
+mod headers;
+mod local;
+mod results;
+
+pub use api::Api;
+pub use local::Local;
+
+fn random() -> anyhow::Result<[u8; 32]> {
+    let mut bytes = [0; 32];
+    getrandom::fill(&mut bytes)
+        .map_err(|error| anyhow::anyhow!("cannot generate random numbers: {error}"))?;
+    Ok(bytes)
+}
