@@ -13,7 +13,7 @@ export interface SavedFile {
   readonly content: string | Uint8Array;
 }
 
-function save({ name, content }: SavedFile): void {
+export function save({ name, content }: SavedFile): void {
   const href = URL.createObjectURL(new Blob([content.slice()], { type: "application/octet-stream" }));
   Object.assign(document.createElement("a"), { href, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(href), URL_LIFE_MS);

@@ -1,20 +1,55 @@
 // The states of anything that is loaded.
 
 import type { ComponentChildren, JSX } from "preact";
+import { useContext } from "preact/hooks";
 
+import { CONSOLE_TEXT } from "../text/console";
 import { SEARCH_TEXT } from "../text/search";
 import { PROBLEM_TEXT, SHELL_TEXT } from "../text/shell";
 import { Fill, Quoted } from "../ui/inline";
-import { useText } from "../ui/preferences";
+import { useText, WordingContext } from "../ui/preferences";
 import { Loading, Notice } from "../ui/status";
 import { FailedVerification, Reason } from "../ui/steps";
 import type { Load } from "../ui/use-load";
-import { CallError, VerificationError } from "./data/api";
+import { SignInLink } from "./console/login";
+import { problemOf, VerificationError } from "./data/api";
 import type { Problem, ProblemClass } from "./data/api";
 import { InputError, StartRequiredError } from "./search/values";
 
 /** Repeating the call can help with these. */
-const TRANSIENT: readonly ProblemClass[] = ["gone", "unavailable", "other"];
+const TRANSIENT: readonly ProblemClass[] = [
+  "gone",
+  "unavailable",
+  "session",
+  "unlisted",
+  "settings",
+  "rate",
+  "other",
+];
+
+/** A program's English message. The console folds it away, because its readers cannot act on it. */
+export function AdministratorDetail({ text }: { text: string }): JSX.Element | null {
+  const [{ forAdministrator }, isConsole] = [useText(CONSOLE_TEXT), useContext(WordingContext) !== undefined];
+  if (!text) return null;
+  if (!isConsole) return <Reason text={text} />;
+  return (
+    <details>
+      <summary>{forAdministrator}</summary>
+      <Reason text={text} />
+    </details>
+  );
+}
+
+/** What a person needs in order to be admitted again. */
+export function LoginHelp({ problem }: { problem: Problem }): JSX.Element | null {
+  if (problem.class === "session") return <SignInLink />;
+  if (problem.class !== "unlisted") return null;
+  return (
+    <p>
+      <code class="subject">{problem.subject}</code>
+    </p>
+  );
+}
 
 export function ProblemNotice({ problem, retry }: { problem: Problem; retry?: () => void }): JSX.Element {
   const [title, remedy] = useText(PROBLEM_TEXT)[problem.class];
@@ -22,7 +57,8 @@ export function ProblemNotice({ problem, retry }: { problem: Problem; retry?: ()
   return (
     <Notice tone={problem.class === "empty" ? "plain" : "bad"} title={title}>
       <p>{remedy}</p>
-      {problem.message && <Reason text={problem.message} />}
+      <LoginHelp problem={problem} />
+      {problem.class !== "unlisted" && <AdministratorDetail text={problem.message} />}
       {retry && TRANSIENT.includes(problem.class) && (
         <button type="button" onClick={retry}>
           {text.retry}
@@ -75,7 +111,5 @@ export function Loaded<T>({
     return <FailedVerification failure={error.failure} steps={error.steps} />;
   if (error instanceof InputError) return <InputNotice error={error} />;
   if (error instanceof StartRequiredError) return <StartNotice error={error} />;
-  const problem: Problem =
-    error instanceof CallError ? error.problem : { class: "other", message: String(error) };
-  return <ProblemNotice problem={problem} retry={retry} />;
+  return <ProblemNotice problem={problemOf(error)} retry={retry} />;
 }

@@ -4,6 +4,7 @@ import { LanguageProvider } from "../ui/preferences";
 import "../ui/styles/index.css";
 import "./app.css";
 import "./cases/cases.css";
+import "./console/console.css";
 import "./findings/findings.css";
 import "./overview/overview.css";
 import "./pages/pages.css";

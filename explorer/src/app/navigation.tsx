@@ -5,7 +5,7 @@ import { SHELL_TEXT } from "../text/shell";
 import { useText } from "../ui/preferences";
 import { navigate, pageHref, targetHref } from "./route";
 
-export function Navigation({ current }: { current: string }): JSX.Element {
+export function Navigation({ current, isConsole }: { current: string; isConsole: boolean }): JSX.Element {
   const text = useText(SHELL_TEXT);
   const [leaf, setLeaf] = useState("");
   const pages = {
@@ -17,6 +17,7 @@ export function Navigation({ current }: { current: string }): JSX.Element {
     reconciliation: text.reconciliation,
     effectiveness: text.effectiveness,
     review: text.review,
+    ...(isConsole && { proposals: text.proposals }),
   };
   const go = (event: Event): void => {
     event.preventDefault();
@@ -25,7 +26,7 @@ export function Navigation({ current }: { current: string }): JSX.Element {
   };
   return (
     <>
-      <nav aria-label={text.navigation}>
+      <nav aria-label={text.navigation} class={isConsole ? "own-row" : undefined}>
         {Object.entries(pages).map(([page, name]) => (
           <a key={page} href={pageHref(page)} aria-current={page === current ? "page" : undefined}>
             {name}

@@ -32,6 +32,11 @@ export function navigate(href: string): void {
   else location.hash = href;
 }
 
+/** Loads the open view again, without leaving the page. */
+export function reloadPage(): void {
+  navigate(location.hash);
+}
+
 export function parseLeafIndex(text: string): bigint | undefined {
   const digits = text.normalize("NFKC").trim();
   return /^\d{1,19}$/.test(digits) ? BigInt(digits) : undefined;

@@ -1,19 +1,26 @@
 // The frame of every page.
 
-import type { JSX } from "preact";
-import { useLayoutEffect, useMemo } from "preact/hooks";
+import type { ComponentChildren, JSX } from "preact";
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 
 import { COMMON_TEXT } from "../text/common";
+import { CONSOLE_WORDING } from "../text/console-wording";
 import { SHELL_TEXT } from "../text/shell";
 import { Icon } from "../ui/icon";
-import { Quoted, SurroundingsContext } from "../ui/inline";
+import { Bureau, Quoted, SurroundingsContext } from "../ui/inline";
 import { Fact, Facts, Masthead, Title } from "../ui/layout";
-import { useText } from "../ui/preferences";
+import { useText, WordingContext } from "../ui/preferences";
 import { Notice, Unproven } from "../ui/status";
+import { stored } from "../ui/storage";
 import { useLoad } from "../ui/use-load";
+import type { Load } from "../ui/use-load";
 import { bureauCode, toHex } from "../verifier";
 import { CasesPage } from "./cases/page";
 import { Computed } from "./computed";
+import { Account } from "./console/account";
+import { SignedInPage, SignedOutPage, SignOutButton } from "./console/login";
+import { problemOf } from "./data/api";
+import type { ProblemClass } from "./data/api";
 import { DirectoryContext, useDirectoryOf } from "./data/directory";
 import { Ledger, LedgerContext } from "./data/ledger";
 import { Download } from "./download";
@@ -24,12 +31,14 @@ import { Navigation } from "./navigation";
 import { OverviewPage } from "./overview/page";
 import { AuthorisationPage, LicencePage } from "./pages/history";
 import { RecordPage } from "./pages/record";
+import { ProposalsPage } from "./proposals/page";
 import { EffectivenessPage } from "./reports/effectiveness";
 import { ReconciliationPage } from "./reports/reconciliation";
 import { ReviewPage } from "./review/page";
 import { parseLeafIndex, targetHref, useRoute } from "./route";
 import type { Route } from "./route";
 import { SearchPage } from "./search/page";
+import { WriteHost } from "./write/host";
 
 function Page({ route: { page, subject, params, visit } }: { route: Route }): JSX.Element {
   const text = useText(SHELL_TEXT);
@@ -47,6 +56,8 @@ function Page({ route: { page, subject, params, visit } }: { route: Route }): JS
   if (page === "search") return <SearchPage params={params} />;
   if (page === "reconciliation") return <ReconciliationPage params={params} />;
   if (page === "effectiveness") return <EffectivenessPage params={params} />;
+  if (page === "proposals") return <ProposalsPage />;
+  if (page === "signed-in") return <SignedInPage />;
   if (page === "record" && index !== undefined) return <RecordPage index={index} />;
   if (page === "authorisation" && index !== undefined) return <AuthorisationPage index={index} />;
   if (page === "licence" && subject) return <LicencePage licence={subject} />;
@@ -75,7 +86,18 @@ function Footer({ ledger: { trust, context } }: { ledger: Ledger }): JSX.Element
   );
 }
 
-function Identity({ ledger: { trust, context } }: { ledger: Ledger }): JSX.Element {
+interface SessionProps {
+  route: Route;
+  onSignedOut: () => void;
+}
+
+function Identity({
+  ledger: { trust, context },
+  onSignedOut,
+}: {
+  ledger: Ledger;
+  onSignedOut: () => void;
+}): JSX.Element {
   const [text, common] = [useText(SHELL_TEXT), useText(COMMON_TEXT)];
   return (
     <>
@@ -84,8 +106,16 @@ function Identity({ ledger: { trust, context } }: { ledger: Ledger }): JSX.Eleme
           {common.ledger} <Quoted text={trust.origin} />
         </span>{" "}
         <span>
-          {text.context} <Quoted text={context.name} />
+          {text.context}{" "}
+          {context.console && context.bureau !== null ? (
+            <span class="quoted">
+              <Bureau number={context.bureau} />
+            </span>
+          ) : (
+            <Quoted text={context.name} />
+          )}
         </span>
+        {context.console && <Account staff={context.console} onSignedOut={onSignedOut} />}
       </p>
       {context.stale && (
         <Notice tone="warning" title={text.stale}>
@@ -96,7 +126,7 @@ function Identity({ ledger: { trust, context } }: { ledger: Ledger }): JSX.Eleme
   );
 }
 
-function OpenLedger({ ledger, route }: { ledger: Ledger; route: Route }): JSX.Element {
+function OpenLedger({ ledger, route, onSignedOut }: SessionProps & { ledger: Ledger }): JSX.Element {
   const [text, directory] = [useText(SHELL_TEXT), useDirectoryOf(ledger)];
   const surroundings = useMemo(
     () => ({
@@ -112,8 +142,10 @@ function OpenLedger({ ledger, route }: { ledger: Ledger; route: Route }): JSX.El
       <DirectoryContext.Provider value={directory}>
         <SurroundingsContext.Provider value={surroundings}>
           <main id="content">
-            <Identity ledger={ledger} />
-            <Page key={route.visit} route={route} />
+            <Identity ledger={ledger} onSignedOut={onSignedOut} />
+            <WriteHost>
+              <Page key={route.visit} route={route} />
+            </WriteHost>
             {directory.retry && (
               <p class="actions muted" role="status">
                 {text.noTitles}
@@ -130,28 +162,53 @@ function OpenLedger({ ledger, route }: { ledger: Ledger; route: Route }): JSX.El
   );
 }
 
-function Session({ route }: { route: Route }): JSX.Element {
+function Session({ load, ...props }: SessionProps & { load: Load<Ledger> }): JSX.Element {
   const { product } = useText(SHELL_TEXT);
+  if (load.state === "ready") return <OpenLedger ledger={load.value} {...props} />;
+  return (
+    <main id="content">
+      <Title text={product} />
+      <Loaded load={load}>{() => null}</Loaded>
+      {failureOf(load) === "unlisted" && (
+        <p class="actions">
+          <SignOutButton onSignedOut={props.onSignedOut} />
+        </p>
+      )}
+    </main>
+  );
+}
+
+function failureOf(load: Load<Ledger>): ProblemClass | undefined {
+  return load.state === "failed" ? problemOf(load.error).class : undefined;
+}
+
+/** Until the server has said which it is, the console is the one that needs no token. */
+function isConsole(load: Load<Ledger>): boolean {
+  if (load.state === "ready") return Boolean(load.value.context.console);
+  return failureOf(load) !== "token" && stored("token") === undefined;
+}
+
+function Header({ children }: { children: ComponentChildren }): JSX.Element {
+  return <Masthead product={useText(SHELL_TEXT).product}>{children}</Masthead>;
+}
+
+function Frame({ route }: { route: Route }): JSX.Element {
   const load = useLoad((signal) => Ledger.open(signal));
-  if (load.state !== "ready") {
-    return (
-      <main id="content">
-        <Title text={product} />
-        <Loaded load={load}>{() => null}</Loaded>
-      </main>
-    );
-  }
-  return <OpenLedger ledger={load.value} route={route} />;
+  const [isSignedOut, setSignedOut] = useState(false);
+  const isAdmitted = !isSignedOut && failureOf(load) !== "unlisted";
+  return (
+    <WordingContext.Provider value={isConsole(load) ? CONSOLE_WORDING : undefined}>
+      <Header>{isAdmitted && <Navigation current={route.page} isConsole={isConsole(load)} />}</Header>
+      {isSignedOut ? (
+        <SignedOutPage />
+      ) : (
+        <Session load={load} route={route} onSignedOut={() => setSignedOut(true)} />
+      )}
+    </WordingContext.Provider>
+  );
 }
 
 export function Shell(): JSX.Element {
   const route = useRoute();
-  return (
-    <>
-      <Masthead product={useText(SHELL_TEXT).product}>
-        <Navigation current={route.page} />
-      </Masthead>
-      <Session key={route.session} route={route} />
-    </>
-  );
+  return <Frame key={route.session} route={route} />;
 }

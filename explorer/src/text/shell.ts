@@ -14,6 +14,7 @@ export const SHELL_TEXT = table(
     inbox: "Inbox",
     cases: "Cases",
     review: "Access review",
+    proposals: "Proposals",
     goTo: "Record number",
     go: "Go",
     context: "Reading as",
@@ -41,6 +42,7 @@ export const SHELL_TEXT = table(
     inbox: "待办",
     cases: "案件",
     review: "授权复核",
+    proposals: "提案",
     goTo: "记录编号",
     go: "转到",
     context: "当前身份",
@@ -87,6 +89,21 @@ export const PROBLEM_TEXT = table(
       "A member’s evidence is invalid, or conflicts with a state that this computer verified earlier: a fork " +
         "or a rollback. Keep this computer’s files, and tell the ledger’s operator and supervisor at once.",
     ],
+    session: ["Your session has ended", "Sign in again. Then come back to this tab, and try again."],
+    unlisted: [
+      "You are not on this console’s list of staff",
+      "To be admitted, give this identifier to your bureau’s administrator.",
+    ],
+    settings: [
+      "The console admits nobody at present",
+      "Its list of staff is invalid. Tell your administrator.",
+    ],
+    rate: ["There were too many requests", "Wait a minute, and try again."],
+    request: [
+      "The console refused the request",
+      "It was too large, or this is not the console’s proper address. Tell your administrator.",
+    ],
+    refused: ["The console refused this", "If you do not know why, ask your administrator."],
     other: ["The request failed", "Try again. If it keeps failing, tell the ledger’s operator."],
   },
   {
@@ -109,6 +126,12 @@ export const PROBLEM_TEXT = table(
       "某个成员的证据无效，或与本机此前验证过的状态冲突，即出现分叉或回滚。请保留本机文件，并立即告知账本" +
         "运维单位和监督单位。",
     ],
+    session: ["登录已过期", "请重新登录，然后回到本标签页重试。"],
+    unlisted: ["您不在本工作台的人员名单中", "如需使用，请将以下用户标识交给本单位管理员。"],
+    settings: ["工作台目前无法使用", "其人员名单有误。请告知管理员。"],
+    rate: ["请求过于频繁", "请稍等一分钟后重试。"],
+    request: ["工作台拒绝了该请求", "请求过大，或当前地址不是工作台的正式地址。请告知管理员。"],
+    refused: ["工作台拒绝了此项操作", "如不清楚原因，请联系管理员。"],
     other: ["请求失败", "请重试。如持续失败，请告知账本运维单位。"],
   },
 );

@@ -4,6 +4,9 @@ export type Language = "en" | "zh";
 
 export type Table<T> = Readonly<Record<Language, T>>;
 
+/** Tables that are shown in place of others. Each has the type of the one that it replaces. */
+export type Wording = ReadonlyMap<Table<unknown>, Table<unknown>>;
+
 export function table<T>(en: T, zh: NoInfer<T>): Table<T> {
   return { en, zh };
 }

@@ -136,6 +136,17 @@ export function RecordFields({ leaf }: { leaf: Leaf }): JSX.Element {
   );
 }
 
+/** Rows for the fields of a record that has no leaf yet. */
+export function UnrecordedRows({ record }: { record: LedgerRecord }): JSX.Element {
+  const body = bodyOf(record);
+  return (
+    <>
+      {body && <FieldRows message={body} fields={body.fields} />}
+      <FieldRows message={reflect(RecordSchema, record)} fields={ENVELOPE_FIELDS} />
+    </>
+  );
+}
+
 /** A line for each correction of a record, with the value that it replaces. */
 export function CorrectionNotes({ leaf }: { leaf: Leaf }): JSX.Element {
   const note = (correction: Correction): JSX.Element => {

@@ -27,6 +27,8 @@ export interface Surroundings {
   /** Whether a bureau's official name replaces its code. A certificate needs both. */
   readonly hidesBureauCodes?: boolean;
   readonly href?: (target: Target, value: string) => string;
+  /** Whether links leave this tab as it is, as those in a form must. */
+  readonly linksToNewTab?: boolean;
 }
 
 export const SurroundingsContext = createContext<Surroundings>({ bureauCode: () => undefined });
@@ -70,9 +72,24 @@ export function Named({ kind, name }: { kind: NameKind; name: string }): JSX.Ele
 }
 
 export function Reference({ to, value }: { to: Target; value: string | bigint | number }): JSX.Element {
-  const href = useContext(SurroundingsContext).href?.(to, String(value));
+  const { href, linksToNewTab } = useContext(SurroundingsContext);
   const text = <Quoted text={String(value)} />;
-  return href ? <a href={href}>{text}</a> : text;
+  if (!href) return text;
+  return (
+    <a href={href(to, String(value))} target={linksToNewTab ? "_blank" : undefined}>
+      {text}
+    </a>
+  );
+}
+
+export function RecordLinks({ leaves }: { leaves: readonly (bigint | number)[] }): JSX.Element {
+  return (
+    <Joined
+      items={leaves.map((leaf) => (
+        <Reference to="record" value={leaf} />
+      ))}
+    />
+  );
 }
 
 export function Time({ ms }: { ms: bigint | number }): JSX.Element {

@@ -5,7 +5,7 @@ import type { ComponentChildren, JSX } from "preact";
 import { useContext, useEffect, useLayoutEffect, useState } from "preact/hooks";
 
 import { COMMON_TEXT } from "../text/common";
-import type { Language, Table } from "../text/table";
+import type { Language, Table, Wording } from "../text/table";
 import { Icon } from "./icon";
 import { store, stored } from "./storage";
 
@@ -16,8 +16,11 @@ const LanguageContext = createContext<{ language: Language; choose?: (language: 
   language: "en",
 });
 
+export const WordingContext = createContext<Wording | undefined>(undefined);
+
 export function useText<T>(table: Table<T>): T {
-  return table[useContext(LanguageContext).language];
+  const reworded = useContext(WordingContext)?.get(table) as Table<T> | undefined;
+  return (reworded ?? table)[useContext(LanguageContext).language];
 }
 
 export function LanguageProvider({ children }: { children: ComponentChildren }): JSX.Element {

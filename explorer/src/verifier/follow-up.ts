@@ -1,5 +1,6 @@
 // What replies and cases state (docs/findings.md). Whether they count depends on owners and roles.
 
+import type { Record as LedgerRecord } from "../gen/muniment/v1/record_pb";
 import type { Leaf } from "./leaf";
 
 /** Under earlier rules, the same texts are ordinary remarks and grounds. */
@@ -30,7 +31,12 @@ export interface StatedCase extends Stated {
 }
 
 export function statedReply({ stub, record }: Leaf): StatedReply | undefined {
-  if (stub.rules < FIRST_RULES || record?.body.case !== "annotated") return undefined;
+  return record && stub.rules >= FIRST_RULES ? replyIn(record) : undefined;
+}
+
+/** What a record would state as a reply under the current rules. */
+export function replyIn(record: LedgerRecord): StatedReply | undefined {
+  if (record.body.case !== "annotated") return undefined;
   const { target, note } = record.body.value;
   const [, word, type = "", text = ""] = REPLY.exec(note) ?? [];
   if (!word || !target) return undefined;
@@ -40,7 +46,12 @@ export function statedReply({ stub, record }: Leaf): StatedReply | undefined {
 }
 
 export function statedCase({ stub, record }: Leaf): StatedCase | undefined {
-  if (stub.rules < FIRST_RULES || record?.body.case !== "caseOpened") return undefined;
+  return record && stub.rules >= FIRST_RULES ? caseIn(record) : undefined;
+}
+
+/** What a record would state as a case under the current rules. */
+export function caseIn(record: LedgerRecord): StatedCase | undefined {
+  if (record.body.case !== "caseOpened") return undefined;
   const { leaves, ground } = record.body.value;
   const [, bureau, type = "", time = "", text = ""] = CASE.exec(ground) ?? [];
   const answerByMs = Date.parse(time);

@@ -51,8 +51,12 @@ export { verifyRecordPage, type VerifiedPage } from "./page";
 export { occurredUntilMs, type Leaf } from "./leaf";
 export type { Stub } from "./stub";
 export { FLAG_BITS, flagCodes, FLAGS, judgedFlags, type FlagCode, type Judged } from "./flags";
-export { statedCase, statedReply } from "./follow-up";
+export { caseIn, replyIn, statedCase, statedReply } from "./follow-up";
 export { KIND_NAMES } from "./kinds";
 export { accessOutcome, effectiveMs, partiesOf, reservationOf, type Reservation } from "./meaning";
 export { correctionsAmong, correctionsOf, type Correction, type Corrections } from "./corrections";
-export { toBase64, toHex } from "./bytes";
+export { equal, toBase64, toHex } from "./bytes";
+
+// Decoding without a proof. Unlike the rest, these throw on bad input.
+export { parseBase64 } from "./bytes";
+export { decodeCanonical } from "./canonical";

@@ -17,7 +17,8 @@ export type Files = Record<string, Uint8Array>;
 export const TESTS = fileURLToPath(new URL("../../../tests/", import.meta.url));
 
 /** The address of the offline verifier, as built. */
-export const VERIFIER = new URL("../../../crates/muniment/assets/verifier.html", import.meta.url).href;
+export const VERIFIER = new URL("../../../crates/muniment-explorer/assets/verifier.html", import.meta.url)
+  .href;
 
 /** The directory with a stored `package` and its `trust.json`. */
 export function storedDir(suite: string): string {

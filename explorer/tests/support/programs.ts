@@ -10,11 +10,14 @@ import { promisify } from "node:util";
 export interface Running {
   /** What matched the pattern that was waited for. */
   readonly announced: string;
+  /** All that it has written so far. */
+  readonly output: () => string;
+  readonly hasExited: () => boolean;
   readonly stop: () => Promise<void>;
 }
 
 /** Starts a program, and waits until its output matches `ready`. */
-async function start(program: string, args: string[], ready: RegExp): Promise<Running> {
+export async function start(program: string, args: string[], ready: RegExp): Promise<Running> {
   const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
   const closed = once(child, "close");
   const kill = (): void => void child.kill("SIGKILL");
@@ -35,7 +38,7 @@ async function start(program: string, args: string[], ready: RegExp): Promise<Ru
     kill();
     await closed;
   };
-  return { announced, stop };
+  return { announced, output: () => output, hasExited: () => child.exitCode !== null, stop };
 }
 
 export async function muniment(...args: string[]): Promise<string> {
@@ -101,12 +104,17 @@ export class DevLedger {
   }
 
   /** By default calls have a long deadline, so that a loaded machine does not look like a lost quorum. */
-  async explore(context: string, options = ["--deadline", "120"]): Promise<Explorer> {
-    const args = [...this.connection(context), ...options, "explore"];
+  async explore(context: string, options = ["--deadline", "120"], mode: string[] = []): Promise<Explorer> {
+    const args = [...this.connection(context), ...options, "explore", ...mode];
     const { announced, stop } = await start("muniment", args, /http:\S+#token=[0-9a-f]{64}/);
     const explorer = { origin: new URL(announced).origin, token: announced.slice(-64), stop };
     this.explorers.push(explorer);
     return explorer;
+  }
+
+  /** The console without a login. */
+  demo(context: string): Promise<Explorer> {
+    return this.explore(context, undefined, ["--demo"]);
   }
 
   async stop(): Promise<void> {

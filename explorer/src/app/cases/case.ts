@@ -75,6 +75,10 @@ export function summaryOf({ leaf, state, closing, bureau }: Case): CaseSummary {
   };
 }
 
+export function needsAnswer({ state, confidential }: Case): boolean {
+  return !confidential && (state === "open" || state === "overdue");
+}
+
 /** The most urgent state first. Within a state, the latest case is first. */
 export function byUrgency(cases: readonly Case[]): Case[] {
   return CASE_STATES.flatMap((state) => cases.filter((each) => each.state === state).reverse());

@@ -5,12 +5,13 @@ import type { ComponentChildren, JSX } from "preact";
 import { CASES_TEXT } from "../../text/cases";
 import { FINDING_TEXT } from "../../text/finding";
 import { FINDINGS_TEXT } from "../../text/findings";
-import { Bureau, Joined, Quoted, Reference, Time } from "../../ui/inline";
+import { Bureau, Quoted, RecordLinks, Time } from "../../ui/inline";
 import { Fact, Facts } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Notice, Status } from "../../ui/status";
 import { Paged } from "../../ui/table";
 import { targetHref } from "../route";
+import { CaseActions } from "./actions";
 import { summaryOf } from "./case";
 import type { Case, Closing } from "./case";
 import { Remark, Replies } from "./remark";
@@ -46,11 +47,7 @@ function CaseFacts({ of }: { of: Case }): JSX.Element {
       <Fact name={text.against}>{of.bureau === null ? text.private : <Bureau number={of.bureau} />}</Fact>
       {of.type && <Fact name={finding}>{types[of.type]}</Fact>}
       <Fact name={text.records}>
-        <Joined
-          items={of.leaves.map((leaf) => (
-            <Reference to="record" value={leaf} />
-          ))}
-        />
+        <RecordLinks leaves={of.leaves} />
       </Fact>
       <Fact name={text.supervisor}>
         <Bureau number={of.supervisor} />
@@ -83,6 +80,7 @@ function CaseItem({ of, children }: { of: Case; children: ComponentChildren }): 
           <Replies replies={of.replies} />
           {of.closing && <Outcome closing={of.closing} />}
           {children}
+          <CaseActions of={of} />
         </div>
       </div>
     </li>

@@ -3,9 +3,12 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import type { DescMethodUnary, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 
-import type { PROBLEM_TEXT } from "../../text/shell";
+import { PROBLEM_TEXT } from "../../text/shell";
 import { stored } from "../../ui/storage";
 import type { Failure, Result, Step } from "../../verifier";
+
+/** With these, a proxy says that it could not reach the console. */
+const GATEWAY_FAILURES = [502, 503, 504];
 
 export type ProblemClass = keyof typeof PROBLEM_TEXT.en;
 
@@ -15,6 +18,13 @@ export interface Problem {
   readonly message: string;
   readonly reason?: string | null;
   readonly advice?: string | null;
+  /** Why the console refused, and the records that this concerns. */
+  readonly code?: string;
+  readonly leaves?: readonly number[];
+  /** The login provider's name for a person who is not listed. */
+  readonly subject?: string;
+  /** What a confirmation left in the ledger. If it is absent, this request wrote nothing. */
+  readonly recorded?: "no" | "unknown" | "partly";
 }
 
 export class CallError extends Error {
@@ -30,6 +40,12 @@ export class VerificationError extends Error {
   ) {
     super(failure.reason);
   }
+}
+
+export function problemOf(error: unknown): Problem {
+  return error instanceof CallError
+    ? error.problem
+    : { class: "other", message: String(error), recorded: "unknown" };
 }
 
 /** The value of a verification that passed all of `steps`. */
@@ -51,23 +67,41 @@ export function notFoundIsEmpty(error: unknown): never {
 }
 
 function gone(): never {
-  throw new CallError({ class: "gone", message: "" });
+  throw new CallError({ class: "gone", message: "", recorded: "unknown" });
 }
 
-async function post(name: string, body: BodyInit, signal: AbortSignal): Promise<Uint8Array> {
-  const headers = { "x-muniment-token": encodeURIComponent(stored("token") ?? "") };
+function fail({ status, headers }: Response, message: string): never {
+  // Any other 401 is from the console's login proxy.
+  if (status === 401)
+    throw new CallError({ class: message.startsWith("wrong token") ? "token" : "session", message: "" });
+  if (headers.get("content-type") === "application/json") {
+    const problem = JSON.parse(message) as Problem;
+    const isKnown = Object.hasOwn(PROBLEM_TEXT.en, problem.class);
+    throw new CallError(isKnown ? problem : { class: "other", message, recorded: "unknown" });
+  }
+  if (GATEWAY_FAILURES.includes(status)) gone();
+  throw new CallError({ class: "other", message, recorded: "unknown" });
+}
+
+export async function post(
+  name: string,
+  body: BodyInit,
+  signal: AbortSignal,
+): Promise<{ bytes: Uint8Array; headers: Headers }> {
+  const headers = {
+    "x-muniment-token": encodeURIComponent(stored("token") ?? ""),
+    "x-muniment-console": "1",
+  };
   const response = await fetch(`/api/${name}`, { method: "POST", headers, body, signal }).catch(gone);
   const bytes = new Uint8Array(await response.arrayBuffer().catch(gone));
-  if (response.ok) return bytes;
-  if (response.status === 401) throw new CallError({ class: "token", message: "" });
-  const message = new TextDecoder().decode(bytes);
-  const isJson = response.headers.get("content-type") === "application/json";
-  throw new CallError(isJson ? (JSON.parse(message) as Problem) : { class: "other", message });
+  if (!response.ok) fail(response, new TextDecoder().decode(bytes));
+  return { bytes, headers: response.headers };
 }
 
 /** One of the local program's own calls. */
 export async function callLocal<T>(name: string, request: object, signal: AbortSignal): Promise<T> {
-  return JSON.parse(new TextDecoder().decode(await post(name, JSON.stringify(request), signal))) as T;
+  const { bytes } = await post(name, JSON.stringify(request), signal);
+  return JSON.parse(new TextDecoder().decode(bytes)) as T;
 }
 
 /** A method of the ledger, which the local program relays. */
@@ -76,7 +110,7 @@ export async function relay<Method extends DescMethodUnary>(
   request: MessageInitShape<Method["input"]>,
   signal: AbortSignal,
 ): Promise<MessageShape<Method["output"]>> {
-  const bytes = await post(method.name, toBinary(method.input, create(method.input, request)), signal);
+  const { bytes } = await post(method.name, toBinary(method.input, create(method.input, request)), signal);
   try {
     return fromBinary<Method["output"]>(method.output, bytes);
   } catch {

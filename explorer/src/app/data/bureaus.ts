@@ -16,6 +16,7 @@ export interface BureauEntry extends BureauParties {
   readonly aliases: readonly string[];
   /** Whether it is an auditor or a supervisor, and so may ask anything. */
   readonly oversees: boolean;
+  readonly supervises: boolean;
 }
 
 async function listParties(ledger: Ledger, signal: AbortSignal): Promise<BureauParties[]> {
@@ -41,6 +42,7 @@ export async function readBureaus(ledger: Ledger, signal: AbortSignal): Promise<
       code: codes[0] ?? String(number),
       aliases: [String(number), ...codes, name, code].filter(Boolean).map((alias) => alias.toLowerCase()),
       oversees: roles.some((role) => role === Role.AUDITOR || role === Role.SUPERVISOR),
+      supervises: roles.includes(Role.SUPERVISOR),
     };
   };
   return Promise.all((await listParties(ledger, signal)).map(entry));

@@ -25,6 +25,16 @@ export const METHODS = LedgerService.method;
 export const FETCHED_RECEIPT_STEPS = [...RECEIPT_STEPS, "question"] as const;
 const FETCHED_PAGE_STEPS = [...PAGE_STEPS, "question"] as const;
 
+export type StaffRole = "reader" | "responder" | "grantor" | "supervisor" | "exporter";
+
+/** The person who uses the console. */
+export interface Staff {
+  readonly subject: string;
+  readonly roles: readonly StaffRole[];
+  /** Whether this is the demonstration, which has a token instead of a login. */
+  readonly demo: boolean;
+}
+
 /** The context with which the local program reads. */
 interface Context {
   readonly name: string;
@@ -33,13 +43,15 @@ interface Context {
   readonly stale: boolean;
   /** The text of its trust file. */
   readonly trust: string;
+  /** `null` in the plain explorer, which cannot write. */
+  readonly console: Staff | null;
 }
 
 export interface FetchedReceipt extends VerifiedReceipt {
   readonly file: Uint8Array;
 }
 
-function notAsked(reason: string, steps: readonly Step[]): never {
+export function notAsked(reason: string, steps: readonly Step[]): never {
   throw new VerificationError({ step: "question", outcome: "tampered", reason }, steps);
 }
 

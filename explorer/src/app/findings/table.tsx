@@ -15,6 +15,7 @@ import type { Column } from "../../ui/table";
 import { Remark } from "../cases/remark";
 import { CaseLine } from "../cases/words";
 import { targetHref } from "../route";
+import { FindingActions, JointCaseActions } from "./actions";
 import type { ListedFinding } from "./finding";
 import { toneOf, useFindingWords } from "./words";
 
@@ -75,6 +76,7 @@ export function FindingTable({
           {finding.case && <CaseLine summary={finding.case} />}
           {finding.reply && <Remark heading={replyTo} of={finding.reply} />}
           {action?.(finding)}
+          <FindingActions finding={finding} />
         </div>
       ),
     },
@@ -85,6 +87,7 @@ export function FindingTable({
   return (
     <div class="findings">
       <Table columns={columns} rows={findings} rowKey={rowKey} />
+      <JointCaseActions findings={findings} />
     </div>
   );
 }

@@ -10,7 +10,7 @@ import { Card } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
-import { byUrgency } from "../cases/case";
+import { byUrgency, needsAnswer } from "../cases/case";
 import type { Case } from "../cases/case";
 import { CaseList } from "../cases/list";
 import { Computed } from "../computed";
@@ -21,6 +21,8 @@ import { useFindingWords } from "../findings/words";
 import { pageHref } from "../route";
 import { periodOptions, ReplyCommands, typeOption } from "./commands";
 import { readInbox } from "./inbox";
+import { ReplyToAll } from "./reply-all";
+import { useSource } from "./source";
 import type { Awaiting, Inbox } from "./inbox";
 
 interface Props {
@@ -38,9 +40,7 @@ export function CasesCard({
   canReply,
 }: Props & { cases: readonly Case[] }): JSX.Element {
   const text = useText(INBOX_TEXT);
-  const waiting = cases.filter(
-    ({ state, confidential }) => !confidential && (state === "open" || state === "overdue"),
-  );
+  const waiting = cases.filter(needsAnswer);
   const action = ({ leaf }: Case): JSX.Element => <ReplyCommands title={text.reply} selectors={[leaf]} />;
   const all = pageHref("cases", { bureau: String(bureau), ...("unproven" in scope && { unproven: "on" }) });
   return (
@@ -63,12 +63,8 @@ export function AwaitingCard({
   scope,
   canReply,
 }: Props & { inbox: Inbox }): JSX.Element {
-  const [text, { types, claimed }, { finding }] = [
-    useText(INBOX_TEXT),
-    useText(FINDING_TEXT),
-    useText(FINDINGS_TEXT),
-  ];
-  const words = useFindingWords();
+  const [text, { types }, { finding }] = [useText(INBOX_TEXT), useText(FINDING_TEXT), useText(FINDINGS_TEXT)];
+  const [words, source] = [useFindingWords(), useSource()];
   // Without a claimant, the options would also select the other lines of that type.
   const commands = ({ type, claimant }: Awaiting): JSX.Element | false =>
     canReply &&
@@ -78,12 +74,13 @@ export function AwaitingCard({
         selectors={[typeOption(type), `--claimant ${claimant}`, ...periodOptions(scope)]}
       />
     );
-  // Only a withdrawal can be claimed in a name without an owner, and it never rests on the bureau's own record.
-  const source = ({ type, claimant }: Awaiting): string =>
-    claimant === null && type !== "withdrawn" ? text.ownRecords : claimed(words.claimant(claimant));
   const columns: Column<Awaiting>[] = [
     { name: finding, cell: ({ type }) => types[type] },
-    { name: text.source, cell: (row) => [source(row), commands(row)], isWide: true },
+    {
+      name: text.source,
+      cell: (row) => [source(row), commands(row), <ReplyToAll row={row} bureau={bureau} scope={scope} />],
+      isWide: true,
+    },
     { name: text.count, cell: ({ count }) => grouped(count), isNumber: true },
   ];
   return (

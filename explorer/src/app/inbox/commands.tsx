@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 
 import { INBOX_TEXT } from "../../text/inbox";
 import { useText } from "../../ui/preferences";
+import { useIsConsole } from "../console/staff";
 import type { Scope } from "../findings/read";
 import type { FindingType } from "../findings/finding";
 import { readPeriod } from "../search/values";
@@ -19,15 +20,16 @@ export function periodOptions(scope: Scope): string[] {
   );
 }
 
-/** `selectors` are the arguments that say what is answered. */
+/** `selectors` are the arguments that say what is answered. The console has forms instead. */
 export function ReplyCommands({
   title,
   selectors,
 }: {
   title: string;
   selectors: readonly (string | number)[];
-}): JSX.Element {
+}): JSX.Element | null {
   const text = useText(INBOX_TEXT);
+  if (useIsConsole()) return null;
   return (
     <details class="commands">
       <summary>{title}</summary>

@@ -12,6 +12,8 @@ export interface Awaiting {
   /** `null` for the bureau's own records, and for a name without an owner. */
   readonly claimant: number | null;
   readonly count: number;
+  /** Limits a reply to the findings that are counted here. */
+  readonly until_ms: number;
 }
 
 export interface Inbox {

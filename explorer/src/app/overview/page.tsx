@@ -6,6 +6,8 @@ import { Card, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Unproven, Verified } from "../../ui/status";
 import { useLoad } from "../../ui/use-load";
+import { AwaitingSummary } from "../console/awaiting";
+import { useActingBureau } from "../console/staff";
 import { callLocal, relay } from "../data/api";
 import { METHODS, useLedger } from "../data/ledger";
 import { Loaded } from "../loaded";
@@ -36,6 +38,7 @@ function LatestCard(): JSX.Element {
 /** Each part loads by itself, so that a member that is down delays no other part. */
 export function OverviewPage(): JSX.Element {
   const [text, ledger] = [useText(OVERVIEW_TEXT), useLedger()];
+  const responder = useActingBureau("responder");
   const statistics = useLoad((signal) => relay(METHODS.getStatistics, ledger.freshness, signal), {
     poll: true,
   });
@@ -44,6 +47,7 @@ export function OverviewPage(): JSX.Element {
     <>
       <Title text={useText(SHELL_TEXT).overview} />
       {endpoints.state === "ready" && <Conflicts endpoints={endpoints.value} />}
+      {responder !== undefined && <AwaitingSummary bureau={responder} />}
       <FindingsCard />
       <Card title={text.activity} aside={<Unproven />}>
         <Loaded load={statistics}>{(value) => <Activity statistics={value} />}</Loaded>

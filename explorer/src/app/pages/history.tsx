@@ -25,6 +25,7 @@ import { targetHref } from "../route";
 import { SearchOutcome } from "../search/outcome";
 import { ViewSource } from "../views/notes";
 import { Viewed } from "../views/viewed";
+import { GrantActions } from "./grant-actions";
 import { Timeline } from "./timeline";
 
 const GRANT: number = Kind.AUTHORISATION_GRANTED;
@@ -42,6 +43,7 @@ function GrantHistory({ grant }: { grant: Leaf }): JSX.Element {
         <Facts>
           <BodyRows leaf={grant} />
         </Facts>
+        <GrantActions grant={grant} />
       </Card>
       <Card title={text.timeline}>
         <SearchOutcome search={search} first={grant}>

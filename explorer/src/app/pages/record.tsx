@@ -17,9 +17,11 @@ import type { Leaf } from "../../verifier";
 import { CaseList } from "../cases/list";
 import { Replies } from "../cases/remark";
 import { Computed } from "../computed";
+import { PackageExport } from "../console/package";
 import { FETCHED_RECEIPT_STEPS, useLedger } from "../data/ledger";
 import type { FetchedReceipt } from "../data/ledger";
 import { Download } from "../download";
+import { FindingActions } from "../findings/actions";
 import { Loaded } from "../loaded";
 import { pageHref, targetHref } from "../route";
 import { FindingNotes, useClaimCaveat } from "../views/notes";
@@ -63,7 +65,7 @@ function MeaningCard({ leaf }: { leaf: Leaf }): JSX.Element | null {
   return (
     <Card title={text.meaning} aside={<Computed />}>
       {hasNone && <p>{leaf.record ? text.noFinding : text.unread}</p>}
-      <FindingNotes leaf={leaf} />
+      <FindingNotes leaf={leaf} action={(finding) => <FindingActions finding={finding} />} />
       <CorrectionNotes leaf={leaf} />
       {caveat && <p class="muted">{caveat}</p>}
     </Card>
@@ -129,6 +131,7 @@ function ReceiptView({ receipt }: { receipt: FetchedReceipt }): JSX.Element {
           label={text.download}
           file={() => ({ name: `record-${leaf.index}.receipt`, content: receipt.file })}
         />
+        <PackageExport name={`record-${leaf.index}`} contents={{ leaves: [leaf.index] }} />
       </Card>
     </div>
   );

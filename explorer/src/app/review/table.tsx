@@ -4,6 +4,7 @@ import { COMMON_TEXT } from "../../text/common";
 import { RECORD_TEXT } from "../../text/record";
 import { REVIEW_TEXT } from "../../text/review";
 import { SCHEMA_TEXT } from "../../text/schema";
+import { ACTION_TEXT } from "../../text/write";
 import { Fill, Joined, Named, Quoted } from "../../ui/inline";
 import { Fact, Facts } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
@@ -11,6 +12,7 @@ import { Status, Unproven } from "../../ui/status";
 import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { localDate } from "../../ui/time";
+import { useMayChangeGrants } from "../pages/grant-actions";
 import { SIDES } from "../reports/report";
 import type { Side } from "../reports/report";
 import { targetHref } from "../route";
@@ -20,8 +22,9 @@ function Day({ ms }: { ms: number }): JSX.Element {
   return <span class="time">{localDate(ms)}</span>;
 }
 
-function State({ grant: { leaf, state, marks } }: { grant: Grant }): JSX.Element {
+function State({ grant: { leaf, state, marks, grantor } }: { grant: Grant }): JSX.Element {
   const [text, record] = [useText(REVIEW_TEXT), useText(RECORD_TEXT)];
+  const [{ changeGrant }, mayChange] = [useText(ACTION_TEXT), useMayChangeGrants()];
   return (
     <div class="lines">
       <a href={targetHref("authorisation", String(leaf))}>{record.authorisation(BigInt(leaf))}</a>
@@ -29,6 +32,9 @@ function State({ grant: { leaf, state, marks } }: { grant: Grant }): JSX.Element
       {marks.map((mark) => (
         <Status tone="warning">{text.marks[mark]}</Status>
       ))}
+      {state !== "revoked" && mayChange(grantor) && (
+        <a href={targetHref("authorisation", String(leaf))}>{changeGrant}</a>
+      )}
     </div>
   );
 }

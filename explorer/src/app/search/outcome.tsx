@@ -2,6 +2,7 @@
 
 import type { ComponentChildren, JSX } from "preact";
 
+import { EXPORT_TEXT } from "../../text/console";
 import { CSV_TEXT } from "../../text/csv";
 import { FINDING_TEXT } from "../../text/finding";
 import { SEARCH_TEXT } from "../../text/search";
@@ -11,6 +12,7 @@ import { Fill } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { Loading, Notice } from "../../ui/status";
 import type { Leaf } from "../../verifier";
+import { PackageExport } from "../console/package";
 import { csvFile } from "../csv/file";
 import { useRecordSheet } from "../csv/records";
 import { MATCHES_MAX } from "../data/answer";
@@ -96,6 +98,22 @@ function Export({ answer, leaves }: { answer: MergedAnswer; leaves: readonly Lea
   );
 }
 
+/** A package holds one question and its complete answer. Any other search can give only its records. */
+function SearchPackage({ answer }: { answer: MergedAnswer }): JSX.Element | null {
+  const [{ withoutQuestion }, { question, parts, leaves, gap, treeSize }] = [useText(EXPORT_TEXT), answer];
+  if (leaves.length === 0 || leaves.length > MATCHES_MAX || gap === "limit") return null;
+  const name = `search-${treeSize}`;
+  return parts.length === 1 && !gap ? (
+    <PackageExport name={name} contents={{ question }} />
+  ) : (
+    <PackageExport
+      name={name}
+      contents={{ leaves: leaves.map(({ index }) => index) }}
+      caveat={withoutQuestion}
+    />
+  );
+}
+
 interface Props {
   search: Search;
   /** A record that the page shows before the matches. */
@@ -124,6 +142,7 @@ export function SearchOutcome({ search, first, ifEmpty, children }: Props): JSX.
     return (
       <>
         <Completeness answer={answer} ifEmpty={ifEmpty} />
+        <SearchPackage answer={answer} />
         {leaves.length > 0 && <Export answer={answer} leaves={leaves} />}
         {children(answer)}
       </>

@@ -1,6 +1,6 @@
 // A record's view in words.
 
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useContext } from "preact/hooks";
 
 import { COMMON_TEXT } from "../../text/common";
@@ -14,6 +14,7 @@ import { summaryOf } from "../cases/case";
 import { Remark } from "../cases/remark";
 import { CaseLine, useCaseWords } from "../cases/words";
 import { Computed } from "../computed";
+import type { Finding } from "../findings/finding";
 import { FindingLine } from "../findings/words";
 import { currentReplies } from "./view";
 import type { View } from "./view";
@@ -35,7 +36,13 @@ export function useViewRemarks(): (view: View) => string[] {
   ];
 }
 
-export function FindingNotes({ leaf }: { leaf: Leaf }): JSX.Element | null {
+interface Props {
+  leaf: Leaf;
+  /** What the reader can do about a finding. */
+  action?: (finding: Finding) => ComponentChildren;
+}
+
+export function FindingNotes({ leaf, action }: Props): JSX.Element | null {
   const [view, remarksOf] = [useContext(ViewsContext)?.get(leaf.index), useViewRemarks()];
   if (!view) return null;
   const remarks = remarksOf(view);
@@ -43,7 +50,10 @@ export function FindingNotes({ leaf }: { leaf: Leaf }): JSX.Element | null {
   return (
     <div class="lines view">
       {view.findings.map((finding) => (
-        <FindingLine finding={finding} />
+        <>
+          <FindingLine finding={finding} />
+          {action?.(finding)}
+        </>
       ))}
       {remarks.map((remark) => (
         <Status tone={view.voice === "third_party" ? "warning" : "plain"}>{remark}</Status>

@@ -8,10 +8,10 @@ import { SHELL_TEXT } from "../../text/shell";
 import { CorrectionsContext } from "../../ui/corrections";
 import { useText } from "../../ui/preferences";
 import { Loading, Notice } from "../../ui/status";
-import { Reason } from "../../ui/steps";
 import { useLoad } from "../../ui/use-load";
 import type { Leaf } from "../../verifier";
 import { useLedger } from "../data/ledger";
+import { AdministratorDetail } from "../loaded";
 import { correctionsIn, readViews } from "./view";
 import type { Views } from "./view";
 
@@ -38,7 +38,9 @@ export function Viewed({ leaves, unproven = false, children }: Props): JSX.Eleme
         {load.state === "failed" && (
           <Notice tone="warning" title={text.failed}>
             <p>{text.failedDetail}</p>
-            <Reason text={load.error instanceof Error ? load.error.message : String(load.error)} />
+            <AdministratorDetail
+              text={load.error instanceof Error ? load.error.message : String(load.error)}
+            />
             <button type="button" onClick={load.retry}>
               {retry}
             </button>

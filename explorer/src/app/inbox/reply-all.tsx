@@ -1,0 +1,49 @@
+import type { JSX } from "preact";
+
+import { COMMON_TEXT } from "../../text/common";
+import { FINDING_TEXT } from "../../text/finding";
+import { FINDINGS_TEXT } from "../../text/findings";
+import { INBOX_TEXT } from "../../text/inbox";
+import { grouped } from "../../text/table";
+import { ACTION_TEXT } from "../../text/write";
+import { Fact, Facts } from "../../ui/layout";
+import { useText } from "../../ui/preferences";
+import { useActingBureau } from "../console/staff";
+import type { Scope } from "../findings/read";
+import { readPeriod } from "../search/values";
+import { WriteButton } from "../write/host";
+import type { Awaiting } from "./inbox";
+import { useSource } from "./source";
+
+interface Props {
+  row: Awaiting;
+  bureau: number;
+  scope: Scope;
+}
+
+/** The console's reply to exactly the findings that a row counts. */
+export function ReplyToAll({ row, bureau, scope }: Props): JSX.Element | null {
+  const [text, inbox, { types }] = [useText(ACTION_TEXT), useText(INBOX_TEXT), useText(FINDING_TEXT)];
+  const [{ finding }, { separator }, source] = [useText(FINDINGS_TEXT), useText(COMMON_TEXT), useSource()];
+  if (useActingBureau("responder") !== bureau) return null;
+  const { type, claimant, count, until_ms } = row;
+  const since_ms = readPeriod(new URLSearchParams(scope)).sinceMs;
+  return (
+    <div class="actions write-actions">
+      <WriteButton
+        label={text.replyToAll(count)}
+        about={types[type] + separator + source(row)}
+        target={{ route: "reply-all", type, claimant, count, until_ms, since_ms }}
+        subject={
+          <div class="draft-record">
+            <Facts>
+              <Fact name={finding}>{types[type]}</Fact>
+              <Fact name={inbox.source}>{source(row)}</Fact>
+              <Fact name={inbox.count}>{grouped(count)}</Fact>
+            </Facts>
+          </div>
+        }
+      />
+    </div>
+  );
+}

@@ -1,0 +1,62 @@
+// The calls of a write: prepare, confirm, and fetch the receipts.
+
+import { RecordSchema } from "../../gen/muniment/v1/record_pb";
+import type { Record as LedgerRecord } from "../../gen/muniment/v1/record_pb";
+import { decodeCanonical, equal, parseBase64 } from "../../verifier";
+import type { Leaf } from "../../verifier";
+import { callLocal } from "../data/api";
+import { FETCHED_RECEIPT_STEPS, notAsked } from "../data/ledger";
+import type { Ledger } from "../data/ledger";
+import { requestOf } from "./task";
+import type { Draft, Task } from "./task";
+
+/** The dialog cannot be closed during a confirmation, so that must end even if no response comes. */
+const CONFIRM_TIMEOUT_MS = 150_000;
+
+export interface Prepared {
+  readonly id: string;
+  readonly records: readonly { readonly bytes: Uint8Array; readonly record: LedgerRecord }[];
+  /** How many findings, records or grants it is about. */
+  readonly covers: number;
+  readonly readers: "record" | "case" | "grant";
+  readonly notes: readonly {
+    readonly code: "still_accepted" | "own_party" | "retracts";
+    readonly leaves: readonly number[];
+  }[];
+}
+
+/** Has the console build the records. This never records anything. */
+export async function prepare({ target }: Task, draft: Draft): Promise<Prepared> {
+  const prepared = await callLocal<Omit<Prepared, "records"> & { records: string[] }>(
+    `prepare/${target.route}`,
+    requestOf(target, draft),
+    new AbortController().signal,
+  );
+  const records = prepared.records
+    .map((text) => parseBase64(text, "a prepared record"))
+    .map((bytes) => ({ bytes, record: decodeCanonical(RecordSchema, bytes) }));
+  return { ...prepared, records };
+}
+
+/** Returns a leaf for each record. Repeating it gives the same leaves. */
+export async function confirm({ id }: Prepared): Promise<number[]> {
+  const signal = AbortSignal.timeout(CONFIRM_TIMEOUT_MS);
+  return (await callLocal<{ leaves: number[] }>("confirm", { id }, signal)).leaves;
+}
+
+/** Verifies each leaf's receipt, and that its record has exactly the bytes that were reviewed. */
+export async function verifyRecorded(
+  ledger: Ledger,
+  { records }: Prepared,
+  leaves: readonly number[],
+): Promise<Leaf[]> {
+  const verifyOne = async (bytes: Uint8Array, index: number | undefined): Promise<Leaf> => {
+    if (index === undefined) notAsked("the console named no leaf for a record", FETCHED_RECEIPT_STEPS);
+    const { leaf } = await ledger.receipt(BigInt(index), new AbortController().signal);
+    if (leaf.content.case !== "open" || !equal(leaf.content.value.record, bytes)) {
+      notAsked(`leaf ${index} is not the record that was reviewed`, FETCHED_RECEIPT_STEPS);
+    }
+    return leaf;
+  };
+  return Promise.all(records.map(({ bytes }, position) => verifyOne(bytes, leaves[position])));
+}

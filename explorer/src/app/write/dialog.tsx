@@ -1,0 +1,104 @@
+// The one flow of every write: form, review, result.
+
+import type { JSX } from "preact";
+import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
+
+import { WRITE_TEXT } from "../../text/write";
+import { useText } from "../../ui/preferences";
+import { problemOf } from "../data/api";
+import { reloadPage } from "../route";
+import { confirm, prepare } from "./calls";
+import { Failure, needsReload } from "./failure";
+import { WriteForm } from "./form";
+import { afterFailedConfirm, afterPrepare, afterRefusal, doubtOf } from "./progress";
+import type { Progress, Reviewing } from "./progress";
+import { Result } from "./result";
+import { Review } from "./review";
+import type { Task } from "./task";
+
+interface Props {
+  task: Task;
+  initial: Progress;
+  onClosed: (progress: Progress) => void;
+}
+
+export function WriteDialog({ task, initial, onClosed }: Props): JSX.Element {
+  const [text, id] = [useText(WRITE_TEXT), useId()];
+  const [progress, setProgress] = useState(initial);
+  const [isBusy, setBusy] = useState(false);
+  const dialog = useRef<HTMLDialogElement>(null);
+  const { step, draft, problem } = progress;
+  const isConfirming = isBusy && step === "review";
+
+  useLayoutEffect(() => dialog.current?.showModal(), []);
+  useLayoutEffect(() => {
+    dialog.current?.querySelector<HTMLElement>(problem ? "[data-failure]" : "h2")?.focus();
+  }, [step, problem]);
+
+  const advance = (call: () => Promise<Progress>): void => {
+    if (isBusy) return;
+    setBusy(true);
+    void call().then((next) => {
+      setProgress(next);
+      setBusy(false);
+    });
+  };
+  const toReview = (): Promise<Progress> =>
+    prepare(task, draft).then(
+      (prepared) => afterPrepare(draft, prepared, task),
+      (error: unknown) => afterRefusal(draft, problemOf(error), task),
+    );
+  const toResult = (reviewing: Reviewing): Promise<Progress> =>
+    confirm(reviewing.prepared).then(
+      (leaves) => ({ step: "result", draft, prepared: reviewing.prepared, leaves }),
+      (error: unknown) => afterFailedConfirm(reviewing, problemOf(error), task),
+    );
+  const close = (): void => dialog.current?.close();
+  const closed = (): void => {
+    // A telephone's Back gesture closes a dialog without a key.
+    if (isConfirming) return dialog.current?.showModal();
+    onClosed(progress);
+    if (doubtOf(progress) ?? needsReload(problem)) reloadPage();
+    // The reload has removed the button that opened the dialog.
+    else if (step === "result") document.querySelector("h1")?.focus();
+  };
+
+  return (
+    <dialog
+      ref={dialog}
+      aria-labelledby={id}
+      onKeyDown={(event) => isConfirming && event.key === "Escape" && event.preventDefault()}
+      onClose={closed}
+    >
+      <div class="stack">
+        <h2 id={id} tabIndex={-1}>
+          {text.titles[task.target.route]} <span class="muted">{text.steps[step]}</span>
+        </h2>
+        {problem && <Failure problem={problem} doubt={doubtOf(progress)} reload={close} />}
+        {progress.step === "form" && (
+          <WriteForm
+            task={task}
+            draft={draft}
+            isBusy={isBusy}
+            change={(change) => setProgress((now) => ({ ...now, draft: { ...now.draft, ...change } }))}
+            submit={() => advance(toReview)}
+            cancel={close}
+          />
+        )}
+        {progress.step === "review" && (
+          <Review
+            task={task}
+            reviewing={progress}
+            isBusy={isBusy}
+            confirm={() => advance(() => toResult(progress))}
+            back={() => setProgress({ step: "form", draft })}
+            close={close}
+          />
+        )}
+        {progress.step === "result" && (
+          <Result prepared={progress.prepared} leaves={progress.leaves} close={close} />
+        )}
+      </div>
+    </dialog>
+  );
+}

@@ -1,0 +1,57 @@
+import type { JSX } from "preact";
+
+import type { RefusalCode } from "../../text/refusals";
+import { WRITE_TEXT } from "../../text/write";
+import { Fill, RecordLinks } from "../../ui/inline";
+import { useText } from "../../ui/preferences";
+import { Refusal } from "../console/refusal";
+import type { Problem } from "../data/api";
+import type { Doubt } from "./progress";
+
+/** These mean that the page shows an earlier state of the ledger. */
+const OUTDATED: readonly RefusalCode[] = [
+  "changed",
+  "no_finding",
+  "no_case",
+  "closed",
+  "suspended",
+  "not_suspended",
+  "revoked",
+];
+
+export function needsReload(problem: Problem | undefined): boolean {
+  return OUTDATED.some((code) => code === problem?.code);
+}
+
+interface Props {
+  problem: Problem;
+  doubt: Doubt | undefined;
+  reload: () => void;
+}
+
+/** Why a write failed, whether anything was recorded, and how to go on. */
+export function Failure({ problem, doubt, reload }: Props): JSX.Element {
+  const text = useText(WRITE_TEXT);
+  const isForgotten = doubt !== undefined && problem.code === "unknown_id";
+  const offersReload = isForgotten || needsReload(problem);
+  const leaves = doubt?.recorded === "partly" && <RecordLinks leaves={doubt.leaves} />;
+  return (
+    <div data-failure tabIndex={-1}>
+      <Refusal problem={problem}>
+        <p>
+          <b>
+            <Fill text={text.recorded[doubt?.recorded ?? "no"]} values={{ leaves }} />
+          </b>{" "}
+          {doubt?.recorded === "unknown" && (isForgotten ? text.lookFirst : text.safeToRepeat)}{" "}
+          {doubt?.recorded === "partly" && !isForgotten && text.rest}{" "}
+          {offersReload ? text.keptForLater : text.kept}
+        </p>
+        {offersReload && (
+          <button type="button" onClick={reload}>
+            {text.reload}
+          </button>
+        )}
+      </Refusal>
+    </div>
+  );
+}

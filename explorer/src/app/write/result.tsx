@@ -1,0 +1,89 @@
+import type { JSX } from "preact";
+
+import { CASES_TEXT } from "../../text/cases";
+import { WRITE_TEXT } from "../../text/write";
+import { FlagList } from "../../ui/flags";
+import { RecordLinks } from "../../ui/inline";
+import { useText } from "../../ui/preferences";
+import { Sentence } from "../../ui/sentence";
+import { Loading, Notice } from "../../ui/status";
+import { useLoad } from "../../ui/use-load";
+import type { Load } from "../../ui/use-load";
+import type { Leaf } from "../../verifier";
+import { problemOf, VerificationError } from "../data/api";
+import { useLedger } from "../data/ledger";
+import { AdministratorDetail, LoginHelp } from "../loaded";
+import { reloadPage } from "../route";
+import { verifyRecorded } from "./calls";
+import type { Prepared } from "./calls";
+
+function Verification({ load, leaves }: { load: Load<Leaf[]>; leaves: readonly number[] }): JSX.Element {
+  const [text, { colon }] = [useText(WRITE_TEXT), useText(CASES_TEXT)];
+  if (load.state === "loading") return <Loading text={text.verifying} />;
+  const numbers = (
+    <p>
+      {text.numbers(leaves.length) + colon}
+      <RecordLinks leaves={leaves} />
+    </p>
+  );
+  if (load.state === "ready") {
+    return (
+      <>
+        <Notice tone="good" title={text.done}>
+          {numbers}
+          <p>{text.verified}</p>
+        </Notice>
+        {load.value.map((leaf) => (
+          <div class="draft-record">
+            <Sentence leaf={leaf} />
+            {leaf.stub.verdict !== 0n && <FlagList verdict={leaf.stub.verdict} />}
+          </div>
+        ))}
+      </>
+    );
+  }
+  const problem = problemOf(load.error);
+  const isContradicted = load.error instanceof VerificationError || problem.class === "tampered";
+  const retry = (event: { currentTarget: HTMLElement }): void => {
+    event.currentTarget.closest("dialog")?.querySelector("h2")?.focus();
+    load.retry();
+  };
+  return (
+    <Notice
+      tone={isContradicted ? "bad" : "warning"}
+      title={isContradicted ? text.contradicted : text.unverified}
+    >
+      {numbers}
+      <p>{isContradicted ? text.contradictedDetail : text.unverifiedDetail}</p>
+      <LoginHelp problem={problem} />
+      <AdministratorDetail text={problem.message} />
+      <button type="button" onClick={retry}>
+        {text.checkAgain}
+      </button>
+    </Notice>
+  );
+}
+
+interface Props {
+  prepared: Prepared;
+  leaves: readonly number[];
+  close: () => void;
+}
+
+export function Result({ prepared, leaves, close }: Props): JSX.Element {
+  const [text, ledger] = [useText(WRITE_TEXT), useLedger()];
+  // Lists have a record only once it is cosigned, which its receipt shows.
+  const load = useLoad(() => verifyRecorded(ledger, prepared, leaves).finally(reloadPage));
+  return (
+    <>
+      <div class="stack" aria-live="polite">
+        <Verification load={load} leaves={leaves} />
+      </div>
+      <div class="actions">
+        <button type="button" class="primary" onClick={close}>
+          {text.close}
+        </button>
+      </div>
+    </>
+  );
+}

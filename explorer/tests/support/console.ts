@@ -1,0 +1,76 @@
+// A bureau's console as it is deployed: behind oauth2-proxy with the shipped settings, and with a provider.
+
+import { randomBytes } from "node:crypto";
+import { rename, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+import { serve } from "./ports";
+import type { Server } from "./ports";
+import { start } from "./programs";
+import type { DevLedger, Running } from "./programs";
+import { Provider } from "./provider";
+
+const { MUNIMENT_OAUTH2_PROXY: PROXY = "", MUNIMENT_GLEWLWYD: GLEWLWYD = "" } = process.env;
+const PROXY_SETTINGS = fileURLToPath(new URL("../../../deploy/console/oauth2-proxy.toml", import.meta.url));
+
+export const HAS_LOGIN = Boolean(PROXY && GLEWLWYD);
+
+export interface Deployment {
+  readonly provider: Provider;
+  readonly proxy: Server;
+  readonly program: Running;
+  readonly settingsFile: string;
+  /** Replaces the list of staff: each subject's roles. */
+  readonly list: (staff: Record<string, string[]>) => Promise<void>;
+  readonly stop: () => Promise<void>;
+}
+
+function startProxy(provider: Provider, socket: string): Promise<Server> {
+  return serve("/ping", (port) => {
+    const options = {
+      config: PROXY_SETTINGS,
+      "oidc-issuer-url": provider.issuer,
+      "client-id": "console",
+      "client-secret": provider.password,
+      "cookie-secret": randomBytes(16).toString("hex"),
+      "cookie-secure": false,
+      "http-address": `127.0.0.1:${port}`,
+      "redirect-url": `http://127.0.0.1:${port}/oauth2/callback`,
+      upstream: `unix://${socket}`,
+    };
+    const args = Object.entries(options).map(([name, value]) => `--${name}=${value}`);
+    return start(join(PROXY, "bin/oauth2-proxy"), args, /./);
+  });
+}
+
+/** Its list of staff is empty at first. */
+export async function deploy(ledger: DevLedger, context: string): Promise<Deployment> {
+  const [settingsFile, socket] = ["console.toml", "console.sock"].map((name) => join(ledger.dir, name));
+  const provider = await Provider.start(GLEWLWYD, join(ledger.dir, "provider"));
+  const proxy = await startProxy(provider, socket);
+  await provider.addClient(proxy.origin);
+  const lastYear = String(new Date().getFullYear() - 1);
+  await ledger.run(context, "tag", "keys", join(ledger.dir, "console-keys"), "--from", lastYear);
+  const list = async (staff: Record<string, string[]>): Promise<void> => {
+    const lines = [
+      'contexts = "ledger/contexts.toml"',
+      `context = "${context}"`,
+      'socket = "console.sock"',
+      `address = "${proxy.origin}"`,
+      'keys = "console-keys"',
+      "[staff]",
+      ...Object.entries(staff).map(([subject, roles]) => `"${subject}" = ${JSON.stringify(roles)}`),
+    ];
+    // The console must never read half a file.
+    await writeFile(`${settingsFile}.new`, lines.join("\n"));
+    await rename(`${settingsFile}.new`, settingsFile);
+  };
+  await list({});
+  const args = ["--deadline", "120", "explore", "--serve", settingsFile];
+  const program = await start("muniment", args, /listening on/);
+  const stop = async (): Promise<void> => {
+    await Promise.all([program, proxy, provider.server].map((each) => each.stop()));
+  };
+  return { provider, proxy, program, settingsFile, list, stop };
+}
