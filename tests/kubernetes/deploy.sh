@@ -16,6 +16,7 @@ outside=10.90.0.1
 work=$(mktemp --directory)
 trap '"$here/lab/down.sh" --keep-programs; rm -rf "$work"' EXIT
 . "$here/checks.sh"
+. "$here/console.sh"
 members_state() {
   kubectl get pods --all-namespaces
   kubectl get events --all-namespaces --field-selector type=Warning | tail --lines 10
@@ -113,6 +114,26 @@ doctor() {
   [ "$(grep --count 'the last one was 0 hours ago' doctor.log)" = 2 ]
   kubectl --namespace hefei exec muniment-0 -- /usr/bin/munimentd doctor
 }
+adds_console() {
+  local store=(buildah --storage-driver vfs --root "$work/proxy/store" --runroot "$work/proxy/run") tag=localhost/oauth2-proxy:test address
+  mkdir --parents proxy/root/bin
+  cp "$oauth2_proxy" proxy/root/bin/
+  { ldd "$oauth2_proxy" || true; } | { grep --only-matching '[[:space:]]/[^ ]*' || true; } |
+    xargs --no-run-if-empty cp --dereference --parents --target-directory proxy/root
+  printf 'FROM scratch\nCOPY root/ /\nENTRYPOINT ["/bin/oauth2-proxy"]\n' >proxy/Containerfile
+  "${store[@]}" build --quiet --isolation chroot --tag "$tag" proxy
+  "${store[@]}" push --quiet "$tag" "docker-archive:$work/proxy.tar:$tag"
+  "$lab" load "$work/proxy.tar"
+  web_certificate .
+  CODE=hefei CONSOLE=https://console.example ISSUER=https://127.0.0.1:9 OAUTH2_PROXY_CLIENT_SECRET=secret \
+    bash -euc "$(block console.md deploy) --proxy-image $tag"
+  without_provider hefei
+  munimentd setup deploy hefei
+  kubectl apply --kustomize hefei/deploy
+  kubectl --namespace hefei rollout status deployment/muniment-console --timeout 3m
+  address=$(kubectl --namespace hefei get service muniment-console --output 'jsonpath={.spec.clusterIP}')
+  eventually 30 guards "$lab" node curl --cacert "$work/web.pem" --resolve "console.example:443:$address"
+}
 expiry() {
   local address
   address=$(kubectl --namespace wuhu get pod muniment-0 --output 'jsonpath={.status.podIP}')
@@ -157,6 +178,7 @@ check "the bridge records a row" bridge_records
 check "the time-stamp job records a stamp" run_job hefei-timestamp muniment-timestamp
 check "the backup job uploads a backup that verifies" backs_up
 check "the doctor finds no problem" doctor
+check "the console runs behind its proxy" adds_console
 check "renewed certificates are used without a restart" renews
 check "a revocation list reaches the member" revokes
 echo "deploy: $passed passed, $failed failed"

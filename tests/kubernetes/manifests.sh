@@ -120,6 +120,7 @@ pods = {
     "backup": specs["CronJob", "muniment-backup"]["jobTemplate"]["spec"]["template"],
     "bridge": specs["StatefulSet", "muniment-bridge"]["template"],
     "watcher": specs["Deployment", "muniment-watcher"]["template"],
+    "console": specs["Deployment", "muniment-console"]["template"],
 }
 
 def selected(selector):
@@ -139,6 +140,9 @@ for selector, expected in [
     (specs["NetworkPolicy", "muniment-replica"]["podSelector"], {"replica", "backup", "watcher"}),
     ({"matchLabels": specs["Service", "muniment-bridge"]["selector"]}, {"bridge"}),
     (specs["NetworkPolicy", "muniment-bridge"]["podSelector"], {"bridge"}),
+    ({"matchLabels": specs["Service", "muniment-console"]["selector"]}, {"console"}),
+    (specs["NetworkPolicy", "muniment-console"]["podSelector"], {"console"}),
+    (specs["NetworkPolicy", "muniment"]["ingress"][-1]["from"][0]["podSelector"], set(pods) - {"member"}),
     (specs["PodMonitor", "muniment"]["selector"], {"member", "replica", "bridge", "watcher"}),
 ]:
     assert selected(selector) == expected, f"{selector} selects {selected(selector)}, not {expected}"
@@ -155,6 +159,10 @@ for name in "replica", "backup":
 
 for name in "member", "replica":
     assert "startupProbe" in pods[name]["spec"]["containers"][0], f"a {name} that starts slowly is killed"
+
+console, proxy = pods["console"]["spec"]["containers"]
+assert "ports" not in console, "the console can be reached without its proxy"
+assert {mount["name"] for mount in proxy["volumeMounts"]} == {"proxy", "socket"}, "the proxy has the console's keys"
 
 metrics = specs["HorizontalPodAutoscaler", "muniment-replica"]["metrics"]
 assert [metric["type"] for metric in metrics] == ["Pods"], f"writes add replicas: {metrics}"
@@ -174,7 +182,7 @@ secure() { # RENDERED...
     "${unwanted[@]}" --file "$@"
 }
 
-exposed() { systemd-analyze security --offline=true --threshold=12 --no-pager "$1" | grep --invert-match '^[✓+] '; }
+exposed() { systemd-analyze security --offline=true --threshold="${2:-12}" --no-pager "$1" | grep --invert-match '^[✓+] '; }
 
 install_tools >/dev/null
 [ "${1:-}" != --prepare ] || exit 0
@@ -203,11 +211,15 @@ sed 's|/usr/local/bin/muniment-timestamp.sh|/bin/true|' "$root/deploy/timestamp/
 cp "$root/deploy/timestamp/muniment-timestamp.timer" "$work"
 check "systemd knows every word of the time-stamp timer" systemd-analyze verify --recursive-errors=no "$work"/muniment-timestamp.{service,timer}
 check "  and its service is exposed by 1.2 of 10 at most" exposed "$work/muniment-timestamp.service"
-for unit in muniment-{replica,watcher,backup}.service; do
+for unit in muniment-{replica,watcher,backup,console}.service; do
   sed 's|/usr/local/bin/[^ ]*|/bin/true|' "$root/deploy/systemd/$unit" >"$work/$unit"
   check "systemd knows every word of $unit" systemd-analyze verify --recursive-errors=no "$work/$unit"
   check "  which is exposed by 1.2 of 10 at most" exposed "$work/$unit"
 done
+unit=muniment-console-proxy.service
+sed 's|/usr/local/bin/[^ ]*|/bin/true|' "$root/deploy/systemd/$unit" >"$work/$unit"
+check "systemd knows every word of $unit" systemd-analyze verify --recursive-errors=no "$work/$unit"
+check "  which may open port 443, and is exposed by 1.6 of 10 at most" exposed "$work/$unit" 16
 cp "$root/deploy/systemd/muniment-backup.timer" "$work"
 check "systemd knows every word of the backup's timer" systemd-analyze verify --recursive-errors=no "$work/muniment-backup.timer"
 echo "manifests: $passed passed, $failed failed"

@@ -12,6 +12,7 @@ work=$(mktemp --directory)
 disk=$work/disk home=/srv/hefei
 cgroups=$work/cgroups cgroup=$work/cgroups/muniment-systemd-$$
 trap 'cut_power; umount --recursive --lazy "$work"; rmdir "$work"' EXIT
+. "$root/tests/kubernetes/console.sh"
 
 passed=0 failed=0
 check() { # WHAT COMMAND...
@@ -238,6 +239,18 @@ extras_run() {
     eventually 30 server curl --silent --show-error --fail --output /dev/null "http://127.0.0.1:$page" || return 1
   done
 }
+adds_console() {
+  install "$oauth2_proxy" "$disk/usr/local/bin/" && web_certificate "$disk$home" || return 1
+  echo 'CONSOLE=https://console.example ISSUER=https://127.0.0.1:9 OAUTH2_PROXY_CLIENT_SECRET=secret' >>"$disk$home/member.env"
+  typed console.md deploy && without_provider "$disk$home/hefei" && echo '"li" = ["reader"]' >>"$disk$home/hefei/console/console.toml" &&
+    server bash -euc 'cd; munimentd setup deploy hefei; sh hefei/deploy/generated/install.sh' &&
+    eventually 30 guards server curl --cacert "$home/web.pem" --resolve console.example:443:127.0.0.1
+}
+as_li() { # USER
+  server runuser --user "$1" -- curl --silent --show-error --fail --unix-socket /run/muniment-console/console.sock --data '{}' \
+    --header 'Origin: https://console.example' --header 'X-Forwarded-User: li' --header 'X-Muniment-Console: 1' \
+    http://console.example/api/proposals
+}
 jobs_run() {
   server bash -euc 'cd; muniment record example licence_used | muniment --config hefei/contexts.toml record submit -
     systemctl is-active muniment-backup.timer muniment-timestamp.timer
@@ -288,9 +301,17 @@ check "a founder deploys by munimentd setup" deploys
 check "  and is as confined" confined
 check "  it renews and adds the bridge, and its member is not restarted" adds_bridge
 check "  the replica, the bridge and the watcher run" extras_run
+skipped=
+if has_proxy; then
+  check "  the console runs behind its proxy" adds_console
+  check "  it reads the ledger, and other users cannot reach its socket" eval 'as_li muniment-console && ! as_li muniment-watcher'
+else
+  skipped=', the rest SKIPPED: the reason is above'
+  echo "SKIPPED: the console needs oauth2-proxy, which cargo xtask installs with micromamba"
+fi
 check "  the jobs stamp and back up, and the doctor finds no problem" jobs_run
 check "  the backup takes over a repository of another user" takes_over_repository
 check "  another node does not replace this one unasked" keeps_other_node
 check "  an edit in /etc is not overwritten" keeps_edit
-echo "systemd: $passed passed, $failed failed"
+echo "systemd: $passed passed, $failed failed$skipped"
 [ "$failed" = 0 ]

@@ -52,7 +52,18 @@ pub(crate) fn compare(root: &Path, cases: &Path) -> Result<Outcome, String> {
 
 /// The pages in Chromium, against real ledgers.
 pub(crate) fn browser(root: &Path) -> Outcome {
-    let test = || Ok(counted(root, "browser", &mut with_programs(root, "browser", tools::tests()?)?));
+    let test = || {
+        let mut playwright = with_programs(root, "browser", tools::tests()?)?;
+        let Some([proxy, provider]) = login(root)? else {
+            let skipped = Outcome::skipped(&"the console's login needs micromamba and Debian's packages");
+            return Ok(counted(root, "browser", &mut playwright).and(skipped));
+        };
+        Ok(counted(
+            root,
+            "browser",
+            playwright.env("MUNIMENT_OAUTH2_PROXY", proxy).env("MUNIMENT_GLEWLWYD", provider),
+        ))
+    };
     test().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
@@ -70,6 +81,33 @@ pub(crate) fn chromium() -> Result<(), String> {
         tools::debian_packages(&[(name, name)], "Chromium, or set MUNIMENT_CHROMIUM to its path")
     };
     install("chromium-headless-shell").or_else(|_| install("chromium"))
+}
+
+/// Installs oauth2-proxy and the identity provider Glewlwyd, and returns their prefixes. `None` without
+/// micromamba or dpkg. Glewlwyd is only unpacked: its package would start a server with a known password.
+pub(crate) fn login(root: &Path) -> Result<Option<[PathBuf; 2]>, String> {
+    let has_dpkg = Command::new("dpkg-deb").arg("--version").output().is_ok();
+    let Some(proxy) = tools::conda(root, "oauth2-proxy", &["oauth2-proxy>=7.15"])?.filter(|_| has_dpkg)
+    else {
+        return Ok(None);
+    };
+    let dir = root.join("target/glewlwyd");
+    let runs = Command::new(dir.join("usr/bin/glewlwyd")).arg("--version").output();
+    if !runs.is_ok_and(|output| output.status.success()) {
+        // This also updates the lists of packages.
+        tools::apt_install(&["sqlite3"], "Glewlwyd's database")?;
+        files::empty_dir(&dir)?;
+        let unpack = "apt-get download glewlwyd glewlwyd-common >&2 && for it in *.deb; do dpkg-deb -x $it .; done \
+            && dpkg-deb --field glewlwyd_*.deb Depends >needs";
+        part::succeed(Command::new("sh").args(["-ec", unpack]).current_dir(&dir))?;
+        let needs = fs::read_to_string(dir.join("needs")).map_err(files::at(&dir))?;
+        let names = needs.split(',').filter_map(|it| it.split_whitespace().next());
+        tools::apt_install(
+            &Vec::from_iter(names.filter(|it| it.starts_with("lib"))),
+            "Glewlwyd's libraries",
+        )?;
+    }
+    Ok(Some([proxy, dir]))
 }
 
 /// Installs the locked packages and generates the protobuf code, each only if its sources have changed.

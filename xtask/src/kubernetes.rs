@@ -63,6 +63,7 @@ pub(crate) fn deploy(root: &Path) -> Outcome {
     let tests = root.join("tests/kubernetes");
     let command = || {
         tools::storage(root)?;
+        crate::explorer::login(root)?;
         let mut script = Command::new(tests.join("deploy.sh"));
         script.arg(image::build(Build::Debug)?).arg(tools::programs()?).env("LAB", root.join(LAB));
         Ok(part::own_test(&mut script, "deploy: "))

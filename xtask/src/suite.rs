@@ -59,7 +59,11 @@ const PARTS: &[Part] = &[
         explorer::verifier,
         "the TypeScript verifier on the vectors and against the Rust one",
     ),
-    part("web", explorer::browser, "the explorer and the offline verifier in Chromium, against real members"),
+    part(
+        "web",
+        explorer::browser,
+        "the explorer, the console and the verifier in Chromium, against real members",
+    ),
     part("archive", compat::archive, "the archive's contents, and its examples against its libraries"),
     part("compilers", clients::compile_ahead, "compile what the Go and Java parts need"),
     part("lab", kubernetes::prepare, "install what the Kubernetes part needs"),

@@ -124,7 +124,8 @@ pub(crate) fn install_all(root: &Path) -> Outcome {
     let mariadb = crate::outbox::debian_programs();
     let (chromium, servers, storage) =
         (crate::explorer::chromium(), crate::gateway::servers(), storage(root));
-    for installed in [basics, java(), chromium, haproxy, postgres, mariadb, servers, storage] {
+    let login = crate::explorer::login(root).map(drop);
+    for installed in [basics, java(), chromium, login, haproxy, postgres, mariadb, servers, storage] {
         installed.unwrap_or_else(|error| println!("{error}"));
     }
     let packages = [&PYTHON_TOOLS.map(|(_, package)| package)[..], &[third_party::CYCLONEDX.0]].concat();

@@ -37,6 +37,7 @@ use self::drafts::Drafts;
 use self::limits::Limits;
 use self::prepare::route;
 pub use self::settings::Settings;
+pub use self::socket::ping;
 use crate::api::Api;
 use crate::{headers, random};
 

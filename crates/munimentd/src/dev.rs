@@ -5,6 +5,7 @@
 
 mod auditor;
 mod bureau;
+mod consoles;
 mod contexts;
 mod sample;
 mod submit;
@@ -28,6 +29,7 @@ use crate::serve::node::{RunningMember, introductions};
 use crate::serve::signals::{Signal, Signals};
 use crate::serve::{descriptors, logging};
 use bureau::{BUREAUS, Bureau};
+use consoles::Console;
 
 /// Arguments of `munimentd dev`.
 #[derive(Debug, Args)]
@@ -52,6 +54,9 @@ pub(crate) struct Arguments {
     /// Implies --auditor, and makes that bureau a supervisor too.
     #[arg(long, conflicts_with = "files_only")]
     sample: bool,
+    /// Also serve each bureau's console on loopback, without a login. Implies --sample.
+    #[arg(long, conflicts_with = "files_only")]
+    console: bool,
 }
 
 /// Runs a ledger until the process gets a stop signal.
@@ -90,7 +95,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
 }
 
 async fn serve(dir: &Path, bureaus: &[Bureau], arguments: &Arguments) -> anyhow::Result<()> {
-    let has_auditor = arguments.auditor || arguments.sample;
+    let wants_sample = arguments.sample || arguments.console;
+    let has_auditor = arguments.auditor || wants_sample;
     let mut signals = Signals::listen()?;
     let mut members = Vec::with_capacity(bureaus.len());
     for bureau in bureaus {
@@ -108,7 +114,7 @@ async fn serve(dir: &Path, bureaus: &[Bureau], arguments: &Arguments) -> anyhow:
     }
     if let Some(last) = bureaus.last().filter(|_| has_auditor) {
         let nodes: Vec<_> = members.iter().map(RunningMember::handle).collect();
-        let has_sample = arguments.sample && sample::may_fill(&nodes).await?;
+        let has_sample = wants_sample && sample::may_fill(&nodes).await?;
         let roles: &[Role] = if has_sample { &[Role::Auditor, Role::Supervisor] } else { &[Role::Auditor] };
         auditor::appoint(&nodes, last.city.name, roles).await.context("cannot appoint the auditor")?;
         contexts::add_auditor(dir, last.city.code)?;
@@ -116,7 +122,10 @@ async fn serve(dir: &Path, bureaus: &[Bureau], arguments: &Arguments) -> anyhow:
             sample::fill(&nodes, bureaus).await.context("cannot add the sample")?;
         }
     }
-    print_instructions(dir, bureaus, &members, has_auditor).context("cannot print the ledger's addresses")?;
+    let shown = bureaus.iter().filter(|_| arguments.console);
+    let consoles = shown.map(|it| Console::start(dir, it.city.code)).collect::<anyhow::Result<Vec<_>>>()?;
+    print_instructions(dir, bureaus, (&members, &consoles), has_auditor)
+        .context("cannot print the ledger's addresses")?;
     while signals.next().await != Signal::Stop {
         for member in &members {
             member.reload().await;
@@ -132,7 +141,7 @@ async fn serve(dir: &Path, bureaus: &[Bureau], arguments: &Arguments) -> anyhow:
 fn print_instructions(
     root: &Path,
     bureaus: &[Bureau],
-    members: &[RunningMember],
+    (members, consoles): (&[RunningMember], &[Console]),
     has_auditor: bool,
 ) -> io::Result<()> {
     let mut out = io::stdout().lock();
@@ -158,6 +167,12 @@ fn print_instructions(
     writeln!(out, "  {call} list")?;
     writeln!(out, "  {call} muniment.v1.LedgerService/GetStatistics")?;
     writeln!(out, "  {call} muniment.v1.LedgerService/GetCheckpoint")?;
+    if !consoles.is_empty() {
+        writeln!(out, "\nOpen a bureau's console in a browser. The last bureau is the supervisor:\n")?;
+    }
+    for (bureau, console) in bureaus.iter().zip(consoles) {
+        writeln!(out, "  {:<8} {}", bureau.city.name, console.address.trim_end())?;
+    }
     writeln!(out, "\nCtrl-C ends it.")?;
     out.flush()
 }

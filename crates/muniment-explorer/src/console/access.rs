@@ -92,6 +92,10 @@ pub(super) async fn admit(State(console): Shared, request: Request, next: Next) 
 
 async fn call(console: &Console, subject: &str, request: Request, next: Next) -> Result<Response, Failure> {
     let (mut head, body) = request.into_parts();
+    // Before any refusal: a proxy that is still sending the body would report a broken connection instead.
+    let large = format!("a request has at most {BODY_BYTES_MAX} bytes");
+    let body = to_bytes(body, BODY_BYTES_MAX).await;
+    let body = body.map_err(|_| Failure::new(StatusCode::PAYLOAD_TOO_LARGE, "request", large))?;
     let staff = match &console.login {
         Login::Proxy(file) => listed(file, subject, &head.headers),
         Login::Demo(_) => Ok(Staff::demo()),
@@ -103,9 +107,6 @@ async fn call(console: &Console, subject: &str, request: Request, next: Next) ->
         Failure::new(StatusCode::TOO_MANY_REQUESTS, "rate", "too many calls: wait a minute")
     })?;
     head.extensions.insert(staff?);
-    let large = format!("a request has at most {BODY_BYTES_MAX} bytes");
-    let body = to_bytes(body, BODY_BYTES_MAX).await;
-    let body = body.map_err(|_| Failure::new(StatusCode::PAYLOAD_TOO_LARGE, "request", large))?;
     let _turn = turns.acquire().await?;
     Ok(next.run(Request::from_parts(head, Body::from(body))).await)
 }

@@ -1,10 +1,11 @@
 //! The Unix socket that the console shares with its proxy.
 
 use std::fs::{self, Permissions};
-use std::io;
+use std::io::{self, Read as _, Write as _};
 use std::os::unix::fs::{FileTypeExt as _, PermissionsExt as _};
 use std::os::unix::net::UnixStream;
 use std::path::Path;
+use std::time::Duration;
 
 use muniment_io::UsageError;
 use tokio::net::UnixListener;
@@ -33,4 +34,16 @@ fn create(path: &Path) -> io::Result<UnixListener> {
     fs::set_permissions(&draft, Permissions::from_mode(0o660))?;
     fs::rename(&draft, path)?;
     Ok(listener)
+}
+
+/// Asks the console at a socket for its page.
+///
+/// # Errors
+/// Unless it serves the page within five seconds.
+pub fn ping(path: &Path) -> io::Result<()> {
+    let (mut stream, mut status) = (UnixStream::connect(path)?, [0; 12]);
+    stream.set_read_timeout(Some(Duration::from_secs(5)))?;
+    stream.write_all(b"HEAD / HTTP/1.0\r\nx-forwarded-user: ping\r\n\r\n")?;
+    stream.read_exact(&mut status)?;
+    status.ends_with(b" 200").then_some(()).ok_or_else(|| io::Error::other("it does not serve the page"))
 }

@@ -5,10 +5,10 @@
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 
-use anyhow::anyhow;
+use anyhow::{Context as _, anyhow};
 use clap::{Args, Subcommand};
 use muniment_client::Client;
-use muniment_explorer::console::{Server, Settings, Trace, who};
+use muniment_explorer::console::{Server, Settings, Trace, ping, who};
 use muniment_explorer::{Api, Local};
 use muniment_io::{UsageError, console};
 use tokio::signal::unix::{SignalKind, signal};
@@ -47,6 +47,12 @@ enum ExploreCommand {
         #[arg(long, value_name = "FILE")]
         settings: PathBuf,
     },
+    /// Check that a console on this machine responds, for a probe. It calls no member.
+    Ping {
+        /// The console's settings.
+        #[arg(long, value_name = "FILE")]
+        settings: PathBuf,
+    },
 }
 
 impl ExploreArguments {
@@ -56,7 +62,10 @@ impl ExploreArguments {
 
     /// The command line's connection, with the context that a settings file names.
     pub(super) fn connection(&self, given: &Connection) -> Result<Connection, UsageError> {
-        let named = self.command.as_ref().map(|ExploreCommand::Who { settings, .. }| settings);
+        let named = self
+            .command
+            .as_ref()
+            .map(|(ExploreCommand::Who { settings, .. } | ExploreCommand::Ping { settings })| settings);
         let Some(file) = named.or(self.serve.as_ref()) else { return Ok(given.clone()) };
         let (Settings { contexts, context, .. }, given) = (Settings::read(file)?, given.clone());
         Ok(Connection { config: contexts.or(given.config), context: context.or(given.context), ..given })
@@ -76,6 +85,11 @@ pub(super) async fn run(
         console::result(
             Box::pin(who(&api, &Settings::read(settings)?, *trace)).await?.ok_or(Missing(what))?,
         )?;
+        return Ok(Exit::Ok);
+    }
+    if let Some(ExploreCommand::Ping { settings }) = &arguments.command {
+        let socket = Settings::read(settings)?.socket;
+        ping(&socket).with_context(|| format!("no console responds on {}", socket.display()))?;
         return Ok(Exit::Ok);
     }
     if let Some(file) = &arguments.serve {

@@ -11,9 +11,12 @@ use crate::bureaus::{Bureaus, RECOVERY, SETUP, block};
 use crate::ledger::json;
 use crate::muniment::Ended;
 
-const EVERYTHING: &str = "AWS_ACCESS_KEY_ID=id AWS_SECRET_ACCESS_KEY=secret munimentd setup deploy hefei \
+const EVERYTHING: &str = "AWS_ACCESS_KEY_ID=id AWS_SECRET_ACCESS_KEY=secret \
+    OAUTH2_PROXY_CLIENT_SECRET=secret munimentd setup deploy hefei \
     --to kubernetes --image registry.example:5000/muniment:1 --backups s3:http://127.0.0.1:9/bucket \
-    --stamps http://127.0.0.1:9/ --stamps-ca hefei/ca.pem --replica --watcher --bridge audit.toml";
+    --stamps http://127.0.0.1:9/ --stamps-ca hefei/ca.pem --replica --watcher --bridge audit.toml \
+    --console https://console.example:8444 --console-issuer https://127.0.0.1:9/oidc --proxy-image proxy:1 \
+    --console-certificate hefei/client.pem --console-key hefei/client.key";
 const AGAIN: &str = "munimentd setup deploy hefei";
 
 fn run(bureaus: &Bureaus, script: &str) -> Ended {
@@ -129,6 +132,32 @@ fn a_second_run_renews_only_what_is_due_and_loses_no_edit() {
 }
 
 #[test]
+fn the_console_gets_its_staff_and_keys_for_years_and_a_mistake_is_not_deployed() {
+    let bureaus = finished();
+    assert_has(&run(&bureaus, EVERYTHING).expect_code(0).stdout, "as console/console");
+    let generated = |name: &str| contents(&bureaus.at(&format!("hefei/deploy/generated/member/{name}")));
+    let text =
+        |files: &BTreeMap<String, Vec<u8>>, name: &str| String::from_utf8(files[name].clone()).unwrap();
+    let (first, proxy) = (generated("muniment-console"), generated("muniment-console-proxy"));
+    assert_eq!(Vec::from_iter(proxy.keys()), ["oauth2-proxy.toml", "web.key", "web.pem"]);
+    assert_has(&text(&proxy, "oauth2-proxy.toml"), "https://console.example:8444/oauth2/callback");
+    assert_eq!(first.keys().filter(|name| name.starts_with("20")).count(), 6);
+
+    let add =
+        |line: &str| run(&bureaus, &format!("echo '{line}' >>hefei/console/console.toml; {EVERYTHING}"));
+    add(r#""li" = ["responder"]"#).expect_code(0);
+    let mut second = generated("muniment-console");
+    assert_has(&text(&second, "console.toml"), r#"li = ["responder"]"#);
+    assert_has(&add(r#""wu" = ["granter"]"#).expect_code(1).stderr, r#""wu" needs"#);
+    assert!(generated("muniment-console") == second);
+    second.insert("console.toml".to_owned(), first["console.toml"].clone());
+    assert!(second == first, "a key has changed");
+
+    let lost = run(&bureaus, &format!("rm -r hefei/console/keys; {AGAIN}")).expect_code(1);
+    assert_has(&lost.stderr, "restore the console's keys");
+}
+
+#[test]
 fn saving_gets_past_a_stale_lock_and_a_wrong_clock_and_never_drops_a_key() {
     let bureaus = finished();
     let restic = "restic --no-cache --repo vault/keys --password-file hefei/restic/keys.password";
@@ -179,6 +208,9 @@ fn a_wrong_option_is_named_and_not_remembered() {
         ("--to systemd --backups s3:http://127.0.0.1:9/bucket", "needs AWS_ACCESS_KEY_ID"),
         ("--to systemd --stamps 'http://127.0.0.1:9/\nTSA_CA=opaque'", "without spaces"),
         ("--to systemd --stamps http://127.0.0.1:9/", "needs --stamps-ca"),
+        ("--to systemd --console http://console.example", "must be https://HOST"),
+        ("--to systemd --console https://console.example", "needs --console-issuer"),
+        ("--to kubernetes --image a:1 --console https://console.example", "needs --proxy-image"),
         ("--to systemd --bridge absent.toml", "cannot read absent.toml"),
     ] {
         assert_has(

@@ -131,7 +131,7 @@ fn logs_that_are_joined_newest_first_and_piped_are_imported_once() {
 /// Runs a one-member ledger in `dir` while `work` runs. The directory is kept.
 fn while_running(dir: &Path, work: impl FnOnce()) {
     let mut ledger = Command::new("sh")
-        .args(["-c", r#""$0" dev --nodes 1 --data "$1" & read -r gone; kill $!; wait"#])
+        .args(["-c", r#""$0" dev --nodes 1 --data "$1" & exec >&-; read -r gone; kill $!; wait"#])
         .args([munimentd().as_path(), dir])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())

@@ -9,6 +9,7 @@ mod backups;
 mod bench;
 mod bureaus;
 mod clocks;
+mod console;
 mod contexts;
 mod corrections;
 mod decisions;

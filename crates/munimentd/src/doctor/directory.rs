@@ -7,6 +7,7 @@ use muniment_core::tag::Year;
 
 use super::{Checks, DAY};
 use crate::describe;
+use crate::setup::deploy::console;
 use crate::setup::deploy::plan::Plan;
 use crate::setup::{TAG_KEYS, files_in, inventory, issue, own_founder, requests, restic};
 
@@ -21,6 +22,16 @@ pub(super) fn check(dir: &Path, now: i64, checks: &mut Checks) -> anyhow::Result
         match issue::validity(&dir.join(&file)) {
             Ok(valid) => checks.expiry(&file, (valid.end, now), issue::is_due(&valid), &renewal),
             Err(error) => checks.add("expiry", true, describe(&error), &renewal),
+        }
+    }
+    if console::is_in(dir) {
+        let remedy =
+            "give a new one to `munimentd setup deploy`, with --console-certificate and --console-key";
+        match issue::validity(&dir.join(console::WEB_CERTIFICATE)) {
+            Ok(valid) => {
+                checks.expiry(console::WEB_CERTIFICATE, (valid.end, now), issue::is_due(&valid), remedy)
+            }
+            Err(error) => checks.add("expiry", true, describe(&error), remedy),
         }
     }
     let (_, ca) = x509_parser::parse_x509_certificate(&own.contact.ca_certificate)?;
@@ -45,6 +56,7 @@ pub(super) fn check(dir: &Path, now: i64, checks: &mut Checks) -> anyhow::Result
         checks.add("secrets", false, "ca.key is not here; a renewal will need it".to_owned(), "");
     }
     check_tag_keys(&dir.join(TAG_KEYS), now, checks);
+    check_tag_keys(&dir.join(console::KEYS), now, checks);
     if plan.keys_repository().is_some() {
         let is_saved = restic::is_saved(dir)?;
         let finding =

@@ -1,6 +1,7 @@
 //! `munimentd setup deploy`: turns a bureau's directory into a Kustomize overlay, or into systemd units.
 
 pub(crate) mod bridge;
+pub(crate) mod console;
 mod generated;
 mod kubernetes;
 pub(crate) mod plan;
@@ -53,6 +54,8 @@ pub(crate) struct Arguments {
     /// Add the bridge, with a source that has this mapping and its file's name. Repeatable.
     #[arg(long, value_name = "MAPPING")]
     bridge: Vec<PathBuf>,
+    #[command(flatten)]
+    console: console::Options,
 }
 
 /// A bureau's directory, with all certificates that its plan needs.
@@ -77,6 +80,8 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<String> {
     let (platform, roster) = (plan.check()?, founding::read(&founding)?);
     let own = founding::node_of(&roster, NodeId(member.parse("node")?))?.clone();
     generated::check_unedited(&out.join("generated"))?;
+    let needs_proxy = platform == Platform::Kubernetes && (arguments.console.adds() || console::is_in(dir));
+    ensure!(!needs_proxy || plan.proxy_image.is_some(), "on Kubernetes, the console needs --proxy-image");
     let bureau = Bureau { dir, plan, founding, roster, own, member };
     bureau.take_inputs(arguments, &earlier)?;
     write(&dir.join(plan::FILE), toml::to_string(&bureau.plan)?)?;
@@ -127,6 +132,7 @@ impl Bureau<'_> {
             bail!("--stamps needs --stamps-ca, with the authority's root and issuing CAs");
         }
         restic::prepare(self.dir, &self.plan, earlier)?;
+        console::prepare(self, &arguments.console)?;
         arguments.bridge.iter().try_for_each(|mapping| bridge::add_source(self.dir, mapping))
     }
 
@@ -157,6 +163,7 @@ impl Bureau<'_> {
             (plan.watcher, Wanted::service("watcher", Role::Reader, &[])),
             (plan.stamps.is_some(), Wanted::service("timestamp", Role::Stamper, &[])),
             (bridge::is_in(self.dir), Wanted::service("bridge", Role::Reporter, &[&intake])),
+            (console::is_in(self.dir), Wanted::service("console", Role::Console, &[])),
         ];
         all.into_iter().filter_map(|(is_chosen, wanted)| is_chosen.then_some(wanted)).collect()
     }

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use super::deploy::bridge;
 use super::deploy::plan::Plan;
+use super::deploy::{bridge, console};
 use super::{TAG_KEYS, own_founder, restic};
 
 /// Names each one that is missing. `ca.key` may be kept elsewhere, and a destroyed tag key is not missed.
@@ -18,15 +18,18 @@ pub(crate) fn missing(dir: &Path) -> anyhow::Result<Vec<String>> {
         (plan.keys_repository().is_some(), restic::KEYS_PASSWORD),
     ];
     let needed = chosen.into_iter().filter(|(is_needed, _)| *is_needed).map(|(_, name)| dir.join(name));
-    let absent = needed.chain(bridge::secrets(dir)?).filter(|file| !file.exists());
+    let absent =
+        needed.chain(bridge::secrets(dir)?).chain(console::secrets(dir)).filter(|file| !file.exists());
     let mut missing: Vec<String> = absent.map(|file| file.display().to_string()).collect();
-    match dir.join(TAG_KEYS).exists().then(|| muniment_io::tag_keys::load(dir.join(TAG_KEYS))) {
-        Some(Ok(keys)) => {
-            let lost = keys.years().filter(|year| !keys.is_destroyed(*year) && keys.keys(*year).is_err());
-            missing.extend(lost.map(|year| format!("a tag key of {year}")));
+    for (name, whose) in [(TAG_KEYS, ""), (console::KEYS, " for the console")] {
+        match dir.join(name).exists().then(|| muniment_io::tag_keys::load(dir.join(name))) {
+            Some(Ok(keys)) => {
+                let lost = keys.years().filter(|year| !keys.is_destroyed(*year) && keys.keys(*year).is_err());
+                missing.extend(lost.map(|year| format!("a tag key of {year}{whose}")));
+            }
+            Some(Err(error)) => missing.push(format!("the tag keys{whose} ({error})")),
+            None => {}
         }
-        Some(Err(error)) => missing.push(format!("the tag keys ({error})")),
-        None => {}
     }
     Ok(missing)
 }

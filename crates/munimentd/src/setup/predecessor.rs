@@ -8,7 +8,7 @@ use muniment_core::pem;
 use muniment_peer::tls::certificates;
 
 use super::authority::Authority;
-use super::deploy::{STAMPS_CA, bridge, plan};
+use super::deploy::{STAMPS_CA, bridge, console, plan};
 use super::{
     CONFIG, DAYS, TAG_KEYS, authority_name, own_founder, read_small, restic, revoke, settings, write,
 };
@@ -102,7 +102,8 @@ impl Predecessor {
         if self.copy(Path::new(TAG_KEYS), draft)? {
             lines.push(format!("kept {TAG_KEYS}/"));
         }
-        let deployment = [plan::FILE, STAMPS_CA, bridge::DIR, restic::DIR, "deploy/kustomization.yaml"];
+        let deployment =
+            [plan::FILE, STAMPS_CA, bridge::DIR, console::DIR, restic::DIR, "deploy/kustomization.yaml"];
         for name in [revoke::DIR, &list].into_iter().chain(deployment) {
             self.copy(Path::new(name), draft)?;
         }

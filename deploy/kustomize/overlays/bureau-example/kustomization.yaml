@@ -21,6 +21,7 @@ components:
   # - ../../components/restore # only during a restore
   # - ../../components/bridge # see docs/operate/bridge.md
   # - ../../components/watcher # for alerts about findings and cases
+  # - ../../components/console # see docs/operate/console.md
 images:
   - name: muniment
     newName: registry.example/muniment # your registry
@@ -28,6 +29,9 @@ images:
   - name: muniment-jobs # for `offsite`
     newName: registry.example/muniment-jobs
     newTag: 0.4.0
+  - name: oauth2-proxy # for `console`
+    newName: registry.example/oauth2-proxy
+    newTag: v7.15.1
 configMapGenerator:
   - name: muniment-settings
     behavior: merge

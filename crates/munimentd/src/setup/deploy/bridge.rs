@@ -34,7 +34,7 @@ pub(crate) fn secrets(dir: &Path) -> anyhow::Result<Vec<PathBuf>> {
     Ok(named.map(|name| dir.join(DIR).join(name)).chain([import_key(dir)]).collect())
 }
 
-fn read_toml(file: &Path) -> anyhow::Result<(String, Table)> {
+pub(super) fn read_toml(file: &Path) -> anyhow::Result<(String, Table)> {
     let read = || {
         let text = muniment_io::read_small_text(file)?;
         anyhow::Ok((text.clone(), text.parse()?))

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::bridge::{self, Layout};
 use super::generated::Files;
 use super::plan::split_image;
-use super::{Bureau, STAMPS_CA, shipped};
+use super::{Bureau, STAMPS_CA, console, shipped};
 use crate::setup::{host, restic, write};
 
 /// The operator's file, which is written once.
@@ -90,6 +90,12 @@ pub(super) fn files(bureau: &Bureau<'_>, out: &Path) -> anyhow::Result<(Files, S
     overlay.image("muniment-jobs", jobs_image);
     copies(bureau, &mut overlay)?;
     services(bureau, &mut overlay)?;
+    if let Some(image) =
+        plan.proxy_image.as_deref().and_then(split_image).filter(|_| console::is_in(bureau.dir))
+    {
+        overlay.image("oauth2-proxy", image);
+        staff_console(bureau, &mut overlay)?;
+    }
     files.add_below("member", overlay.finish());
     let mut parts = vec!["member"];
     if let Some(url) = &plan.stamps {
@@ -199,6 +205,19 @@ fn services(bureau: &Bureau<'_>, overlay: &mut Overlay) -> anyhow::Result<()> {
         overlay.mount(SECRET, "muniment-bridge-keys", secret, false);
         overlay.mount(SECRET, "muniment-bridge-client", context, false);
     }
+    Ok(())
+}
+
+fn staff_console(bureau: &Bureau<'_>, overlay: &mut Overlay) -> anyhow::Result<()> {
+    let context = bureau.context("console", &endpoint(bureau), "/tmp/client", None)?;
+    let console::Deployed { console, proxy, ports: [public, provider] } =
+        console::files(bureau.dir, context, Some(8443))?;
+    overlay.component("console");
+    // A mounted Secret would follow a change only a minute or two later, which is long for a removal.
+    overlay.mount(SECRET, "muniment-console", console, true);
+    overlay.mount(SECRET, "muniment-console-proxy", proxy, true);
+    overlay.patch(["Service", "muniment-console"], "/spec/ports/0/port", json!(public));
+    overlay.patch(["NetworkPolicy", "muniment-console"], "/spec/egress/0/ports/0/port", json!(provider));
     Ok(())
 }
 

@@ -27,6 +27,9 @@ pub(crate) struct Plan {
     /// Kubernetes: the image of deploy/jobs, for backups and stamps. Default: NAME-jobs:TAG.
     #[arg(long, value_name = "NAME:TAG")]
     pub(crate) jobs_image: Option<String>,
+    /// Kubernetes: the image of oauth2-proxy 7.15 or later, for the console.
+    #[arg(long, value_name = "NAME:TAG")]
+    pub(crate) proxy_image: Option<String>,
     /// Kubernetes: the namespace. Default: muniment.
     #[arg(long)]
     pub(crate) namespace: Option<String>,
@@ -71,6 +74,7 @@ impl Plan {
             to: self.to.or(earlier.to),
             image: self.image.or(earlier.image),
             jobs_image: self.jobs_image.or(earlier.jobs_image),
+            proxy_image: self.proxy_image.or(earlier.proxy_image),
             namespace: self.namespace.or(earlier.namespace),
             storage: self.storage.or(earlier.storage),
             monitoring: self.monitoring || earlier.monitoring,
@@ -117,6 +121,7 @@ impl Plan {
         let place = "s3:https://HOST/BUCKET, or a directory's absolute path";
         check("image", &self.image, &is_image, "NAME:TAG")?;
         check("jobs-image", &self.jobs_image, &is_image, "NAME:TAG")?;
+        check("proxy-image", &self.proxy_image, &is_image, "NAME:TAG")?;
         check("namespace", &self.namespace, &is_label, "up to 50 lower-case letters, digits and hyphens")?;
         check("storage", &self.storage, &is_size, "a size such as 200Gi")?;
         check("replica-address", &self.replica_address, &muniment_core::contact::is_address, "HOST:PORT")?;

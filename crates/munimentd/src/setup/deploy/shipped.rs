@@ -7,6 +7,7 @@ macro_rules! shipped {
 }
 
 const FILES: &[(&str, &str)] = shipped![
+    "console/oauth2-proxy.toml",
     "jobs/muniment-offsite.sh",
     "kustomize/base/disruption.yaml",
     "kustomize/base/kustomization.yaml",
@@ -23,6 +24,10 @@ const FILES: &[(&str, &str)] = shipped![
     "kustomize/components/bridge/kustomization.yaml",
     "kustomize/components/bridge/policy.yaml",
     "kustomize/components/bridge/service.yaml",
+    "kustomize/components/console/console.yaml",
+    "kustomize/components/console/kustomization.yaml",
+    "kustomize/components/console/policy.yaml",
+    "kustomize/components/console/service.yaml",
     "kustomize/components/monitoring/kustomization.yaml",
     "kustomize/components/monitoring/podmonitor.yaml",
     "kustomize/components/networkpolicy/kustomization.yaml",
@@ -48,6 +53,8 @@ const FILES: &[(&str, &str)] = shipped![
     "systemd/muniment-backup.service",
     "systemd/muniment-backup.timer",
     "systemd/muniment-bridge.service",
+    "systemd/muniment-console-proxy.service",
+    "systemd/muniment-console.service",
     "systemd/muniment-replica.service",
     "systemd/muniment-watcher.service",
     "systemd/muniment.service",

@@ -7,7 +7,7 @@ use toml::{Table, Value};
 use super::bridge::{self, Layout};
 use super::generated::Files;
 use super::plan::Platform;
-use super::{Bureau, STAMPS_CA, shipped};
+use super::{Bureau, STAMPS_CA, console, shipped};
 use crate::setup::copy_config::set;
 use crate::setup::{CONFIG, listen_on, restic, revoke};
 
@@ -54,6 +54,11 @@ pub(super) fn files(bureau: &Bureau<'_>, out: &Path) -> anyhow::Result<(Files, S
         let (mut own, secret) = bridge::files(bureau.dir, &layout)?;
         own.0.extend(secret.0.into_iter().chain(context("bridge")?.0));
         add(&mut files, "muniment-bridge", own);
+    }
+    if console::is_in(bureau.dir) {
+        let deployed = console::files(bureau.dir, context("console")?, None)?;
+        add(&mut files, "muniment-console", deployed.console);
+        add(&mut files, "muniment-console-proxy", deployed.proxy);
     }
     shipped::starting_with("systemd/install.sh").for_each(|(_, text)| files.add("install.sh", text));
     Ok((files, format!("sudo sh {}", out.join("generated/install.sh").display())))

@@ -1,0 +1,141 @@
+//! A console as a process, called as its proxy would call it.
+
+use std::fs::{self, File};
+use std::io::{BufRead as _, BufReader, Read, Write};
+use std::os::unix::net::UnixStream;
+use std::path::PathBuf;
+use std::process::{Child, Command, Stdio};
+
+use serde_json::Value;
+
+use crate::bureaus::Bureaus;
+
+pub(super) const ROLES: [&str; 5] = ["reader", "responder", "grantor", "supervisor", "exporter"];
+pub(super) const OWN_PAGE: &str =
+    "Host: console.example\r\nOrigin: https://console.example\r\nX-Muniment-Console: 1\r\n";
+
+/// The subject of the person who has only this role.
+pub(super) fn subject(role: &str) -> String {
+    format!("Subject-Of-{role}")
+}
+
+pub(super) struct Response {
+    pub(super) status: u16,
+    pub(super) body: Vec<u8>,
+}
+
+impl Response {
+    pub(super) fn json(&self) -> Value {
+        serde_json::from_slice(&self.body).unwrap_or_default()
+    }
+
+    #[track_caller]
+    pub(super) fn ok(&self) -> Value {
+        assert_eq!(self.status, 200, "{}", String::from_utf8_lossy(&self.body));
+        self.json()
+    }
+
+    /// The code of a refusal, or else its class.
+    #[track_caller]
+    pub(super) fn why(&self) -> String {
+        let json = self.json();
+        json["code"]
+            .as_str()
+            .or(json["class"].as_str())
+            .unwrap_or_else(|| panic!("{}: {json}", self.status))
+            .to_owned()
+    }
+}
+
+pub(super) fn post(mut stream: impl Read + Write, route: &str, headers: &str, body: &str) -> Response {
+    let request =
+        format!("POST /api/{route} HTTP/1.0\r\n{headers}Content-Length: {}\r\n\r\n{body}", body.len());
+    // A refusal may come before the whole body is read.
+    let mut response = Vec::new();
+    drop(stream.write_all(request.as_bytes()));
+    drop(stream.read_to_end(&mut response));
+    let end = response.windows(4).position(|it| it == b"\r\n\r\n").unwrap();
+    Response {
+        status: str::from_utf8(&response[9..12]).unwrap().parse().unwrap(),
+        body: response[end + 4..].to_vec(),
+    }
+}
+
+/// A process that is killed when it is dropped.
+pub(super) struct Process(pub(super) Child);
+
+impl Process {
+    /// Also returns the first line that it prints.
+    pub(super) fn start(command: &mut Command) -> (Self, String) {
+        let (mut process, mut line) = (Self(command.stdout(Stdio::piped()).spawn().unwrap()), String::new());
+        BufReader::new(process.0.stdout.as_mut().unwrap()).read_line(&mut line).unwrap();
+        (process, line)
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        drop(self.0.kill().and_then(|()| self.0.wait()));
+    }
+}
+
+pub(super) struct Console {
+    pub(super) dir: PathBuf,
+    _process: Process,
+}
+
+impl Console {
+    /// Has a certificate with the role `console`, and one person for each role.
+    pub(super) fn start(bureaus: &Bureaus, code: &str) -> Self {
+        let files = "muniment --config $CODE/contexts.toml tag keys $CODE/console/keys --from 2026
+            munimentd setup issue $CODE --client console --role console
+            muniment --config $CODE/console/contexts.toml context set console --trust trust.json --founding founding \\
+              --certificate $CODE/clients/console.pem --key $CODE/clients/console.key --state $CODE/console/state";
+        bureaus.run(code, files).expect_code(0);
+        let (dir, staff) =
+            (bureaus.at(&format!("{code}/console")), ROLES.map(|it| format!("{} = [{it:?}]\n", subject(it))));
+        let settings = "contexts = 'contexts.toml'\ncontext = 'console'\nsocket = 'socket'\nkeys = 'keys'\n\
+            address = 'https://console.example'\n[staff]\n";
+        fs::write(dir.join("console.toml"), format!("{settings}{}", staff.concat())).unwrap();
+        let mut serve =
+            bureaus.shell(code, "exec muniment --deadline 15 explore --serve $CODE/console/console.toml");
+        let (process, line) = Process::start(serve.stderr(File::create(dir.join("log")).unwrap()));
+        let console = Self { dir, _process: process };
+        assert!(line.starts_with("listening on"), "{}", console.log());
+        console
+    }
+
+    pub(super) fn log(&self) -> String {
+        fs::read_to_string(self.dir.join("log")).unwrap()
+    }
+
+    pub(super) fn edit(&self, from: &str, to: &str) {
+        let file = self.dir.join("console.toml");
+        fs::write(&file, fs::read_to_string(&file).unwrap().replace(from, to)).unwrap();
+    }
+
+    pub(super) fn send(&self, route: &str, headers: &str, body: &Value) -> Response {
+        post(UnixStream::connect(self.dir.join("socket")).unwrap(), route, headers, &body.to_string())
+    }
+
+    pub(super) fn call(&self, role: &str, route: &str, body: &Value) -> Response {
+        self.send(route, &format!("{OWN_PAGE}X-Forwarded-User: {}\r\n", subject(role)), body)
+    }
+
+    /// Returns the request that confirms it.
+    #[track_caller]
+    pub(super) fn prepare(&self, role: &str, route: &str, body: &Value) -> Value {
+        serde_json::json!({"id": self.call(role, &format!("prepare/{route}"), body).ok()["id"]})
+    }
+
+    /// Returns the first leaf that it wrote.
+    #[track_caller]
+    pub(super) fn write(&self, role: &str, route: &str, body: &Value) -> u64 {
+        self.call(role, "confirm", &self.prepare(role, route, body)).ok()["leaves"][0].as_u64().unwrap()
+    }
+
+    #[track_caller]
+    pub(super) fn refusal(&self, role: &str, route: &str, body: &Value) -> String {
+        self.call(role, &format!("prepare/{route}"), body).why()
+    }
+}

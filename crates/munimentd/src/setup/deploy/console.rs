@@ -1,0 +1,242 @@
+//! The console's directory in the bureau's: its staff, its keys and its proxy's settings.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, anyhow, bail, ensure};
+use clap::Args;
+use muniment_core::contact::is_address;
+use muniment_core::tag::{TagKey, TagKeys, Year};
+use muniment_io::tag_keys;
+use muniment_peer::tls::certificates;
+use toml::{Table, Value, toml};
+
+use super::bridge::read_toml;
+use super::generated::Files;
+use super::{Bureau, shipped};
+use crate::secrets;
+use crate::setup::{create_secret, files_in, read_small, write};
+
+pub(crate) const DIR: &str = "console";
+pub(crate) const KEYS: &str = "console/keys";
+/// The certificate that browsers see.
+pub(crate) const WEB_CERTIFICATE: &str = "console/web.pem";
+const WEB_KEY: &str = "console/web.key";
+const CLIENT_SECRET: &str = "console/client.secret";
+const COOKIE_SECRET: &str = "console/cookie.secret";
+const SETTINGS: &str = "console.toml";
+const PROXY: &str = "oauth2-proxy.toml";
+const SECRET_VARIABLE: &str = "OAUTH2_PROXY_CLIENT_SECRET";
+const SOCKET: &str = "/run/muniment-console/console.sock";
+const ROLES: [&str; 5] = ["reader", "responder", "grantor", "supervisor", "exporter"];
+/// Each deployment has keys for so many further years, because the console cannot write without one.
+const YEARS_AHEAD: usize = 5;
+
+/// The options that add the console. The files in its directory remember them.
+#[derive(Debug, Args)]
+pub(super) struct Options {
+    /// Add the console for staff, at this address. The first time, also give the next three options, and
+    /// OAUTH2_PROXY_CLIENT_SECRET in the environment.
+    #[arg(long, value_name = "https://HOST")]
+    console: Option<String>,
+    /// The issuer of your OpenID Connect provider, which knows the console as the client muniment-console.
+    #[arg(long, value_name = "URL", requires = "console")]
+    console_issuer: Option<String>,
+    /// The certificate chain for the console's address, which the staff's browsers trust (PEM).
+    #[arg(long, value_name = "FILE", requires = "console_key")]
+    console_certificate: Option<PathBuf>,
+    /// That certificate's key.
+    #[arg(long, value_name = "FILE", requires = "console_certificate")]
+    console_key: Option<PathBuf>,
+}
+
+impl Options {
+    pub(super) const fn adds(&self) -> bool {
+        self.console.is_some()
+    }
+}
+
+pub(crate) fn is_in(dir: &Path) -> bool {
+    dir.join(DIR).join(SETTINGS).exists()
+}
+
+/// The secrets besides the tag keys. None without a console.
+pub(crate) fn secrets(dir: &Path) -> impl Iterator<Item = PathBuf> {
+    let names = [WEB_KEY, CLIENT_SECRET, "console/keys/index"];
+    names.map(|name| dir.join(name)).into_iter().filter(|_| is_in(dir))
+}
+
+/// The port of an address such as `https://console.example`.
+fn port(address: &str) -> anyhow::Result<u16> {
+    let authority = address.strip_prefix("https://").unwrap_or_default().trim_end_matches('/');
+    let with_port = [authority.to_owned(), format!("{authority}:443")].into_iter().find(|it| is_address(it));
+    let port = with_port.and_then(|it| it.rsplit_once(':')?.1.parse().ok());
+    port.with_context(|| {
+        format!("the console's address {address:?} must be https://HOST or https://HOST:PORT")
+    })
+}
+
+/// Creates the directory, or takes a renewed certificate. Adds the keys of further years.
+pub(super) fn prepare(bureau: &Bureau<'_>, options: &Options) -> anyhow::Result<()> {
+    let (dir, file) = (bureau.dir, bureau.dir.join(DIR).join(SETTINGS));
+    match &options.console {
+        None if !is_in(dir) => {
+            ensure!(options.console_certificate.is_none(), "--console-certificate needs --console");
+            return Ok(());
+        }
+        Some(address) if !is_in(dir) => return create(bureau, address, options),
+        Some(address) => {
+            let has = |name, key, value: &str| {
+                anyhow::Ok(
+                    read_toml(&dir.join(DIR).join(name))?.1.get(key).and_then(Value::as_str) == Some(value),
+                )
+            };
+            ensure!(
+                has(SETTINGS, "address", address)?,
+                "the console has another address; edit {}",
+                file.display()
+            );
+            let is_same =
+                options.console_issuer.as_ref().map_or(Ok(true), |it| has(PROXY, "oidc_issuer_url", it))?;
+            ensure!(is_same, "the console has another issuer; edit {}", file.with_file_name(PROXY).display());
+        }
+        None => {}
+    }
+    take_certificate(dir, options)?;
+    add_keys(bureau)
+}
+
+fn create(bureau: &Bureau<'_>, address: &str, options: &Options) -> anyhow::Result<()> {
+    port(address)?;
+    let (dir, code) = (bureau.dir, bureau.own.code.as_str());
+    let issuer = options.console_issuer.as_deref().context("--console needs --console-issuer")?;
+    ensure!(issuer.starts_with("https://"), "--console-issuer {issuer}: expected an HTTPS address");
+    ensure!(options.console_certificate.is_some(), "--console needs --console-certificate and --console-key");
+    let secret = std::env::var(SECRET_VARIABLE).ok().filter(|it| !it.trim().is_empty());
+    let secret = secret.with_context(|| format!("--console needs {SECRET_VARIABLE} in the environment"))?;
+    take_certificate(dir, options)?;
+    write(&dir.join(CLIENT_SECRET), secret)?;
+    add_keys(bureau)?;
+    let proxy = toml! { oidc_issuer_url = issuer client_id = "muniment-console" };
+    let about = "# Further settings of oauth2-proxy. They can name the .pem files in this directory.";
+    write(&dir.join(DIR).join(PROXY), format!("{about}\n{proxy}"))?;
+    let own = toml! { address = address contexts = "../contexts.toml" context = code socket = SOCKET keys = "keys" };
+    let staff = format!(
+        "# The roles are {}. Keep former staff, without roles.\n[staff]\n# \"SUBJECT\" = [\"responder\"]\n",
+        ROLES.join(", ")
+    );
+    // This file is last: an interrupted run is repeated as a first one.
+    write(&dir.join(DIR).join(SETTINGS), format!("{own}\n{staff}"))
+}
+
+fn take_certificate(dir: &Path, options: &Options) -> anyhow::Result<()> {
+    let Some((chain, key)) = options.console_certificate.as_ref().zip(options.console_key.as_ref()) else {
+        return Ok(());
+    };
+    let chain =
+        certificates(chain).map_err(|why| anyhow!("--console-certificate {}: {why}", chain.display()))?;
+    muniment_io::pem::private_key(key).map_err(|why| anyhow!("--console-key {}: {why}", key.display()))?;
+    write(&dir.join(WEB_KEY), read_small(key)?)?;
+    write(
+        &dir.join(WEB_CERTIFICATE),
+        chain.iter().map(|it| muniment_core::pem::certificate(it)).collect::<String>(),
+    )
+}
+
+fn add_keys(bureau: &Bureau<'_>) -> anyhow::Result<()> {
+    let (dir, founding) = (bureau.dir.join(KEYS), bureau.roster.founding());
+    let mut keys = if is_in(bureau.dir) {
+        tag_keys::load(&dir).context("restore the console's keys: without them, nobody can tell who acted")?
+    } else {
+        std::fs::create_dir_all(&dir).with_context(|| format!("cannot create {}", dir.display()))?;
+        TagKeys::new(&founding.origin, founding.suite, bureau.own.number)
+    };
+    for year in std::iter::successors(Year::of(muniment_io::now()), |it| it.next()).take(1 + YEARS_AHEAD) {
+        if keys.years().all(|listed| listed != year) {
+            tag_keys::add(&dir, &mut keys, year, &TagKey::new(secrets::random()?))?;
+        }
+    }
+    Ok(tag_keys::write_index(&dir, &keys)?)
+}
+
+/// What a platform deploys.
+pub(super) struct Deployed {
+    /// The console's settings, with its context and its tag keys.
+    pub(super) console: Files,
+    /// The proxy's settings, with its certificate. It runs in their directory.
+    pub(super) proxy: Files,
+    /// The ports of the console's address, and of the provider's.
+    pub(super) ports: [u16; 2],
+}
+
+/// `context` has the files of the console's context. The proxy listens on `listen`, or else the address's port.
+pub(super) fn files(dir: &Path, mut context: Files, listen: Option<u16>) -> anyhow::Result<Deployed> {
+    let (own, keys) = (dir.join(DIR), dir.join(KEYS));
+    let (_, mut settings) = read_toml(&own.join(SETTINGS))?;
+    check(&settings).with_context(|| format!("cannot deploy {}", own.join(SETTINGS).display()))?;
+    let address = settings.get("address").and_then(Value::as_str).unwrap_or_default().to_owned();
+    settings.extend(toml! { contexts = "contexts.toml" context = "console" socket = SOCKET keys = "." });
+    context.add(SETTINGS, settings.to_string());
+    files_in(&keys)?.iter().try_for_each(|name| context.copy(name, &keys.join(name)))?;
+
+    let (mut proxy, public) = (Files::default(), port(&address)?);
+    let mut names = files_in(&own)?;
+    names.retain(|name| name.ends_with(".pem") && !name.contains('/') || name == "web.key");
+    names.iter().try_for_each(|name| proxy.copy(name, &own.join(name)))?;
+    let settings = proxy_settings(dir, &address, listen.unwrap_or(public))?;
+    let issuer = settings.get("oidc_issuer_url").and_then(Value::as_str).unwrap_or_default();
+    let provider = port(&issuer.splitn(4, '/').take(3).collect::<Vec<_>>().join("/")).unwrap_or(443);
+    proxy.add(PROXY, settings.to_string());
+    Ok(Deployed { console: context, proxy, ports: [public, provider] })
+}
+
+/// A mistake here would lock all staff out.
+fn check(settings: &Table) -> anyhow::Result<()> {
+    let known = ["address", "contexts", "context", "socket", "keys", "staff"];
+    if let Some(key) = settings.keys().find(|key| !known.contains(&key.as_str())) {
+        bail!("{key:?} is no setting; list persons below [staff]");
+    }
+    let is_role = |role: &Value| role.as_str().is_some_and(|role| ROLES.contains(&role));
+    for (subject, roles) in settings.get("staff").and_then(Value::as_table).into_iter().flatten() {
+        ensure!(
+            !subject.is_empty() && subject.trim() == subject,
+            "{subject:?} is empty, or has a space at one end"
+        );
+        let is_valid = roles.as_array().is_some_and(|roles| roles.iter().all(is_role));
+        ensure!(
+            is_valid,
+            "{subject:?} needs quotes, and a list in brackets of these roles: {}",
+            ROLES.join(", ")
+        );
+    }
+    Ok(())
+}
+
+/// The shipped settings, the deployment's, and then the operator's.
+fn proxy_settings(dir: &Path, address: &str, listen: u16) -> anyhow::Result<Table> {
+    let mut settings: Table =
+        shipped::starting_with("console/").map(|it| it.1).collect::<String>().parse()?;
+    let secret = |name: &str| {
+        let text = muniment_io::read_small_text(dir.join(name));
+        anyhow::Ok(
+            text.with_context(|| format!("cannot read {}", dir.join(name).display()))?.trim().to_owned(),
+        )
+    };
+    create_secret(&dir.join(COOKIE_SECRET))?;
+    // The proxy takes a key of 32 characters.
+    let (client, cookie) =
+        (secret(CLIENT_SECRET)?, String::from_iter(secret(COOKIE_SECRET)?.chars().take(32)));
+    let (upstream, listen) = (format!("unix://{SOCKET}"), format!(":{listen}"));
+    let callback = format!("{}/oauth2/callback", address.trim_end_matches('/'));
+    settings.extend(toml! {
+        client_secret = client
+        cookie_secret = cookie
+        redirect_url = callback
+        upstreams = [upstream]
+        http_address = "-"
+        https_address = listen
+        tls_cert_file = "web.pem"
+        tls_key_file = "web.key"
+    });
+    settings.extend(read_toml(&dir.join(DIR).join(PROXY))?.1);
+    Ok(settings)
+}
