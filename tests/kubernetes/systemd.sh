@@ -51,7 +51,7 @@ make_disk() {
   cp --recursive "$root/deploy/systemd" "$disk/srv/deploy"
   mkdir "$disk/srv/founding" "$disk$home"
   {
-    awk '/^```ini/ { on = 1; next } /^```/ { on = 0 } on' "$root/docs/operate/bootstrap.md"
+    awk '/^```ini/ { on = 1; next } /^```/ { on = 0 } on' "$root/docs/reference/by-hand.md"
     echo 'BUREAUS=hefei PEER_ADDRESS=127.0.0.1:7444 CLIENT_ADDRESS=127.0.0.1:7443 DEPLOY=/srv/deploy'
   } >"$disk$home/member.env"
 }
@@ -181,7 +181,7 @@ renew() {
     server muniment --context hefei-admin cluster status
 }
 no_second_ca() {
-  mv "$disk$home/ca.key" "$work/ca.key" && ! typed bootstrap.md founder && [ ! -e "$disk$home/ca.key" ] &&
+  mv "$disk$home/ca.key" "$work/ca.key" && ! typed ../reference/by-hand.md founder && [ ! -e "$disk$home/ca.key" ] &&
     mv "$work/ca.key" "$disk$home/ca.key" && goes_on
 }
 # A service's certificate is revoked, and it is let in no more; others are.
@@ -210,8 +210,8 @@ stays_down() {
 }
 # The same founder again, as an ordinary user and with a data directory of its own. The service has stopped.
 without_root() {
-  server bash -euc 'useradd founder; chown --recursive founder "$HOME"' && AS=founder typed bootstrap.md plain || return 1
-  AS=founder typed bootstrap.md serve &
+  server bash -euc 'useradd founder; chown --recursive founder "$HOME"' && AS=founder typed ../reference/by-hand.md plain || return 1
+  AS=founder typed ../reference/by-hand.md serve &
   eventually 30 server curl --silent --show-error --fail http://127.0.0.1:7445/readyz
 }
 
@@ -277,13 +277,13 @@ mount -t cgroup2 cgroup2 "$cgroups"
 export disk work
 export -f process_1
 check "a server starts" start_server
-check "a founder makes certificates and keys" typed bootstrap.md founder
-check "  and puts the founding file together" typed bootstrap.md once
-check "  and takes it" typed bootstrap.md take
-check "the service is installed and started" typed bootstrap.md systemd
+check "a founder makes certificates and keys" typed ../reference/by-hand.md founder
+check "  and puts the founding file together" typed ../reference/by-hand.md once
+check "  and takes it" typed ../reference/by-hand.md take
+check "the service is installed and started" typed ../reference/by-hand.md systemd
 check "the member is ready" ready
 check "  and as confined as its unit says" confined
-check "the first record is written, and its receipt verifies" typed bootstrap.md check
+check "the first record is written, and its receipt verifies" typed ../reference/by-hand.md check
 check "the process is killed: systemd starts it again, on the same files" kill_process
 check "the server loses its power: the member starts with it" eval 'cut_power && start_server && goes_on'
 check "every runbook's first command works" runbooks

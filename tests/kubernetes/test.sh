@@ -46,7 +46,7 @@ typed() {
 member_file() { # BUREAU NUMBER OVERLAY
   mkdir "$work/$1"
   {
-    awk '/^```ini/ { on = 1; next } /^```/ { on = 0 } on' "$root/docs/operate/bootstrap.md"
+    awk '/^```ini/ { on = 1; next } /^```/ { on = 0 } on' "$root/docs/reference/by-hand.md"
     echo "EXCHANGE=$work/exchange CODE=$1 TRUST_DOMAIN=$1.example NUMBER=$2"
     echo "PEER_ADDRESS=muniment-peer.$1.svc.cluster.local:7444 CLIENT_ADDRESS=muniment.$1.svc.cluster.local:7443"
     echo "NAMESPACE=$1 OVERLAY=$root/deploy/kustomize/overlays/$3"
@@ -85,7 +85,7 @@ submit() { # BUREAU RECEIPT: as services do, again while the bureau's member is 
 }
 verified() { unshare --net "$programs/muniment" verify "$@" --trust "$work/exchange/trust.json"; }
 goes_on() { # every member is ready, and each bureau writes and gets its receipt
-  typed bootstrap.md ready "${bureaus[@]}"
+  typed ../reference/by-hand.md ready "${bureaus[@]}"
   local code
   for code in "${bureaus[@]}"; do
     submit "$code" "$work/$code/receipt.txt"
@@ -132,7 +132,7 @@ without_policy() {
   return $status
 }
 let_in() {
-  SERVICES=exchange typed bootstrap.md let-in hefei
+  SERVICES=exchange typed ../reference/by-hand.md let-in hefei
   local leaf
   leaf=$(ask_to_submit allowed | field leaf)
   # A pod's log has its remarks on stderr, too.
@@ -142,7 +142,7 @@ let_in() {
 
 forwarded() {
   set -m # The forwarding gets a process group of its own, to be ended with all that it started.
-  typed bootstrap.md forward bozhou &
+  typed ../reference/by-hand.md forward bozhou &
   local forwarding=$! status=0
   set +m
   # Where kubectl runs, and not on the node.
@@ -423,18 +423,18 @@ lose_majority() {
 "$lab" load "$archive"
 member_files
 check "a cluster takes the example of a bureau's own" example
-check "each founder makes certificates and keys" typed bootstrap.md founder "${bureaus[@]}"
-check "one puts the founding file together" typed bootstrap.md once hefei
-check "all take it" typed bootstrap.md take "${bureaus[@]}"
-check "each applies its manifests" typed bootstrap.md kubernetes "${bureaus[@]}"
+check "each founder makes certificates and keys" typed ../reference/by-hand.md founder "${bureaus[@]}"
+check "one puts the founding file together" typed ../reference/by-hand.md once hefei
+check "all take it" typed ../reference/by-hand.md take "${bureaus[@]}"
+check "each applies its manifests" typed ../reference/by-hand.md kubernetes "${bureaus[@]}"
 check "no start begins a ledger" unbegun
-check "one founder does" typed bootstrap.md begin hefei
-check "three members form a ledger" typed bootstrap.md ready "${bureaus[@]}"
-check "each bureau writes its first record, and the receipt verifies" typed bootstrap.md check "${bureaus[@]}"
-check "the first container's log can be read" typed bootstrap.md log hefei
-check "a CA is handed to cert-manager" typed bootstrap.md cert-manager hefei
+check "one founder does" typed ../reference/by-hand.md begin hefei
+check "three members form a ledger" typed ../reference/by-hand.md ready "${bureaus[@]}"
+check "each bureau writes its first record, and the receipt verifies" typed ../reference/by-hand.md check "${bureaus[@]}"
+check "the first container's log can be read" typed ../reference/by-hand.md log hefei
+check "a CA is handed to cert-manager" typed ../reference/by-hand.md cert-manager hefei
 check "a member is reached through a forwarded port" forwarded
-check "the members' checkpoints are compared" typed bootstrap.md others bozhou
+check "the members' checkpoints are compared" typed ../reference/by-hand.md others bozhou
 check "a service of another namespace is made" service_files
 check "  NetworkPolicy keeps it out" refused "no member responded" ask_to_submit stranger
 check "  it gets through when the policy is gone" without_policy

@@ -19,7 +19,7 @@ components:
   # - ../../components/backup-certificate # for `backup-secret`, with cert-manager
   # - ../../components/offsite # after `backup`
   # - ../../components/restore # only during a restore
-  # - ../../components/bridge # see docs/operate/bridge.md
+  # - ../../components/bridge # see docs/reference/bridge.md
   # - ../../components/watcher # for alerts about findings and cases
   # - ../../components/console # see docs/operate/console.md
 images:
