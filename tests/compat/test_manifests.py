@@ -330,10 +330,10 @@ class CurrentClients(Clients):
 
 
 class LimitedClients(CurrentClients):
-    """The same, with a limited certificate from docs/operate/certificates.md in each Secret."""
+    """The same, with a limited certificate from docs/reference/by-hand.md in each Secret."""
 
     def issue(self, role):
-        (commands,) = re.findall(r"(?s)```sh job\n(.*?)```", (ROOT / "docs/operate/certificates.md").read_text())
+        (commands,) = re.findall(r"(?s)```sh job\n(.*?)```", (ROOT / "docs/reference/by-hand.md").read_text())
         variables = {"TRUST_DOMAIN": "hefei.dev.anhui.example", "ROLE": role, "NAME": role}
         run(["bash", "-euo", "pipefail", "-c", commands], self.home / "ledger/hefei", "", 0, ENVIRONMENT | variables)
         return f"hefei/{role}"

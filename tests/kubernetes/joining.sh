@@ -10,7 +10,7 @@ join_ledger() {
   leaf=$(MUNIMENT_CONTEXT=hefei-admin typed members.md invite hefei | awk '$1 == "leaf" { print $2 }')
   MUNIMENT_CONTEXT=wuhu-admin LEAF=$leaf typed members.md approve wuhu
   cp "$work"/hefei/{fuyang.invitation,trust.json} "$work/fuyang/"
-  typed kubernetes.md join fuyang
+  typed ../reference/by-hand.md join fuyang
   typed ../reference/by-hand.md kubernetes fuyang
   typed ../reference/by-hand.md ready fuyang
   MUNIMENT_CONTEXT=hefei-admin typed members.md wait hefei

@@ -14,10 +14,10 @@ has_served_over() { [ "$(reads_served "$1")" -gt "$2" ]; } # ORDINAL COUNT
 add_replicas() {
   local member
   member=$(identity hefei)
-  typed kubernetes.md certificate hefei
+  typed ../reference/by-hand.md certificate hefei
   overlay hefei "$VERSION"
   typed kubernetes.md apply hefei
-  typed kubernetes.md context hefei
+  typed ../reference/by-hand.md context hefei
   (cd "$work/hefei" && muniment context set replicas-only --endpoint "$read_service" \
     --certificate service.pem --key service.key --ca ca.pem --trust trust.json --bureau 1)
   kubectl --namespace hefei wait statefulset/muniment-replica --for 'jsonpath={.status.readyReplicas}=1' --timeout 90s

@@ -170,14 +170,14 @@ restart() {
   typed upgrade.md restart-server && goes_on && [ "$(of_service MainPID)" != "$before" ]
 }
 rotate() {
-  typed certificates.md rotate-server && eventually 20 server bash -euc '
+  typed ../reference/by-hand.md rotate-server && eventually 20 server bash -euc '
     [ "$(openssl s_client -connect 127.0.0.1:7444 </dev/null 2>/dev/null | openssl x509 -noout -serial)" = \
       "$(openssl x509 -in /etc/muniment/node.pem -noout -serial)" ]'
 }
 renew() {
   local before
   before=$(cat "$disk$home/service.pem")
-  typed certificates.md renew && [ "$(cat "$disk$home/service.pem")" != "$before" ] && goes_on &&
+  typed ../reference/by-hand.md renew && [ "$(cat "$disk$home/service.pem")" != "$before" ] && goes_on &&
     server muniment --context hefei-admin cluster status
 }
 no_second_ca() {
@@ -188,7 +188,7 @@ no_second_ca() {
 revoke() {
   cp "$disk$home"/service.pem "$disk$home"/stolen.pem
   echo 'REVOKED=stolen.pem' >>"$disk$home/member.env"
-  typed certificates.md revoke && server bash -euc 'cd; install --owner muniment --mode 600 hefei.crl /etc/muniment/
+  typed ../reference/by-hand.md revoke && server bash -euc 'cd; install --owner muniment --mode 600 hefei.crl /etc/muniment/
     sed --in-place "1i crls = { 1 = \"/etc/muniment/hefei.crl\" }" /etc/muniment/munimentd.toml' &&
     server runuser --user muniment -- munimentd config check --config /etc/muniment/munimentd.toml &&
     server systemctl restart muniment && ready && server muniment --context hefei-admin cluster status &&

@@ -278,7 +278,7 @@ expiry() {
 rotate() {
   local before count
   before=$(expiry bozhou) count=$(restarts bozhou)
-  typed certificates.md rotate bozhou
+  typed ../reference/by-hand.md rotate bozhou
   # The kubelet swaps the Secret's link at its next refresh.
   eventually 150 eval "[ \"\$(expiry bozhou)\" -gt $before ]"
   [ "$(restarts bozhou)" = "$count" ]
@@ -288,7 +288,7 @@ rotate() {
 revoke() {
   local overlay=$work/bozhou/revoking
   echo REVOKED=service.pem >>"$work/bozhou/member.env"
-  typed certificates.md revoke bozhou
+  typed ../reference/by-hand.md revoke bozhou
   kubectl --namespace bozhou create configmap muniment-crls --from-file "$work/bozhou/bozhou.crl"
   mkdir "$overlay"
   cat >"$overlay/kustomization.yaml" <<END
@@ -346,7 +346,7 @@ start_watcher() {
   report without-grant | sed 's/SIDE_PROVIDER/SIDE_CONSUMER/; s/org:b/bureau:hefei/' >"$work/misuse.json"
   muniment --context hefei record submit "$work/misuse.json" --receipt "$work/misuse.txt"
   overlay hefei "$VERSION" watcher
-  typed kubernetes.md watcher hefei
+  typed ../reference/by-hand.md watcher hefei
   overlay hefei "$VERSION"
   kubectl --namespace hefei expose deployment muniment-watcher --port 9466 --cluster-ip None
   eventually 60 watcher_has_finding
@@ -442,7 +442,7 @@ check "  let in by its label, it gets a receipt that verifies without a network"
 check "a bureau adds a read replica, and its member is not restarted" add_replicas
 check "  replicas scale to 0, 3 and 1, and no read fails" scale_under_reads
 check "  a service writes through the read Service" write_through_replica
-check "the bureau issues the backups' certificate" typed kubernetes.md backup-certificate hefei
+check "the bureau issues the backups' certificate" typed ../reference/by-hand.md backup-certificate hefei
 check "the CronJob makes a backup that verifies" back_up
 check "the bureau adds the bridge, and its member is not restarted" start_bridge
 check "  an API server's audit webhook delivers events to the ledger" deliver_audit_events

@@ -9,7 +9,7 @@ components:
   - ../../components/networkpolicy # lets the member dial port 7444 only: add those of other founders' peer addresses
   - ../../components/cert-manager # without it: a Secret `muniment-tls` of your own
   - ../../components/monitoring # needs prometheus-operator
-  # Optional; see docs/operate/kubernetes.md.
+  # Optional; see docs/reference/by-hand.md.
   # - ../../components/replicas
   # - ../../components/replica-certificate # for `replicas`, with cert-manager
   # - ../../components/autoscaler # needs `replicas`
