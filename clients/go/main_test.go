@@ -1,5 +1,11 @@
 package muniment_test
 
+// `cargo xtask test go` runs all tests of this module. To run `go test ./...` yourself, build the programs with
+// `cargo test --workspace --no-run`, and put target/debug on PATH. Some tests are skipped without a variable:
+//
+//   - MUNIMENT_CASES is a directory of mutated receipts with the Rust verifier's outcomes.
+//   - MUNIMENT_GRPCURL is the path of grpcurl, which `go build -o DIR/ tool` builds in clients/go/tools.
+
 import (
 	"context"
 	"crypto/rand"

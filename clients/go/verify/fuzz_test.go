@@ -1,7 +1,11 @@
 package verify
 
 // Each target gives its input to this verifier and to the Rust one. They must report the same outcome and step,
-// or prove the same facts. docs/clients/go.md has the command that fuzzes; `go test` runs only the seeds.
+// or prove the same facts. `go test` runs only the seeds. To fuzz one target:
+//
+//	go test ./verify -run '^$' -fuzz FuzzReceipt -fuzztime 5m -fuzzminimizetime 0x
+//
+// Without the last option, Go spends most of the time shrinking inputs.
 
 import (
 	"bytes"

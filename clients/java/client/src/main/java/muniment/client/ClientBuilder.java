@@ -71,7 +71,11 @@ public final class ClientBuilder {
     return load(Objects.requireNonNull(file), Objects.requireNonNull(name));
   }
 
-  /** Sets the members' addresses, each {@code host:port}. The client dials no others. */
+  /**
+   * Sets the members' addresses, each {@code host:port}. The client dials no others. Each new
+   * connection resolves the name again, and uses the first address that accepts it. The JVM caches
+   * names: keep the security property {@code networkaddress.cache.ttl} short if members move.
+   */
   public ClientBuilder endpoints(List<String> endpoints) {
     endpoints.forEach(ClientBuilder::checkEndpoint);
     this.endpoints = endpoints.stream().distinct().collect(toUnmodifiableList());
@@ -167,7 +171,7 @@ public final class ClientBuilder {
 
   /**
    * Sets the key from {@code muniment key bind}, with which writes fail over to other bureaus'
-   * members.
+   * members. The file is read again for each signature.
    */
   public ClientBuilder admissionKey(Path file) {
     Objects.requireNonNull(file);
@@ -222,7 +226,8 @@ public final class ClientBuilder {
   /**
    * Wraps each asynchronous call and each writer's thread. It is called on the caller's thread, so
    * it can carry thread-local state across, such as OpenTelemetry's span with {@code task ->
-   * Context.current().wrap(task)}. The values of gRPC's own context are always carried.
+   * Context.current().wrap(task)}. The values of gRPC's own context are always carried, but not
+   * its deadline or cancellation. A writer has the context in which it was opened.
    */
   public ClientBuilder taskDecorator(UnaryOperator<Runnable> decorator) {
     taskDecorator = Objects.requireNonNull(decorator);
@@ -231,7 +236,7 @@ public final class ClientBuilder {
 
   /**
    * Sets where asynchronous calls run. Each occupies a thread. The default has up to 64 daemon
-   * threads.
+   * threads. Stop your own executor only after you have closed the client.
    */
   public ClientBuilder executor(Executor executor) {
     this.executor = Objects.requireNonNull(executor);

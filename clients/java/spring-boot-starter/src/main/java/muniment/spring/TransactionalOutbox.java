@@ -4,7 +4,11 @@ import muniment.client.records.LedgerRecord;
 
 /**
  * Adds records to the outbox in the current Spring transaction. In a unit test, pass {@code record
- * -> fake.submit(record).leaf()}, where {@code fake} is a {@link muniment.client.FakeClient}.
+ * -> fake.submit(record).leaf()}, where {@code fake} is a {@link muniment.client.FakeClient}, and
+ * set {@code muniment.outbox.relay=false}.
+ *
+ * <p>A transactional event listener must use the phase {@code BEFORE_COMMIT}. With JTA, pass your
+ * connection to {@link muniment.client.OutboxDialect#add} instead.
  */
 @FunctionalInterface
 public interface TransactionalOutbox {
