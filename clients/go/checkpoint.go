@@ -41,7 +41,8 @@ func (c *Client) checkpoint(ctx context.Context, minSize uint64) (*verify.Checkp
 	if offered.Size < minSize {
 		return nil, from.invalid("the checkpoint has size %d, but at least %d was requested", offered.Size, minSize)
 	}
-	// Not accept, which skips recent checkpoints: an old one may be all that a rollback has left.
+	// Call reconcile directly, because accept skips a checkpoint that was verified recently. A member that
+	// was rolled back may offer just such an old checkpoint, so it must be compared with the pin again.
 	if err := c.reconcile(ctx, []offer{{offered, from}}, false); err != nil {
 		return nil, err
 	}

@@ -12,9 +12,9 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use crate::refusal::Refusal;
 
 const MIB: usize = 1024 * 1024;
-/// The size of one body, before and after decompression.
+/// The most bytes of one body, both before and after decompression.
 const BODY_BYTES_MAX: usize = 32 * MIB;
-/// The size of all bodies that wait or are being written.
+/// The memory budget: the most bytes of all bodies that wait or are being written.
 pub(crate) const WAITING_BYTES_MAX: usize = 64 * MIB;
 const GZIP_MAGIC: &[u8] = b"\x1f\x8b";
 const ZSTD_MAGIC: &[u8] = b"\x28\xb5\x2f\xfd";

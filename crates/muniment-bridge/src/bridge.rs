@@ -117,7 +117,7 @@ fn by_context(sources: &Sources) -> BTreeMap<Option<String>, Sources> {
     groups
 }
 
-/// Makes one handler for each context.
+/// Makes one handler for each context, and routes all sources of that context to it.
 fn by_source<H>(
     contexts: &[Running],
     mut handler: impl FnMut(&Running) -> anyhow::Result<Arc<H>>,

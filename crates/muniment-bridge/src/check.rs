@@ -22,7 +22,7 @@ use crate::tables::Names;
 
 /// How long a gateway waits for a verdict.
 const VERDICT_TIMEOUT: Duration = Duration::from_millis(500);
-/// The consumer's part of an exchange's ID: 32 hexadecimal digits.
+/// The header in which a consumer sends its part of the exchange ID: 32 hexadecimal digits.
 const CONSUMERS_ID: &str = "muniment-request-id";
 
 pub(crate) struct Check {
@@ -31,12 +31,12 @@ pub(crate) struct Check {
     pub(crate) metrics: Arc<Metrics>,
 }
 
-/// What a gateway is told.
+/// The result of one check, from which the response to the gateway is built.
 struct Finding {
     checked: Checked,
     verdict: Verdict,
-    /// Why there is no verdict, in a word and in full. Some gateways pass a response on to their caller, so
-    /// this is only logged.
+    /// Why there is no verdict: a one-word reason and a full message. The message is only logged, because
+    /// some gateways pass the check's response on to their caller.
     why: Option<(&'static str, String)>,
 }
 
@@ -65,7 +65,8 @@ impl Handler for Check {
         };
         let (finding, names) = match self.decide(source, check, rest, &head.headers).await {
             Ok(decided) => decided,
-            // Without its names the gateway cannot record a request, so it must not serve it.
+            // The gateway needs the provider, data set and consumer from the tables to record the request.
+            // Without them it must not serve the request, even in `observe` mode.
             Err(finding) if !check.tables.is_empty() => {
                 return self.respond(&source.name, Mode::Enforce, &finding, began);
             }
@@ -85,8 +86,9 @@ impl Handler for Check {
 }
 
 impl Check {
-    /// Fails if the request has no names, or if those of the tables may be wrong. The gateway then records
-    /// nothing, so that a mistake in a table accuses nobody.
+    /// Returns the result, and the provider, data set and consumer that the tables give. Fails if those names
+    /// are missing or may be wrong. The gateway then records nothing, so that a mistake in a table accuses
+    /// nobody.
     async fn decide(
         &self,
         source: &Source,
@@ -123,7 +125,8 @@ impl Check {
         Ok((finding, names))
     }
 
-    /// Fails unless a route is this bureau's. A data set that is open to all needs no grant.
+    /// Fails unless this bureau owns the route's provider and has granted its data set. An allowed request
+    /// needs no such grant, because its data set may be open to all.
     fn check_route(&self, provider: &str, data_set: &String, decision: Decision) -> Result<(), Finding> {
         let grants = &self.judge.grants;
         if !grants.knows_owners() {
@@ -168,7 +171,8 @@ impl Check {
     }
 }
 
-/// The header with a name: the one that the caller expects in a call, and the table's in the response.
+/// The header for a field, such as `muniment-data-set` for `data_set`. In a request it has the value that the
+/// caller expects, and in the response the value from the table.
 fn header_of(field: &str) -> String {
     format!("muniment-{}", field.replace('_', "-"))
 }

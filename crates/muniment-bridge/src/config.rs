@@ -62,7 +62,7 @@ pub(crate) struct InternalConfig {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SourceConfig {
-    /// The context in whose name its rows are checked and recorded, if not the command's.
+    /// The context in whose name the source's rows are checked and recorded. By default, the command's.
     pub(crate) context: Option<String>,
     pub(crate) mapping: PathBuf,
     pub(crate) terminal: Option<String>,
@@ -81,9 +81,9 @@ pub(crate) struct SourceConfig {
 pub(crate) struct SourceCheckConfig {
     #[serde(default)]
     pub(crate) mode: Mode,
-    /// The row's field that takes the route.
+    /// The field of the log row that is filled with the route.
     pub(crate) route: String,
-    /// The header that fills each further field.
+    /// The other fields of the log row, each with the request header that fills it.
     #[serde(default)]
     pub(crate) headers: BTreeMap<String, String>,
     #[serde(default)]
@@ -96,14 +96,14 @@ pub(crate) struct SourceCheckConfig {
     pub(crate) accounts: Option<PathBuf>,
 }
 
-/// The form of a gateway's calls of the check.
+/// The kind of gateway, which decides where the check finds the caller's URI.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Gateway {
     /// The caller's URI is in `X-Forwarded-Uri`.
     #[default]
     Nginx,
-    /// The same, and the check gives the request an ID.
+    /// As `Nginx`, and the check also generates the request's ID.
     Traefik,
     /// The caller's URL is in `X-Original-URL`.
     IngressNginx,
@@ -166,7 +166,7 @@ impl Config {
         }
         let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
         let is_valid = |name: &String| (1..=64).contains(&name.len()) && name.bytes().all(is_plain);
-        // A context's name becomes a directory's.
+        // A context's name is used as the name of a directory.
         let is_context = |name: &String| !name.starts_with('.') && is_valid(&name.replace('.', "-"));
         if let Some((name, _)) = config.sources.iter().find(|(_, it)| !it.context.iter().all(is_context)) {
             return refuse(

@@ -28,7 +28,7 @@ use crate::source::Sources;
 use crate::tag_keys::with_tag_keys;
 use crate::writer::{RETRY_INTERVAL, Writer};
 
-/// How long a source's own context waits before it tries an unusable import key again.
+/// How long a context that a source names waits before it tries an unusable import key again.
 const KEY_RETRY_INTERVAL: Duration = Duration::from_mins(1);
 
 pub(crate) type Tasks = JoinSet<anyhow::Result<()>>;
@@ -36,9 +36,9 @@ pub(crate) type Tasks = JoinSet<anyhow::Result<()>>;
 /// A context, in whose bureau's name the bridge checks and records.
 #[derive(Clone)]
 pub struct Context {
-    /// Its client, which from then on calls no other bureau.
+    /// The context's client. The bridge restricts it to the members of this bureau.
     pub client: Client,
-    /// Its bureau.
+    /// The bureau that submits the records.
     pub bureau: BureauNumber,
     /// The certificate with which it calls members.
     pub certificate: PathBuf,
@@ -52,7 +52,7 @@ pub struct Context {
 /// A context with its sources.
 pub(crate) struct Running {
     context: Context,
-    /// `None` is the command's own.
+    /// The name from a source's `context`, or `None` for the context that the command was started with.
     pub(crate) name: Option<String>,
     pub(crate) sources: Sources,
     grants: Grants,
@@ -82,7 +82,8 @@ impl Running {
         tasks: &mut Tasks,
     ) -> Result<Self, ConfigError> {
         let client = &context.client;
-        // Verdicts, counts and party lists have no proof, and a request is nobody else's business.
+        // Call only this bureau's members. Verdicts, counts and party lists come without proofs, so another
+        // bureau could falsify them, and it should not see this gateway's requests.
         client.keep_to_own_bureau();
         let base = Import::new(client.trust().ledger_id, context.bureau, BTreeMap::new(), now);
         for (name, source) in &sources {
@@ -97,13 +98,13 @@ impl Running {
         Ok(Self { context, name, sources, grants })
     }
 
-    /// Its certificate, with the label that it has in metrics.
+    /// The context's label in metrics, and the path of its certificate.
     pub(crate) fn certificate(&self) -> (String, PathBuf) {
         let label = self.name.as_ref().map_or_else(|| "client".to_owned(), |name| format!("client:{name}"));
         (label, self.context.certificate.clone())
     }
 
-    /// Starts its writer.
+    /// Starts the context's writer task, and returns the intake handler that feeds it.
     pub(crate) fn intake(
         &self,
         state: &Path,
@@ -143,8 +144,9 @@ impl Running {
 }
 
 impl Context {
-    /// Waits for the ledger, which shows whether the key is that of the bureau's earlier imports. If the
-    /// bridge is shared, a wrong key does not stop it.
+    /// Opens the import key. It waits for the ledger, which shows whether the bureau's earlier imports used
+    /// this key. With `is_shared`, the bridge may serve other bureaus too, so a wrong key is logged and tried
+    /// again, and does not stop the bridge.
     async fn open_key(&self, is_shared: bool) -> anyhow::Result<ImportKey> {
         loop {
             match muniment_import::open_key(

@@ -1,4 +1,4 @@
-//! Takes the rows out of what shippers wrap them in.
+//! Extracts the rows from the envelopes that log shippers send, such as an OTLP export.
 
 mod otlp;
 
@@ -42,7 +42,7 @@ impl Envelope {
         matches!(self, Self::Kubernetes | Self::Cloudevents)
     }
 
-    /// Refuses a body that the sender can be configured to send in a readable form.
+    /// Refuses OTLP in protobuf, which the bridge cannot read. The sender can be configured to send JSON.
     pub(crate) fn check_headers(self, headers: &HeaderMap) -> Result<(), Refusal> {
         let content_type =
             headers.get(header::CONTENT_TYPE).and_then(|it| it.to_str().ok()).unwrap_or_default();
@@ -52,7 +52,8 @@ impl Envelope {
         Ok(())
     }
 
-    /// Returns the rows, or `None` if the body is its rows already. `reads_json` is whether the mapping does.
+    /// Returns the rows, or `None` if the body needs no unwrapping. `reads_json` is whether the source's
+    /// mapping reads JSON.
     ///
     /// # Errors
     /// If the body is not this kind of envelope.
@@ -136,7 +137,8 @@ fn values(json: &str) -> Option<Opened> {
             Some(Err(_)) => return None,
             None if opened.lines.is_empty() => return None,
             None => {
-                // A list without its end may have had further items, which an operator must hear of.
+                // A list without its closing bracket may have lost items. Reject a lone `[`, so that an
+                // operator notices.
                 opened.others.extend(if is_list { &b"[\n"[..] } else { &[] });
                 return Some(opened);
             }

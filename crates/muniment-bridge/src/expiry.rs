@@ -21,7 +21,8 @@ impl Certificates {
         })
     }
 
-    /// An expired certificate that leaves the bridge useless. One bureau's must not stop the others' routes.
+    /// The name of an expired certificate that makes the bridge unready: the intake's, or a client's if all
+    /// of those have expired. One bureau's expired certificate must not stop the other bureaus' routes.
     pub(crate) fn disabling(&self, now: i64) -> Option<&String> {
         let expired: Vec<&String> =
             self.expiries().filter(|(_, expiry)| *expiry < now).map(|(name, _)| name).collect();

@@ -1,4 +1,4 @@
-//! Keeps what mappings need from the ledger current: the rules version, and the grants that rows may cite.
+//! Refreshes the import parameters that come from the ledger: the rules version, and the grants to cite.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -22,12 +22,12 @@ pub(crate) struct Grants {
     latest: watch::Receiver<Option<Arc<Import>>>,
     requests: mpsc::UnboundedSender<Reply>,
     confirmed: watch::Receiver<Option<Confirmed>>,
-    /// Known only if a mapping cites grants.
+    /// Which bureau owns each name. It is read only if a mapping cites grants or a check has tables.
     owners: watch::Receiver<Option<Owners>>,
     pub(crate) bureau: BureauNumber,
 }
 
-/// A tree size that has every leaf that was committed before an instant.
+/// A tree size and an instant: every leaf that was committed before the instant is within that size.
 type Confirmed = (TreeSize, Instant);
 
 struct Refresher {
@@ -35,9 +35,11 @@ struct Refresher {
     /// The parameters without rules version and grants.
     base: Import,
     needs_grants: bool,
-    /// The latest parameters, and how many leaves that can change them the ledger had before they were read.
+    /// The number of governance and grant records at the last load, and the parameters that it gave. They
+    /// stay valid until that number changes.
     loaded: Option<(u64, Arc<Import>)>,
-    /// The grants so far, and how many governance records the ledger had before the first was read.
+    /// The number of governance records when the list was started, and the grants read since. A new
+    /// governance record starts the list again.
     listed: (u64, GrantList),
     confirm: watch::Sender<Option<Confirmed>>,
     owners: watch::Sender<Option<Owners>>,
@@ -72,7 +74,7 @@ impl Grants {
         self.owners.borrow().is_some()
     }
 
-    /// Why this bureau's reports for a provider are not the provider's own.
+    /// If this bureau does not own the name `provider`, returns a message with the consequence and remedy.
     pub(crate) fn foreign(&self, provider: &str) -> Option<&'static str> {
         match self.owners.borrow().as_ref()?.owner(provider) {
             Some(owner) if owner == self.bureau => None,

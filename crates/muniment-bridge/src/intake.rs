@@ -64,12 +64,13 @@ struct Chunk {
     entries: Vec<Entry>,
     texts: Vec<Vec<u8>>,
     is_last: bool,
-    /// Why the bureau does not speak for a row's provider.
+    /// The warning to log if this bureau does not own the provider of one of the rows.
     foreign: Option<&'static str>,
 }
 
 impl Delivery {
-    /// OTLP has a field for rejected rows. Their number is unknown if the body could not be split.
+    /// The body of a 200 response. Only OTLP has a field for the number of rejected rows, and that number is
+    /// unknown if the request's body could not be split into rows.
     fn response(&self, envelope: Envelope) -> String {
         if envelope != Envelope::OtlpJson || self.bad_rows.is_empty() {
             return "{}".to_owned();
@@ -162,7 +163,8 @@ impl Intake {
         let mut delivery = Delivery::default();
         if let Some(lines) = block_in_place(|| lines(source, &head.headers, body, &mut delivery))? {
             let written = self.write(source, &lines, &mut delivery).await;
-            // Only these counts are final. A sender that is refused delivers the other rows again.
+            // If the write failed, count only the rows that were written. The sender delivers the body again,
+            // and the other rows are counted then.
             let (written_rows, without_id) = (delivery.counts.written, delivery.counts.without_id);
             let partial = RowCounts { written: written_rows, without_id, ..RowCounts::default() };
             written.inspect_err(|_| self.metrics.rows(&source.name, partial))?;
@@ -261,7 +263,7 @@ impl Intake {
                     chunk.entries.push(Entry {
                         prepared,
                         identity: event.identity,
-                        formers: event.formers,
+                        earlier_identities: event.formers,
                         reading,
                         allowances,
                     });
@@ -280,7 +282,7 @@ impl Intake {
     }
 }
 
-/// The provider, if the record is its report.
+/// The record's provider, if the record is a report from the provider's side.
 fn reporting_provider(record: &Record) -> Option<&str> {
     match record.body.as_ref()? {
         record::Body::AccessExecuted(it) if it.side() == Side::Provider => Some(&it.provider),

@@ -20,7 +20,7 @@ use crate::secrets::TlsIdentity;
 
 /// The time limit for a TLS handshake, for a request's headers or an idle connection, and for a request.
 pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
-/// The connections of one listener. Further ones wait in the kernel's backlog.
+/// The most open connections of one listener. Further ones wait in the kernel's backlog.
 const CONNECTIONS_MAX: usize = 1_024;
 /// The read buffer of a connection, which also limits a request's headers.
 const BUFFER_BYTES: usize = 64 * 1024;
@@ -34,13 +34,13 @@ pub(crate) trait Handler: Send + Sync + 'static {
     fn handle(self: Arc<Self>, request: Request) -> impl Future<Output = Response> + Send;
 }
 
-/// Passes each request to the handler of its source, which the path names after `/v1/VERB/`.
+/// Passes each request to the handler of the source in its path, such as `api` in `/v1/rows/api`.
 pub(crate) struct BySource<H>(pub(crate) BTreeMap<String, Arc<H>>);
 
 impl<H: Handler> Handler for BySource<H> {
     async fn handle(self: Arc<Self>, request: Request) -> Response {
         let own = request.uri().path().split('/').nth(3).and_then(|name| self.0.get(name));
-        // Any handler refuses a source that it does not know.
+        // An unknown source goes to the first handler, which refuses it.
         match own.or_else(|| self.0.values().next()) {
             Some(handler) => Arc::clone(handler).handle(request).await,
             None => text(StatusCode::SERVICE_UNAVAILABLE, "the bridge has no source"),

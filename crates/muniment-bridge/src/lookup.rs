@@ -37,7 +37,7 @@ fn question(client: &Client, wanted: &[&Identity]) -> Question {
     let from_ms = wanted.iter().map(|it| it.time.start).min().unwrap_or_default();
     let to_ms = wanted.iter().map(|it| it.time.end).max().unwrap_or_default();
     Question {
-        // A reporter's certificate may search only these.
+        // A certificate with the role `reporter` may search only these kinds.
         kinds: [Kind::AccessExecuted, Kind::DataDelivered].map(|kind| kind.number().into()).into(),
         exchanges: exchanges.into_iter().cloned().collect(),
         submitters: client.bureau().into_iter().map(|bureau| bureau.0).collect(),
@@ -46,8 +46,8 @@ fn question(client: &Client, wanted: &[&Identity]) -> Question {
     }
 }
 
-/// Asks unproven, so that only the bureau's own member sees the IDs. A stale answer saves a round trip to the
-/// leader, and usually is recent enough.
+/// Runs the query without proofs, so that only the bureau's own member sees the IDs. It tries a stale read
+/// first, which saves a round trip to the leader and usually covers `size` already.
 async fn ask(
     client: &Client,
     key: &ImportKey,

@@ -171,7 +171,8 @@ impl Metrics {
         self.check_time.get_or_create(&labels(source, None)).observe(time.as_secs_f64());
     }
 
-    /// Callers decide how often this happens, so most lines are left out.
+    /// Logs a warning, at most once per `LOG_INTERVAL` for each source and reason. Any request can cause one,
+    /// so callers could otherwise flood the log.
     pub(crate) fn log(&self, source: &str, reason: &'static str, message: &str) {
         let (mut logged_at, key) = (self.logged_at.lock(), (source.to_owned(), reason));
         if logged_at.get(&key).is_none_or(|at| at.elapsed() >= LOG_INTERVAL) {

@@ -77,7 +77,8 @@ impl Pending {
         draft.finish()
     }
 
-    /// Needs no flush and may fail: settling a submission again changes nothing.
+    /// Removes the file. That needs no flush and may fail: if the file survives, the next run settles the
+    /// submission again, which changes nothing.
     pub(crate) fn remove(&self) {
         drop(fs::remove_file(&self.path));
     }

@@ -9,7 +9,7 @@ use muniment_core::Suite;
 use muniment_io::draft::write_new;
 use parking_lot::Mutex;
 
-/// The size of a source's files at which it takes no more bad rows.
+/// Once a source's rejects files reach this size, its bodies with bad rows are refused.
 const BYTES_MAX: u64 = 1024 * 1024 * 1024;
 
 /// The directory `rejects` in the state directory.
@@ -25,7 +25,7 @@ impl Rejects {
         Ok(rejects)
     }
 
-    /// An operator may have removed the directory together with its files.
+    /// Creates a source's directory if it is missing. An operator may have removed it with its files.
     fn create_dir(&self, source: &str) -> io::Result<PathBuf> {
         let dir = self.dir.join(source);
         if !dir.is_dir() {

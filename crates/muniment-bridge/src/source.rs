@@ -14,7 +14,7 @@ use crate::envelope::Envelope;
 use crate::secrets::Tokens;
 use crate::tables::{ACCOUNTS, Lookup, ROUTES};
 
-/// The row's field that a table of accounts looks up.
+/// The field of the log row whose value is looked up in the table of accounts.
 const ACCOUNT_FIELD: &str = "user";
 
 /// The sources by name.

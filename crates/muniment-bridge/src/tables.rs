@@ -1,4 +1,4 @@
-//! The tables with which a check names a request's provider, data set and consumer.
+//! CSV tables that map a request's route to its provider and data set, and its account to its consumer.
 //!
 //! The gateway logs the names that the check returns, and the record is made from that row alone. So a later
 //! edit of a table changes no record, and cannot make a redelivered row look new.
@@ -18,9 +18,9 @@ const RELOAD_INTERVAL: Duration = Duration::from_millis(500);
 
 /// A kind of table.
 pub(crate) struct Shape {
-    /// The first has the keys, and the others names.
+    /// The column headings. The first column has the key, and the others the names that it maps to.
     pub(crate) columns: &'static [&'static str],
-    /// The row's fields that take those names.
+    /// The fields of the log row that are filled with those names.
     pub(crate) fields: &'static [&'static str],
 }
 
@@ -28,7 +28,7 @@ pub(crate) const ROUTES: Shape =
     Shape { columns: &["route", "provider", "data_set"], fields: &["provider", "data_set"] };
 pub(crate) const ACCOUNTS: Shape = Shape { columns: &["account", "party"], fields: &["consumer"] };
 
-/// A request's names, by their fields.
+/// What the tables give for a request, by field: `provider`, `data_set` and `consumer`.
 pub(crate) type Names = BTreeMap<&'static str, String>;
 type Entries = BTreeMap<String, Vec<String>>;
 
@@ -56,7 +56,8 @@ impl Lookup {
         Ok(self.shape.fields.iter().copied().zip(found.ok_or_else(lacking)?).collect())
     }
 
-    /// Follows the file. A change counts once it has been read twice: half a file can end in half a name.
+    /// Reloads the table whenever the file changes. New content is used only after two equal reads, because a
+    /// half-written file could end in a truncated name.
     pub(crate) async fn reload(&self) {
         let (mut last, mut loaded) = (None, None);
         loop {

@@ -30,10 +30,10 @@ pub(crate) const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) struct Entry {
     pub(crate) prepared: Prepared,
     pub(crate) identity: Identity,
-    /// What earlier mappings or releases made of the row, as in [`muniment_import::Event::formers`].
-    pub(crate) formers: Vec<(Identity, bool)>,
+    /// The identities that earlier mappings or releases gave the row: [`muniment_import::Event::formers`].
+    pub(crate) earlier_identities: Vec<(Identity, bool)>,
     pub(crate) reading: Reading,
-    /// The authorisations among which quotas decide.
+    /// The authorisations that cover the row. It cites the first that has quota left.
     pub(crate) allowances: Vec<Allowance>,
 }
 
@@ -73,7 +73,8 @@ fn is_bad_record(error: &Error) -> bool {
     )
 }
 
-/// Skipping a row as a repeat would lose the persons that only it has.
+/// The outcome for a row that repeats a recorded event but names a person that the record lacks. It is
+/// rejected, because counting it as present would silently drop that person's tag.
 fn other_persons() -> Outcome {
     Outcome::Rejected(muniment_intake::RowFault::OtherPersons.to_string().into())
 }
@@ -124,7 +125,13 @@ impl Writer {
                 let decoded = record::decode(&record.bytes, None).ok()?;
                 let (identity, reading) = self.key.identify(decoded, &record.blind);
                 let prepared = Prepared { request_id: batch.request_id, record: record.clone(), digest };
-                Some(Entry { prepared, identity, formers: Vec::new(), reading, allowances: Vec::new() })
+                Some(Entry {
+                    prepared,
+                    identity,
+                    earlier_identities: Vec::new(),
+                    reading,
+                    allowances: Vec::new(),
+                })
             };
             let entries: Vec<Entry> =
                 batch.records.iter().zip(batch.digests.clone()).filter_map(entry).collect();
@@ -198,7 +205,8 @@ impl Writer {
         Ok(Vec::new())
     }
 
-    /// The batch of new entries. Only now is it known which rows will use up quotas, and in which order.
+    /// Builds the batch for the entries that the ledger lacks. Quotas are charged here, because only after
+    /// the lookup is it known which rows will be written, and in which order.
     async fn batch(&self, entries: &[&Entry]) -> anyhow::Result<Batch> {
         let allowances: Vec<Allowance> = entries.iter().flat_map(|it| it.allowances.clone()).collect();
         let mut quotas = Quotas::default();
@@ -219,7 +227,8 @@ impl Writer {
         Ok(batch)
     }
 
-    /// The positions of those entries that the ledger does not have. Rejects those with other persons.
+    /// Returns the positions in `group` of the entries that the ledger lacks. An entry that the ledger has,
+    /// but without one of its persons, is marked as rejected in `outcomes`.
     async fn missing(
         &mut self,
         entries: &[Entry],
@@ -241,22 +250,23 @@ impl Writer {
         if self.size.is_none() {
             return Ok(group);
         }
-        let wanted = group
-            .iter()
-            .flat_map(|at| entries[*at].formers.iter().map(|(it, _)| it).chain([&entries[*at].identity]));
+        let wanted = group.iter().flat_map(|at| {
+            entries[*at].earlier_identities.iter().map(|(it, _)| it).chain([&entries[*at].identity])
+        });
         let found = lookup(&self.client, &self.key, wanted.collect(), size).await?;
-        // A record of an earlier mapping stands for one row only: rows that differ now are different
-        // accesses.
+        // A record that an earlier mapping wrote can match only one row. If two rows gave that record then
+        // but give different records now, they are two accesses, and the second must be written.
         let mut taken: HashSet<&Identity> = group.iter().map(|at| &entries[*at].identity).collect();
         group.retain(|at| {
-            let Entry { identity, formers, reading, .. } = &entries[*at];
+            let Entry { identity, earlier_identities, reading, .. } = &entries[*at];
             let stands_for_row = |(it, is_variant): &&(Identity, bool)| {
                 found.get(it).is_some_and(|by| *is_variant || by != reading)
             };
-            let mut earlier = formers.iter().filter(stands_for_row).map(|(it, _)| it);
+            let mut earlier = earlier_identities.iter().filter(stands_for_row).map(|(it, _)| it);
             let known = found.get_key_value(identity);
             let known = known.or_else(|| found.get_key_value(earlier.find(|former| taken.insert(*former))?));
-            // A record from before the mapping had tags stays without.
+            // A record that was written before the mapping had tags stays untagged, and its row counts as
+            // present.
             if known
                 .is_some_and(|(it, by)| (it.is_tagged() || by == reading) && it.lacks_persons_of(identity))
             {

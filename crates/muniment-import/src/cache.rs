@@ -37,7 +37,8 @@ pub(crate) struct Cache {
     _lock: File,
 }
 
-/// Names the imports of one key, bureau and ledger in the state directory's files.
+/// Identifies a combination of import key, bureau and ledger. State files store it, so that a file written
+/// for another combination is not used.
 pub(crate) fn mark(client: &Client, bureau: BureauNumber, key: &ImportKey) -> Name {
     key.name(b"known", &[&client.trust().ledger_id.0[..], &bureau.0.to_be_bytes()].concat())
 }
@@ -96,7 +97,8 @@ impl Cache {
             ..ListOptions::default()
         };
         let mut records = std::pin::pin!(client.list(options));
-        // Most records follow another one of their stream, so only the end of each run is stored.
+        // Consecutive records are mostly in the same stream, so its position is stored only when the stream
+        // changes.
         let mut last: Option<Stream> = None;
         let (mut newest, mut count) = (None, 0);
         let ended = loop {
@@ -132,7 +134,7 @@ impl Cache {
         Ok(events)
     }
 
-    /// Counts a record's event, and marks its row's position and its persons.
+    /// Counts a record's event, and adds markers for its row's position and for each person that it tags.
     fn record_event(&self, mut record: Record, content: &Content, events: &mut Events) -> io::Result<()> {
         // Licences are recognised without the cache, and a registry would add gigabytes to it.
         if matches!(record.body, Some(Body::LicenceIssued(_))) {

@@ -1,5 +1,5 @@
-//! Rows that arrive without a file. They get the names and blinds that an import would give them, so that
-//! neither writes a row again that the other has written.
+//! Rows that arrive without a file, as at the bridge. They get the identities and blinds that the importer
+//! would give them, so that neither the bridge nor the importer writes a row that the other has written.
 
 use std::hash::{Hash, Hasher};
 use std::ops::Range;
@@ -56,7 +56,8 @@ impl Hash for Identity {
     }
 }
 
-/// Identifies how records are made of rows: the mapping, and whether the rules accept serial numbers.
+/// A fingerprint of how rows are turned into records: the mapping's file, and whether the rules version
+/// accepts exchange IDs that look like resident numbers. The blind of a row with an ID stores it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Reading(pub(crate) Fingerprint);
 
@@ -69,8 +70,8 @@ pub struct Event {
     pub blind: Blind,
     /// The record's identity.
     pub identity: Identity,
-    /// The identities that earlier mappings, releases or rules gave the row, each with
-    /// [`Former::is_variant`].
+    /// The row's former identities: those that earlier mappings, releases or rules versions gave it. Each
+    /// comes with its [`Former::is_variant`].
     pub formers: Vec<(Identity, bool)>,
     /// Whether the ID is the log's. Otherwise it is random, and the row is never recognised.
     pub has_id: bool,
@@ -84,7 +85,7 @@ impl ImportKey {
         Reading(self.fingerprint(&self.name(b"reading", &[u8::from(takes_serials)]), &mapping.digest()))
     }
 
-    /// Names a row of a mapping for accesses or deliveries.
+    /// Computes the identity and the blind of a row, which must be an access or a delivery.
     ///
     /// # Errors
     /// If the row needs a random ID, and the system has no random numbers.
@@ -121,11 +122,11 @@ impl ImportKey {
         (identity, Reading(Origin::read(blind, self, &cited).row))
     }
 
-    /// Also returns the name that includes the citation.
+    /// Returns a record's identity, and the name that also covers its citation and tags, for the blind.
     fn identity(&self, record: &mut Record) -> (Identity, Name) {
         let exchange = event::exchange(record).cloned().unwrap_or_default();
         let (name, cited) = self.event(record);
-        // Naming has truncated a generated ID.
+        // `Self::event` truncates a generated ID, so restore it.
         event::exchange(record).into_iter().for_each(|id| id.clone_from(&exchange));
         let time = record.occurred_at.unwrap_or_default();
         let tags = event::subject_tags(record).to_vec();

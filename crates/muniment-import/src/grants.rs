@@ -77,7 +77,7 @@ pub async fn query_grants(
     if list.is_outdated {
         *list = GrantList::default();
         Box::pin(extend(client, owners, list, import)).await?;
-        // Each record was read with the rights that the amendments gave.
+        // This second pass ran after the amendments, so it saw all the changes that they made readable.
         list.is_outdated = false;
     }
     Ok(admit(client, owners, list, import).await?)
@@ -112,7 +112,8 @@ async fn admit(
     import: &mut Import,
 ) -> Result<(), Error> {
     let (bureau, lacks_changes) = (import.submitter, list.lacks_changes);
-    // The second and third conditions save an auditor one request for each grant in the ledger.
+    // Whether a grant's state is known to be readable without asking a member. The second and third
+    // conditions save an auditor one request for each grant in the ledger.
     let is_known = |it: &Listed| {
         it.owner == bureau
             || owners.owner(&it.grantee) == Some(bureau)

@@ -21,7 +21,8 @@ const STREAM_BYTES: usize = 8;
 /// A keyed hash that identifies a row, a file or a stream.
 pub(crate) type Name = [u8; 16];
 
-/// A bureau's secret that can confirm guesses about withheld records. Protect it like the certificate's key.
+/// A bureau's secret for recognising imported rows. Its holder can confirm guesses about records whose
+/// content is withheld, so protect it like the certificate's key.
 #[derive(Clone)]
 pub struct ImportKey(pub(crate) [u8; 32]);
 
@@ -65,8 +66,8 @@ impl ImportKey {
         self.name(b"event", &record.encode_to_vec())
     }
 
-    /// The names that mark an event with an ID as having this record's persons. The first, if there are any,
-    /// marks it as having persons at all.
+    /// The markers for the persons of an event with an ID: first one that means "this event has tags", then
+    /// one for each tag. Empty if the record has no tags.
     pub(crate) fn persons(&self, event: &Name, record: &Record) -> Vec<Name> {
         let tags = event::subject_tags(record);
         let marked = tags.first().map(|_| &[][..]).into_iter().chain(tags.iter().map(Vec::as_slice));

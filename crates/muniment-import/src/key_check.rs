@@ -1,7 +1,7 @@
 //! Whether an import key is the one of the bureau's earlier imports.
 //!
-//! Rows without IDs, and rows whose IDs were withheld, are recognised only with the key that wrote them. A
-//! key's records are in streams whose names only that key gives, so the ledger shows whether it was used.
+//! Rows without IDs, and rows whose IDs were replaced by a keyed hash, are recognised only with the key that
+//! wrote them. Stream names are derived from the key too, so the ledger shows whether a key was used.
 
 use std::collections::HashSet;
 use std::path::Path;
@@ -114,7 +114,8 @@ fn is_accepted(dir: &Path, mark: &Name) -> bool {
     read_small(dir.join(ACCEPTED), mark.len()).is_ok_and(|found| found == mark)
 }
 
-/// The last imported record that needs another key to be recognised; `None` also if this key has written any.
+/// The last imported record that only another key can recognise. `None` if there is none, or if this key has
+/// written any record.
 async fn written_by_others(
     client: &Client,
     bureau: BureauNumber,

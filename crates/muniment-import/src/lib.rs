@@ -114,9 +114,9 @@ pub struct Report {
     pub licence_records: u64,
     /// Rows that contradict what the ledger has about their licence.
     pub conflicts: u64,
-    /// Rows that a concurrent import wrote instead.
+    /// Rows that a concurrent import wrote first. The ledger has them once.
     pub duplicates: u64,
-    /// Rows that a concurrent import wrote too.
+    /// Rows that both this import and a concurrent one wrote. The ledger has them twice.
     pub doubled: u64,
     /// Written rows that have a flag.
     pub flagged: u64,

@@ -28,7 +28,7 @@ pub(crate) enum Presence {
     Known,
 }
 
-/// How far a row's neighbours in its file are evidence.
+/// The kind of file, which decides whether a row's neighbours and position show that it is a copy.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum FileKind {
     /// An ordinary log, whose neighbours and ends all count.

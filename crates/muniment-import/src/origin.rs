@@ -23,8 +23,8 @@ pub(crate) struct Origin {
 }
 
 impl Origin {
-    /// The origin of a row with an ID. Its position does not matter, so the origin identifies how the row was
-    /// read. Release 0.1.0 wrote bytes of 0 there, and 0.2.0 bytes of 2.
+    /// The origin of a row with an ID. Its position does not matter, so `row` holds the fingerprint of the
+    /// [`crate::Reading`] instead. Release 0.1.0 filled it with the byte 0, and 0.2.0 with the byte 2.
     pub(crate) const fn with_id(reading: Fingerprint) -> Self {
         Self { before: [0; 8], row: reading }
     }

@@ -33,8 +33,8 @@ impl RowText {
     }
 }
 
-/// Whether a bad row belongs in a rejects file. It does not if it needs its log to be completed or
-/// interpreted, or was too long to read.
+/// Whether a bad row belongs in a rejects file. It does not if it is incomplete, can be understood only
+/// within its log, or was too long to read.
 pub(crate) const fn can_save(fault: &RowFault) -> bool {
     !matches!(
         fault,

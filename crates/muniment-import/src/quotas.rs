@@ -15,7 +15,7 @@ use crate::grants::CONCURRENT_REQUESTS;
 /// The rows used under authorisations: those that the ledger had counted, and those charged since.
 #[derive(Debug, Default)]
 pub struct Quotas {
-    /// By providers, and by consumers.
+    /// For each authorisation, the rows that providers have reported, and those that consumers have.
     used: HashMap<LeafIndex, [u64; 2]>,
 }
 
@@ -35,7 +35,8 @@ impl Quotas {
         let read = |leaf| async move {
             match client.authorisation(leaf, freshness).await {
                 Ok(state) => Ok((leaf, [state.provider_rows, state.consumer_rows])),
-                // The reports of a bureau that is not a party do not add up.
+                // This bureau is not a party to the authorisation, so its reports are not added to the
+                // totals.
                 Err(error) if error.reason() == Some(Reason::NotPermitted) => Ok((leaf, [0, 0])),
                 Err(error) => Err(error),
             }

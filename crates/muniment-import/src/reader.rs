@@ -85,11 +85,12 @@ pub struct Counts {
     pub copied: u64,
     /// Rows written although the ledger has equal ones, because the log looks rotated or the user said so.
     pub repeated: u64,
-    /// Further rows that the mapping skipped.
+    /// Lines that were skipped, for example by the mapping's `only`. They are not included in `rows`.
     pub skipped: u64,
-    /// Values that the ledger refuses and the mapping replaced.
+    /// Values that the ledger would refuse, and that were replaced by the mapping's `refused` substitute.
     pub withheld: u64,
-    /// Withheld exchange IDs that rules version 3 would accept.
+    /// Replaced exchange IDs that are serial numbers, such as `340100-20261216-0005`. Rules before version 3
+    /// mistake them for resident numbers.
     pub serials: u64,
     /// Rows in which a field took the mapping's fallback value.
     pub fallbacks: u64,
@@ -254,7 +255,8 @@ impl Reader {
         let text = if can_save(&error.fault) { self.text(rows)? } else { None };
         if self.job.strict || rows.is_rejects_file() {
             if let RowFault::LongRow { .. } = error.fault {
-                // Stop, so that the file is not replaced. No other file has the rows within this one.
+                // Stop the import, so that the rejects file is not replaced. No other file has the rows that
+                // this overlong row spans.
                 return Err(Unusable(error.to_string()).into());
             }
             self.unreadable(&error)?;
@@ -313,7 +315,8 @@ impl Reader {
                     self.counts.known += 1;
                     self.counts.copied += u64::from(found.is_from_other_file);
                     if found.origin.is_some_and(Origin::was_corrected) {
-                        // Another file had the row too, and would report it again unless marked corrected.
+                        // The user corrected this row, but the ledger has it from another file. Mark it as
+                        // corrected, or the next import of its log would report it again.
                         self.recogniser.mark_same(&found)?;
                     }
                     continue;

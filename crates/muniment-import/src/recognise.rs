@@ -35,7 +35,8 @@ pub(crate) struct Recogniser {
     events: Events,
     /// The catalogue entries and authorisations that other bureaus recorded in this bureau's names.
     taken_over: HashSet<Name>,
-    /// For each event read without an ID: its count in the ledger so far, its last file, and its count there.
+    /// For each event without an ID: how often the ledger has it so far, the number of the last file that had
+    /// it, and how often that file had it.
     met: Tally<3>,
     /// The rows that this import wrote, with the number of their file. The key is the event if the row has an
     /// ID, and otherwise its position in its file.
@@ -48,14 +49,15 @@ pub(crate) struct Recogniser {
     pub(crate) key: ImportKey,
     /// Distinguishes this mapping's logs from those of other servers, which may have equal rows.
     server: Name,
-    /// Identifies how rows become records: the mapping, and whether the rules accept serial numbers.
+    /// The fingerprint of this import's [`crate::Reading`].
     reading: Fingerprint,
     file: u32,
     /// The rows read from rejects files, by their position in their log.
     rejects_seen: Tally<1>,
-    /// For each corrected event, the first file that it came from.
+    /// For each event from a row that the user corrected, the first log that the row came from.
     corrected: Tally<2>,
-    /// For each event with an ID that was written under another `reading`, the row that it is matched to.
+    /// For each event with an ID that was written under another `reading`, the first row that matched it. No
+    /// different row may match it too.
     taken: Tally<2>,
     /// The stream for the current file's rows.
     stream: String,
@@ -89,7 +91,8 @@ pub(crate) struct Found {
     pub(crate) unwritable: Option<Box<RowError>>,
     /// As [`Row::allowances`].
     pub(crate) allowances: Vec<Allowance>,
-    /// Whether the ledger has the row's event, but for other persons. Skipping it would lose this row's.
+    /// Whether the ledger has the row's event, but without one of the row's persons. The row is then
+    /// rejected, because skipping it would silently drop that person's tag.
     pub(crate) has_other_persons: bool,
     pub(crate) presence: Presence,
     /// Whether the row has no ID and this import wrote it from another file.
@@ -97,8 +100,9 @@ pub(crate) struct Found {
     event: Name,
     /// The event's name including its citation and tags.
     cited: Name,
-    /// Both names of each event without an ID in the ledger that earlier imports may have made of the row.
-    formers: Vec<(Name, Name)>,
+    /// The events without an ID that the ledger has and that earlier imports may have made of this row. Each
+    /// is a pair of names, like `event` and `cited`.
+    earlier_events: Vec<(Name, Name)>,
     /// Digest of the file up to it.
     digest: Hash,
     /// Its position. It is unknown until the row is judged, unless the row is from a rejects file.
@@ -111,7 +115,7 @@ pub(crate) struct ReadBack {
     /// Rows that the ledger does not have.
     pub(crate) missing: u64,
     /// Rows that the ledger has more often than expected, because a concurrent import wrote them too.
-    pub(crate) doubled: u64,
+    pub(crate) written_twice: u64,
 }
 
 impl Recogniser {
@@ -200,7 +204,7 @@ impl Recogniser {
         )
     }
 
-    /// Whether the ledger has a row without an id from a file that has this digest up to it.
+    /// Whether the ledger has this row, which has no ID, from a file whose digest up to the row is `digest`.
     pub(crate) fn has_at(&self, digest: &Hash, row: &Row) -> io::Result<bool> {
         for record in row.formers.iter().map(|former| &former.record).chain([&row.record]) {
             if self.has(&written(self.fingerprint(digest), &self.key.event(&mut record.clone()).0))? {
@@ -236,7 +240,7 @@ impl Recogniser {
             self.stands_for(&event, &event, false)?;
         }
         let mut has_other_persons = is_known_by_id && self.lacks_persons(&event, &record, &earlier_tags)?;
-        let mut formers = Vec::new();
+        let mut earlier_events = Vec::new();
         for mut former in earlier {
             let (name, cited) = self.key.event(&mut former.record);
             if event::has_id(&mut former.record) {
@@ -245,10 +249,10 @@ impl Recogniser {
                         (true, self.lacks_persons(&name, &record, &earlier_tags)?);
                 }
             } else if name != event
-                && formers.iter().all(|(other, _)| *other != name)
+                && earlier_events.iter().all(|(other, _)| *other != name)
                 && self.events.get(&name)? != [0]
             {
-                formers.push((name, cited));
+                earlier_events.push((name, cited));
             }
         }
         let mut found = Found {
@@ -263,11 +267,11 @@ impl Recogniser {
             is_from_other_file,
             event,
             cited,
-            formers,
+            earlier_events,
             digest,
             origin,
         };
-        if found.formers.is_empty() && (has_id || is_known_by_id) {
+        if found.earlier_events.is_empty() && (has_id || is_known_by_id) {
             found.presence = if is_known_by_id { Presence::Known } else { Presence::Absent };
             self.decided.push_back(found);
         } else if let Some(first) = &mut self.first {
@@ -281,8 +285,8 @@ impl Recogniser {
         Ok(())
     }
 
-    /// Whether the ledger's record of an event lacks one of this record's tags. One from before the mapping
-    /// had tags does not count.
+    /// Whether the ledger's record of an event lacks one of the tags of `record`. False if the ledger's
+    /// record was written before the mapping had tags.
     fn lacks_persons(
         &self,
         event: &Name,
@@ -302,9 +306,9 @@ impl Recogniser {
         Ok((*is_tagged || is_current) && tags.contains(&false))
     }
 
-    /// Whether another release, mapping or rules version wrote the event `former`, and it matches the row
-    /// that is `event` now. Only the first such row matches, as rows that differ now are different accesses.
-    /// A variant may also have been written by this mapping.
+    /// Whether the ledger's event `former` is the record of the row that now maps to `event`. Another
+    /// release, mapping or rules version must have written `former`; with `is_variant`, this mapping may have
+    /// too. It matches only the first such row, because rows that differ now are different accesses.
     fn stands_for(&mut self, former: &Name, event: &Name, is_variant: bool) -> io::Result<bool> {
         let is_present = self.events.get(former)? != [0] || self.taken_over.contains(former);
         if !is_present || !is_variant && self.events.get(&written(self.reading, former))? != [0] {
@@ -363,7 +367,7 @@ impl Recogniser {
         Ok(diverges.then_some(last + 1))
     }
 
-    /// The last of a file's first rows that the ledger has from it.
+    /// The index of the last row in `first` that the ledger has from a file with the same start.
     fn last_seen(&self, first: &[Found]) -> io::Result<Option<usize>> {
         for (position, found) in first.iter().enumerate().rev() {
             if self.has_marker(&seen(self.fingerprint(&found.digest)))? {
@@ -412,7 +416,7 @@ impl Recogniser {
             Presence::Absent
         };
         found.presence = presence;
-        for former in std::mem::take(&mut found.formers) {
+        for former in std::mem::take(&mut found.earlier_events) {
             found.presence = found.presence.max(self.former_presence(former, origin)?);
         }
         Ok(self.neighbours.push(found))
@@ -448,7 +452,8 @@ impl Recogniser {
         found.cited = self.key.event(&mut found.record).1;
     }
 
-    /// Moves on to another stream if this one has no position left, as after a record far ahead in it.
+    /// Returns the next sequence number of the current stream. If the stream has none left, for example
+    /// because a record used a very high one, it switches to another stream.
     fn next_position(&mut self) -> io::Result<u32> {
         for id in std::iter::once(self.stream.clone()).chain(self.key.streams()) {
             let sequence = match self.next.get(&id) {
@@ -526,13 +531,13 @@ impl Recogniser {
         self.written.each(|name, _| {
             let [count] = events.get(name)?;
             found.missing += u64::from(count == 0);
-            // Only events with IDs are counted under these names.
-            found.doubled += u64::from(count > 1);
+            // A row without an ID has a marker here, which is at most 1. Its copies are counted below.
+            found.written_twice += u64::from(count > 1);
             Ok(())
         })?;
         self.met.each(|event, [expected, ..]| {
             let [count] = events.get(event)?;
-            found.doubled += u64::from(count.saturating_sub(expected));
+            found.written_twice += u64::from(count.saturating_sub(expected));
             Ok(())
         })?;
         Ok(found)

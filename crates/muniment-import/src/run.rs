@@ -89,7 +89,7 @@ pub async fn run(
     let found = read_back(client, &*observer, &cache, &mut recogniser, &problems).await;
     // The rows of an imported rejects file may be in no other file.
     let finished = problems.finish(matches!(found, Ok(ReadBack { missing: 0, .. })));
-    let ReadBack { missing, doubled } = found?;
+    let ReadBack { missing, written_twice } = found?;
     written.subtract_missing(missing, &mut problems)?;
     finished?;
     let Written { appended, duplicates, flagged, unordered, first_leaf, last_leaf, .. } = written;
@@ -98,7 +98,7 @@ pub async fn run(
         counts,
         appended,
         duplicates,
-        doubled,
+        doubled: written_twice,
         flagged,
         unordered,
         first_leaf,
@@ -125,7 +125,7 @@ async fn write(
     let mut written = Written::default();
     while let Some(response) = responses.next().await {
         let Answered { result, .. } = response.context(STOPPED)?;
-        let Sent { source, at, text, position_line: remark } =
+        let Sent { source, at, text, position_line } =
             sent.try_recv().context("received a result without a matching row")?;
         let why = match result {
             Ok(submitted) => {
@@ -143,7 +143,7 @@ async fn write(
         let mut problems = problems.lock();
         problems.refused += 1;
         problems.report(format_args!("{}: {at}: {why}", source.file.display()))?;
-        problems.save_reject(&source, &remark, text.as_ref())?;
+        problems.save_reject(&source, &position_line, text.as_ref())?;
     }
     Ok(written)
 }

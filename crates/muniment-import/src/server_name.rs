@@ -1,5 +1,5 @@
-//! The bytes that name the server of a mapping. The stored identity of every row without an ID depends on
-//! them, so they must never change.
+//! Encodes a mapping's constants, which identify the server that wrote a log. The stored identity of every
+//! row without an ID depends on these bytes, so they must never change.
 //!
 //! They are a map in braces, such as `{"provider": "\"org:a\"", "side": "\"provider\""}`.
 

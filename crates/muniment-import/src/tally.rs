@@ -259,7 +259,7 @@ impl<const N: usize> Tally<N> {
     }
 }
 
-/// Where a name belongs. Only one of its halves need be a hash: many names share the other.
+/// A name's hash position. It combines both 8-byte halves, because many names have one half in common.
 fn position(name: &Name) -> u64 {
     let halves = name.as_chunks().0;
     u64::from_be_bytes(halves[0]) ^ u64::from_be_bytes(halves[1])
@@ -333,7 +333,8 @@ mod tests {
         }
     }
 
-    /// All rows with IDs that one mapping wrote share a half. In one page, they would take quadratic time.
+    /// The markers of all rows with IDs from one mapping share 8 of their 16 bytes. If they all fell into one
+    /// page, inserting them would take quadratic time.
     #[test]
     fn names_that_share_a_half_are_spread_over_all_pages() {
         let dir = tempfile::tempdir().unwrap();

@@ -73,7 +73,7 @@ impl fmt::Display for Checked {
 }
 
 impl Checked {
-    /// A result that no member's verdict is behind.
+    /// A result that was reached without a member's verdict, and so has no grant and no time.
     #[must_use]
     pub fn without_verdict(decision: Decision, reason: &str) -> Self {
         Self { decision, reason: reason.to_owned(), grant: None, time: None }
@@ -101,11 +101,11 @@ impl Checked {
         })
     }
 
-    /// Replaces a record's time, which is the log's, by the one that it claims. Without a verdict, that is
-    /// the log's time with the margin that the ledger allows for clocks.
+    /// Replaces the logged time in a record by the time that the check states. Without a verdict, it widens
+    /// the logged time by the margin that the ledger allows for clocks.
     ///
-    /// On the consumer's side the result is another bureau's word, so it may only widen the log's time. The
-    /// rules judge a span by its best instant, so no provider can cause a flag with it.
+    /// In a consumer's record, the result comes from the provider, so it may only widen the logged time. The
+    /// rules judge a span by its most favourable instant, so a provider cannot cause a flag this way.
     pub(crate) fn set_time(&mut self, record: &mut Record) {
         let Some(logged) = record.occurred_at else { return };
         let (from, until) = (logged.from_ms, logged.end().0);
@@ -121,9 +121,10 @@ impl Checked {
         record.occurred_at = claimed.or(Some(logged));
     }
 
-    /// Makes a record cite what the check cited, and returns whether it does. `grants` are its consumer's.
+    /// Makes a record cite the grant that the check cited, and returns whether it did. `grants` are those of
+    /// the record's consumer.
     ///
-    /// A consumer follows the provider only to a grant that fits as well as any other.
+    /// A consumer's record takes the provider's citation only if no other grant fits better.
     pub(crate) fn cite(&self, record: &mut Record, grants: &[Grant]) -> bool {
         let is_best = |leaf| Grant::fits_best(grants, leaf, record);
         let follows = self.time.is_some() && (!is_consumers(record) || self.grant.is_some_and(is_best));
@@ -138,7 +139,7 @@ fn is_consumers(record: &Record) -> bool {
     matches!(&record.body, Some(Body::AccessExecuted(access)) if access.side() == Side::Consumer)
 }
 
-/// `None` if no record can claim it.
+/// The claimed time for a span. `None` if the span is empty, or longer than a record may claim.
 fn span(from_ms: u64, until_ms: u64) -> Option<Time> {
     match until_ms.checked_sub(from_ms)? {
         1 => Some(Time { from_ms, until_ms: 0 }),

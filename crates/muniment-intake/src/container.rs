@@ -51,8 +51,8 @@ impl Count {
         }
     }
 
-    /// [`Share::All`] must still apply with one more ordinary line, because in a log of fewer than ten lines
-    /// one caller may have sent them all.
+    /// The threshold for [`Share::All`] counts one extra ordinary line, so that a log of fewer than ten lines
+    /// never reaches it: one caller may have sent all of those.
     pub(crate) const fn share(&self) -> Share {
         match (self.wrapped, self.others) {
             (0, _) => Share::None,

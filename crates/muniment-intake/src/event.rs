@@ -7,7 +7,7 @@ use muniment_core::v1::{AccessExecuted, Leaf, LicenceUsed, Record, record::Body}
 
 /// The prefix of an exchange ID that the importer generated.
 pub const GENERATED: &str = "import-row:";
-/// The prefix of an ID that replaces one that the ledger refuses.
+/// The prefix of the keyed hash that replaces an exchange ID if the ledger refuses the ID.
 pub const WITHHELD: &str = "withheld:";
 
 /// The ID of the exchange that a record reports, or `None` for kinds without one.
@@ -20,7 +20,7 @@ pub fn exchange(record: &mut Record) -> Option<&mut String> {
     }
 }
 
-/// Whether a record is a catalogue entry or an authorisation, which its body identifies whatever its time.
+/// Whether a record is a catalogue entry or an authorisation. Its body alone identifies such a record.
 #[must_use]
 pub const fn is_registered(record: &Record) -> bool {
     matches!(record.body, Some(Body::CataloguePublished(_) | Body::AuthorisationGranted(_)))

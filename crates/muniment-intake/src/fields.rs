@@ -25,7 +25,8 @@ pub(crate) struct Fields {
     pub(crate) compares_numbers: bool,
 }
 
-/// Marks a value of only white space outside CSV. It counts as absent, but a caller may have chosen it.
+/// Stands for a value that is only white space, in formats other than CSV. It counts as absent, but is kept
+/// apart from an empty value because a caller may have sent it.
 const BLANK: &str = " ";
 
 impl Fields {
@@ -39,7 +40,7 @@ impl Fields {
         self.spelling.equals(value, compared) || self.compares_numbers && whole_part(value) == Some(compared)
     }
 
-    /// The row with each text changed by `change`, and spelled again.
+    /// A copy of the row with `change` applied to each text, and the results in the current spelling.
     pub(crate) fn changed(&self, change: &dyn Fn(&str) -> String) -> Self {
         let mut changed = self.clone();
         change_texts(std::iter::once(&mut changed.values), &|raw| {
@@ -100,8 +101,8 @@ pub(crate) fn items(value: &Value) -> Result<&[Value], RowFault> {
     }
 }
 
-/// The `3` of `3.0` or `3.00`. Data frames write whole numbers so once a column has a gap. `3.000` is not
-/// read: in many countries that is three thousand.
+/// The `3` of `3.0` or `3.00`. Data frames write whole numbers that way if their column has a missing value.
+/// `3.000` is not accepted: in many countries that is three thousand.
 pub(crate) fn whole_part(text: &str) -> Option<&str> {
     let whole = text.strip_suffix(".0").or_else(|| text.strip_suffix(".00"))?;
     whole.trim_start_matches('-').bytes().all(|byte| byte.is_ascii_digit()).then_some(whole)

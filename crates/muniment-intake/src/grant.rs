@@ -15,7 +15,7 @@ use crate::error::RowFault;
 
 /// An authorisation that rows can cite. Times are milliseconds since 1970.
 ///
-/// Clones share their lists, because each of up to 1,000 processors has one.
+/// Clones share their lists, because there is a clone for each of up to 1,000 processors.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Grant {
     leaf: LeafIndex,
@@ -37,8 +37,8 @@ pub struct Grant {
 pub struct Foreign {
     /// All names of the grantor.
     pub grantor: Vec<String>,
-    /// Whether the importing bureau recorded it. Rows for the data sets that it granted may then have any
-    /// provider.
+    /// Whether the importing bureau recorded the grant before another bureau came to own the grantor. Rows
+    /// for the data sets of the original terms may then have any provider.
     pub has_changed_hands: bool,
     /// Whether the importing bureau can read its amendments, suspensions and revocation.
     pub is_readable: bool,
@@ -101,7 +101,7 @@ impl Terms {
         }
     }
 
-    /// The part of a period in which they apply; it may be empty.
+    /// The part of a period in which these terms apply; it may be empty.
     fn within(&self, period: &Range<u64>) -> Range<u64> {
         period.start.max(self.valid.start)..period.end.min(self.valid.end)
     }
@@ -188,8 +188,9 @@ impl Grant {
         }
     }
 
-    /// Returns the newest of the best-fitting grants that a record may cite, a party's own before those that
-    /// it processes. Fails if there is none, or if one whose state is unknown might fit better.
+    /// Returns the grant that a record should cite: the best fit, then one where the party is the grantee and
+    /// not a processor, then the newest. Fails if there is none, or if a grant whose state the bureau cannot
+    /// read might fit better.
     pub(crate) fn cited_by(grants: &[Self], record: &Record) -> Result<(Fit, LeafIndex), RowFault> {
         let citable = grants.iter().filter(|grant| grant.is_citable_by(record));
         let ranked = |grant: &Self| (grant.fit(record), grant.is_grantees(), grant.leaf);
@@ -241,7 +242,8 @@ impl Grant {
     }
 
     fn is_citable_by(&self, record: &Record) -> bool {
-        // A processor's other accesses are none of the grantee's business.
+        // A citation lets the grantee read the record. So a processor cites a grant only for the data sets
+        // that it lists.
         let is_processed = || self.is_readable() && self.fit(record) >= Fit::DataSet;
         if !self.is_grantees() && (matches!(record.body, Some(Body::LicenceUsed(_))) || !is_processed()) {
             return false;

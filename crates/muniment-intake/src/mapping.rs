@@ -98,12 +98,12 @@ pub struct Mapping {
     fields: Vec<String>,
     /// The default substitute for a text that the ledger refuses, if the source has none that it accepts.
     refused: Option<Template>,
-    /// Whether the texts that it compares values with are the same in every spelling.
+    /// Whether the mapping's own texts in `equals` and `values` are the same in every release's spelling.
     pub(crate) compares_plain_texts: bool,
     /// The row's fields whose values the conditions of its sources compare.
     compared_fields: Vec<String>,
-    /// The mapping with its `former` sources, newest first.
-    pub(crate) formers: Vec<Self>,
+    /// The earlier versions of this mapping, one for each `former` table, newest first.
+    pub(crate) former_versions: Vec<Self>,
     /// In a former mapping, the fields whose sources differ from those of the next newer one.
     changed: Vec<&'static str>,
     /// Whether it describes an access before it happens ([`Self::for_planned`]).
@@ -184,7 +184,8 @@ impl Mapping {
         self.rules.retain(|rule| rule.target.path != TERMINAL.path);
         self.rules.push(Rule::constant(TERMINAL, name));
         self.needs_terminal = false;
-        self.formers = self.formers.into_iter().map(|former| former.with_terminal(name)).collect();
+        self.former_versions =
+            self.former_versions.into_iter().map(|former| former.with_terminal(name)).collect();
         self
     }
 
@@ -271,8 +272,8 @@ impl Mapping {
         matches!(self.kind, Kind::CataloguePublished | Kind::AuthorisationGranted)
     }
 
-    /// Whether this former mapping certainly fills its changed fields from a row as the next `newer` one
-    /// does, in any spelling of a field. That is much cheaper to find out than its whole record.
+    /// Whether this former mapping certainly gives a row the same values as `newer`, the next version, in the
+    /// fields whose sources changed, and in every spelling. This is much cheaper than building the record.
     pub(crate) fn agrees_with(&self, newer: &Self, fields: &Fields, import: &Import) -> bool {
         let changed_part = |mapping: &Self| {
             let mut record = Record { body: empty_body(self.kind), ..Record::default() };
@@ -311,7 +312,7 @@ impl Mapping {
             };
             Some((rule.target.path, constant))
         };
-        self.formers.last().unwrap_or(self).rules.iter().filter_map(of_rule).collect()
+        self.former_versions.last().unwrap_or(self).rules.iter().filter_map(of_rule).collect()
     }
 
     /// The row fields that the mapping reads. No other field is decoded.
@@ -363,7 +364,7 @@ impl Mapping {
 
     /// Whether there is another substitute for a field that the ledger refused in `record`. `refused` lists
     /// the earlier refusals. There is none if the mapping's own text causes the refusal, because the value of
-    /// every row would then be withheld.
+    /// every row would then be replaced.
     pub(crate) fn has_substitute(
         &self,
         field: &str,
@@ -397,7 +398,7 @@ impl Mapping {
     }
 
     /// The number of fields whose values were replaced, given these refusals.
-    pub(crate) fn withheld(&self, refused: &[String]) -> u64 {
+    pub(crate) fn count_replaced(&self, refused: &[String]) -> u64 {
         self.rules.iter().map(|rule| u64::from(rule.refusals(refused) > 0)).sum()
     }
 
@@ -419,7 +420,8 @@ impl Mapping {
         if !checked.cite(record, grants.map_or(&[], Vec::as_slice)) {
             return cited;
         }
-        // The check cannot count requests that are not recorded yet, so its grant may have no room left.
+        // The check cannot count requests that are not recorded yet, so the quota of its grant may be spent.
+        // Put that grant first, and keep the others as alternatives.
         let first = notes.allowances.iter().position(|it| Some(it.leaf) == checked.grant);
         match first.filter(|_| takes_rows) {
             Some(first) => notes.allowances[..=first].rotate_right(1),

@@ -101,13 +101,15 @@ pub struct Row {
     pub end: Option<Box<Record>>,
     /// The holder of the licence that `record` issues, for comparing tags of other years.
     pub holder: Option<Person>,
-    /// What its tags were before the year's key was replaced.
+    /// The tags that the row's persons had before the year's tag key was replaced.
     pub earlier_tags: EarlierTags,
-    /// The log's exchange ID, if it is refused or imitates a generated ID. Then do not use that in `record`.
+    /// The log's exchange ID, if the ledger refuses it or it starts like one of the importer's own, such as
+    /// `import-row:7`. The caller must then replace the ID in `record` by a keyed hash of these bytes.
     pub refused_id: Option<Vec<u8>>,
-    /// The records that earlier imports may have made of the row, newest first.
+    /// The row's former records: those that earlier imports may have made of it, newest first.
     pub formers: Vec<Former>,
-    /// Why it must not be written: its citation or its tags are unknown. It can still be recognised.
+    /// Why the row must not be written: its citation or its tags could not be determined. That is no error if
+    /// the ledger already has the row.
     pub unwritable: Option<Box<RowError>>,
     /// The authorisations that cover it, if quotas decide which to cite. The record cites the first.
     pub allowances: Vec<crate::Allowance>,
@@ -120,16 +122,16 @@ pub struct Row {
 /// Pairs of a record's tag, and the same person's tag under one of that year's keys.
 pub type EarlierTags = Vec<(Vec<u8>, [u8; 32])>;
 
-/// A row as read with an earlier release's spelling, an earlier rules version or the mapping's `former`
-/// sources. A ledger that has this record has the row.
+/// A former record of a row: what the row gives with an earlier release's spelling, an earlier rules version
+/// or the mapping's `former` sources. If the ledger has this record, the row was already imported.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Former {
     /// The record.
     pub record: Record,
     /// As [`Row::refused_id`].
     pub refused_id: Option<Vec<u8>>,
-    /// Whether the same mapping may have made this record, under other grants or in an earlier release.
-    /// Otherwise a record that this mapping wrote stands for another row.
+    /// Whether the current mapping may also have made this record of the row, under other grants or in an
+    /// earlier release. If not, an equal record that the current mapping wrote came from a different row.
     pub is_variant: bool,
 }
 
@@ -154,8 +156,8 @@ pub struct Rows {
     /// Whether enough lines confirm the encoding that the file is read in.
     is_settled: bool,
     writing: Writing,
-    /// The parsed first line, if this is a rejects file.
-    kept: Option<Kept>,
+    /// The first line that marks a rejects file, parsed into a `Kept`. `None` for an ordinary log.
+    rejects_marker: Option<Kept>,
     is_container_log: bool,
     /// The position line before the current row, in a rejects file.
     position_line: Vec<u8>,
@@ -166,14 +168,15 @@ pub struct Rows {
     number: u64,
     skipped: u64,
     without_selector: u64,
-    remarks: u64,
+    /// The number of lines skipped as a container's other output: see [`Self::remarks`].
+    other_output: u64,
     /// The number of lines skipped because the mapping's `remark` matches.
-    declared_remarks: u64,
+    remark_lines: u64,
     /// The number of lines that look like rows but are not in the mapping's `stream`.
-    strays: u64,
-    withheld: u64,
+    rows_in_other_stream: u64,
+    replaced_values: u64,
     fallbacks: u64,
-    serials: u64,
+    replaced_serial_ids: u64,
     /// The remaining records of the current row, if the mapping has `each`.
     further: std::vec::IntoIter<Reading>,
     ended: bool,
@@ -250,7 +253,7 @@ impl Rows {
             likely_encoding: other,
             is_settled,
             writing,
-            kept,
+            rejects_marker: kept,
             is_container_log: layout.container == Share::All,
             position_line: Vec::new(),
             may_grow: false,
@@ -258,12 +261,12 @@ impl Rows {
             number: 0,
             skipped: 0,
             without_selector: 0,
-            remarks: 0,
-            declared_remarks: 0,
-            strays: 0,
-            withheld: 0,
+            other_output: 0,
+            remark_lines: 0,
+            rows_in_other_stream: 0,
+            replaced_values: 0,
             fallbacks: 0,
-            serials: 0,
+            replaced_serial_ids: 0,
             further: Vec::new().into_iter(),
             ended: false,
         })
@@ -273,7 +276,7 @@ impl Rows {
     /// ending is then an unfinished row. Rejects files never grow.
     #[must_use]
     pub fn growing(mut self, may_grow: bool) -> Self {
-        self.may_grow = may_grow && self.kept.is_none();
+        self.may_grow = may_grow && self.rejects_marker.is_none();
         self
     }
 
@@ -288,7 +291,7 @@ impl Rows {
     /// rejects file, whose rows the ledger did not have.
     #[must_use]
     pub const fn is_rejects_file(&self) -> bool {
-        self.kept.is_some()
+        self.rejects_marker.is_some()
     }
 
     /// Whether this is a container log, or has rows from one. Its rejects file must then be marked with
@@ -322,27 +325,28 @@ impl Rows {
         self.without_selector
     }
 
-    /// The number of skipped lines that are a container's output on stderr or outside the mapping's `stream`.
+    /// The number of "remarks": lines skipped as a container's other output, on stderr or outside the
+    /// mapping's `stream`. Lines that match the mapping's `remark` pattern are not included.
     #[must_use]
     pub const fn remarks(&self) -> u64 {
-        self.remarks
+        self.other_output
     }
 
     /// Whether no row was found and the skipped lines do not explain that, so the mapping is probably wrong.
     /// In a quiet hour it is normal that no row has the value that `only` selects, or all match `remark`.
     #[must_use]
     pub const fn lacks_rows(&self) -> bool {
-        let suspect = self.without_selector + self.remarks;
+        let suspect = self.without_selector + self.other_output;
         self.number == 0
             && suspect > 0
-            && suspect + self.declared_remarks == self.skipped
-            && (self.declared_remarks == 0 || self.without_selector > 0 || self.strays > 0)
+            && suspect + self.remark_lines == self.skipped
+            && (self.remark_lines == 0 || self.without_selector > 0 || self.rows_in_other_stream > 0)
     }
 
-    /// The number of values so far that the ledger refuses and the mapping replaced.
+    /// The number of values so far that the ledger would refuse, and that were replaced or left out.
     #[must_use]
     pub const fn withheld(&self) -> u64 {
-        self.withheld
+        self.replaced_values
     }
 
     /// The number of rows so far in which a field took a constant, because they lack its optional source.
@@ -351,10 +355,11 @@ impl Rows {
         self.fallbacks
     }
 
-    /// The number of exchange IDs so far that were withheld, and that rules version 3 would accept.
+    /// The number of replaced exchange IDs so far that are serial numbers, such as `340100-20261216-0005`.
+    /// Rules before version 3 mistake them for resident numbers.
     #[must_use]
     pub const fn serials(&self) -> u64 {
-        self.serials
+        self.replaced_serial_ids
     }
 
     /// The number of runs of NUL bytes found so far in place of rows.
@@ -395,8 +400,9 @@ impl Rows {
         self.digests.digest()
     }
 
-    /// The same digest for each file that could have started within a recent multi-part row of a container
-    /// log. Such a file existed if the log was rotated there and this file is the concatenation.
+    /// Alternatives to [`Self::digest`] for a container log that was concatenated from rotated files. A
+    /// runtime writes a long row in parts, and a rotation can fall between two of them. For each such point
+    /// in the recent rows, this gives the digest that the current row has in a file that starts there.
     pub fn digests_if_rotated(&self) -> impl Iterator<Item = Hash> {
         self.digests.if_rotated()
     }
@@ -454,15 +460,15 @@ impl Rows {
 
     /// Counts the current line as skipped and returns true, if it is other server output and not a row.
     fn skip_if_not_row(&mut self, may_be_tail: bool) -> bool {
-        let is_declared = self.is_declared_remark();
+        let is_declared = self.matches_remark();
         let is_elsewhere = !is_declared && self.is_in_other_stream();
-        if !(is_declared || is_elsewhere || !may_be_tail && self.is_remark()) {
+        if !(is_declared || is_elsewhere || !may_be_tail && self.is_stderr_output()) {
             return false;
         }
         self.skipped += 1;
-        self.declared_remarks += u64::from(is_declared);
-        self.remarks += u64::from(!is_declared);
-        self.strays += u64::from(is_elsewhere && self.looks_like_row());
+        self.remark_lines += u64::from(is_declared);
+        self.other_output += u64::from(!is_declared);
+        self.rows_in_other_stream += u64::from(is_elsewhere && self.looks_like_row());
         true
     }
 
@@ -520,8 +526,9 @@ impl Rows {
         let readings = readings.map_err(|fault| self.mapping.without_fallback(fault))?;
         self.fallbacks += u64::from(readings.iter().any(|reading| reading.notes.is_fallback));
         for reading in &readings {
-            self.withheld += reading.withheld;
-            self.serials += u64::from(reading.is_serial && self.import.rules < RulesVersion::PARTIES);
+            self.replaced_values += reading.replaced_values;
+            self.replaced_serial_ids +=
+                u64::from(reading.has_serial_id && self.import.rules < RulesVersion::PARTIES);
         }
         self.further = readings.into_iter();
         Ok(self.further.next())
@@ -553,7 +560,7 @@ impl Iterator for Rows {
             // Rejects files may have been concatenated.
             match Kept::of(self.raw()).filter(|_| self.is_rejects_file()) {
                 None => {}
-                same if same == self.kept => continue,
+                same if same == self.rejects_marker => continue,
                 Some(_) => return Some(Err(self.stop(|file, line| FileError::Joined { file, line }))),
             }
             // Concatenated CSV files repeat their headers, and spreadsheets leave empty rows.

@@ -271,7 +271,7 @@ impl RowReader {
         }
         Ok(Some(match end {
             End::TooLong(lines) => Err(RowFault::LongRow { lines }),
-            // The rest of it was dropped.
+            // The bytes beyond `TEXT_BYTES_MAX` were dropped.
             _ if self.raw.len() >= TEXT_BYTES_MAX => Err(RowFault::FarTooLarge),
             _ if is_too_large => Err(RowFault::TooLarge { bytes_max }),
             End::Line | End::File => Ok(()),

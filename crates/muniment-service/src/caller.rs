@@ -11,7 +11,8 @@ use crate::rights::Reader;
 /// An outside caller's name is this and its certificate's SHA-256. No name in a certificate has a colon.
 const OUTSIDE_PREFIX: &str = "outside:";
 
-/// A caller whose certificate its bureau's CA has issued, or the ledger pins to its bureau.
+/// An authenticated caller. Either its bureau's CA issued its certificate, or it has an outside certificate
+/// that the ledger pins to that bureau.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Caller {
     pub(crate) bureau: BureauNumber,

@@ -1,9 +1,10 @@
-//! Gets a member's verdict on a request, and finds a claimed time at which its record will get the same.
+//! Gets a member's verdict on a request, and chooses the time that the request's record will claim, so that
+//! the record gets the same verdict.
 //!
-//! A change of a grant counts from when the leader accepted it, which is before any check can see it. So an
-//! allowed request claims a span that reaches back to before all changes that the check cannot have seen: the
-//! rules judge a span by its best instant. A denied request claims the earliest instant of that span that has
-//! its verdict, so that those changes cannot clear its flags.
+//! A change to a grant, such as a revocation, applies from when the leader accepted it, which is before any
+//! check can see it. So an allowed request claims a time span that starts before every change that the check
+//! may have missed: the rules judge a span by its most favourable instant. A denied request claims the
+//! earliest instant of that span that gets the same verdict, so that a missed change cannot clear its flags.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -48,12 +49,12 @@ struct Plan {
 struct Judged {
     verdict: Verdict,
     at: UnixMillis,
-    /// The leaves that the member had.
+    /// The size of the member's tree when it gave the verdict.
     size: TreeSize,
 }
 
 impl Judge {
-    /// Fails with the finding if there is no verdict.
+    /// If there is no verdict, the error is the `Finding` to respond with.
     pub(super) async fn decide(
         &self,
         source: &Source,
@@ -67,8 +68,8 @@ impl Judge {
         if first.verdict == Verdict::NONE {
             return Ok(self.allow(&plan, &first));
         }
-        // Another grant may cover the request: a newer one than the last refresh found, or one that this
-        // machine's clock puts out of force.
+        // Another grant may cover the request: one recorded since the last refresh, or one that is in force
+        // by the member's clock but not by this machine's. So choose again, at the member's time.
         let current = match self.freshness {
             Freshness::Linearizable => {
                 self.grants.current().await.map_err(|it| Finding::undecided(it.message))?

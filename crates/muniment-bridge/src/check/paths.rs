@@ -27,16 +27,17 @@ const NEVER_ALLOWED: [&str; 4] = ["\\", "#", "%5c", "%00"];
 /// The most times that a path may have been percent-encoded.
 const ENCODINGS_MAX: usize = 4;
 
-/// Whether a request's path is ambiguous. No allowed mark can hide a dot segment, which leaves the route.
+/// Whether a request's path is ambiguous. A dot segment can lead out of the route, so it is ambiguous even
+/// behind an allowed mark, as in `/a/..%2Fb`.
 pub(super) fn is_ambiguous(uri: &[u8], allowed: &[Mark]) -> bool {
     let path = String::from_utf8_lossy(uri).split('?').next().unwrap_or_default().to_ascii_lowercase();
     let has_mark = MARKS.iter().any(|(text, mark)| !allowed.contains(mark) && path.contains(text));
-    // What a backend sees that decodes more than once.
+    // The path as a backend sees it if it decodes repeatedly: `%252e` becomes `.`.
     let decoded = (0..ENCODINGS_MAX).fold(path, |path, _| decode(&path));
     let is_dots = |segment: &str| matches!(segment.split(';').next(), Some("." | ".."));
     has_mark
         || !decoded.starts_with('/')
-        // A URL parser takes what follows for a host.
+        // A URL parser reads `//a/b` as the host `a` and the path `/b`.
         || decoded.starts_with("//")
         || decoded != decode(&decoded)
         || decoded.split('/').any(is_dots)

@@ -1,4 +1,4 @@
-//! Turns a gateway's call into the row that it would log, as far as that is known before it serves.
+//! Builds the log row for a request that a gateway asks about, from the fields known before it is served.
 
 use http::{HeaderMap, HeaderName, HeaderValue};
 use percent_encoding::percent_decode_str;
@@ -33,7 +33,8 @@ pub(super) fn row(
     Ok((row, is_ambiguous(uri, &check.allow_in_paths)))
 }
 
-/// Reads the caller's URI only from where this gateway puts it. Some pass on all of the caller's headers.
+/// Returns the route and the caller's URI. It reads the URI only from where this kind of gateway puts it:
+/// some gateways pass on all of the caller's headers, so the caller could forge any other.
 fn route_and_uri<'a>(
     gateway: Gateway,
     rest: &'a str,
@@ -57,7 +58,7 @@ fn route_and_uri<'a>(
     }
 }
 
-/// The value of a header. Gateway and backend may each take another one of several.
+/// The value of a header. Fails if it is repeated, because gateway and backend might use different values.
 fn single<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Result<Option<&'a [u8]>, String> {
     let mut values = headers.get_all(name).iter().map(HeaderValue::as_bytes);
     match (values.next(), values.next()) {

@@ -37,7 +37,8 @@ pub(super) fn rows(json: &str, reads_json: bool) -> Option<Opened> {
     for record in scopes.flat_map(|it| it.log_records.iter().flatten()) {
         let body = serde_json::from_str::<Value>(record.get()).map_or(Value::Null, |it| plain(&it["body"]));
         match body {
-            // A body of several lines would become several rows, of which a caller may have written some.
+            // A body of several lines would become several rows, and a caller could forge one by sending a
+            // line break.
             Value::String(row) if !row.trim_end().contains('\n') => {
                 opened.lines.extend([row.trim_end().as_bytes(), b"\n"].concat());
             }

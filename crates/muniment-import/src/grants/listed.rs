@@ -27,7 +27,7 @@ pub(super) struct Listed {
     pub(super) is_readable: Option<bool>,
 }
 
-/// The authorisations so far. It is valid until names or roles change.
+/// The authorisations that were read so far. Start a new list when the owners of names or the roles change.
 #[derive(Debug, Default)]
 pub struct GrantList {
     pub(super) grants: BTreeMap<LeafIndex, Listed>,
@@ -35,13 +35,15 @@ pub struct GrantList {
     pub(super) ownerless: BTreeMap<(String, String), LeafIndex>,
     /// The last record that was added.
     pub(super) last: Option<(LeafIndex, UnixMillis)>,
-    /// Whether a change was withheld.
+    /// Whether a member withheld the content of a change, such as a revocation, from this bureau.
     pub(super) lacks_changes: bool,
-    /// Whether an amendment may have made the bureau a processor, and so opened withheld changes to it.
+    /// Whether the list must be read again: an amendment has made the bureau a processor, so it may now be
+    /// allowed to read changes that were withheld.
     pub(super) is_outdated: bool,
     /// The records and bytes of each other bureau.
     sizes: BTreeMap<BureauNumber, [usize; 2]>,
-    /// The bureaus that have too many, and of which none is kept. A part could lack a revocation.
+    /// The bureaus whose grants exceed `FOREIGN_MAX`. All their grants are dropped, because a partial list
+    /// could lack a revocation.
     pub(super) unlisted: BTreeSet<BureauNumber>,
 }
 

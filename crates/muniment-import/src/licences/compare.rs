@@ -1,8 +1,8 @@
 //! Decides which records bring the ledger up to date with a row.
 //!
-//! A row does not say whether it is newer than what the ledger has. A renewal is taken as newer, since a
-//! missing one would flag honest uses. Shorter terms are not, for the same reason. A suspension is lifted
-//! only if the user says that the export is newer.
+//! A row does not say whether it is newer than what the ledger has. A renewal is assumed to be newer, because
+//! ignoring it would flag honest uses. A shorter validity is assumed to be older, because applying it wrongly
+//! would flag them too. A suspension is lifted only if `--exported` shows that the row is newer.
 
 use std::io;
 
@@ -62,7 +62,8 @@ pub(super) enum Conflict {
     SuspensionEnd,
 }
 
-/// What to do about a row. A conflict in its terms does not hold back its end, nor the reverse.
+/// The records to write for a row, and its conflict. It can have both: a conflict in the terms does not hold
+/// back a suspension or revocation, nor the reverse.
 #[derive(Default)]
 pub(super) struct Plan {
     pub(super) records: Vec<Record>,
@@ -84,7 +85,7 @@ struct Licence {
     issue: Option<Issue>,
     /// Oldest first.
     terms: Vec<Terms>,
-    /// Those that are not replaced.
+    /// The suspensions that no later one has replaced.
     suspensions: Vec<Suspension>,
     replaced_suspensions: Vec<Period>,
     revoked_from: Option<UnixMillis>,
@@ -144,7 +145,7 @@ impl Comparison<'_> {
             (Some((record, _)), None) if !is_revoked => {
                 plan.records.push(record.clone());
                 if self.can_lift() {
-                    // The issue replaces all that the ledger has.
+                    // The new issue replaces everything that the ledger has about this licence.
                     self.licence = Licence::default();
                 }
             }
@@ -173,7 +174,7 @@ impl Comparison<'_> {
             plan.conflict = Some(Conflict::Revoked);
         } else {
             plan.add(listed.as_ref().map_or(Ok(false), |period| self.lacks_suspension(period)).map(to_end));
-            // The others must stay if the row's own suspension cannot replace them.
+            // If the row's own suspension cannot be recorded, the ledger's suspensions must not be lifted.
             let is_held = matches!(plan.conflict, Some(Conflict::SuspensionEnd | Conflict::Overtaken));
             if let Some((record, issue)) = current.filter(|_| !is_held) {
                 plan.add(self.lift(record, issue, listed.map(|period| period.from)));
@@ -182,16 +183,16 @@ impl Comparison<'_> {
         plan
     }
 
-    /// Fails if the row may be about another licence with this number, or about an earlier term of this one.
-    /// Nothing of such a row may end the licence.
+    /// Fails if the row may be about another licence with this number, or about an earlier validity period of
+    /// this one. Such a row must not suspend or revoke the licence.
     fn check_identity(
         &self,
         row: &LicenceIssued,
         holder: Option<&Person>,
         issued: Issue,
     ) -> Result<(), Conflict> {
-        // A renewal can have another year of issue, and so another tag. The first year's key may be
-        // destroyed.
+        // Tag keys are yearly, and a renewal can have another year of issue. So tag the holder for the year
+        // of the recorded issue. If that year's key was destroyed, the holder is not compared.
         let tags = || self.import.tag_keys.as_ref()?.tags_in(holder?, issued.year?).ok();
         let valid = Period::of(row.valid.as_ref());
         let is_later = |terms: &Terms| terms.valid.from > valid.from && terms.valid.until > valid.until;
@@ -206,8 +207,8 @@ impl Comparison<'_> {
         }
     }
 
-    /// What a row with another holder or type adds to the number's validity. Uses name only the number, so
-    /// they would otherwise be flagged.
+    /// For a row with another holder or type, the records that extend the validity or lift a suspension. They
+    /// are written despite the conflict: uses name only the number, and would otherwise be flagged.
     fn extend(&self, record: &Record, row: &LicenceIssued, issued: Issue, is_in_force: bool) -> Vec<Record> {
         let (until, mut records) = (Period::of(row.valid.as_ref()).until, Vec::new());
         if let Some(current) = self.licence.terms.last().filter(|it| it.valid.until < until) {
@@ -241,7 +242,8 @@ impl Comparison<'_> {
             new.valid.from = current.valid.from;
         }
         if new == *current {
-            // The submitter of a change may have chosen a digest that no row gives.
+            // Digests are compared only if the licence was never changed: a `licence_changed` record that was
+            // submitted directly may have a digest that no row gives.
             return match (earlier, self.known.hash(&row.digest) == issued.digest) {
                 ([], _) if is_early => Err(Conflict::Older),
                 ([], false) => Err(Conflict::Digest),

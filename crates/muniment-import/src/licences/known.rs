@@ -37,7 +37,7 @@ const FLAG: u32 = 8;
 const HAS_NEXT: u32 = 16;
 const YEAR_SHIFT: u32 = 16;
 
-/// What the ledger judges a licence's uses by.
+/// The terms against which the ledger checks each use of a licence.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Terms {
     pub(super) valid: Period,
@@ -119,7 +119,8 @@ impl Fact {
 pub(super) struct Known<'a> {
     table: Tally<8>,
     key: ImportKey,
-    /// Which names are one issuer. Before rules version 3, each name is its own.
+    /// Resolves an issuer's several names to one. `None` before rules version 3, where each name is a
+    /// separate issuer.
     owners: Option<&'a Owners>,
     bureau: BureauNumber,
 }

@@ -104,7 +104,8 @@ impl Reader {
 
     fn bad_row(&mut self, error: &RowError, rows: &Rows, source: &Source) -> anyhow::Result<()> {
         if rows.is_rejects_file() && matches!(error.fault, RowFault::LongRow { .. }) {
-            // Stop, so that the file is not replaced without the rows within this one.
+            // Stop the import. Otherwise the rejects file would be replaced, and the rows that this overlong
+            // row spans would be lost.
             return Err(Unusable(error.to_string()).into());
         }
         let text = if can_save(&error.fault) { self.text(rows)? } else { None };

@@ -74,7 +74,8 @@ impl Mapping {
             }
             _ => return Ok(None),
         };
-        // A fault in the number is the issue's, although the end would show it too.
+        // Check the issue first. The suspension or revocation repeats its number, and would otherwise be
+        // blamed for an invalid one.
         record::check(record, None).map_err(|error| self.refusal(error))?;
         let mut end = Record { body: Some(end_of(issue, kind)), ..record.clone() };
         for rule in self.ends.iter().filter(|(of, _)| *of == kind).flat_map(|(_, rules)| rules) {
@@ -101,7 +102,8 @@ impl Mapping {
         (Some(field), if is_personal { RowFault::PersonalNumber } else { RowFault::Refused(detail) })
     }
 
-    /// Replaces the usual remedy for a missing value, which is a fallback. For a licence it would be a guess.
+    /// For licences, turns a missing value into `RowFault::Required`. The usual message recommends a fallback
+    /// value, which for a licence would be a guess.
     pub(crate) fn without_fallback(&self, (field, fault): Fault) -> Fault {
         let is_required = self.is_for_licences() && matches!(fault, RowFault::Missing | RowFault::Blank);
         (field, if is_required { RowFault::Required } else { fault })

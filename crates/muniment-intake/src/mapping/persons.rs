@@ -31,7 +31,7 @@ struct Found {
     /// The values that the identifiers were made from, in upper case, and whether callers choose each.
     values: Vec<(String, bool)>,
     /// Whether an invalid identifier was left out.
-    is_withheld: bool,
+    has_omitted: bool,
 }
 
 impl Mapping {
@@ -55,7 +55,7 @@ impl Mapping {
         }
         let keys = import.tag_keys.as_ref().ok_or_else(|| in_target(RowFault::NoTagKeys))?;
         let time = UnixMillis(record.occurred_at.unwrap_or_default().from_ms);
-        let (mut tags, mut is_withheld) = (BTreeSet::new(), found.is_withheld);
+        let (mut tags, mut has_omitted) = (BTreeSet::new(), found.has_omitted);
         let are_chosen = found.values.iter().any(|(_, is_chosen)| *is_chosen);
         for person in &found.persons {
             let tag = Vec::from(keys.tag(person, time).map_err(|error| in_target(RowFault::TagKey(error)))?);
@@ -66,17 +66,18 @@ impl Mapping {
                 notes.earlier_tags.extend(all.into_iter().map(|earlier| (tag.clone(), earlier)));
                 tags.insert(tag);
             } else if are_chosen {
-                is_withheld = true;
+                has_omitted = true;
             } else {
                 return Err(in_target(RowFault::TooManyPersons));
             }
         }
         set(record, tags.into_iter().collect());
-        Ok(is_withheld)
+        Ok(has_omitted)
     }
 
-    /// A field of a record in which a caller has repeated a person's identifier, and which is to be replaced
-    /// like a value that the ledger refuses. An identifier in any other field is the mapping's fault.
+    /// The record's field, such as `purpose`, in which a caller has repeated a person's identifier. Its value
+    /// is then replaced like one that the ledger refuses. If callers control neither the identifier nor the
+    /// field, the mapping is at fault and this returns `None`.
     pub(crate) fn repeats_person(&self, fields: &Fields, record: &Record) -> Option<&'static str> {
         let found = Found::of(self.persons.as_ref()?, fields).ok()?;
         let (field, is_chosen) = self.exposing(&found, record)?;
@@ -90,8 +91,8 @@ impl Mapping {
         found.values.iter().any(|(value, _)| value.len() >= SEARCHED_BYTES_MIN && upper.contains(value))
     }
 
-    /// A field that has an identifier as text, and whether callers choose that identifier. The ledger's own
-    /// checks know only some schemes.
+    /// The first field of the record that contains a person's identifier in plain text, and whether callers
+    /// choose that identifier. The ledger's own checks detect only some identifier schemes.
     fn exposing(&self, found: &Found, record: &Record) -> Option<(&'static str, bool)> {
         let searched = found.values.iter().filter(|(value, _)| value.len() >= SEARCHED_BYTES_MIN);
         // A template percent-encodes a value.
@@ -118,7 +119,7 @@ impl Found {
         {
             match found.add_source(source, source.converted(fields).as_ref().unwrap_or(fields)) {
                 Err((_, RowFault::Missing)) if source.optional => {}
-                Err((_, RowFault::TooManyPersons)) if source.refused.is_some() => found.is_withheld = true,
+                Err((_, RowFault::TooManyPersons)) if source.refused.is_some() => found.has_omitted = true,
                 Ok(()) if rule.target.path == HOLDER_TAG => break,
                 added => added?,
             }
@@ -161,7 +162,7 @@ impl Found {
             ) => {
                 return Err(fault);
             }
-            Err(_) if source.refused.is_some() => self.is_withheld = true,
+            Err(_) if source.refused.is_some() => self.has_omitted = true,
             Err(fault) => return Err(fault),
         }
         Ok(())

@@ -22,8 +22,8 @@ impl Mapping {
     /// derives the parties, data set, purpose and citation as this one does. The record states one
     /// row, so that a spent quota shows.
     ///
-    /// # Errors
-    /// If such a row could be judged otherwise than the log's, with the remedy.
+    /// If the check could judge a request differently from its logged row, for example because `fields` lacks
+    /// the source of the consumer. The message has the remedy.
     pub fn for_planned(&self, fields: &[&str]) -> Result<Self, String> {
         if self.kind != Kind::AccessExecuted {
             return Err("only a mapping of the kind access_executed can be checked".to_owned());
@@ -46,7 +46,7 @@ impl Mapping {
         }
         let mut planned = Self { format: Format::JsonLines, is_planned: true, ..self.clone() };
         planned.rules.retain(|rule| is_decisive(rule) || KNOWN.contains(&rule.target.path));
-        (planned.only, planned.formers) = (Vec::new(), Vec::new());
+        (planned.only, planned.former_versions) = (Vec::new(), Vec::new());
         (planned.rows, planned.numbered_list, planned.remark, planned.joined) = (None, None, None, None);
         (planned.encoding, planned.container, planned.stream) = (None, None, None);
         (planned.historic, planned.persons) = (false, None);

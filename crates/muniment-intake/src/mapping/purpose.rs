@@ -7,8 +7,8 @@ use crate::rows::Import;
 
 /// Replaces a purpose by `substitute`, unless it has the form of a code or a grant of its consumer names it.
 ///
-/// A later grant may name it, and the row then maps to another record. So this returns the purpose that it
-/// did not choose, if grants decided.
+/// A later grant may name the purpose, and the same row then maps to another record. So if the grants
+/// decided, this returns the value that was not chosen, and the row can be recognised by either.
 pub(super) fn restrict(record: &mut Record, substitute: &str, import: &Import) -> Option<String> {
     let Some(Body::AccessExecuted(access)) = &mut record.body else { return None };
     if access.purpose.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.:".contains(&byte)) {

@@ -100,9 +100,10 @@ fn mapping(table: &DeTable<'_>, text: &str) -> Located<Mapping> {
     let kind: Kind = name_of("kind", needed("kind")?, &kinds)?;
     let rules = rules_of(table, kind, false)?;
     let ends = ends_of(table, kind, (needed("body")?, &rules))?;
-    let formers = table.get("former").map_or(Ok(Vec::new()), |formers| formers_of(formers, kind))?;
+    let former_rules = table.get("former").map_or(Ok(Vec::new()), |value| former_rules_of(value, kind))?;
     let only = table.get("only").map_or(Ok(Vec::new()), conditions)?;
-    let all = rules.iter().chain(formers.iter().flatten()).chain(ends.iter().flat_map(|(_, rules)| rules));
+    let all =
+        rules.iter().chain(former_rules.iter().flatten()).chain(ends.iter().flat_map(|(_, rules)| rules));
     let mut fields: Vec<String> = all.flat_map(|rule| &rule.sources).flat_map(Source::reads).collect();
     fields.extend(only.iter().flat_map(Condition::parts).map(|condition| condition.field.clone()));
     let each = table.get("each").map(|value| each(value, kind)).transpose()?;
@@ -149,11 +150,11 @@ fn mapping(table: &DeTable<'_>, text: &str) -> Located<Mapping> {
         numbered_list: None,
         compares_plain_texts: false,
         compared_fields: Vec::new(),
-        formers: Vec::new(),
+        former_versions: Vec::new(),
         changed: Vec::new(),
         is_planned: false,
     };
-    Ok(with_formers(mapping, formers))
+    Ok(with_former_versions(mapping, former_rules))
 }
 
 /// Checks a mapping for licences, and reads the rules of its tables `suspended` and `revoked`.
@@ -214,7 +215,7 @@ fn rules_of(table: &DeTable<'_>, kind: Kind, is_former: bool) -> Located<Vec<Rul
 }
 
 /// Reads the rules of one table `former`, or of each in a list.
-fn formers_of(value: &Value<'_>, kind: Kind) -> Located<Vec<Vec<Rule>>> {
+fn former_rules_of(value: &Value<'_>, kind: Kind) -> Located<Vec<Vec<Rule>>> {
     let former = |value| {
         let table = table_of("former", value)?;
         only_keys(table, &["record", "body"]).and_then(|()| rules_of(table, kind, true))
@@ -228,8 +229,8 @@ fn formers_of(value: &Value<'_>, kind: Kind) -> Located<Vec<Vec<Rule>>> {
         .collect()
 }
 
-/// Adds a mapping's former versions. Each is a change to the one before it in the list.
-fn with_formers(mut mapping: Mapping, formers: Vec<Vec<Rule>>) -> Mapping {
+/// Builds a mapping's earlier versions. Each `former` table overrides fields of the next newer version.
+fn with_former_versions(mut mapping: Mapping, former_rules: Vec<Vec<Rule>>) -> Mapping {
     // Tags do not identify a row, so their sources are kept apart, and their former ones do not matter.
     let has_tags = |rule: &Rule| matches!(rule.target.slot, Slot::Tags(_));
     mapping.persons = mapping.rules.iter().position(has_tags).map(|at| mapping.rules.remove(at));
@@ -241,7 +242,7 @@ fn with_formers(mut mapping: Mapping, formers: Vec<Vec<Rule>>) -> Mapping {
         earlier.rules.extend(rules);
         earlier.clone().completed()
     };
-    Mapping { formers: formers.into_iter().map(undo).collect(), ..mapping }.completed()
+    Mapping { former_versions: former_rules.into_iter().map(undo).collect(), ..mapping }.completed()
 }
 
 fn format(value: &Value<'_>, row: Option<&Value<'_>>) -> Located<Format> {

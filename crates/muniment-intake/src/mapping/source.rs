@@ -83,7 +83,7 @@ pub(crate) struct Notes {
     pub(crate) logged_at: Option<Time>,
     /// The `free_text` of the source that gave the purpose.
     pub(super) free_text: Option<String>,
-    /// The purpose that the row has under other grants.
+    /// The purpose that the record would have under other grants: the caller's text, or its substitute.
     pub(crate) other_purpose: Option<String>,
     /// A licence's status, one of [`STATUSES`].
     pub(super) status: Option<i32>,
@@ -353,7 +353,7 @@ impl Source {
                 set(record, spelled(value)?);
                 notes.free_text = self.free_text.clone().or(notes.free_text.take());
             }
-            // A row whose check cannot be read is still an access.
+            // An unreadable check result counts as `unchecked`, because the access must still be recorded.
             Slot::Check => {
                 let unchecked = || Checked::without_verdict(Decision::Unchecked, "");
                 notes.checked = Some(value.as_str().and_then(Checked::parse).unwrap_or_else(unchecked));
@@ -365,7 +365,8 @@ impl Source {
             }
             Slot::Number(set) => set(record, number(value)?),
             Slot::Leaf(set) if matches!(self.origin, Origin::GrantedTo(_)) => {
-                // A grant that is not listed may fit better, and citing another would flag the row.
+                // The provider's grants were too many to load. One of them may fit better, and citing another
+                // would flag the row.
                 if Grant::is_provided_by_any(record, &import.unlisted_grantors) {
                     return Err(RowFault::TooManyGrants);
                 }

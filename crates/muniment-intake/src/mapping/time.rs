@@ -119,8 +119,8 @@ fn items(pattern: &str) -> (Vec<Item<'_>>, Precision) {
 }
 
 impl TimeRule {
-    /// Describes a valid pattern, if this one cannot parse times. A pattern with an incomplete time of day
-    /// would turn each time into a whole day.
+    /// If the pattern cannot parse times, returns what a valid one needs, for the error message. A pattern
+    /// with an incomplete time of day is invalid too, because it would turn each time into a whole day.
     pub(super) fn pattern_fault(&self) -> Option<&'static str> {
         let pattern = self.pattern.as_deref()?;
         let has = |is_wanted: fn(&Item<'_>) -> bool| StrftimeItems::new(pattern).any(|item| is_wanted(&item));

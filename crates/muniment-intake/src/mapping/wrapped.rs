@@ -12,8 +12,8 @@ struct Wrapper {
 }
 
 impl Mapping {
-    /// The line within a wrapper. `None` for a line that may be a row itself, whose `log` a caller may have
-    /// chosen.
+    /// Returns the `log` string of a wrapper. `None` if the line may itself be a row: a caller may then have
+    /// chosen its `log` field, and could forge a row with it.
     #[must_use]
     pub fn unwrapped(&self, line: &[u8]) -> Option<String> {
         if !line.trim_ascii_start().starts_with(b"{") || self.have_log() || self.reads_container_log() {
@@ -22,7 +22,7 @@ impl Mapping {
         let Wrapper { log } = serde_json::from_slice(line).ok()?;
         let may_be_row = match &self.format {
             Format::Text(row) => row.is_match(line.trim_ascii_end()),
-            // A wrapper's time may have the same name as a row's.
+            // One mapped field proves nothing, because a wrapper's time may have the same name as a row's.
             _ => {
                 let fields = object(line, &self.fields, Spelling::Current).ok()?;
                 self.fields.iter().filter(|field| fields.get(field).is_some()).count() > 1

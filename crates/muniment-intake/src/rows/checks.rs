@@ -38,14 +38,14 @@ impl Rows {
     }
 
     /// Whether the mapping's `remark` marks the line as not a row.
-    pub(super) fn is_declared_remark(&self) -> bool {
+    pub(super) fn matches_remark(&self) -> bool {
         // A program may begin a sentence with a quoted name.
         let is_one = || matches!(self.check_one_row(), Ok(()) | Err(RowFault::TextAfterQuote));
         self.mapping.is_remark(self.texts.text()) && is_one()
     }
 
     /// Whether the line is on a container's stderr and is other program output, not a row.
-    pub(super) fn is_remark(&self) -> bool {
+    pub(super) fn is_stderr_output(&self) -> bool {
         // A partial row or one in another encoding may also fail to match the pattern.
         let is_whole = || {
             !self.texts.origin.is_incomplete
@@ -58,7 +58,7 @@ impl Rows {
             && (!matches!(self.mapping.format, Format::Text(_)) || is_whole())
     }
 
-    /// Whether it has the outer form of a row.
+    /// Whether the line matches the `row` pattern or, in other formats, starts with a brace.
     pub(super) fn looks_like_row(&self) -> bool {
         let text = self.texts.text();
         match &self.mapping.format {
@@ -201,7 +201,7 @@ impl Rows {
             && serde_json::from_slice::<IgnoredAny>(self.texts.text()).is_ok()
     }
 
-    /// Whether it may be the end of a row whose first parts a container wrote to another file.
+    /// Whether the line may be the end of a row whose first parts a container wrote to another file.
     pub(super) fn may_be_tail(&self) -> bool {
         let text = self.texts.text().trim_ascii();
         let count = |sign: u8| text.iter().filter(|byte| **byte == sign).count();

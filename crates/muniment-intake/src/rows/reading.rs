@@ -21,11 +21,11 @@ pub(super) struct Reading {
     pub(super) refused_id: Option<Vec<u8>>,
     pub(super) formers: Vec<Former>,
     /// Values that were replaced because the ledger refuses them.
-    pub(super) withheld: u64,
-    /// Whether rules before version 3 mistake its exchange ID for a resident number.
-    pub(super) is_serial: bool,
+    pub(super) replaced_values: u64,
+    /// Whether its exchange ID is a serial number that rules before version 3 mistake for a resident number.
+    pub(super) has_serial_id: bool,
     pub(super) notes: Notes,
-    /// Why it cites no authorisation, if it must.
+    /// Why no citation was found, if the mapping requires one.
     uncited: Option<Fault>,
     /// Why its persons cannot be tagged.
     untagged: Option<Fault>,
@@ -52,13 +52,13 @@ impl Reading {
 
 /// Whether a mapping may have made other records of a row than `current` under earlier rules and spellings.
 fn may_have_differed(mapping: &Mapping, fields: &Fields, current: &[Reading]) -> bool {
-    let differs = |reading: &Reading| reading.is_serial || reading.notes.is_respelled;
+    let differs = |reading: &Reading| reading.has_serial_id || reading.notes.is_respelled;
     fields.is_respelled || !mapping.compares_plain_texts || current.iter().any(differs)
 }
 
 /// Whether a row gives one record, the same under all rules and spellings, with no value replaced.
 fn reads_alike(mapping: &Mapping, fields: &Fields, current: &[Reading]) -> bool {
-    matches!(current, [Reading { withheld: 0, .. }]) && !may_have_differed(mapping, fields, current)
+    matches!(current, [Reading { replaced_values: 0, .. }]) && !may_have_differed(mapping, fields, current)
 }
 
 fn with_purpose(record: &Record, purpose: String) -> Record {
@@ -111,8 +111,8 @@ impl Rows {
                 reading.add_former(earlier, false);
             }
         }
-        let newer = std::iter::once(&*self.mapping).chain(&self.mapping.formers);
-        for (mapping, newer) in self.mapping.formers.iter().zip(newer).filter(|_| self.has_formers) {
+        let newer = std::iter::once(&*self.mapping).chain(&self.mapping.former_versions);
+        for (mapping, newer) in self.mapping.former_versions.iter().zip(newer).filter(|_| self.has_formers) {
             if is_plain && mapping.compares_plain_texts && mapping.agrees_with(newer, fields, &self.import) {
                 continue;
             }
@@ -126,7 +126,7 @@ impl Rows {
                     .for_each(|(reading, former)| reading.add_former(former, false));
             }
         }
-        let all = std::iter::once(&*self.mapping).chain(&self.mapping.formers);
+        let all = std::iter::once(&*self.mapping).chain(&self.mapping.former_versions);
         for mapping in all.filter(|mapping| self.has_formers && mapping.compares_decimal(fields)) {
             let mut as_texts = fields.clone();
             as_texts.compares_numbers = false;
@@ -135,7 +135,7 @@ impl Rows {
         }
         for reading in &mut readings {
             match self.mapping.tag(fields, &self.import, &mut reading.record, &mut reading.notes) {
-                Ok(is_withheld) => reading.withheld += u64::from(is_withheld),
+                Ok(has_omitted) => reading.replaced_values += u64::from(has_omitted),
                 Err(fault) => reading.untagged = Some(self.mapping.without_fallback(fault)),
             }
         }
@@ -143,8 +143,8 @@ impl Rows {
         decided.find_map(|reading| reading.uncited.take()).map_or(Ok(readings), Err)
     }
 
-    /// What a mapping made of the row under earlier rules and spellings, newest first. None if they cannot
-    /// differ from `current`, as for most rows.
+    /// What a mapping made of the row under earlier rules and spellings, newest first. Empty if those records
+    /// cannot differ from `current`, as for most rows.
     fn earlier(
         &self,
         mapping: &Mapping,
@@ -155,9 +155,9 @@ impl Rows {
         if !may_have_differed(mapping, fields, current) {
             return Vec::new();
         }
-        let is_serial = current.iter().any(|reading| reading.is_serial);
+        let has_serial_id = current.iter().any(|reading| reading.has_serial_id);
         let spellings = [
-            is_serial.then_some(Spelling::Current),
+            has_serial_id.then_some(Spelling::Current),
             matches!(mapping.format, Format::Csv).then_some(Spelling::Trimmed),
             Some(Spelling::Verbatim),
         ];
@@ -192,7 +192,7 @@ impl Rows {
         rules: RulesVersion,
         is_garbled: bool,
     ) -> Result<Reading, Fault> {
-        let (mut refused, mut formers, mut is_serial) = (Vec::new(), Vec::new(), false);
+        let (mut refused, mut formers, mut has_serial_id) = (Vec::new(), Vec::new(), false);
         loop {
             let (mut record, mut notes) = mapping.record(fields, &self.import, &mut refused, is_garbled)?;
             record.ledger_id = self.import.ledger_id.0.to_vec();
@@ -201,7 +201,7 @@ impl Rows {
             event::mark_missing_id(&mut record);
             let checked = record::check(&record, None).and_then(|()| {
                 record::check_rules(&record, RulesVersion::MEMBERSHIP).or_else(|_| {
-                    is_serial = true;
+                    has_serial_id = true;
                     record::check_rules(&record, rules)
                 })
             });
@@ -214,20 +214,20 @@ impl Rows {
                 formers.extend(notes.other_purpose.take().map(|it| variant(with_purpose(&record, it))));
                 let repeats = mapping.repeats_person(fields, &record);
                 if let Some(field) = repeats.filter(|field| has_substitute(field)) {
-                    // Before the mapping had tags, it recorded the text.
+                    // An import from before the mapping had tags recorded this field unchanged.
                     formers.push(Former { record, refused_id, is_variant: false });
                     refused.push(field.to_owned());
                     continue;
                 }
                 let uncited = mapping.cite(fields, &self.import, &mut record, &mut notes).err();
-                let withheld = mapping.withheld(&refused);
+                let replaced_values = mapping.count_replaced(&refused);
                 return Ok(Reading {
                     record,
                     end,
                     refused_id,
                     formers,
-                    withheld,
-                    is_serial,
+                    replaced_values,
+                    has_serial_id,
                     notes,
                     uncited,
                     untagged: None,

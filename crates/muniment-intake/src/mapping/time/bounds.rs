@@ -44,7 +44,7 @@ impl TimeRule {
             Ok((_, time)) if self.precision.is_none() && time.until_ms < time.from_ms + DAY_MS_MIN => {
                 Err(RowFault::AmbiguousEnd)
             }
-            // A record would mean "no end" by it.
+            // This is the instant 0, which in a record would mean "no end".
             Ok((_, Time { from_ms: 0, until_ms: 0 })) => Err(RowFault::EndsBeforeStart),
             Ok((_, time)) => Ok(time.until_ms.max(time.from_ms)),
         }
@@ -52,7 +52,7 @@ impl TimeRule {
 
     /// Returns a time with its year. A time in 1970 is usually a placeholder, or has the wrong unit.
     fn read_bound(&self, value: &Value) -> Result<(i32, Time), RowFault> {
-        // A day in UTC is not the registry's day.
+        // Require a zone, because the registry's days need not begin at midnight UTC.
         if self.zone.is_none() && matches!(self.precision, Some(Precision::Day | Precision::Month)) {
             return Err(RowFault::NoZone);
         }
