@@ -3,16 +3,17 @@
 use std::collections::BTreeSet;
 
 use muniment_client::LedgerRecord;
-use muniment_core::LeafIndex;
 use muniment_core::follow_up::CaseGround;
 use muniment_core::limits::REPEATED_MAX;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, CaseClosed, Leaf, Record};
+use muniment_core::{BureauNumber, LeafIndex};
 
 use crate::finding::Finding;
 use crate::follow_up::Case;
 use crate::read::Reader;
 use crate::refusal::Refusal;
+use crate::replying::check_seen;
 use crate::reports::{Findings, Selection};
 
 impl Reader<'_> {
@@ -35,6 +36,16 @@ impl Reader<'_> {
     pub fn reviewed_by(&self, leaf: LeafIndex) -> impl Iterator<Item = LeafIndex> {
         let review = self.case(leaf).ok();
         self.cases().filter(move |it| review.is_some_and(|review| review.reviews(it))).map(|it| it.leaf)
+    }
+
+    /// A bureau's replies that name a record or a case, or answer a record through its case.
+    pub fn replies_by(&self, bureau: BureauNumber, leaf: LeafIndex) -> impl Iterator<Item = LeafIndex> {
+        self.context
+            .follow_up
+            .replies_to(leaf)
+            .iter()
+            .filter(move |it| it.bureau == bureau.0)
+            .map(|it| it.leaf)
     }
 
     /// Some cases. A closing is in doubt if its supervisor is a party to any of the records.
@@ -101,7 +112,8 @@ impl Reader<'_> {
         Ok((Record { body, ..Record::default() }, is_party))
     }
 
-    /// The record that closes a case. If it upholds the case, it covers the corrections up to `seen`.
+    /// The record that closes a case. If it upholds the case, it covers the corrections up to `seen`. Also
+    /// returns the accused's records that it upholds without all of their corrections.
     ///
     /// # Errors
     /// If the case is unknown or closed, there are later corrections, or a call fails.
@@ -110,23 +122,55 @@ impl Reader<'_> {
         leaf: LeafIndex,
         (outcome, finding): (v1::Result, String),
         seen: Option<LeafIndex>,
-    ) -> anyhow::Result<Record> {
+    ) -> anyhow::Result<(Record, Vec<LeafIndex>)> {
         let case = self.case(leaf)?;
         if let Some(closing) = case.closing_in_words() {
             let what = format!("case {leaf} is closed already, {closing}. To decide again, open a new one");
             return Err(Refusal::new("closed", &[leaf], what).into());
         }
-        let mut references = Vec::new();
-        if outcome == v1::Result::Upheld && case.ground.is_some() {
-            for found in self.get_all(case.leaves.clone()).await? {
-                references.extend(self.seen_corrections(&found, seen)?.iter().map(|it| it.0));
+        let (references, uncovered) = match case.accused().filter(|_| outcome == v1::Result::Upheld) {
+            Some(accused) => {
+                self.upheld_corrections(&self.get_all(case.leaves.clone()).await?, accused, seen)?
             }
-        }
-        references.sort_unstable();
-        references.dedup();
-        // The accused can correct its own records without end, which must not keep a case open.
-        references.truncate(REPEATED_MAX);
+            None => Default::default(),
+        };
         let closed = CaseClosed { case: Some(Leaf { index: leaf.0 }), result: outcome.into(), finding };
-        Ok(Record { references, body: Some(Body::CaseClosed(closed)), ..Record::default() })
+        let references = references.into_iter().map(|it| it.0).collect();
+        Ok((Record { references, body: Some(Body::CaseClosed(closed)), ..Record::default() }, uncovered))
+    }
+
+    /// A claimant's corrections are all covered, or the closing is refused: a part of them could give values
+    /// that nobody saw. The accused's must not keep its case open, so those that are late or do not fit are
+    /// left out, and their records are returned.
+    fn upheld_corrections(
+        &self,
+        records: &[LedgerRecord],
+        accused: BureauNumber,
+        seen: Option<LeafIndex>,
+    ) -> Result<(BTreeSet<LeafIndex>, Vec<LeafIndex>), Refusal> {
+        let (own, others): (Vec<_>, Vec<_>) = records.iter().partition(|it| it.stub.submitter == accused);
+        let is_unseen =
+            |found: &&LedgerRecord| self.corrected_by_other(found).is_some_and(|it| Some(it.1) > seen);
+        if seen.is_none() || others.iter().any(is_unseen) {
+            check_seen(records.iter().filter_map(|it| self.corrected_by_other(it)), seen)?;
+        }
+        let mut covered =
+            BTreeSet::from_iter(others.into_iter().flat_map(|it| self.context.open_corrections(it)));
+        if covered.len() > REPEATED_MAX {
+            let what = format!(
+                "the claims have over {REPEATED_MAX} corrections, which no closing can cover: open a case about fewer"
+            );
+            return Err(Refusal::new("too_many_corrections", &[], what));
+        }
+        let mut uncovered = Vec::new();
+        for found in own {
+            let all = self.context.open_corrections(found);
+            let is_seen = |it: &&LeafIndex| Some(**it) <= seen || self.source.caller() == Some(accused);
+            if covered.len() + all.iter().filter(is_seen).count() <= REPEATED_MAX {
+                covered.extend(all.iter().filter(is_seen));
+            }
+            uncovered.extend(all.iter().any(|it| !covered.contains(it)).then_some(found.leaf));
+        }
+        Ok((covered, uncovered))
     }
 }

@@ -114,15 +114,17 @@ impl FollowUp {
         self.replies.get(&leaf).map_or(&[], Vec::as_slice)
     }
 
-    /// The first reply for all after `since` that includes a leaf. A later one finds it answered.
+    /// The first reply for all after a leaf and a time that includes `leaf`. A later one finds it answered.
     pub(crate) fn for_all(
         &self,
         key: (u32, u32, FindingType),
         leaf: LeafIndex,
-        since: LeafIndex,
+        (since, since_at): (LeafIndex, UnixMillis),
     ) -> Option<&Arc<Reply>> {
         let all = self.for_all.get(&key)?;
-        all[all.partition_point(|it| it.leaf <= since)..].iter().find(|it| leaf <= it.target)
+        all[all.partition_point(|it| it.leaf <= since)..]
+            .iter()
+            .find(|it| leaf <= it.target && it.written_at >= since_at)
     }
 
     /// Whether any reply or case may be about a leaf.
@@ -170,12 +172,17 @@ impl FollowUp {
             // Also a correction that changes no value asks for a new reply, and must reach the accused.
             finding.accepted_ms = finding.accepted_ms.max(changed_at.0);
         }
+        // A correction can also arrive between the writing of a reply and its acceptance.
+        let since_at = if since == leaf { UnixMillis(0) } else { changed_at };
         // An acceptance that covered a claim would have made it a fact.
         let counts = |it: &&Arc<Reply>| {
-            it.is_about(bureau, kind) && it.leaf > since && !(is_claim && it.note.answer == Answer::Accept)
+            it.is_about(bureau, kind)
+                && it.leaf > since
+                && it.written_at >= since_at
+                && !(is_claim && it.note.answer == Answer::Accept)
         };
         let other_half = finding.other_leaf.filter(|_| kind == FindingType::Differs).map_or(since, LeafIndex);
-        let for_all = || self.for_all((submitter, bureau, kind), leaf, since.max(other_half));
+        let for_all = || self.for_all((submitter, bureau, kind), leaf, (since.max(other_half), since_at));
         finding.reply = self.replies_to(leaf).iter().rfind(counts).or_else(for_all).map(|it| it.replied());
         finding.is_reply_withheld =
             finding.awaits_reply() && self.last_withheld.get(&bureau).is_some_and(|last| *last > since);

@@ -8,7 +8,7 @@ use muniment_core::LeafIndex;
 pub struct Refusal {
     /// The reason, such as `no_finding`.
     pub code: &'static str,
-    /// The record or case in question, and then the correction or acceptance that is in the way.
+    /// The records or the case in question, and then the last correction or acceptance that is in the way.
     pub leaves: Vec<LeafIndex>,
     message: String,
 }

@@ -49,7 +49,7 @@ pub struct Replying {
     pub text: String,
     /// Whether an explanation or denial may replace an acceptance.
     pub retract: bool,
-    /// The last correction that it has seen. It accepts no record that has a later one.
+    /// It has read the corrections up to this leaf. It accepts no record that has a later one.
     pub seen: Option<LeafIndex>,
 }
 
@@ -62,6 +62,8 @@ pub struct Draft {
     pub leaves: Vec<LeafIndex>,
     /// The records of that case which stay accepted, although this explains or denies it.
     pub still_accepted: Vec<LeafIndex>,
+    /// Its records that another bureau has corrected, each with its last correction. Empty for a flood.
+    pub corrected: BTreeMap<LeafIndex, LeafIndex>,
     /// Its body and references.
     pub record: Record,
 }
@@ -106,6 +108,14 @@ impl Replying {
             found.into_values().for_each(|group| groups.entry(group).or_default().extend([leaf]));
         }
         drafts.extend(self.drafts(reader, groups).await?);
+        self.if_seen(drafts)
+    }
+
+    /// Another bureau could correct its record just before it is accepted.
+    fn if_seen(&self, drafts: Vec<Draft>) -> anyhow::Result<Vec<Draft>> {
+        if self.answer == Answer::Accept {
+            check_seen(drafts.iter().flat_map(|it| it.corrected.clone()), self.seen)?;
+        }
         Ok(drafts)
     }
 
@@ -166,13 +176,15 @@ impl Replying {
             return Err(Refusal::new("case_as_whole", &[leaf], what).into());
         }
         let (mut references, mut accepted) = (BTreeSet::new(), Vec::new());
+        let mut corrected = BTreeMap::new();
         for found in reader.get_all(case.leaves.clone()).await? {
+            corrected.extend(reader.corrected_by_other(&found));
             references.extend(self.references(reader, &found, kind, Some(leaf))?);
             let standing = self.acceptances(reader, &found, kind, None);
             let is_other = standing.iter().any(|it| !it.is_replaced_by(found.leaf, &[], Some(leaf)));
             accepted.extend(Some(found.leaf).filter(|_| is_other && self.answer != Answer::Accept));
         }
-        let draft = self.draft(kind, vec![leaf], checked(leaf, references)?);
+        let draft = Draft { corrected, ..self.draft(kind, vec![leaf], checked(leaf, references)?) };
         if !self.retract {
             return Ok(vec![Draft { still_accepted: accepted, ..draft }]);
         }
@@ -230,10 +242,11 @@ impl Replying {
                 kind,
                 leaves: leaves.into_iter().collect(),
                 still_accepted: Vec::new(),
+                corrected: BTreeMap::new(),
                 record: Record { body, ..Record::default() },
             });
         }
-        Ok(drafts)
+        self.if_seen(drafts)
     }
 
     fn is_flood(&self, leaves: &BTreeSet<LeafIndex>) -> bool {
@@ -242,7 +255,7 @@ impl Replying {
 
     /// Replies that name each record, and the corrections that they need.
     async fn drafts(&self, reader: &Reader<'_>, groups: Groups) -> anyhow::Result<Vec<Draft>> {
-        let mut drafts = Vec::new();
+        let (mut drafts, mut corrected) = (Vec::new(), BTreeMap::new());
         for ((kind, ..), leaves) in groups {
             let (mut named, mut references) = (Vec::new(), BTreeSet::new());
             for found in reader.get_all(leaves).await? {
@@ -257,8 +270,12 @@ impl Replying {
                 }
                 references.extend(needed.into_iter().chain(named.first().map(|_| found.leaf)));
                 named.push(found.leaf);
+                corrected.extend(reader.corrected_by_other(&found));
             }
             drafts.push(self.draft(kind, named, references));
+        }
+        for draft in &mut drafts {
+            draft.corrected = draft.leaves.iter().filter_map(|it| Some((*it, *corrected.get(it)?))).collect();
         }
         Ok(drafts)
     }
@@ -273,7 +290,7 @@ impl Replying {
         through: Option<LeafIndex>,
     ) -> Result<Vec<LeafIndex>, Refusal> {
         if self.answer == Answer::Accept {
-            return reader.seen_corrections(found, self.seen);
+            return Ok(reader.context.open_corrections(found));
         }
         let (leaf, standing) = (found.leaf, self.acceptances(reader, found, kind, through));
         if self.retract || standing.is_empty() {
@@ -321,6 +338,7 @@ impl Replying {
             kind,
             leaves,
             still_accepted: Vec::new(),
+            corrected: BTreeMap::new(),
             record: Record { references, body, ..Record::default() },
         }
     }
@@ -337,34 +355,34 @@ fn checked(leaf: LeafIndex, corrections: BTreeSet<LeafIndex>) -> Result<BTreeSet
             "too_many_corrections",
             &[leaf],
             format!(
-                "leaf {leaf} has over {REPEATED_MAX} corrections, which no acceptance can cover: explain it instead"
+                "accepting leaf {leaf} would cover over {REPEATED_MAX} corrections, which no record can: explain it instead"
             ),
         ));
     }
     Ok(corrections)
 }
 
+/// Fails unless the user has seen the last correction of each record. The refusal names all of them, because
+/// the leaf that it asks for also covers the earlier corrections of the other records.
+pub(crate) fn check_seen(
+    corrected: impl Iterator<Item = (LeafIndex, LeafIndex)>,
+    seen: Option<LeafIndex>,
+) -> Result<(), Refusal> {
+    let unseen: BTreeMap<_, _> = corrected.filter(|(_, last)| Some(*last) > seen).collect();
+    let Some(last) = unseen.values().max() else { return Ok(()) };
+    let named =
+        Vec::from_iter(unseen.iter().map(|(leaf, last)| format!("leaf {leaf} was corrected by leaf {last}")));
+    let what = format!(
+        "{}: read each with `muniment record explain`, and add --corrections-until {last} to include that",
+        named.join(", ")
+    );
+    Err(Refusal::new("corrected", &Vec::from_iter(unseen.keys().chain([last]).copied()), what))
+}
+
 impl Reader<'_> {
-    /// The corrections that an acceptance or a closing covers. Another bureau could correct its record just
-    /// before, so the user must have seen its last correction.
-    pub(crate) fn seen_corrections(
-        &self,
-        found: &LedgerRecord,
-        seen: Option<LeafIndex>,
-    ) -> Result<Vec<LeafIndex>, Refusal> {
-        let (leaf, corrections) = (found.leaf, self.context.open_corrections(found));
-        match corrections.last() {
-            Some(last) if Some(*last) > seen && Some(found.stub.submitter) != self.source.caller() => {
-                Err(Refusal::new(
-                    "corrected",
-                    &[leaf, *last],
-                    format!(
-                        "leaf {leaf} was corrected by leaf {last}: read it with `muniment record explain {leaf}`, and add \
-                 --corrections-until {last} to include that"
-                    ),
-                ))
-            }
-            _ => Ok(corrections),
-        }
+    /// Another bureau's record with its last correction, if it has one.
+    pub(crate) fn corrected_by_other(&self, found: &LedgerRecord) -> Option<(LeafIndex, LeafIndex)> {
+        let last = self.context.open_corrections(found).pop()?;
+        (Some(found.stub.submitter) != self.source.caller()).then_some((found.leaf, last))
     }
 }

@@ -59,6 +59,7 @@ pub fn time(time: UnixMillis) -> String {
 #[must_use]
 pub const fn meaning(flag: Flag) -> &'static str {
     match flag {
+        // Generated from xtask/flags.txt.
         Flag::A01 => "no authorisation is cited",
         Flag::A02 => "the authorisation cited is unknown",
         Flag::A03 => "the authorisation was not in force when the action occurred",
@@ -84,5 +85,6 @@ pub const fn meaning(flag: Flag) -> &'static str {
         Flag::L02 => "a licence used without the consent that it requires",
         Flag::V01 => "hidden or deferred visibility without the entitlement",
         Flag::X01 => "a rule failed: appended without effects",
+        // End of the generated lines.
     }
 }

@@ -33,7 +33,7 @@ const en = {
   ],
   corrected: [
     "The record has been corrected",
-    "Read record {first} with its corrections, of which the last is record {second}. Then say so below.",
+    "Read each of the records {first}, with all corrections, of which the last is record {second}. Then say so below.",
   ],
   too_many_corrections: [
     "The records have too many corrections for one write",
@@ -67,7 +67,6 @@ const en = {
     "The console no longer knows this review",
     "It was restarted, or somebody else has signed in with this browser.",
   ],
-  ledger_refused: ["The ledger refused the record", "Tell your administrator."],
   busy: ["Another package is being made", "Try again in a few minutes."],
   timeout: ["This took too long", "Try again later, or with fewer records."],
   not_permitted: ["The ledger does not allow the console to do this", "Tell your administrator."],
@@ -119,7 +118,6 @@ export const REFUSAL_TEXT = table<Record<RefusalCode, Explained>>(en, {
   no_key: ["工作台缺少本年度的密钥", "请告知管理员。"],
   expired: ["本次核对已过期", "核对内容两分钟内有效。请重新核对后确认。"],
   unknown_id: ["工作台已找不到本次核对的内容", "工作台已重启，或有其他人在本浏览器中登录。"],
-  ledger_refused: ["账本拒绝了该记录", "请告知管理员。"],
   busy: ["正在生成另一个证据包", "请几分钟后重试。"],
   timeout: ["处理超时", "请稍后重试，或减少记录数量。"],
   not_permitted: ["账本不允许工作台进行此项操作", "请告知管理员。"],

@@ -75,7 +75,7 @@ export const WRITE_TEXT = table(
       "Other bureaus will read this. Give no names or other personal data. Line breaks become spaces.",
     number: (grant: number) => `To confirm, type the authorisation’s number, ${grant}`,
     retract: "Retract my bureau’s earlier acceptance",
-    hasRead: "I have read record {first} and its corrections up to record {second}",
+    hasRead: "I have read each of the records {first}, with all corrections up to record {second}",
     review: "Review",
     cancel: "Cancel",
     notYet: "Nothing is recorded yet. This will be recorded in your bureau’s name:",
@@ -97,8 +97,16 @@ export const WRITE_TEXT = table(
     notes: {
       still_accepted:
         "Your bureau’s earlier acceptance of records {leaves} stands. To retract it, go back and say so.",
+      answered: "Your bureau has already replied, in record {leaves}. This reply replaces that one.",
+      case_closed: "The case was closed in record {leaves}. The supervisor decided without this reply.",
+      case_answered: "The accused has answered, in records {leaves}. Read them before you decide.",
+      left_out: "Records {leaves} were answered or corrected since they were shown, and are left out.",
       own_party: "Your bureau is a party to these records, so its closing will be only a claim.",
       retracts: "This closing retracts the earlier upheld cases {leaves}.",
+      corrected:
+        "The other bureau has corrected records {leaves}. Your reply answers the corrected values: read them first.",
+      uncovered:
+        "Records {leaves} are upheld without some of the accused’s corrections, which came later or are too many.",
     },
     permanent: "A record is permanent. It cannot be changed or taken back.",
     confirm: "Confirm and record",
@@ -186,8 +194,14 @@ export const WRITE_TEXT = table(
     operators: "各成员的运维人员也能从磁盘上读取。其他单位只能看到您的化名标识。",
     notes: {
       still_accepted: "本单位此前对记录 {leaves} 的承认仍然有效。如需撤回，请返回上一步勾选。",
+      answered: "本单位已在记录 {leaves} 中作过答复，本次答复将取代该答复。",
+      case_closed: "该案件已在记录 {leaves} 中结案，监督单位作出结论时未见到本次答复。",
+      case_answered: "被调查单位已在记录 {leaves} 中作出答复，请先阅读再作结论。",
+      left_out: "记录 {leaves} 在页面显示之后已被答复或更正，本次不予处理。",
       own_party: "本单位是有关记录的当事方，因此结案意见仅为主张。",
       retracts: "本次结案将撤回此前认定成立的案件 {leaves}。",
+      corrected: "对方单位已更正记录 {leaves}。本次答复针对更正后的内容，请先阅读。",
+      uncovered: "对记录 {leaves} 的认定不包含被调查单位的部分更正，因为这些更正提交较晚或数量过多。",
     },
     permanent: "记录一经写入，便无法修改或撤回。",
     confirm: "确认并写入",

@@ -20,6 +20,19 @@ const USER: &str = "x-forwarded-user";
 /// Another site's page cannot send a header of its choice without CORS.
 const OWN_PAGE: &str = "x-muniment-console";
 const DEMO: &str = "demo";
+/// The routes that the log names. Any other path is the caller's text.
+const LOGGED: [&str; 10] = [
+    "context",
+    "prepare/reply",
+    "prepare/reply-all",
+    "prepare/open-case",
+    "prepare/close-case",
+    "prepare/suspend",
+    "prepare/resume",
+    "prepare/revoke",
+    "confirm",
+    "export",
+];
 const WRITES: [&str; 3] = ["/api/prepare/", "/api/confirm", "/api/export"];
 
 /// The person who makes a call, with the roles that the settings give at that moment.
@@ -82,10 +95,10 @@ pub(super) async fn admit(State(console): Shared, request: Request, next: Next) 
     };
     // The pages are the same for everybody, and tell an unlisted person what to do.
     let Some(route) = request.uri().path().strip_prefix("/api/") else { return next.run(request).await };
-    let route: String = route.chars().take(40).collect();
+    let route = LOGGED.into_iter().find(|it| *it == route).unwrap_or("another");
     let response = call(&console, &subject, request, next).await.unwrap_or_else(Failure::into_response);
     if let Some(Failure(problem)) = response.extensions().get() {
-        log(&console, &subject, &route, problem);
+        log(&console, &subject, route, problem);
     }
     response
 }
@@ -113,8 +126,8 @@ async fn call(console: &Console, subject: &str, request: Request, next: Next) ->
 
 fn log(console: &Console, subject: &str, route: &str, problem: &Problem) {
     let Problem { class, code, reason, recorded, message, .. } = problem;
-    // Pages ask for many things that do not exist.
-    if *class == "not_found" {
+    // Pages ask for many things that do not exist, and calls beyond the rate would fill the log.
+    if *class == "not_found" || *class == "rate" && !console.limits.is_log_due(Instant::now()) {
         return;
     }
     // The other messages may quote what the person sent.

@@ -17,6 +17,7 @@ use serde_json::json;
 
 use super::access::Staff;
 use super::drafts::{Outcome, Write};
+use super::follow_up::check_unchanged;
 use super::prepare::refusal;
 use super::{Console, Shared};
 use crate::api::respond;
@@ -47,6 +48,9 @@ async fn record(console: Arc<Console>, write: Arc<Write>) -> Result<Vec<u64>, Fa
         Outcome::Recorded(leaves) => return Ok(leaves.clone()),
         earlier => matches!(earlier, Outcome::Unknown),
     };
+    if !was_unknown {
+        Box::pin(check_unchanged(&console, &write)).await.map_err(|it| it.with_recorded(Recorded::No))?;
+    }
     let result = Box::pin(submit(&console.api.client, &write, was_unknown)).await;
     let (tag, route) = (console.logged(&write.subject), write.route);
     match &result {

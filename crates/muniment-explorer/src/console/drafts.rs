@@ -24,6 +24,8 @@ pub(super) struct Write {
     pub(super) route: &'static str,
     /// The records, cases or grants that it is about.
     pub(super) about: BTreeSet<LeafIndex>,
+    /// That of its plan.
+    pub(super) history: Option<BTreeSet<LeafIndex>>,
     pub(super) batch: Batch,
     /// Confirmations take turns at this lock.
     pub(super) outcome: tokio::sync::Mutex<Outcome>,
@@ -103,7 +105,7 @@ mod tests {
         let batch = Batch { request_id: RequestId([0; 16]), records: Vec::new(), digests: Vec::new() };
         let (subject, about, outcome) =
             (subject.to_owned(), [LeafIndex(leaf)].into(), Outcome::Nothing.into());
-        Write { subject, role: Role::Grantor, route: "revoke", about, batch, outcome }
+        Write { subject, role: Role::Grantor, route: "revoke", about, history: None, batch, outcome }
     }
 
     #[test]

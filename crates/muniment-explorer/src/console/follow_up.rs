@@ -10,12 +10,14 @@ use muniment_io::now;
 use serde::Deserialize;
 
 use super::Console;
+use super::drafts::Write;
 use super::prepare::{Action, Plan, Readers, words};
 use super::settings::Role;
 use crate::failure::{Failure, invalid};
 
 /// The end of the year 9999. A later time has no RFC 3339 form.
 const DEADLINE_MS_MAX: u64 = 253_402_300_799_000;
+const ANSWERS_SHOWN_MAX: usize = 10;
 
 fn finding_type(name: &str) -> Result<FindingType, Failure> {
     Ok(FindingType::ALL.into_iter().find(|it| it.name() == name).ok_or_else(|| invalid("unknown type"))?)
@@ -33,11 +35,39 @@ async fn open<'a>(ledger: &'a Ledger<'_>) -> anyhow::Result<Reader<'a>> {
     Reader::open(ledger, UnixMillis(0)).await
 }
 
-fn of_replies(drafts: Vec<Draft>, readers: Readers) -> Plan {
+/// The replies and closings on which a write about some leaves depends. The other side of a dispute can add
+/// at most one, so it cannot keep a write from being confirmed.
+fn history(reader: &Reader<'_>, bureau: BureauNumber, about: &BTreeSet<LeafIndex>) -> BTreeSet<LeafIndex> {
+    let cases = || about.iter().filter_map(|leaf| reader.case(*leaf).ok());
+    let of_cases =
+        cases().flat_map(|it| [it.replies.first().map(|it| it.leaf), it.closing.as_ref().map(|it| it.leaf)]);
+    let accused = cases().filter(|it| it.accused() == Some(bureau)).flat_map(|it| &it.leaves);
+    let own = about.iter().chain(accused).flat_map(|leaf| reader.replies_by(bureau, *leaf));
+    own.chain(of_cases.flatten()).collect()
+}
+
+/// Fails if a reply or a closing has come since the review, from wherever it was written.
+pub(super) async fn check_unchanged(console: &Console, write: &Write) -> Result<(), Failure> {
+    let Some(reviewed) = &write.history else { return Ok(()) };
+    let ledger = console.api.ledger(false);
+    let is_same =
+        history(&Reader::open(&ledger, UnixMillis(0)).await?, console.bureau, &write.about) == *reviewed;
+    is_same
+        .then_some(())
+        .ok_or_else(|| Failure::refused("changed", "a reply or a closing has come since the review"))
+}
+
+fn of_replies(reader: &Reader<'_>, replying: &Replying, drafts: Vec<Draft>, readers: Readers) -> Plan {
     let about = drafts.iter().flat_map(|it| it.leaves.iter().copied()).collect();
-    let accepted = Vec::from_iter(drafts.iter().flat_map(|it| it.still_accepted.iter().copied()));
-    let notes = Vec::from_iter((!accepted.is_empty()).then_some(("still_accepted", accepted)));
-    Plan { records: drafts.into_iter().map(|it| it.record).collect(), about, readers, notes }
+    let accepted = drafts.iter().flat_map(|it| it.still_accepted.iter().copied()).collect();
+    // An acceptance is refused until the corrections are read. A denial must not be held up by them.
+    let corrected = drafts
+        .iter()
+        .flat_map(|it| it.corrected.keys().copied())
+        .filter(|_| replying.answer != Answer::Accept);
+    let notes = vec![("still_accepted", accepted), ("corrected", corrected.collect())];
+    let history = Some(history(reader, replying.bureau, &about));
+    Plan { records: drafts.into_iter().map(|it| it.record).collect(), about, readers, notes, history }
 }
 
 /// A reply to one finding, or to a case.
@@ -66,7 +96,13 @@ impl Action for Reply {
         let drafts = Box::pin(replying.to_leaves(&mut reader, &[leaf].into(), &selection)).await?;
         // Retractions of a case's records are replies to those records.
         let is_to_case = reader.case(leaf).is_ok() && drafts.len() == 1;
-        Ok(of_replies(drafts, if is_to_case { Readers::Case } else { Readers::Record }))
+        let mut plan =
+            of_replies(&reader, &replying, drafts, if is_to_case { Readers::Case } else { Readers::Record });
+        // The person's page may be older than these.
+        let closing = reader.case(leaf).ok().and_then(|it| Some(it.closing.as_ref()?.leaf));
+        plan.notes.push(("answered", Vec::from_iter(reader.replies_by(console.bureau, leaf).last())));
+        plan.notes.push(("case_closed", Vec::from_iter(closing)));
+        Ok(plan)
     }
 }
 
@@ -79,6 +115,8 @@ pub(super) struct ReplyAll {
     r#type: String,
     claimant: Option<u32>,
     count: usize,
+    /// A very long row has none.
+    leaves: Option<BTreeSet<u64>>,
     since_ms: Option<u64>,
     until_ms: u64,
     corrections_until: Option<u64>,
@@ -90,14 +128,24 @@ impl Action for ReplyAll {
 
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
         let replying = replying(console, &self.answer, &self.text, self.corrections_until)?;
+        let leaves = self.leaves.unwrap_or_default();
+        if leaves.is_empty() && replying.answer == Answer::Accept {
+            return Err(Failure::refused(
+                "too_many_records",
+                "too many to accept at once: choose a shorter period",
+            ));
+        }
         let (types, claimant) =
             (vec![finding_type(&self.r#type)?], Some(BureauNumber(self.claimant.unwrap_or(0))));
         let (ledger, selection) =
-            (console.api.ledger(false), Selection { types, claimant, ..Selection::default() });
+            (console.api.ledger(false), Selection { types, claimant, leaves, ..Selection::default() });
         let period = UnixMillis(self.since_ms.unwrap_or(0))..UnixMillis(self.until_ms);
-        let drafts = Box::pin(replying.to_unanswered(&mut open(&ledger).await?, &period, &selection)).await?;
-        let plan = of_replies(drafts, Readers::Record);
-        // The period keeps out later records, but a half can go missing a day after its report.
+        let mut reader = open(&ledger).await?;
+        let drafts = Box::pin(replying.to_unanswered(&mut reader, &period, &selection)).await?;
+        let mut plan = of_replies(&reader, &replying, drafts, Readers::Record);
+        let shown = selection.leaves.iter().copied().map(LeafIndex);
+        plan.notes.push(("left_out", shown.filter(|it| !plan.about.contains(it)).collect()));
+        // Without leaves, the period keeps out later records, but not older ones that have become findings.
         if !(1..=self.count).contains(&plan.about.len()) {
             return Err(Failure::refused("changed", "the findings have changed since they were shown"));
         }
@@ -146,8 +194,8 @@ impl Action for OpenCase {
         let ground =
             CaseGround { bureau: reader.bureaus.find(&self.against.to_string())?, kind, answer_by, text };
         let (record, is_party) = Box::pin(reader.opening(&ground, &about)).await?;
-        let notes = Vec::from_iter(is_party.then(|| ("own_party", Vec::new())));
-        Ok(Plan { records: vec![record], about, readers: Readers::Case, notes })
+        let notes = Vec::from_iter(is_party.then(|| ("own_party", about.iter().copied().collect())));
+        Ok(Plan { records: vec![record], about, readers: Readers::Case, notes, history: None })
     }
 }
 
@@ -188,10 +236,14 @@ impl Action for CloseCase {
                 "only the bureau that opened a case can close it",
             ));
         }
-        let record =
+        let (record, uncovered) =
             Box::pin(reader.closing(case, (outcome, text), self.corrections_until.map(LeafIndex))).await?;
         let retracted = Vec::from_iter(reader.reviewed_by(case).filter(|_| outcome != v1::Result::Upheld));
-        let notes = Vec::from_iter((!retracted.is_empty()).then_some(("retracts", retracted)));
-        Ok(Plan { records: vec![record], about: [case].into(), readers: Readers::Case, notes })
+        let answers = reader.case(case)?.replies.iter().rev().take(ANSWERS_SHOWN_MAX).rev().map(|it| it.leaf);
+        let notes =
+            vec![("case_answered", answers.collect()), ("retracts", retracted), ("uncovered", uncovered)];
+        let about = BTreeSet::from([case]);
+        let history = Some(history(&reader, console.bureau, &about));
+        Ok(Plan { records: vec![record], about, readers: Readers::Case, notes, history })
     }
 }

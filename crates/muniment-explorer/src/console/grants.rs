@@ -41,7 +41,13 @@ fn suspended_from_ms(state: &AuthorisationState) -> Option<u64> {
 
 fn plan(grant: u64, body: Body) -> Plan {
     let records = vec![Record { body: Some(body), ..Record::default() }];
-    Plan { records, about: [LeafIndex(grant)].into(), readers: Readers::Grant, notes: Vec::new() }
+    Plan {
+        records,
+        about: [LeafIndex(grant)].into(),
+        readers: Readers::Grant,
+        notes: Vec::new(),
+        history: None,
+    }
 }
 
 #[derive(Deserialize)]

@@ -31,14 +31,26 @@ struct Allowance {
 
 /// By subject. It grows only with the settings file: all unlisted persons share one entry.
 #[derive(Default)]
-pub(super) struct Limits(Mutex<BTreeMap<Option<String>, Allowance>>);
+pub(super) struct Limits {
+    all: Mutex<BTreeMap<Option<String>, Allowance>>,
+    logged_at: Mutex<Option<Instant>>,
+}
 
 impl Limits {
+    /// True at most once a second.
+    pub(super) fn is_log_due(&self, now: Instant) -> bool {
+        let mut logged_at = self.logged_at.lock();
+        logged_at.take_if(|at| now.duration_since(*at).as_secs() > 0);
+        let is_due = logged_at.is_none();
+        logged_at.get_or_insert(now);
+        is_due
+    }
+
     /// Counts a call, and returns where it waits for its turn. `None` if it exceeds the rate.
     pub(super) fn take(&self, listed: Option<&str>, rate: Rate, now: Instant) -> Option<Arc<Semaphore>> {
         let new =
             || Allowance { whole_at: BTreeMap::new(), turns: Arc::new(Semaphore::new(CONCURRENT_CALLS_MAX)) };
-        let mut all = self.0.lock();
+        let mut all = self.all.lock();
         let own = all.entry(listed.map(str::to_owned)).or_insert_with(new);
         let whole_at = own.whole_at.entry(rate.interval).or_insert(now);
         let next = now.max(*whole_at) + rate.interval;

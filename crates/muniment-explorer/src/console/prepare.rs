@@ -60,8 +60,11 @@ pub(super) struct Plan {
     pub(super) records: Vec<Record>,
     pub(super) about: BTreeSet<LeafIndex>,
     pub(super) readers: Readers,
-    /// The codes of consequences that the person may not expect, with their leaves.
+    /// The codes of consequences that the person may not expect, with their leaves. One without leaves
+    /// does not apply.
     pub(super) notes: Vec<(&'static str, Vec<LeafIndex>)>,
+    /// The replies and closings that it was drafted against. `None` if the ledger's rules check all that counts.
+    pub(super) history: Option<BTreeSet<LeafIndex>>,
 }
 
 pub(super) fn route<A: Action>() -> Router<Arc<Console>> {
@@ -75,7 +78,7 @@ async fn prepare<A: Action>(
 ) -> Result<Response, Failure> {
     staff.need(A::ROLE)?;
     let action: A = serde_json::from_slice(&body).map_err(invalid)?;
-    let Plan { records, about, readers, notes } = Box::pin(action.plan(&console)).await?;
+    let Plan { records, about, readers, notes, history } = Box::pin(action.plan(&console)).await?;
     if records.len() > RECORDS_MAX {
         return Err(Failure::refused(
             "too_many_records",
@@ -92,11 +95,11 @@ async fn prepare<A: Action>(
         Vec::from_iter(batch.records.iter().map(|it| STANDARD.encode(&it.bytes))),
     );
     let note = |(code, leaves): &(&str, Vec<LeafIndex>)| json!({"code": code, "leaves": Vec::from_iter(leaves.iter().map(|it| it.0))});
-    let notes = Vec::from_iter(notes.iter().map(note));
+    let notes = Vec::from_iter(notes.iter().filter(|it| !it.1.is_empty()).map(note));
     let shown =
         json!({"id": id, "records": records, "covers": about.len(), "readers": readers, "notes": notes});
     let (subject, outcome) = (staff.subject, Outcome::Nothing.into());
-    let write = Write { subject, role: A::ROLE, route: A::ROUTE, about, batch, outcome };
+    let write = Write { subject, role: A::ROLE, route: A::ROUTE, about, history, batch, outcome };
     console.drafts.lock().add(id, write, Instant::now());
     respond(&shown)
 }
@@ -106,7 +109,8 @@ pub(super) fn refusal(error: Error) -> Failure {
     let code = match error.reason() {
         Some(Reason::PersonalData) => "personal_data",
         Some(Reason::InvalidRecord) => "invalid_text",
-        Some(Reason::DecisionRefused) => "ledger_refused",
+        // What the rules check was checked at the review too.
+        Some(Reason::DecisionRefused) => "changed",
         Some(Reason::Expired | Reason::ClientClock) => "expired",
         _ => return error.into(),
     };
@@ -115,7 +119,9 @@ pub(super) fn refusal(error: Error) -> Failure {
 
 /// A person's words on one line, since a record has no line breaks.
 pub(super) fn words(text: &str, is_required: bool) -> Result<String, Failure> {
-    let line = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    // Pasted text often has these, which nobody can see and the ledger refuses.
+    let is_invisible = |it| matches!(it, '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}');
+    let line = text.replace(is_invisible, "").split_whitespace().collect::<Vec<_>>().join(" ");
     if line.len() > TEXT_BYTES_MAX {
         return Err(Failure::refused(
             "long_text",

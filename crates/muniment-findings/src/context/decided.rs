@@ -167,7 +167,7 @@ impl Context {
         let concerned = view.findings.iter().filter_map(|it| Some((it.bureau?, it.kind()))).chain(of_pairs);
         let for_all = concerned.clone().filter_map(|(bureau, kind)| {
             let since = if bureau == submitter { leaf } else { changed.0 };
-            self.follow_up.for_all((submitter, bureau, kind), leaf, since)
+            self.follow_up.for_all((submitter, bureau, kind), leaf, (since, UnixMillis(0)))
         });
         let named = self
             .follow_up

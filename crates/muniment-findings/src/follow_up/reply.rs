@@ -21,6 +21,8 @@ pub struct Reply {
     /// Whether only auditors and supervisors may read it instead.
     pub is_confidential: bool,
     pub(crate) accepted_at: UnixMillis,
+    /// The end of its claimed time. Its author cannot have seen what the ledger accepted later.
+    pub(crate) written_at: UnixMillis,
     /// Further leaves that it answers, and the corrections that it covers. They ascend.
     pub(crate) references: Vec<u64>,
 }
@@ -50,6 +52,7 @@ impl Reply {
             target,
             is_confidential: stub.confidential,
             accepted_at: stub.accepted_at,
+            written_at: UnixMillis(record.occurred_at.map_or(0, |it| it.from_ms.max(it.until_ms))),
             references: record.references.iter().copied().filter(|it| *it < leaf.0).collect(),
         })
     }

@@ -22,6 +22,9 @@ use crate::spool::Spool;
 use crate::statement::Statement;
 use crate::words::{flags, kind_name, time};
 
+/// A row of the inbox with more findings does not name their records.
+const ROW_LEAVES_MAX: usize = 10_000;
+
 /// Which findings are listed. An empty list selects all.
 #[derive(Clone, Debug, Default)]
 pub struct Selection {
@@ -35,6 +38,8 @@ pub struct Selection {
     pub standings: Vec<Standing>,
     /// Whether only those that await a reply are selected.
     pub unanswered: bool,
+    /// Their records.
+    pub leaves: BTreeSet<u64>,
 }
 
 impl Selection {
@@ -44,6 +49,7 @@ impl Selection {
             && (self.types.is_empty() || self.types.contains(&finding.kind()))
             && (self.standings.is_empty() || self.standings.contains(&finding.standing()))
             && (!self.unanswered || finding.awaits_reply())
+            && (self.leaves.is_empty() || self.leaves.contains(&finding.leaf))
     }
 }
 
@@ -281,19 +287,21 @@ impl Findings {
     /// # Errors
     /// If the temporary file fails.
     pub fn inbox(self, count: usize) -> anyhow::Result<Value> {
-        // A reply to a whole row ends at this time, so that it covers no finding that came later.
-        let mut until_ms = BTreeMap::new();
+        // A reply to a whole row names its records and ends at its time, so that it covers nothing else.
+        let mut shown = BTreeMap::<_, (Vec<u64>, u64)>::new();
         self.each(|Entry { finding, .. }| {
             if finding.awaits_reply() {
-                let until_ms = until_ms.entry((finding.kind(), finding.claimant)).or_insert(0);
+                let (leaves, until_ms) = shown.entry((finding.kind(), finding.claimant)).or_default();
+                leaves.extend((leaves.len() <= ROW_LEAVES_MAX).then_some(finding.leaf));
                 *until_ms = finding.accepted_ms.saturating_add(1).max(*until_ms);
             }
             Ok(())
         })?;
         let found = self.latest(count, |it| it.accepted_ms)?;
         let row = |(group @ (kind, claimant), count): (&(FindingType, Option<u32>), &usize)| {
-            let until_ms = until_ms.get(group);
-            json!({"type": kind.name(), "claimant": claimant, "count": count, "until_ms": until_ms})
+            let (leaves, until_ms) = shown.get(group).map(|(leaves, until_ms)| (leaves, until_ms)).unzip();
+            let leaves = leaves.filter(|it| it.len() <= ROW_LEAVES_MAX);
+            json!({"type": kind.name(), "claimant": claimant, "count": count, "leaves": leaves, "until_ms": until_ms})
         };
         let (awaiting, findings) =
             (found.awaiting.iter().map(row).collect::<Value>(), serde_json::to_value(found.list())?);

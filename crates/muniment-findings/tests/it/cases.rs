@@ -2,9 +2,9 @@
 
 use futures::executor::block_on;
 use muniment_core::follow_up::Answer;
-use muniment_core::{LeafIndex, UnixMillis};
+use muniment_core::{LeafIndex, UnixMillis, v1};
 use muniment_findings::reports::Selection;
-use muniment_findings::{FindingType, Reader, Replying, Source as _};
+use muniment_findings::{FindingType, Reader, Refusal, Replying, Source as _};
 use serde_json::json;
 
 use crate::NOW;
@@ -162,4 +162,36 @@ fn a_supervisor_is_a_party_to_its_grant_in_an_unowned_name_and_to_a_corrected_re
     [cited, corrected].into_iter().for_each(|leaf| model.decide(AUDITOR, leaf, "upheld"));
     assert_eq!(model.cases(BOZHOU), ["closed party"; 2]);
     assert!(!model.summary().concat().contains("upheld"));
+}
+
+/// The corrections that upholding a case would cover, and the records that it would not cover in full.
+fn upholding(
+    model: &Model,
+    case: u64,
+    seen: Option<u64>,
+) -> Result<(Vec<u64>, Vec<LeafIndex>), &'static str> {
+    let source = model.caller(AUDITOR);
+    let reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+    let closing = reader.closing(LeafIndex(case), (v1::Result::Upheld, String::new()), seen.map(LeafIndex));
+    block_on(closing)
+        .map(|(record, uncovered)| (record.references, uncovered))
+        .map_err(|it| it.downcast::<Refusal>().unwrap().code)
+}
+
+#[test]
+fn corrections_neither_keep_a_case_open_nor_choose_what_is_upheld() {
+    let (mut model, claim) = Model::claimed();
+    let own = model.add(BOZHOU, &access("consumer", "own", THEN, json!({"rows": 4})));
+    let case = model.add(AUDITOR, &case(NOW, BOZHOU, "outside-grant", &[claim, own]));
+    let seen = model.add(BOZHOU, &correction(NOW, own, "rows", 5));
+    assert_eq!(upholding(&model, case, None), Err("corrected"));
+    let mut last = seen;
+    (0..64).for_each(|_| last = model.add(BOZHOU, &correction(NOW, own, "rows", 5)));
+    assert_eq!(upholding(&model, case, Some(seen)), Ok((vec![seen], vec![LeafIndex(own)])));
+    assert_eq!(upholding(&model, case, Some(last)), Ok((vec![], vec![LeafIndex(own)])));
+    (0..65).for_each(|at| {
+        last = model.add(HEFEI, &correction(NOW, claim, "rows", if at == 63 { 40_000 } else { 4 }))
+    });
+    assert_eq!(upholding(&model, case, Some(last - 1)), Err("corrected"));
+    assert_eq!(upholding(&model, case, Some(last)), Err("too_many_corrections"));
 }

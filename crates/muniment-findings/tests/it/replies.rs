@@ -220,3 +220,38 @@ fn reading_from_the_cursor_gives_what_reading_everything_does() {
     model.add(BOZHOU, &correction(model.now, half, "exchange", "c"));
     assert_eq!([0, 3].map(|days| step(&mut model, days)), [(1, false); 2], "an old report has lost its half");
 }
+
+#[test]
+fn an_acceptance_names_every_corrected_record_before_one_leaf_covers_them() {
+    let (mut model, first) = Model::claimed();
+    let second = model.add(HEFEI, &access("provider", "b", THEN, json!({"rows": 4})));
+    let hidden = model.add(HEFEI, &correction(NOW, second, "rows", 40_000));
+    let last = model.add(HEFEI, &correction(NOW, first, "rows", 5));
+    for leaves in [&[first, second][..], &[]] {
+        let refused = model.say(&saying(Answer::Accept), leaves, &Selection::default()).unwrap_err();
+        assert!(refused.contains(&format!("leaf {second} was corrected by leaf {hidden}")), "{refused}");
+        assert!(refused.contains(&format!("--corrections-until {last} ")), "{refused}");
+    }
+}
+
+#[test]
+fn a_reply_does_not_answer_a_correction_that_came_after_it_was_written() {
+    for what in ["explain outside-grant", "explain-all outside-grant"] {
+        let (mut model, claim) = Model::claimed();
+        let written = reply(model.now - 1, what, claim, &[]);
+        model.add(HEFEI, &correction(NOW, claim, "rows", 40_000));
+        model.add(BOZHOU, &written);
+        assert_eq!(model.inbox(BOZHOU), ["outside_grant claim unanswered 40000"]);
+        model.add(BOZHOU, &reply(model.now, what, claim, &[]));
+        assert_eq!(model.inbox(BOZHOU), ["outside_grant claim explained 40000"]);
+    }
+}
+
+#[test]
+fn a_reply_to_the_shown_findings_leaves_out_an_older_record_that_has_become_one() {
+    let (mut model, older) = Model::claimed();
+    let shown = model.add(HEFEI, &access("provider", "b", THEN, json!({"rows": 5})));
+    let selection = Selection { leaves: [shown].into(), ..Selection::default() };
+    assert_eq!(model.say(&saying(Answer::Accept), &[], &selection), Ok(vec![1]));
+    assert!(model.meaning(AUDITOR, older).ends_with("unanswered"));
+}

@@ -126,9 +126,14 @@ pub(crate) async fn run(client: &Client, command: CaseCommand) -> anyhow::Result
         CaseCommand::Show(arguments) => Box::pin(show(&mut reader, &arguments)).await,
         CaseCommand::Open(arguments) => Box::pin(open(client, &mut reader, arguments)).await,
         CaseCommand::Close(CloseArguments { case, outcome, text, corrections_until, output }) => {
-            let record =
+            let (record, uncovered) =
                 reader.closing(LeafIndex(case), (outcome, text), corrections_until.map(LeafIndex)).await?;
             write(client, record, output).await?;
+            for leaf in uncovered {
+                console::note(format_args!(
+                    "leaf {leaf} is upheld without some corrections: they came later, or are too many"
+                ))?;
+            }
             let mut reviewed = reader.reviewed_by(LeafIndex(case)).filter(|_| outcome != v1::Result::Upheld);
             Ok(reviewed.try_for_each(|it| {
                 console::note(format_args!("this retracts case {it} for the same records"))

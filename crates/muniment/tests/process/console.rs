@@ -1,4 +1,4 @@
-//! The console's server: who may do what, and that each write is recorded once. `explorer/tests` has its pages.
+//! The console's server: who may do what, and that each write is recorded once.
 
 mod server;
 
@@ -253,7 +253,7 @@ fn a_reply_covers_only_what_was_shown_and_a_case_ends_in_a_package() {
     let [accused, supervisor] = ["bozhou", "wuhu"].map(|code| Console::start(&bureaus, code));
     let shown = [claim(&bureaus, "a"), claim(&bureaus, "b")];
     let row = || accused.call("reader", "inbox", &json!({"bureau": 2})).ok()["awaiting"][0].clone();
-    let all = with(row(), json!({"answer": "deny", "text": " We never\ncalled "}));
+    let all = with(row(), json!({"answer": "deny", "text": "\u{feff} We never\ncalled\u{200b} "}));
     let later = claim(&bureaus, "c");
     for (text, why) in [
         ("", "no_text"),
@@ -264,6 +264,9 @@ fn a_reply_covers_only_what_was_shown_and_a_case_ends_in_a_package() {
         assert_eq!(accused.refusal("responder", "reply-all", &with(all.clone(), json!({"text": text}))), why);
     }
     assert_eq!(accused.refusal("responder", "reply-all", &with(all.clone(), json!({"count": 1}))), "changed");
+    let first = with(all.clone(), json!({"answer": "accept", "leaves": [shown[0]]}));
+    assert_eq!(accused.call("responder", "prepare/reply-all", &first).ok()["covers"], 1);
+    assert_eq!(all["leaves"], json!(shown));
     accused.write("responder", "reply-all", &all);
     let answered = printed(&bureaus, "bozhou", "finding list");
     let replies = Vec::from_iter(
@@ -290,8 +293,13 @@ fn a_reply_covers_only_what_was_shown_and_a_case_ends_in_a_package() {
         "past_deadline"
     );
     let case = supervisor.write("supervisor", "open-case", &open);
-    accused.write("responder", "reply", &json!({"answer": "explain", "text": "A cache", "leaf": case}));
     let close = json!({"case": case, "outcome": "upheld", "text": "Proven"});
+    let unanswered = supervisor.prepare("supervisor", "close-case", &close);
+    let answer =
+        accused.write("responder", "reply", &json!({"answer": "explain", "text": "A cache", "leaf": case}));
+    assert_eq!(supervisor.call("supervisor", "confirm", &unanswered).why(), "changed");
+    let notes = supervisor.call("supervisor", "prepare/close-case", &close).ok()["notes"].clone();
+    assert_eq!(notes, json!([{"code": "case_answered", "leaves": [answer]}]));
     supervisor.write("supervisor", "close-case", &close);
     assert_eq!(supervisor.refusal("supervisor", "close-case", &close), "closed");
     let closed = printed(&bureaus, "bozhou", &format!("case show {case}"));
@@ -304,4 +312,18 @@ fn a_reply_covers_only_what_was_shown_and_a_case_ends_in_a_package() {
         .unwrap();
     bureaus.run("wuhu", "muniment verify case.zip --trust trust.json").expect_code(0);
     assert!(supervisor.log().contains("exported tag="), "{}", supervisor.log());
+}
+
+#[test]
+fn a_reviewed_denial_does_not_retract_an_acceptance_that_came_meanwhile() {
+    let bureaus = Bureaus::bootstrap(&["hefei", "bozhou"], "");
+    let (leaf, console) = (claim(&bureaus, "a"), Console::start(&bureaus, "bozhou"));
+    let reply = |answer: &str| json!({"answer": answer, "text": "Why", "leaf": leaf});
+    let id = console.prepare("responder", "reply", &reply("deny"));
+    let accepted = printed(&bureaus, "bozhou", &format!("finding accept {leaf}"))[0]["leaf"].clone();
+    let refused = console.call("responder", "confirm", &id).json();
+    assert_eq!((&refused["code"], &refused["recorded"]), (&json!("changed"), &json!("no")));
+    assert_eq!(console.refusal("responder", "reply", &reply("deny")), "accepted");
+    let notes = console.call("responder", "prepare/reply", &reply("accept")).ok()["notes"].clone();
+    assert_eq!(notes, json!([{"code": "answered", "leaves": [accepted]}]));
 }

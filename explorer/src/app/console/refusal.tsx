@@ -3,14 +3,14 @@ import type { ComponentChildren, JSX } from "preact";
 import { REFUSAL_TEXT } from "../../text/refusals";
 import type { RefusalCode } from "../../text/refusals";
 import { PROBLEM_TEXT } from "../../text/shell";
-import { Fill, Reference } from "../../ui/inline";
+import { Fill, RecordLinks, Reference } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { Notice } from "../../ui/status";
 import type { Problem } from "../data/api";
 import { AdministratorDetail, LoginHelp } from "../loaded";
 
 /** With other codes, the console's message adds only advice for the command line. */
-const FOR_ADMINISTRATOR: readonly RefusalCode[] = ["no_key", "ledger_refused", "not_permitted"];
+const FOR_ADMINISTRATOR: readonly RefusalCode[] = ["no_key", "not_permitted"];
 
 export function refusalCode(problem: Problem): RefusalCode | undefined {
   // The usual text for this class is about searches.
@@ -18,10 +18,11 @@ export function refusalCode(problem: Problem): RefusalCode | undefined {
   return Object.hasOwn(REFUSAL_TEXT.en, code) ? (code as RefusalCode) : undefined;
 }
 
-export function namedRecords([first, second]: readonly number[] = []): Record<string, JSX.Element> {
+/** A refusal's leaves are some records, and then their last correction or an acceptance. */
+export function namedRecords(leaves: readonly number[] = []): Record<string, JSX.Element> {
   return {
-    first: <Reference to="record" value={first ?? "?"} />,
-    second: <Reference to="record" value={second ?? "?"} />,
+    first: <RecordLinks leaves={leaves.length > 1 ? leaves.slice(0, -1) : leaves} />,
+    second: <Reference to="record" value={leaves.at(-1) ?? "?"} />,
   };
 }
 

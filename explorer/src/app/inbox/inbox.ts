@@ -11,6 +11,8 @@ export interface Awaiting {
   readonly type: FindingType;
   /** `null` for the bureau's own records, and for a name without an owner. */
   readonly claimant: number | null;
+  /** Their records. `null` if they are very many. */
+  readonly leaves: readonly number[] | null;
   readonly count: number;
   /** Limits a reply to the findings that are counted here. */
   readonly until_ms: number;

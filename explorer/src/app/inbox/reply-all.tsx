@@ -26,14 +26,14 @@ export function ReplyToAll({ row, bureau, scope }: Props): JSX.Element | null {
   const [text, inbox, { types }] = [useText(ACTION_TEXT), useText(INBOX_TEXT), useText(FINDING_TEXT)];
   const [{ finding }, { separator }, source] = [useText(FINDINGS_TEXT), useText(COMMON_TEXT), useSource()];
   if (useActingBureau("responder") !== bureau) return null;
-  const { type, claimant, count, until_ms } = row;
+  const { type, claimant, count, leaves, until_ms } = row;
   const since_ms = readPeriod(new URLSearchParams(scope)).sinceMs;
   return (
     <div class="actions write-actions">
       <WriteButton
         label={text.replyToAll(count)}
         about={types[type] + separator + source(row)}
-        target={{ route: "reply-all", type, claimant, count, until_ms, since_ms }}
+        target={{ route: "reply-all", type, claimant, count, leaves, until_ms, since_ms }}
         subject={
           <div class="draft-record">
             <Facts>

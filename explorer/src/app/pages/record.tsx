@@ -131,7 +131,10 @@ function ReceiptView({ receipt }: { receipt: FetchedReceipt }): JSX.Element {
           label={text.download}
           file={() => ({ name: `record-${leaf.index}.receipt`, content: receipt.file })}
         />
-        <PackageExport name={`record-${leaf.index}`} contents={{ leaves: [leaf.index] }} />
+        {/* A case has its own package, with its records. */}
+        {leaf.record?.body.case !== "caseOpened" && (
+          <PackageExport name={`record-${leaf.index}`} contents={{ leaves: [leaf.index] }} />
+        )}
       </Card>
     </div>
   );

@@ -20,7 +20,16 @@ export interface Prepared {
   readonly covers: number;
   readonly readers: "record" | "case" | "grant";
   readonly notes: readonly {
-    readonly code: "still_accepted" | "own_party" | "retracts";
+    readonly code:
+      | "still_accepted"
+      | "own_party"
+      | "retracts"
+      | "corrected"
+      | "uncovered"
+      | "answered"
+      | "case_closed"
+      | "case_answered"
+      | "left_out";
     readonly leaves: readonly number[];
   }[];
 }

@@ -51,5 +51,8 @@ export function afterFailedConfirm(before: Reviewing, problem: Problem, task: Ta
 export function keptOf(progress: Progress): Progress | undefined {
   if (progress.step === "result") return undefined;
   const isOpen = doubtOf(progress)?.recorded === "unknown" && progress.problem?.code !== "unknown_id";
-  return isOpen ? progress : { step: "form", draft: progress.draft };
+  // The form may be about other records next time.
+  return isOpen
+    ? progress
+    : { step: "form", draft: { ...progress.draft, hasReadCorrections: false, corrected: undefined } };
 }

@@ -14,6 +14,7 @@ type Target =
       readonly type: FindingType;
       readonly claimant: number | null;
       readonly count: number;
+      readonly leaves: readonly number[] | null;
       readonly until_ms: number;
       readonly since_ms: number | undefined;
     }
@@ -40,8 +41,8 @@ export interface Draft {
   readonly number?: string;
   /** Present once the console has pointed out an earlier acceptance. */
   readonly retract?: boolean;
-  /** Present once the console has pointed out corrections: the record, and its last correction. */
-  readonly corrected?: readonly number[];
+  /** Present once the console has pointed out corrections: the records, and then the last correction. */
+  readonly corrected?: readonly number[] | undefined;
   readonly hasReadCorrections?: boolean;
 }
 
@@ -64,7 +65,7 @@ function endOfDayMs(day: string | undefined): number {
 
 export function requestOf({ route, ...known }: Target, draft: Draft): object {
   const request = { ...known, text: draft.text };
-  const corrections_until = draft.hasReadCorrections ? draft.corrected?.[1] : undefined;
+  const corrections_until = draft.hasReadCorrections ? draft.corrected?.at(-1) : undefined;
   switch (route) {
     case "reply":
     case "reply-all":
