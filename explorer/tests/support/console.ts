@@ -34,7 +34,6 @@ function startProxy(provider: Provider, socket: string): Promise<Server> {
       "client-id": "console",
       "client-secret": provider.password,
       "cookie-secret": randomBytes(16).toString("hex"),
-      "cookie-secure": false,
       "http-address": `127.0.0.1:${port}`,
       "redirect-url": `http://127.0.0.1:${port}/oauth2/callback`,
       upstream: `unix://${socket}`,

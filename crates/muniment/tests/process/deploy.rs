@@ -153,6 +153,8 @@ fn the_console_gets_its_staff_and_keys_for_years_and_a_mistake_is_not_deployed()
     second.insert("console.toml".to_owned(), first["console.toml"].clone());
     assert!(second == first, "a key has changed");
 
+    let other_key = format!("{AGAIN} --console-certificate hefei/client.pem --console-key hefei/admin.key");
+    assert_has(&run(&bureaus, &other_key).expect_code(1).stderr, "not the key of that certificate");
     let lost = run(&bureaus, &format!("rm -r hefei/console/keys; {AGAIN}")).expect_code(1);
     assert_has(&lost.stderr, "restore the console's keys");
 }

@@ -31,7 +31,7 @@ images:
     newTag: 0.4.0
   - name: oauth2-proxy # for `console`
     newName: registry.example/oauth2-proxy
-    newTag: v7.15.1
+    newTag: v7.15.3
 configMapGenerator:
   - name: muniment-settings
     behavior: merge

@@ -8,6 +8,8 @@ use muniment_core::contact::is_address;
 use muniment_core::tag::{TagKey, TagKeys, Year};
 use muniment_io::tag_keys;
 use muniment_peer::tls::certificates;
+use rustls::crypto::ring::default_provider;
+use rustls::sign::CertifiedKey;
 use toml::{Table, Value, toml};
 
 use super::bridge::read_toml;
@@ -97,12 +99,21 @@ pub(super) fn prepare(bureau: &Bureau<'_>, options: &Options) -> anyhow::Result<
             );
             let is_same =
                 options.console_issuer.as_ref().map_or(Ok(true), |it| has(PROXY, "oidc_issuer_url", it))?;
-            ensure!(is_same, "the console has another issuer; edit {}", file.with_file_name(PROXY).display());
+            ensure!(
+                is_same,
+                "the console has another issuer; edit {}, check every subject in [staff], and delete cookie.secret",
+                file.with_file_name(PROXY).display()
+            );
         }
         None => {}
     }
     take_certificate(dir, options)?;
+    given_secret().iter().try_for_each(|secret| write(&dir.join(CLIENT_SECRET), secret))?;
     add_keys(bureau)
+}
+
+fn given_secret() -> Option<String> {
+    std::env::var(SECRET_VARIABLE).ok().filter(|it| !it.trim().is_empty())
 }
 
 fn create(bureau: &Bureau<'_>, address: &str, options: &Options) -> anyhow::Result<()> {
@@ -111,8 +122,8 @@ fn create(bureau: &Bureau<'_>, address: &str, options: &Options) -> anyhow::Resu
     let issuer = options.console_issuer.as_deref().context("--console needs --console-issuer")?;
     ensure!(issuer.starts_with("https://"), "--console-issuer {issuer}: expected an HTTPS address");
     ensure!(options.console_certificate.is_some(), "--console needs --console-certificate and --console-key");
-    let secret = std::env::var(SECRET_VARIABLE).ok().filter(|it| !it.trim().is_empty());
-    let secret = secret.with_context(|| format!("--console needs {SECRET_VARIABLE} in the environment"))?;
+    let secret =
+        given_secret().with_context(|| format!("--console needs {SECRET_VARIABLE} in the environment"))?;
     take_certificate(dir, options)?;
     write(&dir.join(CLIENT_SECRET), secret)?;
     add_keys(bureau)?;
@@ -134,7 +145,10 @@ fn take_certificate(dir: &Path, options: &Options) -> anyhow::Result<()> {
     };
     let chain =
         certificates(chain).map_err(|why| anyhow!("--console-certificate {}: {why}", chain.display()))?;
-    muniment_io::pem::private_key(key).map_err(|why| anyhow!("--console-key {}: {why}", key.display()))?;
+    let wrong = |why: &dyn std::fmt::Display| anyhow!("--console-key {}: {why}", key.display());
+    let private = muniment_io::pem::private_key(key).map_err(|why| wrong(&why))?;
+    CertifiedKey::from_der(chain.clone(), private, &default_provider())
+        .map_err(|why| wrong(&format_args!("it is not the key of that certificate ({why})")))?;
     write(&dir.join(WEB_KEY), read_small(key)?)?;
     write(
         &dir.join(WEB_CERTIFICATE),
@@ -168,7 +182,7 @@ pub(super) struct Deployed {
     pub(super) ports: [u16; 2],
 }
 
-/// `context` has the files of the console's context. The proxy listens on `listen`, or else the address's port.
+/// `context` has the files of the console's context. Without `listen`, the proxy uses the address's port.
 pub(super) fn files(dir: &Path, mut context: Files, listen: Option<u16>) -> anyhow::Result<Deployed> {
     let (own, keys) = (dir.join(DIR), dir.join(KEYS));
     let (_, mut settings) = read_toml(&own.join(SETTINGS))?;

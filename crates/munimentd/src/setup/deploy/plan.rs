@@ -27,7 +27,7 @@ pub(crate) struct Plan {
     /// Kubernetes: the image of deploy/jobs, for backups and stamps. Default: NAME-jobs:TAG.
     #[arg(long, value_name = "NAME:TAG")]
     pub(crate) jobs_image: Option<String>,
-    /// Kubernetes: the image of oauth2-proxy 7.15 or later, for the console.
+    /// Kubernetes: the image of oauth2-proxy 7.15.3 or later, for the console.
     #[arg(long, value_name = "NAME:TAG")]
     pub(crate) proxy_image: Option<String>,
     /// Kubernetes: the namespace. Default: muniment.
