@@ -57,7 +57,7 @@ jobs:
               examples/go/go.sum
             maven-cache: "**/pom.xml"
           - name: web
-            parts: web-sources web-verifier web
+            parts: web-sources web-verifier web site
             npm-cache: explorer/package-lock.json
     env:
       # Ubuntu's package `chromium` installs a snap. The runner has Chrome.

@@ -26,4 +26,5 @@ mod scene;
 mod swarm;
 mod thinning;
 mod thinning_crash;
+mod translations;
 mod wording;

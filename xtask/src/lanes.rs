@@ -70,7 +70,7 @@ const LANES: &[Lane] = &[
         nice: 19,
         steps: &[
             After(&["tools"]),
-            Run(&["compilers", "web-sources", "scripts", "workflows", "proto", "licences", "c2sp"]),
+            Run(&["compilers", "web-sources", "scripts", "workflows", "proto", "licences", "site", "c2sp"]),
         ],
     },
     Lane { nice: 19, steps: &[After(&[BUILD]), Run(&["doctests", "lints"])] },

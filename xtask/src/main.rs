@@ -15,6 +15,7 @@ mod dist;
 mod example;
 mod explorer;
 mod files;
+mod flags;
 mod format_8001;
 mod fuzz;
 mod gateway;
@@ -28,6 +29,7 @@ mod part;
 mod release;
 mod rust;
 mod scenarios;
+mod site;
 mod suite;
 mod third_party;
 mod tools;
@@ -54,7 +56,8 @@ const USAGE: &str = "usage: cargo xtask <command>
   release COMMIT   build the programs of an earlier commit from git history, and print their directory
   format-8001 ...  export a ledger of disk format 8001, or verify its receipts (try --help)
   explorer         rebuild the web pages that `muniment` embeds, from explorer/ (needs Node.js)
-  generate         regenerate clients/go/gen from proto/, and the copies of the version in Cargo.toml";
+  site             build the manual as a web site with search, in target/site/html (needs Python)
+  generate         regenerate clients/go/gen from proto/, and the copies of the version and of xtask/flags.txt";
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -107,7 +110,9 @@ fn main() -> ExitCode {
             run(format_8001::verify(), options)
         }
         ["format-8001", ..] => Ok(misused(format_8001::USAGE)),
+        ["site"] => site::build(&tools::root()).map(|()| ExitCode::SUCCESS),
         ["generate"] => version::replace(&tools::root())
+            .and_then(|()| flags::replace(&tools::root()))
             .and_then(|()| codegen::replace_go(&tools::root()))
             .map(|()| ExitCode::SUCCESS),
         [.., "--help" | "-h"] => help(USAGE),

@@ -34,6 +34,7 @@ const PARTS: &[Part] = &[
     part("lints", lints::rust, "clippy and rustdoc"),
     part("scripts", lints::scripts, "ruff, mypy, shellcheck, gofmt and go vet"),
     part("workflows", lints::workflows, "actionlint on the GitHub workflows"),
+    part("site", crate::site::check, "the manual as a web site, and its links"),
     part("licences", lints::licences, "licences and sources of all dependencies"),
     part("proto", compat::proto, "buf lint, and buf breaking against every release"),
     part("rust", rust::shared, "Rust tests that can share the machine"),

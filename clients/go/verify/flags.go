@@ -12,6 +12,7 @@ type Flag uint8
 
 // The flags, by their codes. [Flag.Meaning] describes each.
 const (
+	// Generated from xtask/flags.txt.
 	A01 Flag = 0
 	A02 Flag = 1
 	A03 Flag = 2
@@ -37,9 +38,11 @@ const (
 	V01 Flag = 22
 	S04 Flag = 23
 	X01 Flag = 63
+	// End of the generated lines.
 )
 
 var flagTexts = map[Flag]struct{ code, meaning string }{
+	// Generated from xtask/flags.txt.
 	A01: {"A01", "no authorisation cited"},
 	A02: {"A02", "the authorisation cited is unknown"},
 	A03: {"A03", "the authorisation was not in force when the access occurred"},
@@ -65,6 +68,7 @@ var flagTexts = map[Flag]struct{ code, meaning string }{
 	V01: {"V01", "hidden or deferred visibility without the entitlement"},
 	S04: {"S04", "one side of an exchange reported again, with the same content"},
 	X01: {"X01", "a rule failed: the record was appended without effects"},
+	// End of the generated lines.
 }
 
 // Code returns the flag's code, such as "A01", or its bit number if this version does not know the flag.

@@ -5,6 +5,7 @@ import { table } from "./table";
 
 export const FLAG_TEXT = table<Record<FlagCode, string>>(
   {
+    // Generated from xtask/flags.txt.
     A01: "No authorisation is cited",
     A02: "The cited authorisation does not exist",
     A03: "The authorisation was not in force at the time",
@@ -30,8 +31,10 @@ export const FLAG_TEXT = table<Record<FlagCode, string>>(
     L02: "The licence was used without the holder’s required consent",
     V01: "A confidential record names a supervisor that lacks the role",
     X01: "A rule failed, so the record has no effect",
+    // End of the generated lines.
   },
   {
+    // Generated from xtask/flags.txt.
     A01: "未引用任何授权",
     A02: "引用的授权不存在",
     A03: "行为发生时授权不在有效状态",
@@ -57,5 +60,6 @@ export const FLAG_TEXT = table<Record<FlagCode, string>>(
     L02: "使用证照时缺少持有人的同意",
     V01: "保密记录指定的监督单位不具备监督角色",
     X01: "规则执行出错，该记录不产生效力",
+    // End of the generated lines.
   },
 );

@@ -1,4 +1,4 @@
-// Command bench measures the client through its public API. docs/performance.md has the results.
+// Command bench measures the client through its public API. xtask/src/bench/README.md has the method.
 //
 //	bench throughput CONTEXTS_FILE RECORDS
 //	bench verify TRUST_FILE RECEIPT_FILE

@@ -1,4 +1,4 @@
-//! The commands of `docs/tutorial.md`, and those of `docs/concepts.md` that continue it, work as printed.
+//! The commands of the README, the tutorial and `docs/concepts.md` work, and print what the pages show.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use crate::ledger::{Ledger, json, munimentd};
 use crate::muniment::{Ended, ended, muniment};
 
+const README: &str = include_str!("../../../../README.md");
 const TUTORIAL: &str = include_str!("../../../../docs/tutorial.md");
 const CONCEPTS: &str = include_str!("../../../../docs/concepts.md");
 
@@ -43,13 +44,15 @@ fn blocks(page: &'static str) -> Vec<Block> {
 }
 
 /// A stand-in for the repository after `cargo xtask dev`: the two programs and the ledger's directory.
-fn checkout(ledger: &Ledger) -> tempfile::TempDir {
+fn checkout(ledger: &Ledger, data: &str) -> tempfile::TempDir {
     let root = tempfile::tempdir().expect("a directory");
     let programs = root.path().join("target/debug");
     fs::create_dir_all(&programs).expect("created");
     symlink(env!("CARGO_BIN_EXE_muniment"), programs.join("muniment")).expect("linked");
     symlink(munimentd(), programs.join("munimentd")).expect("linked");
-    symlink(&ledger.dir, root.path().join(DATA)).expect("linked");
+    symlink(&ledger.dir, root.path().join(data)).expect("linked");
+    symlink(concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples"), root.path().join("examples"))
+        .expect("linked");
     root
 }
 
@@ -77,6 +80,44 @@ fn flag_codes(text: &str) -> BTreeSet<&str> {
     words.filter(|word| Flag::from_code(word).is_some()).collect()
 }
 
+/// Whether a line is as shown, apart from the width of spaces. `...` stands for any text.
+fn is_like(shown: &str, line: &str) -> bool {
+    let [shown, line] = [shown, line].map(|it| it.split_whitespace().collect::<Vec<_>>().join(" "));
+    let pieces: Vec<&str> = shown.split("...").map(str::trim).collect();
+    let [first, middle @ .., last] = &pieces[..] else { return shown == line };
+    let rest = middle
+        .iter()
+        .try_fold(line.strip_prefix(first), |rest, piece| Some(Some(rest?.split_once(piece)?.1)));
+    rest.flatten().is_some_and(|rest| rest.ends_with(last))
+}
+
+fn assert_shown(label: &str, shown: &str, stdout: &str) {
+    let mut lines = stdout.lines();
+    for expected in shown.lines().filter(|line| !["", "..."].contains(&line.trim())) {
+        assert!(
+            lines.any(|line| is_like(expected, line)),
+            "{label}: the page shows\n{expected}\nbut:\n{stdout}"
+        );
+    }
+}
+
+#[test]
+fn the_readmes_example_works_as_printed() {
+    let (mut steps, data) = (blocks(README), "target/example");
+    assert!(steps.iter().any(|it| it.commands == format!("cargo xtask dev --data {data}")));
+    // These would build inside the test. `demo::` and `console::` run the programs behind them.
+    steps.retain(|it| !it.commands.starts_with("cargo xtask"));
+    let ledger = Ledger::start();
+    let results = run(&steps, checkout(&ledger, data).path());
+    ledger.stop();
+    for Block { label, shown, .. } in &steps {
+        let Ended { code, stdout, stderr } = &results[label];
+        assert_eq!(*code, 0, "{label}:\n{stdout}\n{stderr}");
+        assert_shown(label, shown.unwrap_or_default(), stdout);
+    }
+    assert!(steps.iter().any(|it| !flag_codes(it.shown.unwrap_or_default()).is_empty()), "it shows no flag");
+}
+
 #[test]
 fn the_tutorial_and_the_appointment_of_an_auditor_work_as_printed() {
     let mut steps = blocks(TUTORIAL);
@@ -85,14 +126,13 @@ fn the_tutorial_and_the_appointment_of_an_auditor_work_as_printed() {
     assert_eq!(steps.remove(0).commands, format!("cargo xtask dev --data {DATA}"));
     steps.extend(blocks(CONCEPTS));
     let ledger = Ledger::start();
-    let root = checkout(&ledger);
+    let root = checkout(&ledger, DATA);
 
     let results = run(&steps, root.path());
     for Block { label, shown, .. } in &steps {
         let Ended { code, stdout, stderr } = &results[label];
         assert_eq!(*code, if *label == "tamper" { 3 } else { 0 }, "{label}:\n{stdout}\n{stderr}");
-        let shown = flag_codes(shown.unwrap_or_default());
-        assert!(shown.is_subset(&flag_codes(stdout)), "{label}: the page shows {shown:?}, but:\n{stdout}");
+        assert_shown(label, shown.unwrap_or_default(), stdout);
     }
     let checked = json(&results["check"]);
     assert_eq!((&checked["covered"], &checked["flags"]), (&json!(true), &json!([])));

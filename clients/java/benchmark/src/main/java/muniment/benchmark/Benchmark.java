@@ -8,7 +8,7 @@ import muniment.verifier.InvalidEvidenceException;
 import muniment.verifier.ReceiptVerifier;
 import muniment.verifier.TrustFile;
 
-/** Measures the library through its public API. {@code docs/performance.md} has the results. */
+/** Measures the library's public API. {@code xtask/src/bench/README.md} has the method. */
 public final class Benchmark {
   private static final int VERIFICATIONS = 2000;
 

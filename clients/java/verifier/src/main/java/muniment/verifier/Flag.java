@@ -2,6 +2,7 @@ package muniment.verifier;
 
 /** A rule that a record broke. The constant's name is the flag's code. */
 public enum Flag {
+  // Generated from xtask/flags.txt.
   /** No authorisation cited. */
   A01(0, "no authorisation cited"),
   /** The authorisation cited is unknown. */
@@ -52,6 +53,7 @@ public enum Flag {
   S04(23, "one side of an exchange reported again, with the same content"),
   /** A rule failed: the record was appended without effects. */
   X01(63, "a rule failed: the record was appended without effects");
+  // End of the generated lines.
 
   private final int bit;
   private final String meaning;
