@@ -1,4 +1,7 @@
-"""Measures a stream with receipts at a distance, and the time of a failover. docs/performance.md has the method."""
+"""Measures a stream with receipts at a distance, and the time of a failover.
+
+xtask/src/bench/README.md has the method.
+"""
 
 import contextlib
 import functools
