@@ -88,9 +88,11 @@ def stage_all() -> list[str]:
         return f"[{link['text']}]({path})"
 
     contents = LINK.sub(from_root, (ROOT / CONTENTS).read_text("utf-8"))
-    runbooks = sorted(page for page in staged if page.startswith(RUNBOOKS.replace("README.md", "Muniment")))
+    manual = sorted(path.relative_to(ROOT).as_posix() for path in (ROOT / "docs").rglob("*.md"))
+    runbooks = [page for page in manual if page.startswith(RUNBOOKS.replace("README.md", "Muniment"))]
+    for page in runbooks:
+        stage(page, staged)
     contents = contents.replace(f"({RUNBOOKS})\n", f"({RUNBOOKS})\n" + "".join(f"  {entry(it)}" for it in runbooks))
-    manual = [path.relative_to(ROOT).as_posix() for path in (ROOT / "docs").rglob("*.md")]
     unlisted = [page for page in manual if f"({page})" not in contents and page != CONTENTS]
     others = sorted(page for page in staged if page.endswith(".md") and f"({page})" not in contents)
     contents += "\n# Other pages of the repository\n\n" + "".join(map(entry, others))

@@ -79,11 +79,11 @@ pub const fn meaning(flag: Flag) -> &'static str {
         Flag::S01 => "a gap in the stream's sequence",
         Flag::S02 => "a sequence reused with other content",
         Flag::S03 => "an exchange id reused with other content on one side",
-        Flag::S04 => "one side of an exchange reported again, with the same content",
         Flag::I01 => "a request id reused with other content",
         Flag::L01 => "a licence used while suspended, revoked or expired",
         Flag::L02 => "a licence used without the consent that it requires",
         Flag::V01 => "hidden or deferred visibility without the entitlement",
+        Flag::S04 => "one side of an exchange reported again, with the same content",
         Flag::X01 => "a rule failed: appended without effects",
         // End of the generated lines.
     }

@@ -63,7 +63,7 @@ pub(super) struct Plan {
     /// The codes of consequences that the person may not expect, with their leaves. One without leaves
     /// does not apply.
     pub(super) notes: Vec<(&'static str, Vec<LeafIndex>)>,
-    /// The replies and closings that it was drafted against. `None` if the ledger's rules check all that counts.
+    /// The replies and closings that it was drafted against. `None` if the ledger's own checks suffice.
     pub(super) history: Option<BTreeSet<LeafIndex>>,
 }
 

@@ -22,6 +22,7 @@ impl Mapping {
     /// derives the parties, data set, purpose and citation as this one does. The record states one
     /// row, so that a spent quota shows.
     ///
+    /// # Errors
     /// If the check could judge a request differently from its logged row, for example because `fields` lacks
     /// the source of the consumer. The message has the remedy.
     pub fn for_planned(&self, fields: &[&str]) -> Result<Self, String> {
