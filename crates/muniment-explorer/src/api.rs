@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, header};
+use axum::middleware::from_fn;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::post;
 use axum::{Extension, Router};
@@ -18,7 +19,7 @@ use serde_json::{Value, json};
 
 use crate::console::Staff;
 use crate::failure::Failure;
-use crate::{assets, results};
+use crate::{assets, gzip, results};
 
 /// How the pages reach the ledger.
 #[derive(Clone, Debug)]
@@ -61,6 +62,7 @@ fn reads(api: Api) -> Router {
         .route("/api/corrected-matches", post(results::corrected_matches))
         .route("/api/review", post(results::review))
         .route("/api/{method}", post(relay))
+        .layer(from_fn(gzip::json))
         .with_state(Arc::new(api))
 }
 

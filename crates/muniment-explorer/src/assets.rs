@@ -1,14 +1,14 @@
 //! The explorer's files. `cargo xtask explorer` builds them from `explorer/`.
 
-use std::io::{self, Read as _};
+use std::io;
 
 use axum::Router;
 use axum::http::{HeaderMap, header};
 use axum::response::IntoResponse as _;
 use axum::routing::get;
-use bytes::Bytes;
 use flate2::Compression;
-use flate2::read::GzEncoder;
+
+use crate::gzip;
 
 /// Path, media type and content. The offline verifier is a download: it has its own content security policy.
 const FILES: [(&str, &str, &[u8]); 4] = [
@@ -20,13 +20,10 @@ const FILES: [(&str, &str, &[u8]); 4] = [
 
 pub(crate) fn routes() -> io::Result<Router> {
     FILES.into_iter().try_fold(Router::new(), |router, (path, media_type, content)| {
-        let mut compressed = Vec::new();
-        GzEncoder::new(content, Compression::default()).read_to_end(&mut compressed)?;
-        let compressed = Bytes::from(compressed);
+        let compressed = gzip::compressed(content, Compression::default())?;
         let serve = move |headers: HeaderMap| async move {
-            let accepted = headers.get(header::ACCEPT_ENCODING).and_then(|value| value.to_str().ok());
             let media_type = [(header::CONTENT_TYPE, media_type)];
-            if accepted.is_some_and(|accepted| accepted.split(',').any(|coding| coding.trim() == "gzip")) {
+            if gzip::is_accepted(&headers) {
                 (media_type, [(header::CONTENT_ENCODING, "gzip")], compressed).into_response()
             } else {
                 (media_type, content).into_response()

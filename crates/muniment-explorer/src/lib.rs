@@ -11,6 +11,7 @@ mod api;
 mod assets;
 pub mod console;
 mod failure;
+mod gzip;
 mod headers;
 mod local;
 mod results;
