@@ -118,8 +118,8 @@ adds_console() {
   local store=(buildah --storage-driver vfs --root "$work/proxy/store" --runroot "$work/proxy/run") tag=localhost/oauth2-proxy:test address
   mkdir --parents proxy/root/bin
   cp "$oauth2_proxy" proxy/root/bin/
-  { ldd "$oauth2_proxy" || true; } | { grep --only-matching '[[:space:]]/[^ ]*' || true; } |
-    xargs --no-run-if-empty cp --dereference --parents --target-directory proxy/root
+  # conda-forge's build needs the loader, which ldd names only for a program with libraries.
+  ldd /bin/sh | grep --only-matching '[[:space:]]/[^ ]*' | xargs cp --dereference --parents --target-directory proxy/root
   printf 'FROM scratch\nCOPY root/ /\nENTRYPOINT ["/bin/oauth2-proxy"]\n' >proxy/Containerfile
   "${store[@]}" build --quiet --isolation chroot --tag "$tag" proxy
   "${store[@]}" push --quiet "$tag" "docker-archive:$work/proxy.tar:$tag"
@@ -130,7 +130,8 @@ adds_console() {
   without_provider hefei
   munimentd setup deploy hefei
   kubectl apply --kustomize hefei/deploy
-  kubectl --namespace hefei rollout status deployment/muniment-console --timeout 3m
+  kubectl --namespace hefei rollout status deployment/muniment-console --timeout 2m ||
+    { kubectl --namespace hefei logs deployment/muniment-console --all-containers; return 1; }
   address=$(kubectl --namespace hefei get service muniment-console --output 'jsonpath={.spec.clusterIP}')
   eventually 30 guards "$lab" node curl --cacert "$work/web.pem" --resolve "console.example:443:$address"
 }
