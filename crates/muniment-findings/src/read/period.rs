@@ -23,6 +23,11 @@ const OF_LICENCE_USE: [&str; 3] = ["authorisation", "issuer", "relying"];
 
 /// Receives the details of a period, in no particular order.
 pub(crate) trait Sink: Send {
+    /// Whether its basis also counts records of other kinds that have a finding. Released reports do not.
+    fn counts_findings(&self) -> bool {
+        false
+    }
+
     /// A record whose stated time begins in the period, and that reports an exchange or is of a wanted kind.
     fn record(&mut self, _: &LedgerRecord, _: &View) {}
 
@@ -46,7 +51,7 @@ struct Collected<'a> {
     claims: Claims,
     totals: Totals,
     figures: Figures,
-    /// How many records the sink got or have a finding, and how many of them are withheld.
+    /// How many records the basis counts, and how many of them are withheld.
     counts: [usize; 2],
     /// The latest end of an access that begins in the period.
     last_ms: u64,
@@ -61,7 +66,8 @@ impl Collected<'_> {
         let Some(kind) = Kind::from_number(found.stub.kind) else { return Ok(()) };
         let is_exchange = kind == Kind::AccessExecuted || DELIVERIES.contains(&kind);
         let is_for_sink = is_exchange || self.kinds.contains(&kind);
-        if self.period.contains(&found.stub.occurred_at) && (is_for_sink || !view.findings.is_empty()) {
+        let is_counted = is_for_sink || self.sink.counts_findings() && !view.findings.is_empty();
+        if self.period.contains(&found.stub.occurred_at) && is_counted {
             self.counts = [self.counts[0] + 1, self.counts[1] + usize::from(found.is_withheld())];
             if is_for_sink {
                 self.sink.record(found, view);

@@ -169,6 +169,10 @@ struct Lister<'a> {
 }
 
 impl Sink for Lister<'_> {
+    fn counts_findings(&self) -> bool {
+        true
+    }
+
     fn exchange(&mut self, exchange: &Exchange) -> anyhow::Result<()> {
         let (report, bureau) = (exchange.first(), self.selection.bureau.map(|it| it.0));
         if exchange.status() != Status::Matched
