@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use muniment_client::LedgerRecord;
 use muniment_core::question::VALUES_MAX;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{LicenceUsed, Question};
+use muniment_core::v1::{LicenceUsed, Question, Record};
 use muniment_core::{BureauNumber, Flag, LeafIndex, Verdict};
 pub use muniment_ledger::rules::LICENCE_DECISIONS;
 use muniment_ledger::rules::{LicenceDecision, cleared_flags};
@@ -36,6 +36,11 @@ pub fn decided_licence(found: &LedgerRecord) -> Option<(&String, &String)> {
         Body::LicenceRevoked(it) => Some((&it.issuer, &it.licence)),
         _ => None,
     }
+}
+
+/// Whether two uses name one licence.
+pub(crate) fn is_same_licence(parties: &Parties, one: &LicenceUsed, other: &LicenceUsed) -> bool {
+    key(parties, (&one.issuer, &one.licence)) == key(parties, (&other.issuer, &other.licence))
 }
 
 fn key(parties: &Parties, (issuer, licence): (&String, &String)) -> Key {
@@ -102,9 +107,14 @@ pub(crate) struct Licences(BTreeMap<Key, Vec<LicenceDecision>>);
 
 impl Licences {
     /// The flags of a use that its licence's decisions clear. `None` if those were not read.
-    pub(crate) fn cleared(&self, found: &LedgerRecord, parties: &Parties) -> Option<Verdict> {
+    pub(crate) fn cleared(
+        &self,
+        found: &LedgerRecord,
+        corrected: &Record,
+        parties: &Parties,
+    ) -> Option<Verdict> {
         let used = flagged_use(found)?;
         let decisions = self.0.get(&key(parties, (&used.issuer, &used.licence)))?;
-        Some(cleared_flags(decisions, found.leaf, &found.stub, found.record.as_ref()?))
+        Some(cleared_flags(decisions, found.leaf, &found.stub, [found.record.as_ref()?, corrected]))
     }
 }

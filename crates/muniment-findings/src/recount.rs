@@ -22,6 +22,9 @@ pub(crate) struct Counted {
     pub(crate) report: LeafIndex,
     /// The report itself, or the correction that made this version.
     pub(crate) since: LeafIndex,
+    /// The quota when the report was recorded.
+    pub(crate) first_quota_rows: Option<u64>,
+    /// The quota when this version was recorded, which allows for the uses under a quota that was raised since.
     pub(crate) quota_rows: Option<u64>,
 }
 
@@ -60,12 +63,15 @@ impl Recount {
             sums.insert((version.account, version.report), last.of(version.account));
         }
         let excess = |(report, [since, latest]): (LeafIndex, [LeafIndex; 2])| {
-            let Counted { account, rows, quota_rows, .. } = totals.current[&report];
-            let sum =
-                sums.range((account, report)..=(account, latest)).next_back().map_or(0, |(_, sum)| *sum);
+            let Counted { account, rows, first_quota_rows, quota_rows, .. } = totals.current[&report];
+            let is_over = |until: LeafIndex, quota: Option<u64>| {
+                let sum =
+                    sums.range((account, report)..=(account, until)).next_back().map_or(0, |(_, sum)| *sum);
+                rows > 0 && quota.is_some_and(|quota| sum > quota.into())
+            };
             (
                 report,
-                Excess { since, remains: rows > 0 && quota_rows.is_some_and(|quota| sum > quota.into()) },
+                Excess { since, remains: is_over(report, first_quota_rows) || is_over(latest, quota_rows) },
             )
         };
         Self { excesses: over.into_iter().map(excess).collect(), hidden_by }

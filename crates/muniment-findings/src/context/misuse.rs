@@ -1,13 +1,15 @@
 //! The voice and the findings of one version of a record.
 
 use muniment_client::LedgerRecord;
-use muniment_core::v1::Outcome;
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{Outcome, Record};
 use muniment_core::{Flag, UnixMillis, Verdict};
 use muniment_ledger::rules::Rechecked;
 
 use super::{Context, Version};
 use crate::finding::{Finding, FindingType, Standing};
 use crate::grants::Cited;
+use crate::licences::{flagged_use, is_same_licence};
 use crate::names::Party;
 use crate::statement::{CONSUMER, PROVIDER, Statement};
 use crate::view::{Remark, View, Voice};
@@ -48,7 +50,8 @@ impl Context {
             if statement.is_served() && self.exceeds(found, version.since, &parties[CONSUMER], reader) {
                 view.findings.push(about(FindingType::OverQuota, CONSUMER, Verdict::NONE.with(Flag::A09).0));
             }
-            if let Some(flags) = withdrawn(&statement, version.flags) {
+            let outdated = self.outdated_flags(found, &version.record).0;
+            if let Some(flags) = withdrawn(&statement, Verdict(version.flags.0 & !outdated)) {
                 let finding = Finding {
                     is_not_rechecked: version.has_other_object,
                     ..about(FindingType::Withdrawn, CONSUMER, flags)
@@ -60,13 +63,32 @@ impl Context {
         View { parties: Some((parties, side)), ..view }
     }
 
+    /// The flags that are about something which a corrected record does not state: another data set, another
+    /// licence, or the lack of a consent.
+    fn outdated_flags(&self, found: &LedgerRecord, corrected: &Record) -> Verdict {
+        let Some(stated) = &found.record else { return Verdict::NONE };
+        match (flagged_use(found), &corrected.body) {
+            (Some(was), Some(Body::LicenceUsed(it))) if !is_same_licence(&self.owners.today, was, it) => {
+                OF_LICENCE
+            }
+            (_, Some(Body::LicenceUsed(it))) if !it.consent_digest.is_empty() => {
+                Verdict::NONE.with(Flag::L02)
+            }
+            _ if Statement::of(stated).map(|it| it.what) != Statement::of(corrected).map(|it| it.what) => {
+                Verdict::NONE.with(Flag::A10)
+            }
+            _ => Verdict::NONE,
+        }
+    }
+
     /// Takes from a view the claim that the issuer's other records contradict, such as a renewal that was
     /// recorded late.
     pub(super) fn recheck_licence(&self, found: &LedgerRecord, view: &mut View) {
         let is_claimed = |it: &Finding| it.kind() == FindingType::Withdrawn && it.flags & OF_LICENCE.0 != 0;
         let Some(position) = view.findings.iter().position(is_claimed) else { return };
+        let cleared = view.current(found).and_then(|it| self.licences.cleared(found, it, &self.owners.today));
         let claim = &mut view.findings[position];
-        match self.licences.cleared(found, &self.owners.today) {
+        match cleared {
             None => _ = view.remarks.insert(Remark::LicenceNotRechecked),
             Some(cleared) if cleared.0 & claim.flags != 0 => {
                 view.remarks.insert(Remark::ClearedByIssuer);

@@ -6,7 +6,7 @@ use std::hash::{BuildHasher as _, RandomState};
 use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
 use muniment_core::{Flag, LeafIndex};
-use muniment_ledger::rules::recheck;
+use muniment_ledger::rules::{Grant, recheck};
 
 use super::Context;
 use crate::finding::{Finding, FindingType, Standing};
@@ -41,21 +41,34 @@ impl Context {
     pub(crate) fn count(&mut self, found: &LedgerRecord, counting: &mut Counting) {
         let Some(stated) = &found.record else { return };
         let Cited::Open(history) = self.grants.cited(cited(stated), found.leaf) else { return };
-        let (grant, corrected) =
-            (history.before(found.leaf), history.corrected_before(found.leaf, &self.corrections));
+        let grant = history.before(found.leaf);
         let (names, mut is_repetition) =
             (self.owners.names_at(found.leaf), found.stub.verdict.has(Flag::S04));
-        let mut versions = vec![(stated.clone(), found.leaf, is_repetition)];
+        let mut versions = vec![(stated.clone(), (found.leaf, found.stub.accepted_at), is_repetition)];
         for correction in self.corrections.of(found) {
             let record = correction.applied_to(found, &versions[versions.len() - 1].0);
             is_repetition &= !(record.is_some() && correction.detaches());
-            versions.extend(record.map(|record| (record, correction.leaf, is_repetition)));
+            versions.extend(
+                record.map(|record| (record, (correction.leaf, correction.accepted_at), is_repetition)),
+            );
             counting.hidden_by.extend(correction.is_hidden.then_some(found.stub.submitter.0));
         }
-        for (record, since, _) in versions.iter().filter(|(.., is_repetition)| !is_repetition) {
+        for (record, (since, accepted_at), _) in versions.iter().filter(|(.., is_repetition)| !is_repetition)
+        {
             let Some(it) = Statement::of(record) else { continue };
-            let [rules, meant] = [&grant, corrected.as_ref().unwrap_or(&grant)]
-                .map(|grant| recheck(Some(grant), names, found.leaf, &found.stub, record));
+            let rules = recheck(Some(&grant), names, found.leaf, &found.stub, record);
+            let quota = |grant: &Grant, leaf, at| {
+                let meant = history.corrected_before(leaf, &self.corrections);
+                let [one, other] =
+                    [grant, meant.as_ref().unwrap_or(grant)].map(|it| it.quota_rows(record, at));
+                Some(one?.max(other?))
+            };
+            let first_quota_rows = quota(&grant, found.leaf, found.stub.accepted_at);
+            let quota_rows = if *since == found.leaf {
+                first_quota_rows
+            } else {
+                quota(&history.before(*since), *since, *accepted_at)
+            };
             let counts = it.cited == cited(stated)
                 && it.is_served()
                 && rules.takes_rows
@@ -66,7 +79,8 @@ impl Context {
                 rows: if counts { it.rows } else { 0 },
                 report: found.leaf,
                 since: *since,
-                quota_rows: rules.quota_rows.zip(meant.quota_rows).map(|(one, other)| one.max(other)),
+                first_quota_rows,
+                quota_rows: first_quota_rows.zip(quota_rows).map(|(first, later)| first.max(later)),
             });
         }
     }

@@ -18,7 +18,7 @@ use crate::statement::Statement;
 pub(super) const JUDGED: [&str; 7] =
     ["authorisation", "provider", "consumer", "data_set", "items", "purpose", "occurred_at"];
 /// The fields on which A10, L01 and L02 depend. These flags rest on records that a report does not cite, and
-/// so are not rechecked after a correction.
+/// so a correction can end their claim, but cannot make one.
 const UNCITED: [&str; 5] = ["data_set", "licence", "issuer", "consent_digest", "occurred_at"];
 
 /// A record after some of its corrections.

@@ -171,3 +171,40 @@ fn flags_that_depend_on_the_quota_are_not_rechecked() {
     model.add(BOZHOU, &correction(NOW, leaf, "items", "name"));
     assert!(model.meaning(AUDITOR, leaf).starts_with(&format!("{FACT} (corrected; not rechecked)")));
 }
+
+#[test]
+fn the_flags_of_a_mistyped_licence_make_no_claim_after_its_correction() {
+    let digest = "A".repeat(43) + "=";
+    let (expired, needs_consent) =
+        (json!({"valid": {"from_ms": 1, "to_ms": THEN}}), json!({"consent_required": true}));
+    for (issued, field, value, claims) in [
+        (&expired, "licence", "licence:food/2", [0, 0]),
+        (&expired, "issuer", DEPARTMENTS[2], [0, 0]),
+        (&needs_consent, "consent_digest", &digest, [0, 0]),
+        // Only a reader of the issuer's records knows whether it was valid then.
+        (&expired, "occurred_at", "2026-12-01T00:00:00Z", [0, 1]),
+        (&expired, "occurred_at", "2026-12-15T00:00:00Z", [1, 1]),
+        (&expired, "licence", "licence:food/1", [1, 1]),
+        (&expired, "consent_digest", &digest, [1, 1]),
+    ] {
+        let (mut model, _) = granted(json!({}));
+        model.add(HEFEI, &licence("licence_issued", NOW, HEALTH, issued.clone()));
+        let leaf = model.add(BOZHOU, &licence("licence_used", NOW, HEALTH, json!({})));
+        assert!(model.meaning(AUDITOR, leaf).starts_with("withdrawn"));
+        model.add(BOZHOU, &correction(NOW, leaf, field, value));
+        let found = [AUDITOR, BOZHOU].map(|reader| model.meaning(reader, leaf).matches("withdrawn").count());
+        assert_eq!(found, claims, "{field} is {value}");
+    }
+}
+
+#[test]
+fn correcting_the_name_of_a_withdrawn_data_set_makes_no_claim() {
+    let (mut model, grant) = granted(json!({}));
+    let old = json!({"data_set": "dataset:old"});
+    model.add(HEFEI, &published(NOW, "dataset:old", HEALTH));
+    model.add(HEFEI, &record("catalogue_withdrawn", NOW, old.clone()));
+    let leaf = model.add(BOZHOU, &access("consumer", "a", NOW + 1_000, with(cites(grant), old)));
+    model.add(BOZHOU, &correction(NOW, leaf, "data_set", DATA_SET));
+    let meaning = model.meaning(AUDITOR, leaf);
+    assert!(meaning.starts_with(AWAY) && !meaning.contains("withdrawn"), "{meaning}");
+}

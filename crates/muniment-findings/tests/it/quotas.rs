@@ -76,3 +76,19 @@ fn a_flag_that_the_counter_cannot_take_back_is_no_finding() {
     let leaf = model.add(BOZHOU, &access("consumer", "b", THEN, rows(grant, 2)));
     assert_eq!(model.meaning(AUDITOR, leaf), "A09 not confirmed by recount");
 }
+
+#[test]
+fn uses_under_a_raised_quota_do_not_count_against_the_earlier_one() {
+    let (mut model, grant) = granted(json!({"quota_rows": 20}));
+    let [within, beyond] = [("a", 3), ("b", 18)].map(|(id, count)| model.exchange(id, &rows(grant, count)));
+    let raised = json!({"effective_ms": NOW, "terms": terms(json!({"quota_rows": 100}))});
+    model.add(HEFEI, &record("authorisation_amended", NOW, with(cites(grant), raised)));
+    model.add(BOZHOU, &access("consumer", "c", NOW + 1_000, rows(grant, 50)));
+    let late = model.exchange("d", &rows(grant, 1));
+    for (leaf, count) in [(within, 4), (beyond, 19), (late, 2)] {
+        model.add(BOZHOU, &correction(NOW, leaf, "rows", count));
+    }
+    assert_eq!([within, beyond, late].map(|leaf| model.meaning(AUDITOR, leaf)), ["", FACT, ""]);
+    model.add(BOZHOU, &correction(NOW, late, "rows", 28));
+    assert_eq!(model.meaning(AUDITOR, late), FACT);
+}

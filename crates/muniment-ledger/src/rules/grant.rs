@@ -32,8 +32,6 @@ pub struct Rechecked {
     pub verdict: Verdict,
     /// Whether its rows count against its side of a quota.
     pub takes_rows: bool,
-    /// The largest quota of the versions that apply to its claimed time. `None` if one of them has none.
-    pub quota_rows: Option<u64>,
 }
 
 impl Rechecked {
@@ -70,6 +68,19 @@ impl Grant {
     pub fn authorisation(&self) -> &Authorisation {
         let object = self.objects.get(&encode_key::<Authorisation>(&self.leaf));
         object.and_then(Authorisation::of).expect("a grant has its authorisation")
+    }
+
+    /// The quota for a use whose rows are counted at `counted_at`: the largest of the versions at its claimed
+    /// time, and of those that have taken effect since. `None` if one of them has none.
+    #[must_use]
+    pub fn quota_rows(&self, record: &v1::Record, counted_at: UnixMillis) -> Option<u64> {
+        let (known, occurred) = (self.authorisation(), Period::claimed(record.occurred_at.as_ref()));
+        let applies = |position: usize| usage::instants(known, position, &occurred).is_some();
+        let since = known.versions.iter().enumerate().skip_while(|(position, _)| !applies(*position));
+        let counting =
+            since.filter(|(position, version)| version.effective <= counted_at || applies(*position));
+        let quotas: Vec<u64> = counting.map(|(_, version)| version.quota_rows).collect();
+        quotas.iter().copied().max().filter(|_| !quotas.contains(&0))
     }
 
     /// Applies the next decision that cites this grant. Other records change nothing.
@@ -113,24 +124,16 @@ pub fn recheck(
     record: &v1::Record,
 ) -> Rechecked {
     let Some(candidate) = candidate(leaf, stub, record) else {
-        return Rechecked { verdict: Verdict::NONE, takes_rows: false, quota_rows: None };
+        return Rechecked { verdict: Verdict::NONE, takes_rows: false };
     };
     let state = GrantState { grant, names, rules: stub.rules };
     let mut accepted = Accepted { verdict: usage::judge(&state, &candidate), effects: Effects::none() };
     if stub.rules >= RulesVersion::MEMBERSHIP {
         transfer::judge(&state, &candidate, &mut accepted);
     }
-    let quota = |known: &Authorisation| {
-        let versions = known.versions.iter().enumerate();
-        let applying =
-            versions.filter(|(position, _)| usage::instants(known, *position, &candidate.occurred).is_some());
-        let quotas: Vec<u64> = applying.map(|(_, version)| version.quota_rows).collect();
-        quotas.iter().copied().max().filter(|_| !quotas.contains(&0))
-    };
     Rechecked {
         verdict: Verdict(accepted.verdict.0 & Rechecked::FLAGS.0),
         takes_rows: accepted.effects.objects.iter().any(|(_, object)| RowsUsed::of(object).is_some()),
-        quota_rows: grant.and_then(|grant| quota(grant.authorisation())),
     }
 }
 

@@ -18,7 +18,8 @@ pub const LICENCE_DECISIONS: [Kind; 4] =
 /// A record of [`LICENCE_DECISIONS`], with its leaf and stub.
 pub type LicenceDecision = (LeafIndex, Stub, v1::Record);
 
-/// The flags of a use that it would not get from the newest rules, after all of its licence's decisions.
+/// The flags of a use that it would not get from the newest rules, after all of its licence's decisions, and
+/// with its `corrected` values. Those must name the same licence as the `stated` ones.
 ///
 /// The decisions must be in the order of their leaves. A flag that the earlier ones do not explain is never
 /// cleared, since it may rest on a confidential one.
@@ -27,16 +28,17 @@ pub fn cleared_flags(
     decisions: &[LicenceDecision],
     leaf: LeafIndex,
     stub: &Stub,
-    record: &v1::Record,
+    [stated, corrected]: [&v1::Record; 2],
 ) -> Verdict {
-    let Some(Body::LicenceUsed(body)) = &record.body else { return Verdict::NONE };
-    let occurred = Period::claimed(record.occurred_at.as_ref());
-    let flags = |decisions, oldest: RulesVersion| {
+    let flags = |record: &v1::Record, decisions, oldest: RulesVersion| {
+        let Some(Body::LicenceUsed(body)) = &record.body else { return None };
+        let occurred = Period::claimed(record.occurred_at.as_ref());
         let (licence, terms) = replay(decisions, oldest)?;
         Some(judge((&licence, &terms), stub.rules.max(oldest), &occurred, body).0)
     };
     let earlier = &decisions[..decisions.partition_point(|(decided, ..)| *decided < leaf)];
-    let both = flags(earlier, RulesVersion::FIRST).zip(flags(decisions, RulesVersion::NEWEST));
+    let both =
+        flags(stated, earlier, RulesVersion::FIRST).zip(flags(corrected, decisions, RulesVersion::NEWEST));
     Verdict(both.map_or(0, |(then, now)| stub.verdict.0 & then & !now))
 }
 

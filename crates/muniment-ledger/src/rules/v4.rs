@@ -1,6 +1,7 @@
-//! Rules version 4: version 3, with quotas that count an exchange once, follow corrections, and cannot be
-//! used up by a processor. A licence's renewal covers earlier uses, its suspension can be lifted and cannot
-//! be backdated, and the owner of an issuer's name can issue again what another bureau recorded in it.
+//! Rules version 4: version 3, with quotas that count an exchange once, follow corrections, allow for late
+//! reports, and cannot be used up by a processor. A licence's renewal covers earlier uses, its suspension can
+//! be lifted and cannot be backdated, and the owner of an issuer's name can issue again what another bureau
+//! recorded in it.
 //!
 //! Version 2's code decides which reports take rows, and from this version on has [`count`] count them.
 //! Likewise, version 1's code calls [`licence`].

@@ -62,6 +62,17 @@ impl Quota {
         .0
     }
 
+    fn amend(&mut self, quota_rows: u64, effective_ms: u64) {
+        let [grantor, grantee] = [GRANTOR, GRANTEE].map(str::to_owned);
+        let terms =
+            Some(v1::AuthorisationGranted { grantor, grantee, quota_rows, ..grant(&[DATA_SET], 0, 0) });
+        let authorisation = at(self.grant);
+        self.scene.append(
+            HEFEI,
+            v1::AuthorisationAmended { authorisation, effective_ms, terms, reason: String::new() },
+        );
+    }
+
     fn flood(&mut self, bureau: u32, side: Side, count: u64) {
         let report =
             |at| self.scene.record(bureau, self.access(side, &format!("f{at}-{}", self.scene.log_index), 2));
@@ -188,4 +199,31 @@ fn a_report_of_one_row_counts_once_with_its_delivery_and_follows_a_correction() 
     quota.correct(BOZHOU, single, "rows", "100");
     assert_eq!(quota.used(), [100, 100]);
     assert_eq!(quota.add(BOZHOU, quota.access(Side::Consumer, "b", 99)).1, "A09");
+}
+
+#[test]
+fn a_late_report_may_use_a_quota_that_has_been_raised_since() {
+    for (rules, raised, rows, flags) in
+        [(3, 100, 8, "A09"), (4, 100, 8, ""), (4, 0, 8, ""), (4, 100, 9, "A09")]
+    {
+        let mut quota = Quota::new(rules, 20, "");
+        let late = quota.scene.record(BOZHOU, quota.access(Side::Consumer, "a", rows));
+        quota.scene.now += 1_000;
+        quota.amend(raised, quota.scene.now);
+        assert_eq!(quota.add(BOZHOU, quota.access(Side::Consumer, "b", 92)).1, "");
+        let Outcome::Appended { verdict, .. } = quota.scene.submit(BOZHOU, &[late]).remove(0) else {
+            panic!()
+        };
+        assert_eq!(verdict.to_string(), flags, "version {rules}, {rows} rows, raised to {raised}");
+    }
+}
+
+#[test]
+fn neither_a_future_quota_nor_a_replaced_one_covers_a_use() {
+    for (first, second, delay_ms) in [(20, 100, 60_000), (100, 20, 0)] {
+        let mut quota = Quota::new(4, first, "");
+        quota.amend(second, quota.scene.now + delay_ms);
+        quota.scene.now += 1_000;
+        assert_eq!(quota.add(BOZHOU, quota.access(Side::Consumer, "a", 21)).1, "A09");
+    }
 }

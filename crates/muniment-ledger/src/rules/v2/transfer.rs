@@ -94,7 +94,16 @@ pub(in crate::rules) fn judge(state: &impl ReadState, candidate: &Candidate<'_>,
     } else {
         takes_rows.then(|| count(state, candidate, (leaf, known), &transfer, &mut accepted.effects))
     };
-    let exceeds = |version: &AuthorisationVersion| version.quota_rows > 0 && total > Some(version.quota_rows);
+    let is_over = |version: &AuthorisationVersion| version.quota_rows > 0 && total > Some(version.quota_rows);
+    // A late report's total includes uses under later versions, so it may use their quota too.
+    let last_allowing = known.versions.iter().rfind(|version| {
+        state.rules() >= RulesVersion::FOLLOW_UP
+            && version.effective <= candidate.accepted_at
+            && !is_over(version)
+    });
+    let exceeds = |version: &AuthorisationVersion| {
+        is_over(version) && last_allowing.is_none_or(|allowing| allowing.leaf < version.leaf)
+    };
     if !is_onward && !known.versions.iter().any(|version| exceeds(version)) {
         return;
     }
