@@ -45,7 +45,7 @@ jobs:
             maven-cache: clients/java/**/pom.xml
           - name: integrations
             # The runner's user is not root, so `lab` and `kubernetes` say SKIPPED.
-            parts: scenarios outbox gateway monitoring lab kubernetes
+            parts: scenarios outbox gateway province monitoring lab kubernetes
             go-cache: |
               clients/go/go.sum
               tests/outbox/go.sum

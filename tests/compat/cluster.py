@@ -178,7 +178,12 @@ class Cluster:
         self.launch(bureau, [*command, *(f"--set={setting}" for setting in settings)])
 
     def munimentd(self, *arguments: str | Path, programs: Path | None = None) -> str:
-        return run([(programs or self.programs) / "munimentd", *arguments], self.home).stdout
+        command = [(programs or self.programs) / "munimentd", *arguments]
+        return run(command, self.home, environment=self.environment()).stdout
+
+    def environment(self) -> Mapping[str, str]:
+        """The environment of commands."""
+        return ENVIRONMENT
 
     def set_up(self, bureau: str) -> Path:
         """Creates the files of a bureau that wants to join, and returns its join request."""
@@ -327,7 +332,8 @@ class Cluster:
         self, context: str, *arguments: str | Path, stdin: str = "", code: int | None = 0, programs: Path | None = None
     ) -> subprocess.CompletedProcess[str]:
         connection = ["--config", "ledger/moved.toml", "--context", context, "--deadline", str(PATIENCE_S)]
-        return run([(programs or self.programs) / "muniment", *connection, *arguments], self.home, stdin, code)
+        command = [(programs or self.programs) / "muniment", *connection, *arguments]
+        return run(command, self.home, stdin, code, self.environment())
 
     def json(self, context: str, *arguments: str | Path, stdin: str = "") -> Json:
         return json.loads(self.muniment(context, *arguments, "--output", "json", stdin=stdin).stdout)

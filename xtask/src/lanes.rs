@@ -43,7 +43,7 @@ const LANES: &[Lane] = &[
         steps: &[
             Run(&[BUILD]),
             After(&["lab", "compilers"]),
-            Run(&["scenarios", "rust", "java", "outbox", "web"]),
+            Run(&["scenarios", "rust", "java", "outbox", "web", "province"]),
             After(&["gateway", "c2sp", "lints"]),
             Run(&["rust-alone"]),
         ],

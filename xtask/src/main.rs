@@ -26,6 +26,7 @@ mod lints;
 mod monitoring;
 mod outbox;
 mod part;
+mod province;
 mod release;
 mod rust;
 mod scenarios;

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use crate::part::Outcome;
 use crate::{
     advisories, applications, clients, compat, explorer, gateway, kubernetes, lanes, lints, monitoring,
-    outbox, rust, scenarios, tools, verifier, version,
+    outbox, province, rust, scenarios, tools, verifier, version,
 };
 
 /// A part that can be run by its name.
@@ -49,6 +49,11 @@ const PARTS: &[Part] = &[
     part("outbox", outbox::test, "the Go and Java outboxes against PostgreSQL, MariaDB and real members"),
     part("gateway", gateway::test, "the bridge, alone and with nginx, Traefik and syslog-ng"),
     part("monitoring", monitoring::test, "the alerts about findings and cases, with watchers and Prometheus"),
+    part(
+        "province",
+        province::short,
+        "five bureaus with services, gateways and faults, against a known truth",
+    ),
     part("compat-clients", compat::libraries, "releases' Go and Java programs with the current libraries"),
     part(
         "web-sources",
@@ -75,6 +80,7 @@ const PARTS: &[Part] = &[
         "`munimentd setup deploy` with all extras, on Kubernetes; needs micromamba",
     ),
     part("soak", rust::soak, "long repetitions of the simulation, of kills and of power cuts"),
+    part("province-long", province::long, "five larger runs of `province`, which start on release 0.3.0"),
     part("upgrade", compat::upgrade, "a rolling upgrade from the last release under load"),
     part("format-8001", compat::format_8001, "export and verify ledgers written by commit 30fe4a2"),
     part("package", compat::package, "the demo from the release archive and after cargo install"),
@@ -134,7 +140,17 @@ mod tests {
     #[test]
     fn a_full_run_has_every_part_once_but_those_on_demand() {
         let mut named: Vec<&str> = lanes::parts()
-            .chain(["deploy", "soak", "upgrade", "format-8001", "package", "spring", "mysql", "advisories"])
+            .chain([
+                "deploy",
+                "soak",
+                "province-long",
+                "upgrade",
+                "format-8001",
+                "package",
+                "spring",
+                "mysql",
+                "advisories",
+            ])
             .collect();
         let mut parts: Vec<&str> = PARTS.iter().map(|part| part.name).collect();
         named.sort_unstable();

@@ -1,0 +1,191 @@
+"""Compares everything that the product says with the truth."""
+
+import json
+import re
+from collections import Counter, defaultdict
+from collections.abc import Hashable, Iterable
+
+from consortium import DAY_S, SUPERVISOR
+from harness import ROOT, Json, run, wait_until
+from registry import CITIZENS
+from stage import Stage, rfc3339
+from truth import Action, Exchange, Finding
+
+from licences import CONFLICT
+
+# The records about the ledger itself, which the truth does not count.
+GOVERNANCE = re.compile("bureau_|certificate_|member_|vocabulary_|rule_set_|policy_|derived|anchor")
+# The fields that the truth knows of a record which a program made.
+KNOWN_FIELDS = {
+    "access_executed": ("side", "exchange", "provider", "consumer", "data_set", "purpose", "outcome"),
+    "annotated": ("note",),
+    "case_opened": ("leaves",),
+    "case_closed": ("finding",),
+}
+FACTS = ("outside_grant", "attempt", "over_quota", "form", "accepted", "upheld", "retracted", "corrected_away")
+ANSWERS = ("unanswered", "confirmed", "explained", "denied", "withheld")
+SHOWN_MAX = 12
+
+
+def identity(bureau: str, kind: str, at_ms: object, body: Json) -> str:
+    """Protobuf's JSON has some numbers as text, so all are compared as text."""
+    return json.dumps(json.loads(json.dumps([bureau, kind, at_ms, body]), parse_int=str), sort_keys=True)
+
+
+class Audit:
+    def __init__(self, stage: Stage) -> None:
+        self.ledger, self.truth = stage.ledger, stage.truth
+        self.names = {number: name for name, number in self.ledger.numbers.items()}
+        self.by_leaf: dict[int, Action] = {}
+        self.differences: list[str] = []
+
+    def compare(self, what: str, true: Iterable[Hashable], said: Iterable[Hashable]) -> None:
+        true, said = Counter(true), Counter(said)
+        for how, items in (("lacks", true - said), ("wrongly has", said - true)):
+            if items:
+                shown = "".join(f"\n  {count} x {item}" for item, count in list(items.items())[:SHOWN_MAX])
+                self.differences.append(f"{what} {how} {items.total()}:{shown}")
+
+    def conclude(self) -> None:
+        if self.differences:
+            raise AssertionError("\n".join(["the product differs from the truth", *self.differences]))
+
+    def named(self, leaf: int | None) -> str:
+        return f"leaf {leaf} ({self.by_leaf[leaf].story if leaf in self.by_leaf else 'unknown'})"
+
+    def records(self) -> None:
+        """Every action is in the ledger once, with its flags, and nothing else is. This finds the actions' leaves."""
+        true = [identity(it.bureau, it.kind, it.at_ms, it.body) for it in self.truth.actions]
+        rows: dict[str, list[Json]] = defaultdict(list)
+        size = 0
+
+        def have_arrived() -> bool:
+            nonlocal size
+            for row in self.ledger.records(SUPERVISOR, f"--from={size}"):
+                size = row["leaf"] + 1
+                if not GOVERNANCE.match(row["kind"]):
+                    rows[self._identity(row)].append(row)
+            return rows.keys() >= set(true)
+
+        try:
+            wait_until("the shippers' last rows arrive", have_arrived)
+        finally:
+            self.compare("the ledger", true, (key for key, equal in rows.items() for _ in equal))
+            self.conclude()
+        found = [(action, rows[key].pop(0)) for action, key in zip(self.truth.actions, true, strict=True)]
+        told = [(action.leaf, row["leaf"]) for action, row in found if action.leaf is not None]
+        self.compare("the submitters' list of leaves", ((leaf, leaf) for _, leaf in told), told)
+        for action, row in found:
+            action.leaf, self.by_leaf[row["leaf"]] = row["leaf"], action
+            if action.flags_before_version_4 and row["rules"] < 4:
+                action.flags = action.flags_before_version_4
+        self.compare(
+            "the list of flags",
+            ((self.named(it.leaf), flag) for it, _ in found for flag in it.flags or []),
+            ((self.named(it.leaf), flag) for it, row in found if it.flags is not None for flag in row["flags"]),
+        )
+
+    def _identity(self, row: Json) -> str:
+        record, kind = row["record"], row["kind"]
+        bureau, body = self.names[record["submitter"]], record[kind]
+        if record.get("actor", {}).get("system") == "system:office":
+            return identity(bureau, kind, record["occurred_at"]["from_ms"], body)
+        body = {name: body.get(name) for name in KNOWN_FIELDS.get(kind, ("licence", "issuer"))}
+        if "exchange" in body:
+            # A caller sees only the provider's half of the ID.
+            body["exchange"] = body["exchange"][:32]
+        return identity(bureau, kind, None, body)
+
+    def _listed(self, context: str, *options: str) -> Iterable[tuple[str, Finding]]:
+        for it in self.ledger.json(context, "finding", "list", *options):
+            bureau, claimant = self.names.get(it["bureau"]), self.names.get(it["claimant"])
+            finding = Finding(it["type"], it["standing"], bureau, claimant, it["answer"], it["established_by"])
+            yield self.named(it["leaf"]), finding
+
+    def findings(self) -> None:
+        """The supervisor's list, and each bureau's inbox."""
+        true = [(self.named(it.leaf), finding) for it in self.truth.actions for finding in it.findings]
+        self.compare("the supervisor's list", true, self._listed(SUPERVISOR, "--all"))
+        true += [(self.named(it.leaf), finding) for it in self.truth.actions for finding in it.uncleared]
+        for bureau in self.ledger.bureaus:
+            self.compare(f"{bureau}'s inbox", (it for it in true if it[1].bureau == bureau), self._listed(bureau))
+
+    def reports(self) -> None:
+        report = self.ledger.json(SUPERVISOR, "report", "reconcile", "--all")
+        self._lines("the supervisor's reconciliation", report, None)
+        self._figures("the reconciliation", report)
+        for bureau in self.ledger.bureaus:
+            own = self.ledger.json(bureau, "report", "reconcile", "--all", "--involving", bureau)
+            self._lines(f"{bureau}'s reconciliation", own, bureau)
+        early, start, end = (rfc3339(self.ledger.now_ms() + 1000 * DAY_S * days)[:10] for days in (-90, -45, 2))
+        periods = [f"--before={early}..{start}", f"--after={start}..{end}"]
+        self._figures("the effectiveness", self.ledger.json(SUPERVISOR, "report", "effectiveness", *periods)["after"])
+
+    def _lines(self, what: str, report: Json, bureau: str | None) -> None:
+        def involves(line: Exchange) -> bool:
+            return bureau in (None, line.provider) or bureau == line.consumer and line.status != "third_party"
+
+        true = filter(involves, self.truth.exchanges)
+        self.compare(
+            what,
+            ((it.status, *sorted(self.named(half.leaf) for half in it.reports)) for it in true),
+            ((it["status"], *sorted(self.named(half["leaf"]) for half in it["reports"])) for it in report["exchanges"]),
+        )
+
+    def _figures(self, what: str, report: Json) -> None:
+        said: Counter[Hashable] = Counter({name: count for name, count in report["pilot"].items()})
+        for row in report["facts"]:
+            said.update({(self.names[row["bureau"]], name): row[name] for name in FACTS})
+        for row in report["claims"]:
+            pair = self.names.get(row["claimant"]), self.names.get(row["bureau"])
+            said.update({(*pair, row["type"], answer): row[answer] for answer in ANSWERS})
+        self.compare(what, self.truth.figures(), said.elements())
+
+    def citizens(self) -> None:
+        for bureau in self.ledger.bureaus:
+            said = []
+            for person in CITIZENS:
+                usage = self.ledger.json(
+                    bureau, "tag", "usage", f"--keys=ledger/{bureau}/tag-keys", stdin=f"cn-id:{person}"
+                )
+                for it in usage["uses"]:
+                    said.append((self.named(it["leaf"]), (person, it["current"]["used_by"], it["current"]["what"])))
+            true = ((self.named(it.leaf), it.use) for it in self.truth.actions if it.use and it.bureau == bureau)
+            self.compare(f"the citizens' lists at {bureau}", true, said)
+
+    def export(self, provider: str) -> None:
+        """Stamps the ledger, and exports the accesses that name a provider."""
+        home, environment = self.ledger.home, self.ledger.environment()
+        run(["sh", ROOT / "tests/evidence/authority.sh", "tsa"], home)
+        self.ledger.muniment("hefei", "checkpoint", "save", "note")
+        run("openssl ts -query -data note -sha256 -cert -out request".split(), home)
+        run(
+            "openssl ts -reply -config tsa/tsa.cnf -queryfile request -out reply".split(), home, environment=environment
+        )
+        self.ledger.muniment("hefei", "anchor", "note", "reply", "--tsa-ca=tsa/ca.pem")
+        question = ["--provider", provider, "--kind=access_executed"]
+        self.ledger.muniment(SUPERVISOR, "evidence", "export", "court.zip", *question, "--stamps-by=hefei")
+
+    def package(self, provider: str) -> None:
+        """A court has only the file, the ledger ID and the authority's CA."""
+        ledger_id = json.loads((self.ledger.home / "ledger/trust.json").read_text())["ledger_id"]
+        options = ["--ledger-id", ledger_id, "--tsa-ca=tsa/ca.pem", "--report=court.html", "--output=json"]
+        verified = run([self.ledger.programs / "muniment", "verify", "court.zip", *options], self.ledger.home)
+        package = json.loads(verified.stdout)["package"]
+        stamped = {it["checkpoint_size"] for it in package["stamps"] if it["verified"]}
+        rows = [it for it in package["records"] if it["checkpoint_size"] in stamped and not it["withheld"]]
+        true = [it for it in self.truth.actions if it.kind == "access_executed" and it.body["provider"] == provider]
+        matches = (self.named(it["leaf"]) for it in rows if it["matches"])
+        self.compare("the package's answer", (self.named(it.leaf) for it in true), matches)
+        cited = {it.body["authorisation"]["index"] for it in true if "authorisation" in it.body} & self.by_leaf.keys()
+        added = {it.leaf for action in true for it in action.follow_up} | cited
+        for it in self.truth.actions:
+            if it.kind.startswith("authorisation_") and it.body.get("authorisation", {}).get("index") in cited:
+                added.add(it.leaf)
+        self.compare("the package", map(self.named, added), map(self.named, added & {it["leaf"] for it in rows}))
+
+    def files(self) -> None:
+        """The stopped members' files are sound, and they have never disagreed."""
+        for bureau in self.ledger.bureaus:
+            self.ledger.fsck(bureau)
+            self.compare(f"{bureau}'s log", [], re.findall(CONFLICT, (self.ledger.home / f"{bureau}.log").read_text()))

@@ -1,0 +1,141 @@
+"""The bureaus and their members, set up and governed as the operator's guide says.
+
+`ledger/BUREAU` is a member's machine. `offices/BUREAU` has what its staff and services keep elsewhere.
+"""
+
+import shutil
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from harness import PATIENCE_S, Json, Ledger, event, wait_until, with_clock
+
+FOUNDERS = ("hefei", "bozhou", "wuhu", "fuyang")
+NEWCOMER = "chuzhou"
+# The name of its context. It has no member.
+SUPERVISOR = "supervisor"
+ORIGIN = "anhui.example/ledger/province"
+DAY_S = 86_400
+FIRST_YEAR = 2024
+
+
+class Consortium(Ledger):
+    def __init__(self, home: Path, programs: Path, suite: str) -> None:
+        (home / "ledger").mkdir()
+        (home / "ledger/contexts.toml").touch()
+        super().__init__(home, programs)
+        self.suite = suite
+        self.numbers = {SUPERVISOR: 100}
+        # The programs and the further settings of each member.
+        self.builds: dict[str, tuple[Path, Sequence[str]]] = {}
+
+    def environment(self) -> Mapping[str, str]:
+        return with_clock(self.offset_s)
+
+    def start(self, bureau: str, programs: Path | None = None, settings: Sequence[str] = ()) -> None:
+        """A member keeps its programs and settings until it is given others."""
+        if programs:
+            self.builds[bureau] = programs, settings
+        programs, settings = self.builds[bureau]
+        options = [self.config(bureau), *(f"--set={it}" for it in settings)]
+        self.launch(bureau, [programs / "munimentd", "serve", *options])
+
+    def machine(self, bureau: str) -> Path:
+        return self.home / "ledger" / bureau
+
+    def config(self, bureau: str) -> str:
+        return f"--config={self.machine(bureau)}/munimentd.toml"
+
+    def found(self) -> None:
+        """Starts the founders' members under rules version 3."""
+        founders = [self._create(bureau) / "founder.toml" for bureau in FOUNDERS]
+        options = ["--origin", ORIGIN, "--suite", self.suite, "--rules=3", "--out=ledger/founding"]
+        self.munimentd("founding", *options, *founders)
+        for bureau in FOUNDERS:
+            self._finish(bureau, "--founding=ledger/founding", *(["--first"] if bureau == FOUNDERS[0] else []))
+            self.start(bureau, self.programs)
+        shutil.copy(self.machine(FOUNDERS[0]) / "trust.json", self.home / "ledger")
+        self.wait_ready()
+        for number, bureau in enumerate(FOUNDERS, 1):
+            self._open_office(bureau, number)
+        for bureau in FOUNDERS:
+            self._assign_names(bureau)
+        self._appoint_supervisor()
+
+    def join(self, bureau: str) -> None:
+        self.approve(self.change_members("hefei-admin", "member", "invite", self._create(bureau) / "join-request"))
+        self._finish(bureau, f"--invitation={bureau}.invitation")
+        self.start(bureau, *self.builds["hefei"])
+        self.muniment("hefei-admin", "member", "list", "--wait", str(4 * PATIENCE_S))
+        self.wait_ready()
+        (number,) = (it["number"] for it in self.json("hefei", "bureau", "list") if it["code"] == bureau)
+        self._open_office(bureau, number)
+        for context in self.numbers:
+            self.muniment(context, "member", "sync")
+        self._assign_names(bureau)
+
+    def _create(self, bureau: str) -> Path:
+        own = self.reserve(bureau, "client", "peer", "internal")
+        options = ["--origin", ORIGIN, "--suite", self.suite, "--code", bureau, "--region=gbt2260:340000"]
+        options += [f"--trust-domain={bureau}.example", "--peer-address", own["peer"]]
+        self.munimentd("setup", "new", self.machine(bureau), *options, "--client-address", own["client"])
+        return self.machine(bureau) / "keys"
+
+    def _finish(self, bureau: str, *options: str) -> None:
+        internal = self.addresses[bureau]["internal"]
+        self.munimentd("setup", "finish", self.machine(bureau), "--internal-listen", internal, *options)
+        self.bureaus.append(bureau)
+        self.endpoints.append(self.addresses[bureau]["client"])
+
+    def _open_office(self, bureau: str, number: int) -> None:
+        self.numbers[bureau] = number
+        office = self.home / "offices" / bureau
+        office.mkdir(parents=True)
+        for name in ("trust.json", "founding", "ca.pem"):
+            shutil.copy(self.machine(bureau) / name, office)
+        self._install(bureau, "client", bureau)
+        self._install(bureau, "admin", f"{bureau}-admin")
+        self.issue(bureau, "service")
+        self.muniment(bureau, "tag", "keys", self.machine(bureau) / "tag-keys", f"--from={FIRST_YEAR}")
+
+    def issue(self, bureau: str, name: str, *options: str) -> None:
+        """Issues or renews a certificate, for the context `BUREAU-NAME`."""
+        self.munimentd("setup", "issue", self.machine(bureau), "--client", name, *options)
+        self._install(bureau, f"clients/{name}", f"{bureau}-{name}")
+
+    def _install(self, bureau: str, certificate: str, context: str) -> None:
+        office = self.home / "offices" / bureau
+        pem, key = (shutil.copy(self.machine(bureau) / f"{certificate}.{end}", office) for end in ("pem", "key"))
+        options = [f"--certificate={pem}", f"--key={key}", f"--trust={office}/trust.json", f"--state={office}/state"]
+        options += [f"--endpoint={self.addresses[bureau]['client']}", f"--founding={office}/founding"]
+        self.muniment(context, "context", "set", context, *options)
+
+    def _assign_names(self, bureau: str) -> None:
+        names = [f"org:{bureau}", *(f"{scheme}:{bureau}-*" for scheme in ("org", "http", "dataset"))]
+        self.approve(self.json("hefei-admin", "party", "add", bureau, *names))
+
+    def _appoint_supervisor(self) -> None:
+        office = {"number": self.numbers[SUPERVISOR], "code": "gov:audit", "name": "Audit", "region": "gbt2260:340000"}
+        record = event("bureau_registered", office | {"roles": ["ROLE_SUPERVISOR"]})
+        self.approve(self.submit("hefei-admin", record | {"occurred_at": {"from_ms": self.now_ms()}}))
+        request = self.json(SUPERVISOR, "outside", "request", "--founding=ledger/founding", "--bureau=100")
+        self.muniment(SUPERVISOR, "context", "set", SUPERVISOR, f"--state={self.home}/offices/{SUPERVISOR}")
+        self.admit_outside(request)
+
+    def approve(self, proposal: Json) -> Json:
+        """Three bureaus are a majority of four, and of five."""
+        for bureau in FOUNDERS[1:3]:
+            self.change_members(f"{bureau}-admin", "proposal", "approve", str(proposal["leaf"]))
+        return proposal
+
+    def adopt_newest_rules(self) -> None:
+        def is_in_force() -> bool:
+            said = [self.muniment(f"{bureau}-admin", "cluster", "upgrade").stdout for bureau in self.bureaus]
+            return "rules version 4 is in force" in said[-1]
+
+        wait_until("the bureaus adopt the rules", is_in_force)
+
+    def skip_days(self, days: int) -> None:
+        """Restarts all members with later clocks."""
+        self.stop_all()
+        self.offset_s += days * DAY_S
+        self.start_all()

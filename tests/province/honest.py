@@ -1,0 +1,238 @@
+"""The stories of honest bureaus. None ends in a misuse or a claim."""
+
+import dataclasses
+from functools import partial
+
+from consortium import DAY_S, NEWCOMER
+from registry import CITIZENS, EXPIRED, KEEPER, REVOKED, VALID
+from stage import SIDES, Scene, Steps, Story, entry, rfc3339, year
+from truth import Action, Exchange, Finding, claim, fact
+
+DIGEST = 43 * "A" + "="
+
+
+def access(scene: Scene) -> None:
+    scene.send(*scene.exchange().reports)
+
+
+def clocks_differ(scene: Scene) -> None:
+    for report in scene.exchange().reports:
+        assert report.at_ms and report.use
+        report.at_ms += scene.random.randint(-120_000, 120_000)
+        report.body["subject_tags"] = [scene.stage.tags[report.bureau, year(report.at_ms), report.use[0]]]
+        scene.send(report)
+
+
+def delivery(scene: Scene) -> Steps:
+    names = {"exchange": scene.identifier(), "provider": scene.terms["grantor"], "consumer": scene.terms["grantee"]}
+    sent = names | {"rows": 500, "bytes": 9_000, "digest": DIGEST}
+    covered = {"authorisation": scene.grant.cited(), "data_set": scene.terms["data_sets"][0]}
+    scene.send(delivered := scene.action(scene.provider, "data_delivered", **sent, **covered))
+    yield from scene.later()
+    scene.send(acknowledged := scene.action(scene.consumer, "delivery_acknowledged", **sent))
+    scene.stage.truth.exchanges.append(Exchange(scene.provider, scene.consumer, reports=[delivered, acknowledged]))
+
+
+def rolled_back(scene: Scene) -> None:
+    scene.stage.services[scene.consumer].add(scene.licence_use("licence:never"), commits=False)
+
+
+def call_never_arrives(scene: Scene) -> None:
+    scene.send(scene.lone_report(1, outcome="OUTCOME_FAILED", rows=0))
+
+
+def reported_twice(scene: Scene) -> Steps:
+    """An application repeats the report that has used up the quota."""
+    yield from scene.new_grant(quota_rows=10)
+    reports = scene.exchange(rows=10).reports
+    yield from scene.record(*reports)
+    yield from scene.later()
+    first = scene.random.choice(reports)
+    scene.send(dataclasses.replace(first, leaf=None, use=None, flags={"S04"}, findings=[fact("form", first.bureau)]))
+
+
+def reported_days_late(scene: Scene) -> Steps:
+    if NEWCOMER not in (scene.provider, scene.consumer):
+        for report in scene.exchange(at_ms=scene.now_ms() - scene.random.randint(30, 60) * 3_600_000).reports:
+            report.flags, report.findings = {"T01"}, [fact("form", report.bureau)]
+            scene.send(report)
+            yield from scene.later()
+
+
+def life_of_a_grant(scene: Scene) -> Steps:
+    """Each access is within the terms of its moment. One of its reports comes only after the revocation."""
+    held = []
+
+    def use(purpose: str) -> Steps:
+        prompt, late = scene.random.sample(scene.exchange(purpose=purpose).reports, 2)
+        held.append(late)
+        scene.send(prompt)
+        yield from scene.later()
+
+    yield from scene.new_grant()
+    yield from use("care")
+    yield from scene.amend(purposes=["tax"])
+    yield from use("tax")
+    yield from scene.decide("suspended")
+    yield from scene.decide("resumed")
+    yield from use("tax")
+    yield from scene.decide("revoked")
+    scene.send(*reversed(held))
+
+
+def quota_changes(scene: Scene, quota_rows: int) -> Steps:
+    """An access under the first quota is reported, or corrected, after one under the second. 0 is no quota."""
+    yield from scene.new_grant(quota_rows=20)
+    late, wrong = scene.random.sample(scene.exchange(rows=8).reports, 2)
+    wrong.body["rows"] = 3
+    yield from scene.record(wrong)
+    scene.terms = {name: value for name, value in scene.terms.items() if name != "quota_rows"}
+    yield from scene.amend(**({"quota_rows": quota_rows} if quota_rows else {}))
+    yield from scene.record(*scene.exchange(rows=(quota_rows or 50) - 8).reports)
+    yield from scene.later()
+    # Version 3 is frozen with a flag that it should not raise. That must still make no finding.
+    late.flags_before_version_4 = set() if quota_rows == 10 else {"A09"}
+    scene.send(late, scene.correction(wrong, "rows", 8))
+
+
+def data_set_withdrawn(scene: Scene) -> Steps:
+    """The last access is reported after the withdrawal. Later, a report names that data set by mistake."""
+    standing = scene.grant, scene.terms
+    data_set = f"dataset:{scene.provider}-{scene.identifier()}"
+    yield from scene.record(scene.action(scene.provider, "catalogue_published", **entry(scene.provider, data_set)))
+    yield from scene.new_grant(data_sets=[data_set])
+    last = scene.exchange()
+    yield from scene.record(scene.action(scene.provider, "catalogue_withdrawn", data_set=data_set))
+    scene.send(*last.reports)
+    scene.grant, scene.terms = standing
+    other, wrong = scene.exchange().reports
+    wrong.body["data_set"], wrong.flags = data_set, {"A05", "A10"}
+    wrong.findings = [corrected_away("outside_grant", wrong)]
+    yield from scene.record(other, wrong)
+    scene.send(scene.correction(wrong, "data_set", other.body["data_set"]))
+
+
+def mistyped(scene: Scene, field: str, side: int) -> Steps:
+    """One side gets a field wrong, and corrects it."""
+    reports = scene.exchange().reports
+    wrong = reports[side]
+    assert wrong.use and wrong.at_ms
+    bystander = scene.random.choice(
+        [it for it in ("hefei", "bozhou", "wuhu") if it not in (scene.provider, scene.consumer)]
+    )
+    neighbour = CITIZENS[CITIZENS.index(wrong.use[0]) - 1]
+    right = {"authorisation": scene.grant.leaf, "subject_tags": wrong.body["subject_tags"][0]}.get(
+        field, wrong.body[field]
+    )
+    wrong.flags = None
+    wrong.body[field] = {
+        "rows": 100 * wrong.body["rows"],
+        "purpose": "cure",
+        "data_set": wrong.body["data_set"][:-1],
+        "exchange": wrong.body["exchange"][:-1],
+        "authorisation": scene.random.choice([{"index": 1}, scene.stage.grants[scene.provider, bystander].cited()]),
+        "provider": scene.random.choice(["org:unknown", f"org:{bystander}"]),
+        "consumer": scene.random.choice(["org:unknown", f"org:{bystander}-office"]),
+        "outcome": "OUTCOME_REFUSED",
+        "side": SIDES[1 - side],
+        "subject_tags": [scene.stage.tags[wrong.bureau, year(wrong.at_ms), neighbour]],
+    }[field]
+    if wrong.bureau == scene.consumer and field in ("purpose", "data_set", "authorisation"):
+        wrong.findings = [corrected_away("outside_grant", wrong)]
+    yield from scene.record(*reports)
+    yield from scene.later()
+    scene.send(scene.correction(wrong, field, right))
+
+
+def corrected_away(type: str, wrong: Action) -> Finding:
+    return Finding(type, "corrected_away", wrong.bureau)
+
+
+def clock_was_wrong(scene: Scene) -> Steps:
+    """The consumer's time is before the grant, by a time zone or by a month."""
+    yield from scene.new_grant()
+    other, wrong = scene.exchange().reports
+    assert other.at_ms
+    behind_s = scene.random.choice([8 * 3_600, 30 * DAY_S])
+    wrong.at_ms, wrong.flags = other.at_ms - 1000 * behind_s, None
+    wrong.findings = [corrected_away("outside_grant", wrong), *[fact("form", wrong.bureau)] * (behind_s > DAY_S)]
+    yield from scene.record(other, wrong)
+    yield from scene.later()
+    scene.send(scene.correction(wrong, "occurred_at", rfc3339(other.at_ms)))
+
+
+def rows_mistyped_under_a_quota(scene: Scene) -> Steps:
+    """The correction is wrong too. Meanwhile the next access seems to exceed the quota."""
+    yield from scene.new_grant(quota_rows=10)
+    side = scene.random.randrange(2)
+    first, second = scene.exchange(rows=4).reports, scene.exchange(rows=6).reports
+    first[side].body["rows"] = 400
+    for reports in (first, second):
+        reports[side].flags = {"A09"}
+        reports[side].findings = side * [corrected_away("over_quota", reports[side])]
+        yield from scene.record(*reports)
+    yield from scene.later()
+    yield from scene.record(correction := scene.correction(first[side], "rows", 40))
+    first[side].follow_up.append(scene.correction(correction, "value", 4))
+    scene.send(first[side].follow_up[-1])
+
+
+def licence_revoked_after_its_use(scene: Scene) -> Steps:
+    """The registry backdates the revocation, and the use is reported after it."""
+    licence = yield from scene.licence(VALID)
+    use = scene.licence_use(licence)
+    scene.stage.registry.change(licence, "licence_revoked", status=REVOKED, status_from="2025-01-01")
+    yield from scene.imported(licence)
+    check = scene.licence_use(licence, "CHECKED")
+    check.flags = {"L01"}
+    scene.send(use, check)
+
+
+def licence_renewed_late(scene: Scene) -> Steps:
+    licence = yield from scene.licence(EXPIRED)
+    use = scene.licence_use(licence)
+    use.flags, use.uncleared = {"L01"}, [claim("withdrawn", scene.consumer, KEEPER)] * (scene.consumer != KEEPER)
+    yield from scene.record(use)
+    scene.stage.registry.change(licence, "licence_changed", status=VALID, expires="长期")
+    yield from scene.imported(licence)
+    scene.send(scene.licence_use(licence))
+
+
+def licence_mistyped(scene: Scene) -> Steps:
+    """The wrong number is that of a revoked licence."""
+    use = scene.licence_use((yield from scene.licence(REVOKED)))
+    use.flags = {"L01"}
+    yield from scene.record(use)
+    scene.send(scene.correction(use, "licence", (yield from scene.licence(VALID))))
+
+
+def citizen_shows_a_licence(scene: Scene) -> Steps:
+    """The issuer's report names no holder, and belongs on the holder's list all the same."""
+    yield from scene.imported("licence:hf-2")
+    use = scene.licence_use("licence:hf-2")
+    use.bureau, use.use = KEEPER, (CITIZENS[2], use.body["relying"], use.body["licence"])
+    scene.send(use)
+
+
+_FIELDS = "rows purpose data_set exchange authorisation provider consumer outcome side subject_tags".split()
+_PLAIN: list[Story] = [
+    clocks_differ,
+    delivery,
+    rolled_back,
+    call_never_arrives,
+    reported_twice,
+    reported_days_late,
+    life_of_a_grant,
+    data_set_withdrawn,
+    clock_was_wrong,
+    rows_mistyped_under_a_quota,
+    licence_revoked_after_its_use,
+    licence_renewed_late,
+    licence_mistyped,
+    citizen_shows_a_licence,
+]
+STORIES: dict[str, Story] = {
+    **{it.__name__: it for it in _PLAIN},
+    **{f"quota_changes to {it}": partial(quota_changes, quota_rows=it) for it in (0, 10, 100)},
+    **{f"mistyped {it} {SIDES[side]}": partial(mistyped, field=it, side=side) for it in _FIELDS for side in (0, 1)},
+}

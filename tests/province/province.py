@@ -1,0 +1,159 @@
+"""The course of one run. README.md describes it."""
+
+import contextlib
+import itertools
+import time
+from collections import Counter
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+
+import honest
+import postgres
+from audit import Audit
+from consortium import DAY_S, FOUNDERS, NEWCOMER, SUPERVISOR, Consortium
+from databases import Database, MariaDb
+from harness import wait_until
+from incidents import Incidents
+from misconduct import LIES, MISUSES, RIVAL
+from portal import Portal
+from service import Service, build_drivers
+from stage import Scene, Stage
+from traffic import Traffic
+from truth import fact
+
+from cluster import directory
+
+# Each service's language and outbox.
+SERVICES = {
+    "hefei": ("go", "mysql"),
+    "bozhou": ("java", "mysql"),
+    "wuhu": ("go", ""),
+    "fuyang": ("go", "postgresql"),
+    NEWCOMER: ("go", "mysql"),
+}
+DEFAULT_SPILL_BYTES = 64 << 20
+
+
+@dataclass
+class Plan:
+    seed: int
+    # The programs with which the ledger starts.
+    first_programs: Path
+    licences: int
+    # The honest stories that begin with each incident.
+    stories: int
+    # The accidents that happen again, each beside all misuses and lies.
+    dishonest_rounds: int
+
+
+class Province:
+    def __init__(self, stack: contextlib.ExitStack, home: Path, plan: Plan) -> None:
+        self.plan, self.began = plan, time.monotonic()
+        self.ledger = Consortium(home, plan.first_programs, ("sha256", "blake3", "sm3")[plan.seed % 3])
+        stack.callback(self.ledger.kill_all)
+        # Ends everything but the members.
+        self.clients = stack.enter_context(contextlib.ExitStack())
+        self.drivers = build_drivers(home)
+        self.mariadb = MariaDb(self.clients.callback, home / "mariadb", self.ledger.free_address())
+        self.postgres = self.clients.enter_context(postgres.server(directory("MUNIMENT_POSTGRES_BIN")))
+        self.stage = Stage(self.ledger, plan.licences)
+        self.traffic = Traffic(self.stage, plan.seed)
+        self.incidents = Incidents(self.traffic)
+        self.random = self.incidents.random
+        self.stories = itertools.cycle(self.random.sample(list(honest.STORIES.items()), len(honest.STORIES)))
+
+    def run(self) -> None:
+        for act in (self.found, self.work_honestly, self.audit_honest_work, self.work_with_a_rival, self.go_to_court):
+            self.announce(act)
+            act()
+        truth = self.stage.truth
+        found = Counter(f"{it.type} {it.standing}" for action in truth.actions for it in action.findings)
+        print(f"seed {self.plan.seed}: {len(truth.actions)} actions, {len(truth.exchanges)} exchanges, {dict(found)}")
+
+    def announce(self, step: Callable[[], object]) -> None:
+        print(f"seed {self.plan.seed}, {time.monotonic() - self.began:3.0f} s: {step.__name__}", flush=True)
+
+    def found(self) -> None:
+        """This is three days ago, because Go programs cannot be given a later clock."""
+        self.ledger.offset_s = -3 * DAY_S
+        self.ledger.found()
+        for bureau in FOUNDERS:
+            self.stage.enrol(bureau)
+        scene = Scene(self.stage, "first access", ("hefei", "bozhou"))
+        prompt, late = scene.exchange().reports
+        self.stage.submit(prompt, "--receipt=first.receipt")
+        self.ledger.skip_days(3)
+        for bureau in FOUNDERS:
+            self.start_service(bureau)
+        late.flags, late.findings = {"T01"}, [fact("form", late.bureau)]
+        scene.send(late)
+
+    def start_service(self, bureau: str) -> None:
+        language, dialect = SERVICES[bureau]
+        database = Database(self.mariadb if dialect == "mysql" else self.postgres, bureau, dialect)
+        self.stage.services[bureau] = Service(self.clients.callback, self.ledger.home, database, language, self.drivers)
+
+    def upgrade(self) -> None:
+        spill_bytes = min(DEFAULT_SPILL_BYTES, 100 * self.plan.licences)
+        self.incidents.upgrade(directory("MUNIMENT_PROGRAMS"), f"state.spill_bytes={spill_bytes}")
+
+    def start_the_gateways(self) -> None:
+        self.traffic.portal = Portal(self.clients.callback, self.stage)
+
+    def admit_a_bureau(self) -> None:
+        self.ledger.join(NEWCOMER)
+        self.stage.enrol(NEWCOMER)
+        self.start_service(NEWCOMER)
+
+    def during(self, incident: Callable[[], object]) -> None:
+        self.announce(incident)
+        self.traffic.add(dict(itertools.islice(self.stories, self.plan.stories)))
+        with self.traffic.flowing():
+            incident()
+
+    def work_honestly(self) -> None:
+        first = [self.ledger.adopt_newest_rules, self.incidents.import_the_registry, self.start_the_gateways]
+        then = [self.admit_a_bureau, *self.incidents.accidents()]
+        for incidents in ([self.upgrade], first, then):
+            for incident in self.random.sample(incidents, len(incidents)):
+                self.during(incident)
+        self.traffic.finish()
+
+    def audit_honest_work(self) -> None:
+        """The readers' clocks are two days ahead, so that a half which is missing would be claimed."""
+        audit = Audit(self.stage)
+        audit.records()
+        self.ledger.offset_s = 2 * DAY_S
+        audit.findings()
+        self.ledger.offset_s = 0
+        planted = [it for action in self.stage.truth.actions for it in action.findings if it.type != "form"]
+        audit.compare("the truth", [], (it for it in planted if it.standing != "corrected_away"))
+        audit.conclude()
+
+    def work_with_a_rival(self) -> None:
+        portal = self.incidents.portal
+        for incident in self.random.sample(self.incidents.accidents(), self.plan.dishonest_rounds):
+            self.traffic.add({it.__name__: it for it in MISUSES})
+            self.traffic.add({it.__name__: it for it in LIES}, provider=RIVAL)
+            self.during(incident)
+            wait_until("the gateway refuses an attempt", lambda: portal.call("hefei", purpose="marketing") == 403)
+        self.traffic.finish()
+        portal.check_backends()
+
+    def go_to_court(self) -> None:
+        audit = Audit(self.stage)
+        audit.records()
+        self.clients.close()
+        self.ledger.skip_days(2)
+        for write in self.stage.paperwork:
+            write()
+        for check in (audit.records, audit.findings, audit.reports, audit.citizens):
+            check()
+        audit.export(f"org:{RIVAL}")
+        self.ledger.muniment(SUPERVISOR, "checkpoint", "compare")
+        self.ledger.muniment(SUPERVISOR, "audit", "run", "--checkpoint=first.receipt")
+        self.ledger.stop_all()
+        audit.package(f"org:{RIVAL}")
+        audit.files()
+        audit.conclude()

@@ -1,0 +1,39 @@
+"""Run these with `cargo xtask test province` and `cargo xtask test province-long`."""
+
+import contextlib
+import os
+import shutil
+import tempfile
+import unittest
+from pathlib import Path
+
+from honest import STORIES
+from province import Plan, Province
+
+from cluster import directory
+
+
+def play(plan):
+    home = Path(tempfile.mkdtemp(prefix="province-"))
+    print(f"\nIf this run fails, its files and logs stay in {home}.")
+    with contextlib.ExitStack() as stack:
+        Province(stack, home, plan).run()
+    shutil.rmtree(home)
+
+
+def number(variable, default):
+    return int(os.environ.get(variable, default))
+
+
+class Short(unittest.TestCase):
+    def test_the_ledger_agrees_with_the_truth(self):
+        programs = directory("MUNIMENT_RELEASED")
+        play(Plan(number("MUNIMENT_SEED", 0), programs, licences=500, stories=6, dishonest_rounds=1))
+
+
+class Long(unittest.TestCase):
+    def test_the_ledger_agrees_with_the_truth(self):
+        programs, licences = directory("MUNIMENT_RELEASED"), number("MUNIMENT_LICENCES", 20_000)
+        for seed in range(number("MUNIMENT_SEED", 1), number("MUNIMENT_SEED", 5) + 1):
+            with self.subTest(seed=seed):
+                play(Plan(seed, programs, licences, stories=len(STORIES), dishonest_rounds=3))

@@ -1,0 +1,33 @@
+//! The scenario in `tests/province`, which compares a whole deployment with its own count of the truth.
+
+use std::path::{Path, PathBuf};
+
+use crate::part::Outcome;
+use crate::{clients, compat, gateway, outbox, release, tools};
+
+/// Release 0.3.0.
+const RELEASE: &str = "cbd94cdc";
+
+/// One small run, which starts on the current programs because building the release takes longer than it.
+pub(crate) fn short(root: &Path) -> Outcome {
+    run(root, "Short", tools::tests()).unwrap_or_else(|error| Outcome::broken(&error))
+}
+
+pub(crate) fn long(root: &Path) -> Outcome {
+    run(root, "Long", release::programs(RELEASE)).unwrap_or_else(|error| Outcome::broken(&error))
+}
+
+fn run(root: &Path, class: &str, first_programs: Result<PathBuf, String>) -> Result<Outcome, String> {
+    clients::java_build(root)?;
+    outbox::debian_programs()?;
+    gateway::servers()?;
+    tools::debian_packages(&[("restic", "restic")], "restic")?;
+    let modules = std::env::join_paths(["tests/province", "tests/gateway"].map(|dir| root.join(dir)));
+    let paths = [
+        ("PYTHONPATH", modules.map_err(|error| error.to_string())?.into()),
+        ("MUNIMENT_RELEASED", first_programs?),
+        ("MUNIMENT_CLASSPATH", clients::java_dependencies(root, "tests")?.into()),
+        ("MUNIMENT_POSTGRES_BIN", outbox::postgres()?),
+    ];
+    Ok(compat::unittest(root, "python3", &[&format!("test_province.{class}")], &tools::tests()?, &paths))
+}
