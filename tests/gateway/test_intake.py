@@ -1,5 +1,6 @@
 """The bridge's intake: every row is written once or saved as a reject, and every other body gets 503."""
 
+import fcntl
 import gzip
 import http.client
 import itertools
@@ -138,6 +139,20 @@ class ExactlyOnce(Case):
         self.import_rows(bridge, sent[:15])
         self.assertEqual(self.ledger.size(), size)
         self.import_rows(bridge, sent)
+        self.assert_written(sent)
+
+    def test_an_import_and_the_bridge_take_turns_with_the_same_rows(self):
+        bridge, sent = self.bridge().start(), rows(200)
+        bridge.deliver("api", lines(sent[:1]))
+        (path,) = self.ledger.home.glob("**/hefei-reporter/**/import.lock")
+        with ThreadPoolExecutor() as threads, path.open() as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            imported = threads.submit(self.import_rows, bridge, sent)
+            delivered = threads.submit(bridge.deliver, "api", lines(sent))
+            wait_until("the bridge waits", lambda: "rows wait for an import" in bridge.log())
+            self.assert_written(sent[:1])
+        imported.result()
+        delivered.result()
         self.assert_written(sent)
 
     def test_imported_rows_are_not_written_again(self):

@@ -58,7 +58,7 @@ pub(crate) struct Running {
     grants: Grants,
 }
 
-struct Log;
+pub(crate) struct Log;
 
 impl Observer for Log {
     fn note(&self, line: &str) -> std::io::Result<()> {

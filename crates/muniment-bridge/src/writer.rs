@@ -5,17 +5,18 @@
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use muniment_client::{Batch, Client, Error, Prepared, Submitted};
 use muniment_core::{Reason, TreeSize, record};
-use muniment_import::{Identity, ImportKey, Quotas, Reading};
+use muniment_import::{Identity, ImportKey, ImportLock, Quotas, Reading};
 use muniment_intake::Allowance;
 use muniment_proto::header::Freshness;
 use muniment_proto::submission::Level;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::block_in_place;
 
+use crate::context::Log;
 use crate::lookup::lookup;
 use crate::pending::Pending;
 use crate::refusal::Refusal;
@@ -56,8 +57,9 @@ pub(crate) struct Writer {
     client: Client,
     key: ImportKey,
     pending: Pending,
-    /// A tree size that includes all that this bridge has written. `None` after a start or an error.
+    /// A tree size that includes all that this bridge has written. `None` after a start, an error or an import.
     size: Option<TreeSize>,
+    last_import: Option<SystemTime>,
 }
 
 fn bytes(entries: &[Entry]) -> usize {
@@ -85,7 +87,7 @@ fn is_expired(error: &Error) -> bool {
 
 impl Writer {
     pub(crate) const fn new(client: Client, key: ImportKey, pending: Pending) -> Self {
-        Self { client, key, pending, size: None }
+        Self { client, key, pending, size: None, last_import: None }
     }
 
     /// Settles the submission that an earlier run left, and then writes until the queue closes.
@@ -118,33 +120,50 @@ impl Writer {
         }
     }
 
+    /// Waits while an import runs, since it may have the same rows.
+    async fn take_turn(&mut self) -> Result<Option<ImportLock>, Refusal> {
+        let Some(dir) = self.client.state_dir() else { return Ok(None) };
+        let lock = ImportLock::for_bridge(dir, &Log).await;
+        let lock = lock
+            .map_err(|error| Refusal::new("state", format_args!("cannot lock {}: {error}", dir.display())))?;
+        if std::mem::replace(&mut self.last_import, lock.last_import()) != self.last_import {
+            self.size = None;
+        }
+        Ok(Some(lock))
+    }
+
     async fn resume(&mut self, batch: Batch) {
         tracing::info!(records = batch.records.len(), "resending the pending submission");
-        if self.settle(&batch).await.is_err_and(|error| is_expired(&error)) {
-            let entry = |(record, digest): (&record::NewRecord, _)| {
-                let decoded = record::decode(&record.bytes, None).ok()?;
-                let (identity, reading) = self.key.identify(decoded, &record.blind);
-                let prepared = Prepared { request_id: batch.request_id, record: record.clone(), digest };
-                Some(Entry {
-                    prepared,
-                    identity,
-                    earlier_identities: Vec::new(),
-                    reading,
-                    allowances: Vec::new(),
-                })
-            };
-            let entries: Vec<Entry> =
-                batch.records.iter().zip(batch.digests.clone()).filter_map(entry).collect();
-            // These rows were never acknowledged, so their sender still has them.
-            if let Err(refusal) = self.write(&entries).await {
-                tracing::warn!("the pending rows must be delivered again: {}", refusal.message);
-            }
+        let entry = |(record, digest): (&record::NewRecord, _)| {
+            let decoded = record::decode(&record.bytes, None).ok()?;
+            let (identity, reading) = self.key.identify(decoded, &record.blind);
+            let prepared = Prepared { request_id: batch.request_id, record: record.clone(), digest };
+            Some(Entry {
+                prepared,
+                identity,
+                earlier_identities: Vec::new(),
+                reading,
+                allowances: Vec::new(),
+            })
+        };
+        let entries: Vec<Entry> = batch.records.iter().zip(batch.digests.clone()).filter_map(entry).collect();
+        let _turn = self.take_turn().await;
+        // An import may have written its rows while the bridge was down.
+        let mut outcomes = vec![Outcome::Present; entries.len()];
+        let missing = Box::pin(self.missing(&entries, (0..entries.len()).collect(), &mut outcomes)).await;
+        let is_superseded = missing.is_ok_and(|it| it.len() < entries.len());
+        // These rows were never acknowledged, so their sender still has them.
+        if (is_superseded || self.settle(&batch).await.is_err_and(|error| is_expired(&error)))
+            && let Err(refusal) = self.write(&entries).await
+        {
+            tracing::warn!("the pending rows must be delivered again: {}", refusal.message);
         }
         self.pending.remove();
     }
 
     /// Returns an outcome for each entry.
     async fn write(&mut self, entries: &[Entry]) -> Result<Vec<Outcome>, Refusal> {
+        let _turn = self.take_turn().await?;
         let mut first_of = HashMap::new();
         let firsts: Vec<usize> = entries
             .iter()

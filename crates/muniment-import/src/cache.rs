@@ -1,6 +1,5 @@
 //! An on-disk cache of the bureau's events, read from the ledger once and rebuilt if the file is deleted.
 
-use std::fs::{File, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -12,11 +11,11 @@ use muniment_core::v1::record::Body;
 use muniment_core::v1::{Record, Stream};
 use muniment_core::{BureauNumber, LeafIndex, Stub};
 use muniment_intake::event;
-use muniment_io::state_dir;
 use muniment_proto::v1::RecordFilter;
 
 use crate::Observer;
 use crate::key::{ImportKey, Name};
+use crate::lock::ImportLock;
 use crate::origin::{Origin, written};
 use crate::tally::Tally;
 
@@ -34,7 +33,7 @@ pub(crate) struct Cache {
     mark: Name,
     bureau: BureauNumber,
     key: ImportKey,
-    _lock: File,
+    _lock: ImportLock,
 }
 
 /// Identifies a combination of import key, bureau and ledger. State files store it, so that a file written
@@ -52,21 +51,9 @@ impl Cache {
         key: ImportKey,
         observer: &dyn Observer,
     ) -> anyhow::Result<Self> {
-        state_dir::create_all(dir).with_context(|| format!("create {}", dir.display()))?;
-        let path = dir.join("import.lock");
-        let locking = || format!("lock {}", path.display());
-        let lock_file = state_dir::open_lock(&path).with_context(locking)?;
-        match lock_file.try_lock() {
-            Ok(()) => {}
-            Err(TryLockError::WouldBlock) => {
-                observer.note("waiting for another import in this context to finish")?;
-                let waiting = lock_file.try_clone().with_context(locking)?;
-                tokio::task::spawn_blocking(move || waiting.lock()).await?.with_context(locking)?;
-            }
-            Err(TryLockError::Error(error)) => return Err(error).with_context(locking),
-        }
+        let lock = ImportLock::for_import(dir, observer).await?;
         let mark = mark(client, bureau, &key);
-        Ok(Self { dir: dir.to_owned(), mark, bureau, key, _lock: lock_file })
+        Ok(Self { dir: dir.to_owned(), mark, bureau, key, _lock: lock })
     }
 
     /// Reads the records that are not cached yet, and reports their running count to `progress`.
