@@ -18,6 +18,7 @@ use muniment_core::{Flag, Nature, Reason, RulesVersion, Verdict};
 
 use crate::applied::Rejection;
 use crate::judge::{Accepted, Candidate, Effects, Judgement, Rules};
+use crate::state::read_state::ReadState as _;
 use crate::state::{LedgerState, Reading};
 
 /// Rules version 1.
@@ -68,6 +69,9 @@ fn fact(state: &LedgerState, candidate: &Candidate<'_>) -> Accepted {
         match state.exchanges().content(&side.name) {
             None => accepted.effects.side = Some(side),
             Some(content) if content == side.content => accepted.verdict.raise(Flag::S04),
+            Some(_) if state.rules() >= RulesVersion::FOLLOW_UP => {
+                super::v4::reused(state, side, &mut accepted)
+            }
             Some(_) => accepted.verdict.raise(Flag::S03),
         }
     }

@@ -4,7 +4,7 @@
 //! recorded in it.
 //!
 //! Version 2's code decides which reports take rows, and from this version on has [`count`] count them.
-//! Likewise, version 1's code calls [`licence`].
+//! Likewise, version 1's code calls [`licence`] and [`reused`].
 
 pub(super) mod licence;
 
@@ -15,16 +15,19 @@ use muniment_core::{BureauNumber, Flag, LeafIndex, RulesVersion, v1};
 
 use super::v2::transfer::Transfer;
 use super::v3::V3;
-use crate::judge::{Candidate, Effects, Judgement, Rules};
+use crate::judge::{Accepted, Candidate, Effects, Judgement, Rules};
 use crate::state::LedgerState;
-use crate::state::counted::{COUNTED_MAX, CountedReport, CountedRing, CountedSide, Ring, Sums};
+use crate::state::counted::{
+    COUNTED_MAX, CountedReport, CountedRing, CountedSide, NO_QUOTA, ONE_ROW, Ring, SEVERAL_ROWS, Sums,
+};
 use crate::state::entities::Authorisation;
+use crate::state::exchanges::SideReport;
 use crate::state::history::RowsUsed;
-
 use crate::state::read_state::ReadState;
 use crate::state::stream::short_digest;
 
 const EXCHANGE: &[u8] = b"muniment/v1/counted\0";
+const REUSED: &[u8] = b"muniment/v1/exchange reused\0";
 
 /// Rules version 4.
 #[derive(Clone, Debug)]
@@ -54,7 +57,20 @@ impl Rules for V4 {
     }
 }
 
-/// The side's total rows, with this report's. `None` if it adds none, because its exchange has been counted.
+/// Flags a report that differs from its side's first one, such as a success after a failed call. It is
+/// remembered too, so that its own retry is a repetition.
+pub(super) fn reused(state: &LedgerState, side: SideReport, accepted: &mut Accepted) {
+    let name = short_digest(&state.suite().hash(&[REUSED, &side.name, &side.content]));
+    if state.exchanges().content(&name).is_some() {
+        accepted.verdict.raise(Flag::S04);
+    } else {
+        accepted.verdict.raise(Flag::S03);
+        accepted.effects.side = Some(SideReport { name, ..side });
+    }
+}
+
+/// The side's total rows, with this report's. `None` if it adds none, because it got no data or its exchange
+/// has been counted.
 pub(super) fn count(
     state: &impl ReadState,
     candidate: &Candidate<'_>,
@@ -63,11 +79,18 @@ pub(super) fn count(
     effects: &mut Effects,
 ) -> Option<u64> {
     let (submitter, is_consumer) = (candidate.submitter, transfer.side == v1::Side::Consumer);
-    let (is_counted, mut added) = (uses_side(state, known, is_consumer, submitter), transfer.rows);
-    if is_counted && known.versions.iter().any(|version| version.quota_rows > 0) {
+    let is_counted = uses_side(state, known, is_consumer, submitter);
+    let mut added = if is_served(candidate) { transfer.rows } else { 0 };
+    let ring = match (known.versions.iter().any(|version| version.quota_rows > 0), transfer.rows) {
+        (true, 1) => Some(ONE_ROW),
+        (true, _) => Some(SEVERAL_ROWS),
+        (false, 1) => None,
+        (false, _) => Some(NO_QUOTA),
+    };
+    if let Some(ring) = ring.filter(|_| is_counted) {
         let report = stated(state, candidate, grant, transfer);
         [_, added] = change(state.counted(submitter, report.side), &report, 0);
-        keep(state, submitter, report, effects);
+        keep(state, (submitter, ring), report, effects);
     }
     let (used, total) = adjusted(state, grant, is_consumer, [0, added]);
     if is_counted {
@@ -76,26 +99,35 @@ pub(super) fn count(
     (added > 0).then_some(total)
 }
 
+fn is_served(candidate: &Candidate<'_>) -> bool {
+    let Body::AccessExecuted(access) = candidate.body else { return true };
+    !matches!(access.outcome(), v1::Outcome::Refused | v1::Outcome::Failed)
+}
+
+fn exchange_digest(state: &impl ReadState, exchange: &str) -> [u8; 16] {
+    short_digest(&state.suite().hash(&[EXCHANGE, exchange.as_bytes()]))
+}
+
 fn stated(
     state: &impl ReadState,
     candidate: &Candidate<'_>,
     grant: LeafIndex,
     transfer: &Transfer<'_>,
 ) -> CountedReport {
-    let exchange = short_digest(&state.suite().hash(&[EXCHANGE, transfer.exchange.as_bytes()]));
+    let exchange = exchange_digest(state, transfer.exchange);
     CountedReport {
         leaf: candidate.leaf,
         side: CountedSide { grant, is_consumer: transfer.side == v1::Side::Consumer, exchange },
         is_delivery: matches!(candidate.body, Body::DataDelivered(_)),
         rows: transfer.rows,
         is_moved: false,
+        is_served: is_served(candidate),
         leads_to: None,
     }
 }
 
 /// Adds an entry to one of a bureau's rings. Its position replaces any earlier effect's.
-fn keep(state: &impl ReadState, bureau: BureauNumber, entry: CountedReport, effects: &mut Effects) {
-    let ring = (bureau, entry.rows == 1);
+fn keep(state: &impl ReadState, ring: Ring, entry: CountedReport, effects: &mut Effects) {
     let number = state.object::<CountedRing>(&ring).map_or(0, |it| it.reports);
     effects.put(&(ring, number % COUNTED_MAX), entry);
     effects.put(&ring, CountedRing { reports: number + 1 });
@@ -103,10 +135,14 @@ fn keep(state: &impl ReadState, bureau: BureauNumber, entry: CountedReport, effe
 
 /// Keeps a retry of a report in the ring, since its leaf may be the only one that its submitter knows.
 fn repeat(state: &LedgerState, candidate: &Candidate<'_>, effects: &mut Effects) -> Option<()> {
-    let transfer = Transfer::of(candidate.body)?;
+    let transfer = Transfer::of(candidate.body).filter(|it| it.rows > 0)?;
     let retry = stated(state, candidate, cited(candidate.record)?, &transfer);
-    let first = state.counted.first(candidate.submitter, retry.side, retry.is_delivery)?;
-    keep(state, candidate.submitter, CountedReport { leads_to: Some((first, false)), ..retry }, effects);
+    let mut leaves = state.counted.leaves(candidate.submitter, retry.side, retry.is_delivery);
+    let is_of_first =
+        candidate.side.is_some_and(|it| state.exchanges().content(&it.name) == Some(it.content));
+    let repeated = if is_of_first { leaves.next() } else { leaves.next_back() }?;
+    let ((ring, _), _) = find(state, candidate.submitter, repeated)?;
+    keep(state, ring, CountedReport { leads_to: Some((repeated, false)), ..retry }, effects);
     Some(())
 }
 
@@ -120,8 +156,8 @@ fn uses_side(state: &impl ReadState, known: &Authorisation, is_consumer: bool, b
     }
 }
 
-/// Follows a correction of the rows or the citation of a report in the submitter's ring. Any other correction
-/// gives `None`.
+/// Follows a correction of the rows, citation, outcome or exchange ID of a report in the submitter's ring. Any
+/// other correction gives `None`.
 fn correct(
     state: &LedgerState,
     candidate: &Candidate<'_>,
@@ -145,26 +181,42 @@ fn correct(
         "authorisation" | "authorisation.index" if number.is_some() || value.is_empty() => {
             CountedReport { is_moved: number != Some(grant.0), ..report.clone() }
         }
+        "outcome" if !report.is_delivery => match value.to_ascii_uppercase().trim_start_matches("OUTCOME_") {
+            "SUCCEEDED" => CountedReport { is_served: true, ..report.clone() },
+            "REFUSED" | "FAILED" => CountedReport { is_served: false, ..report.clone() },
+            _ => return None,
+        },
+        "exchange" => {
+            let side = CountedSide { exchange: exchange_digest(state, value), ..report.side };
+            CountedReport { side, ..report.clone() }
+        }
         _ => return None,
+    };
+    let sums = |side| state.counted(submitter, side);
+    let rows = if changed.side == report.side {
+        change(sums(report.side), &changed, report.counted())
+    } else {
+        let [lost, _] =
+            change(sums(report.side), &CountedReport { rows: 0, ..report.clone() }, report.counted());
+        [lost, change(sums(changed.side), &changed, 0)[1]]
     };
     // A bureau that has lost the name must not use up its successor's rows.
     let may_add = || state.get(&grant).is_some_and(|known| uses_side(state, known, is_consumer, submitter));
-    if changed.counted() > report.counted() && !may_add() {
+    if (changed.counted() > report.counted() || rows[1] > rows[0]) && !may_add() {
         return None;
     }
-    let rows = change(state.counted(submitter, report.side), &changed, report.counted());
     effects.put(&grant, adjusted(state, grant, is_consumer, rows).0);
     effects.put(&position, changed);
     if is_rows {
         let leads_to = Some((report.leaf, true));
-        keep(state, submitter, CountedReport { leaf: candidate.leaf, leads_to, ..report.clone() }, effects);
+        keep(state, position.0, CountedReport { leaf: candidate.leaf, leads_to, ..report.clone() }, effects);
     }
     Some(())
 }
 
-/// A report and its key, in either of a bureau's rings.
+/// A report and its key, in any of a bureau's rings.
 fn find(state: &LedgerState, bureau: BureauNumber, leaf: LeafIndex) -> Option<((Ring, u64), &CountedReport)> {
-    [false, true].into_iter().find_map(|is_single| find_in(state, (bureau, is_single), leaf))
+    [SEVERAL_ROWS, ONE_ROW, NO_QUOTA].into_iter().find_map(|ring| find_in(state, (bureau, ring), leaf))
 }
 
 /// The leaves of a ring ascend with the reports' numbers.

@@ -1,8 +1,9 @@
-//! Each bureau's last reports that counted against a quota. Rules version 4 needs them to count an exchange
+//! Each bureau's last reports that took rows under a grant. Rules version 4 needs them to count an exchange
 //! once, and to follow a correction.
 //!
-//! A bureau's reports are objects in rings of its own, so no other bureau can evict them. Reports of one row
-//! are most of all traffic, and have a second ring, so that they do not displace the larger ones.
+//! A bureau's reports are objects in rings of its own, so no other bureau can evict them. Reports of one row,
+//! and those without a quota, are most of all traffic. They have rings of their own, so that they do not
+//! displace the others.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -42,6 +43,8 @@ layout! {
         pub rows: u64,
         /// Whether it was corrected to cite another grant, or none.
         pub is_moved: bool,
+        /// Whether the call was neither refused nor failed, as last corrected.
+        pub is_served: bool,
         /// If this entry only leads to an earlier report: that report, and whether this is a correction of
         /// its rows, and not a retry.
         pub leads_to: Option<(LeafIndex, bool)>,
@@ -51,7 +54,7 @@ layout! {
 impl CountedReport {
     /// The rows that it adds to its exchange.
     pub(crate) const fn counted(&self) -> u64 {
-        if self.is_moved || self.leads_to.is_some() { 0 } else { self.rows }
+        if self.is_moved || !self.is_served || self.leads_to.is_some() { 0 } else { self.rows }
     }
 }
 
@@ -63,8 +66,15 @@ layout! {
     }
 }
 
-/// A bureau, and whether this is its ring for reports of one row.
-pub type Ring = (BureauNumber, bool);
+/// A bureau, and which of its rings this is.
+pub type Ring = (BureauNumber, u8);
+
+/// The ring for reports of several rows under a quota.
+pub(crate) const SEVERAL_ROWS: u8 = 0;
+/// The ring for reports of one row under a quota.
+pub(crate) const ONE_ROW: u8 = 1;
+/// The ring for reports of several rows under a grant that has no quota, but may get one.
+pub(crate) const NO_QUOTA: u8 = 2;
 
 /// The rows of an exchange's accesses, and those of its deliveries.
 pub(crate) type Sums = [u128; 2];
@@ -82,15 +92,15 @@ impl CountedIndex {
         self.sums.get(&(bureau, side)).copied().unwrap_or_default()
     }
 
-    /// The first of a bureau's accesses or deliveries of an exchange.
-    pub(crate) fn first(
+    /// A bureau's accesses or deliveries of an exchange, ascending.
+    pub(crate) fn leaves(
         &self,
         bureau: BureauNumber,
         side: CountedSide,
         is_delivery: bool,
-    ) -> Option<LeafIndex> {
+    ) -> impl DoubleEndedIterator<Item = LeafIndex> {
         let key = |leaf| (bureau, side, is_delivery, LeafIndex(leaf));
-        self.reports.range(key(0)..=key(u64::MAX)).next().map(|(.., leaf)| *leaf)
+        self.reports.range(key(0)..=key(u64::MAX)).map(|(.., leaf)| *leaf)
     }
 
     /// Updates the index for an object that is about to be stored in `objects` under an encoded key.

@@ -424,6 +424,7 @@ mod tests {
             is_delivery: false,
             rows: 4,
             is_moved: true,
+            is_served: true,
             leads_to: Some((LeafIndex(2), true)),
         });
     }

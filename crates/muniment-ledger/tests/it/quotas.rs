@@ -227,3 +227,38 @@ fn neither_a_future_quota_nor_a_replaced_one_covers_a_use() {
         assert_eq!(quota.add(BOZHOU, quota.access(Side::Consumer, "a", 21)).1, "A09");
     }
 }
+
+#[test]
+fn a_failed_call_takes_no_rows_and_the_retry_of_its_success_is_a_repetition() {
+    for (rules, flags, used) in [(3, ["A09 S03", "A09 S03"], 15), (4, ["S03", "S04"], 5)] {
+        let mut quota = Quota::new(rules, 5, "");
+        let served = quota.access(Side::Consumer, "a", 5);
+        quota.add(BOZHOU, v1::AccessExecuted { outcome: v1::Outcome::Failed.into(), ..served.clone() });
+        let (_, first) = quota.add(BOZHOU, served.clone());
+        quota.restart();
+        let (retry, second) = quota.add(BOZHOU, served);
+        assert_eq!(([&*first, &*second], quota.used()), (flags, [0, used]));
+        quota.correct(BOZHOU, retry, "rows", "2");
+        assert_eq!(quota.used(), [0, if rules == 4 { 2 } else { used }]);
+    }
+}
+
+#[test]
+fn a_counter_follows_outcomes_and_ids_also_before_there_is_a_quota() {
+    for quota_rows in [0, 1_000] {
+        let mut quota = Quota::new(4, quota_rows, "");
+        quota.add(HEFEI, quota.delivery("a", 60));
+        let (access, _) = quota.add(HEFEI, quota.access(Side::Provider, "mistyped", 500));
+        for (field, value, used) in [
+            ("rows", "70", 130),
+            ("outcome", "failed", 60),
+            ("outcome", "OUTCOME_SUCCEEDED", 130),
+            ("exchange", "a", 70),
+            ("rows", "5", 60),
+        ] {
+            quota.correct(HEFEI, access, field, value);
+            quota.restart();
+            assert_eq!(quota.used(), [used, 0], "{field} is {value}");
+        }
+    }
+}

@@ -129,7 +129,9 @@ pub(super) fn amended(
     check_grantor(state, candidate, &terms.grantor, &terms.data_sets, [&field("terms.data_sets"); 2])?;
     let effective = UnixMillis(body.effective_ms);
     if authorisation.versions.last().is_some_and(|last| effective < last.effective) {
-        return Err(refuse(&field("effective_ms"), "lies before the version that it replaces"));
+        let detail =
+            "lies before the version that it replaces: use a later time, or grant a new authorisation";
+        return Err(refuse(&field("effective_ms"), detail));
     }
     if authorisation.versions.len() == CHANGES_MAX {
         return Err(refuse(&field("authorisation"), "has too many versions: grant a new authorisation"));
@@ -164,7 +166,8 @@ pub(in crate::rules) fn suspend(
         return Err(refuse(&field("authorisation"), "is suspended already"));
     }
     if authorisation.suspensions.last().is_some_and(|last| from < last.period.until) {
-        return Err(refuse(&field("effective_ms"), "lies before the last suspension ended"));
+        let detail = "lies before the last suspension ended: use a later time, or revoke the authorisation";
+        return Err(refuse(&field("effective_ms"), detail));
     }
     if authorisation.suspensions.len() == CHANGES_MAX {
         return Err(refuse(&field("authorisation"), "was suspended too often: revoke it"));
