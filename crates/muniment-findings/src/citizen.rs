@@ -8,7 +8,7 @@ use muniment_client::LedgerRecord;
 use muniment_core::tag::{TagKeys, Year};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Question, Side};
-use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
+use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, UnixMillis};
 use serde::Serialize;
 
 use self::search::{Search, body};
@@ -91,8 +91,10 @@ impl Usage {
             .values()
             .filter(|it| corrected.contains_key(&it.leaf) || search.moved.contains(&it.leaf));
         let first: BTreeSet<LeafIndex> = without_repeats(reported).iter().map(|it| it.leaf).collect();
-        let is_kept =
-            |it: &&LedgerRecord| first.contains(&it.leaf) || event(it) != event(&search.stated[&it.leaf]);
+        let is_kept = |it: &&LedgerRecord| {
+            first.contains(&it.leaf)
+                || !it.stub.verdict.has(Flag::S04) && event(it) != event(&search.stated[&it.leaf])
+        };
         let corrected = without_repeats(corrected.values().filter(is_kept));
         let stated: Vec<_> = corrected.iter().map(|it| search.stated[&it.leaf].clone()).collect();
         let views = reader.views(&stated).await?;

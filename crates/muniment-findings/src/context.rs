@@ -2,6 +2,7 @@
 
 mod decided;
 mod misuse;
+mod parallel;
 mod quota;
 mod version;
 
@@ -12,6 +13,7 @@ use muniment_core::v1::Record;
 use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, Nature};
 use muniment_ledger::rules::Rechecked;
 
+use self::parallel::RowTotals;
 pub(crate) use self::quota::Counting;
 use self::version::{JUDGED, Recheck, Version};
 use crate::corrections::{Correction, Corrections, with_corrections};
@@ -32,6 +34,8 @@ pub(crate) struct Context {
     pub(crate) licences: Licences,
     /// By grant. One that could not be recounted is missing.
     pub(crate) recounts: BTreeMap<LeafIndex, Recount>,
+    /// The rows under the grants that run parallel to those.
+    pub(crate) row_totals: BTreeMap<LeafIndex, RowTotals>,
 }
 
 /// The grants and licences that views need, and the grants that are to be recounted.
@@ -51,6 +55,7 @@ impl Context {
             grants: Grants::default(),
             licences: Licences::default(),
             recounts: BTreeMap::new(),
+            row_totals: BTreeMap::new(),
         }
     }
 
@@ -126,11 +131,6 @@ impl Context {
             || parties.any(|name| self.owners.is_owner(BureauNumber(bureau), name))
     }
 
-    /// Whether a record only repeats an earlier report, also after its corrections.
-    pub(crate) fn is_repetition(&self, found: &LedgerRecord) -> bool {
-        found.stub.verdict.has(Flag::S04) && !self.corrections.of(found).any(Correction::detaches)
-    }
-
     /// A record with all its corrections.
     pub(crate) fn corrected_record(&self, found: &LedgerRecord) -> Option<Record> {
         with_corrections(found, self.corrections.of(found))
@@ -175,7 +175,7 @@ impl Context {
             }
             set_aside(std::mem::replace(&mut view, next).findings, &mut earlier);
         }
-        set_aside(self.settle_quota(found, &mut view), &mut earlier);
+        set_aside(self.settle_quota(found, &version.record, &mut view), &mut earlier);
         let is_unknown = matches!(version.recheck, Recheck::Withheld | Recheck::Unreliable);
         if is_unknown || JUDGED.iter().any(|field| unusable.contains(field)) {
             view.findings.iter_mut().chain(earlier.values_mut()).for_each(|it| it.is_not_rechecked = true);

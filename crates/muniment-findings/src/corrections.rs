@@ -7,12 +7,12 @@
 mod corrected;
 mod values;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, Stub, UnixMillis};
+use muniment_core::{BureauNumber, Flag, Hash, Kind, LeafIndex, Stub, Suite, UnixMillis};
 use prost::Message as _;
 
 pub use self::corrected::Corrected;
@@ -50,11 +50,6 @@ impl Correction {
         path.rsplit('.').next().unwrap_or(path)
     }
 
-    /// Whether it makes an exact repetition a report of its own.
-    pub(crate) fn detaches(&self) -> bool {
-        matches!(self.name(), "exchange" | "side") || self.new_start().is_some()
-    }
-
     /// The corrected start of the occurrence time, if this sets it to milliseconds or to a time with a zone.
     pub(crate) fn new_start(&self) -> Option<UnixMillis> {
         values::time(&self.value).filter(|_| matches!(&*self.field, "occurred_at" | "occurred_at.from_ms"))
@@ -68,7 +63,7 @@ pub struct Corrections {
     /// For each correction, its original and its position in that one's list.
     positions: BTreeMap<LeafIndex, (LeafIndex, usize)>,
     /// The exact repetitions that have corrections: by submitter and claimed time, and then by content.
-    repetitions: BTreeMap<(BureauNumber, UnixMillis), BTreeMap<Vec<u8>, Vec<LeafIndex>>>,
+    repetitions: BTreeMap<(BureauNumber, UnixMillis), BTreeMap<Option<Hash>, Vec<LeafIndex>>>,
     /// When the ledger accepted each bureau's last correction that is withheld.
     pub(crate) last_withheld: BTreeMap<u32, UnixMillis>,
 }
@@ -133,14 +128,30 @@ impl Corrections {
 
     /// The corrections that apply to a record, oldest first.
     pub(crate) fn of(&self, record: &LedgerRecord) -> impl Iterator<Item = &Correction> + use<'_> {
-        let Stub { submitter, occurred_at, verdict, .. } = record.stub;
-        let mut all: Vec<_> = self.naming(record.leaf, submitter).collect();
-        let copies = self.repetitions.get(&(submitter, occurred_at)).filter(|_| !verdict.has(Flag::S04));
-        for copy in copies.and_then(|copies| copies.get(&content(record))).into_iter().flatten() {
-            all.extend(self.naming(*copy, submitter).take_while(|it| *copy > record.leaf && !it.detaches()));
-        }
+        let leaves = std::iter::once(record.leaf).chain(self.retries_of(record));
+        let mut all: Vec<_> = leaves.flat_map(|leaf| self.naming(leaf, record.stub.submitter)).collect();
         all.sort_unstable_by_key(|it| it.leaf);
         all.into_iter()
+    }
+
+    /// The exact repetitions of a first report that have corrections.
+    pub(crate) fn retries_of(&self, record: &LedgerRecord) -> impl Iterator<Item = LeafIndex> {
+        let Stub { submitter, occurred_at, verdict, .. } = record.stub;
+        let copies = self.repetitions.get(&(submitter, occurred_at)).filter(|_| !verdict.has(Flag::S04));
+        let copies = copies.and_then(|copies| copies.get(&content(record))).into_iter().flatten();
+        copies.copied().filter(|copy| *copy > record.leaf)
+    }
+
+    /// The submitters and stated times of those among some leaves that are corrected repetitions.
+    pub(crate) fn retries_among(
+        &self,
+        leaves: &BTreeSet<LeafIndex>,
+    ) -> impl Iterator<Item = (BureauNumber, UnixMillis)> {
+        let among = self
+            .repetitions
+            .iter()
+            .filter(|(_, copies)| copies.values().flatten().any(|it| leaves.contains(it)));
+        among.map(|(key, _)| *key)
     }
 
     fn naming(&self, leaf: LeafIndex, submitter: BureauNumber) -> impl Iterator<Item = &Correction> {
@@ -148,11 +159,17 @@ impl Corrections {
     }
 }
 
-/// What flag S04 compares.
-pub(crate) fn content(found: &LedgerRecord) -> Vec<u8> {
-    let compared =
-        |it: &Record| Record { occurred_at: it.occurred_at, body: it.body.clone(), ..Record::default() };
-    found.record.as_ref().map(compared).unwrap_or_default().encode_to_vec()
+/// What flag S04 compares. `None` if the record is withheld.
+pub(crate) fn content(found: &LedgerRecord) -> Option<Hash> {
+    found.record.as_ref().map(repetition_key)
+}
+
+/// A digest that is equal for a report and its exact repetitions (S04).
+#[must_use]
+pub fn repetition_key(record: &Record) -> Hash {
+    let Record { submitter, occurred_at, .. } = *record;
+    let compared = Record { submitter, occurred_at, body: record.body.clone(), ..Record::default() };
+    Suite::Blake3.hash(&[&compared.encode_to_vec()])
 }
 
 /// A record after some of its corrections.

@@ -5,10 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
+use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
-use muniment_ledger::rules::Grant;
+use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, UnixMillis, Verdict};
+use muniment_ledger::rules::{Grant, recheck};
 use muniment_ledger::state::entities::{Authorisation, AuthorisationVersion};
+use muniment_ledger::state::names::Names;
 use muniment_ledger::state::period::Period;
 use muniment_proto::v1::AuthorisationState;
 
@@ -48,11 +50,27 @@ impl History {
         Cow::Owned(grant)
     }
 
-    /// The grant as its grantor had openly corrected it by a later leaf, if it had. The rules ignore that.
-    pub(crate) fn corrected_before(&self, leaf: LeafIndex, corrections: &Corrections) -> Option<Grant> {
+    /// The grant as its grantor had openly corrected it: when a use began, when it ended, and by a later leaf.
+    /// The rules ignore corrections. Taking one back must not turn an earlier use into a misuse.
+    pub(crate) fn as_corrected(
+        &self,
+        used: &Record,
+        leaf: LeafIndex,
+        corrections: &Corrections,
+    ) -> Vec<Grant> {
+        let Some(latest) = self.corrected_by((leaf, UnixMillis(u64::MAX)), corrections) else {
+            return Vec::new();
+        };
+        let Period { from, until } = Period::claimed(used.occurred_at.as_ref());
+        let earlier = [from, until].into_iter().filter_map(|at| self.corrected_by((leaf, at), corrections));
+        earlier.chain([latest]).collect()
+    }
+
+    fn corrected_by(&self, (leaf, at): (LeafIndex, UnixMillis), corrections: &Corrections) -> Option<Grant> {
         let changes = self.changes.iter().take_while(|it| it.leaf < leaf);
-        let known =
-            |found: &LedgerRecord| corrections.of(found).filter(move |it| it.leaf < leaf && !it.is_hidden);
+        let known = |found: &LedgerRecord| {
+            corrections.of(found).filter(move |it| it.leaf < leaf && it.accepted_at <= at && !it.is_hidden)
+        };
         std::iter::once(&self.granted).chain(changes.clone()).find(|it| known(it).next().is_some())?;
         let (granted, applicant) = (&self.granted, self.first.authorisation().applicant);
         let mut grant =
@@ -63,11 +81,58 @@ impl History {
         Some(grant)
     }
 
-    /// Whether all its terms before a leaf were imported from an older system.
-    pub(crate) fn is_migrated_before(&self, leaf: LeafIndex) -> bool {
-        let is_amendment =
-            |it: &&LedgerRecord| it.leaf < leaf && it.stub.kind == Kind::AuthorisationAmended.number();
-        self.changes.iter().filter(is_amendment).chain([&self.granted]).all(|it| it.stub.historic)
+    /// The flags of a version of a record that its grantor's earlier records do not clear. A user may rely on
+    /// the terms as the rules know them, or as they were corrected. Migrated terms were recorded late, not
+    /// made late.
+    pub(crate) fn remaining_flags(
+        &self,
+        raised: Verdict,
+        (found, version): (&LedgerRecord, &Record),
+        (names, corrections): (&Names, &Corrections),
+    ) -> Verdict {
+        let flags = |grant: &Grant| recheck(Some(grant), names, found.leaf, &found.stub, version).verdict.0;
+        let fewest = |leaf, stated: u64| {
+            let corrected = self.as_corrected(version, leaf, corrections);
+            corrected
+                .iter()
+                .map(flags)
+                .chain([stated])
+                .filter(|it| it & !raised.0 == 0)
+                .min_by_key(|it| it.count_ones())
+        };
+        let remaining = fewest(found.leaf, raised.0).unwrap_or(raised.0);
+        let is_new = |it: &&LedgerRecord| {
+            it.leaf < found.leaf && it.stub.kind == Kind::AuthorisationAmended.number() && !it.stub.historic
+        };
+        let is_migrated = self.granted.stub.historic
+            && self.changes.iter().find(is_new).is_none_or(|amendment| {
+                let migrated = fewest(amendment.leaf, flags(&self.before(amendment.leaf)));
+                version.occurred_at.is_some_and(|it| it.from_ms < amendment.stub.accepted_at.0)
+                    && migrated.is_some_and(|it| it & !remaining == 0)
+            });
+        Verdict(if is_migrated { remaining & !Verdict::NONE.with(Flag::A04).0 } else { remaining })
+    }
+
+    /// The largest quota on which a use may rely, if its rows are counted at a leaf and its time of acceptance.
+    pub(crate) fn quota_rows(
+        &self,
+        used: &Record,
+        (leaf, at): (LeafIndex, UnixMillis),
+        corrections: &Corrections,
+    ) -> Option<u64> {
+        let stated = self.before(leaf).quota_rows(used, at)?;
+        let corrected = self.as_corrected(used, leaf, corrections);
+        corrected.iter().try_fold(stated, |largest, it| Some(largest.max(it.quota_rows(used, at)?)))
+    }
+
+    pub(crate) fn has_quota(&self) -> bool {
+        self.latest.authorisation().versions.iter().any(|it| it.quota_rows > 0)
+    }
+
+    /// The data sets of all its terms before a leaf.
+    pub(crate) fn data_sets(&self, leaf: LeafIndex) -> impl Iterator<Item = &String> {
+        let versions = self.latest.authorisation().versions.iter();
+        versions.take_while(move |it| it.leaf < leaf).flat_map(|it| &it.data_sets)
     }
 
     /// Whether a bureau may read the grant, its changes and the records that cite it. A processor that only
@@ -97,6 +162,8 @@ pub(crate) struct Grants {
     wanted: Option<BTreeSet<LeafIndex>>,
     /// `None` is a grant that is withheld.
     pub(crate) known: BTreeMap<LeafIndex, Option<History>>,
+    /// All readable grants, ascending, by [`parties_of`].
+    by_parties: BTreeMap<(u32, String, String), Vec<LeafIndex>>,
     /// The submitter of each application.
     applicants: BTreeMap<LeafIndex, BureauNumber>,
     /// The last change of any grant that is withheld.
@@ -114,6 +181,9 @@ impl Grants {
         if stub.kind == Kind::SharingApplied.number() {
             self.applicants.insert(*leaf, stub.submitter);
         } else if stub.kind == Kind::AuthorisationGranted.number() {
+            if let Some(parties) = parties_of(found) {
+                self.by_parties.entry(parties).or_default().push(*leaf);
+            }
             if self.wanted.as_ref().is_none_or(|wanted| wanted.contains(leaf)) {
                 self.known.insert(*leaf, self.history(found));
             }
@@ -143,6 +213,20 @@ impl Grants {
         Some(History { granted: found.clone(), latest: first.clone(), first, changes: Vec::new() })
     }
 
+    /// The other grants that one bureau recorded for the same grantor and grantee, ascending.
+    pub(crate) fn parallel_to(&self, grant: &History) -> impl DoubleEndedIterator<Item = &History> {
+        let leaves = parties_of(&grant.granted).and_then(|it| self.by_parties.get(&it)).into_iter().flatten();
+        leaves.filter(|leaf| **leaf != grant.granted.leaf).filter_map(|leaf| self.known.get(leaf)?.as_ref())
+    }
+
+    /// An empty set that also wants the grants parallel to these, if any is missing.
+    pub(crate) fn with_parallel(&self) -> Option<Self> {
+        let groups =
+            self.by_parties.values().filter(|leaves| leaves.iter().any(|it| self.known.contains_key(it)));
+        let wanted: BTreeSet<LeafIndex> = groups.flatten().chain(self.known.keys()).copied().collect();
+        (wanted.len() > self.known.len()).then(|| Self::of_leaves(wanted))
+    }
+
     /// What the record at the leaf `by` cites.
     pub(crate) fn cited(&self, cited: Option<LeafIndex>, by: LeafIndex) -> Cited<'_> {
         match cited.filter(|cited| *cited < by).and_then(|cited| self.known.get(&cited)) {
@@ -151,6 +235,12 @@ impl Grants {
             Some(Some(history)) => Cited::Open(history),
         }
     }
+}
+
+/// A grant's submitter, grantor and grantee.
+fn parties_of(found: &LedgerRecord) -> Option<(u32, String, String)> {
+    let Some(Body::AuthorisationGranted(it)) = &found.record.as_ref()?.body else { return None };
+    Some((found.stub.submitter.0, it.grantor.clone(), it.grantee.clone()))
 }
 
 /// The terms that apply at a time.

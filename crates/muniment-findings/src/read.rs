@@ -196,10 +196,12 @@ impl<'a> Reader<'a> {
             return Ok(());
         }
         self.context.grants = self.read_grants(Grants::of_leaves(grants), |_| {}).await?;
+        if let Some(more) = self.context.grants.with_parallel() {
+            self.context.grants = self.read_grants(more, |_| {}).await?;
+        }
         let with_quota = |leaf: &LeafIndex| {
             let history = self.context.grants.known.get(leaf)?.as_ref()?;
-            let has_quota = history.latest.authorisation().versions.iter().any(|it| it.quota_rows > 0);
-            has_quota.then_some((*leaf, history.granted.stub.accepted_at))
+            history.has_quota().then_some((*leaf, history.granted.stub.accepted_at))
         };
         let recounts: Vec<_> = recounts
             .iter()
@@ -243,21 +245,28 @@ impl<'a> Reader<'a> {
     }
 
     async fn recount(&mut self, grant: LeafIndex, granted_at: UnixMillis) -> anyhow::Result<()> {
-        let question = Question {
+        let (source, end, context) = (self.source, self.basis.end, &mut self.context);
+        let reports = |grant: LeafIndex, granted_at: UnixMillis| Question {
             authorisations: vec![grant.0],
             submitters: self.corrections.submitters.clone(),
             accepted: Some(Period { from_ms: granted_at.0, to_ms: 0 }),
             ..of_kinds(&[Kind::AccessExecuted, Kind::DataDelivered])
         };
-        let (mut counting, context) = (Counting::default(), &mut self.context);
+        for (other, granted_at) in context.untotalled(grant) {
+            let totals = context.row_totals.entry(other).or_default();
+            let mut add = |found: &LedgerRecord| {
+                totals.add(found);
+                Ok(())
+            };
+            is_permitted(scan_until(source, reports(other, granted_at), end, &mut add).await)?;
+        }
+        let mut counting = Counting::default();
         let mut count = |found: &LedgerRecord| {
             context.count(found, &mut counting);
             Ok(())
         };
-        match scan_until(self.source, question, self.basis.end, &mut count).await {
-            Ok(_) => drop(self.context.recounts.insert(grant, counting.finish())),
-            Err(error) if is_not_permitted(&error) => {}
-            Err(error) => return Err(error),
+        if is_permitted(scan_until(source, reports(grant, granted_at), end, &mut count).await)? {
+            context.recounts.insert(grant, counting.finish());
         }
         Ok(())
     }
@@ -288,6 +297,11 @@ impl<'a> Reader<'a> {
         }
         Ok(())
     }
+}
+
+/// Whether the caller had the right to ask. Other errors are passed on.
+fn is_permitted(scanned: anyhow::Result<Basis>) -> anyhow::Result<bool> {
+    scanned.map(|_| true).or_else(|error| if is_not_permitted(&error) { Ok(false) } else { Err(error) })
 }
 
 /// Visits the matches before the leaf `end`.

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use muniment_core::LeafIndex;
 
 /// A submitter, and the position of its party.
-type Account = (u32, usize);
+pub(crate) type Account = (u32, usize);
 
 /// One version of a report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

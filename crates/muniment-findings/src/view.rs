@@ -45,9 +45,9 @@ pub enum Remark {
     NotRechecked,
     /// A correction names no field that can be corrected, or its value does not fit.
     NotUnderstood,
-    /// The caller may not read the reports that count against the quota.
+    /// The caller may not read the reports that count against the quota, or the citation was corrected.
     NotRecounted,
-    /// The record has flag A09, but its submitter's reports stay within the quota.
+    /// The record has flag A09, but its submitter's reports stay within its quotas.
     NotConfirmedByRecount,
     /// A correction would accuse a bureau that cannot read it.
     UnseenCorrection,
@@ -57,6 +57,8 @@ pub enum Remark {
     LicenceNotRechecked,
     /// The issuer's records now show that the licence could be relied on.
     ClearedByIssuer,
+    /// The cited grant does not cover it, but another between the same parties does.
+    CoveredByAnotherGrant,
 }
 
 impl Remark {
@@ -72,6 +74,7 @@ impl Remark {
             Self::NotRecounted => "quota not recounted",
             Self::LicenceNotRechecked => "not compared with the issuer's later records",
             Self::ClearedByIssuer => "the issuer's records now clear a flag of the licence",
+            Self::CoveredByAnotherGrant => "another grant between these parties covers it",
             Self::NotConfirmedByRecount => "A09 not confirmed by recount",
             Self::UnseenCorrection => "corrected where the other bureau cannot read it, which makes no claim",
         }

@@ -36,7 +36,7 @@ impl Context {
         // Neither the old licence's flags nor their absence hold for another one.
         view.remarks
             .extend((statement.side.is_none() && version.has_other_object).then_some(Remark::NotRechecked));
-        if statement.is_use && view.voice != Some(Voice::ThirdParty) && !version.is_repetition {
+        if statement.is_use && view.voice != Some(Voice::ThirdParty) && !found.stub.verdict.has(Flag::S04) {
             let about = |kind, side: usize, flags: u64| Finding {
                 leaf: found.leaf.0,
                 flags,
@@ -44,13 +44,21 @@ impl Context {
                 accepted_ms: version.accepted_at.0,
                 ..Finding::against(kind, &parties[side], found.stub.submitter.0)
             };
-            view.findings.extend(
-                outside_grant(&statement, version.flags).map(|(kind, side, flags)| about(kind, side, flags)),
-            );
+            if let Some((kind, side, flags)) = outside_grant(&statement, version.flags) {
+                if self.covering(found, &version.record, reader).is_empty() {
+                    view.findings.push(about(kind, side, flags));
+                } else {
+                    view.remarks.insert(Remark::CoveredByAnotherGrant);
+                }
+            }
             if statement.is_served() && self.exceeds(found, version.since, &parties[CONSUMER], reader) {
                 view.findings.push(about(FindingType::OverQuota, CONSUMER, Verdict::NONE.with(Flag::A09).0));
             }
-            let outdated = self.outdated_flags(found, &version.record).0;
+            let mut outdated = self.outdated_flags(found, &version.record).0 & version.flags.0;
+            if outdated != 0 {
+                // A correction that the claimant cannot read does not end its claim.
+                outdated &= self.as_others_see(found).map_or(0, |it| self.outdated_flags(found, &it).0);
+            }
             if let Some(flags) = withdrawn(&statement, Verdict(version.flags.0 & !outdated)) {
                 let finding = Finding {
                     is_not_rechecked: version.has_other_object,
@@ -86,7 +94,8 @@ impl Context {
     pub(super) fn recheck_licence(&self, found: &LedgerRecord, view: &mut View) {
         let is_claimed = |it: &Finding| it.kind() == FindingType::Withdrawn && it.flags & OF_LICENCE.0 != 0;
         let Some(position) = view.findings.iter().position(is_claimed) else { return };
-        let cleared = view.current(found).and_then(|it| self.licences.cleared(found, it, &self.owners.today));
+        let cleared =
+            self.as_others_see(found).and_then(|it| self.licences.cleared(found, &it, &self.owners.today));
         let claim = &mut view.findings[position];
         match cleared {
             None => _ = view.remarks.insert(Remark::LicenceNotRechecked),

@@ -1,18 +1,20 @@
 //! Connects a record's view with the recount of the grant that it cites.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, RandomState};
 
 use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
+use muniment_core::v1::Record;
 use muniment_core::{Flag, LeafIndex};
-use muniment_ledger::rules::{Grant, recheck};
+use muniment_ledger::rules::recheck;
 
 use super::Context;
+use super::parallel::Movable;
 use crate::finding::{Finding, FindingType, Standing};
 use crate::grants::Cited;
 use crate::names::Party;
-use crate::recount::{Counted, Excess, Recount};
+use crate::recount::{Account, Counted, Excess, Recount};
 use crate::statement::{Statement, folded_id};
 use crate::view::{Remark, View, Voice};
 
@@ -21,6 +23,7 @@ use crate::view::{Remark, View, Voice};
 pub(crate) struct Counting {
     versions: Vec<Counted>,
     hidden_by: BTreeSet<u32>,
+    movable: BTreeMap<Account, Movable>,
     hasher: RandomState,
 }
 
@@ -33,42 +36,42 @@ impl Counting {
 impl Context {
     /// Whether a record's grant must be recounted to know if it exceeds the quota.
     pub(super) fn may_exceed(&self, found: &LedgerRecord) -> bool {
-        found.stub.verdict.has(Flag::A09) || self.corrections.of(found).any(|it| it.name() == "rows")
+        found.stub.verdict.has(Flag::A09)
+            || self
+                .corrections
+                .of(found)
+                .any(|it| matches!(it.name(), "rows" | "provider" | "outcome" | "side"))
     }
 
     /// Adds each version of a report that cites the grant. A version counts if the rules would count it, and
     /// it says that the grantee or its processor got the rows.
     pub(crate) fn count(&mut self, found: &LedgerRecord, counting: &mut Counting) {
         let Some(stated) = &found.record else { return };
+        let Some(first) = Statement::of(stated).filter(|_| !found.stub.verdict.has(Flag::S04)) else {
+            return;
+        };
+        let account = (found.stub.submitter.0, first.side.unwrap_or_default());
+        let rows = if first.is_served() { first.rows } else { 0 };
+        let room = self.room_elsewhere(
+            (found, stated),
+            (account, rows),
+            counting.movable.entry(account).or_default(),
+        );
         let Cited::Open(history) = self.grants.cited(cited(stated), found.leaf) else { return };
-        let grant = history.before(found.leaf);
-        let (names, mut is_repetition) =
-            (self.owners.names_at(found.leaf), found.stub.verdict.has(Flag::S04));
-        let mut versions = vec![(stated.clone(), (found.leaf, found.stub.accepted_at), is_repetition)];
+        let (grant, names) = (history.before(found.leaf), self.owners.names_at(found.leaf));
+        let mut versions = vec![(stated.clone(), (found.leaf, found.stub.accepted_at))];
         for correction in self.corrections.of(found) {
             let record = correction.applied_to(found, &versions[versions.len() - 1].0);
-            is_repetition &= !(record.is_some() && correction.detaches());
-            versions.extend(
-                record.map(|record| (record, (correction.leaf, correction.accepted_at), is_repetition)),
-            );
+            versions.extend(record.map(|record| (record, (correction.leaf, correction.accepted_at))));
             counting.hidden_by.extend(correction.is_hidden.then_some(found.stub.submitter.0));
         }
-        for (record, (since, accepted_at), _) in versions.iter().filter(|(.., is_repetition)| !is_repetition)
-        {
+        for (record, recorded @ (since, _)) in &versions {
             let Some(it) = Statement::of(record) else { continue };
             let rules = recheck(Some(&grant), names, found.leaf, &found.stub, record);
-            let quota = |grant: &Grant, leaf, at| {
-                let meant = history.corrected_before(leaf, &self.corrections);
-                let [one, other] =
-                    [grant, meant.as_ref().unwrap_or(grant)].map(|it| it.quota_rows(record, at));
-                Some(one?.max(other?))
-            };
-            let first_quota_rows = quota(&grant, found.leaf, found.stub.accepted_at);
-            let quota_rows = if *since == found.leaf {
-                first_quota_rows
-            } else {
-                quota(&history.before(*since), *since, *accepted_at)
-            };
+            let quota =
+                |at| history.quota_rows(record, at, &self.corrections).map(|it| it.saturating_add(room));
+            let first_quota_rows = quota(versions[0].1);
+            let quota_rows = if *since == found.leaf { first_quota_rows } else { quota(*recorded) };
             let counts = it.cited == cited(stated)
                 && it.is_served()
                 && rules.takes_rows
@@ -118,7 +121,12 @@ impl Context {
     }
 
     /// Takes out a finding that corrections have brought within the quota, and explains an A09 without one.
-    pub(super) fn settle_quota(&self, found: &LedgerRecord, view: &mut View) -> Vec<Finding> {
+    pub(super) fn settle_quota(
+        &self,
+        found: &LedgerRecord,
+        current: &Record,
+        view: &mut View,
+    ) -> Vec<Finding> {
         let remains = self.excess(found).is_some_and(|it| it.remains);
         let is_excess = |it: &Finding| it.kind() == FindingType::OverQuota;
         let settled = view
@@ -136,6 +144,11 @@ impl Context {
                 Remark::NotConfirmedByRecount
             };
             view.remarks.insert(remark);
+        }
+        // A recount finds a grant's reports by their stated citation.
+        let moved_to = cited(current).filter(|it| Some(*it) != found.record.as_ref().and_then(cited));
+        if matches!(self.grants.cited(moved_to, found.leaf), Cited::Open(it) if it.has_quota()) {
+            view.remarks.insert(Remark::NotRecounted);
         }
         settled
     }

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
 use muniment_core::v1::Record;
-use muniment_core::{Flag, LeafIndex, RulesVersion, UnixMillis, Verdict};
+use muniment_core::{LeafIndex, RulesVersion, UnixMillis, Verdict};
 use muniment_ledger::rules::{Rechecked, recheck};
 
 use super::Context;
@@ -31,8 +31,6 @@ pub(super) struct Version<'a> {
     pub(super) recheck: Recheck,
     /// Whether a field of [`UNCITED`] was corrected.
     pub(super) has_other_object: bool,
-    /// Whether it only repeats an earlier report.
-    pub(super) is_repetition: bool,
 }
 
 /// Where a version's flags A01 to A08 and A11 come from.
@@ -56,7 +54,6 @@ impl<'a> Version<'a> {
             flags: found.stub.verdict,
             recheck: Recheck::NotNeeded,
             has_other_object: false,
-            is_repetition: found.stub.verdict.has(Flag::S04),
         }
     }
 
@@ -81,7 +78,6 @@ impl Context {
             since: correction.leaf,
             accepted_at: correction.accepted_at,
             has_other_object: previous.has_other_object || changes(&UNCITED),
-            is_repetition: previous.is_repetition && !correction.detaches(),
             record: Cow::Owned(record),
             ..*previous
         };
@@ -117,9 +113,7 @@ impl Context {
         )
     }
 
-    /// The flags that remain if the grantor's earlier records clear some. A user may rely on the terms as the
-    /// rules know them, or as their grantor had corrected them. Migrated terms were recorded late, not made
-    /// late.
+    /// The flags that remain if the grantor's earlier records clear some.
     pub(super) fn by_corrected_terms(
         &mut self,
         found: &LedgerRecord,
@@ -133,19 +127,13 @@ impl Context {
             return None;
         };
         let names = self.owners.names_at(found.leaf);
-        let corrected = history.corrected_before(found.leaf, &self.corrections);
-        let rechecked =
-            corrected.map(|grant| recheck(Some(&grant), names, found.leaf, &found.stub, version).verdict);
-        let mut verdict = rechecked.filter(|it| it.0 & !raised == 0).unwrap_or(Verdict(raised));
-        if history.is_migrated_before(found.leaf) {
-            verdict.0 &= !Verdict::NONE.with(Flag::A04).0;
-        }
+        let verdict = history.remaining_flags(Verdict(raised), (found, version), (names, &self.corrections));
         (verdict.0 != raised).then_some(verdict)
     }
 }
 
 /// What a version cites, as far as `reader` may read it.
-fn readable<'a>(
+pub(super) fn readable<'a>(
     grants: &'a Grants,
     parties: &Parties,
     (found, version): (&LedgerRecord, &Record),

@@ -72,6 +72,9 @@ fn set(message: &mut DynamicMessage, path: &[&str], text: &str) -> Option<()> {
 fn scalar(field: &FieldDescriptor, text: &str) -> Option<Value> {
     let text = spelled(field.name(), text);
     Some(match field.kind() {
+        Kind::String if IDENTIFIERS.contains(&field.name()) && spelling::identifier(&text).is_err() => {
+            return None;
+        }
         Kind::String => Value::String(text),
         Kind::Uint64 if field.name().ends_with("_ms") => Value::U64(time(&text)?.0),
         Kind::Uint64 => Value::U64(text.parse().ok()?),

@@ -5,6 +5,7 @@ use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Outcome, Side};
 use muniment_core::{Flag, Hash, Kind, UnixMillis, Verdict};
 use muniment_io::utc;
+use muniment_ledger::rules::Rechecked;
 
 use crate::context::Context;
 use crate::corrections::{Correction, digest, items, spelled};
@@ -12,7 +13,7 @@ use crate::finding::{Finding, FindingType, Standing};
 use crate::follow_up::{Case, CaseMark};
 use crate::names::Party;
 use crate::statement::{Statement, folded_id};
-use crate::view::View;
+use crate::view::{Remark, View};
 
 /// The sides, by their index in [`Report::parties`].
 pub(crate) const SIDES: [&str; 2] = ["provider", "consumer"];
@@ -102,12 +103,15 @@ pub(crate) struct Report {
     /// When the ledger accepted its last correction, also one that changes no value; or 0.
     #[prost(uint64, tag = "20")]
     pub(crate) corrected_ms: u64,
+    /// Whether it is known that a grant covers it.
+    #[prost(bool, tag = "21")]
+    is_covered: bool,
 }
 
 impl Report {
-    /// `None` unless the record is readable and reports a side. Ignores uncorrected exact repetitions (S04).
+    /// `None` unless the record is readable and reports a side. Ignores exact repetitions (S04).
     pub(crate) fn of(found: &LedgerRecord, view: &View, context: &Context) -> Option<Self> {
-        let record = found.record.as_ref().filter(|_| !context.is_repetition(found))?;
+        let record = found.record.as_ref().filter(|_| !found.stub.verdict.has(Flag::S04))?;
         let (mut names, side, values) = stated(record.body.as_ref()?)?;
         let (current, (parties, _)) = (Statement::of(view.current(found)?)?, view.parties.as_ref()?);
         let is_misuse = |it: &&Finding| {
@@ -127,6 +131,7 @@ impl Report {
             accepted_ms: found.stub.accepted_at.0,
             changed_ms: view.changed_at.0,
             is_historic: record.historic,
+            is_covered: is_covered(found, view),
             is_failed: current.outcome == Outcome::Failed,
             findings: view.findings.iter().filter(is_misuse).cloned().collect(),
             cases: view.cases.iter().map(Case::mark).collect(),
@@ -232,17 +237,26 @@ impl Report {
             && compared.all(|(_, (a, b))| a == b || a.is_empty() || b.is_empty())
     }
 
-    /// Whether its authorisation covers it, or it got no data. Two such reports may truthfully cite different
+    /// Whether an authorisation covers it, or it got no data. Two such reports may truthfully cite different
     /// ones: each side chooses by its own clock, and by its own count of the quotas.
     pub(crate) fn may_cite_another(&self) -> bool {
-        let is_covered = !Verdict(self.verdict).flags().any(|flag| flag.code().starts_with('A'));
-        self.corrections.is_empty() && (is_covered || matches!(self.outcome(), "refused" | "failed"))
+        self.is_covered || matches!(self.outcome(), "refused" | "failed")
     }
 
     /// The time between the two claimed times; 0 if they overlap.
     pub(crate) fn distance_ms(&self, other: &Self) -> u64 {
         self.from_ms.max(other.from_ms).saturating_sub(self.last_ms.min(other.last_ms))
     }
+}
+
+fn is_covered(found: &LedgerRecord, view: &View) -> bool {
+    let has = |remark| view.remarks.contains(&remark);
+    let is_harmless = |flag| match flag {
+        Flag::A09 => has(Remark::NotConfirmedByRecount),
+        Flag::A10 => false,
+        _ => !Rechecked::FLAGS.has(flag) || has(Remark::CoveredByAnotherGrant),
+    };
+    !has(Remark::NotRechecked) && view.rechecked.unwrap_or(found.stub.verdict).flags().all(is_harmless)
 }
 
 /// Extracts the exchange ID, provider and consumer; the side; and the values of [`FIELDS`].

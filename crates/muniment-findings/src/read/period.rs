@@ -219,7 +219,8 @@ impl<'a> Reader<'a> {
             let question = Question { occurred, ..of_kinds(&[Kind::AccessExecuted]) };
             self.read((question, read_ms), &mut collected, &mut deferred).await?;
         }
-        let (unread, context) = (std::mem::take(&mut collected.unread), &mut self.context);
+        let unread = Box::pin(self.with_first_reports(std::mem::take(&mut collected.unread))).await?;
+        let context = &mut self.context;
         let mut add = |found: &LedgerRecord| {
             let is_near = |start| far.unwrap_or_default().contains(start);
             let is_wanted = context.corrections.of(found).any(|it| it.new_start().is_some_and(is_near))
@@ -252,6 +253,28 @@ impl<'a> Reader<'a> {
         all.filter(|(_, it)| it.new_start().is_some_and(is_within) || fields.contains(&it.name()))
             .map(|(leaf, _)| leaf)
             .collect()
+    }
+
+    /// Adds the first reports of the retries among some leaves. A corrected time of a retry moves that report.
+    async fn with_first_reports(
+        &self,
+        mut leaves: BTreeSet<LeafIndex>,
+    ) -> anyhow::Result<BTreeSet<LeafIndex>> {
+        let corrections = &self.context.corrections;
+        let stated_days: BTreeSet<_> =
+            corrections.retries_among(&leaves).map(|(by, at)| (by.0, at.0 / DAY_MS)).collect();
+        for (submitter, day) in stated_days {
+            let occurred = days(day * DAY_MS, (day + 1) * DAY_MS);
+            let question = Question { submitters: vec![submitter], occurred, ..Question::default() };
+            let mut add = |found: &LedgerRecord| {
+                if corrections.retries_of(found).any(|it| leaves.contains(&it)) {
+                    leaves.insert(found.leaf);
+                }
+                Ok(())
+            };
+            scan_until(self.source, question, self.basis.end, &mut add).await?;
+        }
+        Ok(leaves)
     }
 
     /// Adds the matches that do not begin before `from_ms`.

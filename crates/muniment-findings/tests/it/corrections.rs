@@ -185,12 +185,14 @@ fn the_flags_of_a_mistyped_licence_make_no_claim_after_its_correction() {
         (&expired, "occurred_at", "2026-12-01T00:00:00Z", [0, 1]),
         (&expired, "occurred_at", "2026-12-15T00:00:00Z", [1, 1]),
         (&expired, "licence", "licence:food/1", [1, 1]),
+        (&expired, "licence", "", [1, 1]),
         (&expired, "consent_digest", &digest, [1, 1]),
     ] {
         let (mut model, _) = granted(json!({}));
         model.add(HEFEI, &licence("licence_issued", NOW, HEALTH, issued.clone()));
         let leaf = model.add(BOZHOU, &licence("licence_used", NOW, HEALTH, json!({})));
-        assert!(model.meaning(AUDITOR, leaf).starts_with("withdrawn"));
+        model.add(BOZHOU, &confidential(correction(NOW, leaf, field, value)));
+        assert!(model.meaning(AUDITOR, leaf).starts_with("withdrawn"), "the claimant cannot read it");
         model.add(BOZHOU, &correction(NOW, leaf, field, value));
         let found = [AUDITOR, BOZHOU].map(|reader| model.meaning(reader, leaf).matches("withdrawn").count());
         assert_eq!(found, claims, "{field} is {value}");
@@ -207,4 +209,50 @@ fn correcting_the_name_of_a_withdrawn_data_set_makes_no_claim() {
     model.add(BOZHOU, &correction(NOW, leaf, "data_set", DATA_SET));
     let meaning = model.meaning(AUDITOR, leaf);
     assert!(meaning.starts_with(AWAY) && !meaning.contains("withdrawn"), "{meaning}");
+}
+
+#[test]
+fn a_retry_stays_one_access_if_its_id_and_time_are_corrected() {
+    let (mut model, grant) = granted(json!({}));
+    model.add(HEFEI, &access("provider", "a", THEN, cites(grant)));
+    let mistyped = access("consumer", "q", THEN - 365 * DAY, cites(grant));
+    let [_, retry] = [0; 2].map(|_| model.add(BOZHOU, &mistyped));
+    model.add(BOZHOU, &correction(NOW, retry, "exchange", "a"));
+    model.add(BOZHOU, &correction(NOW, retry, "occurred_at", THEN));
+    for period in [DECEMBER, 0..u64::MAX] {
+        let report = model.reconcile(AUDITOR, &period);
+        assert_eq!((&report["counts"]["matched"], &report["claims"]), (&json!(1), &json!([])));
+    }
+}
+
+#[test]
+fn a_grantor_cannot_take_back_the_correction_on_which_a_use_relied() {
+    for (field, [wide, narrow]) in [("purposes", ["care", "tax"]), ("quota_rows", ["1000", "1"])] {
+        let stated = if field == "purposes" { json!([narrow]) } else { json!(narrow) };
+        let (mut model, grant) = granted(json!({field: stated}));
+        model.add(HEFEI, &correction(NOW, grant, field, wide));
+        model.now += 2_000;
+        model.add(HEFEI, &correction(NOW, grant, field, narrow));
+        let is_misuse = [("a", 1_000), ("b", 3_000)].map(|(id, after_ms)| {
+            let report = access("consumer", id, NOW + after_ms, with(cites(grant), json!({"rows": 5})));
+            let leaf = model.add(BOZHOU, &report);
+            model.meaning(AUDITOR, leaf).contains("established")
+        });
+        assert_eq!(is_misuse, [false, true], "{field}");
+    }
+}
+
+#[test]
+fn an_amendment_neither_ends_nor_widens_what_a_migrated_grant_covered() {
+    let (mut model, grant) = granted(json!({}));
+    let live = |record| with(record, json!({"historic": false}));
+    let widened = json!({"effective_ms": THEN, "terms": terms(json!({"purposes": ["care", "tax"]}))});
+    model.add(HEFEI, &live(record("authorisation_amended", NOW, with(cites(grant), widened))));
+    let is_misuse = ["care", "tax"].map(|purpose| {
+        let report =
+            access("consumer", purpose, NOW - DAY / 2, with(cites(grant), json!({"purpose": purpose})));
+        let leaf = model.add(BOZHOU, &live(report));
+        model.meaning(AUDITOR, leaf).contains(FACT)
+    });
+    assert_eq!(is_misuse, [false, true]);
 }

@@ -7,6 +7,7 @@ mod cases;
 mod corrections;
 mod invariants;
 mod model;
+mod parallel;
 mod quotas;
 mod replies;
 mod review;

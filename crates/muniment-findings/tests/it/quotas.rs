@@ -72,7 +72,7 @@ fn a_correction_of_an_earlier_retry_hides_no_excess() {
 fn a_flag_that_the_counter_cannot_take_back_is_no_finding() {
     let (mut model, grant) = granted(json!({"quota_rows": 100}));
     let mistyped = model.add(BOZHOU, &access("consumer", "a", THEN, rows(grant, 99)));
-    model.add(BOZHOU, &correction(NOW, mistyped, "outcome", "failed"));
+    model.add(BOZHOU, &correction(NOW, mistyped, "consumer", "org:shop"));
     let leaf = model.add(BOZHOU, &access("consumer", "b", THEN, rows(grant, 2)));
     assert_eq!(model.meaning(AUDITOR, leaf), "A09 not confirmed by recount");
 }
@@ -91,4 +91,19 @@ fn uses_under_a_raised_quota_do_not_count_against_the_earlier_one() {
     assert_eq!([within, beyond, late].map(|leaf| model.meaning(AUDITOR, leaf)), ["", FACT, ""]);
     model.add(BOZHOU, &correction(NOW, late, "rows", 28));
     assert_eq!(model.meaning(AUDITOR, late), FACT);
+}
+
+#[test]
+fn rows_that_a_correction_brings_under_a_quota_are_counted_or_remarked() {
+    for (wrong, field, expected) in [
+        (json!({"provider": CLINIC}), "provider", FACT),
+        (json!({"outcome": "OUTCOME_FAILED"}), "outcome", FACT),
+        (json!({"authorisation": null}), "authorisation", "quota not recounted"),
+    ] {
+        let (mut model, grant) = granted(json!({"quota_rows": 10}));
+        let leaf = model.add(BOZHOU, &access("consumer", "a", THEN, with(rows(grant, 500), wrong)));
+        let right = json!({"provider": HEALTH, "outcome": "succeeded", "authorisation": grant.to_string()});
+        model.add(BOZHOU, &correction(NOW, leaf, field, right[field].as_str().unwrap()));
+        assert!(model.meaning(AUDITOR, leaf).contains(expected), "{}", model.meaning(AUDITOR, leaf));
+    }
 }

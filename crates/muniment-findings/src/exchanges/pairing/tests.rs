@@ -410,13 +410,13 @@ fn a_side_and_a_time_can_be_corrected_but_a_value_cannot_be_taken_back() {
 }
 
 #[test]
-fn an_exact_repetition_counts_only_if_it_was_corrected() {
+fn an_exact_repetition_is_no_report_even_if_it_was_corrected() {
     let mut repeated = provided(HEFEI, BETWEEN, 5).at_leaf(2, true);
     repeated.stub.verdict = repeated.stub.verdict.with(muniment_core::Flag::S04);
     let mut context = Context::new(owners(), Corrections::default(), crate::follow_up::FollowUp::default());
     assert!(report(&repeated, &mut context).is_none());
     context.corrections.add(&correction(HEFEI, 2, "exchange", "y").at_leaf(3, true));
-    assert_eq!(report(&repeated, &mut context).unwrap().exchange, "y");
+    assert!(report(&repeated, &mut context).is_none());
 }
 
 /// A record of one of these bureaus, with few enough values that they collide.

@@ -1,0 +1,60 @@
+//! Several grants between the same parties.
+
+use serde_json::{Value, json};
+
+use crate::NOW;
+use crate::invariants::Run as _;
+use crate::model::Model;
+use crate::samples::*;
+use crate::situations::{THEN, granted};
+
+fn grant(model: &mut Model, more: Value) -> u64 {
+    model.add(HEFEI, &record("authorisation_granted", NOW, terms(more)))
+}
+
+#[test]
+fn a_use_that_an_earlier_parallel_grant_covers_is_no_misuse() {
+    let (mut model, tax) = granted(json!({"purposes": ["tax"]}));
+    grant(&mut model, json!({"grantee": DEPARTMENTS[2]}));
+    let care = grant(&mut model, json!({"purposes": ["cars"]}));
+    let before = model.exchange("a", &cites(tax));
+    model.add(HEFEI, &correction(NOW, care, "purposes", "care"));
+    model.add(HEFEI, &access("provider", "b", THEN, cites(care)));
+    let after = model.add(BOZHOU, &access("consumer", "b", THEN, cites(tax)));
+    grant(&mut model, json!({}));
+    assert!(model.meaning(BOZHOU, before).starts_with("outside-grant by bozhou"));
+    assert_eq!(model.meaning(BOZHOU, after), "another grant between these parties covers it");
+    assert_eq!(model.summary(), ["bozhou, by its own records: 1 outside-grant"]);
+}
+
+#[test]
+fn rows_exceed_a_quota_only_if_they_fit_into_no_parallel_grant() {
+    // Each use has whether it cites the newer grant, its purpose and its rows.
+    for (uses, facts) in [
+        (&[(true, "care", 10), (true, "tax", 10)][..], 0),
+        (&[(true, "care", 4), (true, "care", 4), (false, "care", 6), (true, "care", 6)], 0),
+        (&[(true, "care", 1), (true, "tax", 11)], 1),
+        (&[(false, "care", 10), (true, "care", 11)], 1),
+        (&[(true, "care", 20), (true, "care", 1)], 1),
+    ] {
+        let (mut model, older) = granted(json!({"quota_rows": 10}));
+        let newer = grant(&mut model, json!({"quota_rows": 10, "purposes": ["care", "tax"]}));
+        for (id, (is_newer, purpose, rows)) in uses.iter().enumerate() {
+            let cited = cites(if *is_newer { newer } else { older });
+            model.exchange(&id.to_string(), &with(cited, json!({"purpose": purpose, "rows": rows})));
+        }
+        for reader in [AUDITOR, BOZHOU] {
+            assert_eq!(model.findings(reader, Some(BOZHOU)).len(), 2 * facts, "{uses:?}");
+        }
+    }
+}
+
+#[test]
+fn halves_that_cite_two_grants_still_match_after_a_correction() {
+    let (mut model, older) = granted(json!({}));
+    let newer = grant(&mut model, json!({}));
+    model.add(HEFEI, &access("provider", "a", THEN, cites(older)));
+    let leaf = model.add(BOZHOU, &access("consumer", "a", THEN, with(cites(newer), json!({"rows": 11}))));
+    model.add(BOZHOU, &correction(NOW, leaf, "rows", 1));
+    assert_eq!(model.findings(AUDITOR, None), [Value::Null; 0]);
+}
