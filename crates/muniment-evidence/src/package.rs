@@ -67,7 +67,7 @@ pub struct Row {
     pub checkpoint: TreeSize,
     /// The package's corrections of this record by its own submitter.
     pub corrected_by: Vec<LeafIndex>,
-    /// For a correction, the original that it applies to, if the package has that.
+    /// For a correction or a retry, the original to which its own corrections apply, if the package has that.
     pub(crate) corrects: Option<LeafIndex>,
 }
 

@@ -14,10 +14,12 @@ export interface Row extends Pick<Leaf, "index" | "form"> {
   readonly size: bigint;
   /** The package's corrections of this record by its own submitter. */
   readonly correctedBy: bigint[];
+  /** Its retries in the package, whose corrections apply to it too. */
+  readonly retries: bigint[];
 }
 
 export function rowOf(leaf: Leaf, size: bigint, isMatch: boolean): Row {
   const { index, form, stub } = leaf;
   const copy = { ...stub, content: Uint8Array.from(stub.content) };
-  return { index, form, stub: copy, outcome: accessOutcome(leaf), isMatch, size, correctedBy: [] };
+  return { index, form, stub: copy, outcome: accessOutcome(leaf), isMatch, size, correctedBy: [], retries: [] };
 }

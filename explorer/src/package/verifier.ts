@@ -5,6 +5,7 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { readAnswerFile, toHex, verifyReceipt } from "../verifier";
 import type { AnswerVerifier, Leaf, Trust, VerifiedCheckpoint, VerifiedReceipt } from "../verifier";
 import { equal } from "../verifier/bytes";
+import { isRetry, repetitionKey } from "../verifier/corrections";
 import { follow } from "../verifier/epochs";
 import { attempt } from "../verifier/failure";
 import { readRoster } from "../verifier/roster";
@@ -58,6 +59,7 @@ export class Package {
   /** The bureaus whose nodes signed a checkpoint or the answer. */
   readonly signers = new Set<number>();
   restsOnOldKeys = false;
+  private readonly firstReports = new Map<string, Row>();
   /** The digest of the note of each tree size. */
   private readonly notes = new Map<bigint, string>();
 
@@ -145,7 +147,10 @@ export class Package {
     if (target && target.stub.submitter === leaf.stub.submitter) target.correctedBy.push(leaf.index);
     this.official.add(leaf);
     this.followUps.add(leaf, this.records);
-    this.records.set(leaf.index, rowOf(leaf, size, isMatch));
+    const [row, key] = [rowOf(leaf, size, isMatch), repetitionKey(leaf)];
+    if (isRetry(leaf)) this.firstReports.get(key)?.retries.push(leaf.index);
+    else this.firstReports.set(key, row);
+    this.records.set(leaf.index, row);
   }
 
   private dropNameReceipts(): void {

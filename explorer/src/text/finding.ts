@@ -65,6 +65,7 @@ export const FINDING_TEXT = table(
         "The ledger and its checks still follow the original. Only a new decision changes that.",
       licence_not_rechecked: "Not compared with the issuer’s later records, which may clear the flag.",
       cleared_by_issuer: "The issuer’s records now clear a flag of the licence, as after a late renewal.",
+      covered_by_another_grant: "The cited grant does not cover it, but another between these parties does.",
     },
     local: "Findings, corrections, replies and cases.",
     alone:
@@ -130,6 +131,7 @@ export const FINDING_TEXT = table(
       decision_stands: "账本及其检查仍以原记录为准，须作出新的决定才能改变。",
       licence_not_rechecked: "未与签发单位其后的记录比对，该标记可能已不成立。",
       cleared_by_issuer: "依签发单位现有的记录（如补录的续期），该证照的一项异常标记已不成立。",
+      covered_by_another_grant: "所引用的授权不涵盖此次使用，但双方之间的另一项授权涵盖。",
     },
     local: "问题、更正、答复与案件。",
     alone: "此处不显示主张是否已获对方记录印证。双方记录的比对结果见“问题”页。",

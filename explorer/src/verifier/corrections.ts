@@ -1,6 +1,11 @@
 // Which corrections count for a record.
 
+import { create, toBinary } from "@bufbuild/protobuf";
+import { sha256 } from "@noble/hashes/sha2.js";
+
 import { RecordSchema } from "../gen/muniment/v1/record_pb";
+import { toHex } from "./bytes";
+import { flagCodes } from "./flags";
 import { KIND_NAMES } from "./kinds";
 import type { Leaf } from "./leaf";
 
@@ -32,6 +37,17 @@ function hasField(leaf: Leaf, path: string): boolean {
   return fields.some(({ name }) => name === pathIn(leaf, path).split(".")[0]);
 }
 
+export function isRetry({ stub }: Leaf): boolean {
+  return flagCodes(stub.verdict).includes("S04");
+}
+
+/** A digest that is equal for a report and its retries. */
+export function repetitionKey({ index, stub: { submitter }, record }: Leaf): string {
+  if (!record) return String(index);
+  const compared = create(RecordSchema, { submitter, occurredAt: record.occurredAt, body: record.body });
+  return toHex(sha256(toBinary(RecordSchema, compared)));
+}
+
 /** Puts the corrections of one record in order, and marks the replaced ones. */
 export function correctionsOf(target: Leaf, stated: readonly Stated[]): Correction[] {
   const all = stated
@@ -44,6 +60,7 @@ export function correctionsOf(target: Leaf, stated: readonly Stated[]): Correcti
 /**
  * The corrections among verified leaves. One counts only after its target, and from the same submitter. A
  * correction of a correction counts for the original, if it names `value` or one of the original's fields.
+ * A correction of a retry counts for the first report.
  */
 export function correctionsAmong(leaves: readonly Leaf[]): Corrections {
   const byTarget = new Map<bigint, Map<bigint, Leaf>>();
@@ -52,6 +69,9 @@ export function correctionsAmong(leaves: readonly Leaf[]): Corrections {
     if (target === undefined || target >= leaf.index) continue;
     byTarget.set(target, (byTarget.get(target) ?? new Map<bigint, Leaf>()).set(leaf.index, leaf));
   }
+  const retries = leaves
+    .filter((leaf) => byTarget.has(leaf.index) && isRetry(leaf))
+    .map((leaf) => ({ index: leaf.index, key: repetitionKey(leaf) }));
   return (original) => {
     const direct = (target: bigint): Stated[] =>
       [...(byTarget.get(target)?.values() ?? [])].flatMap(({ index, stub, record }) => {
@@ -59,7 +79,9 @@ export function correctionsAmong(leaves: readonly Leaf[]): Corrections {
         const { field, value, reason } = record.body.value;
         return { index, field, value, reason };
       });
-    const all = direct(original.index);
+    const key = retries.length > 0 && !isRetry(original) && repetitionKey(original);
+    const copies = retries.filter((each) => each.key === key && each.index > original.index);
+    const all = [...new Set([original, ...copies].map(({ index }) => index))].flatMap(direct);
     // The loop also visits what it appends, and so follows chains of any length.
     for (const corrected of original.record?.body.case === "corrected" ? [] : all) {
       for (const next of direct(corrected.index)) {

@@ -6,7 +6,8 @@ use muniment_client::{Client, LedgerRecord};
 use muniment_core::terms::cited;
 use muniment_core::v1::Question;
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
+use muniment_core::{BureauNumber, Flag, Hash, Kind, LeafIndex, UnixMillis, Verdict};
+use muniment_findings::repetition_key;
 use muniment_io::UsageError;
 
 use super::Options;
@@ -31,6 +32,8 @@ pub(super) struct Selection {
     pub(super) leaves: BTreeMap<LeafIndex, BureauNumber>,
     /// The leaves that selected records cite as grants. A fact can cite any leaf.
     cited: BTreeSet<LeafIndex>,
+    /// The first selected record with each content, which a retry may repeat.
+    by_content: BTreeMap<Hash, LeafIndex>,
     licences: Licences,
     corrected_left_out: usize,
     /// The leaves whose bodies are left out.
@@ -45,6 +48,9 @@ impl Selection {
     /// Adds a record that the user selected.
     pub(super) fn select(&mut self, found: &LedgerRecord) -> Result<(), UsageError> {
         self.cited.extend(found.record.as_ref().and_then(cited));
+        if let Some(record) = &found.record {
+            self.by_content.entry(repetition_key(record)).or_insert(found.leaf);
+        }
         self.licences.add(found);
         self.add(found);
         if self.leaves.len() > RECORDS_MAX {
@@ -80,6 +86,7 @@ impl Selection {
             }
         };
         let lacking = Box::pin(licences.read(client, options, add)).await?;
+        let mut retries = Box::pin(self.retries(client, options)).await?;
         let kinds = CHANGES.into_iter().chain([Kind::AuthorisationGranted, Kind::Corrected]);
         let question =
             Question { kinds: kinds.map(|it| it.number().into()).collect(), ..Question::default() };
@@ -87,6 +94,11 @@ impl Selection {
         // One pass is enough, because a change or a correction counts only after its target.
         while let Some(page) = answer.next_page().await? {
             for found in &page.records {
+                if let Some((key, root)) =
+                    target(found).and_then(|it| retries.remove_entry(&(it, found.stub.submitter)))
+                {
+                    related.add(key.0, key.1, root);
+                }
                 if found.stub.kind == Kind::AuthorisationGranted.number() {
                     if self.cited.contains(&found.leaf) {
                         self.add(found);
@@ -124,6 +136,24 @@ impl Selection {
         Ok([lacking, cut, corrected].into_iter().flatten().collect())
     }
 
+    /// The exact repetitions of selected records that are not selected themselves, by leaf and submitter, each
+    /// with the record that it repeats. Their corrections apply to that record.
+    async fn retries(
+        &self,
+        client: &Client,
+        options: &Options<'_>,
+    ) -> anyhow::Result<BTreeMap<(LeafIndex, BureauNumber), LeafIndex>> {
+        let question = Question { flags_any: Verdict::NONE.with(Flag::S04).0, ..Question::default() };
+        let (mut answer, mut retries) = (options.ask(client, question).await?, BTreeMap::new());
+        while let Some(page) = answer.next_page().await? {
+            for found in page.records.iter().filter(|it| !self.leaves.contains_key(&it.leaf)) {
+                let first = found.record.as_ref().and_then(|it| self.by_content.get(&repetition_key(it)));
+                retries.extend(first.map(|first| ((found.leaf, found.stub.submitter), *first)));
+            }
+        }
+        Ok(retries)
+    }
+
     /// In ascending order.
     pub(super) fn leaves(&self) -> Vec<LeafIndex> {
         self.leaves.keys().copied().collect()
@@ -138,12 +168,17 @@ impl Selection {
     /// The leaf of the selection that a further record corrects or changes, directly or through others.
     fn root_of(&self, found: &LedgerRecord, related: &Related) -> Option<LeafIndex> {
         let record = found.record.as_ref().filter(|_| !self.leaves.contains_key(&found.leaf))?;
-        let Some(Body::Corrected(corrected)) = &record.body else {
+        let Some(target) = target(found) else {
             return cited(record).filter(|grant| self.leaves.contains_key(grant));
         };
-        let target = Some(LeafIndex(corrected.target?.index)).filter(|target| *target < found.leaf)?;
         let (submitter, root) =
             self.leaves.get(&target).map(|it| (*it, target)).or_else(|| related.origin(target))?;
         (submitter == found.stub.submitter).then_some(root)
     }
+}
+
+/// The earlier leaf that a correction names.
+fn target(found: &LedgerRecord) -> Option<LeafIndex> {
+    let Some(Body::Corrected(corrected)) = &found.record.as_ref()?.body else { return None };
+    Some(LeafIndex(corrected.target?.index)).filter(|target| *target < found.leaf)
 }

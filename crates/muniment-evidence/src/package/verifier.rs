@@ -15,7 +15,8 @@ use muniment_core::signatures::HeldSignatures;
 use muniment_core::trust::TrustFile;
 use muniment_core::v1::record::Body;
 use muniment_core::verify::{Outcome, Proven, ReceiptVerifier};
-use muniment_core::{Hash, LeafIndex, Stub, Suite, TreeSize};
+use muniment_core::{Flag, Hash, LeafIndex, Stub, Suite, TreeSize};
+use muniment_findings::repetition_key;
 
 use super::bureaus::NAMING;
 use super::entry::Entry;
@@ -117,7 +118,7 @@ impl Package {
     fn check_receipts(&mut self, mut matches: Matches, progress: &dyn Fn(Progress)) -> Result<Notes, Fault> {
         let leaf = |entry| if let Entry::Receipt(leaf) = entry { Some(leaf) } else { None };
         let leaves: Vec<LeafIndex> = self.files.manifest.entries().filter_map(leaf).collect();
-        let mut notes = BTreeMap::new();
+        let (mut notes, mut first_reports) = (BTreeMap::new(), BTreeMap::new());
         for (done, leaf) in leaves.iter().enumerate() {
             progress(Progress { phase: "verifying receipts", done, total: leaves.len() });
             let (proven, note) = self.receipt(*leaf)?;
@@ -135,7 +136,10 @@ impl Package {
                 _ => self.check_signers(&proven.members, proven.rests_on_old_keys),
             };
             checked.map_err(|fault| fault.in_file(Entry::Receipt(*leaf)))?;
-            self.add_record(&proven, matched.is_some());
+            let first =
+                proven.record.as_ref().map(|it| *first_reports.entry(repetition_key(it)).or_insert(*leaf));
+            let repeats = first.filter(|first| first != leaf && proven.stub.verdict.has(Flag::S04));
+            self.add_record(&proven, matched.is_some(), repeats);
         }
         match matches.first_key_value() {
             Some((leaf, _)) => Err(Fault::tampered("it is missing, but the answer has this record")
@@ -161,15 +165,15 @@ impl Package {
     }
 
     /// Records must come in the order of their leaves, so that a correction finds only earlier ones.
-    fn add_record(&mut self, proven: &Proven, is_match: bool) {
+    fn add_record(&mut self, proven: &Proven, is_match: bool, repeats: Option<LeafIndex>) {
         let submitter = proven.stub.submitter;
-        let mut corrects = None;
+        let mut corrects = repeats;
         if let Some(Body::Corrected(corrected)) = proven.record.as_ref().and_then(|it| it.body.as_ref())
             && let Some(leaf) = corrected.target.map(|it| LeafIndex(it.index))
             && let Some(target) = self.records.get_mut(&leaf).filter(|target| target.submitter == submitter)
         {
             target.corrected_by.push(proven.index);
-            // A correction of a correction applies to the original.
+            // A correction of a correction or of a retry applies to the original.
             let original = target.corrects;
             if let Some(original) = original.and_then(|leaf| self.records.get_mut(&leaf)) {
                 original.corrected_by.push(proven.index);

@@ -35,6 +35,7 @@ export interface View {
     | "decision_stands"
     | "licence_not_rechecked"
     | "cleared_by_issuer"
+    | "covered_by_another_grant"
   )[];
 }
 

@@ -52,7 +52,7 @@ function RecordPage({ from, rows }: { from: Package; rows: readonly Row[] }): JS
     const leaves: Leaf[] = [];
     const indices = new Set([
       ...rows.map(({ index }) => index),
-      ...rows.flatMap((row) => from.followUps.of(row)),
+      ...rows.flatMap((row) => [...row.retries, ...from.followUps.of(row)]),
     ]);
     // The loop also visits what it adds, and so reaches the corrections of corrections.
     for (const index of indices) {
