@@ -166,6 +166,25 @@ class Audit:
         question = ["--provider", provider, "--kind=access_executed"]
         self.ledger.muniment(SUPERVISOR, "evidence", "export", "court.zip", *question, "--stamps-by=hefei")
 
+    def follow_up(self) -> None:
+        """A package of single records has their corrections, replies and cases, and links the corrections."""
+        true = [it for it in self.truth.actions if it.follow_up and it.use]
+        leaves = (f"--leaf={it.leaf}" for it in true)
+        rows = {
+            it["leaf"]: it for it in self.ledger.json(SUPERVISOR, "evidence", "export", "single", *leaves)["records"]
+        }
+        added = [(action, it) for action in true for it in action.follow_up]
+        kept = (
+            it
+            for action, it in added
+            if it.leaf in (rows[action.leaf]["corrected_by"] if it.kind == "corrected" else rows)
+        )
+        self.compare(
+            "the package of single records",
+            (self.named(it.leaf) for _, it in added),
+            (self.named(it.leaf) for it in kept),
+        )
+
     def package(self, provider: str) -> None:
         """A court has only the file, the ledger ID and the authority's CA."""
         ledger_id = json.loads((self.ledger.home / "ledger/trust.json").read_text())["ledger_id"]

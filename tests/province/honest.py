@@ -5,7 +5,7 @@ from functools import partial
 
 from consortium import DAY_S, NEWCOMER
 from registry import CITIZENS, EXPIRED, KEEPER, REVOKED, VALID
-from stage import SIDES, Scene, Steps, Story, entry, rfc3339, year
+from stage import SIDES, Scene, Steps, Story, rfc3339, year
 from truth import Action, Exchange, Finding, claim, fact
 
 DIGEST = 43 * "A" + "="
@@ -47,8 +47,34 @@ def reported_twice(scene: Scene) -> Steps:
     reports = scene.exchange(rows=10).reports
     yield from scene.record(*reports)
     yield from scene.later()
-    first = scene.random.choice(reports)
-    scene.send(dataclasses.replace(first, leaf=None, use=None, flags={"S04"}, findings=[fact("form", first.bureau)]))
+    scene.send(retry_of(scene.random.choice(reports)))
+
+
+def retry_of(first: Action) -> Action:
+    findings = [fact("form", first.bureau)]
+    return dataclasses.replace(first, leaf=None, use=None, flags={"S04"}, findings=findings, follow_up=[])
+
+
+def retry_corrected(scene: Scene) -> Steps:
+    """The application knows only the leaf of its retry."""
+    wrong, other = scene.random.sample(scene.exchange().reports, 2)
+    wrong.body |= {"exchange": scene.identifier(), "rows": 77}
+    yield from scene.record(wrong, other)
+    yield from scene.record(retry := retry_of(wrong))
+    corrections = [scene.correction(retry, it, other.body[it]) for it in ("exchange", "rows")]
+    wrong.follow_up += [retry, *corrections]
+    scene.send(*corrections)
+
+
+def replaced_grant_cited(scene: Scene) -> Steps:
+    """The consumer's service still has the old leaf in its settings."""
+    yield from scene.new_grant()
+    yield from scene.decide("revoked")
+    old = scene.grant.cited()
+    yield from scene.new_grant(data_sets=scene.terms["data_sets"])
+    provided, consumed = scene.exchange().reports
+    consumed.body["authorisation"], consumed.flags = old, {"A03"}
+    scene.send(provided, consumed)
 
 
 def reported_days_late(scene: Scene) -> Steps:
@@ -98,9 +124,8 @@ def quota_changes(scene: Scene, quota_rows: int) -> Steps:
 def data_set_withdrawn(scene: Scene) -> Steps:
     """The last access is reported after the withdrawal. Later, a report names that data set by mistake."""
     standing = scene.grant, scene.terms
-    data_set = f"dataset:{scene.provider}-{scene.identifier()}"
-    yield from scene.record(scene.action(scene.provider, "catalogue_published", **entry(scene.provider, data_set)))
-    yield from scene.new_grant(data_sets=[data_set])
+    yield from scene.new_grant()
+    (data_set,) = scene.terms["data_sets"]
     last = scene.exchange()
     yield from scene.record(scene.action(scene.provider, "catalogue_withdrawn", data_set=data_set))
     scene.send(*last.reports)
@@ -221,6 +246,8 @@ _PLAIN: list[Story] = [
     rolled_back,
     call_never_arrives,
     reported_twice,
+    retry_corrected,
+    replaced_grant_cited,
     reported_days_late,
     life_of_a_grant,
     data_set_withdrawn,

@@ -164,6 +164,17 @@ def terms_backdated(scene: Scene) -> Steps:
     scene.send(*exchange.reports)
 
 
+def correction_taken_back(scene: Scene) -> Steps:
+    """The rival widens its grant by a correction, and undoes that between an access and its reports."""
+    yield from scene.new_grant()
+    yield from scene.record(scene.correction(scene.grant, "purposes", "care tax"))
+    exchange = scene.exchange(purpose="tax")
+    yield from scene.record(scene.correction(scene.grant, "purposes", "care"))
+    for report in exchange.reports:
+        report.flags = {"A08"}
+        scene.send(report)
+
+
 MISUSES: list[Story] = [
     used_after_the_end,
     used_without_a_grant,
@@ -179,4 +190,5 @@ LIES: list[Story] = [
     confession_forged,
     licence_use_forged,
     terms_backdated,
+    correction_taken_back,
 ]

@@ -148,7 +148,7 @@ class Province:
         self.ledger.skip_days(2)
         for write in self.stage.paperwork:
             write()
-        for check in (audit.records, audit.findings, audit.reports, audit.citizens):
+        for check in (audit.records, audit.findings, audit.reports, audit.citizens, audit.follow_up):
             check()
         audit.export(f"org:{RIVAL}")
         self.ledger.muniment(SUPERVISOR, "checkpoint", "compare")

@@ -131,6 +131,10 @@ class Scene:
         return exchange.reports[0]
 
     def new_grant(self, **fields: Json) -> Steps:
+        """Without `data_sets`, it is for a new data set, so that no other story's grant covers its uses."""
+        if "data_sets" not in fields:
+            fields["data_sets"] = [data_set := f"dataset:{self.provider}-{self.identifier()}"]
+            self.send(self.action(self.provider, "catalogue_published", **entry(self.provider, data_set)))
         self.terms = terms(self.provider, self.consumer, self.now_ms()) | fields
         self.grant = self.action(self.provider, "authorisation_granted", **self.terms)
         yield from self.record(self.grant)
