@@ -295,6 +295,10 @@ impl Collected {
         }
         self.sides.sort_unstable_by_key(|(_, side)| side.number);
         let first = self.sides.first().map_or(0, |(_, side)| side.number);
+        // No ledger gets so far, and numbering further sides must not overflow.
+        if first > u64::MAX / 2 {
+            return Err(RestoreError::Contradiction("the exchange sides have impossible numbers"));
+        }
         let too_many = u64::try_from(self.sides.len()).is_ok_and(|sides| sides > EXCHANGE_SIDES_MAX);
         let gaps = self.sides.iter().zip(first..).any(|((_, side), number)| side.number != number);
         if too_many || gaps {

@@ -115,6 +115,11 @@ fn objects_that_are_missing_doubled_moved_or_unknown_are_refused() {
         let (bucket, position) = *positions(buckets, SIDE).iter().find(|found| number_1(found)).unwrap();
         buckets[bucket].remove(position);
     });
+    check("exchange sides at the end of the numbers", "impossible numbers", |buckets| {
+        for (bucket, position) in positions(buckets, SIDE) {
+            buckets[bucket][position].1[..8].fill(0xff);
+        }
+    });
     check("a value cut short", "bytes needed", |buckets| {
         let (bucket, position) = positions(buckets, SIDE)[0];
         buckets[bucket][position].1.pop();

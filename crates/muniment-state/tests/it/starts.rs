@@ -59,6 +59,14 @@ fn a_store_that_is_ahead_of_its_dump_is_not_used() {
 }
 
 #[test]
+fn a_dump_under_the_name_of_an_earlier_one_is_not_used() {
+    let mut member = spilled_twice();
+    let dump = files_below(&member.dir.path().join("state/1/dumps")).remove(0);
+    fs::rename(&dump, dump.with_file_name(format!("{:016x}-{:016x}", 0, 1))).unwrap();
+    assert!(member.resume().unwrap_err().contains("not the state dump that its name says"));
+}
+
+#[test]
 fn a_store_that_is_behind_its_dump_or_missing_is_not_used() {
     let mut member = spilled_twice();
     let (objects, old) = (member.dir.path().join("state/1/objects"), member.dir.path().join("old"));

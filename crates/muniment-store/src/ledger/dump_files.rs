@@ -69,7 +69,7 @@ fn older_dump(
 /// Opens the newest partial dump in `dir` that is at `upto` or earlier. Its reader checks its bytes.
 ///
 /// # Errors
-/// [`StorageError::Corrupt`] if it is damaged, or a disk error.
+/// [`StorageError::Corrupt`] if it is damaged or misnamed, or a disk error.
 pub fn newest_partial_dump(
     disk: &dyn Disk,
     dir: &Path,
@@ -81,7 +81,14 @@ pub fn newest_partial_dump(
         entries => entries.at("list", dir)?,
     };
     let newest = entries.iter().rfind(|entry| log_index_of(&entry.name).is_some_and(|index| index <= upto));
-    newest.map(|entry| DumpedState::open(disk, &dir.join(&entry.name), PARTIAL, ledger_id)).transpose()
+    let Some(newest) = newest else { return Ok(None) };
+    let path = dir.join(&newest.name);
+    let dump = DumpedState::open(disk, &path, PARTIAL, ledger_id)?;
+    if dump.reference.file_name() == newest.name {
+        return Ok(Some(dump));
+    }
+    dump.checked()?;
+    Err(StorageError::corrupt(&path, 0, "it is not the state dump that its name says"))
 }
 
 /// Loads the recovery point's state dump, or an older one if that is damaged; replay then reaches the same
