@@ -84,7 +84,7 @@ impl Reader<'_> {
     /// The record that opens a case, and whether its closing could only be the caller's claim.
     ///
     /// # Errors
-    /// If there are too many leaves, one does not concern the accused, or a call fails.
+    /// If there are too many leaves, one does not concern the accused, the deadline is too far, or a call fails.
     pub async fn opening(
         &mut self,
         ground: &CaseGround,
@@ -93,6 +93,11 @@ impl Reader<'_> {
         if leaves.len() > REPEATED_MAX {
             let what = format!("a case has at most {REPEATED_MAX} records: open several");
             return Err(Refusal::new("too_many_records", &[], what).into());
+        }
+        // Otherwise the record would be a private case, which the accused cannot read.
+        if CaseGround::parse(&ground.to_string()).is_none() {
+            let what = "the deadline is after the year 9999 in UTC: give an earlier one".to_owned();
+            return Err(Refusal::new("past_deadline", &[], what).into());
         }
         let (records, accused) = (self.get_all(leaves.iter().copied()).await?, ground.bureau.0);
         self.read_cited(&records).await?;

@@ -7,10 +7,11 @@ import type { Leaf } from "./leaf";
 const FIRST_RULES = 4;
 
 const TYPE = "(outside-grant|attempt|over-quota|withdrawn|missing|differs|form)";
-const TIME = String.raw`(\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d))`;
+const TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d):([0-5]\d|60)(?:\.(\d+))?(Z|[+-](?:[01]\d|2[0-3]):[0-5]\d)$/;
+const YEAR_10000_MS = 253_402_300_800_000;
 const TEXT = ":(?: |$)(.*)";
 const REPLY = new RegExp(`^muniment/v1/reply (accept|(?:explain|deny)(?:-all)?) ${TYPE}${TEXT}`, "s");
-const CASE = new RegExp(`^muniment/v1/case against ([1-9]\\d{0,8}) ${TYPE} answer-by ${TIME}${TEXT}`, "s");
+const CASE = new RegExp(`^muniment/v1/case against ([1-9]\\d*) ${TYPE} answer-by ([^ ]+?)${TEXT}`, "s");
 
 interface Stated {
   /** A type of finding, as in JSON: `outside_grant`. */
@@ -49,12 +50,21 @@ export function statedCase({ stub, record }: Leaf): StatedCase | undefined {
   return record && stub.rules >= FIRST_RULES ? caseIn(record) : undefined;
 }
 
+/** RFC 3339. `Date.parse` alone takes 30 February, and no leap second. */
+function timeMs(time: string): number | undefined {
+  const [, minute = "", second, fraction = "", zone = ""] = TIME.exec(time.toUpperCase()) ?? [];
+  const ms = Date.parse(minute + zone) + 1000 * Number(second) + Number(fraction.padEnd(3, "0").slice(0, 3));
+  return ms >= 0 && ms < YEAR_10000_MS && new Date(`${minute}Z`).toISOString().startsWith(minute)
+    ? ms
+    : undefined;
+}
+
 /** What a record would state as a case under the current rules. */
 export function caseIn(record: LedgerRecord): StatedCase | undefined {
   if (record.body.case !== "caseOpened") return undefined;
   const { leaves, ground } = record.body.value;
   const [, bureau, type = "", time = "", text = ""] = CASE.exec(ground) ?? [];
-  const answerByMs = Date.parse(time);
-  if (Number.isNaN(answerByMs)) return undefined;
+  const answerByMs = timeMs(time);
+  if (answerByMs === undefined || Number(bureau) >= 2 ** 32) return undefined;
   return { bureau: Number(bureau), type: type.replace("-", "_"), answerByMs, text, leaves };
 }

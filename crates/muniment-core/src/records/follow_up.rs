@@ -13,6 +13,8 @@ use crate::{BureauNumber, LeafIndex, RulesVersion, Stub, UnixMillis};
 
 const REPLY: &str = "muniment/v1/reply ";
 const CASE: &str = "muniment/v1/case against ";
+/// From then on, a time in UTC has no RFC 3339 form.
+const YEAR_10000_MS: u64 = 253_402_300_800_000;
 
 /// What was found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration)]
@@ -157,7 +159,11 @@ impl CaseGround {
         let words: Vec<&str> = head.splitn(5, ' ').collect();
         let [number, kind, "answer-by", time] = words[..] else { return None };
         let bureau = number.parse().ok().filter(|it: &u32| *it > 0 && it.to_string() == number)?;
-        let answer_by = DateTime::parse_from_rfc3339(time).ok()?.timestamp_millis().try_into().ok()?;
+        let answer_by: u64 = DateTime::parse_from_rfc3339(time).ok()?.timestamp_millis().try_into().ok()?;
+        // chrono also takes U+2212 for a minus sign, which RFC 3339 does not.
+        if !time.is_ascii() || answer_by >= YEAR_10000_MS {
+            return None;
+        }
         let (bureau, answer_by) = (BureauNumber(bureau), UnixMillis(answer_by));
         Some(Self { bureau, kind: finding_type(kind)?, answer_by, text: text.to_owned() })
     }
@@ -227,6 +233,8 @@ mod tests {
             ("0", "2027-01-01T00:00:00Z"),
             ("2", "2027-01-01T00:00:00"),
             ("2", "2027-02-30T00:00:00Z"),
+            ("2", "2027-01-01T00:00:00\u{2212}01:00"),
+            ("2", "9999-12-31T23:59:59-01:00"),
             ("2", "1969-01-01T00:00:00Z"),
         ] {
             assert_eq!(
@@ -244,7 +252,7 @@ mod tests {
         fn any_text_stays_text(
             text in "(muniment/v1/reply accept form: |[: ]|\\PC){0,12}",
             (answer, kind) in (select(&Answer::ALL), select(&FindingType::ALL)),
-            (bureau, ms) in (1..=u32::MAX, 0..253_402_300_800_000_u64),
+            (bureau, ms) in (1..=u32::MAX, 0..YEAR_10000_MS),
         ) {
             let is_for_all = answer != Answer::Accept && ms % 2 == 0;
             let reply = ReplyNote { answer, is_for_all, kind, text: text.clone() };

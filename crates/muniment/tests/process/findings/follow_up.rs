@@ -97,6 +97,7 @@ fn the_accused_reads_and_answers_its_case_but_no_other() {
     for (more, cause) in [
         ("--against bozhou --ground Why --answer-by 2999-02-30", "expected a day or a time"),
         ("--against bozhou --ground Why --answer-by 2020-01-01", "has passed"),
+        ("--against bozhou --ground Why --answer-by 9999-12-31T23:59:59-01:00", "after the year 9999"),
         ("--against wuhu --ground Why --answer-by 2999-01-01", "names none of its parties"),
     ] {
         let refused = open(more).expect_code(2).stderr;
