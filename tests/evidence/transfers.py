@@ -117,6 +117,12 @@ def hostile(files: Files, token: str) -> Iterator[tuple[str, bytes]]:
     yield "long-name", zipped([*entries, ("x" * 1025, b"x")])
     yield "link", zipped([*entries, (info("cover", stat.S_IFLNK), b"/etc")])
     yield "unicode-path", zipped([*entries, (info("roster_", other_name="roster"), b"x")])
+    yield "unicode-drive", zipped([*entries, (info("cover", other_name="C:封面"), b"x")])
+    in_folder = [(f"案件/{name}", it) for name, it in entries]
+    yield "unicode-into-root", zipped([*in_folder, (info("__/roster", other_name="案件/roster"), b"x")])
+    renamed = [(info(f"__/{name}", other_name=f"案件/{name}"), it) for name, it in entries]
+    yield "unicode-root", zipped([*renamed, ("案件/roster", b"x")])
+    yield "local-size", plain[:18] + bytes(4) + plain[22:]
     yield "local-name", zipped([*entries, (".ester", b"x")]).replace(b".ester", b"roster", 1)
     yield "bomb", patched(zipped([*entries, ("cover", b"x")]), "cover", 24, struct.pack("<I", 1 << 31))
     yield "too-large", zipped((files | {"README.txt": bytes(1 << 20)}).items())

@@ -4,7 +4,7 @@ import { configure, Uint8ArrayReader, ZipReader } from "@zip.js/zip.js/lib/zip-c
 import type { FileEntry } from "@zip.js/zip.js/lib/zip-core-custom.js";
 
 import { fromUtf8, startsWith, view } from "../verifier/bytes";
-import { isSystemPath } from "./entry";
+import { entryAt, isManifest, isSystemPath } from "./entry";
 import { fail, Fault } from "./fault";
 import { BROWSER_LIMITS, MIB } from "./limits";
 import type { OnProgress } from "./progress";
@@ -68,9 +68,21 @@ function isSameFile(name: string, unicode: string): boolean {
   return isSamePath && !isOdd(unicode) && isSystemPath(name) === isSystemPath(unicode);
 }
 
-async function checkEntry(entry: FileEntry, name: string): Promise<void> {
+function isOutside(name: string): boolean {
+  return /^(\.\/)*(\/|[^/]:)/.test(name) || name.split("/").includes("..");
+}
+
+function pathOf(name: string): string {
+  return name
+    .split("/")
+    .filter((part) => part !== "" && part !== ".")
+    .join("/");
+}
+
+/** Returns the entry's Unicode path, or else its name. */
+async function checkEntry(entry: FileEntry, name: string): Promise<string> {
   if (entry.rawFilename.length > NAME_BYTES_MAX) fail("longName", name);
-  if (/^(\.\/)*(\/|[^/]:)/.test(name) || name.split("/").includes("..")) fail("outside", name);
+  if (isOutside(name)) fail("outside", name);
   if (isOdd(name)) fail("oddName", name);
   if (!PLAIN_TYPES.includes(entry.externalFileAttributes >>> 28)) fail("link", name);
   // This reads the local header, and none of the data.
@@ -80,9 +92,29 @@ async function checkEntry(entry: FileEntry, name: string): Promise<void> {
   const { rawFilename = new Uint8Array(), rawExtraField } = entry.localDirectory ?? {};
   const fields = [...unicodePaths(entry.rawExtraField), ...unicodePaths(rawExtraField)];
   // An empty field says that the name is in UTF-8 already.
-  if (decodeName(rawFilename) !== name || fields.some((field) => field !== "" && !isSameFile(name, field)))
+  const [unicode = name, third] = new Set(fields.filter((field) => field !== ""));
+  if (isOutside(unicode)) fail("outside", name);
+  if (decodeName(rawFilename) !== name || third !== undefined || !isSameFile(name, unicode))
     fail("twoNames", name);
-  if (entry.localDirectory?.compressionMethod !== entry.compressionMethod) fail("damagedZip", name);
+  const { compressionMethod, compressedSize, bitFlag } = entry.localDirectory ?? {};
+  if (compressionMethod !== entry.compressionMethod) fail("damagedZip", name);
+  if (!bitFlag?.dataDescriptor && compressedSize !== entry.compressedSize) fail("damagedZip", name);
+  return unicode;
+}
+
+/** A Unicode path can rename a folder. It must move no entry to or from the place of a package's file. */
+function checkUnicodePaths(files: readonly [path: string, unicode: string][]): void {
+  if (files.every(([path, unicode]) => path === unicode)) return;
+  const manifest = files.find(([path]) => isManifest(path)) ?? [];
+  const roots = manifest.filter(isManifest).map((path) => path.slice(0, -"MANIFEST".length));
+  const entryIn = (folders: string[], path: string): string | undefined => {
+    const root = folders.find((folder) => path.startsWith(folder));
+    return root === undefined ? undefined : entryAt(path.slice(root.length))?.path;
+  };
+  for (const names of files) {
+    const verified = entryIn(roots.slice(0, 1), names[0]);
+    if (names.some((name) => entryIn(roots, name) !== verified)) fail("twoNames", names[0]);
+  }
 }
 
 /** A program that reads the file from its start would find any entry that lies between the listed ones. */
@@ -157,19 +189,19 @@ async function readDirectory(
 export async function openArchive(bytes: Uint8Array, onProgress: OnProgress): Promise<ArchivedFile[]> {
   const [entries, directoryOffset] = await readDirectory(bytes, onProgress);
   const [files, paths] = [[] as ArchivedFile[], new Set<string>()];
+  const names: [string, string][] = [];
   for (const [at, entry] of entries.entries()) {
     const name = decodeName(entry.rawFilename);
-    await checkEntry(entry, name);
-    const path = name
-      .split("/")
-      .filter((part) => part !== "" && part !== ".")
-      .join("/");
+    const [path, unicode] = [pathOf(name), pathOf(await checkEntry(entry, name))];
     if (paths.has(path)) fail("duplicate", name);
     paths.add(path);
-    if (!name.endsWith("/"))
+    if (!name.endsWith("/")) {
+      names.push([path, unicode]);
       files.push({ path, size: entry.uncompressedSize, read: () => inflate(entry, path) });
+    }
     await onProgress({ phase: "archive", done: entries.length + at, total: 2 * entries.length });
   }
   checkNoGap(entries, directoryOffset);
+  checkUnicodePaths(names);
   return files;
 }

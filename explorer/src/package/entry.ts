@@ -53,3 +53,8 @@ const SYSTEM_PART = /^\.|Zone\.Identifier$|^Icon[^A-Za-z0-9]?$/su;
 export function isSystemPath(path: string): boolean {
   return path.split("/").some((part) => SYSTEM_PART.test(part) || SYSTEM_NAMES.includes(lowerCase(part)));
 }
+
+/** Whether this is the path of a manifest, in any folder. */
+export function isManifest(path: string): boolean {
+  return /(^|\/)manifest$/.test(lowerCase(path)) && !isSystemPath(path);
+}

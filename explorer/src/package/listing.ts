@@ -1,7 +1,7 @@
 // Sorts an archive's files into those of the package and all others.
 
 import type { ArchivedFile } from "./archive";
-import { entryAt, isSystemPath, lowerCase } from "./entry";
+import { entryAt, isManifest, isSystemPath, lowerCase } from "./entry";
 import { fail } from "./fault";
 
 const SIGNATURES_MAX = 16;
@@ -17,7 +17,7 @@ export interface Listing {
 
 /** The manifest's folder, with its final slash if it has a name. */
 function rootOf(files: readonly ArchivedFile[]): string {
-  const [manifest, second] = files.filter(({ path }) => /(^|\/)manifest$/.test(lowerCase(path)));
+  const [manifest, second] = files.filter(({ path }) => isManifest(path));
   if (!manifest) fail("noManifest");
   if (second) fail("twoManifests", second.path);
   return manifest.path.slice(0, -"MANIFEST".length);

@@ -51,12 +51,10 @@ impl<L> Listing<L> {
         let (mut root, mut count) = (None, 0);
         each(&mut |path, _| {
             count += 1;
-            let name = path.rsplit('/').next().unwrap_or(path);
-            let is_manifest = Entry::in_any_case(name) == Some(Entry::Manifest) && !is_ignored(path);
             if count > NAMES_MAX {
                 return Err(Fault::malformed(format_args!("it has over {NAMES_MAX} files")));
             }
-            if is_manifest && root.replace(path[..path.len() - name.len()].to_owned()).is_some() {
+            if root_of(path).is_some_and(|it| root.replace(it.to_owned()).is_some()) {
                 return Err(Fault::malformed("it has more than one MANIFEST: verify one package at a time"));
             }
             Ok(())
@@ -96,6 +94,13 @@ impl<L> Listing<L> {
         self.unlisted.other_count += usize::from(!is_signature);
         Ok(())
     }
+}
+
+/// If a path is a manifest's: its folder, with any final slash.
+pub(super) fn root_of(path: &str) -> Option<&str> {
+    let name = path.rsplit('/').next().unwrap_or(path);
+    let is_manifest = Entry::in_any_case(name) == Some(Entry::Manifest) && !is_ignored(path);
+    is_manifest.then(|| &path[..path.len() - name.len()])
 }
 
 /// A name as text, with slashes between its parts. Windows in China writes names in GB 18030.

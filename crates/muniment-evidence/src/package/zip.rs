@@ -14,13 +14,13 @@ use rawzip::extra_fields::ExtraFieldId;
 use rawzip::time::UtcDateTime;
 use rawzip::{
     CompressionMethod, FileReader, MAX_CENTRAL_DIRECTORY_RECORD_SIZE, ZipArchive, ZipArchiveEntryWayfinder,
-    ZipArchiveWriter, ZipFileHeaderRecord,
+    ZipArchiveWriter, ZipFileHeaderRecord, ZipLocalFileHeader,
 };
 use rustix::fs::FileType;
 
 use super::entry::Entry;
 use super::files::Container;
-use super::listing::{NAMES_MAX, Visit, is_ignored, path_of};
+use super::listing::{NAMES_MAX, Visit, is_ignored, path_of, root_of};
 use crate::Fault;
 
 const NAME_BYTES_MAX: usize = 1_024;
@@ -33,6 +33,8 @@ const DOS_NOT_FILE: u32 = 0x18;
 const GAP_BYTES_MAX: u64 = 24;
 /// A Unicode path follows a version and a checksum.
 const UNICODE_PATH_START: usize = 5;
+const SECOND_NAME: &str =
+    "has a second name, which other programs would use: ask for the file as it was exported";
 
 #[derive(Debug)]
 pub(super) struct Zip(ZipArchive<FileReader>);
@@ -59,7 +61,7 @@ impl Zip {
         }
         zip.each_header(&mut |header| {
             let path = path_of(header.file_path().as_bytes());
-            let refuse = |why: &str| Err(Fault::malformed(format_args!("its entry \"{path:.80}\" {why}")));
+            let refuse = |why: &str| Err(refusal(&path, why));
             if let Some(why) = zip.danger(header, &path, &mut buffer)? {
                 return refuse(why);
             }
@@ -76,7 +78,38 @@ impl Zip {
         if (seen.len() as u64).abs_diff(stated) % (1 << 16) != 0 {
             return Err(damaged("it has not the stated number of entries"));
         }
-        zip.check_no_gap().map(|()| zip)
+        zip.check_no_gap()?;
+        zip.check_unicode_paths(&mut buffer).map(|()| zip)
+    }
+
+    /// A Unicode path can rename a folder. It must move no entry to or from the place of a package's file.
+    fn check_unicode_paths(&self, buffer: &mut [u8]) -> Result<(), Fault> {
+        let mut names = |header: &ZipFileHeaderRecord<'_>| -> Result<Vec<String>, Fault> {
+            let local = self
+                .0
+                .get_entry(header.wayfinder())
+                .and_then(|it| it.local_header(buffer))
+                .map_err(damaged)?;
+            Ok([path_of(header.file_path().as_bytes())]
+                .into_iter()
+                .chain(unicode_paths(header, &local))
+                .collect())
+        };
+        // The manifest's folder by each of its names.
+        let mut roots: Vec<String> = Vec::new();
+        self.each_header(&mut |header| {
+            if roots.is_empty() && root_of(&path_of(header.file_path().as_bytes())).is_some() {
+                roots.extend(names(header)?.iter().filter_map(|it| root_of(it)).map(str::to_owned));
+            }
+            Ok(())
+        })?;
+        let entry = |path: &str, root: &str| Entry::in_any_case(path.strip_prefix(root)?);
+        self.each_header(&mut |header| {
+            let names = names(header)?;
+            let verified = roots.first().and_then(|root| entry(&names[0], root));
+            let stays = names.iter().all(|name| roots.iter().find_map(|root| entry(name, root)) == verified);
+            stays.then_some(()).ok_or_else(|| refusal(&names[0], SECOND_NAME))
+        })
     }
 
     /// A program that reads the file from its start would find any entry that lies between the listed ones.
@@ -106,26 +139,24 @@ impl Zip {
         let name = header.file_path().as_bytes();
         let local =
             self.0.get_entry(header.wayfinder()).and_then(|it| it.local_header(buffer)).map_err(damaged)?;
-        let fields = header.extra_fields().chain(local.extra_fields());
-        let mut other_names = fields.filter(|(id, _)| *id == ExtraFieldId::INFO_ZIP_UNICODE_PATH);
-        let differs = |(_, field): (_, &[u8])| {
-            field
-                .get(UNICODE_PATH_START..)
-                .is_some_and(|it| !it.is_empty() && !is_same_file(path, &path_of(it)))
-        };
+        let unicode = unicode_paths(header, &local);
+        let has_other_name = unicode.len() > 1 || unicode.iter().any(|it| !is_same_file(path, it));
         Ok(if name.len() > NAME_BYTES_MAX {
             Some("has a name of over 1,024 bytes")
-        } else if path.starts_with('/') || path.get(1..2) == Some(":") || path.split('/').any(|it| it == "..")
-        {
+        } else if is_outside(path) || unicode.iter().any(|it| is_outside(it)) {
             Some("leaves the package: do not unpack it")
         } else if is_odd(path) {
             Some("has a control character or an empty part in its name")
         } else if !matches!(kind(header), FileType::RegularFile | FileType::Directory | FileType::Unknown) {
             Some("is a link, a pipe or a device, not a regular file")
-        } else if path_of(local.file_path().as_bytes()) != path || other_names.any(differs) {
-            Some("has a second name, which other programs would use: ask for the file as it was exported")
+        } else if path_of(local.file_path().as_bytes()) != path || has_other_name {
+            Some(SECOND_NAME)
         } else if local.compression_method() != header.compression_method() {
             Some("has a second method of compression")
+        } else if !local.flags().has_data_descriptor()
+            && local.compressed_size_hint() != header.compressed_size_hint()
+        {
+            Some("has a second size, which could hide an entry: ask for the file as it was exported")
         } else {
             None
         })
@@ -180,6 +211,21 @@ impl Container for Zip {
     }
 }
 
+/// The names in an entry's Unicode path fields. An empty one says that the first name is in UTF-8 already.
+fn unicode_paths(header: &ZipFileHeaderRecord<'_>, local: &ZipLocalFileHeader<'_>) -> BTreeSet<String> {
+    let fields = header.extra_fields().chain(local.extra_fields());
+    let fields = fields.filter(|(id, _)| *id == ExtraFieldId::INFO_ZIP_UNICODE_PATH);
+    fields
+        .filter_map(|(_, it)| it.get(UNICODE_PATH_START..))
+        .filter(|it| !it.is_empty())
+        .map(path_of)
+        .collect()
+}
+
+fn is_outside(path: &str) -> bool {
+    path.starts_with('/') || path.get(1..2) == Some(":") || path.split('/').any(|it| it == "..")
+}
+
 /// Programs cut or drop control characters. Only the name of a Mac's icon ends with one.
 fn is_odd(path: &str) -> bool {
     path.strip_suffix("Icon\r").unwrap_or(path).contains(char::is_control) || path.contains("//")
@@ -197,6 +243,10 @@ fn is_same_file(path: &str, unicode: &str) -> bool {
 /// An entry's Unix file type. Some programs go by it whichever system made the entry.
 fn kind(header: &ZipFileHeaderRecord<'_>) -> FileType {
     FileType::from_raw_mode(header.external_attributes() >> 16)
+}
+
+fn refusal(path: &str, why: &str) -> Fault {
+    Fault::malformed(format_args!("its entry \"{path:.80}\" {why}"))
 }
 
 fn damaged(error: impl Display) -> Fault {
