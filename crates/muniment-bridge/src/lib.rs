@@ -32,3 +32,4 @@ pub use bridge::Bridge;
 pub use config::{Config, ConfigError};
 pub use context::Context;
 pub use envelope::{Envelope, Opened};
+pub use tables::{ACCOUNTS, ROUTES, Shape};

@@ -17,16 +17,18 @@ const FILE_BYTES_MAX: usize = 4 * 1024 * 1024;
 const RELOAD_INTERVAL: Duration = Duration::from_millis(500);
 
 /// A kind of table.
-pub(crate) struct Shape {
+pub struct Shape {
     /// The column headings. The first column has the key, and the others the names that it maps to.
-    pub(crate) columns: &'static [&'static str],
+    pub columns: &'static [&'static str],
     /// The fields of the log row that are filled with those names.
     pub(crate) fields: &'static [&'static str],
 }
 
-pub(crate) const ROUTES: Shape =
+/// The table of routes.
+pub const ROUTES: Shape =
     Shape { columns: &["route", "provider", "data_set"], fields: &["provider", "data_set"] };
-pub(crate) const ACCOUNTS: Shape = Shape { columns: &["account", "party"], fields: &["consumer"] };
+/// The table of accounts.
+pub const ACCOUNTS: Shape = Shape { columns: &["account", "party"], fields: &["consumer"] };
 
 /// What the tables give for a request, by field: `provider`, `data_set` and `consumer`.
 pub(crate) type Names = BTreeMap<&'static str, String>;
@@ -79,34 +81,44 @@ impl Lookup {
     }
 
     fn load(&self, read: &Result<Vec<u8>, String>) -> Result<(), String> {
-        let entries = read.as_ref().map_err(String::clone).and_then(|bytes| parse(bytes, self.shape.columns));
+        let entries = read.as_ref().map_err(String::clone).and_then(|bytes| self.shape.parse(bytes));
         *self.entries.write() = entries.map_err(|error| format!("{}: {error}", self.file.display()))?;
         Ok(())
     }
 }
 
-fn parse(bytes: &[u8], columns: &[&str]) -> Result<Entries, String> {
-    let (table, mut entries) = (Table::parse(bytes, columns)?, Entries::new());
-    let position =
-        |name: &&str| table.column(name)?.ok_or_else(|| format!("no column is called `{name}`: add it"));
-    let positions = columns.iter().map(position).collect::<Result<Vec<_>, String>>()?;
-    for (line, cells) in &table.rows {
-        let cell = |column: usize| match cells.get(positions[column]).filter(|it| !it.is_empty()) {
-            Some(cell) if table.is_unicode || cell.is_ascii() => Ok(cell),
-            Some(_) => Err(format!("line {line}: {}", Table::NOT_UNICODE)),
-            None => Err(format!("line {line}: `{}` is empty: fill it, or remove the line", columns[column])),
-        };
-        let name = |column: usize| {
-            let invalid =
-                |error| format!("line {line}: `{}` is no name such as org:example: {error}", columns[column]);
-            spelling::identifier(cell(column)?).map_err(invalid)
-        };
-        let (key, names) = (cell(0)?, (1..columns.len()).map(name).collect::<Result<Vec<_>, _>>()?);
-        if entries.insert(key.clone(), names.clone()).is_some_and(|earlier| earlier != names) {
-            return Err(format!("line {line}: {key} has other names further up: keep one line"));
+impl Shape {
+    /// The names for each key in a table's file.
+    ///
+    /// # Errors
+    /// The line at fault and the remedy.
+    pub fn parse(&self, bytes: &[u8]) -> Result<Entries, String> {
+        let columns = self.columns;
+        let (table, mut entries) = (Table::parse(bytes, columns)?, Entries::new());
+        let position =
+            |name: &&str| table.column(name)?.ok_or_else(|| format!("no column is called `{name}`: add it"));
+        let positions = columns.iter().map(position).collect::<Result<Vec<_>, String>>()?;
+        for (line, cells) in &table.rows {
+            let cell = |column: usize| match cells.get(positions[column]).filter(|it| !it.is_empty()) {
+                Some(cell) if table.is_unicode || cell.is_ascii() => Ok(cell),
+                Some(_) => Err(format!("line {line}: {}", Table::NOT_UNICODE)),
+                None => {
+                    Err(format!("line {line}: `{}` is empty: fill it, or remove the line", columns[column]))
+                }
+            };
+            let name = |column: usize| {
+                let invalid = |error| {
+                    format!("line {line}: `{}` is no name such as org:example: {error}", columns[column])
+                };
+                spelling::identifier(cell(column)?).map_err(invalid)
+            };
+            let (key, names) = (cell(0)?, (1..columns.len()).map(name).collect::<Result<Vec<_>, _>>()?);
+            if entries.insert(key.clone(), names.clone()).is_some_and(|earlier| earlier != names) {
+                return Err(format!("line {line}: {key} has other names further up: keep one line"));
+            }
         }
+        Ok(entries)
     }
-    Ok(entries)
 }
 
 #[cfg(test)]
@@ -120,16 +132,17 @@ mod tests {
 
     #[test]
     fn ordinary_variants_give_the_clean_result() {
-        let expected = parse(CLEAN.as_bytes(), ACCOUNTS.columns).unwrap();
+        let expected = ACCOUNTS.parse(CLEAN.as_bytes()).unwrap();
         assert_eq!(expected["007"], ["org:bank"]);
         let utf16: Vec<u8> = format!("\u{feff}{CLEAN}").encode_utf16().flat_map(u16::to_le_bytes).collect();
         for variant in [
             format!("\u{feff}{}", CLEAN.replace('\n', "\r\n")).as_bytes(),
             &utf16,
+            b"account;party;note\ntax;org:bozhou-tax;payroll, account\n007;org:bank",
             b"Accounts\n\nnote;Party; ACCOUNT\n\xba\xcf\xb7\xca;org:bozhou-tax;tax \n;;\n\"a;b\";org:bank;\"007\"",
             format!("{CLEAN}{CLEAN}").replace(',', "\t").as_bytes(),
         ] {
-            assert_eq!(parse(variant, ACCOUNTS.columns).as_ref(), Ok(&expected));
+            assert_eq!(ACCOUNTS.parse(variant).as_ref(), Ok(&expected));
         }
     }
 
@@ -143,7 +156,7 @@ mod tests {
             (b"account,party\ntax,bozhou", "line 2: `party` is no name"),
             (b"account,party\ntax,org:a\n\ntax,org:b", "line 4: tax has other names"),
         ] {
-            let error = parse(bytes, ACCOUNTS.columns).unwrap_err();
+            let error = ACCOUNTS.parse(bytes).unwrap_err();
             assert!(error.contains(expected), "{error}");
         }
     }
@@ -153,7 +166,7 @@ mod tests {
 
         #[test]
         fn further_lines_never_change_an_entry(noise in "[a-z:,;\"\n\t ]{0,40}") {
-            if let Ok(entries) = parse(format!("{CLEAN}{noise}").as_bytes(), ACCOUNTS.columns) {
+            if let Ok(entries) = ACCOUNTS.parse(format!("{CLEAN}{noise}").as_bytes()) {
                 prop_assert_eq!(&entries["tax"], &["org:bozhou-tax"]);
             }
         }

@@ -37,7 +37,9 @@ impl Table {
                 rows.iter().position(|(_, cells)| cells.iter().any(|it| it.eq_ignore_ascii_case(first)))?;
             Some(rows.split_off(header))
         };
-        let Some(mut found) = DELIMITERS.into_iter().find_map(with_header) else {
+        // With a wrong delimiter, a part of a later cell can look like that column.
+        let Some(mut found) = DELIMITERS.into_iter().filter_map(with_header).min_by_key(|rows| rows[0].0)
+        else {
             rows(&text, ',')?;
             let header = expected.join(",");
             return Err(format!("no line has the column `{first}`: begin the file with the line `{header}`"));
