@@ -22,6 +22,11 @@ Runs all targets, or those named. Each continues with the corpus of its last run
   backups    snapshot manifests and backups
   rows       mappings, and logs in every format
   bodies     the bodies that shippers post to the bridge
+  zips       the names and attributes in a package's zip file, against what other programs would unpack
+  dumps      partial state dumps, with their object store
+  tables     CSV tables, and the bridge's routes and accounts
+  replies    the texts of replies, cases and corrections, and the findings that follow
+  console    the console's requests, up to their first call to the ledger
   go         every fuzz test in clients/go/verify; or name one, such as FuzzReceipt
 
   --seconds N    how long each target runs (default: 300)
@@ -29,8 +34,10 @@ Runs all targets, or those named. Each continues with the corpus of its last run
   --replay FILE  run a Rust target on one input";
 
 /// The programs of `fuzz/Cargo.toml`.
-pub(crate) const TARGETS: [&str; 8] =
-    ["records", "receipts", "rosters", "packages", "peers", "backups", "rows", "bodies"];
+pub(crate) const TARGETS: [&str; 13] = [
+    "records", "receipts", "rosters", "packages", "peers", "backups", "rows", "bodies", "zips", "dumps",
+    "tables", "replies", "console",
+];
 const CARGO_FUZZ_VERSION: &str = "0.13.2";
 const GO_PACKAGE: &str = "./verify";
 /// An input that takes longer is a hang.

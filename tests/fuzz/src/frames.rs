@@ -40,6 +40,11 @@ pub(crate) fn first_file(input: &[u8]) -> (&[u8], Option<&[u8]>) {
     end.map_or((input, None), |end| (&input[..end], Some(&input[end + NEXT_FILE.len()..])))
 }
 
+/// All of an input's files.
+pub(crate) fn files(input: &[u8]) -> impl Iterator<Item = &[u8]> {
+    std::iter::successors(Some(first_file(input)), |(_, rest)| rest.map(first_file)).map(|(file, _)| file)
+}
+
 /// The bytes that an input stands for.
 pub(crate) fn expand(mut input: &[u8]) -> Vec<u8> {
     let (mut bytes, mut open) = (Vec::with_capacity(2 * input.len()), Vec::new());

@@ -4,6 +4,8 @@
 
 mod backups;
 mod bodies;
+mod console;
+mod dumps;
 mod fixtures;
 mod frames;
 mod logs;
@@ -11,8 +13,21 @@ mod packages;
 mod peers;
 mod receipts;
 mod records;
+mod replies;
 mod rosters;
 mod rows;
+mod tables;
+mod zips;
+
+/// The ledger in memory on which `muniment-findings` is tested.
+#[path = "../../../crates/muniment-findings/tests/it"]
+#[allow(dead_code, clippy::unwrap_used, reason = "it is test code, of which only a part is needed")]
+mod findings {
+    pub(crate) mod invariants;
+    pub(crate) mod model;
+    pub(crate) mod samples;
+    pub(crate) mod traffic;
+}
 
 use std::cell::OnceCell;
 use std::fs::{self, File};
@@ -26,12 +41,18 @@ use serde_json::json;
 
 pub use crate::backups::Backups;
 pub use crate::bodies::Bodies;
+pub use crate::console::Console;
+pub use crate::dumps::Dumps;
+use crate::findings::{invariants, model, samples, traffic};
 pub use crate::packages::Packages;
 pub use crate::peers::Peers;
 pub use crate::receipts::Receipts;
 pub use crate::records::Records;
+pub use crate::replies::Replies;
 pub use crate::rosters::Rosters;
 pub use crate::rows::Rows;
+pub use crate::tables::Tables;
+pub use crate::zips::Zips;
 
 /// Some related parsers, with the properties that must hold for any input.
 pub trait Target {
@@ -75,11 +96,12 @@ thread_local! {
     static RUNNING: OnceCell<(Box<dyn Target>, Option<PathBuf>)> = const { OnceCell::new() };
 }
 
-/// Prepares a target for [`run`]. If `MUNIMENT_FUZZ_SEEDS` names a directory, writes the target's seeds and
-/// dictionary there instead, and exits.
+/// Prepares a target for [`run`]. If `MUNIMENT_FUZZ_SEEDS` names a directory, checks the target's seeds,
+/// writes them and its dictionary there instead, and exits.
 pub fn start<T: Target + 'static>() {
     let target = T::new();
     if let Some(dir) = std::env::var_os("MUNIMENT_FUZZ_SEEDS") {
+        check_seeds(&target);
         write_seeds(&target, Path::new(&dir));
         drop(target);
         std::process::exit(0);
@@ -106,6 +128,15 @@ pub fn run(input: &[u8]) {
     });
 }
 
+fn check_seeds(target: &dyn Target) {
+    for (seeds, is_valid) in [(target.valid_seeds(), true), (target.invalid_seeds(), false)] {
+        assert!(!seeds.is_empty());
+        for (number, seed) in seeds.iter().enumerate() {
+            assert_eq!(target.check(seed), is_valid, "seed {number}: {}", seed.escape_ascii());
+        }
+    }
+}
+
 fn write_seeds(target: &dyn Target, dir: &Path) {
     for (number, seed) in [target.valid_seeds(), target.invalid_seeds()].concat().iter().enumerate() {
         fs::write(dir.join(format!("seeds/{number}")), seed).expect("the directory is writable");
@@ -121,14 +152,8 @@ mod tests {
     use super::*;
 
     /// Also requires the target's entry point, which the workspace does not compile, to be the usual one.
-    fn check_seeds<T: Target>(name: &str) {
-        let target = T::new();
-        for (seeds, is_valid) in [(target.valid_seeds(), true), (target.invalid_seeds(), false)] {
-            assert!(!seeds.is_empty());
-            for (number, seed) in seeds.iter().enumerate() {
-                assert_eq!(target.check(seed), is_valid, "seed {number}: {}", seed.escape_ascii());
-            }
-        }
+    fn check_target<T: Target>(name: &str) {
+        check_seeds(&T::new());
         let entry = fixtures::text(&format!("fuzz/targets/{}.rs", name.to_lowercase()));
         let start = format!("init: muniment_fuzz::start::<muniment_fuzz::{name}>(),");
         assert!(entry.contains(&start) && entry.contains("|input: &[u8]| muniment_fuzz::run(input)"));
@@ -138,13 +163,14 @@ mod tests {
         ($($test:ident: $target:ident),*) => {$(
             #[test]
             fn $test() {
-                check_seeds::<crate::$target>(stringify!($target));
+                check_target::<crate::$target>(stringify!($target));
             }
         )*};
     }
 
     seeds_pass!(
         records: Records, receipts: Receipts, rosters: Rosters, packages: Packages,
-        peers: Peers, backups: Backups, rows: Rows, bodies: Bodies
+        peers: Peers, backups: Backups, rows: Rows, bodies: Bodies,
+        zips: Zips, dumps: Dumps, tables: Tables, replies: Replies, console: Console
     );
 }

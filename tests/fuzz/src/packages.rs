@@ -23,9 +23,9 @@ const TOKENS: [&str; 2] = ["tests/fuzz/stamps/p256.tsr", "tests/fuzz/stamps/rsa.
 /// The first byte of a token.
 const SEQUENCE: u8 = 0x30;
 const ZIP: &[u8] = b"PK";
-const MANIFEST: &str = "MANIFEST";
+pub(crate) const MANIFEST: &str = "MANIFEST";
 
-type Files = Vec<(String, Vec<u8>)>;
+pub(crate) type Files = Vec<(String, Vec<u8>)>;
 
 /// An input is a token, a zip file, or a byte that chooses a ledger and then a package's files. The first
 /// byte of each file chooses its name. A package without a manifest gets a correct one.
@@ -40,12 +40,12 @@ pub struct Packages {
     stamps: Vec<Stamp>,
 }
 
-struct Ledger {
-    id: LedgerId,
-    suite: Suite,
+pub(crate) struct Ledger {
+    pub(crate) id: LedgerId,
+    pub(crate) suite: Suite,
     /// Its smallest package.
-    files: Files,
-    receipt: Receipt,
+    pub(crate) files: Files,
+    pub(crate) receipt: Receipt,
 }
 
 impl Target for Packages {
@@ -198,7 +198,7 @@ impl Packages {
 }
 
 impl Ledger {
-    fn new(roster: Vec<u8>, text: Vec<u8>) -> Self {
+    pub(crate) fn new(roster: Vec<u8>, text: Vec<u8>) -> Self {
         let id = Roster::decode(&roster).expect("the roster is valid").founding().ledger_id();
         let receipt = Receipt::decode(&text).expect("the receipt is valid");
         let files =
@@ -207,11 +207,11 @@ impl Ledger {
     }
 }
 
-fn released(suite: &str, name: &str) -> Vec<u8> {
+pub(crate) fn released(suite: &str, name: &str) -> Vec<u8> {
     read(format!("{RELEASE}/receipts/{suite}/{name}"))
 }
 
-fn manifest(suite: Suite, files: &Files) -> Vec<u8> {
+pub(crate) fn manifest(suite: Suite, files: &Files) -> Vec<u8> {
     let (tag, suite) = if suite == Suite::Sm3 { ("SM3", Suite::Sm3) } else { ("SHA256", Suite::Sha256) };
     let listed = files.iter().filter(|(name, _)| !name.starts_with(['.', 'M']));
     let line =

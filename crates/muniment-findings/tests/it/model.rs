@@ -61,6 +61,7 @@ static FOUNDING: LazyLock<Founding> = LazyLock::new(|| {
     Founding { origin: ORIGIN.to_owned(), suite: Suite::Blake3, rules: RulesVersion::NEWEST, founders }
 });
 
+#[derive(Clone)]
 pub(crate) struct Model {
     replay: Replay,
     /// By leaf. A refused record leaves a gap.
