@@ -21,5 +21,14 @@ export interface Row extends Pick<Leaf, "index" | "form"> {
 export function rowOf(leaf: Leaf, size: bigint, isMatch: boolean): Row {
   const { index, form, stub } = leaf;
   const copy = { ...stub, content: Uint8Array.from(stub.content) };
-  return { index, form, stub: copy, outcome: accessOutcome(leaf), isMatch, size, correctedBy: [], retries: [] };
+  return {
+    index,
+    form,
+    stub: copy,
+    outcome: accessOutcome(leaf),
+    isMatch,
+    size,
+    correctedBy: [],
+    retries: [],
+  };
 }

@@ -14,7 +14,11 @@ function leaf(
   body: MessageInitShape<typeof RecordSchema>["body"],
   verdict = 0n,
 ): Leaf {
-  return { index: BigInt(index), stub: { submitter, kind, verdict }, record: create(RecordSchema, { body }) } as Leaf;
+  return {
+    index: BigInt(index),
+    stub: { submitter, kind, verdict },
+    record: create(RecordSchema, { body }),
+  } as Leaf;
 }
 
 test("a correction of a correction applies to the original, if the same bureau submitted all", () => {
@@ -49,6 +53,9 @@ test("a correction of a retry applies to the first report, and to no other", () 
     leaf(index, submitter, Kind.ACCESS_EXECUTED, { case: "accessExecuted", value: { rows } }, verdict);
   const reports = [access(0, 1, 40n), access(1, 2, 40n), access(2, 1, 7n), access(3, 1, 40n, 1n << 23n)];
   const value = { target: { index: 3n }, field: "rows", value: "4" };
-  const corrections = correctionsAmong([...reports, leaf(4, 1, Kind.CORRECTED, { case: "corrected", value })]);
+  const corrections = correctionsAmong([
+    ...reports,
+    leaf(4, 1, Kind.CORRECTED, { case: "corrected", value }),
+  ]);
   expect(reports.map((report) => corrections(report).length)).toEqual([1, 0, 0, 1]);
 });
