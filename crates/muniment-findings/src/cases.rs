@@ -84,7 +84,8 @@ impl Reader<'_> {
     /// The record that opens a case, and whether its closing could only be the caller's claim.
     ///
     /// # Errors
-    /// If there are too many leaves, one does not concern the accused, the deadline is too far, or a call fails.
+    /// If there are too many leaves, one does not concern the accused, the deadline is too far, or a call
+    /// fails.
     pub async fn opening(
         &mut self,
         ground: &CaseGround,

@@ -28,8 +28,8 @@ const TYPE: &str = "(outside-grant|attempt|over-quota|withdrawn|missing|differs|
 const TIME: &str = r"(?-u:(\d{4})-(\d\d)-(\d\d)[Tt](\d\d):(\d\d):([0-5]\d|60)(?:\.(\d+))?(?:[Zz]|([+-])([01]\d|2[0-3]):([0-5]\d)))";
 const TEXT: &str = ":(?: ((?s).*))?$";
 
-/// Each line is a record: its submitter, its kind, its target, a reference or a space, and its text. The kinds
-/// are `a`nnotation, `o`pening, `u`pholding, `d`ismissal and `c`orrection; a capital makes it confidential.
+/// Each line is a record: its submitter, its kind, its target, a reference or a space, and its text. The
+/// kinds are `a`nnotation, `o`pening, `u`pholding, `d`ismissal and `c`orrection; a capital is confidential.
 ///
 /// Leaf 0 is Hefei's claim against Bozhou, leaf 1 is a misuse that Bozhou reported, and the lines follow.
 pub struct Replies {

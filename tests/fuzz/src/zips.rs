@@ -27,8 +27,8 @@ const SEEMS_EMPTY: u8 = 8;
 /// The content that is no file of the package.
 const OTHER: u8 = 3;
 
-/// Each file of an input is an entry. It has a byte each for its content, its style, its Unix file type and its
-/// DOS attributes. Its name follows, and optionally `|` and a Unicode path, and `|` and a local name.
+/// Each file of an input is an entry. It has a byte each for its content, its style, its Unix file type and
+/// its DOS attributes. Its name follows, and optionally `|` and a Unicode path, and `|` and a local name.
 pub struct Zips {
     dir: TempDir,
     ledger: Ledger,
