@@ -128,6 +128,7 @@ def data_set_withdrawn(scene: Scene) -> Steps:
     (data_set,) = scene.terms["data_sets"]
     last = scene.exchange()
     yield from scene.record(scene.action(scene.provider, "catalogue_withdrawn", data_set=data_set))
+    yield from scene.decide("revoked")
     scene.send(*last.reports)
     scene.grant, scene.terms = standing
     other, wrong = scene.exchange().reports

@@ -35,5 +35,4 @@ class Long(unittest.TestCase):
     def test_the_ledger_agrees_with_the_truth(self):
         programs, licences = directory("MUNIMENT_RELEASED"), number("MUNIMENT_LICENCES", 20_000)
         for seed in range(number("MUNIMENT_SEED", 1), number("MUNIMENT_SEED", 5) + 1):
-            with self.subTest(seed=seed):
-                play(Plan(seed, programs, licences, stories=len(STORIES), dishonest_rounds=3))
+            play(Plan(seed, programs, licences, stories=len(STORIES), dishonest_rounds=3))

@@ -57,7 +57,8 @@ pub(crate) struct Writer {
     client: Client,
     key: ImportKey,
     pending: Pending,
-    /// A tree size that includes all that this bridge has written. `None` after a start, an error or an import.
+    /// A tree size that includes all that this bridge has written. `None` after a start, an error or an
+    /// import.
     size: Option<TreeSize>,
     last_import: Option<SystemTime>,
 }

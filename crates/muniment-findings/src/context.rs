@@ -187,7 +187,7 @@ impl Context {
         view.remarks.extend((!unusable.is_empty()).then_some(Remark::NotUnderstood));
         view.findings.iter().for_each(|it| drop(earlier.remove(&(it.key(), it.occurred_ms))));
         view.findings.extend(earlier.into_values().chain(form));
-        view.rechecked = (version.recheck == Recheck::Done).then_some(version.flags);
+        view.rechecked = (version.recheck == Recheck::Done).then_some(version.standing_flags());
         View { corrected: (version.since != found.leaf).then(|| version.record.into_owned()), ..view }
     }
 }

@@ -50,8 +50,8 @@ impl History {
         Cow::Owned(grant)
     }
 
-    /// The grant as its grantor had openly corrected it: when a use began, when it ended, and by a later leaf.
-    /// The rules ignore corrections. Taking one back must not turn an earlier use into a misuse.
+    /// The grant as its grantor had openly corrected it: when a use began, when it ended, and by a later
+    /// leaf. The rules ignore corrections. Taking one back must not turn an earlier use into a misuse.
     pub(crate) fn as_corrected(
         &self,
         used: &Record,
@@ -113,7 +113,8 @@ impl History {
         Verdict(if is_migrated { remaining & !Verdict::NONE.with(Flag::A04).0 } else { remaining })
     }
 
-    /// The largest quota on which a use may rely, if its rows are counted at a leaf and its time of acceptance.
+    /// The largest quota on which a use may rely, if its rows are counted at a leaf and its time of
+    /// acceptance.
     pub(crate) fn quota_rows(
         &self,
         used: &Record,

@@ -24,7 +24,8 @@ pub(crate) struct Counted {
     pub(crate) since: LeafIndex,
     /// The quota when the report was recorded.
     pub(crate) first_quota_rows: Option<u64>,
-    /// The quota when this version was recorded, which allows for the uses under a quota that was raised since.
+    /// The quota when this version was recorded, which allows for the uses under a quota that was raised
+    /// since.
     pub(crate) quota_rows: Option<u64>,
 }
 

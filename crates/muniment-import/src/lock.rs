@@ -1,5 +1,5 @@
-//! Makes imports and bridges with one state directory take turns. Each looks rows up before it writes them, so
-//! two at once could both write a row.
+//! Makes imports and bridges with one state directory take turns. Each looks rows up before it writes them,
+//! so two at once could both write a row.
 
 use std::fs::{File, TryLockError};
 use std::io;

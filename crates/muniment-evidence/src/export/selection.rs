@@ -136,8 +136,8 @@ impl Selection {
         Ok([lacking, cut, corrected].into_iter().flatten().collect())
     }
 
-    /// The exact repetitions of selected records that are not selected themselves, by leaf and submitter, each
-    /// with the record that it repeats. Their corrections apply to that record.
+    /// The exact repetitions of selected records that are not selected themselves, by leaf and submitter,
+    /// each with the record that it repeats. Their corrections apply to that record.
     async fn retries(
         &self,
         client: &Client,

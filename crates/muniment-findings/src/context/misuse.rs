@@ -44,22 +44,19 @@ impl Context {
                 accepted_ms: version.accepted_at.0,
                 ..Finding::against(kind, &parties[side], found.stub.submitter.0)
             };
-            if let Some((kind, side, flags)) = outside_grant(&statement, version.flags) {
+            let mut standing = version.standing_flags();
+            if let Some((kind, side, flags)) = outside_grant(&statement, standing) {
                 if self.covering(found, &version.record, reader).is_empty() {
                     view.findings.push(about(kind, side, flags));
                 } else {
                     view.remarks.insert(Remark::CoveredByAnotherGrant);
+                    standing.0 &= !flags;
                 }
             }
             if statement.is_served() && self.exceeds(found, version.since, &parties[CONSUMER], reader) {
                 view.findings.push(about(FindingType::OverQuota, CONSUMER, Verdict::NONE.with(Flag::A09).0));
             }
-            let mut outdated = self.outdated_flags(found, &version.record).0 & version.flags.0;
-            if outdated != 0 {
-                // A correction that the claimant cannot read does not end its claim.
-                outdated &= self.as_others_see(found).map_or(0, |it| self.outdated_flags(found, &it).0);
-            }
-            if let Some(flags) = withdrawn(&statement, Verdict(version.flags.0 & !outdated)) {
+            if let Some(flags) = withdrawn(&statement, standing) {
                 let finding = Finding {
                     is_not_rechecked: version.has_other_object,
                     ..about(FindingType::Withdrawn, CONSUMER, flags)
@@ -73,7 +70,7 @@ impl Context {
 
     /// The flags that are about something which a corrected record does not state: another data set, another
     /// licence, or the lack of a consent.
-    fn outdated_flags(&self, found: &LedgerRecord, corrected: &Record) -> Verdict {
+    pub(super) fn outdated_flags(&self, found: &LedgerRecord, corrected: &Record) -> Verdict {
         let Some(stated) = &found.record else { return Verdict::NONE };
         match (flagged_use(found), &corrected.body) {
             (Some(was), Some(Body::LicenceUsed(it))) if !is_same_licence(&self.owners.today, was, it) => {

@@ -1,7 +1,8 @@
 //! Grants that run parallel to the one that a use cites.
 //!
 //! A citation is often a program's choice among several grants, and no order of choosing is always right. So
-//! a use is no misuse if another grant between the same parties covers it. Rows beyond a quota also need room there.
+//! a use is no misuse if another grant between the same parties covers it. Rows beyond a quota also need room
+//! there.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -31,6 +31,10 @@ pub(super) struct Version<'a> {
     pub(super) recheck: Recheck,
     /// Whether a field of [`UNCITED`] was corrected.
     pub(super) has_other_object: bool,
+    /// The flags that are about values which open corrections have replaced.
+    outdated: Verdict,
+    /// The record after only those of the corrections that all its readers can read.
+    open: Cow<'a, Record>,
 }
 
 /// Where a version's flags A01 to A08 and A11 come from.
@@ -54,7 +58,13 @@ impl<'a> Version<'a> {
             flags: found.stub.verdict,
             recheck: Recheck::NotNeeded,
             has_other_object: false,
+            outdated: Verdict::NONE,
+            open: Cow::Borrowed(record),
         }
+    }
+
+    pub(super) const fn standing_flags(&self) -> Verdict {
+        Verdict(self.flags.0 & !self.outdated.0)
     }
 
     pub(super) const fn set_flags(&mut self, rechecked: Verdict, recheck: Recheck) {
@@ -74,7 +84,12 @@ impl Context {
     ) -> Version<'a> {
         let changes = |fields: &[&str]| fields.contains(&correction.name()) && record != *previous.record;
         let is_judged = changes(&JUDGED) && Statement::of(&record).is_some_and(|it| it.is_use);
+        // A correction that the claimant cannot read does not end its claim.
+        let open = correction.applied_to(found, &previous.open).filter(|_| !correction.is_hidden);
+        let open = open.unwrap_or_else(|| previous.open.clone().into_owned());
         let mut version = Version {
+            outdated: self.outdated_flags(found, &open),
+            open: Cow::Owned(open),
             since: correction.leaf,
             accepted_at: correction.accepted_at,
             has_other_object: previous.has_other_object || changes(&UNCITED),

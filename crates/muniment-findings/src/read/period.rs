@@ -255,7 +255,8 @@ impl<'a> Reader<'a> {
             .collect()
     }
 
-    /// Adds the first reports of the retries among some leaves. A corrected time of a retry moves that report.
+    /// Adds the first reports of the retries among some leaves. A corrected time of a retry moves that
+    /// report.
     async fn with_first_reports(
         &self,
         mut leaves: BTreeSet<LeafIndex>,

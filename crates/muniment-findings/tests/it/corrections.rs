@@ -192,7 +192,7 @@ fn the_flags_of_a_mistyped_licence_make_no_claim_after_its_correction() {
         model.add(HEFEI, &licence("licence_issued", NOW, HEALTH, issued.clone()));
         let leaf = model.add(BOZHOU, &licence("licence_used", NOW, HEALTH, json!({})));
         model.add(BOZHOU, &confidential(correction(NOW, leaf, field, value)));
-        assert!(model.meaning(AUDITOR, leaf).starts_with("withdrawn"), "the claimant cannot read it");
+        assert!(model.meaning(AUDITOR, leaf).contains("withdrawn against"), "the claimant cannot read it");
         model.add(BOZHOU, &correction(NOW, leaf, field, value));
         let found = [AUDITOR, BOZHOU].map(|reader| model.meaning(reader, leaf).matches("withdrawn").count());
         assert_eq!(found, claims, "{field} is {value}");
@@ -207,8 +207,7 @@ fn correcting_the_name_of_a_withdrawn_data_set_makes_no_claim() {
     model.add(HEFEI, &record("catalogue_withdrawn", NOW, old.clone()));
     let leaf = model.add(BOZHOU, &access("consumer", "a", NOW + 1_000, with(cites(grant), old)));
     model.add(BOZHOU, &correction(NOW, leaf, "data_set", DATA_SET));
-    let meaning = model.meaning(AUDITOR, leaf);
-    assert!(meaning.starts_with(AWAY) && !meaning.contains("withdrawn"), "{meaning}");
+    assert_eq!(model.meaning(AUDITOR, leaf), format!("rechecked: no flag | {AWAY}"));
 }
 
 #[test]

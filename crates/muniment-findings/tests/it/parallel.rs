@@ -25,6 +25,9 @@ fn a_use_that_an_earlier_parallel_grant_covers_is_no_misuse() {
     assert!(model.meaning(BOZHOU, before).starts_with("outside-grant by bozhou"));
     assert_eq!(model.meaning(BOZHOU, after), "another grant between these parties covers it");
     assert_eq!(model.summary(), ["bozhou, by its own records: 1 outside-grant"]);
+    model.add(HEFEI, &record("catalogue_withdrawn", NOW, json!({"data_set": DATA_SET})));
+    let withdrawn = model.add(BOZHOU, &access("consumer", "c", NOW + 1_000, cites(tax)));
+    assert!(model.meaning(BOZHOU, withdrawn).starts_with("withdrawn against bozhou"));
 }
 
 #[test]

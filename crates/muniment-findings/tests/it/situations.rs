@@ -281,10 +281,11 @@ fn a_new_owner_does_not_answer_for_a_late_report_of_its_predecessor_s_time() {
 fn a_migrated_grant_covers_earlier_uses_and_a_backdated_one_does_not() {
     let (mut model, migrated) = granted(json!({}));
     let current = |record| with(record, json!({"historic": false}));
-    let backdated = model.add(HEFEI, &current(record("authorisation_granted", NOW, terms(json!({})))));
-    let meanings = [migrated, backdated].map(|grant| {
-        let leaf =
-            model.add(BOZHOU, &current(access("consumer", &grant.to_string(), NOW - DAY / 2, cites(grant))));
+    let for_tax = terms(json!({"purposes": ["tax"]}));
+    let backdated = model.add(HEFEI, &current(record("authorisation_granted", NOW, for_tax)));
+    let meanings = [(migrated, "care"), (backdated, "tax")].map(|(grant, purpose)| {
+        let used = with(cites(grant), json!({"purpose": purpose}));
+        let leaf = model.add(BOZHOU, &current(access("consumer", purpose, NOW - DAY / 2, used)));
         model.meaning(AUDITOR, leaf)
     });
     assert_eq!(meanings, ["rechecked: no flag", "outside-grant by bozhou: established by its own record"]);

@@ -156,8 +156,8 @@ fn uses_side(state: &impl ReadState, known: &Authorisation, is_consumer: bool, b
     }
 }
 
-/// Follows a correction of the rows, citation, outcome or exchange ID of a report in the submitter's ring. Any
-/// other correction gives `None`.
+/// Follows a correction of the rows, citation, outcome or exchange ID of a report in the submitter's ring.
+/// Any other correction gives `None`.
 fn correct(
     state: &LedgerState,
     candidate: &Candidate<'_>,
