@@ -293,8 +293,16 @@ class Outages(Case):
         bridge.kill()
         self.resume(bridge, content, age_ms=600_000)
         bridge.deliver("api", lines(sent))
-        self.assertIn("EXPIRED", bridge.log())
+        self.assertNotIn("EXPIRED", bridge.log(), "a lookup finds its rows, so it is not sent again")
+        self.assertEqual(bridge.metric("rows_total", result="present"), len(sent))
         self.assert_written(earlier + sent)
+
+    def test_a_submission_whose_rows_an_import_has_written_is_not_repeated(self):
+        bridge = self.bridge()
+        content, sent = self.unwritten_pending(bridge)
+        self.import_rows(bridge, sent[:40])
+        self.resume(bridge, content)
+        self.assert_written(sent)
 
     def test_the_bridge_keeps_writing_after_a_bureau_joins(self):
         self.ledger, self.first_leaf = Ledger.temporary(self.addCleanup), 0
