@@ -195,10 +195,12 @@ class Application(unittest.TestCase):
 
 
 class Usual(Application):
-    """The example as it is shipped, and each artifact in the oldest surroundings that it supports."""
-
     def test_the_example_under_the_newest_boot(self):
         self.check()
+
+
+class Others(Application):
+    """Each artifact in the oldest surroundings that it supports, and in some between."""
 
     def test_boot_2_7_and_protobuf_3_25_on_java_11(self):
         jars = self.check(boot="2.7.18", first=[PROTOBUF_3_25], java_11=True)
@@ -209,8 +211,6 @@ class Usual(Application):
         jars = self.check(boot="2.7.18", first=old, shaded=True, java_11=True)
         self.assertFalse([name for name in jars if re.search("jdk18on|toml|muniment-(proto|verifier)", name)])
 
-
-class Others(Application):
     def test_boot_3_2(self):
         self.check(boot="3.2.12")
 

@@ -6,32 +6,38 @@ use crate::clients::Language;
 use crate::part::Outcome;
 use crate::{compat, dist, files, outbox, tools};
 
-/// Tests the jars' contents, the shipped example, and the oldest combinations of Spring Boot and gRPC.
+/// Tests the jars' contents, and the shipped example.
 pub(crate) fn usual(root: &Path, unpacked_archive: &Path) -> Result<Outcome, String> {
-    let mut paths = vec![
+    let paths = [
         ("MUNIMENT_PACKAGE", unpacked_archive.to_path_buf()),
         ("MUNIMENT_POSTGRES_BIN", outbox::postgres()?),
     ];
-    let runtime = if let Some(java) = java_11(root)? {
-        paths.push(("MUNIMENT_JAVA_11", java));
-        Outcome::default()
-    } else {
-        Outcome::skipped(&"running on Java 11, which needs micromamba; the installed Java runs instead")
-    };
     let tests = ["test_applications.Jars", "test_applications.Usual"];
-    Ok(runtime.and(compat::unittest(root, "python3", &tests, &tools::tests()?, &paths)))
+    Ok(compat::unittest(root, "python3", &tests, &tools::tests()?, &paths))
 }
 
-/// Tests the other combinations of Spring Boot and gRPC.
+/// Tests other combinations of Java, Spring Boot and gRPC.
 pub(crate) fn others(root: &Path) -> Outcome {
     let check = || {
         let package = files::Scratch::new("package")?;
         dist::stage_library(Language::Java, package.path())?;
-        let paths = [
+        let mut paths = vec![
             ("MUNIMENT_PACKAGE", package.path().to_path_buf()),
             ("MUNIMENT_POSTGRES_BIN", outbox::postgres()?),
         ];
-        Ok(compat::unittest(root, "python3", &["test_applications.Others"], &tools::tests()?, &paths))
+        let runtime = if let Some(java) = java_11(root)? {
+            paths.push(("MUNIMENT_JAVA_11", java));
+            Outcome::default()
+        } else {
+            Outcome::skipped(&"running on Java 11, which needs micromamba; the installed Java runs instead")
+        };
+        Ok(runtime.and(compat::unittest(
+            root,
+            "python3",
+            &["test_applications.Others"],
+            &tools::tests()?,
+            &paths,
+        )))
     };
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }

@@ -43,8 +43,8 @@ const LANES: &[Lane] = &[
         steps: &[
             Run(&[BUILD]),
             After(&["lab", "compilers"]),
-            Run(&["scenarios", "rust", "java", "outbox", "web", "province"]),
-            After(&["gateway", "c2sp", "lints"]),
+            Run(&["scenarios", "rust", "java", "outbox", "province"]),
+            After(&["web", "c2sp", "lints"]),
             Run(&["rust-alone"]),
         ],
     },
@@ -63,6 +63,7 @@ const LANES: &[Lane] = &[
                 "compat-clients",
                 "monitoring",
                 "gateway",
+                "web",
             ]),
         ],
     },

@@ -6,9 +6,21 @@ use std::process::Command;
 use crate::part::{self, Outcome};
 use crate::{clients, tools};
 
-/// Runs the tests.
+/// The kills and restores of the numbered outbox, whose relays wait a minute after each restore.
+const LONG: &str = "^Test(ConcurrentTransactions|ARestore|ACopy|ABatchThatOutlives)";
+
+/// Runs all tests but the long ones.
 pub(crate) fn test(root: &Path) -> Outcome {
-    go_test(root).map_or_else(|error| Outcome::broken(&error), |mut go| part::go_test(go.arg(".")))
+    run(root, "-skip")
+}
+
+pub(crate) fn long(root: &Path) -> Outcome {
+    run(root, "-run")
+}
+
+fn run(root: &Path, option: &str) -> Outcome {
+    go_test(root)
+        .map_or_else(|error| Outcome::broken(&error), |mut go| part::go_test(go.args([option, LONG, "."])))
 }
 
 /// Runs the tests that use MariaDB on conda-forge's MySQL instead.

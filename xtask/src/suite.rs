@@ -84,7 +84,12 @@ const PARTS: &[Part] = &[
     part("upgrade", compat::upgrade, "a rolling upgrade from the last release under load"),
     part("format-8001", compat::format_8001, "export and verify ledgers written by commit 30fe4a2"),
     part("package", compat::package, "the demo from the release archive and after cargo install"),
-    part("spring", applications::others, "the Java libraries under more versions of Spring Boot and gRPC"),
+    part(
+        "spring",
+        applications::others,
+        "the Java libraries on Java 11, and with more of Spring Boot and gRPC",
+    ),
+    part("outbox-long", outbox::long, "kills and restores of the numbered outbox of release 0.3.0"),
     part("mysql", outbox::mysql, "the Go and Java outboxes against MySQL; needs micromamba"),
     part("advisories", advisories::check, "known vulnerabilities of dependencies; needs the internet"),
 ];
@@ -148,6 +153,7 @@ mod tests {
                 "format-8001",
                 "package",
                 "spring",
+                "outbox-long",
                 "mysql",
                 "advisories",
             ])
