@@ -124,13 +124,28 @@ class ExactlyOnce(Case):
         self.bridge().start().deliver("api", lines(sent))
         self.assert_written(sent)
 
-    def test_two_bridges_at_once_cause_at_worst_a_flagged_repeat(self):
-        bridges, sent = [self.bridge().start() for _ in range(2)], rows(50)
+    def test_two_bridges_at_once_write_each_row_once(self):
+        bridges, bodies = [self.bridge().start() for _ in range(2)], [rows(20) for _ in range(10)]
         with ThreadPoolExecutor() as pool:
-            list(pool.map(lambda bridge: bridge.deliver("api", lines(sent)), bridges))
-        originals = [it["exchange"] for it in self.written() if "S04" not in it["flags"]]
-        self.assertCountEqual(originals, [it["id"] for it in sent])
-        self.assertFalse([it for it in self.written() if "S03" in it["flags"]])
+            for body in map(lines, bodies):
+                list(pool.map(Bridge.deliver, bridges, 2 * ["api"], 2 * [body]))
+        self.assert_written(itertools.chain(*bodies))
+        for result in ("written", "present"):
+            self.assertEqual(sum(it.metric("rows_total", result=result) for it in bridges), 200, result)
+
+    def test_an_import_with_another_state_directory_skips_what_the_bridge_writes_meanwhile(self):
+        bridge, sent, pipe = self.bridge().start(), rows(30), self.ledger.home / "pipe"
+        os.mkfifo(pipe)
+        with ThreadPoolExecutor() as threads:
+            command = ["record", "import", pipe, "--mapping", bridge.home / "api.toml"]
+            imported = threads.submit(self.ledger.json, "hefei", *command)
+            # The import opens its file after it has read the ledger.
+            with pipe.open("wb") as log:
+                bridge.deliver("api", lines(sent[10:20]))
+                log.write(lines(sent))
+        self.assertEqual([imported.result()[it] for it in ("appended", "duplicates")], [20, 10])
+        self.assert_written(sent)
+        self.assertEqual({flag for it in self.written() for flag in it["flags"]}, {"A01"})
 
     def test_an_import_adds_only_what_the_shipper_lost(self):
         bridge, sent = self.bridge().start(), rows(20)

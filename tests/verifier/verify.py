@@ -779,7 +779,7 @@ def find_judged(stub: Stub, record: Fields, schema: Schema) -> list[str]:
     is_imported = stub.rules >= 3 and IMPORT_STREAM.fullmatch(record.get("stream", {}).get("id", b""))
     table = {
         "X01": kind < FIRST_OF_LEDGER,
-        "S01 S02": kind < FIRST_OF_LEDGER and has_stream,
+        "S01 S02": kind < FIRST_OF_LEDGER and has_stream and not (is_imported and stub.rules >= 4),
         "I01": kind < FIRST_OF_LEDGER and "stream" not in record,
         "T01 T02": kind in FACTS,
         "S03 S04": kind in (*USES, DELIVERY_ACKNOWLEDGED),

@@ -30,7 +30,7 @@ func (l *Leaf) Judged() (Flags, bool) {
 		judged |= l.addedByVersion2(judged)
 	}
 	if rules >= 3 && importStream.MatchString(l.Record.GetStream().GetId()) {
-		judged &^= FlagsOf(T03)
+		judged &^= FlagsOf(T03) | flagsIf(rules >= 4, S01, S02)
 	}
 	return judged, true
 }

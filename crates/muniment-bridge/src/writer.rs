@@ -217,6 +217,7 @@ impl Writer {
         };
         for (at, result) in missing.into_iter().zip(results) {
             outcomes[at] = match result {
+                Ok(Submitted { place: None, .. }) => Outcome::Present,
                 Ok(_) => Outcome::Written,
                 Err(error) if is_bad_record(&error) => Outcome::Rejected(error.to_string().into()),
                 Err(error) => return Err(ledger(error)),
@@ -232,6 +233,8 @@ impl Writer {
         let mut quotas = Quotas::default();
         quotas.load(&self.client, &allowances, Freshness::Linearizable).await?;
         let mut batch = self.client.prepare_batch([])?;
+        // A writer on another machine may have written some of them since the lookup.
+        batch.request_id = batch.request_id.for_log_rows();
         for entry in entries {
             let mut prepared = entry.prepared.clone();
             if !entry.allowances.is_empty() {

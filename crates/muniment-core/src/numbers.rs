@@ -172,6 +172,19 @@ impl RequestId {
         self.0.ends_with(b"\x80expires").then(|| self.time())
     }
 
+    /// This ID with the mark of rows from a log, of which the ledger appends no second copy.
+    #[must_use]
+    pub fn for_log_rows(mut self) -> Self {
+        self.0[12..].copy_from_slice(b"once");
+        self
+    }
+
+    /// Whether it has the mark of [`Self::for_log_rows`].
+    #[must_use]
+    pub fn is_for_log_rows(&self) -> bool {
+        self.0.ends_with(b"once")
+    }
+
     /// The time inside the id.
     #[must_use]
     pub fn time(&self) -> UnixMillis {

@@ -8,6 +8,7 @@ use thiserror::Error;
 use crate::Ledger;
 use crate::applied::Rejection;
 use crate::judge::{Accepted, Candidate};
+use crate::rules::is_imported;
 use crate::side::{push_side, side_of};
 use crate::state::StateView;
 use crate::state::period::Period;
@@ -207,6 +208,9 @@ impl Replay {
         let flags =
             match state.objects.get_located(&located).unwrap_or(&Stream::new()).status(*sequence, &digest) {
                 SequenceStatus::New => Verdict::NONE,
+                SequenceStatus::AfterGap | SequenceStatus::Reused if is_imported(state, submitted.record) => {
+                    Verdict::NONE
+                }
                 SequenceStatus::AfterGap => Verdict::NONE.with(Flag::S01),
                 SequenceStatus::Reused => Verdict::NONE.with(Flag::S02),
                 SequenceStatus::Duplicate(_) | SequenceStatus::TooOld | SequenceStatus::Exhausted => {

@@ -1,15 +1,19 @@
 //! Identifies the side of an exchange that a record reports, and the content of that report (S03).
 
 use muniment_core::v1::record::Body;
-use muniment_core::{Hash, HashInputs, Kind, v1};
+use muniment_core::{Hash, HashInputs, Kind, Suite, v1};
 
 use crate::state::exchanges::SideReport;
 use crate::state::stream::short_digest;
 
 /// The number of the first body field of `muniment.v1.Record`. Envelope fields have lower numbers.
 const FIRST_BODY_FIELD: u64 = 20;
+const STREAM_FIELD: u64 = 7;
+const ACCESS_CITATION_FIELD: u64 = 3;
+const DELIVERY_CITATION_FIELD: u64 = 2;
 const NAME: &[u8] = b"muniment/v1/exchange\0";
 const CONTENT: &[u8] = b"muniment/v1/exchange content\0";
+const ROW: &[u8] = b"muniment/v1/exchange row\0";
 
 /// Adds the hash inputs for the name and content of a record's side. Returns whether it reports one.
 ///
@@ -38,26 +42,49 @@ pub(crate) fn side_of(name: &Hash, content: &Hash) -> SideReport {
     SideReport { name: short_digest(name), content: short_digest(content) }
 }
 
-/// The body field, with its tag. It is everything after the envelope, since fields ascend in canonical bytes.
-pub(crate) fn body_bytes(bytes: &[u8]) -> &[u8] {
-    &bytes[body_offset(bytes)..]
+/// Identifies the log row from which a record was made. It covers the whole record, but for the stream
+/// position and the citation, which two writers of one row may choose differently.
+pub(crate) fn row_digest(suite: Suite, body: &Body, bytes: &[u8]) -> Hash {
+    let (envelope, field) = bytes.split_at(bytes.len() - body_bytes(bytes).len());
+    // Skip the field's tag and length.
+    let mut start = 0;
+    let message = varint(field, &mut start).and(varint(field, &mut start)).map_or(field, |_| &field[start..]);
+    let [before_citation, after_citation] = match body {
+        Body::AccessExecuted(_) => without_field(message, ACCESS_CITATION_FIELD),
+        Body::DataDelivered(_) => without_field(message, DELIVERY_CITATION_FIELD),
+        _ => [message, &[]],
+    };
+    let [before_stream, after_stream] = without_field(envelope, STREAM_FIELD);
+    // No field starts with 00, so that byte ends the envelope.
+    suite.hash(&[ROW, before_stream, after_stream, &[0], before_citation, after_citation])
 }
 
-fn body_offset(bytes: &[u8]) -> usize {
+/// The body field, with its tag. It is everything after the envelope, since fields ascend in canonical bytes.
+pub(crate) fn body_bytes(bytes: &[u8]) -> &[u8] {
+    &bytes[offset_of(bytes, FIRST_BODY_FIELD).unwrap_or(0)..]
+}
+
+/// The bytes of a message before and after one of its fields.
+fn without_field(message: &[u8], number: u64) -> [&[u8]; 2] {
+    let [start, end] = [number, number + 1].map(|it| offset_of(message, it).unwrap_or(message.len()));
+    [&message[..start], &message[end..]]
+}
+
+/// Where the first field begins that has this number or a higher one.
+fn offset_of(message: &[u8], number: u64) -> Option<usize> {
     let mut at = 0;
-    while at < bytes.len() {
+    loop {
         let field = at;
-        let Some(tag) = varint(bytes, &mut at) else { return 0 };
-        if tag >> 3 >= FIRST_BODY_FIELD {
-            return field;
+        let tag = varint(message, &mut at)?;
+        if tag >> 3 >= number {
+            return Some(field);
         }
-        let Some(value) = varint(bytes, &mut at) else { return 0 };
-        // Envelope fields are varints (wire type 0) or have a length (wire type 2).
+        let value = varint(message, &mut at)?;
+        // Fields are varints (wire type 0) or have a length (wire type 2).
         if tag & 7 == 2 {
             at = at.saturating_add(usize::try_from(value).unwrap_or(usize::MAX));
         }
     }
-    0
 }
 
 fn varint(bytes: &[u8], at: &mut usize) -> Option<u64> {

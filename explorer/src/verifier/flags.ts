@@ -40,10 +40,9 @@ export interface Judged {
 
 /** The optional parts of a record on which some rules depend. A `clockedStream` is not the importer's. */
 type Stated = Readonly<
-  Record<"stream" | "clockedStream" | "certificate" | "authorisation" | "items" | "purpose", boolean>
+  Record<"stream" | "importStream" | "clockedStream" | "certificate" | "authorisation" | "items" | "purpose", boolean>
 >;
 
-/** Version 4 judges the same flags as version 3. */
 const NEWEST_RULES = 4;
 /** The order of the importer's streams is a file's, not a clock's. */
 const IMPORT_STREAM = /^import-[a-p]{16}$/;
@@ -66,7 +65,7 @@ function judgedIf(stub: Stub, stated: Stated): FlagCode[] {
   const hasTerms = stated.authorisation && USES.has(kind) && !isRaised(stub, "A02");
   const always: [boolean, ...FlagCode[]][] = [
     [true, "X01"],
-    [stated.stream, "S01", "S02"],
+    [stated.stream && !(stub.rules >= 4 && stated.importStream), "S01", "S02"],
     [!stated.stream, "I01"],
   ];
   const version1: typeof always = [
@@ -99,6 +98,7 @@ function statedIn({ stream, actor, body }: LedgerRecord): Stated {
   const access = body.case === "accessExecuted" ? body.value : undefined;
   return {
     stream: stream !== undefined,
+    importStream: IMPORT_STREAM.test(stream?.id ?? ""),
     clockedStream: stream !== undefined && !IMPORT_STREAM.test(stream.id),
     certificate: Boolean(actor?.certificate.length),
     authorisation:
@@ -113,6 +113,7 @@ function statedIfWithheld(stub: Stub, assumed: boolean): Stated {
   const any = (...codes: FlagCode[]): boolean => codes.some((code) => isRaised(stub, code));
   return {
     stream: any("S01", "S02", "T03") || (assumed && !any("I01")),
+    importStream: false,
     clockedStream: any("T03") || (assumed && !any("I01")),
     certificate: assumed || any("C01"),
     authorisation: TRANSFERS.has(stub.kind) ? !any("A01") : assumed || any("A02", "A03", "A04"),

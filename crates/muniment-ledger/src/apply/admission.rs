@@ -14,6 +14,7 @@ use super::BatchRun;
 use super::commit::Admitted;
 use crate::applied::{AdmissionOutcome, Alarm, Outcome, Rejection};
 use crate::judge::{Accepted, Candidate, Effects};
+use crate::rules::{is_copy, is_imported};
 use crate::state::LedgerState;
 use crate::state::entities::{AdmissionKey, Bureau};
 use crate::state::objects::Located;
@@ -55,6 +56,8 @@ struct Signer {
 struct Source<'a> {
     signer: Signer,
     status: &'a SubmissionStatus,
+    /// Whether its request ID says that it has rows from a log.
+    has_log_rows: bool,
     part: u32,
     /// Position in the admission.
     position: u32,
@@ -159,10 +162,13 @@ impl BatchRun<'_> {
             Some(digest) => self.status(signer.bureau, request_id, count, digest),
             None => SubmissionStatus::New(0),
         };
+        let has_log_rows =
+            self.ledger.state.head.rules >= RulesVersion::FOLLOW_UP && request_id.is_for_log_rows();
         let first_leaf = self.ledger.state.head.size.next_leaf();
         let (first_outcome, leaves_before) = (outcomes.len(), self.applied.leaves.len());
         for (offset, record) in (0..).zip(records) {
-            let source = Source { signer, status: &status, part, position: first + offset, offset };
+            let source =
+                Source { signer, status: &status, has_log_rows, part, position: first + offset, offset };
             let outcome = match &record.content {
                 Err(rejection) => Outcome::Rejected(rejection.clone()),
                 Ok(checked) => self.record(&source, record, checked),
@@ -245,6 +251,9 @@ impl BatchRun<'_> {
             occurred: Period::claimed(checked.record.occurred_at.as_ref()),
             side: checked.side,
         };
+        if (source.has_log_rows || is_imported(state, &checked.record)) && is_copy(state, &candidate) {
+            return Outcome::Duplicate { leaf: None };
+        }
         // Judging changes nothing, so unwinding out of it leaves the state as it was.
         let judged = catch_unwind(AssertUnwindSafe(|| self.ledger.rules().judge(state, &candidate)));
         let accepted = match judged {
@@ -314,6 +323,8 @@ fn deduplicate(
             SubmissionStatus::Refused(rejection) => Err(Outcome::Rejected(rejection.clone())),
             SubmissionStatus::Duplicate(request) => Err(match request.leaf(source.offset) {
                 Some(leaf) => Outcome::Duplicate { leaf: Some(leaf) },
+                // The rules refuse no report, so this one was a copy.
+                None if source.has_log_rows && checked.side.is_some() => Outcome::Duplicate { leaf: None },
                 None => Outcome::Rejected(refused_before()),
             }),
         };
@@ -335,6 +346,9 @@ fn deduplicate(
     };
     let flags = match sequence_status {
         SequenceStatus::New => Verdict::NONE,
+        SequenceStatus::AfterGap | SequenceStatus::Reused if is_imported(state, &checked.record) => {
+            Verdict::NONE
+        }
         SequenceStatus::AfterGap => Verdict::NONE.with(Flag::S01),
         SequenceStatus::Reused => Verdict::NONE.with(Flag::S02),
         SequenceStatus::Duplicate(leaf) => return Err(Outcome::Duplicate { leaf: Some(leaf) }),

@@ -65,13 +65,12 @@ fn fact(state: &LedgerState, candidate: &Candidate<'_>) -> Accepted {
     if let Body::ObjectionRaised(objection) = candidate.body {
         accepted.effects = oversight::objection_raised(candidate, objection);
     }
-    if let Some(side) = candidate.side {
+    if let Some(side) = candidate.side.filter(|_| state.rules() >= RulesVersion::FOLLOW_UP) {
+        super::v4::repeats::judge(state, candidate, side, &mut accepted);
+    } else if let Some(side) = candidate.side {
         match state.exchanges().content(&side.name) {
             None => accepted.effects.side = Some(side),
             Some(content) if content == side.content => accepted.verdict.raise(Flag::S04),
-            Some(_) if state.rules() >= RulesVersion::FOLLOW_UP => {
-                super::v4::reused(state, side, &mut accepted)
-            }
             Some(_) => accepted.verdict.raise(Flag::S03),
         }
     }

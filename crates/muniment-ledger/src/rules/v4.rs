@@ -1,12 +1,13 @@
 //! Rules version 4: version 3, with quotas that count an exchange once, follow corrections, allow for late
 //! reports, and cannot be used up by a processor. A licence's renewal covers earlier uses, its suspension can
 //! be lifted and cannot be backdated, and the owner of an issuer's name can issue again what another bureau
-//! recorded in it.
+//! recorded in it. A log's row is appended once, however many programs write it.
 //!
 //! Version 2's code decides which reports take rows, and from this version on has [`count`] count them.
-//! Likewise, version 1's code calls [`licence`] and [`reused`].
+//! Likewise, version 1's code calls [`licence`] and [`repeats`].
 
 pub(super) mod licence;
+pub(super) mod repeats;
 
 use muniment_core::founding::Founding;
 use muniment_core::terms::cited;
@@ -15,19 +16,17 @@ use muniment_core::{BureauNumber, Flag, LeafIndex, RulesVersion, v1};
 
 use super::v2::transfer::Transfer;
 use super::v3::V3;
-use crate::judge::{Accepted, Candidate, Effects, Judgement, Rules};
+use crate::judge::{Candidate, Effects, Judgement, Rules};
 use crate::state::LedgerState;
 use crate::state::counted::{
-    COUNTED_MAX, CountedReport, CountedRing, CountedSide, NO_QUOTA, ONE_ROW, Ring, SEVERAL_ROWS, Sums,
+    COUNTED_MAX, CountedReport, CountedRing, CountedSide, RINGS, Ring, Sums, ring_for,
 };
 use crate::state::entities::Authorisation;
-use crate::state::exchanges::SideReport;
 use crate::state::history::RowsUsed;
 use crate::state::read_state::ReadState;
 use crate::state::stream::short_digest;
 
 const EXCHANGE: &[u8] = b"muniment/v1/counted\0";
-const REUSED: &[u8] = b"muniment/v1/exchange reused\0";
 
 /// Rules version 4.
 #[derive(Clone, Debug)]
@@ -57,18 +56,6 @@ impl Rules for V4 {
     }
 }
 
-/// Flags a report that differs from its side's first one, such as a success after a failed call. It is
-/// remembered too, so that its own retry is a repetition.
-pub(super) fn reused(state: &LedgerState, side: SideReport, accepted: &mut Accepted) {
-    let name = short_digest(&state.suite().hash(&[REUSED, &side.name, &side.content]));
-    if state.exchanges().content(&name).is_some() {
-        accepted.verdict.raise(Flag::S04);
-    } else {
-        accepted.verdict.raise(Flag::S03);
-        accepted.effects.side = Some(SideReport { name, ..side });
-    }
-}
-
 /// The side's total rows, with this report's. `None` if it adds none, because it got no data or its exchange
 /// has been counted.
 pub(super) fn count(
@@ -81,13 +68,8 @@ pub(super) fn count(
     let (submitter, is_consumer) = (candidate.submitter, transfer.side == v1::Side::Consumer);
     let is_counted = uses_side(state, known, is_consumer, submitter);
     let mut added = if is_served(candidate) { transfer.rows } else { 0 };
-    let ring = match (known.versions.iter().any(|version| version.quota_rows > 0), transfer.rows) {
-        (true, 1) => Some(ONE_ROW),
-        (true, _) => Some(SEVERAL_ROWS),
-        (false, 1) => None,
-        (false, _) => Some(NO_QUOTA),
-    };
-    if let Some(ring) = ring.filter(|_| is_counted) {
+    if is_counted {
+        let ring = ring_for(known.versions.iter().any(|version| version.quota_rows > 0), transfer.rows);
         let report = stated(state, candidate, grant, transfer);
         [_, added] = change(state.counted(submitter, report.side), &report, 0);
         keep(state, (submitter, ring), report, effects);
@@ -138,8 +120,7 @@ fn repeat(state: &LedgerState, candidate: &Candidate<'_>, effects: &mut Effects)
     let transfer = Transfer::of(candidate.body).filter(|it| it.rows > 0)?;
     let retry = stated(state, candidate, cited(candidate.record)?, &transfer);
     let mut leaves = state.counted.leaves(candidate.submitter, retry.side, retry.is_delivery);
-    let is_of_first =
-        candidate.side.is_some_and(|it| state.exchanges().content(&it.name) == Some(it.content));
+    let is_of_first = candidate.side.is_some_and(|side| repeats::repeats_first(state, side));
     let repeated = if is_of_first { leaves.next() } else { leaves.next_back() }?;
     let ((ring, _), _) = find(state, candidate.submitter, repeated)?;
     keep(state, ring, CountedReport { leads_to: Some((repeated, false)), ..retry }, effects);
@@ -216,7 +197,7 @@ fn correct(
 
 /// A report and its key, in any of a bureau's rings.
 fn find(state: &LedgerState, bureau: BureauNumber, leaf: LeafIndex) -> Option<((Ring, u64), &CountedReport)> {
-    [SEVERAL_ROWS, ONE_ROW, NO_QUOTA].into_iter().find_map(|ring| find_in(state, (bureau, ring), leaf))
+    (0..RINGS).find_map(|ring| find_in(state, (bureau, ring), leaf))
 }
 
 /// The leaves of a ring ascend with the reports' numbers.

@@ -69,12 +69,18 @@ layout! {
 /// A bureau, and which of its rings this is.
 pub type Ring = (BureauNumber, u8);
 
-/// The ring for reports of several rows under a quota.
-pub(crate) const SEVERAL_ROWS: u8 = 0;
-/// The ring for reports of one row under a quota.
-pub(crate) const ONE_ROW: u8 = 1;
-/// The ring for reports of several rows under a grant that has no quota, but may get one.
-pub(crate) const NO_QUOTA: u8 = 2;
+/// How many rings a bureau has.
+pub(crate) const RINGS: u8 = 4;
+
+/// The ring for a report. Reports under a grant without a quota are kept too, because it may get one.
+pub(crate) const fn ring_for(has_quota: bool, rows: u64) -> u8 {
+    match (has_quota, rows) {
+        (true, 1) => 1,
+        (true, _) => 0,
+        (false, 1) => 3,
+        (false, _) => 2,
+    }
+}
 
 /// The rows of an exchange's accesses, and those of its deliveries.
 pub(crate) type Sums = [u128; 2];

@@ -13,6 +13,7 @@ mod entries;
 mod facts;
 mod fixture;
 mod governance;
+mod log_rows;
 mod membership;
 mod memory_store;
 mod misuse;

@@ -262,3 +262,15 @@ fn a_counter_follows_outcomes_and_ids_also_before_there_is_a_quota() {
         }
     }
 }
+
+#[test]
+fn a_report_of_one_row_from_before_a_quota_leaves_the_whole_quota() {
+    let mut quota = Quota::new(4, 0, "");
+    let [_, failed] = ["a", "b"].map(|id| quota.add(HEFEI, quota.access(Side::Provider, id, 1)).0);
+    quota.add(HEFEI, quota.delivery("a", 1));
+    quota.restart();
+    quota.amend(10, quota.scene.now);
+    quota.correct(HEFEI, failed, "outcome", "failed");
+    assert_eq!(quota.add(HEFEI, quota.access(Side::Provider, "c", 9)).1, "");
+    assert_eq!(quota.add(HEFEI, quota.access(Side::Provider, "d", 1)).1, "A09");
+}

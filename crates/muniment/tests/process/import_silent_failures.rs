@@ -226,20 +226,23 @@ fn an_import_that_races_another_reads_back_the_outcome_of_its_rows() {
         assert!(metrics.contains("grpc_server_handled") && !metrics.contains("GetRecord\""), "{metrics}");
     }
 
-    // Overlapping files have a stream each. Rows that were written to both must be reported.
-    let twice = race(&rows("overlap", 0..300), &rows("overlap", 200..600)).expect_code(0);
-    assert!(
-        twice.stderr.contains("also wrote 100 of these rows: the ledger has them twice"),
-        "{}",
-        twice.stderr
-    );
-    assert_eq!((&json(&twice)["appended"], &json(&twice)["doubled"]), (&400.into(), &100.into()));
-    let list = ["record", "list", "--flag", "S04", "--limit", "1000", "-o", "json"];
-    assert_eq!(json(&own.run("wuhu", &list).expect_code(0)).as_array().unwrap().len(), 100);
-    // Without IDs the ledger does not flag the duplicates, but the import still reports them.
+    // Overlapping files have a stream each. The ledger skips the shared rows, and a later import goes on
+    // after them.
+    let once = json(&race(&rows("overlap", 100..300), &rows("overlap", 0..250)).expect_code(0));
+    assert_eq!([&once["appended"], &once["duplicates"], &once["doubled"]], [100, 150, 0], "{once}");
+    let grown = logs.write("log", &rows("overlap", 0..400));
+    assert_eq!(json(&ended(&mut import(&own.config(), &grown)).expect_code(0))["appended"], 100);
+    let once = json(&race(&rows("gap", 100..500), &rows("gap", 0..600)).expect_code(0));
+    assert_eq!([&once["appended"], &once["duplicates"], &once["doubled"]], [200, 400, 0], "{once}");
+    let list = ["record", "list", "--flag", "S01", "--flag", "S02", "--flag", "S04", "-o", "json"];
+    assert_eq!(json(&own.run("wuhu", &list).expect_code(0)), serde_json::json!([]));
+    // Without IDs the ledger cannot recognise them, and the import must report them.
     logs.write("mapping.toml", WITHOUT_IDS);
     let accesses = |seconds: Range<u64>| seconds.map(|at| row("", at * 1_000)).collect::<String>();
-    let twice = json(&race(&accesses(0..300), &accesses(200..600)).expect_code(0));
+    let twice = race(&accesses(0..300), &accesses(200..600)).expect_code(0);
+    let warning = "also wrote 100 of these rows: the ledger has them twice";
+    assert!(twice.stderr.contains(warning), "{}", twice.stderr);
+    let twice = json(&twice);
     assert_eq!((&twice["appended"], &twice["doubled"]), (&400.into(), &100.into()), "{twice}");
     logs.write("mapping.toml", MAPPING);
 

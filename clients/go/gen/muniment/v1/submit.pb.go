@@ -344,7 +344,8 @@ type SubmitRequest struct {
 	// fails with EXPIRED, or with CLIENT_CLOCK if the client's clock is wrong. Records of a stream are exempt
 	// from that limit. From rules version 4, an ID that ends with the byte 0x80 and the text "expires" makes
 	// its timestamp a deadline for all its records: once the ledger's time is later, the call fails with
-	// EXPIRED.
+	// EXPIRED. An ID that ends with the text "once" marks rows from a log: a copy of a report that the ledger
+	// remembers is then a duplicate without a leaf index (docs/reference/rules.md, "Retries and streams").
 	RequestId []byte `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The record. Required.
 	Record *NewRecord `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`

@@ -81,7 +81,10 @@ impl Judged {
 impl StubFields {
     fn judged(self, stated: Stated) -> Verdict {
         let Self { rules, kind, historic, confidential, verdict } = self;
-        let first = judged(kind, historic, verdict, stated);
+        let mut first = judged(kind, historic, verdict, stated);
+        if rules >= RulesVersion::FOLLOW_UP && stated.import_stream {
+            first.0 &= !Verdict::NONE.with(Flag::S01).with(Flag::S02).0;
+        }
         let nature = kind.row().nature;
         let is_submitted = matches!(nature, Nature::Fact | Nature::Decision);
         if rules == RulesVersion::FIRST || !is_submitted || verdict.has(Flag::X01) {

@@ -167,9 +167,8 @@ fn note_unordered(rows: u64, get: &str) -> anyhow::Result<()> {
 fn note_equal_rows(Counts { copied, repeated, .. }: Counts, doubled: u64) -> anyhow::Result<()> {
     if doubled > 0 {
         console::note(format_args!(
-            "a concurrent import also wrote {doubled} of these rows: the ledger has them twice, and flags \
-             those with IDs (S04). Run imports one at a time, or with the same state directory so that they \
-             queue"
+            "a concurrent import also wrote {doubled} of these rows: the ledger has them twice. Run imports \
+             one at a time, or with the same state directory so that they queue"
         ))?;
     }
     if copied > 0 {

@@ -78,10 +78,9 @@ final class Rules {
   }
 
   private long judgedIf(Stated stated) {
+    boolean isDense = stated.stream() && !(stub.rules() >= 4 && stated.importStream());
     long always =
-        Flag.X01.mask()
-            | when(stated.stream(), Flag.S01, Flag.S02)
-            | when(!stated.stream(), Flag.I01);
+        Flag.X01.mask() | when(isDense, Flag.S01, Flag.S02) | when(!stated.stream(), Flag.I01);
     if (raised.has(Flag.X01) || GOVERNANCE.contains(stub.kind())) {
       return always;
     }

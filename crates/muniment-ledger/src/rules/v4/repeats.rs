@@ -1,0 +1,79 @@
+//! Reports that repeat an earlier one: flags S03 and S04, and copies of a log's row.
+//!
+//! An importer or a bridge looks a row up before it writes it. Two of them can still both find it missing,
+//! and only the ledger sees them in one order. So it remembers which row each report was made from, and
+//! answers a second copy as a duplicate.
+
+use muniment_core::record::is_import_stream;
+use muniment_core::{Flag, RulesVersion, v1};
+
+use crate::judge::{Accepted, Candidate};
+use crate::side::row_digest;
+use crate::state::LedgerState;
+use crate::state::exchanges::{SideName, SideReport};
+use crate::state::read_state::ReadState as _;
+use crate::state::stream::short_digest;
+
+const REUSED: &[u8] = b"muniment/v1/exchange reused\0";
+/// A remembered report has this many bytes of its content's digest, and then as many of its row's. One from
+/// an earlier version has only its content's, and so equals no row.
+const HALF: usize = 8;
+
+/// Raises S04 for an exact repetition, and S03 for a report that differs from its side's first one, such as
+/// a success after a failed call. That is remembered too, so that its own retry is a repetition.
+pub(in crate::rules) fn judge(
+    state: &LedgerState,
+    candidate: &Candidate<'_>,
+    side: SideReport,
+    accepted: &mut Accepted,
+) {
+    let name = match state.exchanges().content(&side.name) {
+        None => side.name,
+        Some(_) if repeats_first(state, side) => return accepted.verdict.raise(Flag::S04),
+        Some(_) => {
+            let name = later_name(state, side);
+            if state.exchanges().content(&name).is_some() {
+                return accepted.verdict.raise(Flag::S04);
+            }
+            accepted.verdict.raise(Flag::S03);
+            name
+        }
+    };
+    let mut content = side.content;
+    content[HALF..].copy_from_slice(&row_of(state, candidate));
+    accepted.effects.side = Some(SideReport { name, content });
+}
+
+/// Whether a report has the content of its side's first one.
+pub(super) fn repeats_first(state: &LedgerState, side: SideReport) -> bool {
+    state.exchanges().content(&side.name).is_some_and(|first| first[..HALF] == side.content[..HALF])
+}
+
+/// Whether the ledger remembers a report that was made from the same row.
+pub(crate) fn is_copy(state: &LedgerState, candidate: &Candidate<'_>) -> bool {
+    let is_same_row = |name: &SideName| {
+        state.exchanges().content(name).map(|known| known[HALF..] == row_of(state, candidate))
+    };
+    let side = candidate.side.filter(|_| state.rules() >= RulesVersion::FOLLOW_UP);
+    side.is_some_and(|side| {
+        is_same_row(&side.name)
+            .is_some_and(|same| same || is_same_row(&later_name(state, side)) == Some(true))
+    })
+}
+
+/// Whether a record is in an importer's stream under this version. A copy leaves a gap there, and two imports
+/// can share a position, so S01 and S02 would mean nothing.
+pub(crate) fn is_imported(state: &LedgerState, record: &v1::Record) -> bool {
+    state.rules() >= RulesVersion::FOLLOW_UP
+        && record.stream.as_ref().is_some_and(|it| is_import_stream(&it.id))
+}
+
+/// The name under which a report is remembered that is not its side's first.
+fn later_name(state: &LedgerState, side: SideReport) -> SideName {
+    short_digest(&state.suite().hash(&[REUSED, &side.name, &side.content]))
+}
+
+fn row_of(state: &LedgerState, candidate: &Candidate<'_>) -> [u8; HALF] {
+    let digest = row_digest(state.suite(), candidate.body, candidate.bytes);
+    std::array::from_fn(|at| digest.0[at])
+}
