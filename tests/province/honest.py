@@ -41,6 +41,15 @@ def call_never_arrives(scene: Scene) -> None:
     scene.send(scene.lone_report(1, outcome="OUTCOME_FAILED", rows=0))
 
 
+def call_times_out(scene: Scene) -> None:
+    """The provider serves it after the consumer has given up."""
+    exchange = scene.exchange()
+    exchange.status, consumed = "mismatched", exchange.reports[1]
+    consumed.body["outcome"] = "OUTCOME_FAILED"
+    del consumed.body["rows"]
+    scene.send(*exchange.reports)
+
+
 def reported_twice(scene: Scene) -> Steps:
     """An application repeats the report that has used up the quota."""
     yield from scene.new_grant(quota_rows=10)
@@ -64,6 +73,21 @@ def retry_corrected(scene: Scene) -> Steps:
     corrections = [scene.correction(retry, it, other.body[it]) for it in ("exchange", "rows")]
     wrong.follow_up += [retry, *corrections]
     scene.send(*corrections)
+
+
+def second_report_retried(scene: Scene) -> Steps:
+    """A report has the ID of an earlier exchange by mistake, and is sent twice. Only one copy is corrected."""
+    earlier, (other, wrong) = scene.exchange().reports, scene.exchange(rows=10).reports
+    wrong.body["exchange"] = earlier[1].body["exchange"]
+    wrong.flags, wrong.findings = {"S03"}, [fact("form", wrong.bureau)]
+    retry = retry_of(wrong)
+    # It gets S03 again if the first copy came before rules version 4.
+    retry.flags = None
+    yield from scene.record(*earlier, other)
+    yield from scene.record(wrong)
+    yield from scene.record(retry)
+    scene.send(scene.correction(scene.random.choice([wrong, retry]), "exchange", other.body["exchange"]))
+    wrong.follow_up += retry.follow_up
 
 
 def replaced_grant_cited(scene: Scene) -> Steps:
@@ -136,6 +160,18 @@ def data_set_withdrawn(scene: Scene) -> Steps:
     wrong.findings = [corrected_away("outside_grant", wrong)]
     yield from scene.record(other, wrong)
     scene.send(scene.correction(wrong, "data_set", other.body["data_set"]))
+
+
+def clock_passed_a_withdrawal(scene: Scene) -> Steps:
+    """The consumer's clock is ahead, and so dates the last access after the data set's withdrawal."""
+    yield from scene.new_grant()
+    other, wrong = scene.exchange().reports
+    assert other.at_ms
+    yield from scene.record(scene.action(scene.provider, "catalogue_withdrawn", data_set=other.body["data_set"]))
+    wrong.at_ms, wrong.flags = scene.now_ms() + 1_000, {"A10"}
+    yield from scene.record(other, wrong)
+    yield from scene.later()
+    scene.send(scene.correction(wrong, "occurred_at", rfc3339(other.at_ms)))
 
 
 def mistyped(scene: Scene, field: str, side: int) -> Steps:
@@ -246,12 +282,15 @@ _PLAIN: list[Story] = [
     delivery,
     rolled_back,
     call_never_arrives,
+    call_times_out,
     reported_twice,
     retry_corrected,
+    second_report_retried,
     replaced_grant_cited,
     reported_days_late,
     life_of_a_grant,
     data_set_withdrawn,
+    clock_passed_a_withdrawal,
     clock_was_wrong,
     rows_mistyped_under_a_quota,
     licence_revoked_after_its_use,

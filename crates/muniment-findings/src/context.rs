@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Record;
-use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, Nature};
+use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, Nature, UnixMillis};
 use muniment_ledger::rules::Rechecked;
 
 use self::parallel::RowTotals;
@@ -36,6 +36,8 @@ pub(crate) struct Context {
     pub(crate) recounts: BTreeMap<LeafIndex, Recount>,
     /// The rows under the grants that run parallel to those.
     pub(crate) row_totals: BTreeMap<LeafIndex, RowTotals>,
+    /// When any data set was updated or withdrawn. Stubs show that, so all readers agree on it.
+    pub(crate) catalogue_changes: BTreeSet<UnixMillis>,
 }
 
 /// The grants and licences that views need, and the grants that are to be recounted.
@@ -44,6 +46,8 @@ pub(crate) struct Needs {
     pub(crate) grants: BTreeSet<LeafIndex>,
     pub(crate) recounts: BTreeSet<LeafIndex>,
     pub(crate) licences: WantedLicences,
+    /// Whether they need the times of the catalogue's changes.
+    pub(crate) catalogue: bool,
 }
 
 impl Context {
@@ -56,6 +60,7 @@ impl Context {
             licences: Licences::default(),
             recounts: BTreeMap::new(),
             row_totals: BTreeMap::new(),
+            catalogue_changes: BTreeSet::new(),
         }
     }
 
@@ -80,6 +85,8 @@ impl Context {
             .chain(statement.cited)
             .collect();
         needs.grants.extend(&cited);
+        needs.catalogue |=
+            verdict.has(Flag::A10) && self.corrections.of(found).any(|it| it.new_start().is_some());
         needs.recounts.extend(statement.cited.filter(|_| self.may_exceed(found)));
         !cited.is_empty()
     }

@@ -12,12 +12,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Flag, Hash, Kind, LeafIndex, Stub, Suite, UnixMillis};
+use muniment_core::{BureauNumber, Flag, Hash, Kind, LeafIndex, Stub, Suite, UnixMillis, Verdict};
 use prost::Message as _;
 
 pub use self::corrected::Corrected;
 pub(crate) use self::values::{digest, items, spelled};
 use crate::words::kind_name;
+
+/// The flags of which a retry has one. Before rules version 4, the retry of a report with S03 got S03 again.
+pub const REPEATED: Verdict = Verdict::NONE.with(Flag::S03).with(Flag::S04);
 
 /// Members show a correction to its original's readers only up to this depth in a chain of corrections.
 const READABLE_DEPTH: usize = 4;
@@ -62,7 +65,7 @@ pub struct Corrections {
     by_target: BTreeMap<LeafIndex, Vec<Correction>>,
     /// For each correction, its original and its position in that one's list.
     positions: BTreeMap<LeafIndex, (LeafIndex, usize)>,
-    /// The exact repetitions that have corrections: by submitter and claimed time, and then by content.
+    /// The possible retries that have corrections: by submitter and claimed time, and then by content.
     repetitions: BTreeMap<(BureauNumber, UnixMillis), BTreeMap<Option<Hash>, Vec<LeafIndex>>>,
     /// When the ledger accepted each bureau's last correction that is withheld.
     pub(crate) last_withheld: BTreeMap<u32, UnixMillis>,
@@ -118,7 +121,7 @@ impl Corrections {
         self.positions.values().map(|(original, position)| (*original, &self.by_target[original][*position]))
     }
 
-    /// Notes a record with flag S04. All corrections must have been added.
+    /// Notes a record with a flag of [`REPEATED`]. All corrections must have been added.
     pub(crate) fn add_repetition(&mut self, found: &LedgerRecord) {
         if self.naming(found.leaf, found.stub.submitter).next().is_some() {
             let copies = self.repetitions.entry((found.stub.submitter, found.stub.occurred_at)).or_default();
@@ -136,10 +139,22 @@ impl Corrections {
 
     /// The exact repetitions of a first report that have corrections.
     pub(crate) fn retries_of(&self, record: &LedgerRecord) -> impl Iterator<Item = LeafIndex> {
-        let Stub { submitter, occurred_at, verdict, .. } = record.stub;
-        let copies = self.repetitions.get(&(submitter, occurred_at)).filter(|_| !verdict.has(Flag::S04));
-        let copies = copies.and_then(|copies| copies.get(&content(record))).into_iter().flatten();
-        copies.copied().filter(|copy| *copy > record.leaf)
+        self.corrected_copies(record)
+            .filter(|copy| *copy > record.leaf && !record.stub.verdict.has(Flag::S04))
+    }
+
+    /// Whether a record only repeats a report. If it lacks S04, that matters once the report is corrected,
+    /// because it still has the wrong values.
+    pub(crate) fn is_retry(&self, record: &LedgerRecord) -> bool {
+        let verdict = record.stub.verdict;
+        verdict.has(Flag::S04)
+            || verdict.has(Flag::S03) && self.corrected_copies(record).any(|copy| copy < record.leaf)
+    }
+
+    fn corrected_copies(&self, record: &LedgerRecord) -> impl Iterator<Item = LeafIndex> {
+        let Stub { submitter, occurred_at, .. } = record.stub;
+        let copies = self.repetitions.get(&(submitter, occurred_at));
+        copies.and_then(|copies| copies.get(&content(record))).into_iter().flatten().copied()
     }
 
     /// The submitters and stated times of those among some leaves that are corrected repetitions.

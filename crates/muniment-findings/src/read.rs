@@ -11,7 +11,7 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
 use muniment_core::v1::{Period, Question};
-use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, UnixMillis, Verdict};
+use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 
 pub use self::governance::NewerRules;
 pub(crate) use self::ledger::earliest_acceptance;
@@ -20,7 +20,7 @@ pub(crate) use self::period::{Sink, days};
 pub use self::source::{Basis, Directory, Source, Visit};
 use crate::DAY_MS;
 use crate::context::{Context, Counting, Needs};
-use crate::corrections::Corrections;
+use crate::corrections::{Corrections, REPEATED};
 use crate::follow_up::{self, FollowUp};
 use crate::grants::{DECISIONS, Grants};
 use crate::names::Bureaus;
@@ -189,7 +189,16 @@ impl<'a> Reader<'a> {
         })
     }
 
-    async fn supply(&mut self, Needs { grants, recounts, licences }: Needs) -> anyhow::Result<()> {
+    async fn supply(&mut self, needs: Needs) -> anyhow::Result<()> {
+        let Needs { grants, recounts, licences, catalogue } = needs;
+        if catalogue && self.context.catalogue_changes.is_empty() {
+            let mut add = |found: &LedgerRecord| {
+                self.context.catalogue_changes.insert(found.stub.accepted_at);
+                Ok(())
+            };
+            let changes = of_kinds(&[Kind::CatalogueUpdated, Kind::CatalogueWithdrawn]);
+            scan_until(self.source, changes, self.basis.end, &mut add).await?;
+        }
         self.context.licences =
             licences.read(self.source, &self.context.owners.today, self.basis.end).await?;
         if grants.is_empty() {
@@ -255,7 +264,7 @@ impl<'a> Reader<'a> {
         for (other, granted_at) in context.untotalled(grant) {
             let totals = context.row_totals.entry(other).or_default();
             let mut add = |found: &LedgerRecord| {
-                totals.add(found);
+                totals.add(found, &context.corrections);
                 Ok(())
             };
             is_permitted(scan_until(source, reports(other, granted_at), end, &mut add).await)?;
@@ -332,8 +341,7 @@ async fn read_corrections(
     };
     let basis = scan_until(source, question.clone(), end, &mut add).await?;
     if corrections.all().next().is_some() {
-        let repetitions =
-            Question { kinds: Vec::new(), flags_any: Verdict::NONE.with(Flag::S04).0, ..question.clone() };
+        let repetitions = Question { kinds: Vec::new(), flags_any: REPEATED.0, ..question.clone() };
         let mut add = |found: &LedgerRecord| {
             corrections.add_repetition(found);
             Ok(())

@@ -5,7 +5,7 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { readAnswerFile, toHex, verifyReceipt } from "../verifier";
 import type { AnswerVerifier, Leaf, Trust, VerifiedCheckpoint, VerifiedReceipt } from "../verifier";
 import { equal } from "../verifier/bytes";
-import { isRetry, repetitionKey } from "../verifier/corrections";
+import { isRetry, mayBeRetry, repetitionKey } from "../verifier/corrections";
 import { follow } from "../verifier/epochs";
 import { attempt } from "../verifier/failure";
 import { readRoster } from "../verifier/roster";
@@ -148,8 +148,9 @@ export class Package {
     this.official.add(leaf);
     this.followUps.add(leaf, this.records);
     const [row, key] = [rowOf(leaf, size, isMatch), repetitionKey(leaf)];
-    if (isRetry(leaf)) this.firstReports.get(key)?.retries.push(leaf.index);
-    else this.firstReports.set(key, row);
+    const first = mayBeRetry(leaf) && this.firstReports.get(key);
+    if (first) first.retries.push(leaf.index);
+    else if (!isRetry(leaf)) this.firstReports.set(key, row);
     this.records.set(leaf.index, row);
   }
 

@@ -41,6 +41,11 @@ export function isRetry({ stub }: Leaf): boolean {
   return flagCodes(stub.verdict).includes("S04");
 }
 
+/** Before rules version 4, the retry of a report with S03 got S03 again. */
+export function mayBeRetry(leaf: Leaf): boolean {
+  return isRetry(leaf) || flagCodes(leaf.stub.verdict).includes("S03");
+}
+
 /** A digest that is equal for a report and its retries. */
 export function repetitionKey({ index, stub: { submitter }, record }: Leaf): string {
   if (!record) return String(index);
@@ -70,7 +75,7 @@ export function correctionsAmong(leaves: readonly Leaf[]): Corrections {
     byTarget.set(target, (byTarget.get(target) ?? new Map<bigint, Leaf>()).set(leaf.index, leaf));
   }
   const retries = leaves
-    .filter((leaf) => byTarget.has(leaf.index) && isRetry(leaf))
+    .filter((leaf) => byTarget.has(leaf.index) && mayBeRetry(leaf))
     .map((leaf) => ({ index: leaf.index, key: repetitionKey(leaf) }));
   return (original) => {
     const direct = (target: bigint): Stated[] =>

@@ -6,8 +6,8 @@ use muniment_client::{Client, LedgerRecord};
 use muniment_core::terms::cited;
 use muniment_core::v1::Question;
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Flag, Hash, Kind, LeafIndex, UnixMillis, Verdict};
-use muniment_findings::repetition_key;
+use muniment_core::{BureauNumber, Hash, Kind, LeafIndex, UnixMillis};
+use muniment_findings::{REPEATED, repetition_key};
 use muniment_io::UsageError;
 
 use super::Options;
@@ -143,7 +143,7 @@ impl Selection {
         client: &Client,
         options: &Options<'_>,
     ) -> anyhow::Result<BTreeMap<(LeafIndex, BureauNumber), LeafIndex>> {
-        let question = Question { flags_any: Verdict::NONE.with(Flag::S04).0, ..Question::default() };
+        let question = Question { flags_any: REPEATED.0, ..Question::default() };
         let (mut answer, mut retries) = (options.ask(client, question).await?, BTreeMap::new());
         while let Some(page) = answer.next_page().await? {
             for found in page.records.iter().filter(|it| !self.leaves.contains_key(&it.leaf)) {

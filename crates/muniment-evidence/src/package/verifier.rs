@@ -15,8 +15,8 @@ use muniment_core::signatures::HeldSignatures;
 use muniment_core::trust::TrustFile;
 use muniment_core::v1::record::Body;
 use muniment_core::verify::{Outcome, Proven, ReceiptVerifier};
-use muniment_core::{Flag, Hash, LeafIndex, Stub, Suite, TreeSize};
-use muniment_findings::repetition_key;
+use muniment_core::{Hash, LeafIndex, Stub, Suite, TreeSize};
+use muniment_findings::{REPEATED, repetition_key};
 
 use super::bureaus::NAMING;
 use super::entry::Entry;
@@ -138,7 +138,7 @@ impl Package {
             checked.map_err(|fault| fault.in_file(Entry::Receipt(*leaf)))?;
             let first =
                 proven.record.as_ref().map(|it| *first_reports.entry(repetition_key(it)).or_insert(*leaf));
-            let repeats = first.filter(|first| first != leaf && proven.stub.verdict.has(Flag::S04));
+            let repeats = first.filter(|first| first != leaf && proven.stub.verdict.0 & REPEATED.0 != 0);
             self.add_record(&proven, matched.is_some(), repeats);
         }
         match matches.first_key_value() {

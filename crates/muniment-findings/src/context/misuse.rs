@@ -36,7 +36,7 @@ impl Context {
         // Neither the old licence's flags nor their absence hold for another one.
         view.remarks
             .extend((statement.side.is_none() && version.has_other_object).then_some(Remark::NotRechecked));
-        if statement.is_use && view.voice != Some(Voice::ThirdParty) && !found.stub.verdict.has(Flag::S04) {
+        if statement.is_use && view.voice != Some(Voice::ThirdParty) && !self.corrections.is_retry(found) {
             let about = |kind, side: usize, flags: u64| Finding {
                 leaf: found.leaf.0,
                 flags,
@@ -69,7 +69,7 @@ impl Context {
     }
 
     /// The flags that are about something which a corrected record does not state: another data set, another
-    /// licence, or the lack of a consent.
+    /// licence, the lack of a consent, or a time at which the catalogue may have differed.
     pub(super) fn outdated_flags(&self, found: &LedgerRecord, corrected: &Record) -> Verdict {
         let Some(stated) = &found.record else { return Verdict::NONE };
         match (flagged_use(found), &corrected.body) {
@@ -79,11 +79,21 @@ impl Context {
             (_, Some(Body::LicenceUsed(it))) if !it.consent_digest.is_empty() => {
                 Verdict::NONE.with(Flag::L02)
             }
-            _ if Statement::of(stated).map(|it| it.what) != Statement::of(corrected).map(|it| it.what) => {
+            _ if Statement::of(stated).map(|it| it.what) != Statement::of(corrected).map(|it| it.what)
+                || self.catalogue_changed_between(stated, corrected) =>
+            {
                 Verdict::NONE.with(Flag::A10)
             }
             _ => Verdict::NONE,
         }
+    }
+
+    /// Any data set's change counts, because the accused cannot read which one it was about.
+    fn catalogue_changed_between(&self, stated: &Record, corrected: &Record) -> bool {
+        let [one, other] = [stated, corrected].map(|it| it.occurred_at.unwrap_or_default());
+        let after = UnixMillis(one.from_ms.min(other.from_ms) + 1);
+        one != other
+            && self.catalogue_changes.range(after..).next().is_some_and(|at| *at < one.end().max(other.end()))
     }
 
     /// Takes from a view the claim that the issuer's other records contradict, such as a renewal that was

@@ -9,11 +9,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use muniment_client::LedgerRecord;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Leaf, Record};
-use muniment_core::{Flag, LeafIndex, UnixMillis, Verdict};
+use muniment_core::{LeafIndex, UnixMillis, Verdict};
 use muniment_ledger::rules::recheck;
 
 use super::Context;
 use super::version::readable;
+use crate::corrections::Corrections;
 use crate::grants::Cited;
 use crate::recount::Account;
 use crate::statement::Statement;
@@ -27,9 +28,9 @@ pub(crate) struct RowTotals(BTreeMap<(Account, LeafIndex), u64>);
 
 impl RowTotals {
     /// Reports must come in the order of their leaves.
-    pub(crate) fn add(&mut self, found: &LedgerRecord) {
+    pub(crate) fn add(&mut self, found: &LedgerRecord, corrections: &Corrections) {
         let stated = found.record.as_ref().and_then(Statement::of);
-        if let Some(it) = stated.filter(|it| it.is_served() && !found.stub.verdict.has(Flag::S04)) {
+        if let Some(it) = stated.filter(|it| it.is_served() && !corrections.is_retry(found)) {
             let account = (found.stub.submitter.0, it.side.unwrap_or_default());
             self.0.insert((account, found.leaf), self.before(account, found.leaf).saturating_add(it.rows));
         }

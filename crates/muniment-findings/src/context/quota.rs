@@ -47,7 +47,7 @@ impl Context {
     /// it says that the grantee or its processor got the rows.
     pub(crate) fn count(&mut self, found: &LedgerRecord, counting: &mut Counting) {
         let Some(stated) = &found.record else { return };
-        let Some(first) = Statement::of(stated).filter(|_| !found.stub.verdict.has(Flag::S04)) else {
+        let Some(first) = Statement::of(stated).filter(|_| !self.corrections.is_retry(found)) else {
             return;
         };
         let account = (found.stub.submitter.0, first.side.unwrap_or_default());

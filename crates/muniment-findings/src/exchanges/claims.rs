@@ -67,8 +67,8 @@ impl Claims {
                     self.claim(report, None).filter(|_| lacks_half(report) && !exchange.may_be_corrected),
                 );
             }
-            (status @ (Status::Matched | Status::Mismatched), [one, other])
-                if status == Status::Mismatched || is_late_by(one, other) || is_late_by(other, one) =>
+            (Status::Matched | Status::Mismatched, [one, other])
+                if one.contradicts(other) || is_late_by(one, other) || is_late_by(other, one) =>
             {
                 // Whether halves with other parties are compared depends on third records, which the accused
                 // may not see. So each makes a claim only if it would also make one alone.

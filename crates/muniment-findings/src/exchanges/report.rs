@@ -36,6 +36,9 @@ pub(crate) const FIELDS: [&str; 13] = [
     "digest",
 ];
 
+/// The first so many of [`FIELDS`] say what was asked for. The others say what was transferred.
+const ASKED_FIELDS: usize = 4;
+
 #[derive(Clone, PartialEq, prost::Message, serde::Serialize)]
 pub(crate) struct Corrected {
     #[prost(uint64, tag = "1")]
@@ -109,9 +112,9 @@ pub(crate) struct Report {
 }
 
 impl Report {
-    /// `None` unless the record is readable and reports a side. Ignores exact repetitions (S04).
+    /// `None` unless the record is readable and reports a side. Ignores retries.
     pub(crate) fn of(found: &LedgerRecord, view: &View, context: &Context) -> Option<Self> {
-        let record = found.record.as_ref().filter(|_| !found.stub.verdict.has(Flag::S04))?;
+        let record = found.record.as_ref().filter(|_| !context.corrections.is_retry(found))?;
         let (mut names, side, values) = stated(record.body.as_ref()?)?;
         let (current, (parties, _)) = (Statement::of(view.current(found)?)?, view.parties.as_ref()?);
         let is_misuse = |it: &&Finding| {
@@ -230,8 +233,22 @@ impl Report {
 
     /// Whether no field that both state differs.
     pub(crate) fn agrees_with(&self, other: &Self) -> bool {
+        self.agrees_on(&FIELDS, other)
+    }
+
+    /// Whether both cannot be true. A side whose call failed does not know what the other side got or sent: a
+    /// call that timed out may have been served.
+    pub(crate) fn contradicts(&self, other: &Self) -> bool {
+        !self.agrees_on(
+            if self.is_failed || other.is_failed { &FIELDS[..ASKED_FIELDS] } else { &FIELDS },
+            other,
+        )
+    }
+
+    /// `fields` must be a prefix of [`FIELDS`].
+    fn agrees_on(&self, fields: &[&str], other: &Self) -> bool {
         let may_differ = self.may_cite_another() && other.may_cite_another();
-        let values = FIELDS.into_iter().zip(self.values.iter().zip(&other.values));
+        let values = fields.iter().copied().zip(self.values.iter().zip(&other.values));
         let mut compared = values.filter(|(field, _)| *field != "authorisation" || !may_differ);
         self.party_keys() == other.party_keys()
             && compared.all(|(_, (a, b))| a == b || a.is_empty() || b.is_empty())

@@ -1,11 +1,13 @@
 //! What a correction does to a record's findings.
 
+use muniment_core::RulesVersion;
 use serde_json::json;
 
 use crate::NOW;
 use crate::invariants::Run as _;
+use crate::model::Model;
 use crate::samples::*;
-use crate::situations::{DECEMBER, THEN, granted};
+use crate::situations::{DECEMBER, THEN, granted, granted_in};
 
 const FACT: &str = "outside-grant by bozhou: established by its own record";
 const AWAY: &str = "outside-grant by bozhou: corrected away";
@@ -118,7 +120,7 @@ fn a_half_that_was_corrected_out_of_the_claimant_s_sight_is_not_missing() {
     let (mut model, grant) = granted(json!({}));
     model.add(HEFEI, &access("provider", "a", THEN, cites(grant)));
     let mistyped = model.add(BOZHOU, &access("consumer", "a", THEN, json!({"provider": "org:hefei-helth"})));
-    let claims = |model: &crate::model::Model| {
+    let claims = |model: &Model| {
         [HEFEI, AUDITOR]
             .map(|caller| model.reconcile(caller, &DECEMBER)["claims"].to_string().contains("\"bureau\":2"))
     };
@@ -254,4 +256,53 @@ fn an_amendment_neither_ends_nor_widens_what_a_migrated_grant_covered() {
         model.meaning(AUDITOR, leaf).contains(FACT)
     });
     assert_eq!(is_misuse, [false, true]);
+}
+
+#[test]
+fn a_time_that_is_corrected_to_before_a_withdrawal_ends_its_claim_for_every_reader() {
+    let [not_shared, withdrawal] = [
+        ("catalogue_updated", {
+            let entry = published(NOW, DATA_SET, HEALTH)["catalogue_published"].take();
+            json!({"entry": with(entry, json!({"version": 2, "share_class": "SHARE_CLASS_NOT_SHARED"}))})
+        }),
+        ("catalogue_withdrawn", json!({"data_set": DATA_SET})),
+    ];
+    for (kind, body) in [not_shared, withdrawal] {
+        let (mut model, grant) = granted(json!({}));
+        model.add(HEFEI, &record(kind, NOW, body));
+        let closed_at = model.now;
+        let leaf = model.add(BOZHOU, &access("consumer", "a", NOW + 60_000, cites(grant)));
+        let claims = |model: &Model| {
+            [AUDITOR, HEFEI, BOZHOU].map(|reader| model.meaning(reader, leaf).matches("withdrawn").count())
+        };
+        model.add(BOZHOU, &confidential(correction(NOW, leaf, "occurred_at", THEN)));
+        assert_eq!(claims(&model), [1; 3], "the claimant cannot read it");
+        for (at_ms, count) in [(closed_at, 1), (closed_at - 1, 0), (NOW + 70_000, 1)] {
+            model.add(BOZHOU, &correction(NOW, leaf, "occurred_at", at_ms));
+            assert_eq!(claims(&model), [count; 3], "{kind} at {closed_at}, used at {at_ms}");
+        }
+    }
+}
+
+#[test]
+fn one_correction_covers_every_copy_of_a_second_report() {
+    for rules in [RulesVersion::PARTIES, RulesVersion::FOLLOW_UP] {
+        for corrected in 0..2 {
+            let (mut model, grant) = granted_in(Model::under(rules, NOW), json!({"quota_rows": 10}));
+            model.exchange("a", &cites(grant));
+            model.add(HEFEI, &access("provider", "b", THEN + DAY, cites(grant)));
+            let wrong = with(cites(grant), json!({"purpose": "caer", "rows": 50}));
+            let mistyped = access("consumer", "a", THEN + DAY, wrong);
+            let copies = [0; 2].map(|_| model.add(BOZHOU, &mistyped));
+            for (field, value) in [("exchange", "b"), ("purpose", "care"), ("rows", "1")] {
+                model.add(BOZHOU, &correction(NOW, copies[corrected], field, value));
+            }
+            model.add(BOZHOU, &mistyped);
+            model.exchange("c", &cites(grant));
+            let mut standing = model.findings(AUDITOR, None);
+            standing.retain(|it| it["type"] != "form" && it["standing"] != "corrected_away");
+            assert!(standing.is_empty(), "version {rules}, copy {corrected}: {standing:?}");
+            assert_eq!(model.reconcile(AUDITOR, &DECEMBER)["counts"]["matched"], 3);
+        }
+    }
 }

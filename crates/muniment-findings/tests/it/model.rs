@@ -63,6 +63,7 @@ static FOUNDING: LazyLock<Founding> = LazyLock::new(|| {
 
 #[derive(Clone)]
 pub(crate) struct Model {
+    founding: Founding,
     replay: Replay,
     /// By leaf. A refused record leaves a gap.
     records: Vec<Option<LedgerRecord>>,
@@ -75,8 +76,14 @@ pub(crate) struct Model {
 impl Model {
     /// A ledger whose fourth bureau is a supervisor.
     pub(crate) fn new(now: u64) -> Self {
+        Self::under(RulesVersion::NEWEST, now)
+    }
+
+    pub(crate) fn under(rules: RulesVersion, now: u64) -> Self {
+        let founding = Founding { rules, ..FOUNDING.clone() };
         let mut model = Self {
-            replay: Replay::new(&FOUNDING.clone().into()),
+            replay: Replay::new(&founding.clone().into()),
+            founding,
             records: Vec::new(),
             now,
             later: Self::LATER_MS,
@@ -132,7 +139,7 @@ impl Model {
         let (kind, time, zero) = (record::kind(&record)?, record.occurred_at?, Hash([0; 32]));
         let mut stub = Stub {
             kind: kind.number(),
-            rules: RulesVersion::NEWEST,
+            rules: self.founding.rules,
             class: kind.row().class,
             historic: record.historic,
             confidential: record::is_confidential(&record),
@@ -244,7 +251,7 @@ impl Source for Caller<'_> {
     }
 
     fn directory(&self) -> BoxFuture<'_, anyhow::Result<Directory>> {
-        std::future::ready(Ok(Directory::Roster(Box::new(FOUNDING.clone().into())))).boxed()
+        std::future::ready(Ok(Directory::Roster(Box::new(self.model.founding.clone().into())))).boxed()
     }
 
     fn caller(&self) -> Option<BureauNumber> {

@@ -17,7 +17,10 @@ pub(crate) const DECEMBER: std::ops::Range<u64> = NOW - 19 * DAY..NOW + 12 * DAY
 
 /// A ledger with party lists and a data set, and a grant of it with these further terms.
 pub(crate) fn granted(more: Value) -> (Model, u64) {
-    let mut model = Model::new(NOW);
+    granted_in(Model::new(NOW), more)
+}
+
+pub(crate) fn granted_in(mut model: Model, more: Value) -> (Model, u64) {
     (1..).zip(DEPARTMENTS).for_each(|(bureau, name)| model.adopt(&party_list(NOW, bureau, 1, &[name])));
     model.add(HEFEI, &published(NOW, DATA_SET, HEALTH));
     let grant = model.add(HEFEI, &record("authorisation_granted", NOW, terms(more)));
@@ -289,4 +292,29 @@ fn a_migrated_grant_covers_earlier_uses_and_a_backdated_one_does_not() {
         model.meaning(AUDITOR, leaf)
     });
     assert_eq!(meanings, ["rechecked: no flag", "outside-grant by bozhou: established by its own record"]);
+}
+
+#[test]
+fn a_call_that_failed_for_one_side_contradicts_only_in_what_was_asked() {
+    let failed = json!({"outcome": "OUTCOME_FAILED", "rows": 0, "response_bytes": 167});
+    let served = json!({"rows": 5, "response_bytes": 900});
+    for (provided, consumed, claims) in [
+        (served.clone(), failed.clone(), 0),
+        (failed.clone(), served.clone(), 0),
+        (json!({"outcome": "OUTCOME_REFUSED"}), failed.clone(), 0),
+        (with(failed.clone(), json!({"response_bytes": 20})), failed.clone(), 0),
+        (served.clone(), with(failed.clone(), json!({"purpose": "tax"})), 2),
+        (served.clone(), json!({"outcome": "OUTCOME_REFUSED"}), 2),
+    ] {
+        let (mut model, grant) = granted(json!({}));
+        model.add(HEFEI, &access("provider", "a", THEN, with(cites(grant), provided.clone())));
+        model.add(BOZHOU, &access("consumer", "a", THEN, with(cites(grant), consumed.clone())));
+        let differs = model.findings(AUDITOR, None).into_iter().filter(|it| it["type"] == "differs");
+        assert_eq!(differs.count(), claims, "{provided} against {consumed}");
+        assert_eq!(
+            model.reconcile(AUDITOR, &DECEMBER)["counts"]["mismatched"],
+            1,
+            "the report still shows it"
+        );
+    }
 }
