@@ -217,7 +217,7 @@ impl Writer {
         };
         for (at, result) in missing.into_iter().zip(results) {
             outcomes[at] = match result {
-                Ok(Submitted { place: None, .. }) => Outcome::Present,
+                Ok(Submitted { duplicate: true, .. }) => Outcome::Present,
                 Ok(_) => Outcome::Written,
                 Err(error) if is_bad_record(&error) => Outcome::Rejected(error.to_string().into()),
                 Err(error) => return Err(ledger(error)),

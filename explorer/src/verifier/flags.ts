@@ -40,7 +40,10 @@ export interface Judged {
 
 /** The optional parts of a record on which some rules depend. A `clockedStream` is not the importer's. */
 type Stated = Readonly<
-  Record<"stream" | "importStream" | "clockedStream" | "certificate" | "authorisation" | "items" | "purpose", boolean>
+  Record<
+    "stream" | "importStream" | "clockedStream" | "certificate" | "authorisation" | "items" | "purpose",
+    boolean
+  >
 >;
 
 const NEWEST_RULES = 4;

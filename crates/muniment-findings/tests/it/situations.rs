@@ -318,3 +318,13 @@ fn a_call_that_failed_for_one_side_contradicts_only_in_what_was_asked() {
         );
     }
 }
+
+#[test]
+fn halves_that_differ_accuse_no_bureau_for_a_name_without_an_owner() {
+    let (mut model, _) = granted(json!({}));
+    model.add(HEFEI, &access("provider", "a", THEN, json!({"consumer": "org:shop"})));
+    model.add(BOZHOU, &access("consumer", "a", THEN, json!({"consumer": "org:shop", "rows": 2})));
+    let summary = model.summary();
+    let expected = "differs against no bureau: 1 claimed by hefei";
+    assert!(summary.iter().any(|line| line.starts_with(expected)), "{summary:?}");
+}

@@ -230,7 +230,7 @@ fn an_import_that_races_another_reads_back_the_outcome_of_its_rows() {
     // after them.
     let once = json(&race(&rows("overlap", 100..300), &rows("overlap", 0..250)).expect_code(0));
     assert_eq!([&once["appended"], &once["duplicates"], &once["doubled"]], [100, 150, 0], "{once}");
-    let grown = logs.write("log", &rows("overlap", 0..400));
+    let grown = logs.write("log", rows("overlap", 0..400));
     assert_eq!(json(&ended(&mut import(&own.config(), &grown)).expect_code(0))["appended"], 100);
     let once = json(&race(&rows("gap", 100..500), &rows("gap", 0..600)).expect_code(0));
     assert_eq!([&once["appended"], &once["duplicates"], &once["doubled"]], [200, 400, 0], "{once}");

@@ -73,7 +73,7 @@ fn x_road_halves_that_were_imported_under_different_ids_are_not_missing() {
     ledger.stop();
 }
 
-/// Hefei imports the producers' rows. Bozhou imports the clients', without 46 and with one changed.
+/// Hefei imports the producers' rows. Bozhou imports the clients', without 46 and with one that failed.
 fn check_x_road(rows: Vec<Value>) {
     let (mut clients, producers): (Vec<_>, Vec<_>) =
         rows.into_iter().partition(|row| row["securityServerType"] == "Client");
@@ -112,7 +112,7 @@ fn check_x_road(rows: Vec<Value>) {
         }
         let stderr = run(&ledger, context, "report reconcile").expect_code(0).stderr;
         assert!(stderr.contains("\n46 single reports make no claim yet"), "{stderr}");
-        assert!(stderr.contains("\ndiffers against no bureau: 1 claimed by hefei"), "{stderr}");
+        assert!(!stderr.contains("differs against"), "a served call can fail for its client: {stderr}");
     };
     check("auditor", true);
     assert_eq!(counts(&reconcile(&ledger, "hefei", "")), json!({"cannot_tell": all}));
