@@ -23,7 +23,8 @@ layout! {
     pub struct ExchangeSide {
         /// Its number in the order of arrival, from 0.
         pub number: u64,
-        /// The first 16 bytes of H("muniment/v1/exchange content" 00 ...) over the report.
+        /// The first 16 bytes of H("muniment/v1/exchange content" 00 ...) over the report. From rules
+        /// version 4, the last 8 are those of its row's digest instead.
         pub content: [u8; 16],
     }
 }
