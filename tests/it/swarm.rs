@@ -171,7 +171,7 @@ fn spilled_states_in_a_swarm_agree_with_one_in_memory() {
     for seed in seeds_or(FEW_SEEDS + 2) {
         let mut setup = if seed % 2 == 0 { Setup::honest(3) } else { Setup::purging(3) };
         // A segment must have room for the largest entry.
-        setup.limits.log_segment_bytes = setup.limits.log_segment_bytes.max(96 * 1024);
+        setup.limits.log_segment_bytes = setup.limits.log_segment_bytes.max(256 * 1024);
         let run = Scenario::swarm(Setup { spills: true, ..setup }).run(seed);
         report(&run);
         broken.extend(run.violations.first().map(|_| seed));
