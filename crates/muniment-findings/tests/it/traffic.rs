@@ -228,7 +228,8 @@ impl Traffic {
             ("purpose", "marketing".to_owned()),
             ("authorisation", grant.to_string()),
             ("authorisation", "see the letter".to_owned()),
-            ("occurred_at", time.to_string()),
+            // A running ledger refuses one number of milliseconds in ten as a bank card's.
+            ("occurred_at", muniment_io::utc(muniment_core::UnixMillis(time))),
             ("occurred_at", "2020-01-01T00:00:00Z".to_owned()),
             ("outcome", "refused".to_owned()),
             ("side", "consumer".to_owned()),

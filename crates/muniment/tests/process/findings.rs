@@ -37,6 +37,7 @@ impl Run for Running {
         let context = format!("{}{}", context(bureau), if is_proposal { "-admin" } else { "" });
         let ended = self.0.run_with(&context, &["record", "submit", "-", "-o", "json"], &record.to_string());
         assert!([0, 2, 6, 7].contains(&ended.code), "{record}: {}", ended.stderr);
+        assert!(!ended.stderr.contains("PERSONAL_DATA"), "the ledger in memory accepts {record}");
         (ended.code == 0).then(|| json(&ended)["leaf"].as_u64().unwrap())
     }
 
