@@ -9,6 +9,7 @@ mod version;
 use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_client::LedgerRecord;
+use muniment_core::limits::CLAIMED_TIME_MS;
 use muniment_core::v1::Record;
 use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, Nature, UnixMillis};
 use muniment_ledger::rules::Rechecked;
@@ -48,6 +49,8 @@ pub(crate) struct Needs {
     pub(crate) licences: WantedLicences,
     /// Whether they need the times of the catalogue's changes.
     pub(crate) catalogue: bool,
+    /// The earliest time at which a copy of one of the records may have been accepted and corrected.
+    pub(crate) copied_since: Option<UnixMillis>,
 }
 
 impl Context {
@@ -88,7 +91,11 @@ impl Context {
         needs.catalogue |=
             verdict.has(Flag::A10) && self.corrections.of(found).any(|it| it.new_start().is_some());
         needs.recounts.extend(statement.cited.filter(|_| self.may_exceed(found)));
-        !cited.is_empty()
+        let copied_since = verdict.has(Flag::S03).then(|| {
+            UnixMillis(found.stub.occurred_at.min(found.stub.accepted_at).0.saturating_sub(CLAIMED_TIME_MS))
+        });
+        needs.copied_since = needs.copied_since.into_iter().chain(copied_since).min();
+        !cited.is_empty() || copied_since.is_some()
     }
 
     /// A record's view. What it [needs](Self::needs) must have been supplied.

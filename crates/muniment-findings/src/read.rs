@@ -190,7 +190,7 @@ impl<'a> Reader<'a> {
     }
 
     async fn supply(&mut self, needs: Needs) -> anyhow::Result<()> {
-        let Needs { grants, recounts, licences, catalogue } = needs;
+        let Needs { grants, recounts, licences, catalogue, copied_since } = needs;
         if catalogue && self.context.catalogue_changes.is_empty() {
             let mut add = |found: &LedgerRecord| {
                 self.context.catalogue_changes.insert(found.stub.accepted_at);
@@ -201,6 +201,7 @@ impl<'a> Reader<'a> {
         }
         self.context.licences =
             licences.read(self.source, &self.context.owners.today, self.basis.end).await?;
+        self.read_corrections_since(copied_since).await?;
         if grants.is_empty() {
             return Ok(());
         }
@@ -219,14 +220,20 @@ impl<'a> Reader<'a> {
             .collect();
         // The grants may have corrections, and a recount needs those of all reports since.
         let granted = self.context.grants.known.values().flatten().map(|it| it.granted.stub.accepted_at);
-        let accepted = granted.min().and_then(from_day_of);
+        self.read_corrections_since(granted.min()).await?;
+        for (grant, granted_at) in recounts {
+            self.recount(grant, granted_at).await?;
+        }
+        Ok(())
+    }
+
+    /// Reads the corrections again, if those since a time are not all known.
+    async fn read_corrections_since(&mut self, since: Option<UnixMillis>) -> anyhow::Result<()> {
+        let accepted = since.and_then(from_day_of);
         if accepted.is_some_and(|it| Some(it.from_ms) < self.corrections.accepted.map(|it| it.from_ms)) {
             self.corrections.accepted = accepted;
             self.context.corrections =
                 read_corrections(self.source, &self.corrections, self.basis.end).await?.0;
-        }
-        for (grant, granted_at) in recounts {
-            self.recount(grant, granted_at).await?;
         }
         Ok(())
     }

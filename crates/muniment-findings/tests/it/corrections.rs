@@ -306,3 +306,17 @@ fn one_correction_covers_every_copy_of_a_second_report() {
         }
     }
 }
+
+#[test]
+fn a_retry_that_is_read_alone_follows_the_correction_of_a_copy_from_an_earlier_day() {
+    let (mut model, grant) = granted_in(Model::under(RulesVersion::PARTIES, NOW), json!({}));
+    model.exchange("a", &cites(grant));
+    let uncited = access("consumer", "a", THEN + DAY, json!({}));
+    let copy = model.add(BOZHOU, &uncited);
+    model.add(BOZHOU, &correction(NOW, copy, "authorisation", grant));
+    model.now += 3 * DAY;
+    let retry = model.add(BOZHOU, &uncited);
+    let view = model.view_alone(AUDITOR, retry);
+    assert!(!view.to_string().contains("outside_grant"), "{view}");
+    assert!(model.views(AUDITOR).contains(&view));
+}
