@@ -24,8 +24,9 @@ const IS_OTHER: &str = "MUNIMENT_IS_OTHER_PROCESS";
 
 /// Seeds that found bugs with purged logs. 349: a full member accepted part of what the leader sent, and got
 /// the rest only with the next write. 71: a member that had lost its log lost power after installing a
-/// snapshot, with no log after it yet, and hung at startup.
-const FOUND: [u64; 2] = [71, 349];
+/// snapshot, with no log after it yet, and hung at startup. 150: a member that had lost its log waited for
+/// each peer's refusal before it requested a new snapshot.
+const FOUND: [u64; 3] = [71, 150, 349];
 
 /// Seeds that found bugs with logs kept. 191: a member went on asking for a snapshot after its lost log had
 /// arrived. 276: a deposed leader was reported as leader of the next Raft term.

@@ -1,7 +1,6 @@
 //! Responds to the requests of peers.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
@@ -182,7 +181,7 @@ impl<R: Environment> Service<R> {
             && core.voting.votes()
             && !core.voting.refuses_term(vote.leader_id.term);
         if is_accepted && core.lifecycle.is_damaged() {
-            core.snapshots.log_is_gone.store(true, Ordering::Relaxed);
+            *core.snapshots.leader_snapshot.lock() = log_id.map(|log_id| LogIndex(log_id.index));
             return Ok(None);
         }
         let Some(log_id) = log_id.filter(|_| is_accepted) else {

@@ -5,7 +5,6 @@
 //! leadership, does not campaign, and signs nothing.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use muniment_core::checkpoint::Checkpoint;
@@ -192,8 +191,15 @@ async fn await_log<R: Environment>(
 ) -> Result<(), RepairError> {
     let (mut last, mut arrived_at) = (None, core.time.uptime.elapsed());
     let last_entry = || core.tail.last().map(|log_id| LogIndex(log_id.index));
-    let is_gone = || core.snapshots.log_is_gone.swap(false, Ordering::Relaxed);
-    while core.time.uptime.elapsed().saturating_sub(arrived_at) < LOG_SILENT_MAX && !is_gone() {
+    while core.time.uptime.elapsed().saturating_sub(arrived_at) < LOG_SILENT_MAX {
+        let offered = core.snapshots.leader_snapshot.lock().take();
+        if let Some(offered) = offered {
+            // The other members' snapshots are no newer, and finding that out takes seconds for each.
+            if offered < upto {
+                snapshot_server::request_snapshot(core).await;
+            }
+            break;
+        }
         let now = last_entry();
         if now >= Some(upto) {
             return Ok(());

@@ -57,7 +57,9 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         poll_rollback_check(&core).await;
         if core.lifecycle.is_rolled_back() {
             rejoin::try_rejoin(&core).await;
-            R::Runtime::sleep(POLL_INTERVAL).await;
+            if core.lifecycle.is_rolled_back() {
+                R::Runtime::sleep(POLL_INTERVAL).await;
+            }
             continue;
         }
         let members = core.membership.now();

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use muniment_core::{NodeId, TreeSize};
+use muniment_core::{LogIndex, NodeId, TreeSize};
 use muniment_store::ledger::LedgerFile;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, mpsc};
@@ -22,8 +21,9 @@ pub(crate) struct Snapshots {
     pub(crate) leases: SnapshotLeases,
     pub(crate) catch_up: CatchUp,
     pub(crate) suspects: Suspects,
-    /// Set if the leader's log no longer reaches back to this node's while this node's files await repair.
-    pub(crate) log_is_gone: Arc<AtomicBool>,
+    /// The last entry of the leader's snapshot, if the leader's log no longer reaches back to this node's
+    /// while this node's files await repair.
+    pub(crate) leader_snapshot: Arc<Mutex<Option<LogIndex>>>,
     /// The name of an offered state dump that is damaged.
     damaged: Arc<Mutex<Option<String>>>,
     repair: Arc<Mutex<Option<CatchUpProgress>>>,
@@ -40,7 +40,7 @@ impl Snapshots {
             leases,
             catch_up: CatchUp::new(fetches),
             suspects: Suspects::default(),
-            log_is_gone: Arc::default(),
+            leader_snapshot: Arc::default(),
             damaged: Arc::default(),
             repair: Arc::default(),
         }
