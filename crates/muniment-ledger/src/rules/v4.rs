@@ -12,14 +12,15 @@ pub(super) mod repeats;
 use muniment_core::founding::Founding;
 use muniment_core::terms::cited;
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Flag, LeafIndex, RulesVersion, v1};
+use muniment_core::{BureauNumber, Flag, LeafIndex, RulesVersion, Verdict, v1};
 
+use super::Rechecked;
 use super::v2::transfer::Transfer;
 use super::v3::V3;
 use crate::judge::{Candidate, Effects, Judgement, Rules};
 use crate::state::LedgerState;
 use crate::state::counted::{
-    COUNTED_MAX, CountedReport, CountedRing, CountedSide, RINGS, Ring, Sums, ring_for,
+    COUNTED_MAX, CountedReport, CountedRing, CountedSide, FLAGGED_RING, RINGS, Ring, Sums, ring_for,
 };
 use crate::state::entities::Authorisation;
 use crate::state::history::RowsUsed;
@@ -27,6 +28,8 @@ use crate::state::read_state::ReadState;
 use crate::state::stream::short_digest;
 
 const EXCHANGE: &[u8] = b"muniment/v1/counted\0";
+/// The flags from which a finding of misuse can follow.
+const MISUSE: Verdict = Rechecked::FLAGS.with(Flag::A09).with(Flag::A10);
 
 /// Rules version 4.
 #[derive(Clone, Debug)]
@@ -51,6 +54,11 @@ impl Rules for V4 {
             correct(state, candidate, corrected, &mut accepted.effects);
         } else if accepted.verdict.has(Flag::S04) {
             repeat(state, candidate, &mut accepted.effects);
+        } else if let Some(transfer) = Transfer::of(candidate.body)
+            && accepted.verdict.0 & MISUSE.0 != 0
+        {
+            let report = CountedReport { rows: 0, ..stated(state, candidate, LeafIndex(0), &transfer) };
+            keep(state, (candidate.submitter, FLAGGED_RING), report, &mut accepted.effects);
         }
         Ok(accepted)
     }
@@ -100,6 +108,7 @@ fn stated(
     CountedReport {
         leaf: candidate.leaf,
         side: CountedSide { grant, is_consumer: transfer.side == v1::Side::Consumer, exchange },
+        content: candidate.side.map(|side| side.content).unwrap_or_default(),
         is_delivery: matches!(candidate.body, Body::DataDelivered(_)),
         rows: transfer.rows,
         is_moved: false,
@@ -119,9 +128,7 @@ fn keep(state: &impl ReadState, ring: Ring, entry: CountedReport, effects: &mut 
 fn repeat(state: &LedgerState, candidate: &Candidate<'_>, effects: &mut Effects) -> Option<()> {
     let transfer = Transfer::of(candidate.body).filter(|it| it.rows > 0)?;
     let retry = stated(state, candidate, cited(candidate.record)?, &transfer);
-    let mut leaves = state.counted.leaves(candidate.submitter, retry.side, retry.is_delivery);
-    let is_of_first = candidate.side.is_some_and(|side| repeats::repeats_first(state, side));
-    let repeated = if is_of_first { leaves.next() } else { leaves.next_back() }?;
+    let repeated = state.counted.leaf(candidate.submitter, retry.content)?;
     let ((ring, _), _) = find(state, candidate.submitter, repeated)?;
     keep(state, ring, CountedReport { leads_to: Some((repeated, false)), ..retry }, effects);
     Some(())
@@ -195,7 +202,7 @@ fn correct(
     Some(())
 }
 
-/// A report and its key, in any of a bureau's rings.
+/// A report and its key, in any of a bureau's rings that count rows.
 fn find(state: &LedgerState, bureau: BureauNumber, leaf: LeafIndex) -> Option<((Ring, u64), &CountedReport)> {
     (0..RINGS).find_map(|ring| find_in(state, (bureau, ring), leaf))
 }

@@ -1,11 +1,11 @@
 //! Each bureau's last reports that took rows under a grant. Rules version 4 needs them to count an exchange
-//! once, and to follow a correction.
+//! once, to follow a correction, and to recognise a repetition that the shared window has forgotten.
 //!
 //! A bureau's reports are objects in rings of its own, so no other bureau can evict them. Reports of one row,
 //! and those without a quota, are most of all traffic. They have rings of their own, so that they do not
 //! displace the others.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use muniment_core::reader::Reader;
 use muniment_core::{BureauNumber, LeafIndex};
@@ -37,6 +37,8 @@ layout! {
         pub leaf: LeafIndex,
         /// What it reports.
         pub side: CountedSide,
+        /// The digest of its content as submitted, which flag S04 compares.
+        pub content: [u8; 16],
         /// Whether it is a delivery, and not an access.
         pub is_delivery: bool,
         /// Its rows, as last corrected.
@@ -69,8 +71,11 @@ layout! {
 /// A bureau, and which of its rings this is.
 pub type Ring = (BureauNumber, u8);
 
-/// How many rings a bureau has.
+/// How many rings of a bureau count rows.
 pub(crate) const RINGS: u8 = 4;
+
+/// The ring of the reports with a flag of misuse, whatever they cite. Its entries have no rows.
+pub(crate) const FLAGGED_RING: u8 = RINGS;
 
 /// The ring for a report. Reports under a grant without a quota are kept too, because it may get one.
 pub(crate) const fn ring_for(has_quota: bool, rows: u64) -> u8 {
@@ -85,12 +90,12 @@ pub(crate) const fn ring_for(has_quota: bool, rows: u64) -> u8 {
 /// The rows of an exchange's accesses, and those of its deliveries.
 pub(crate) type Sums = [u128; 2];
 
-/// An index of the rings by exchange. It is computed from them, not stored.
+/// An index of the rings by exchange and by content. It is computed from them, not stored.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CountedIndex {
     sums: BTreeMap<(BureauNumber, CountedSide), Sums>,
-    /// Each report with its `is_delivery` and its leaf.
-    reports: BTreeSet<(BureauNumber, CountedSide, bool, LeafIndex)>,
+    /// By content and ring. A ring has each content once, because a repetition leads to its first report.
+    leaves: BTreeMap<([u8; 16], Ring), LeafIndex>,
 }
 
 impl CountedIndex {
@@ -98,33 +103,25 @@ impl CountedIndex {
         self.sums.get(&(bureau, side)).copied().unwrap_or_default()
     }
 
-    /// A bureau's accesses or deliveries of an exchange, ascending.
-    pub(crate) fn leaves(
-        &self,
-        bureau: BureauNumber,
-        side: CountedSide,
-        is_delivery: bool,
-    ) -> impl DoubleEndedIterator<Item = LeafIndex> {
-        let key = |leaf| (bureau, side, is_delivery, LeafIndex(leaf));
-        self.reports.range(key(0)..=key(u64::MAX)).map(|(.., leaf)| *leaf)
+    /// A bureau's report with this content.
+    pub(crate) fn leaf(&self, bureau: BureauNumber, content: [u8; 16]) -> Option<LeafIndex> {
+        let key = |ring| (content, (bureau, ring));
+        self.leaves.range(key(0)..=key(FLAGGED_RING)).next().map(|(_, leaf)| *leaf)
     }
 
     /// Updates the index for an object that is about to be stored in `objects` under an encoded key.
     pub(crate) fn update(&mut self, objects: &Objects, key: &[u8], object: &Object) {
         let Some(added) = CountedReport::of(object) else { return };
-        let key @ ((bureau, _), _) = <(Ring, u64)>::take(&mut Reader::new(&key[1..]))
+        let key @ (ring @ (bureau, _), _) = <(Ring, u64)>::take(&mut Reader::new(&key[1..]))
             .expect("an object is stored under a key of its type");
         if let Some(replaced) = objects.get::<CountedReport>(&key) {
             self.change(bureau, replaced, u128::saturating_sub);
-            self.reports.remove(&(bureau, replaced.side, replaced.is_delivery, replaced.leaf));
+            if replaced.leads_to.is_none() {
+                self.leaves.remove(&(replaced.content, ring));
+            }
         }
         self.change(bureau, added, u128::saturating_add);
-        self.reports.extend(added.leads_to.is_none().then_some((
-            bureau,
-            added.side,
-            added.is_delivery,
-            added.leaf,
-        )));
+        self.leaves.extend(added.leads_to.is_none().then_some(((added.content, ring), added.leaf)));
     }
 
     fn change(&mut self, bureau: BureauNumber, report: &CountedReport, by: fn(u128, u128) -> u128) {

@@ -421,6 +421,7 @@ mod tests {
         check(&CountedReport {
             leaf: LeafIndex(3),
             side,
+            content: [5; 16],
             is_delivery: false,
             rows: 4,
             is_moved: true,

@@ -9,6 +9,7 @@ use muniment_ledger::state::counted::COUNTED_MAX;
 use muniment_ledger::state::history::RowsUsed;
 
 use crate::fixture::*;
+use crate::restore::without_exchange_sides;
 
 const GRANTOR: &str = "bureau:hefei";
 const GRANTEE: &str = "bureau:bozhou";
@@ -169,6 +170,27 @@ fn only_a_bureau_s_own_reports_displace_its_earlier_ones() {
     quota.restart();
     [oldest, next].into_iter().for_each(|leaf| _ = quota.correct(BOZHOU, leaf, "rows", "4"));
     assert_eq!(quota.used()[1] - flooded, 300 + 4, "the first correction has displaced the oldest");
+}
+
+#[test]
+fn a_retry_is_a_repetition_after_other_bureaus_have_filled_the_shared_window() {
+    for (rules, flags, used) in [(3, ["A09", "A01"], [120, 120]), (4, ["S04", "A01 S04"], [60, 6])] {
+        let mut quota = Quota::new(rules, 100, "");
+        let covered = quota.access(Side::Consumer, "a", 60);
+        let misuse = v1::AccessExecuted { authorisation: None, ..quota.access(Side::Consumer, "b", 0) };
+        let records = [covered, misuse].map(|it| quota.scene.record(BOZHOU, it));
+        quota.scene.submit(BOZHOU, &records);
+        let dump = without_exchange_sides(&quota.scene.dump());
+        quota.scene.ledger = restored_from(&quota.scene.founding, &dump).unwrap();
+        quota.scene.replay = None;
+        let retries = records.map(|record| match quota.scene.submit(BOZHOU, &[record]).remove(0) {
+            Outcome::Appended { leaf, verdict, .. } => (leaf, verdict.to_string()),
+            other => panic!("{other:?}"),
+        });
+        assert_eq!(([&*retries[0].1, &*retries[1].1], quota.used()[1]), (flags, used[0]));
+        quota.correct(BOZHOU, retries[0].0, "rows", "6");
+        assert_eq!(quota.used()[1], used[1]);
+    }
 }
 
 #[test]

@@ -10,6 +10,7 @@ type Object = (Vec<u8>, Vec<u8>);
 
 /// Bytes before the first bucket: title and ledger id.
 const HEADER: usize = 18 + 32;
+const SIDE: u8 = 0x41;
 
 /// The objects of a dump, bucket by bucket.
 fn buckets(dump: &[u8]) -> Vec<Vec<Object>> {
@@ -52,6 +53,13 @@ fn joined(header: &[u8], buckets: &[Vec<Object>]) -> Vec<u8> {
     dump
 }
 
+/// A dump whose window has lost its exchange sides, as after 2^20 further reports.
+pub(crate) fn without_exchange_sides(dump: &[u8]) -> Vec<u8> {
+    let mut buckets = buckets(dump);
+    buckets.iter_mut().for_each(|objects| objects.retain(|(key, _)| key[0] != SIDE));
+    joined(&dump[..HEADER], &buckets)
+}
+
 /// The bucket and position of each object with a key prefix.
 fn positions(buckets: &[Vec<Object>], prefix: u8) -> Vec<(usize, usize)> {
     let all = buckets.iter().enumerate().flat_map(|(bucket, objects)| {
@@ -86,7 +94,6 @@ fn objects_that_are_missing_doubled_moved_or_unknown_are_refused() {
     const HEAD: u8 = 0x01;
     const MEMBERS: u8 = 0x02;
     const REQUEST: u8 = 0x40;
-    const SIDE: u8 = 0x41;
     let remove = |prefix| {
         move |buckets: &mut Vec<Vec<Object>>| {
             let (bucket, position) = positions(buckets, prefix)[0];

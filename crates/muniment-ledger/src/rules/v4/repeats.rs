@@ -21,15 +21,20 @@ const HALF: usize = 8;
 
 /// Raises S04 for an exact repetition, and S03 for a report that differs from its side's first one, such as
 /// a success after a failed call. That is remembered too, so that its own retry is a repetition.
+///
+/// Any bureau can displace a report from the shared window, but not from its submitter's rings.
 pub(in crate::rules) fn judge(
     state: &LedgerState,
     candidate: &Candidate<'_>,
     side: SideReport,
     accepted: &mut Accepted,
 ) {
+    if state.counted.leaf(candidate.submitter, side.content).is_some() {
+        return accepted.verdict.raise(Flag::S04);
+    }
     let name = match state.exchanges().content(&side.name) {
         None => side.name,
-        Some(_) if repeats_first(state, side) => return accepted.verdict.raise(Flag::S04),
+        Some(first) if first[..HALF] == side.content[..HALF] => return accepted.verdict.raise(Flag::S04),
         Some(_) => {
             let name = later_name(state, side);
             if state.exchanges().content(&name).is_some() {
@@ -42,11 +47,6 @@ pub(in crate::rules) fn judge(
     let mut content = side.content;
     content[HALF..].copy_from_slice(&row_of(state, candidate));
     accepted.effects.side = Some(SideReport { name, content });
-}
-
-/// Whether a report has the content of its side's first one.
-pub(super) fn repeats_first(state: &LedgerState, side: SideReport) -> bool {
-    state.exchanges().content(&side.name).is_some_and(|first| first[..HALF] == side.content[..HALF])
 }
 
 /// Whether the ledger remembers a report that was made from the same row.
