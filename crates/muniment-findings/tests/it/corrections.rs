@@ -316,7 +316,5 @@ fn a_retry_that_is_read_alone_follows_the_correction_of_a_copy_from_an_earlier_d
     model.add(BOZHOU, &correction(NOW, copy, "authorisation", grant));
     model.now += 3 * DAY;
     let retry = model.add(BOZHOU, &uncited);
-    let view = model.view_alone(AUDITOR, retry);
-    assert!(!view.to_string().contains("outside_grant"), "{view}");
-    assert!(model.views(AUDITOR).contains(&view));
+    assert_eq!(model.meaning(AUDITOR, retry), "form by bozhou: no misuse");
 }

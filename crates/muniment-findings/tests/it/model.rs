@@ -176,14 +176,6 @@ impl Model {
         Some(leaf.0)
     }
 
-    /// `muniment record get`, which starts to read on the record's day.
-    pub(crate) fn view_alone(&self, caller: u32, leaf: u64) -> Value {
-        let source = self.caller(caller);
-        let found = block_on(source.get(LeafIndex(leaf))).unwrap();
-        let mut reader = block_on(Reader::open(&source, found.stub.accepted_at)).unwrap();
-        block_on(reader.views(&[found])).unwrap()[0].to_json(&reader.bureaus)
-    }
-
     pub(crate) fn findings_since(&self, caller: u32, bureau: Option<u32>, since_ms: u64) -> Vec<Value> {
         let (source, selection) =
             (self.caller(caller), Selection { bureau: bureau.map(BureauNumber), ..Selection::default() });

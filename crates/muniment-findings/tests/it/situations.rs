@@ -35,8 +35,8 @@ impl Model {
     /// What a bureau is told about a record.
     pub(crate) fn meaning(&self, caller: u32, leaf: u64) -> String {
         let source = self.caller(caller);
-        let mut reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
         let record = block_on(source.get(LeafIndex(leaf))).unwrap();
+        let mut reader = block_on(Reader::open(&source, record.stub.accepted_at)).unwrap();
         block_on(reader.views(&[record])).unwrap()[0].in_words(&reader.bureaus).join(" | ")
     }
 
