@@ -35,6 +35,10 @@ const FOUND: [u64; 3] = [71, 150, 349];
 /// peer remembered the larger one. 1529: a state dump filled a disk, and stopped the member.
 const FOUND_WITH_LOGS: [u64; 5] = [191, 276, 318, 1133, 1529];
 
+/// A seed that found a bug with spilled states: a member's files were newer than the leader's snapshot, and
+/// it never caught up.
+const FOUND_WITH_SPILLS: u64 = 79;
+
 const SEEDS: u64 = 24;
 /// Seeds of the sweeps of one special scenario. The soak part runs many more.
 const FEW_SEEDS: u64 = 6;
@@ -169,7 +173,7 @@ fn snapshot_installs_in_a_swarm_break_no_invariant() {
 #[test]
 fn spilled_states_in_a_swarm_agree_with_one_in_memory() {
     let (mut broken, mut rebuilt, mut flagged, mut caught_up) = (Vec::new(), 0, 0, 0);
-    for seed in seeds_or(FEW_SEEDS + 2) {
+    for seed in seeds_or(FEW_SEEDS + 2).chain((seeds().start == 0).then_some(FOUND_WITH_SPILLS)) {
         let mut setup = if seed % 2 == 0 { Setup::honest(3) } else { Setup::purging(3) };
         // A segment must have room for the largest entry.
         setup.limits.log_segment_bytes = setup.limits.log_segment_bytes.max(256 * 1024);

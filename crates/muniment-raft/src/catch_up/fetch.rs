@@ -269,6 +269,11 @@ async fn request_offer<R: Environment>(
         }
         R::Runtime::sleep(OFFER_RETRY_INTERVAL).await;
     }
+    // Only the leader's snapshot lets replication resume. It may be older than the files that this node has
+    // from another member.
+    if core.router.leader() == Some(from) {
+        snapshot_server::request_snapshot(core).await;
+    }
     Err("it offers no certified snapshot; if this persists, read its alarms and start the other members: a \
          new snapshot needs as many signatures as a checkpoint"
         .to_owned())
