@@ -35,8 +35,8 @@ const FOUND: [u64; 3] = [71, 150, 349];
 /// peer remembered the larger one. 1529: a state dump filled a disk, and stopped the member.
 const FOUND_WITH_LOGS: [u64; 5] = [191, 276, 318, 1133, 1529];
 
-/// A seed that found a bug with spilled states: a member's files were newer than the leader's snapshot, and
-/// it never caught up.
+/// A seed that found a bug with spilled states: a member's lease kept the leader's snapshot, which was older
+/// than its files, from being replaced.
 const FOUND_WITH_SPILLS: u64 = 79;
 
 const SEEDS: u64 = 24;

@@ -36,8 +36,9 @@ pub(crate) fn offer<R: Environment>(
     from_entry: LogIndex,
 ) -> Option<Bytes> {
     let manifest = core.current.manifest().ok()?;
-    // Grant no lease to a peer that cannot use the snapshot: it would keep a newer one from replacing it.
+    // A peer that cannot use the snapshot must have no lease: it would keep a newer one from replacing it.
     if manifest.position()?.log_index < from_entry || manifest.size() < held {
+        core.snapshots.leases.release(to);
         return None;
     }
     if manifest.dump_name().is_some_and(|name| core.snapshots.is_damaged(&name)) {
