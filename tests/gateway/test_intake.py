@@ -15,7 +15,20 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime, timedelta
 
-from harness import PATIENCE_S, ROOT, TOKEN, Bridge, Ledger, lines, now_ms, request, run, wait_until, with_clock
+from harness import (
+    PATIENCE_S,
+    PROVIDER,
+    ROOT,
+    TOKEN,
+    Bridge,
+    Ledger,
+    lines,
+    now_ms,
+    request,
+    run,
+    wait_until,
+    with_clock,
+)
 
 MIB = 1024 * 1024
 MAPPING = """
@@ -214,6 +227,15 @@ class Quotas(unittest.TestCase):
         ledger.import_log(log, bridge.home / "api.toml")
         found = [(int(it["authorisation"]["index"]), it["flags"]) for it in ledger.accesses()]
         self.assertEqual(found, [*2 * [(newer, [])], *4 * [(older, [])], (newer, ["A09"])])
+
+        # Rows from before a grant's first quota leave all of it to the later rows of the same body.
+        amended, sent = ledger.grant("user:ann", "http:a"), rows(3)
+        terms = {"grantor": PROVIDER, "grantee": "user:ann", "data_sets": ["http:a"], "valid": {"from_ms": 1}}
+        ledger.change("amended", amended, terms=terms | {"quota_rows": 2})
+        newest = ledger.grant("user:ann", "http:a", quota_rows=1)
+        bridge.deliver("api", lines(sent + rows(3)))
+        found = [(int(it["authorisation"]["index"]), it["flags"]) for it in ledger.accesses(newest)]
+        self.assertEqual(found, [*3 * [(amended, [])], (newest, []), *2 * [(amended, [])]])
 
 
 class Outages(Case):

@@ -176,6 +176,13 @@ impl Grants {
         Self { wanted: Some(wanted), ..Self::default() }
     }
 
+    /// Whether a report, as stated, falls under a quota of the grant that it cites.
+    pub(crate) fn is_under_quota(&self, found: &LedgerRecord) -> bool {
+        let grant = found.record.as_ref().and_then(cited);
+        let Cited::Open(history) = self.cited(grant, found.leaf) else { return false };
+        history.before(found.leaf).authorisation().is_under_quota(found.stub.occurred_at)
+    }
+
     /// Adds a record of [`DECISIONS`]. Records must come in the order of their leaves.
     pub(crate) fn add(&mut self, found: &LedgerRecord) {
         let LedgerRecord { leaf, stub, record, .. } = found;

@@ -271,7 +271,9 @@ impl<'a> Reader<'a> {
         for (other, granted_at) in context.untotalled(grant) {
             let totals = context.row_totals.entry(other).or_default();
             let mut add = |found: &LedgerRecord| {
-                totals.add(found, &context.corrections);
+                if context.grants.is_under_quota(found) {
+                    totals.add(found, &context.corrections);
+                }
                 Ok(())
             };
             is_permitted(scan_until(source, reports(other, granted_at), end, &mut add).await)?;

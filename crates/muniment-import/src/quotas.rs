@@ -62,7 +62,9 @@ impl Quotas {
             return false;
         };
         let total = total(chosen);
-        self.used.entry(chosen.leaf).or_default()[side] = total;
+        if chosen.is_counted {
+            self.used.entry(chosen.leaf).or_default()[side] = total;
+        }
         *citation = Some(Leaf { index: chosen.leaf.0 });
         position > 0
     }

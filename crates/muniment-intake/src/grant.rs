@@ -8,7 +8,7 @@ use muniment_core::limits::FUTURE_MS;
 use muniment_core::parties::Entry;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AuthorisationGranted, Record};
-use muniment_core::{LeafIndex, UnixMillis};
+use muniment_core::{LeafIndex, RulesVersion, UnixMillis};
 
 use crate::Import;
 use crate::error::RowFault;
@@ -62,6 +62,8 @@ pub struct Allowance {
     pub leaf: LeafIndex,
     /// Its quota at the row's time, or `u64::MAX` if it has none.
     pub rows: u64,
+    /// Whether the ledger counts the row there. From rules version 4, it counts none before the first quota.
+    pub is_counted: bool,
 }
 
 /// How well an authorisation fits a row, from worst to best.
@@ -222,14 +224,19 @@ impl Grant {
 
     /// The grants that cover a record, in the order of [`Self::cited_by`]. Empty if quotas cannot affect what
     /// a grantee's rows cite.
-    pub(crate) fn allowances(grants: &[Self], record: &Record) -> Vec<Allowance> {
+    pub(crate) fn allowances(grants: &[Self], record: &Record, rules: RulesVersion) -> Vec<Allowance> {
         let has_quota = |grant: &Self| grant.versions.iter().any(|terms| terms.quota_rows < u64::MAX);
         if grants.len() < 2 || !grants.iter().any(has_quota) {
             return Vec::new();
         }
         let allowance = |grant: &Self| {
             let covering = grant.fits(record).filter(|(fit, _)| *fit == Fit::Covered);
-            Some(Allowance { leaf: grant.leaf, rows: covering.map(|(_, terms)| terms.quota_rows).max()? })
+            let rows = covering.map(|(_, terms)| terms.quota_rows).max()?;
+            let began_ms = record.occurred_at.unwrap_or_default().from_ms;
+            let mut unlimited = grant.versions.iter().take_while(|terms| terms.quota_rows == u64::MAX);
+            let is_counted =
+                rules < RulesVersion::FOLLOW_UP || unlimited.all(|terms| terms.valid.end <= began_ms);
+            Some(Allowance { leaf: grant.leaf, rows, is_counted })
         };
         let citable = grants.iter().filter(|grant| grant.is_readable() && grant.is_citable_by(record));
         let mut citable: Vec<&Self> = citable.collect();

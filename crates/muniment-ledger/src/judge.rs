@@ -71,7 +71,6 @@ impl LedgerState {
         for (key, object) in objects {
             let is_bureau = Bureau::of(&object).is_some();
             Names::update(&mut self.names, &key, &object);
-            self.counted.update(&self.objects, &key, &object);
             let is_new = self.objects.put_encoded(&key, object);
             self.bureaus += usize::from(is_bureau && is_new);
         }

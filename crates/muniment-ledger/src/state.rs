@@ -37,7 +37,6 @@ use muniment_core::members::MemberList;
 use muniment_core::{BureauNumber, LeafIndex, LogIndex, RaftTerm, RulesVersion, Suite, TreeSize, UnixMillis};
 
 pub(crate) use self::cells::BUCKETS;
-use self::counted::CountedIndex;
 pub use self::encode::Sink;
 use self::entities::{AdmissionKey, Bureau, Head, Node};
 use self::exchanges::ExchangeWindow;
@@ -73,8 +72,6 @@ pub struct LedgerState {
     pub(crate) streams: Streams,
     /// An index of the bureaus and party lists in `objects`.
     pub(crate) names: Arc<Names>,
-    /// An index of the counted reports in `objects`.
-    pub(crate) counted: CountedIndex,
     /// The stored objects that the current record has read.
     loaded: Loaded,
 }
@@ -117,7 +114,6 @@ impl LedgerState {
             exchanges: ExchangeWindow::new(),
             streams: Streams::default(),
             names: Arc::new(names),
-            counted: CountedIndex::default(),
             loaded: Loaded::default(),
         }
     }

@@ -243,13 +243,13 @@ impl DecodedBatch {
 }
 
 impl VerifiedPart {
-    /// Its valid records.
-    pub(crate) fn records(&self) -> impl Iterator<Item = &v1::Record> {
+    /// Its valid records, with the sides that they report.
+    pub(crate) fn records(&self) -> impl Iterator<Item = (&v1::Record, Option<SideReport>)> + Clone {
         let records = match &self.0 {
             VerifiedContent::Admission(VerifiedAdmission { content: Ok(signed), .. }) => &signed.records[..],
             _ => &[],
         };
-        records.iter().filter_map(|record| Some(&record.content.as_ref().ok()?.record))
+        records.iter().filter_map(|record| record.content.as_ref().ok()).map(|it| (&it.record, it.side))
     }
 }
 

@@ -5,6 +5,7 @@
 //! there.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{BuildHasher as _, RandomState};
 
 use muniment_client::LedgerRecord;
 use muniment_core::v1::record::Body;
@@ -14,30 +15,42 @@ use muniment_ledger::rules::recheck;
 
 use super::Context;
 use super::version::readable;
-use crate::corrections::Corrections;
+use crate::corrections::{Corrections, with_corrections};
 use crate::grants::Cited;
 use crate::recount::Account;
-use crate::statement::Statement;
+use crate::statement::{Statement, folded_id};
 
 /// The most parallel grants of its data set with which one use is compared. The newest count.
 const COMPARED_MAX: usize = 16;
 
-/// The rows that each account has stated under one grant, up to each of its reports.
+/// The rows that each account has used under one grant, up to each of its reports.
 #[derive(Debug, Default)]
-pub(crate) struct RowTotals(BTreeMap<(Account, LeafIndex), u64>);
+pub(crate) struct RowTotals {
+    totals: BTreeMap<(Account, LeafIndex), u64>,
+    /// The most rows that a report of each exchange has, by a hash of its ID.
+    exchanges: BTreeMap<(Account, u64), u64>,
+    hasher: RandomState,
+}
 
 impl RowTotals {
-    /// Reports must come in the order of their leaves.
+    /// Reports must come in the order of their leaves. A correction can only free rows here, since one that
+    /// adds some is judged by its own grant's recount.
     pub(crate) fn add(&mut self, found: &LedgerRecord, corrections: &Corrections) {
-        let stated = found.record.as_ref().and_then(Statement::of);
-        if let Some(it) = stated.filter(|it| it.is_served() && !corrections.is_retry(found)) {
+        let corrected = with_corrections(found, corrections.of(found));
+        let versions = [&found.record, &corrected].map(|it| it.as_ref().and_then(Statement::of));
+        let [Some(stated), Some(it)] = versions else { return };
+        if stated.is_served() && it.is_served() && it.cited == stated.cited && !corrections.is_retry(found) {
             let account = (found.stub.submitter.0, it.side.unwrap_or_default());
-            self.0.insert((account, found.leaf), self.before(account, found.leaf).saturating_add(it.rows));
+            let exchange = self.hasher.hash_one(folded_id(it.exchange));
+            let counted = self.exchanges.entry((account, exchange)).or_default();
+            let added = it.rows.min(stated.rows).saturating_sub(*counted);
+            *counted += added;
+            self.totals.insert((account, found.leaf), self.before(account, found.leaf).saturating_add(added));
         }
     }
 
     fn before(&self, account: Account, leaf: LeafIndex) -> u64 {
-        self.0.range((account, LeafIndex(0))..(account, leaf)).next_back().map_or(0, |(_, total)| *total)
+        self.totals.range((account, LeafIndex(0))..(account, leaf)).next_back().map_or(0, |(_, total)| *total)
     }
 }
 
@@ -90,17 +103,25 @@ impl Context {
         covering.collect()
     }
 
-    /// Adds a report with so many rows. Returns how many of the account's rows so far would have fitted into
-    /// parallel grants.
-    pub(super) fn room_elsewhere(
+    /// Adds a report, by the version that parallel grants cover best. Returns how many of the account's rows
+    /// so far would have fitted into them.
+    pub(super) fn room_elsewhere<'a>(
         &mut self,
-        (found, stated): (&LedgerRecord, &Record),
-        (account, rows): (Account, u64),
+        found: &LedgerRecord,
+        versions: impl Iterator<Item = &'a Record>,
+        account: Account,
         movable: &mut Movable,
     ) -> u64 {
-        let covering = self.covering(found, stated, None);
-        movable.rows = movable.rows.saturating_add(if covering.is_empty() { 0 } else { rows });
-        movable.quotas.extend(covering);
+        let mut rows = 0;
+        for version in versions {
+            let covering = self.covering(found, version, None);
+            if !covering.is_empty() && self.grants.is_under_quota(found) {
+                rows =
+                    Statement::of(version).filter(Statement::is_served).map_or(rows, |it| it.rows.max(rows));
+            }
+            movable.quotas.extend(covering);
+        }
+        movable.rows = movable.rows.saturating_add(rows);
         let unused = movable.quotas.iter().map(|(grant, quota)| {
             quota.saturating_sub(self.row_totals.get(grant).map_or(0, |it| it.before(account, found.leaf)))
         });

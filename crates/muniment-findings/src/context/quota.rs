@@ -50,21 +50,17 @@ impl Context {
         let Some(first) = Statement::of(stated).filter(|_| !self.corrections.is_retry(found)) else {
             return;
         };
-        let account = (found.stub.submitter.0, first.side.unwrap_or_default());
-        let rows = if first.is_served() { first.rows } else { 0 };
-        let room = self.room_elsewhere(
-            (found, stated),
-            (account, rows),
-            counting.movable.entry(account).or_default(),
-        );
-        let Cited::Open(history) = self.grants.cited(cited(stated), found.leaf) else { return };
-        let (grant, names) = (history.before(found.leaf), self.owners.names_at(found.leaf));
         let mut versions = vec![(stated.clone(), (found.leaf, found.stub.accepted_at))];
         for correction in self.corrections.of(found) {
             let record = correction.applied_to(found, &versions[versions.len() - 1].0);
             versions.extend(record.map(|record| (record, (correction.leaf, correction.accepted_at))));
             counting.hidden_by.extend(correction.is_hidden.then_some(found.stub.submitter.0));
         }
+        let account = (found.stub.submitter.0, first.side.unwrap_or_default());
+        let citing = versions.iter().map(|(record, _)| record).filter(|it| cited(it) == cited(stated));
+        let room = self.room_elsewhere(found, citing, account, counting.movable.entry(account).or_default());
+        let Cited::Open(history) = self.grants.cited(cited(stated), found.leaf) else { return };
+        let (grant, names) = (history.before(found.leaf), self.owners.names_at(found.leaf));
         for (record, recorded @ (since, _)) in &versions {
             let Some(it) = Statement::of(record) else { continue };
             let rules = recheck(Some(&grant), names, found.leaf, &found.stub, record);

@@ -162,7 +162,7 @@ fn another_bureau_s_correction_of_a_time_changes_no_report() {
 
 #[test]
 fn flags_that_depend_on_the_quota_are_not_rechecked() {
-    let (mut model, grant) = granted(json!({}));
+    let (mut model, grant) = granted(json!({"quota_rows": 100}));
     model.add(BOZHOU, &access("consumer", "a", THEN, with(cites(grant), json!({"rows": 8}))));
     let widened = json!({"effective_ms": THEN, "terms": terms(json!({"purposes": ["audit", "care"], "quota_rows": 10}))});
     model.add(HEFEI, &record("authorisation_amended", NOW, with(cites(grant), widened)));

@@ -8,7 +8,7 @@ use crate::model::Model;
 use crate::samples::*;
 use crate::situations::{THEN, granted};
 
-fn grant(model: &mut Model, more: Value) -> u64 {
+pub(crate) fn grant(model: &mut Model, more: Value) -> u64 {
     model.add(HEFEI, &record("authorisation_granted", NOW, terms(more)))
 }
 
@@ -50,6 +50,21 @@ fn rows_exceed_a_quota_only_if_they_fit_into_no_parallel_grant() {
             assert_eq!(model.findings(reader, Some(BOZHOU)).len(), 2 * facts, "{uses:?}");
         }
     }
+}
+
+#[test]
+fn a_parallel_grant_has_room_by_its_corrected_rows_and_counts_an_exchange_once() {
+    let (mut model, older) = granted(json!({"quota_rows": 10}));
+    let newer = grant(&mut model, json!({"quota_rows": 10}));
+    let rows = |grant, rows: u64| with(cites(grant), json!({"rows": rows}));
+    let mistyped = model.add(HEFEI, &access("provider", "a", THEN, rows(older, 9)));
+    model.add(HEFEI, &correction(NOW, mistyped, "rows", 4));
+    let delivered = json!({"exchange": "a", "provider": HEALTH, "consumer": CLINIC, "data_set": DATA_SET});
+    model.add(HEFEI, &record("data_delivered", THEN, with(rows(older, 4), delivered)));
+    let [within, beyond] = [("b", 16), ("c", 1)]
+        .map(|(id, count)| model.add(HEFEI, &access("provider", id, THEN, rows(newer, count))));
+    assert_eq!(model.meaning(AUDITOR, within), "A09 not confirmed by recount");
+    assert!(model.meaning(AUDITOR, beyond).starts_with("over-quota against bozhou"));
 }
 
 #[test]

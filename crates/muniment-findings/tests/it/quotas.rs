@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::NOW;
+use crate::parallel::grant;
 use crate::samples::*;
 use crate::situations::{THEN, granted};
 
@@ -105,5 +106,22 @@ fn rows_that_a_correction_brings_under_a_quota_are_counted_or_remarked() {
         let right = json!({"provider": HEALTH, "outcome": "succeeded", "authorisation": grant.to_string()});
         model.add(BOZHOU, &correction(NOW, leaf, field, right[field].as_str().unwrap()));
         assert!(model.meaning(AUDITOR, leaf).contains(expected), "{}", model.meaning(AUDITOR, leaf));
+    }
+}
+
+#[test]
+fn uses_before_the_first_quota_count_in_no_recount() {
+    for has_parallel in [false, true] {
+        let (mut model, amended) = granted(json!({}));
+        model.exchange("a", &rows(amended, 50));
+        let limited = json!({"effective_ms": NOW, "terms": terms(json!({"quota_rows": 10}))});
+        model.add(HEFEI, &record("authorisation_amended", NOW, with(cites(amended), limited)));
+        let (cited, room) =
+            if has_parallel { (grant(&mut model, json!({"quota_rows": 5})), 15) } else { (amended, 10) };
+        let leaf = model.add(BOZHOU, &access("consumer", "b", NOW + 1_000, rows(cited, 1)));
+        for (count, meaning) in [(room, ""), (room + 1, FACT)] {
+            model.add(BOZHOU, &correction(NOW, leaf, "rows", count));
+            assert_eq!(model.meaning(AUDITOR, leaf), meaning, "{count} rows");
+        }
     }
 }

@@ -382,7 +382,7 @@ impl Source {
                 let (grants, cited) = found.ok_or(RowFault::NoGrant)?;
                 let (fit, leaf) = cited?;
                 notes.is_covered = fit >= Fit::Backdated;
-                notes.allowances = Grant::allowances(grants, record);
+                notes.allowances = Grant::allowances(grants, record, import.rules);
                 set(record, leaf);
             }
             Slot::Leaf(set) => set(record, LeafIndex(number(value)?)),

@@ -133,7 +133,8 @@ pub fn recheck(
     }
     Rechecked {
         verdict: Verdict(accepted.verdict.0 & Rechecked::FLAGS.0),
-        takes_rows: accepted.effects.objects.iter().any(|(_, object)| RowsUsed::of(object).is_some()),
+        takes_rows: grant.is_some_and(|it| it.authorisation().is_under_quota(candidate.occurred.from))
+            && accepted.effects.objects.iter().any(|(_, object)| RowsUsed::of(object).is_some()),
     }
 }
 

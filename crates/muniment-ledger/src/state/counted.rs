@@ -1,25 +1,34 @@
-//! Each bureau's last reports that took rows under a grant. Rules version 4 needs them to count an exchange
-//! once, to follow a correction, and to recognise a repetition that the shared window has forgotten.
+//! What rules version 4 keeps of the reports under a quota, and of those with a flag of misuse.
 //!
-//! A bureau's reports are objects in rings of its own, so no other bureau can evict them. Reports of one row,
-//! and those without a quota, are most of all traffic. They have rings of their own, so that they do not
-//! displace the others.
+//! A retry, a delivery or a correction may come after any number of other records. If the first report were
+//! forgotten by then, an honest bureau could be flagged. So these objects are never removed.
 
-use std::collections::BTreeMap;
+use muniment_core::{LeafIndex, Suite, UnixMillis};
 
-use muniment_core::reader::Reader;
-use muniment_core::{BureauNumber, LeafIndex};
+use super::entities::Authorisation;
+use super::layout::layout;
+use super::stream::short_digest;
 
-use super::layout::{Layout as _, layout};
-use super::object::{Entity as _, Object};
-use super::objects::Objects;
+const EXCHANGE: &[u8] = b"muniment/v1/counted\0";
 
-/// How many reports one ring holds.
-pub const COUNTED_MAX: u64 = 16_384;
+impl Authorisation {
+    /// The claimed time from which uses count against a quota, if it ever had one. Nobody could know an
+    /// amendment before it was recorded.
+    pub(crate) fn quota_start(&self) -> Option<UnixMillis> {
+        let (position, first) = self.versions.iter().enumerate().find(|(_, it)| it.quota_rows > 0)?;
+        Some(if position == 0 { UnixMillis(0) } else { first.effective.max(first.accepted_at) })
+    }
+
+    /// Whether a use that began at this time counts against a quota.
+    #[must_use]
+    pub fn is_under_quota(&self, began: UnixMillis) -> bool {
+        self.quota_start().is_some_and(|start| start <= began)
+    }
+}
 
 layout! {
     /// One side of an exchange under one grant.
-    #[derive(Copy, PartialOrd, Ord)]
+    #[derive(Copy)]
     pub struct CountedSide {
         /// The leaf of the grant.
         pub grant: LeafIndex,
@@ -30,15 +39,25 @@ layout! {
     }
 }
 
+impl CountedSide {
+    pub(crate) fn new(suite: Suite, grant: LeafIndex, is_consumer: bool, exchange: &str) -> Self {
+        Self { grant, is_consumer, exchange: short_digest(&suite.hash(&[EXCHANGE, exchange.as_bytes()])) }
+    }
+}
+
 layout! {
-    /// A report in a bureau's ring.
-    pub struct CountedReport {
+    /// A bureau's first report with some content.
+    pub struct FirstReport {
         /// Its leaf.
         pub leaf: LeafIndex,
+    }
+}
+
+layout! {
+    /// A report under a quota.
+    pub struct CountedReport {
         /// What it reports.
         pub side: CountedSide,
-        /// The digest of its content as submitted, which flag S04 compares.
-        pub content: [u8; 16],
         /// Whether it is a delivery, and not an access.
         pub is_delivery: bool,
         /// Its rows, as last corrected.
@@ -47,90 +66,40 @@ layout! {
         pub is_moved: bool,
         /// Whether the call was neither refused nor failed, as last corrected.
         pub is_served: bool,
-        /// If this entry only leads to an earlier report: that report, and whether this is a correction of
-        /// its rows, and not a retry.
-        pub leads_to: Option<(LeafIndex, bool)>,
     }
 }
 
 impl CountedReport {
     /// The rows that it adds to its exchange.
     pub(crate) const fn counted(&self) -> u64 {
-        if self.is_moved || !self.is_served || self.leads_to.is_some() { 0 } else { self.rows }
+        if self.is_moved || !self.is_served { 0 } else { self.rows }
     }
 }
 
 layout! {
-    /// The position of a ring.
-    pub struct CountedRing {
-        /// How many reports it has ever had. Each is at its number modulo [`COUNTED_MAX`].
-        pub reports: u64,
+    /// A record through which a counted report can be corrected.
+    pub struct CountedLink {
+        /// The report's leaf.
+        pub report: LeafIndex,
+        /// Whether the record is a correction of the report's rows, and not its retry.
+        pub is_correction: bool,
     }
 }
 
-/// A bureau, and which of its rings this is.
-pub type Ring = (BureauNumber, u8);
-
-/// How many rings of a bureau count rows.
-pub(crate) const RINGS: u8 = 4;
-
-/// The ring of the reports with a flag of misuse, whatever they cite. Its entries have no rows.
-pub(crate) const FLAGGED_RING: u8 = RINGS;
-
-/// The ring for a report. Reports under a grant without a quota are kept too, because it may get one.
-pub(crate) const fn ring_for(has_quota: bool, rows: u64) -> u8 {
-    match (has_quota, rows) {
-        (true, 1) => 1,
-        (true, _) => 0,
-        (false, 1) => 3,
-        (false, _) => 2,
+layout! {
+    /// The rows that a bureau has reported for its side of an exchange.
+    #[derive(Default)]
+    pub struct ExchangeRows {
+        /// In its accesses.
+        pub accessed: u128,
+        /// In its deliveries.
+        pub delivered: u128,
     }
 }
 
-/// The rows of an exchange's accesses, and those of its deliveries.
-pub(crate) type Sums = [u128; 2];
-
-/// An index of the rings by exchange and by content. It is computed from them, not stored.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct CountedIndex {
-    sums: BTreeMap<(BureauNumber, CountedSide), Sums>,
-    /// By content and ring. A ring has each content once, because a repetition leads to its first report.
-    leaves: BTreeMap<([u8; 16], Ring), LeafIndex>,
-}
-
-impl CountedIndex {
-    pub(crate) fn sums(&self, bureau: BureauNumber, side: CountedSide) -> Sums {
-        self.sums.get(&(bureau, side)).copied().unwrap_or_default()
-    }
-
-    /// A bureau's report with this content.
-    pub(crate) fn leaf(&self, bureau: BureauNumber, content: [u8; 16]) -> Option<LeafIndex> {
-        let key = |ring| (content, (bureau, ring));
-        self.leaves.range(key(0)..=key(FLAGGED_RING)).next().map(|(_, leaf)| *leaf)
-    }
-
-    /// Updates the index for an object that is about to be stored in `objects` under an encoded key.
-    pub(crate) fn update(&mut self, objects: &Objects, key: &[u8], object: &Object) {
-        let Some(added) = CountedReport::of(object) else { return };
-        let key @ (ring @ (bureau, _), _) = <(Ring, u64)>::take(&mut Reader::new(&key[1..]))
-            .expect("an object is stored under a key of its type");
-        if let Some(replaced) = objects.get::<CountedReport>(&key) {
-            self.change(bureau, replaced, u128::saturating_sub);
-            if replaced.leads_to.is_none() {
-                self.leaves.remove(&(replaced.content, ring));
-            }
-        }
-        self.change(bureau, added, u128::saturating_add);
-        self.leaves.extend(added.leads_to.is_none().then_some(((added.content, ring), added.leaf)));
-    }
-
-    fn change(&mut self, bureau: BureauNumber, report: &CountedReport, by: fn(u128, u128) -> u128) {
-        let (mut sums, at) = (self.sums(bureau, report.side), usize::from(report.is_delivery));
-        sums[at] = by(sums[at], report.counted().into());
-        if sums == Sums::default() {
-            self.sums.remove(&(bureau, report.side));
-        } else {
-            self.sums.insert((bureau, report.side), sums);
-        }
+impl ExchangeRows {
+    /// An access and its delivery are the same rows.
+    pub(crate) fn counted(&self) -> u128 {
+        self.accessed.max(self.delivered)
     }
 }

@@ -12,7 +12,6 @@ use thiserror::Error;
 
 use super::LedgerState;
 use super::cells::{BUCKETS, bucket_of};
-use super::counted::CountedIndex;
 use super::encode::{DUMP_TITLE, Digest};
 use super::entities::{AdmissionKey, Bureau, Head};
 use super::exchanges::{EXCHANGE_SIDES_MAX, ExchangeSide, ExchangeWindow, SideName, SideReport};
@@ -114,7 +113,6 @@ struct Collected {
     sides: Vec<(SideName, ExchangeSide)>,
     streams: Streams,
     names: Arc<Names>,
-    counted: CountedIndex,
 }
 
 impl LedgerState {
@@ -228,7 +226,6 @@ impl Collected {
             sides: Vec::new(),
             streams: Streams::default(),
             names: Arc::default(),
-            counted: CountedIndex::default(),
         }
     }
 
@@ -262,7 +259,6 @@ impl Collected {
                     self.streams.update(read(key, 1).map_err(layout)?, None, stream);
                 }
                 Names::update(&mut self.names, key, &object);
-                self.counted.update(&self.objects, key, &object);
                 self.objects.put_encoded(key, object);
                 self.objects.make_room(None)?;
             }
@@ -323,7 +319,6 @@ impl Collected {
             exchanges,
             streams: self.streams,
             names: self.names,
-            counted: self.counted,
         })
     }
 }

@@ -139,6 +139,16 @@ macro_rules! integer_layout {
 
 integer_layout! { u8, u8; u16, u16; u32, u32; u64, u64; }
 
+impl Layout for u128 {
+    fn put(&self, out: &mut Vec<u8>) {
+        self.to_be_bytes().put(out);
+    }
+
+    fn take(reader: &mut Reader<'_>) -> Result<Self, LayoutError> {
+        Layout::take(reader).map(Self::from_be_bytes)
+    }
+}
+
 macro_rules! newtype_layout {
     ($($type:ident)+) => {
         $(impl Layout for $type {

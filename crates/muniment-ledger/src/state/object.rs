@@ -4,7 +4,7 @@ use muniment_core::reader::Reader;
 use muniment_core::{BureauNumber, LeafIndex, NodeId, UnixMillis};
 
 use super::changes::Changes;
-use super::counted::{CountedReport, CountedRing, Ring};
+use super::counted::{CountedLink, CountedReport, CountedSide, ExchangeRows, FirstReport};
 use super::entities::{
     AdmissionKey, Adopted, Application, Approval, Authorisation, Bureau, CatalogueEntry, Certificate,
     Dispute, Licence, Matter, Node, Objection, Proposal,
@@ -172,10 +172,14 @@ entities! {
     0x1b resident StreamClock(StreamClock): StreamName,
     /// By the bureau that owns its names.
     0x1c resident PartyList(PartyList): BureauNumber,
-    /// By ring.
-    0x1d resident CountedRing(CountedRing): Ring,
-    /// By ring and position.
-    0x1e resident CountedReport(CountedReport): (Ring, u64),
+    /// By submitter and the digest of its content.
+    0x1d stored FirstReport(FirstReport): (BureauNumber, [u8; 16]),
+    /// By submitter and leaf.
+    0x1e stored CountedReport(CountedReport): (BureauNumber, LeafIndex),
+    /// By submitter and leaf.
+    0x1f stored CountedLink(CountedLink): (BureauNumber, LeafIndex),
+    /// By submitter and side.
+    0x20 stored ExchangeRows(ExchangeRows): (BureauNumber, CountedSide),
 }
 
 /// Declares a type of object over a shared layout.
@@ -416,17 +420,9 @@ mod tests {
         check(&RequestKey { submitter: BureauNumber(1), request_id: RequestId([2; 16]), content: 1 });
         check(&Request { first_leaf: LeafIndex(1), count: 2, digest: [3; 16], absent: vec![1] });
         check(&ExchangeSide { number: 1, content: [2; 16] });
-        let side =
-            crate::state::counted::CountedSide { grant: LeafIndex(1), is_consumer: true, exchange: [2; 16] };
-        check(&CountedReport {
-            leaf: LeafIndex(3),
-            side,
-            content: [5; 16],
-            is_delivery: false,
-            rows: 4,
-            is_moved: true,
-            is_served: true,
-            leads_to: Some((LeafIndex(2), true)),
-        });
+        let side = CountedSide { grant: LeafIndex(1), is_consumer: true, exchange: [2; 16] };
+        check(&CountedReport { side, is_delivery: false, rows: 4, is_moved: true, is_served: true });
+        check(&CountedLink { report: LeafIndex(2), is_correction: true });
+        check(&ExchangeRows { accessed: 1 << 64, delivered: 2 });
     }
 }

@@ -3,30 +3,41 @@
 //! It only fills the cache. A key that it misses, because the state decides which one a record needs, is read
 //! when it is needed.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use muniment_core::terms::cited;
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, LeafIndex, v1};
+use muniment_core::{BureauNumber, LeafIndex, RulesVersion, v1};
 
 use super::LedgerState;
-use super::base::GENERATION_BYTES;
+use super::base::{Base, GENERATION_BYTES};
 use super::cells::CellId;
+use super::counted::{CountedSide, ExchangeRows, FirstReport};
 use super::entities::{Authorisation, CatalogueEntry, Certificate, Licence};
+use super::exchanges::SideReport;
 use super::history::{LicenceHistory, RowsUsed};
-use super::object::{encode_key, memory_bytes};
+use super::object::{Entity as _, Object, encode_key, memory_bytes};
 use super::read_state::ReadState as _;
 
 /// An encoded key, and one that is needed only if the first has an object.
 type Wanted = (Vec<u8>, Option<Vec<u8>>);
 
 impl LedgerState {
-    pub(crate) fn prefetch<'a>(&self, records: impl Iterator<Item = &'a v1::Record>) {
+    pub(crate) fn prefetch<'a>(
+        &self,
+        records: impl Iterator<Item = (&'a v1::Record, Option<SideReport>)> + Clone,
+    ) {
         let Some(base) = &self.objects.base else { return };
+        self.warm(base, self.wanted(records.clone().map(|(record, _)| record)));
+        if self.head.rules >= RulesVersion::FOLLOW_UP {
+            self.warm(base, self.earlier_reports(base, records));
+        }
+    }
+
+    fn warm(&self, base: &Base, mut wanted: Vec<Wanted>) {
         let cell_of = |key: &[u8]| CellId::of(self.suite, key);
         let is_warm = |key: &[u8]| base.is_cached(key) || self.objects.unspilled(cell_of(key), key).is_some();
-        let mut wanted = self.wanted(records);
         wanted.retain(|(key, _)| !is_warm(key));
         let bytes = AtomicU64::new(0);
         // A fault is permanent, so the record that needs the object gets it again.
@@ -45,6 +56,46 @@ impl LedgerState {
                 load(then);
             }
         });
+    }
+
+    /// What may be kept of the exchanges that cite no grant, or one with a quota.
+    fn earlier_reports<'a>(
+        &self,
+        base: &Base,
+        records: impl Iterator<Item = (&'a v1::Record, Option<SideReport>)>,
+    ) -> Vec<Wanted> {
+        let (mut keys, mut has_quota) = (Vec::new(), BTreeMap::new());
+        for (record, side) in records {
+            let (exchange, is_consumer) = match &record.body {
+                Some(Body::AccessExecuted(it)) => (&it.exchange, it.side() == v1::Side::Consumer),
+                Some(Body::DataDelivered(it)) => (&it.exchange, false),
+                _ => continue,
+            };
+            let submitter = BureauNumber(record.submitter);
+            if let Some(grant) = cited(record) {
+                if !*has_quota.entry(grant).or_insert_with(|| self.has_quota(base, grant)) {
+                    continue;
+                }
+                let counted = CountedSide::new(self.suite, grant, is_consumer, exchange);
+                keys.push(encode_key::<ExchangeRows>(&(submitter, counted)));
+            }
+            keys.extend(side.map(|side| encode_key::<FirstReport>(&(submitter, side.content))));
+        }
+        keys.into_iter().map(|key| (key, None)).collect()
+    }
+
+    /// Does not use [`Self::get`], which would hold every grant of the batch in memory.
+    fn has_quota(&self, base: &Base, grant: LeafIndex) -> bool {
+        let key = encode_key::<Authorisation>(&grant);
+        let cell = CellId::of(self.suite, &key);
+        let has_quota =
+            |object: &Object| Authorisation::of(object).is_some_and(|it| it.quota_start().is_some());
+        match self.objects.unspilled(cell, &key) {
+            Some(object) => has_quota(object),
+            None => {
+                base.is_cached(&key) && matches!(base.get(cell.bucket, &key), Ok(Some(it)) if has_quota(&it))
+            }
+        }
     }
 
     fn wanted<'a>(&self, records: impl Iterator<Item = &'a v1::Record>) -> Vec<Wanted> {

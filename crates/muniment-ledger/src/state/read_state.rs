@@ -2,7 +2,6 @@
 
 use muniment_core::{BureauNumber, RulesVersion, Suite, UnixMillis};
 
-use super::counted::{CountedSide, Sums};
 use super::entities::{AdmissionKey, Certificate, Licence};
 use super::names::Names;
 use super::object::Entity;
@@ -16,12 +15,6 @@ pub(crate) trait ReadState {
     fn rules(&self) -> RulesVersion;
 
     fn names(&self) -> &Names;
-
-    /// The rows of a bureau's recent reports of an exchange. Only apply has them: a prediction has no
-    /// exchange ID.
-    fn counted(&self, _: BureauNumber, _: CountedSide) -> Sums {
-        Sums::default()
-    }
 
     /// Whether two names are one party: equal or, from rules version 3, two names of one bureau.
     fn is_same_party(&self, one: &str, other: &str) -> bool {
@@ -47,10 +40,6 @@ pub(crate) trait ReadState {
 }
 
 impl ReadState for LedgerState {
-    fn counted(&self, bureau: BureauNumber, side: CountedSide) -> Sums {
-        self.counted.sums(bureau, side)
-    }
-
     fn suite(&self) -> Suite {
         self.suite
     }

@@ -5,7 +5,6 @@ use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, Side};
 use muniment_core::{LeafIndex, RulesVersion, Suite};
 use muniment_ledger::Outcome;
-use muniment_ledger::state::counted::COUNTED_MAX;
 use muniment_ledger::state::history::RowsUsed;
 
 use crate::fixture::*;
@@ -91,6 +90,12 @@ impl Quota {
             .map_or([0; 2], |it| [it.by_provider, it.by_consumer])
     }
 
+    fn forget_window(&mut self) {
+        let dump = without_exchange_sides(&self.scene.dump());
+        self.scene.ledger = restored_from(&self.scene.founding, &dump).unwrap();
+        self.scene.replay = None;
+    }
+
     fn restart(&mut self) {
         self.scene.ledger = restored_from(&self.scene.founding, &self.scene.dump()).unwrap();
     }
@@ -158,18 +163,41 @@ fn a_grantor_that_names_itself_processor_uses_none_of_the_grantee_s_rows() {
 }
 
 #[test]
-fn only_a_bureau_s_own_reports_displace_its_earlier_ones() {
-    let mut quota = Quota::new(4, u64::MAX, "");
-    let [oldest, next] = ["a", "b"].map(|id| quota.add(BOZHOU, quota.access(Side::Consumer, id, 400)).0);
-    quota.flood(HEFEI, Side::Provider, COUNTED_MAX + 1);
-    quota.add(BOZHOU, quota.access(Side::Consumer, "one row", 1));
-    quota.flood(BOZHOU, Side::Consumer, COUNTED_MAX - 2);
-    let flooded = 1 + 2 * (COUNTED_MAX - 2);
-    quota.correct(BOZHOU, oldest, "rows", "300");
-    assert_eq!(quota.used()[1] - flooded, 700);
-    quota.restart();
-    [oldest, next].into_iter().for_each(|leaf| _ = quota.correct(BOZHOU, leaf, "rows", "4"));
-    assert_eq!(quota.used()[1] - flooded, 300 + 4, "the first correction has displaced the oldest");
+fn a_retry_a_delivery_and_a_correction_find_their_report_after_many_others() {
+    const OTHERS: u64 = 17_000;
+    let mut quota = Quota::new(4, 2 * OTHERS + 400, "");
+    let served = quota.access(Side::Provider, "a", 400);
+    quota.add(HEFEI, served.clone());
+    quota.flood(HEFEI, Side::Provider, OTHERS);
+    quota.forget_window();
+    let (retry, flags) = quota.add(HEFEI, served);
+    assert_eq!([flags, quota.add(HEFEI, quota.delivery("a", 4)).1], ["S04", ""]);
+    quota.correct(HEFEI, retry, "rows", "4");
+    assert_eq!(quota.add(HEFEI, quota.access(Side::Provider, "b", 396)).1, "");
+    assert_eq!(quota.add(HEFEI, quota.access(Side::Provider, "c", 1)).1, "A09");
+}
+
+#[test]
+fn the_late_retry_of_a_use_of_a_withdrawn_data_set_is_a_repetition() {
+    let mut quota = Quota::new(4, 0, "");
+    let withdrawn = v1::CatalogueWithdrawn { data_set: DATA_SET.to_owned(), ..Default::default() };
+    quota.add(HEFEI, Body::CatalogueWithdrawn(withdrawn));
+    quota.scene.now += 1_000;
+    for flags in ["A10", "A10 S04"] {
+        assert_eq!(quota.add(BOZHOU, quota.access(Side::Consumer, "a", 1)).1, flags);
+        quota.forget_window();
+    }
+}
+
+#[test]
+fn covered_reports_without_a_quota_do_not_grow_the_stored_state() {
+    let mut quota = Quota::new(4, 0, "");
+    let [first, later] = [1, 100].map(|count| {
+        quota.flood(BOZHOU, Side::Consumer, count);
+        quota.restart();
+        quota.scene.ledger.view().unspilled_bytes()
+    });
+    assert_eq!((later, quota.used()), (first, [0, 202]));
 }
 
 #[test]
@@ -180,9 +208,7 @@ fn a_retry_is_a_repetition_after_other_bureaus_have_filled_the_shared_window() {
         let misuse = v1::AccessExecuted { authorisation: None, ..quota.access(Side::Consumer, "b", 0) };
         let records = [covered, misuse].map(|it| quota.scene.record(BOZHOU, it));
         quota.scene.submit(BOZHOU, &records);
-        let dump = without_exchange_sides(&quota.scene.dump());
-        quota.scene.ledger = restored_from(&quota.scene.founding, &dump).unwrap();
-        quota.scene.replay = None;
+        quota.forget_window();
         let retries = records.map(|record| match quota.scene.submit(BOZHOU, &[record]).remove(0) {
             Outcome::Appended { leaf, verdict, .. } => (leaf, verdict.to_string()),
             other => panic!("{other:?}"),
@@ -266,33 +292,42 @@ fn a_failed_call_takes_no_rows_and_the_retry_of_its_success_is_a_repetition() {
 }
 
 #[test]
-fn a_counter_follows_outcomes_and_ids_also_before_there_is_a_quota() {
-    for quota_rows in [0, 1_000] {
-        let mut quota = Quota::new(4, quota_rows, "");
-        quota.add(HEFEI, quota.delivery("a", 60));
-        let (access, _) = quota.add(HEFEI, quota.access(Side::Provider, "mistyped", 500));
-        for (field, value, used) in [
-            ("rows", "70", 130),
-            ("outcome", "failed", 60),
-            ("outcome", "OUTCOME_SUCCEEDED", 130),
-            ("exchange", "a", 70),
-            ("rows", "5", 60),
-        ] {
-            quota.correct(HEFEI, access, field, value);
-            quota.restart();
-            assert_eq!(quota.used(), [used, 0], "{field} is {value}");
-        }
+fn a_counter_follows_outcomes_and_ids() {
+    let mut quota = Quota::new(4, 1_000, "");
+    quota.add(HEFEI, quota.delivery("a", 60));
+    let (access, _) = quota.add(HEFEI, quota.access(Side::Provider, "mistyped", 500));
+    for (field, value, used) in [
+        ("rows", "70", 130),
+        ("outcome", "failed", 60),
+        ("outcome", "OUTCOME_SUCCEEDED", 130),
+        ("exchange", "a", 70),
+        ("rows", "5", 60),
+    ] {
+        quota.correct(HEFEI, access, field, value);
+        quota.restart();
+        assert_eq!(quota.used(), [used, 0], "{field} is {value}");
     }
 }
 
 #[test]
-fn a_report_of_one_row_from_before_a_quota_leaves_the_whole_quota() {
-    let mut quota = Quota::new(4, 0, "");
-    let [_, failed] = ["a", "b"].map(|id| quota.add(HEFEI, quota.access(Side::Provider, id, 1)).0);
-    quota.add(HEFEI, quota.delivery("a", 1));
-    quota.restart();
-    quota.amend(10, quota.scene.now);
-    quota.correct(HEFEI, failed, "outcome", "failed");
-    assert_eq!(quota.add(HEFEI, quota.access(Side::Provider, "c", 9)).1, "");
-    assert_eq!(quota.add(HEFEI, quota.access(Side::Provider, "d", 1)).1, "A09");
+fn uses_before_the_first_quota_leave_all_of_it_whenever_they_are_reported() {
+    // An amendment that is dated back, one that applies at once, and a scheduled one.
+    for (back_ms, ahead_ms) in [(1_000, 0), (0, 0), (0, 500)] {
+        let mut quota = Quota::new(4, 0, "");
+        let (early, _) = quota.add(HEFEI, quota.access(Side::Provider, "a", 50));
+        let late = ["a", "b"].map(|id| quota.scene.record(HEFEI, quota.access(Side::Provider, id, 50)));
+        quota.scene.now += 1_000;
+        quota.amend(10, quota.scene.now - back_ms + ahead_ms);
+        if ahead_ms > 0 {
+            assert_eq!(quota.add(HEFEI, quota.access(Side::Provider, "meanwhile", 50)).1, "");
+        }
+        quota.scene.now += 1_000;
+        quota.forget_window();
+        quota.scene.submit(HEFEI, &late);
+        assert_eq!(quota.add(HEFEI, quota.access(Side::Provider, "c", 10)).1, "");
+        quota.correct(HEFEI, early, "rows", "5");
+        quota.amend(11, quota.scene.now);
+        assert_eq!(quota.used(), [10, 0], "only the first quota starts a new count");
+        assert_eq!(quota.add(HEFEI, quota.access(Side::Provider, "d", 2)).1, "A09");
+    }
 }

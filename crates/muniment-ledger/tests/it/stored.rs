@@ -181,6 +181,25 @@ fn the_objects_that_a_batch_names_are_all_prefetched() {
 }
 
 #[test]
+fn the_earlier_reports_of_a_batch_s_exchanges_are_prefetched() {
+    let (mut log, store) = (Log::new(), MemoryStore::default());
+    log.submit(HEFEI, [published(DATA_SET)]);
+    log.submit(HEFEI, [v1::AuthorisationGranted { quota_rows: 100, ..grant(&[DATA_SET], 0, 0) }]);
+    let (mut ledger, _) = log.follow(&store, u64::MAX);
+    ledger.begin_spill(LogIndex(2)).unwrap().unwrap().run();
+    assert_eq!(ledger.poll_store(), Ok(true));
+    let accesses = [("a", Some(LeafIndex(1))), ("b", None)].map(|(id, cited)| v1::AccessExecuted {
+        side: v1::Side::Provider.into(),
+        rows: 1,
+        ..access(id, cited)
+    });
+    let expected = log.submit(HEFEI, accesses).clone();
+    assert_eq!(apply(&mut ledger, 3, &log.entries[2].0), Ok(expected));
+    // The grant with its rows, the data set, both contents, and the exchange under the quota.
+    assert_eq!([&store.0.prefetched, &store.0.reads].map(|count| count.load(Relaxed)), [6, 7]);
+}
+
+#[test]
 fn a_bucket_that_is_too_large_to_buffer_is_dumped_alike() {
     let (mut log, store) = (Log::new(), MemoryStore::default());
     let names: Vec<String> = (0..60).map(|item| format!("item-{item:02}-{}", "x".repeat(50))).collect();

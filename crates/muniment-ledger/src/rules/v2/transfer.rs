@@ -24,7 +24,7 @@ pub(in crate::rules) struct Transfer<'a> {
     pub(in crate::rules) exchange: &'a str,
     cited: Option<v1::Leaf>,
     provider: &'a str,
-    data_set: &'a String,
+    pub(in crate::rules) data_set: &'a String,
     pub(in crate::rules) side: v1::Side,
     pub(in crate::rules) rows: u64,
     used: DataUse<'a>,
@@ -90,7 +90,7 @@ pub(in crate::rules) fn judge(state: &impl ReadState, candidate: &Candidate<'_>,
     // An onward transfer takes no more rows from the grantor, and nor does a repeated report.
     let takes_rows = transfer.rows > 0 && !is_onward && !accepted.verdict.has(Flag::S04);
     let total = if takes_rows && state.rules() >= RulesVersion::FOLLOW_UP {
-        v4::count(state, candidate, (leaf, known), &transfer, &mut accepted.effects)
+        v4::quota::count(state, candidate, (leaf, known), &transfer, &mut accepted.effects)
     } else {
         takes_rows.then(|| count(state, candidate, (leaf, known), &transfer, &mut accepted.effects))
     };
@@ -173,7 +173,11 @@ fn has_consent(state: &impl ReadState, candidate: &Candidate<'_>, leaf: LeafInde
 }
 
 /// Whether a data set was withdrawn or not shared at every instant of the claimed time.
-fn is_closed(state: &impl ReadState, candidate: &Candidate<'_>, data_set: &String) -> bool {
+pub(in crate::rules) fn is_closed(
+    state: &impl ReadState,
+    candidate: &Candidate<'_>,
+    data_set: &String,
+) -> bool {
     let Some(entry) = state.object::<CatalogueEntry>(data_set) else { return false };
     let withdrawn =
         || state.object::<Withdrawal>(data_set).map_or_else(|| history_start(state, candidate), |it| it.at);

@@ -5,11 +5,16 @@
 //! answers a second copy as a duplicate.
 
 use muniment_core::record::is_import_stream;
-use muniment_core::{Flag, RulesVersion, v1};
+use muniment_core::terms::cited;
+use muniment_core::{Flag, RulesVersion, Verdict, v1};
 
 use crate::judge::{Accepted, Candidate};
+use crate::rules::Rechecked;
+use crate::rules::v2::transfer::{Transfer, is_closed};
 use crate::side::row_digest;
 use crate::state::LedgerState;
+use crate::state::counted::{CountedLink, CountedReport, FirstReport};
+use crate::state::entities::Authorisation;
 use crate::state::exchanges::{SideName, SideReport};
 use crate::state::read_state::ReadState as _;
 use crate::state::stream::short_digest;
@@ -21,16 +26,23 @@ const HALF: usize = 8;
 
 /// Raises S04 for an exact repetition, and S03 for a report that differs from its side's first one, such as
 /// a success after a failed call. That is remembered too, so that its own retry is a repetition.
-///
-/// Any bureau can displace a report from the shared window, but not from its submitter's rings.
 pub(in crate::rules) fn judge(
     state: &LedgerState,
     candidate: &Candidate<'_>,
     side: SideReport,
     accepted: &mut Accepted,
 ) {
-    if state.counted.leaf(candidate.submitter, side.content).is_some() {
-        return accepted.verdict.raise(Flag::S04);
+    if could_accuse_twice(state, candidate, accepted.verdict) {
+        let submitter = candidate.submitter;
+        if let Some(&FirstReport { leaf: report }) = state.get(&(submitter, side.content)) {
+            // The retry's leaf may be the only one that its submitter knows, and can correct.
+            if state.get::<CountedReport>(&(submitter, report)).is_some() {
+                let link = CountedLink { report, is_correction: false };
+                accepted.effects.put(&(submitter, candidate.leaf), link);
+            }
+            return accepted.verdict.raise(Flag::S04);
+        }
+        accepted.effects.put(&(submitter, side.content), FirstReport { leaf: candidate.leaf });
     }
     let name = match state.exchanges().content(&side.name) {
         None => side.name,
@@ -47,6 +59,16 @@ pub(in crate::rules) fn judge(
     let mut content = side.content;
     content[HALF..].copy_from_slice(&row_of(state, candidate));
     accepted.effects.side = Some(SideReport { name, content });
+}
+
+/// Whether an unrecognised repetition would be a second misuse, or use up a quota again. Such a report is
+/// remembered for good, and any other only in the window that all bureaus share.
+fn could_accuse_twice(state: &LedgerState, candidate: &Candidate<'_>, verdict: Verdict) -> bool {
+    let Some(transfer) = Transfer::of(candidate.body) else { return false };
+    let grant = || state.get::<Authorisation>(&cited(candidate.record)?);
+    verdict.0 & Rechecked::FLAGS.0 != 0
+        || transfer.rows > 0 && grant().is_some_and(|it| it.is_under_quota(candidate.occurred.from))
+        || is_closed(state, candidate, transfer.data_set)
 }
 
 /// Whether the ledger remembers a report that was made from the same row.

@@ -1,0 +1,165 @@
+//! Counts the rows under a quota: each exchange once, and as last corrected.
+
+use muniment_core::v1::record::Body;
+use muniment_core::{BureauNumber, LeafIndex, v1};
+
+use crate::judge::{Candidate, Effects};
+use crate::rules::v2::transfer::Transfer;
+use crate::state::LedgerState;
+use crate::state::counted::{CountedLink, CountedReport, CountedSide, ExchangeRows};
+use crate::state::entities::Authorisation;
+use crate::state::history::RowsUsed;
+use crate::state::read_state::ReadState;
+
+/// The side's total rows, with this report's. `None` if it adds none: it got no data, its exchange has been
+/// counted, or it happened before the quota.
+pub(in crate::rules) fn count(
+    state: &impl ReadState,
+    candidate: &Candidate<'_>,
+    (grant, known): (LeafIndex, &Authorisation),
+    transfer: &Transfer<'_>,
+    effects: &mut Effects,
+) -> Option<u64> {
+    let has_quota = known.quota_start().is_some();
+    if has_quota && !known.is_under_quota(candidate.occurred.from) {
+        return None;
+    }
+    let (submitter, is_consumer) = (candidate.submitter, transfer.side == v1::Side::Consumer);
+    let is_counted = uses_side(state, known, is_consumer, submitter);
+    let mut added = if is_served(candidate) { transfer.rows } else { 0 };
+    // A prediction has no side, and so belongs to no earlier exchange.
+    if is_counted && has_quota && candidate.side.is_some() {
+        let report = CountedReport {
+            side: CountedSide::new(state.suite(), grant, is_consumer, transfer.exchange),
+            is_delivery: matches!(candidate.body, Body::DataDelivered(_)),
+            rows: transfer.rows,
+            is_moved: false,
+            is_served: is_served(candidate),
+        };
+        [_, added] = change(state, submitter, &report, 0, effects);
+        effects.put(&(submitter, candidate.leaf), report);
+    }
+    let (used, total) = adjusted(state, grant, is_consumer, [0, added]);
+    if is_counted {
+        effects.put(&grant, used);
+    }
+    (added > 0).then_some(total)
+}
+
+/// Starts the counters again at a grant's first quota. Earlier reports were not kept, so their sum may have
+/// repetitions and typing errors.
+pub(super) fn amend(state: &LedgerState, amended: &v1::AuthorisationAmended, effects: &mut Effects) {
+    let grant = LeafIndex(amended.authorisation.unwrap_or_default().index);
+    if amended.terms.as_ref().is_some_and(|terms| terms.quota_rows > 0)
+        && state.get::<Authorisation>(&grant).is_some_and(|known| known.quota_start().is_none())
+    {
+        effects.put(&grant, RowsUsed::default());
+    }
+}
+
+fn is_served(candidate: &Candidate<'_>) -> bool {
+    let Body::AccessExecuted(access) = candidate.body else { return true };
+    !matches!(access.outcome(), v1::Outcome::Refused | v1::Outcome::Failed)
+}
+
+/// Whether a bureau's reports use up a side. A processor's do not, because the grantor chooses it alone.
+fn uses_side(state: &impl ReadState, known: &Authorisation, is_consumer: bool, bureau: BureauNumber) -> bool {
+    let is_grantor = state.names().owner(&known.grantor).unwrap_or(known.submitter) == bureau;
+    match state.names().owner(&known.grantee) {
+        _ if !is_consumer => is_grantor,
+        Some(owner) => owner == bureau,
+        None => is_grantor || known.applicant == Some(bureau),
+    }
+}
+
+/// Follows a correction of the rows, citation, outcome or exchange ID of the submitter's counted report.
+/// Any other correction gives `None`.
+pub(super) fn correct(
+    state: &LedgerState,
+    candidate: &Candidate<'_>,
+    corrected: &v1::Corrected,
+    effects: &mut Effects,
+) -> Option<()> {
+    let submitter = candidate.submitter;
+    let target = LeafIndex(corrected.target?.index);
+    let link = state.get::<CountedLink>(&(submitter, target));
+    let leaf = link.map_or(target, |link| link.report);
+    let report = state.get::<CountedReport>(&(submitter, leaf))?;
+    let kind = if report.is_delivery { "data_delivered." } else { "access_executed." };
+    let (field, value) =
+        (corrected.field.strip_prefix(kind).unwrap_or(&corrected.field), corrected.value.trim_matches(' '));
+    let number =
+        Some(value).filter(|it| it.bytes().all(|it| it.is_ascii_digit())).and_then(|it| it.parse().ok());
+    let CountedSide { grant, is_consumer, .. } = report.side;
+    let is_rows = field == "rows"
+        || matches!(field, "value" | "corrected.value") && link.is_some_and(|link| link.is_correction);
+    let changed = match field {
+        _ if is_rows => CountedReport { rows: number.unwrap_or(report.rows), ..report.clone() },
+        "authorisation" | "authorisation.index" if number.is_some() || value.is_empty() => {
+            CountedReport { is_moved: number != Some(grant.0), ..report.clone() }
+        }
+        "outcome" if !report.is_delivery => match value.to_ascii_uppercase().trim_start_matches("OUTCOME_") {
+            "SUCCEEDED" => CountedReport { is_served: true, ..report.clone() },
+            "REFUSED" | "FAILED" => CountedReport { is_served: false, ..report.clone() },
+            _ => return None,
+        },
+        "exchange" => {
+            let side = CountedSide::new(state.suite(), grant, is_consumer, value);
+            CountedReport { side, ..report.clone() }
+        }
+        _ => return None,
+    };
+    let mut exchanges = Effects::none();
+    let mut change =
+        |report: &CountedReport, previous| change(state, submitter, report, previous, &mut exchanges);
+    let rows = if changed.side == report.side {
+        change(&changed, report.counted())
+    } else {
+        let [lost, _] = change(&CountedReport { rows: 0, ..report.clone() }, report.counted());
+        [lost, change(&changed, 0)[1]]
+    };
+    // A bureau that has lost the name must not use up its successor's rows.
+    let may_add = || state.get(&grant).is_some_and(|known| uses_side(state, known, is_consumer, submitter));
+    if (changed.counted() > report.counted() || rows[1] > rows[0]) && !may_add() {
+        return None;
+    }
+    effects.put(&grant, adjusted(state, grant, is_consumer, rows).0);
+    effects.objects.extend(exchanges.objects);
+    effects.put(&(submitter, leaf), changed);
+    if is_rows {
+        effects.put(&(submitter, candidate.leaf), CountedLink { report: leaf, is_correction: true });
+    }
+    Some(())
+}
+
+/// Updates the exchange of a report that had `previous` rows. Returns the rows that it loses and gains.
+fn change(
+    state: &impl ReadState,
+    submitter: BureauNumber,
+    report: &CountedReport,
+    previous: u64,
+    effects: &mut Effects,
+) -> [u64; 2] {
+    let key = (submitter, report.side);
+    let mut rows = state.object::<ExchangeRows>(&key).cloned().unwrap_or_default();
+    let before = rows.counted();
+    let own = if report.is_delivery { &mut rows.delivered } else { &mut rows.accessed };
+    *own = own.saturating_sub(previous.into()).saturating_add(report.counted().into());
+    let after = rows.counted();
+    effects.put(&key, rows);
+    [before.saturating_sub(after), after.saturating_sub(before)].map(|it| it.try_into().unwrap_or(u64::MAX))
+}
+
+/// A grant's counters after one side has lost and gained rows, and that side's total.
+fn adjusted(
+    state: &impl ReadState,
+    grant: LeafIndex,
+    is_consumer: bool,
+    [lost, gained]: [u64; 2],
+) -> (RowsUsed, u64) {
+    let mut used = state.object::<RowsUsed>(&grant).cloned().unwrap_or_default();
+    let side = if is_consumer { &mut used.by_consumer } else { &mut used.by_provider };
+    let total = side.saturating_sub(lost).saturating_add(gained);
+    *side = total;
+    (used, total)
+}
