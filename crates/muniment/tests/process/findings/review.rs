@@ -16,7 +16,7 @@ fn a_review_of_105_grants_shows_amended_terms_last_uses_and_marks() {
         submit("hefei", &published(now, data_set, "bureau:hefei"));
     }
     let granted = |more| terms(with(json!({"grantor": "bureau:hefei", "grantee": "bureau:bozhou"}), more));
-    let ending = |days: u64| json!({"valid": {"from_ms": now - 200 * DAY, "to_ms": now + days * DAY}});
+    let ending = |days: u64| json!({"valid": {"from_ms": now - 200 * DAY, "to_ms": now + days * DAY}, "quota_rows": 20});
     let grants: Vec<u64> = (0..105)
         .map(|at| {
             submit(
