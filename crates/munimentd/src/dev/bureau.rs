@@ -1,13 +1,13 @@
 //! The bureaus of a development ledger, and their files.
 
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use anyhow::Context as _;
 use muniment_core::identifier::credit_code_check;
 use muniment_core::{NodeId, RulesVersion, Suite};
-use tokio::net::TcpSocket;
+use socket2::{Domain, Socket, Type};
 
 use super::contexts;
 use muniment_peer::tls::SpiffeId;
@@ -171,26 +171,37 @@ fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
     getrandom::fill(&mut random).context("cannot get random bytes")?;
     let first = u16::from_be_bytes(random) % PORTS;
     let candidates = (0..PORTS).map(|step| LOWEST_PORT + (first + step) % PORTS);
-    // Keep each port bound until all are found.
-    let sockets: Vec<(u16, TcpSocket)> =
-        candidates.filter_map(|port| Some((port, bind_unused(port).ok()?))).take(count).collect();
-    anyhow::ensure!(sockets.len() == count, "cannot find {count} free ports from {LOWEST_PORT} up");
-    Ok(sockets.into_iter().map(|(port, _)| port).collect())
+    let ports: Vec<u16> = candidates.filter(|port| reserve(*port).is_ok()).take(count).collect();
+    anyhow::ensure!(ports.len() == count, "cannot find {count} free ports from {LOWEST_PORT} up");
+    Ok(ports)
 }
 
-/// Binds without `SO_REUSEADDR`. That also fails for a port that is reserved, or has just closed connections,
-/// such as that of another ledger's member that is restarting.
-fn bind_unused(port: u16) -> io::Result<TcpSocket> {
-    let socket = TcpSocket::new_v4()?;
-    socket.bind((Ipv4Addr::LOCALHOST, port).into())?;
-    Ok(socket)
+/// Leaves a closed connection on an unused port. For a minute, only a server can then bind it, with
+/// `SO_REUSEADDR`. This function binds without that, so it takes no port of a member that is about to start.
+fn reserve(port: u16) -> io::Result<()> {
+    let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
+    let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
+    socket.bind(&address.into())?;
+    socket.set_reuse_address(true)?;
+    socket.listen(1)?;
+    // The side that closes first keeps the port.
+    let _client = TcpStream::connect(address)?;
+    socket.accept().map(drop)
 }
 
 #[cfg(test)]
 mod tests {
-    use std::net::{TcpListener, TcpStream};
+    use std::net::TcpListener;
 
     use super::*;
+
+    #[test]
+    fn a_chosen_port_is_not_chosen_again_before_its_member_starts() {
+        for port in free_ports(3).unwrap() {
+            assert_eq!(reserve(port).unwrap_err().kind(), io::ErrorKind::AddrInUse);
+            TcpListener::bind((Ipv4Addr::LOCALHOST, port)).expect("the member can start");
+        }
+    }
 
     #[test]
     fn the_port_of_a_server_that_has_just_stopped_is_not_chosen() {
@@ -198,7 +209,7 @@ mod tests {
         let address = listener.local_addr().unwrap();
         let _client = TcpStream::connect(address).unwrap();
         drop((listener.accept().unwrap(), listener));
-        assert_eq!(bind_unused(address.port()).unwrap_err().kind(), io::ErrorKind::AddrInUse);
+        assert_eq!(reserve(address.port()).unwrap_err().kind(), io::ErrorKind::AddrInUse);
         TcpListener::bind(address).expect("the server can start again");
     }
 }
