@@ -114,10 +114,8 @@ func TestPortableRestoresLoseAndDoubleNothing(t *testing.T) {
 		slices.Sort(lost)
 		orphans := must(s.localRelay().Orphans(t.Context(), since, s.system))(t)
 		equal(t, "orphans in Go", fmt.Sprint(orphans), fmt.Sprint(lost))
-		java := driver("java", s.dialect, "orphans", s.address("java", "relay"), editContexts(t, s.contexts), "hefei",
-			fmt.Sprint(since.UnixMilli()), s.system)
-		java.Stderr = t.Output()
-		equal(t, "orphans in Java", fmt.Sprint(strings.Fields(string(must(java.Output())(t)))), fmt.Sprint(lost))
+		listed := s.askJava(fmt.Sprintf("orphans %d %s", since.UnixMilli(), s.system))
+		equal(t, "orphans in Java", strings.ReplaceAll(listed, ",", ""), fmt.Sprint(lost))
 	})
 }
 

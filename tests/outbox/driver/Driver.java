@@ -25,7 +25,8 @@ import muniment.v1.RecordOuterClass;
 
 /**
  * A service or a relay for the outbox's tests, as main.go describes. "schema" prints the SQL. The
- * relay also answers the lines "backlog" and "sent", the latter with what its listener was told.
+ * relay also answers the lines "backlog", "orphans SINCE_MS SYSTEM" and "sent", the last with what
+ * its listener was told.
  */
 final class Driver {
   private static final String TABLE = System.getenv().getOrDefault("OUTBOX_TABLE", "");
@@ -47,12 +48,6 @@ final class Driver {
       dataSource.setMinimumIdle(0);
       if (arguments[0].equals("service")) {
         serve(dataSource);
-      } else if (arguments[0].equals("orphans")) {
-        ClientBuilder builder = MunimentClient.builder().context(Path.of(arguments[2]), arguments[3]);
-        Instant since = Instant.ofEpochMilli(Long.parseLong(arguments[4]));
-        try (OutboxRelay relay = start(dataSource, builder)) {
-          relay.orphans(since, arguments[5]).forEach(System.out::println);
-        }
       } else {
         relay(dataSource, Path.of(arguments[2]), arguments[3]);
       }
@@ -70,7 +65,13 @@ final class Driver {
     System.out.println("ready");
     BufferedReader lines = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-      System.out.println(line.equals("sent") ? sent : describe(relay.backlog()));
+      String[] words = line.split(" ");
+      System.out.println(
+          switch (words[0]) {
+            case "sent" -> sent;
+            case "orphans" -> relay.orphans(Instant.ofEpochMilli(Long.parseLong(words[1])), words[2]);
+            default -> describe(relay.backlog());
+          });
     }
     relay.close();
   }
