@@ -44,8 +44,8 @@ jobs:
               tests/c2sp/go.sum
             maven-cache: clients/java/**/pom.xml
           - name: integrations
-            # The runner's user is not root, so `lab` and `kubernetes` say SKIPPED.
-            parts: scenarios outbox gateway province monitoring lab kubernetes
+            # The runner's user is not root, so `lab` and `manifests` say SKIPPED.
+            parts: scenarios outbox gateway province monitoring lab manifests
             go-cache: |
               clients/go/go.sum
               tests/outbox/go.sum
@@ -76,6 +76,8 @@ jobs:
           maven-cache: ${{ matrix.maven-cache }}
           npm-cache: ${{ matrix.npm-cache }}
       - run: cargo xtask test ${{ matrix.parts }}
+      - if: matrix.name == 'lints'
+        run: cargo xtask test rustdoc
 
   advisories:
     runs-on: ubuntu-24.04

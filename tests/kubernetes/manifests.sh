@@ -24,6 +24,7 @@ check() { # WHAT COMMAND...
 }
 
 install_tools() {
+  "$root/tests/kubernetes/lab/compile.sh" --no-addons
   [ -x "$python" ] || python3 -m venv "$root/target/tools/manifests"
   local install=("$python" -m pip install --quiet --no-compile --disable-pip-version-check checkov==3.3.30 kubernetes-validate==1.37.0)
   # pip does not ask again for a download that arrived damaged.

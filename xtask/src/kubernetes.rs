@@ -26,36 +26,43 @@ fn obstacle(tests: &Path) -> Option<Outcome> {
     }
 }
 
-/// Installs the lab. That writes gigabytes, which would delay the flushes of tests that run beside it.
+/// Installs the tools of [`manifests`]. That writes gigabytes, which would delay the flushes of tests that run beside it.
 pub(crate) fn prepare(root: &Path) -> Outcome {
     let tests = root.join("tests/kubernetes");
-    let prepare =
-        |script| part::check(Command::new(tests.join(script)).arg("--prepare").env("LAB", root.join(LAB)));
+    let prepare = |name| part::check(script(root, name).arg("--prepare"));
     obstacle(&tests).unwrap_or_else(|| prepare("lab/up.sh").and(prepare("manifests.sh")))
 }
 
-/// Runs members from the committed manifests, systemd unit and guides.
+/// Checks the image and the manifests without a cluster, and runs a member under systemd.
+pub(crate) fn manifests(root: &Path) -> Outcome {
+    with_image(root, |archive, programs| {
+        let mut contents = Command::new("python3");
+        contents.arg("-B").arg(root.join("tests/compat/run.py")).arg("test_image");
+        is_reproducible(archive)
+            .and(part::own_test(contents.env("MUNIMENT_IMAGE", archive), "python: "))
+            .and(part::own_test(&mut script(root, "manifests.sh"), "manifests: "))
+            .and(part::own_test(script(root, "systemd.sh").arg(programs), "systemd: "))
+    })
+}
+
+/// Runs members from the committed manifests and guides.
 pub(crate) fn run(root: &Path) -> Outcome {
-    let tests = root.join("tests/kubernetes");
-    if let Some(outcome) = obstacle(&tests) {
-        return outcome;
-    }
-    let built = image::build(Build::Debug).and_then(|archive| Ok((archive, tools::programs()?)));
-    let (archive, programs) = match built {
-        Ok(built) => built,
-        Err(error) => return Outcome::broken(&error),
-    };
-    let lab = root.join(LAB);
-    let run = |script: &str, arguments: &[&Path], start| {
-        part::own_test(Command::new(tests.join(script)).args(arguments).env("LAB", &lab), start)
-    };
-    let mut contents = Command::new("python3");
-    contents.arg("-B").arg(root.join("tests/compat/run.py")).arg("test_image");
-    is_reproducible(&archive)
-        .and(part::own_test(contents.env("MUNIMENT_IMAGE", &archive), "python: "))
-        .and(run("test.sh", &[&archive, &programs], "kubernetes: "))
-        .and(run("manifests.sh", &[], "manifests: "))
-        .and(run("systemd.sh", &[&programs], "systemd: "))
+    with_image(root, |archive, programs| {
+        part::own_test(script(root, "test.sh").args([archive, programs]), "kubernetes: ")
+    })
+}
+
+/// Runs a test with the image's archive and the programs' directory, if the lab can run here.
+fn with_image(root: &Path, test: impl FnOnce(&Path, &Path) -> Outcome) -> Outcome {
+    let run = || Ok(test(&image::build(Build::Debug)?, &tools::programs()?));
+    obstacle(&root.join("tests/kubernetes"))
+        .unwrap_or_else(|| run().unwrap_or_else(|error: String| Outcome::broken(&error)))
+}
+
+fn script(root: &Path, name: &str) -> Command {
+    let mut script = Command::new(root.join("tests/kubernetes").join(name));
+    script.env("LAB", root.join(LAB));
+    script
 }
 
 /// Deploys three bureaus with all extras, by the commands of `docs/operate/setup.md`.

@@ -54,7 +54,7 @@ const LANES: &[Lane] = &[
             Run(&["tools", "format", "version", "lab"]),
             After(&["scenarios"]),
             Run(&[
-                "kubernetes",
+                "manifests",
                 "compat",
                 "verifier",
                 "web-verifier",
@@ -162,7 +162,10 @@ fn run_logged(mut command: Command, name: &str, logs: &Path, begun: Instant) -> 
 /// of the run, which may be all that a CI system keeps.
 fn failures(output: &str) -> String {
     let lines: Vec<&str> = output.lines().collect();
-    let marks = ["FAIL", "panicked at", "ERROR: ", "[ERROR]", "error: ", "Error: ", "✘"];
+    // Tests that pass also log errors, which must not displace the failures.
+    let failed = ["FAIL", "panicked at", "Exception in thread", "ERROR: ", "[ERROR]", "    => ", "✘"];
+    let marks =
+        if failed.iter().any(|mark| output.contains(mark)) { &failed[..] } else { &["error: ", "Error: "] };
     let is_marked = |line: &&str| marks.iter().any(|mark| line.contains(mark));
     // A failure's message is on the lines after its mark.
     let is_near_mark = |at: &usize| lines[at.saturating_sub(3)..=*at].iter().any(is_marked);
@@ -199,6 +202,8 @@ mod tests {
         let output = format!("{noise}thread 'a' panicked at b.rs:1:\nan election\n{noise}");
         assert_eq!(failures(&output), "thread 'a' panicked at b.rs:1:\nan election\nok\nok\n");
         assert_eq!(failures(&noise), "ok\n".repeat(FAILURE_LINES));
+        let output = format!("Exception in thread a\n{}", "WARN last error: b\n".repeat(1_000));
+        assert!(failures(&output).starts_with("Exception in thread a\n"));
     }
 
     #[test]

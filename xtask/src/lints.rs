@@ -20,14 +20,14 @@ pub(crate) fn format(root: &Path) -> Outcome {
     part::check(&mut tools::cargo(&["fmt", "--all", "--check"])).and(part::check(apart.current_dir(root)))
 }
 
-/// Clippy and rustdoc.
+/// Clippy.
 pub(crate) fn rust(_: &Path) -> Outcome {
     let clippy = ["clippy", "--workspace", "--all-targets", "--quiet", "--", "-D", "warnings"];
-    part::check(&mut tools::cargo(&clippy)).and(rustdoc())
+    part::check(&mut tools::cargo(&clippy))
 }
 
 /// Rustdoc checks whole crates, so its warnings are sorted by file afterwards.
-fn rustdoc() -> Outcome {
+pub(crate) fn rustdoc(_: &Path) -> Outcome {
     let options = ["--no-deps", "--document-private-items", "--quiet", "--message-format=short"];
     let output = match tools::cargo(&["doc", "--workspace"]).args(options).output() {
         Ok(output) => output,

@@ -50,9 +50,15 @@ pub(crate) fn alone(root: &Path) -> Outcome {
 
 /// The tests that repeat something, with many repetitions.
 pub(crate) fn soak(root: &Path) -> Outcome {
-    // Two runs, because a member refuses to start with an unknown `MUNIMENT_` variable.
+    // Separate runs, because a member refuses to start with an unknown `MUNIMENT_` variable.
     let kills = run(root, "soak", "test(/^(kills|rejoin_kills|power_cuts)::/)", &[("KILLS", "40")]);
-    kills.and(run(root, "soak", "group(compute) and test(/^(swarm|load)::/)", &[("MUNIMENT_SEEDS", "200")]))
+    let traffic = run(root, "soak", "test(the_invariants_hold_)", &[("ALL_SEEDS", "1")]);
+    kills.and(traffic).and(run(
+        root,
+        "soak",
+        "group(compute) and test(/^(swarm|load)::/)",
+        &[("MUNIMENT_SEEDS", "200")],
+    ))
 }
 
 fn run(root: &Path, profile: &str, filter: &str, variables: &[(&str, &str)]) -> Outcome {

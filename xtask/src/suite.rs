@@ -31,7 +31,7 @@ const PARTS: &[Part] = &[
         version::check,
         "the version in libraries, examples, overlays and docs against Cargo.toml",
     ),
-    part("lints", lints::rust, "clippy and rustdoc"),
+    part("lints", lints::rust, "clippy"),
     part("scripts", lints::scripts, "ruff, mypy, shellcheck, gofmt and go vet"),
     part("workflows", lints::workflows, "actionlint on the GitHub workflows"),
     part("site", crate::site::check, "the manual as a web site, and its links"),
@@ -72,14 +72,20 @@ const PARTS: &[Part] = &[
     ),
     part("archive", compat::archive, "the archive's contents, and its examples against its libraries"),
     part("compilers", clients::compile_ahead, "compile what the Go and Java parts need"),
-    part("lab", kubernetes::prepare, "install what the Kubernetes part needs"),
-    part("kubernetes", kubernetes::run, "manifests and the operator's guide, on Kubernetes and systemd"),
+    part("lab", kubernetes::prepare, "install what `manifests` needs"),
+    part(
+        "manifests",
+        kubernetes::manifests,
+        "the image, the rendered manifests, and the operator's guide on systemd",
+    ),
+    part("kubernetes", kubernetes::run, "the manifests, alerts and operator's guide on a running Kubernetes"),
+    part("rustdoc", lints::rustdoc, "links and markup in Rust documentation"),
     part(
         "deploy",
         kubernetes::deploy,
         "`munimentd setup deploy` with all extras, on Kubernetes; needs micromamba",
     ),
-    part("soak", rust::soak, "long repetitions of the simulation, of kills and of power cuts"),
+    part("soak", rust::soak, "long repetitions of the simulation, seeded traffic, kills and power cuts"),
     part("province-long", province::long, "five larger runs of `province`, which start on release 0.3.0"),
     part("upgrade", compat::upgrade, "a rolling upgrade from the last release under load"),
     part("format-8001", compat::format_8001, "export and verify ledgers written by commit 30fe4a2"),
@@ -146,6 +152,8 @@ mod tests {
     fn a_full_run_has_every_part_once_but_those_on_demand() {
         let mut named: Vec<&str> = lanes::parts()
             .chain([
+                "kubernetes",
+                "rustdoc",
                 "deploy",
                 "soak",
                 "province-long",

@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
 # Puts the lab's programs into LAB, where the lab can run. It changes nothing else, so it may run long before up.sh.
+# With --no-addons it gets only Kubernetes, which is enough for kubectl.
 . "$(dirname "$0")/common.sh"
 "$here/can-run.sh"
 is_built && exit
+[ "${1:-}" = --no-addons ] && [ -x "$bin/kubernetes" ] && exit
 
 export CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false'
 # Compiling takes longer than all that the programs do afterwards: no optimisation, and no debug information, which the linker would drop.
@@ -25,6 +27,7 @@ compile_kubernetes() {
 
 rm -rf "$bin/kubernetes" "$bin/conda"
 install_kubernetes || compile_kubernetes
+[ "${1:-}" != --no-addons ] || exit 0
 cd "$here/addons"
 "${go_build[@]}" -ldflags '-s -w' -o "$bin/" ./...
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Starts the Kubernetes lab in the directory LAB, and ends when pods can run and find each other by name.
-# With --prepare it only installs and builds what the lab needs.
+# With --prepare it only installs Debian's packages and Kubernetes.
 . "$(dirname "$0")/common.sh"
 lab=$here/lab
 
@@ -68,12 +68,13 @@ exec 9>"$run/mark"
 
 install_packages
 say "Debian's packages are there"
-(build)
-say "the programs are there"
 if [ "${1:-}" = --prepare ]; then
+  "$here/compile.sh" --no-addons
   rm "$run/owner"
   exit
 fi
+(build)
+say "the programs are there"
 make_keys
 setsid unshare --mount --net --uts --pid --fork --kill-child --propagation private \
   bash "$here/control.sh" >"$log/control.log" 2>&1 </dev/null &

@@ -21,7 +21,9 @@ const NOW: u64 = 1_797_724_800_000;
 
 #[test]
 fn the_invariants_hold_with_a_rival() {
-    for seed in 0..1_000 {
+    // The soak part sets this variable.
+    let seeds = if std::env::var_os("ALL_SEEDS").is_some() { 1_000 } else { 250 };
+    for seed in 0..seeds {
         invariants::check(seed, NOW, &mut model::Model::new(NOW));
     }
 }

@@ -74,7 +74,9 @@ impl Run for Running {
 
 #[test]
 fn the_invariants_hold_on_a_running_ledger() {
-    for seed in [7, 83, 500] {
+    // The soak part sets this variable.
+    let count = if std::env::var_os("ALL_SEEDS").is_some() { 3 } else { 1 };
+    for seed in [7, 83, 500].into_iter().take(count) {
         let mut running = Running(Ledger::of_members("4 --auditor"));
         for bureau in 1..=3 {
             running.submit(bureau, &roles(now_ms(), AUDITOR, &["ROLE_SUPERVISOR"])).unwrap();
