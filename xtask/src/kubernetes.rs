@@ -26,7 +26,7 @@ fn obstacle(tests: &Path) -> Option<Outcome> {
     }
 }
 
-/// Installs the tools of [`manifests`]. That writes gigabytes, which would delay the flushes of tests that run beside it.
+/// Installs what [`manifests`] needs. That writes gigabytes, which would delay the flushes of other tests.
 pub(crate) fn prepare(root: &Path) -> Outcome {
     let tests = root.join("tests/kubernetes");
     let prepare = |name| part::check(script(root, name).arg("--prepare"));

@@ -232,7 +232,7 @@ fn a_backup_seeds_a_replica_and_the_replacement_of_a_dead_member() {
         "muniment --stale record get {last}; muniment receipt get {last} >r; muniment verify r --trust trust.json"
     );
     bureaus.run_at_replica(&read).expect_code(0);
-    let refused = bureaus.run_at_replica("muniment --deadline 1 record get 0").expect_code(5).stderr;
+    let refused = bureaus.run_at_replica("muniment record get 0").expect_code(5).stderr;
     assert!(refused.contains("runs offline") && refused.contains("add --stale"), "{refused}");
     bureaus.kill("replica");
     bureaus.start_replica(block(REPLICAS, "serve"));

@@ -191,8 +191,8 @@ fn a_replica_recovers_from_a_kill_a_purged_log_damage_and_the_absence_of_its_mem
     let count = assert_same_records(&bureaus);
 
     bureaus.kill("hefei");
-    let write = "muniment record example licence_used | muniment --deadline 2 record submit -";
-    for script in [write, "muniment --deadline 2 record get 0"] {
+    let write = "muniment record example licence_used | muniment record submit -";
+    for script in [write, "muniment record get 0"] {
         let failed = bureaus.run_at_replica(script).expect_code(5);
         assert!(failed.stderr.contains("member at 127.0.0.1"), "{}", failed.stderr);
     }
@@ -233,7 +233,7 @@ fn a_replica_halts_when_its_member_has_another_history() {
     bureaus.start("hefei");
     bureaus.write("hefei");
     bureaus.wait_page("replica", "/readyz", "halted: this replica has root");
-    let refused = bureaus.run_at_replica("muniment --stale --deadline 1 record get 0").expect_code(5);
+    let refused = bureaus.run_at_replica("muniment --stale record get 0").expect_code(5);
     assert!(refused.stderr.contains("HALTED"), "{}", refused.stderr);
 }
 
