@@ -20,6 +20,8 @@ use crate::engine::{Engine, Table, TableSnapshot};
 const POSITION_KEY: [u8; 2] = [0xff; 2];
 /// Fewer reads than this do not repay starting a thread.
 const READS_PER_THREAD_MIN: usize = 8;
+/// Nor does freeing fewer bytes than this.
+const FREED_BYTES_MIN: u64 = 4 * 1024 * 1024;
 
 /// How far a store has come. It is written atomically with the objects.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -152,6 +154,13 @@ fn ignore_absent(result: io::Result<()>) -> io::Result<()> {
 }
 
 impl Store for ObjectStore {
+    fn free(&self, objects: Box<dyn Send>, bytes: u64) {
+        if bytes >= FREED_BYTES_MIN {
+            // If the thread cannot start, they are freed here.
+            thread::Builder::new().name("muniment-free".to_owned()).spawn(move || drop(objects)).ok();
+        }
+    }
+
     fn ingest(
         &self,
         objects: &mut dyn Iterator<Item = (Vec<u8>, Vec<u8>)>,

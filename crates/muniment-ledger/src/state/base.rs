@@ -31,6 +31,14 @@ struct Cache {
     old: Generation,
 }
 
+impl Drop for Base {
+    fn drop(&mut self) {
+        let cache = std::mem::take(&mut *self.cache());
+        let bytes = cache.young_bytes + if cache.old.is_empty() { 0 } else { GENERATION_BYTES };
+        self.store.free(Box::new(cache), bytes);
+    }
+}
+
 impl Base {
     pub(super) fn new(store: &Arc<dyn Store>, snapshot: Arc<dyn StoreSnapshot>) -> Self {
         Self { snapshot, store: Arc::clone(store), cache: Mutex::default() }

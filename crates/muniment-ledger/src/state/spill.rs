@@ -52,3 +52,9 @@ impl Spill {
         self.ingested.get().is_some()
     }
 }
+
+impl Drop for Spill {
+    fn drop(&mut self) {
+        self.store.free(Box::new(std::mem::replace(&mut self.cells, Cells::new())), self.bytes);
+    }
+}

@@ -20,6 +20,11 @@ pub type Visit<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> bool;
 
 /// An object store. Its first fault is permanent.
 pub trait Store: Any + Debug + Send + Sync {
+    /// Frees objects of about so many bytes. Their last view may end on a thread that must not pause.
+    fn free(&self, objects: Box<dyn Send>, _bytes: u64) {
+        drop(objects);
+    }
+
     /// Adds or replaces objects, which ascend by key, and returns the result. Atomic and durable.
     ///
     /// `upto` is the last entry that changed any of them. It is `None` for a part of a state dump.

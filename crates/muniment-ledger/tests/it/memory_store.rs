@@ -21,6 +21,7 @@ pub(crate) struct Shared {
     pub(crate) ingestions: AtomicU64,
     /// The most bytes of one ingestion.
     pub(crate) ingested_max: AtomicU64,
+    pub(crate) freed_bytes: AtomicU64,
     pub(crate) reads: AtomicU64,
     pub(crate) prefetched: AtomicU64,
     /// The number of the read that fails, from 1.
@@ -49,6 +50,10 @@ impl MemoryStore {
 }
 
 impl Store for MemoryStore {
+    fn free(&self, _: Box<dyn Send>, bytes: u64) {
+        self.0.freed_bytes.fetch_add(bytes, Ordering::Relaxed);
+    }
+
     fn ingest(
         &self,
         objects: &mut dyn Iterator<Item = (Vec<u8>, Vec<u8>)>,

@@ -181,6 +181,19 @@ fn the_objects_that_a_batch_names_are_all_prefetched() {
 }
 
 #[test]
+fn the_last_view_of_a_spill_leaves_freeing_it_to_the_store() {
+    let (mut log, store) = (Log::new(), MemoryStore::default());
+    log.submit(HEFEI, (0..100).map(issue));
+    let (mut ledger, _) = log.follow(&store, u64::MAX);
+    ledger.begin_spill(LogIndex(1)).unwrap().unwrap().run();
+    let view = ledger.view();
+    let bytes = view.unspilled_bytes();
+    assert_eq!((ledger.poll_store(), store.0.freed_bytes.load(Relaxed)), (Ok(true), 0));
+    drop(view);
+    assert!(bytes > 0 && store.0.freed_bytes.load(Relaxed) == bytes);
+}
+
+#[test]
 fn the_earlier_reports_of_a_batch_s_exchanges_are_prefetched() {
     let (mut log, store) = (Log::new(), MemoryStore::default());
     log.submit(HEFEI, [published(DATA_SET)]);
