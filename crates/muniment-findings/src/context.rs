@@ -11,12 +11,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use muniment_client::LedgerRecord;
 use muniment_core::limits::CLAIMED_TIME_MS;
 use muniment_core::v1::Record;
-use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, Nature, UnixMillis};
+use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, Nature, RulesVersion, UnixMillis};
 use muniment_ledger::rules::Rechecked;
 
 use self::parallel::RowTotals;
 pub(crate) use self::quota::Counting;
 use self::version::{JUDGED, Recheck, Version};
+use crate::corrections::forgotten::is_late_misuse;
 use crate::corrections::{Correction, Corrections, with_corrections};
 use crate::finding::{Finding, Standing};
 use crate::follow_up::FollowUp;
@@ -39,6 +40,8 @@ pub(crate) struct Context {
     pub(crate) row_totals: BTreeMap<LeafIndex, RowTotals>,
     /// When any data set was updated or withdrawn. Stubs show that, so all readers agree on it.
     pub(crate) catalogue_changes: BTreeSet<UnixMillis>,
+    /// When rules version 4 was last approved. `None` if the ledger was founded with it.
+    pub(crate) upgraded_at: Option<UnixMillis>,
 }
 
 /// The grants and licences that views need, and the grants that are to be recounted.
@@ -51,6 +54,8 @@ pub(crate) struct Needs {
     pub(crate) catalogue: bool,
     /// The earliest time at which a copy of one of the records may have been accepted and corrected.
     pub(crate) copied_since: Option<UnixMillis>,
+    /// The claimed times of the records that may repeat a forgotten report.
+    pub(crate) late: BTreeSet<UnixMillis>,
 }
 
 impl Context {
@@ -64,6 +69,7 @@ impl Context {
             recounts: BTreeMap::new(),
             row_totals: BTreeMap::new(),
             catalogue_changes: BTreeSet::new(),
+            upgraded_at: None,
         }
     }
 
@@ -95,7 +101,11 @@ impl Context {
             UnixMillis(found.stub.occurred_at.min(found.stub.accepted_at).0.saturating_sub(CLAIMED_TIME_MS))
         });
         needs.copied_since = needs.copied_since.into_iter().chain(copied_since).min();
-        !cited.is_empty() || copied_since.is_some()
+        let is_late = is_late_misuse(found)
+            && (found.stub.rules < RulesVersion::FOLLOW_UP
+                || Some(found.stub.occurred_at) < self.upgraded_at);
+        needs.late.extend(is_late.then_some(found.stub.occurred_at));
+        !cited.is_empty() || copied_since.is_some() || is_late
     }
 
     /// A record's view. What it [needs](Self::needs) must have been supplied.

@@ -5,6 +5,7 @@
 //! of a retry, whose leaf may be the only one that its submitter knows.
 
 mod corrected;
+pub(crate) mod forgotten;
 mod values;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,6 +17,7 @@ use muniment_core::{BureauNumber, Flag, Hash, Kind, LeafIndex, Stub, Suite, Unix
 use prost::Message as _;
 
 pub use self::corrected::Corrected;
+use self::forgotten::{Forgotten, is_late_misuse};
 pub(crate) use self::values::{digest, items, spelled};
 use crate::words::kind_name;
 
@@ -67,6 +69,8 @@ pub struct Corrections {
     positions: BTreeMap<LeafIndex, (LeafIndex, usize)>,
     /// The possible retries that have corrections: by submitter and claimed time, and then by content.
     repetitions: BTreeMap<(BureauNumber, UnixMillis), BTreeMap<Option<Hash>, Vec<LeafIndex>>>,
+    /// What the late reports that are being viewed may repeat.
+    pub(crate) forgotten: Forgotten,
     /// When the ledger accepted each bureau's last correction that is withheld.
     pub(crate) last_withheld: BTreeMap<u32, UnixMillis>,
 }
@@ -149,6 +153,15 @@ impl Corrections {
         let verdict = record.stub.verdict;
         verdict.has(Flag::S04)
             || verdict.has(Flag::S03) && self.corrected_copies(record).any(|copy| copy < record.leaf)
+            || is_late_misuse(record) && self.forgotten.is_repeated_by(record)
+    }
+
+    /// Whether a record repeats a corrected one that was passed before, with the values that were wrong.
+    pub(crate) fn restates(&self, record: &LedgerRecord, earlier: &mut Forgotten) -> bool {
+        if self.of(record).next().is_some() {
+            earlier.add(record);
+        }
+        earlier.is_repeated_by(record)
     }
 
     fn corrected_copies(&self, record: &LedgerRecord) -> impl Iterator<Item = LeafIndex> {

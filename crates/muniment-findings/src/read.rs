@@ -13,6 +13,7 @@ use muniment_core::terms::cited;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 
+use self::governance::Governed;
 pub use self::governance::NewerRules;
 pub(crate) use self::ledger::earliest_acceptance;
 pub use self::ledger::{Ledger, Proof, failure, is_not_permitted};
@@ -20,6 +21,7 @@ pub(crate) use self::period::{Sink, days};
 pub use self::source::{Basis, Directory, Source, Visit};
 use crate::DAY_MS;
 use crate::context::{Context, Counting, Needs};
+use crate::corrections::forgotten::{Forgotten, MISUSE};
 use crate::corrections::{Corrections, REPEATED};
 use crate::follow_up::{self, FollowUp};
 use crate::grants::{DECISIONS, Grants};
@@ -89,7 +91,7 @@ impl<'a> Reader<'a> {
         let (now, submitters) = (source.now(), submitter.iter().map(|it| it.0).collect());
         let question = Question { submitters, accepted: from_day_of(since), ..of_kinds(&[Kind::Corrected]) };
         let (corrections, basis) = read_corrections(source, &question, None).await?;
-        let (owners, bureaus, supervisors) = match source.directory().await? {
+        let Governed { owners, bureaus, supervisors, upgraded_at } = match source.directory().await? {
             Directory::Roster(roster) => governance::proven(source, &roster, basis.end).await?,
             Directory::Stated(parties, bureaus) => governance::unproven(source, parties, bureaus).await?,
         };
@@ -113,7 +115,7 @@ impl<'a> Reader<'a> {
             source,
             bureaus,
             basis,
-            context: Context::new(owners, corrections, follow_up),
+            context: Context { upgraded_at, ..Context::new(owners, corrections, follow_up) },
             corrections: question,
             now,
         })
@@ -190,7 +192,7 @@ impl<'a> Reader<'a> {
     }
 
     async fn supply(&mut self, needs: Needs) -> anyhow::Result<()> {
-        let Needs { grants, recounts, licences, catalogue, copied_since } = needs;
+        let Needs { grants, recounts, licences, catalogue, copied_since, late } = needs;
         if catalogue && self.context.catalogue_changes.is_empty() {
             let mut add = |found: &LedgerRecord| {
                 self.context.catalogue_changes.insert(found.stub.accepted_at);
@@ -202,6 +204,7 @@ impl<'a> Reader<'a> {
         self.context.licences =
             licences.read(self.source, &self.context.owners.today, self.basis.end).await?;
         self.read_corrections_since(copied_since).await?;
+        self.context.corrections.forgotten = self.read_forgotten(&late).await?;
         if grants.is_empty() {
             return Ok(());
         }
@@ -232,10 +235,31 @@ impl<'a> Reader<'a> {
         let accepted = since.and_then(from_day_of);
         if accepted.is_some_and(|it| Some(it.from_ms) < self.corrections.accepted.map(|it| it.from_ms)) {
             self.corrections.accepted = accepted;
-            self.context.corrections =
-                read_corrections(self.source, &self.corrections, self.basis.end).await?.0;
+            let (read, _) = read_corrections(self.source, &self.corrections, self.basis.end).await?;
+            let earlier = std::mem::replace(&mut self.context.corrections, read);
+            self.context.corrections.forgotten = earlier.forgotten;
         }
         Ok(())
+    }
+
+    /// The reports of a misuse that claim one of some times.
+    async fn read_forgotten(&self, times: &BTreeSet<UnixMillis>) -> anyhow::Result<Forgotten> {
+        let mut forgotten = Forgotten::default();
+        let Some((first, last)) = times.first().zip(times.last()) else { return Ok(forgotten) };
+        let question = Question {
+            flags_any: MISUSE.0,
+            submitters: self.corrections.submitters.clone(),
+            occurred: days(first.0, last.0 + 1),
+            ..of_kinds(&[Kind::AccessExecuted, Kind::DataDelivered])
+        };
+        let mut add = |found: &LedgerRecord| {
+            if times.contains(&found.stub.occurred_at) {
+                forgotten.add(found);
+            }
+            Ok(())
+        };
+        is_permitted(scan_until(self.source, question, self.basis.end, &mut add).await)?;
+        Ok(forgotten)
     }
 
     /// The question names only kinds, so any bureau may ask it, and members do not learn which grants matter.
@@ -269,18 +293,21 @@ impl<'a> Reader<'a> {
             ..of_kinds(&[Kind::AccessExecuted, Kind::DataDelivered])
         };
         for (other, granted_at) in context.untotalled(grant) {
-            let totals = context.row_totals.entry(other).or_default();
+            let (totals, mut earlier) = (context.row_totals.entry(other).or_default(), Forgotten::default());
             let mut add = |found: &LedgerRecord| {
-                if context.grants.is_under_quota(found) {
+                if context.grants.is_under_quota(found) && !context.corrections.restates(found, &mut earlier)
+                {
                     totals.add(found, &context.corrections);
                 }
                 Ok(())
             };
             is_permitted(scan_until(source, reports(other, granted_at), end, &mut add).await)?;
         }
-        let mut counting = Counting::default();
+        let (mut counting, mut earlier) = (Counting::default(), Forgotten::default());
         let mut count = |found: &LedgerRecord| {
-            context.count(found, &mut counting);
+            if !context.corrections.restates(found, &mut earlier) {
+                context.count(found, &mut counting);
+            }
             Ok(())
         };
         if is_permitted(scan_until(source, reports(grant, granted_at), end, &mut count).await)? {

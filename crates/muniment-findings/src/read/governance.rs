@@ -8,7 +8,7 @@ use muniment_core::leaf::Content;
 use muniment_core::roster::Roster;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{BureauRegistered, BureauUpdated, VocabularyAdopted, Word};
-use muniment_core::{BureauNumber, Kind, LeafIndex, Nature, RulesVersion, parties};
+use muniment_core::{BureauNumber, Kind, LeafIndex, Nature, RulesVersion, UnixMillis, parties};
 use muniment_ledger::replay::{Replay, Submitted};
 use muniment_ledger::state::entities::Bureau;
 use muniment_ledger::state::names::{Names, Party, PartyList};
@@ -26,17 +26,27 @@ pub struct NewerRules {
     rules: RulesVersion,
 }
 
+/// What follows from the governance records.
+pub(super) struct Governed {
+    pub(super) owners: Owners,
+    pub(super) bureaus: Bureaus,
+    pub(super) supervisors: Supervisors,
+    pub(super) upgraded_at: Option<UnixMillis>,
+}
+
 /// Recomputes the names from a complete answer of the governance records before `end`. They decide whose
 /// report counts and who owes one, so no single member may state them.
 pub(super) async fn proven(
     source: &dyn Source,
     roster: &Roster,
     end: Option<LeafIndex>,
-) -> anyhow::Result<(Owners, Bureaus, Supervisors)> {
+) -> anyhow::Result<Governed> {
+    let mut upgraded_at = None;
     let (mut replay, mut lists) = (Replay::new(roster), Vec::<Adopted>::new());
     let (mut joined, mut supervisors) = (BTreeMap::new(), Supervisors::default());
     let founders: Vec<BureauNumber> = roster.founding().founders.iter().map(|it| it.number).collect();
     let mut visit = |found: &LedgerRecord| {
+        upgraded_at = upgraded_at.max(upgrade(found));
         let LedgerRecord { leaf, stub, content, record, record_digest: digest, .. } = found;
         if stub.rules > RulesVersion::NEWEST {
             return Err(NewerRules { leaf: *leaf, rules: stub.rules }.into());
@@ -75,7 +85,7 @@ pub(super) async fn proven(
             bureaus.add(number.0, GetBureauResponse { code, name, ..GetBureauResponse::default() });
         }
     }
-    Ok((Owners::new(today, lists, joined), bureaus, supervisors))
+    Ok(Governed { owners: Owners::new(today, lists, joined), bureaus, supervisors, upgraded_at })
 }
 
 /// Takes today's names and roles from one member, and the earlier lists from its records. It needs no quorum.
@@ -83,7 +93,8 @@ pub(super) async fn unproven(
     source: &dyn Source,
     today: Parties,
     bureaus: Bureaus,
-) -> anyhow::Result<(Owners, Bureaus, Supervisors)> {
+) -> anyhow::Result<Governed> {
+    let mut upgraded_at = None;
     let mut supervisors = Supervisors::default();
     for (number, bureau) in &bureaus.0 {
         supervisors.set(
@@ -95,6 +106,7 @@ pub(super) async fn unproven(
     // No proposal of a version is accepted after its adoption, so its last record adopted it.
     let (mut last, mut joined) = (BTreeMap::new(), BTreeMap::new());
     let mut visit = |found: &LedgerRecord| {
+        upgraded_at = upgraded_at.max(upgrade(found));
         if let Some(Body::BureauRegistered(it)) = found.record.as_ref().and_then(|it| it.body.as_ref()) {
             joined.insert(BureauNumber(it.number), found.leaf);
         }
@@ -107,8 +119,16 @@ pub(super) async fn unproven(
         }
         Ok(())
     };
-    source.scan(of_kinds(&[Kind::BureauRegistered, Kind::VocabularyAdopted]), &mut visit).await?;
-    Ok((Owners::new(today, last.into_values().collect(), joined), bureaus, supervisors))
+    let kinds = [Kind::BureauRegistered, Kind::VocabularyAdopted, Kind::RuleSetAdopted];
+    source.scan(of_kinds(&kinds), &mut visit).await?;
+    let owners = Owners::new(today, last.into_values().collect(), joined);
+    Ok(Governed { owners, bureaus, supervisors, upgraded_at })
+}
+
+/// When a record was accepted, if it proposes or approves rules version 4.
+fn upgrade(found: &LedgerRecord) -> Option<UnixMillis> {
+    let Body::RuleSetAdopted(it) = found.record.as_ref()?.body.as_ref()? else { return None };
+    (it.rules == u32::from(RulesVersion::FOLLOW_UP.0)).then_some(found.stub.accepted_at)
 }
 
 /// The party list that a record proposes or approves, and its bureau.

@@ -5,6 +5,7 @@
 
 mod cases;
 mod corrections;
+mod forgotten;
 mod invariants;
 mod model;
 mod parallel;

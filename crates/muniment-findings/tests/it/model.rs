@@ -64,9 +64,10 @@ static FOUNDING: LazyLock<Founding> = LazyLock::new(|| {
 #[derive(Clone)]
 pub(crate) struct Model {
     founding: Founding,
+    pub(crate) rules: RulesVersion,
     replay: Replay,
     /// By leaf. A refused record leaves a gap.
-    records: Vec<Option<LedgerRecord>>,
+    pub(crate) records: Vec<Option<LedgerRecord>>,
     /// The ledger's clock.
     pub(crate) now: u64,
     /// How far the readers' clocks are past it.
@@ -84,6 +85,7 @@ impl Model {
         let mut model = Self {
             replay: Replay::new(&founding.clone().into()),
             founding,
+            rules,
             records: Vec::new(),
             now,
             later: Self::LATER_MS,
@@ -139,7 +141,7 @@ impl Model {
         let (kind, time, zero) = (record::kind(&record)?, record.occurred_at?, Hash([0; 32]));
         let mut stub = Stub {
             kind: kind.number(),
-            rules: self.founding.rules,
+            rules: self.rules,
             class: kind.row().class,
             historic: record.historic,
             confidential: record::is_confidential(&record),
