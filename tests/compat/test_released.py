@@ -111,6 +111,17 @@ class Continued(fixture.SharedLedger):
         run([PROGRAMS / f"examples/client_{self.release.name}", self.home / "ledger", *self.cluster.endpoints])
 
 
+def assert_quota_carries_over(test, cluster, bureau, access):
+    """The release counted 8 of 10 rows. Checks include them, but only the rows since the adoption raise A09."""
+    check = [f"--{name.replace('_', '-')}={access[name]}" for name in ("provider", "consumer", "data_set", "purpose")]
+    check.append(f"--authorisation={access['authorisation']['index']}")
+    for rows, flags in ((2, []), (3, ["A09"])):
+        test.assertEqual(cluster.json(bureau, "access", "check", *check, f"--rows={rows}")["flags"], flags)
+    for rows, flags in ((10, []), (1, ["A09"])):
+        body = access | {"exchange": f"upgraded-{rows}", "rows": rows}
+        test.assertEqual(cluster.submit(bureau, event("access_executed", body))["flags"], flags)
+
+
 class Apart:
     """These tests need a ledger of their own, or none."""
 
@@ -123,7 +134,10 @@ class Apart:
         # Wuhu takes over what Hefei recorded in this name under the release.
         fixture.approve(cluster, "wuhu", cluster.json("wuhu-admin", "party", "add", "wuhu", used["provider"]))
         for case in answers.get("judged", []):
-            self.assertEqual(cluster.submit("wuhu", event(case["kind"], case["body"]))["flags"], case["flags"])
+            if case["flags"] == ["A09"]:
+                assert_quota_carries_over(self, cluster, "wuhu", case["body"])
+            else:
+                self.assertEqual(cluster.submit("wuhu", event(case["kind"], case["body"]))["flags"], case["flags"])
         cited = {"authorisation": {"index": answers["leaves"]["granted"]}}
         cluster.submit("wuhu", event("authorisation_revoked", cited))
         late = event("access_executed", used | cited | {"exchange": "late"})
@@ -318,9 +332,8 @@ class Rules4(unittest.TestCase):
             cluster.muniment(*command)
         # The release counted 8 of this grant's 10 rows.
         self.assertEqual(self.rows_used("hefei")[quota], 8)
-        over = answers["judged"][0]
-        self.assertEqual(cluster.submit("hefei", event(over["kind"], over["body"]))["flags"], ["A09"])
-        self.assertEqual(self.rows_used("hefei")[quota], 8 + over["body"]["rows"])
+        assert_quota_carries_over(self, cluster, "hefei", answers["judged"][0]["body"])
+        self.assertEqual(self.rows_used("hefei")[quota], 8 + 11)
 
     def report(self, kind, body):
         return self.cluster.submit("hefei", event(kind, self.PARTIES | body))

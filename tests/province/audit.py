@@ -75,10 +75,15 @@ class Audit:
         found = [(action, rows[key].pop(0)) for action, key in zip(self.truth.actions, true, strict=True)]
         told = [(action.leaf, row["leaf"]) for action, row in found if action.leaf is not None]
         self.compare("the submitters' list of leaves", ((leaf, leaf) for _, leaf in told), told)
+        approvals = self.ledger.records(SUPERVISOR, "--kind=rule_set_adopted")
+        adopted_ms = max((it["accepted_at_ms"] for it in approvals), default=0)
         for action, row in found:
             action.leaf, self.by_leaf[row["leaf"]] = row["leaf"], action
             if action.flags_before_version_4 and row["rules"] < 4:
                 action.flags = action.flags_before_version_4
+            if (cause := action.exceeds_by) and row["rules"] >= 4 and (cause.at_ms or 0) < adopted_ms:
+                # Only the report that is corrected is recounted without a flag.
+                action.flags, action.findings = set(), action.findings if action is cause else []
         self.compare(
             "the list of flags",
             ((self.named(it.leaf), flag) for it, _ in found for flag in it.flags or []),

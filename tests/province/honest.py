@@ -230,7 +230,7 @@ def rows_mistyped_under_a_quota(scene: Scene) -> Steps:
     first, second = scene.exchange(rows=4).reports, scene.exchange(rows=6).reports
     first[side].body["rows"] = 400
     for reports in (first, second):
-        reports[side].flags = {"A09"}
+        reports[side].flags, reports[side].exceeds_by = {"A09"}, first[side]
         reports[side].findings = side * [corrected_away("over_quota", reports[side])]
         yield from scene.record(*reports)
     yield from scene.later()

@@ -37,6 +37,8 @@ class Action:
     # `None` if its own bureau's typing error or lie may have caused any flag.
     flags: set[str] | None = field(default_factory=set)
     flags_before_version_4: set[str] = field(default_factory=set)
+    # The report whose rows cause this one's A09. Rules version 4 raises none for rows from before its adoption.
+    exceeds_by: "Action | None" = field(default=None, repr=False)
     findings: list[Finding] = field(default_factory=list)
     # Claims that the accused still sees, because it may not read the records which clear them.
     uncleared: list[Finding] = field(default_factory=list)

@@ -2,6 +2,7 @@
 //!
 //! It runs apply's rules on a view. It writes and guarantees nothing, because a later entry may change the
 //! result. Flags that depend on the exchange ID (S03), stream gaps or the request ID are not checked.
+//! A09 is stricter here on an upgraded ledger: it includes the rows from before rules version 4.
 
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, RulesVersion, UnixMillis, Verdict, v1};

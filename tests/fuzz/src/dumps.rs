@@ -77,7 +77,15 @@ impl Target for Dumps {
     fn valid_seeds(&self) -> Vec<Vec<u8>> {
         let released = self.objects.iter().map(|(key, value)| seed(INGESTIONS, &key[2..], value));
         // The types of later rules: a prefix, and the lengths of a key and a value that are all zeros.
-        let later = [(0x1c, 4, 12), (0x1d, 20, 8), (0x1e, 12, 36), (0x1f, 12, 9), (0x20, 29, 32)];
+        let later = [
+            (0x1c, 4, 12),
+            (0x1d, 20, 8),
+            (0x1e, 12, 36),
+            (0x1f, 12, 9),
+            (0x20, 29, 32),
+            (0x21, 8, 16),
+            (0x22, 0, 8),
+        ];
         let later = later
             .map(|(prefix, key, value)| seed(1, &[vec![prefix], vec![0; key]].concat(), &vec![0; value]));
         released.chain(later).chain([vec![1, SPILLED_AT + 1, 0, 70, 1]]).collect()
@@ -198,7 +206,7 @@ fn with_checksum(content: &[u8]) -> Vec<u8> {
 }
 
 fn is_stored(key: &[u8]) -> bool {
-    matches!(key[2], 0x05 | 0x06 | 0x08..=0x0b | 0x10..=0x13 | 0x17..=0x1a | 0x1d..=0x20)
+    matches!(key[2], 0x05 | 0x06 | 0x08..=0x0b | 0x10..=0x13 | 0x17..=0x1a | 0x1d..=0x21)
 }
 
 fn objects_of(state: &[u8]) -> Objects {

@@ -11,6 +11,7 @@ use super::v1::authorisation::{first_version, not_before_acceptance, resume, sus
 use super::v1::usage;
 use super::v2::transfer;
 use crate::judge::{Accepted, Candidate, Effects};
+use crate::state::counted::QuotaRows;
 use crate::state::entities::Authorisation;
 use crate::state::history::RowsUsed;
 use crate::state::names::Names;
@@ -131,10 +132,11 @@ pub fn recheck(
     if stub.rules >= RulesVersion::MEMBERSHIP {
         transfer::judge(&state, &candidate, &mut accepted);
     }
+    let is_counter = |object: &Object| RowsUsed::of(object).is_some() || QuotaRows::of(object).is_some();
     Rechecked {
         verdict: Verdict(accepted.verdict.0 & Rechecked::FLAGS.0),
         takes_rows: grant.is_some_and(|it| it.authorisation().is_under_quota(candidate.occurred.from))
-            && accepted.effects.objects.iter().any(|(_, object)| RowsUsed::of(object).is_some()),
+            && accepted.effects.objects.iter().any(|(_, object)| is_counter(object)),
     }
 }
 

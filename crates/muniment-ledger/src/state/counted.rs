@@ -5,7 +5,9 @@
 
 use muniment_core::{LeafIndex, Suite, UnixMillis};
 
+use super::Reading;
 use super::entities::Authorisation;
+use super::history::RowsUsed;
 use super::layout::layout;
 use super::stream::short_digest;
 
@@ -101,5 +103,36 @@ impl ExchangeRows {
     /// An access and its delivery are the same rows.
     pub(crate) fn counted(&self) -> u128 {
         self.accessed.max(self.delivered)
+    }
+}
+
+layout! {
+    /// The rows of a grant's counted reports. Only these can raise A09. [`RowsUsed`] keeps plain sums of the
+    /// others, which may have repetitions and typing errors.
+    #[derive(Default)]
+    pub struct QuotaRows {
+        /// By side.
+        pub used: RowsUsed,
+    }
+}
+
+layout! {
+    /// When a ledger that was founded with earlier rules adopted version 4.
+    pub struct CountingStart {
+        /// The acceptance of the deciding approval.
+        pub at: UnixMillis,
+    }
+}
+
+impl Reading<'_> {
+    /// All rows that were reported under a grant.
+    #[must_use]
+    pub fn rows_used(&self, grant: LeafIndex) -> RowsUsed {
+        let summed = self.get::<RowsUsed>(&grant).cloned().unwrap_or_default();
+        let counted = self.get::<QuotaRows>(&grant).cloned().unwrap_or_default().used;
+        RowsUsed {
+            by_provider: summed.by_provider.saturating_add(counted.by_provider),
+            by_consumer: summed.by_consumer.saturating_add(counted.by_consumer),
+        }
     }
 }

@@ -4,7 +4,9 @@ use muniment_core::reader::Reader;
 use muniment_core::{BureauNumber, LeafIndex, NodeId, UnixMillis};
 
 use super::changes::Changes;
-use super::counted::{CountedLink, CountedReport, CountedSide, ExchangeRows, FirstReport};
+use super::counted::{
+    CountedLink, CountedReport, CountedSide, CountingStart, ExchangeRows, FirstReport, QuotaRows,
+};
 use super::entities::{
     AdmissionKey, Adopted, Application, Approval, Authorisation, Bureau, CatalogueEntry, Certificate,
     Dispute, Licence, Matter, Node, Objection, Proposal,
@@ -180,6 +182,10 @@ entities! {
     0x1f stored CountedLink(CountedLink): (BureauNumber, LeafIndex),
     /// By submitter and side.
     0x20 stored ExchangeRows(ExchangeRows): (BureauNumber, CountedSide),
+    /// By leaf of the grant.
+    0x21 stored QuotaRows(QuotaRows): LeafIndex,
+    /// A single object.
+    0x22 resident CountingStart(CountingStart): (),
 }
 
 /// Declares a type of object over a shared layout.

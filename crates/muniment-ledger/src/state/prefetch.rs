@@ -13,7 +13,7 @@ use muniment_core::{BureauNumber, LeafIndex, RulesVersion, v1};
 use super::LedgerState;
 use super::base::{Base, GENERATION_BYTES};
 use super::cells::CellId;
-use super::counted::{CountedSide, ExchangeRows, FirstReport};
+use super::counted::{CountedSide, ExchangeRows, FirstReport, QuotaRows};
 use super::entities::{Authorisation, CatalogueEntry, Certificate, Licence};
 use super::exchanges::SideReport;
 use super::history::{LicenceHistory, RowsUsed};
@@ -81,6 +81,8 @@ impl LedgerState {
             }
             keys.extend(side.map(|side| encode_key::<FirstReport>(&(submitter, side.content))));
         }
+        has_quota.retain(|_, has_quota| *has_quota);
+        keys.extend(has_quota.keys().map(encode_key::<QuotaRows>));
         keys.into_iter().map(|key| (key, None)).collect()
     }
 

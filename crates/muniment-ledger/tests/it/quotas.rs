@@ -3,9 +3,8 @@
 use muniment_core::founding::Founding;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, Side};
-use muniment_core::{LeafIndex, RulesVersion, Suite};
-use muniment_ledger::Outcome;
-use muniment_ledger::state::history::RowsUsed;
+use muniment_core::{BureauNumber, LeafIndex, RulesVersion, Suite, UnixMillis};
+use muniment_ledger::{Outcome, check_access};
 
 use crate::fixture::*;
 use crate::restore::without_exchange_sides;
@@ -82,12 +81,30 @@ impl Quota {
 
     /// The provider's and the consumer's counter.
     fn used(&self) -> [u64; 2] {
-        self.scene
-            .ledger
-            .view()
-            .read(|state| state.get::<RowsUsed>(&self.grant).cloned())
+        let used = self.scene.ledger.view().read(|state| state.rows_used(self.grant)).unwrap();
+        [used.by_provider, used.by_consumer]
+    }
+
+    /// What the provider's gateway is told.
+    fn check(&self, rows: u64) -> String {
+        let record = self.scene.record(HEFEI, self.access(Side::Provider, "next", rows));
+        let (body, now) = (record.body.as_ref().unwrap(), UnixMillis(self.scene.now));
+        let view = self.scene.ledger.view();
+        view.read(|state| check_access(state, &record, body, BureauNumber(HEFEI), now))
             .unwrap()
-            .map_or([0; 2], |it| [it.by_provider, it.by_consumer])
+            .unwrap()
+            .to_string()
+    }
+
+    fn adopt_version_4(&mut self) {
+        self.scene.now += 1_000;
+        for bureau in [HEFEI, BOZHOU, WUHU] {
+            let known = v1::MemberCapabilities { node_id: bureau.into(), rules_max: 4, build: String::new() };
+            self.scene.append(bureau, known);
+        }
+        self.scene.agree(v1::RuleSetAdopted { rules: 4 });
+        self.scene.now += 1_000;
+        self.restart();
     }
 
     fn forget_window(&mut self) {
@@ -330,4 +347,34 @@ fn uses_before_the_first_quota_leave_all_of_it_whenever_they_are_reported() {
         assert_eq!(quota.used(), [10, 0], "only the first quota starts a new count");
         assert_eq!(quota.add(HEFEI, quota.access(Side::Provider, "d", 2)).1, "A09");
     }
+}
+
+#[test]
+fn rows_that_version_3_overcounted_flag_nobody_after_the_upgrade() {
+    let mut quota = Quota::new(3, 100, "");
+    let mistyped = quota.access(Side::Provider, "a", 400);
+    let retry = quota.scene.record(HEFEI, mistyped.clone());
+    let (leaf, _) = quota.add(HEFEI, mistyped);
+    quota.correct(HEFEI, leaf, "rows", "4");
+    quota.add(HEFEI, quota.delivery("a", 4));
+    quota.adopt_version_4();
+    quota.forget_window();
+    let Outcome::Appended { verdict, .. } = quota.scene.submit(HEFEI, &[retry]).remove(0) else { panic!() };
+    assert_eq!(verdict.to_string(), "");
+    assert_eq!(quota.add(HEFEI, quota.access(Side::Provider, "b", 96)).1, "");
+    assert_eq!(quota.add(HEFEI, quota.access(Side::Provider, "c", 5)).1, "A09");
+}
+
+#[test]
+fn an_upgrade_reopens_no_quota_at_the_gateways() {
+    let mut quota = Quota::new(3, 100, "");
+    quota.add(HEFEI, quota.access(Side::Provider, "a", 60));
+    let late = quota.scene.record(HEFEI, quota.access(Side::Provider, "b", 10));
+    quota.adopt_version_4();
+    quota.scene.submit(HEFEI, &[late]);
+    quota.add(HEFEI, quota.access(Side::Provider, "c", 20));
+    assert_eq!(quota.used(), [90, 0]);
+    assert_eq!([10, 11].map(|rows| quota.check(rows)), ["", "A09"]);
+    quota.amend(101, quota.scene.now);
+    assert_eq!(quota.check(11), "");
 }

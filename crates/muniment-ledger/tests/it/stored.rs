@@ -208,8 +208,8 @@ fn the_earlier_reports_of_a_batch_s_exchanges_are_prefetched() {
     });
     let expected = log.submit(HEFEI, accesses).clone();
     assert_eq!(apply(&mut ledger, 3, &log.entries[2].0), Ok(expected));
-    // The grant with its rows, the data set, both contents, and the exchange under the quota.
-    assert_eq!([&store.0.prefetched, &store.0.reads].map(|count| count.load(Relaxed)), [6, 7]);
+    // The grant with its two counters, the data set, both contents, and the exchange under the quota.
+    assert_eq!([&store.0.prefetched, &store.0.reads].map(|count| count.load(Relaxed)), [7, 8]);
 }
 
 #[test]

@@ -2,7 +2,6 @@
 
 use muniment_core::{BureauNumber, LeafIndex, Reason, UnixMillis, v1 as records};
 use muniment_ledger::state::entities::{Authorisation, AuthorisationVersion, Suspension};
-use muniment_ledger::state::history::RowsUsed;
 use muniment_ledger::state::period::Period;
 use muniment_ledger::{Reading, may_read_authorisation};
 use muniment_proto::v1;
@@ -40,7 +39,7 @@ fn page(
     let (all, first) = (&authorisation.versions, request.first_version as usize);
     let count = if request.page_size == 0 { all.len() } else { request.page_size as usize };
     let next_version = if first + count < all.len() { request.first_version + request.page_size } else { 0 };
-    let used = state.get::<RowsUsed>(&leaf).cloned().unwrap_or_default();
+    let used = state.rows_used(leaf);
     let state = v1::AuthorisationState {
         leaf_index: leaf.0,
         submitter: authorisation.submitter.0,

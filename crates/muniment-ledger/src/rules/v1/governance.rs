@@ -9,6 +9,7 @@ use super::{proposal, refuse};
 use crate::applied::Rejection;
 use crate::judge::{Candidate, Effects};
 use crate::state::LedgerState;
+use crate::state::counted::CountingStart;
 use crate::state::entities::{Adopted, Bureau, Node};
 use crate::state::object::{BureauCode, Calendar, Policy, Vocabulary};
 
@@ -58,7 +59,7 @@ pub(in crate::rules) fn effects_of(
             let known = state.get::<Vocabulary>(&body.name).map(|Vocabulary(known)| known);
             Ok(Effects::of(&body.name, Vocabulary(adopt(known, body.version)?)))
         }
-        Body::RuleSetAdopted(body) => rules_adopted(state, body),
+        Body::RuleSetAdopted(body) => rules_adopted(state, candidate, body),
         Body::MemberAdmitted(_) | Body::MemberRemoved(_) => {
             not_yet("needs rules version 2: run `muniment cluster upgrade` first")
         }
@@ -133,7 +134,11 @@ fn adopted(candidate: &Candidate<'_>, known: Option<&Adopted>, version: u32) -> 
 }
 
 /// The next rules version, if every member's build knows it.
-fn rules_adopted(state: &LedgerState, body: &v1::RuleSetAdopted) -> Result<Effects, Rejection> {
+fn rules_adopted(
+    state: &LedgerState,
+    candidate: &Candidate<'_>,
+    body: &v1::RuleSetAdopted,
+) -> Result<Effects, Rejection> {
     let field = "rule_set_adopted.rules";
     let next = state.head().rules.0.checked_add(1).filter(|next| u32::from(*next) == body.rules);
     let Some(next) = next.map(RulesVersion) else {
@@ -145,7 +150,11 @@ fn rules_adopted(state: &LedgerState, body: &v1::RuleSetAdopted) -> Result<Effec
         let detail = "is not known to every member's build: each must record its capabilities first";
         return Err(refuse(field, detail));
     }
-    Ok(Effects { rules: Some(next), ..Effects::none() })
+    let mut effects = Effects { rules: Some(next), ..Effects::none() };
+    if next == RulesVersion::FOLLOW_UP {
+        effects.put(&(), CountingStart { at: candidate.accepted_at });
+    }
+    Ok(effects)
 }
 
 fn capabilities(

@@ -6,13 +6,15 @@ use muniment_core::{BureauNumber, LeafIndex, v1};
 use crate::judge::{Candidate, Effects};
 use crate::rules::v2::transfer::Transfer;
 use crate::state::LedgerState;
-use crate::state::counted::{CountedLink, CountedReport, CountedSide, ExchangeRows};
+use crate::state::counted::{
+    CountedLink, CountedReport, CountedSide, CountingStart, ExchangeRows, QuotaRows,
+};
 use crate::state::entities::Authorisation;
 use crate::state::history::RowsUsed;
 use crate::state::read_state::ReadState;
 
 /// The side's total rows, with this report's. `None` if it adds none: it got no data, its exchange has been
-/// counted, or it happened before the quota.
+/// counted, or it happened before the quota or before this version.
 pub(in crate::rules) fn count(
     state: &impl ReadState,
     candidate: &Candidate<'_>,
@@ -27,8 +29,16 @@ pub(in crate::rules) fn count(
     let (submitter, is_consumer) = (candidate.submitter, transfer.side == v1::Side::Consumer);
     let is_counted = uses_side(state, known, is_consumer, submitter);
     let mut added = if is_served(candidate) { transfer.rows } else { 0 };
+    let summed = || state.object::<RowsUsed>(&grant).cloned().unwrap_or_default();
+    if !has_quota || predates_counting(state, known, candidate) {
+        if is_counted {
+            effects.put(&grant, adjusted(summed(), is_consumer, [0, added]).0);
+        }
+        return None;
+    }
     // A prediction has no side, and so belongs to no earlier exchange.
-    if is_counted && has_quota && candidate.side.is_some() {
+    let is_prediction = candidate.side.is_none();
+    if is_counted && !is_prediction {
         let report = CountedReport {
             side: CountedSide::new(state.suite(), grant, is_consumer, transfer.exchange),
             is_delivery: matches!(candidate.body, Body::DataDelivered(_)),
@@ -39,11 +49,22 @@ pub(in crate::rules) fn count(
         [_, added] = change(state, submitter, &report, 0, effects);
         effects.put(&(submitter, candidate.leaf), report);
     }
-    let (used, total) = adjusted(state, grant, is_consumer, [0, added]);
+    let (used, mut total) = adjusted(counted(state, grant), is_consumer, [0, added]);
     if is_counted {
-        effects.put(&grant, used);
+        effects.put(&grant, QuotaRows { used });
+    }
+    // An upgrade must not reopen a spent quota at the gateways. Unlike a flag, a refusal can be undone.
+    if is_prediction {
+        (_, total) = adjusted(summed(), is_consumer, [0, total]);
     }
     (added > 0).then_some(total)
+}
+
+/// Whether a use may have been reported, and corrected, under earlier rules.
+fn predates_counting(state: &impl ReadState, known: &Authorisation, candidate: &Candidate<'_>) -> bool {
+    state
+        .object::<CountingStart>(&())
+        .is_some_and(|start| known.versions[0].accepted_at.max(candidate.occurred.from) < start.at)
 }
 
 /// Starts the counters again at a grant's first quota. Earlier reports were not kept, so their sum may have
@@ -123,7 +144,7 @@ pub(super) fn correct(
     if (changed.counted() > report.counted() || rows[1] > rows[0]) && !may_add() {
         return None;
     }
-    effects.put(&grant, adjusted(state, grant, is_consumer, rows).0);
+    effects.put(&grant, QuotaRows { used: adjusted(counted(state, grant), is_consumer, rows).0 });
     effects.objects.extend(exchanges.objects);
     effects.put(&(submitter, leaf), changed);
     if is_rows {
@@ -150,14 +171,12 @@ fn change(
     [before.saturating_sub(after), after.saturating_sub(before)].map(|it| it.try_into().unwrap_or(u64::MAX))
 }
 
-/// A grant's counters after one side has lost and gained rows, and that side's total.
-fn adjusted(
-    state: &impl ReadState,
-    grant: LeafIndex,
-    is_consumer: bool,
-    [lost, gained]: [u64; 2],
-) -> (RowsUsed, u64) {
-    let mut used = state.object::<RowsUsed>(&grant).cloned().unwrap_or_default();
+fn counted(state: &impl ReadState, grant: LeafIndex) -> RowsUsed {
+    state.object::<QuotaRows>(&grant).cloned().unwrap_or_default().used
+}
+
+/// The counters after one side has lost and gained rows, and that side's total.
+const fn adjusted(mut used: RowsUsed, is_consumer: bool, [lost, gained]: [u64; 2]) -> (RowsUsed, u64) {
     let side = if is_consumer { &mut used.by_consumer } else { &mut used.by_provider };
     let total = side.saturating_sub(lost).saturating_add(gained);
     *side = total;
