@@ -124,7 +124,7 @@ impl Reader<'_> {
     /// # Errors
     /// If the case is unknown or closed, there are later corrections, or a call fails.
     pub async fn closing(
-        &self,
+        &mut self,
         leaf: LeafIndex,
         (outcome, finding): (v1::Result, String),
         seen: Option<LeafIndex>,
@@ -136,7 +136,11 @@ impl Reader<'_> {
         }
         let (references, uncovered) = match case.accused().filter(|_| outcome == v1::Result::Upheld) {
             Some(accused) => {
-                self.upheld_corrections(&self.get_all(case.leaves.clone()).await?, accused, seen)?
+                let records = self.get_all(case.leaves.clone()).await?;
+                if let Some(first) = records.first() {
+                    self.fetch_targets(first.stub.accepted_at).await?;
+                }
+                self.upheld_corrections(&records, accused, seen)?
             }
             None => Default::default(),
         };

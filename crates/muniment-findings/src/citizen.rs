@@ -12,7 +12,7 @@ use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, UnixMillis};
 use serde::Serialize;
 
 use self::search::{Search, body};
-use crate::corrections::content;
+use crate::corrections::copies::content;
 use crate::names::Bureaus;
 use crate::read::{Reader, Source, of_kinds};
 use crate::statement::Statement;
@@ -81,7 +81,7 @@ impl Usage {
     /// If a call fails.
     pub async fn read(source: &dyn Source, keys: &TagKeys, tags: &[Vec<u8>]) -> anyhow::Result<Self> {
         let mut reader = Reader::of_submitter(source, UnixMillis(0), Some(keys.bureau())).await?;
-        let mut search = Search::new(&reader, keys.bureau());
+        let mut search = Search::new(&mut reader, keys.bureau());
         let destroyed = destroyed_keys(source, keys.bureau()).await?;
         let corrected = Box::pin(search.uses(tags)).await?;
         let not_covered = gaps(keys, &destroyed, &search.unresolved);

@@ -17,7 +17,7 @@ use muniment_ledger::rules::Rechecked;
 use self::parallel::RowTotals;
 pub(crate) use self::quota::Counting;
 use self::version::{JUDGED, Recheck, Version};
-use crate::corrections::forgotten::is_late_misuse;
+use crate::corrections::copies::is_late_misuse;
 use crate::corrections::{Correction, Corrections, with_corrections};
 use crate::finding::{Finding, Standing};
 use crate::follow_up::FollowUp;
@@ -74,7 +74,8 @@ impl Context {
     }
 
     /// Adds what a record's view needs besides names and corrections. Returns whether there is any.
-    pub(crate) fn needs(&self, found: &LedgerRecord, needs: &mut Needs) -> bool {
+    pub(crate) fn needs(&mut self, found: &LedgerRecord, needs: &mut Needs) -> bool {
+        self.corrections.note_first(found);
         needs.licences.add(found, &self.owners.today) | self.needs_grants(found, needs)
     }
 

@@ -4,8 +4,8 @@
 //! its target, and has the same submitter. A correction of a correction applies to the original. So does one
 //! of a retry, whose leaf may be the only one that its submitter knows.
 
+pub(crate) mod copies;
 mod corrected;
-pub(crate) mod forgotten;
 mod values;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,16 +13,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Flag, Hash, Kind, LeafIndex, Stub, Suite, UnixMillis, Verdict};
-use prost::Message as _;
+use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, UnixMillis};
 
+use self::copies::Copies;
+pub use self::copies::{KnownReport, repetition_key};
 pub use self::corrected::Corrected;
-use self::forgotten::{Forgotten, is_late_misuse};
 pub(crate) use self::values::{digest, items, spelled};
 use crate::words::kind_name;
-
-/// The flags of which a retry has one. Before rules version 4, the retry of a report with S03 got S03 again.
-pub const REPEATED: Verdict = Verdict::NONE.with(Flag::S03).with(Flag::S04);
 
 /// Members show a correction to its original's readers only up to this depth in a chain of corrections.
 const READABLE_DEPTH: usize = 4;
@@ -67,10 +64,10 @@ pub struct Corrections {
     by_target: BTreeMap<LeafIndex, Vec<Correction>>,
     /// For each correction, its original and its position in that one's list.
     positions: BTreeMap<LeafIndex, (LeafIndex, usize)>,
-    /// The possible retries that have corrections: by submitter and claimed time, and then by content.
-    repetitions: BTreeMap<(BureauNumber, UnixMillis), BTreeMap<Option<Hash>, Vec<LeafIndex>>>,
-    /// What the late reports that are being viewed may repeat.
-    pub(crate) forgotten: Forgotten,
+    /// The corrected reports that were read, and the first reports that are known to have retries.
+    pub(crate) copies: Copies,
+    /// The targets that were fetched for `copies`, whether or not they are reports.
+    pub(crate) fetched: BTreeSet<LeafIndex>,
     /// When the ledger accepted each bureau's last correction that is withheld.
     pub(crate) last_withheld: BTreeMap<u32, UnixMillis>,
 }
@@ -125,12 +122,24 @@ impl Corrections {
         self.positions.values().map(|(original, position)| (*original, &self.by_target[original][*position]))
     }
 
-    /// Notes a record with a flag of [`REPEATED`]. All corrections must have been added.
-    pub(crate) fn add_repetition(&mut self, found: &LedgerRecord) {
+    /// Makes the corrections that name a report apply to its earlier copies too. They must have been added.
+    pub fn add_target(&mut self, found: &LedgerRecord) {
         if self.naming(found.leaf, found.stub.submitter).next().is_some() {
-            let copies = self.repetitions.entry((found.stub.submitter, found.stub.occurred_at)).or_default();
-            copies.entry(content(found)).or_default().push(found.leaf);
+            self.copies.add(found);
         }
+    }
+
+    /// Notes a report if corrections apply to it. Its retries may lack S04, and then only this tells them
+    /// from first reports.
+    pub(crate) fn note_first(&mut self, found: &LedgerRecord) {
+        if self.of(found).next().is_some() {
+            self.copies.add(found);
+        }
+    }
+
+    /// The reports whose copies are recognised.
+    pub fn reports(&self) -> impl Iterator<Item = &KnownReport> {
+        self.copies.all()
     }
 
     /// The corrections that apply to a record, oldest first.
@@ -141,63 +150,19 @@ impl Corrections {
         all.into_iter()
     }
 
-    /// The exact repetitions of a first report that have corrections.
+    /// The known retries of a first report.
     pub(crate) fn retries_of(&self, record: &LedgerRecord) -> impl Iterator<Item = LeafIndex> {
-        self.corrected_copies(record)
-            .filter(|copy| *copy > record.leaf && !record.stub.verdict.has(Flag::S04))
+        self.copies.of(record).filter(|copy| *copy > record.leaf && !record.stub.verdict.has(Flag::S04))
     }
 
-    /// Whether a record only repeats a report. If it lacks S04, that matters once the report is corrected,
-    /// because it still has the wrong values.
+    /// Whether a record only repeats a report.
     pub(crate) fn is_retry(&self, record: &LedgerRecord) -> bool {
-        let verdict = record.stub.verdict;
-        verdict.has(Flag::S04)
-            || verdict.has(Flag::S03) && self.corrected_copies(record).any(|copy| copy < record.leaf)
-            || is_late_misuse(record) && self.forgotten.is_repeated_by(record)
-    }
-
-    /// Whether a record repeats a corrected one that was passed before, with the values that were wrong.
-    pub(crate) fn restates(&self, record: &LedgerRecord, earlier: &mut Forgotten) -> bool {
-        if self.of(record).next().is_some() {
-            earlier.add(record);
-        }
-        earlier.is_repeated_by(record)
-    }
-
-    fn corrected_copies(&self, record: &LedgerRecord) -> impl Iterator<Item = LeafIndex> {
-        let Stub { submitter, occurred_at, .. } = record.stub;
-        let copies = self.repetitions.get(&(submitter, occurred_at));
-        copies.and_then(|copies| copies.get(&content(record))).into_iter().flatten().copied()
-    }
-
-    /// The submitters and stated times of those among some leaves that are corrected repetitions.
-    pub(crate) fn retries_among(
-        &self,
-        leaves: &BTreeSet<LeafIndex>,
-    ) -> impl Iterator<Item = (BureauNumber, UnixMillis)> {
-        let among = self
-            .repetitions
-            .iter()
-            .filter(|(_, copies)| copies.values().flatten().any(|it| leaves.contains(it)));
-        among.map(|(key, _)| *key)
+        record.stub.verdict.has(Flag::S04) || self.copies.of(record).next().is_some_and(|it| it < record.leaf)
     }
 
     fn naming(&self, leaf: LeafIndex, submitter: BureauNumber) -> impl Iterator<Item = &Correction> {
         self.by_target.get(&leaf).into_iter().flatten().filter(move |it| it.submitter == submitter)
     }
-}
-
-/// What flag S04 compares. `None` if the record is withheld.
-pub(crate) fn content(found: &LedgerRecord) -> Option<Hash> {
-    found.record.as_ref().map(repetition_key)
-}
-
-/// A digest that is equal for a report and its exact repetitions (S04).
-#[must_use]
-pub fn repetition_key(record: &Record) -> Hash {
-    let Record { submitter, occurred_at, .. } = *record;
-    let compared = Record { submitter, occurred_at, body: record.body.clone(), ..Record::default() };
-    Suite::Blake3.hash(&[&compared.encode_to_vec()])
 }
 
 /// A record after some of its corrections.

@@ -34,7 +34,7 @@ mod view;
 mod waiting;
 pub mod words;
 
-pub use corrections::{Corrected, Corrections, REPEATED, repetition_key};
+pub use corrections::{Corrected, Corrections, KnownReport, repetition_key};
 pub use exchanges::{By, Line};
 pub use figures::{Figures, Table};
 pub use finding::{Established, Finding, FindingType, Standing};

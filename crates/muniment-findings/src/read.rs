@@ -1,5 +1,6 @@
 //! Feeds the core with a ledger's records.
 
+mod corrections;
 mod governance;
 mod ledger;
 mod period;
@@ -11,7 +12,7 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
 use muniment_core::v1::{Period, Question};
-use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
+use muniment_core::{BureauNumber, Kind, LeafIndex, RulesVersion, UnixMillis};
 
 use self::governance::Governed;
 pub use self::governance::NewerRules;
@@ -21,8 +22,8 @@ pub(crate) use self::period::{Sink, days};
 pub use self::source::{Basis, Directory, Source, Visit};
 use crate::DAY_MS;
 use crate::context::{Context, Counting, Needs};
-use crate::corrections::forgotten::{Forgotten, MISUSE};
-use crate::corrections::{Corrections, REPEATED};
+use crate::corrections::Corrections;
+use crate::corrections::copies::{MISUSE, is_forgotten_misuse};
 use crate::follow_up::{self, FollowUp};
 use crate::grants::{DECISIONS, Grants};
 use crate::names::Bureaus;
@@ -90,7 +91,7 @@ impl<'a> Reader<'a> {
     ) -> anyhow::Result<Self> {
         let (now, submitters) = (source.now(), submitter.iter().map(|it| it.0).collect());
         let question = Question { submitters, accepted: from_day_of(since), ..of_kinds(&[Kind::Corrected]) };
-        let (corrections, basis) = read_corrections(source, &question, None).await?;
+        let (corrections, basis) = Corrections::scan(source, &question, None).await?;
         let Governed { owners, bureaus, supervisors, upgraded_at } = match source.directory().await? {
             Directory::Roster(roster) => governance::proven(source, &roster, basis.end).await?,
             Directory::Stated(parties, bureaus) => governance::unproven(source, parties, bureaus).await?,
@@ -121,15 +122,26 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// Reads what the views of some records need. `records` must call its argument with each of them.
+    /// Reads what the views of some records need. `records` must call its argument with each of them, each
+    /// time that it is called.
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn prepare(
-        &mut self,
-        records: impl FnOnce(Visit<'_>) -> anyhow::Result<()>,
-    ) -> anyhow::Result<()> {
-        let (mut needs, context) = (Needs::default(), &self.context);
+    pub async fn prepare(&mut self, records: impl Fn(Visit<'_>) -> anyhow::Result<()>) -> anyhow::Result<()> {
+        // A citizen's search has found the retries itself.
+        if self.corrections.submitters.is_empty() && self.context.corrections.all().next().is_some() {
+            let mut since = UnixMillis(u64::MAX);
+            records(&mut |found| {
+                if is_forgotten_misuse(found)
+                    || self.context.follow_up.cases_about(found.leaf).next().is_some()
+                {
+                    since = since.min(found.stub.accepted_at);
+                }
+                Ok(())
+            })?;
+            self.fetch_targets(since).await?;
+        }
+        let (mut needs, context) = (Needs::default(), &mut self.context);
         records(&mut |found| {
             context.needs(found, &mut needs);
             Ok(())
@@ -204,7 +216,7 @@ impl<'a> Reader<'a> {
         self.context.licences =
             licences.read(self.source, &self.context.owners.today, self.basis.end).await?;
         self.read_corrections_since(copied_since).await?;
-        self.context.corrections.forgotten = self.read_forgotten(&late).await?;
+        self.read_forgotten(&late).await?;
         if grants.is_empty() {
             return Ok(());
         }
@@ -214,7 +226,7 @@ impl<'a> Reader<'a> {
         }
         let with_quota = |leaf: &LeafIndex| {
             let history = self.context.grants.known.get(leaf)?.as_ref()?;
-            history.has_quota().then_some((*leaf, history.granted.stub.accepted_at))
+            history.has_quota().then_some((*leaf, history.granted.stub))
         };
         let recounts: Vec<_> = recounts
             .iter()
@@ -224,8 +236,11 @@ impl<'a> Reader<'a> {
         // The grants may have corrections, and a recount needs those of all reports since.
         let granted = self.context.grants.known.values().flatten().map(|it| it.granted.stub.accepted_at);
         self.read_corrections_since(granted.min()).await?;
-        for (grant, granted_at) in recounts {
-            self.recount(grant, granted_at).await?;
+        for (grant, stub) in recounts {
+            if stub.rules < RulesVersion::FOLLOW_UP {
+                self.fetch_targets(stub.accepted_at).await?;
+            }
+            self.recount(grant, stub.accepted_at).await?;
         }
         Ok(())
     }
@@ -235,17 +250,16 @@ impl<'a> Reader<'a> {
         let accepted = since.and_then(from_day_of);
         if accepted.is_some_and(|it| Some(it.from_ms) < self.corrections.accepted.map(|it| it.from_ms)) {
             self.corrections.accepted = accepted;
-            let (read, _) = read_corrections(self.source, &self.corrections, self.basis.end).await?;
+            let (read, _) = Corrections::scan(self.source, &self.corrections, self.basis.end).await?;
             let earlier = std::mem::replace(&mut self.context.corrections, read);
-            self.context.corrections.forgotten = earlier.forgotten;
+            self.context.corrections.copies.append(earlier.copies);
         }
         Ok(())
     }
 
-    /// The reports of a misuse that claim one of some times.
-    async fn read_forgotten(&self, times: &BTreeSet<UnixMillis>) -> anyhow::Result<Forgotten> {
-        let mut forgotten = Forgotten::default();
-        let Some((first, last)) = times.first().zip(times.last()) else { return Ok(forgotten) };
+    /// Notes the reports of a misuse that claim one of some times, if their rules version forgets them.
+    async fn read_forgotten(&mut self, times: &BTreeSet<UnixMillis>) -> anyhow::Result<()> {
+        let Some((first, last)) = times.first().zip(times.last()) else { return Ok(()) };
         let question = Question {
             flags_any: MISUSE.0,
             submitters: self.corrections.submitters.clone(),
@@ -253,13 +267,12 @@ impl<'a> Reader<'a> {
             ..of_kinds(&[Kind::AccessExecuted, Kind::DataDelivered])
         };
         let mut add = |found: &LedgerRecord| {
-            if times.contains(&found.stub.occurred_at) {
-                forgotten.add(found);
+            if is_forgotten_misuse(found) && times.contains(&found.stub.occurred_at) {
+                self.context.corrections.copies.add(found);
             }
             Ok(())
         };
-        is_permitted(scan_until(self.source, question, self.basis.end, &mut add).await)?;
-        Ok(forgotten)
+        is_permitted(scan_until(self.source, question, self.basis.end, &mut add).await).map(drop)
     }
 
     /// The question names only kinds, so any bureau may ask it, and members do not learn which grants matter.
@@ -293,21 +306,19 @@ impl<'a> Reader<'a> {
             ..of_kinds(&[Kind::AccessExecuted, Kind::DataDelivered])
         };
         for (other, granted_at) in context.untotalled(grant) {
-            let (totals, mut earlier) = (context.row_totals.entry(other).or_default(), Forgotten::default());
+            let totals = context.row_totals.entry(other).or_default();
             let mut add = |found: &LedgerRecord| {
-                if context.grants.is_under_quota(found) && !context.corrections.restates(found, &mut earlier)
-                {
+                context.corrections.note_first(found);
+                if context.grants.is_under_quota(found) {
                     totals.add(found, &context.corrections);
                 }
                 Ok(())
             };
             is_permitted(scan_until(source, reports(other, granted_at), end, &mut add).await)?;
         }
-        let (mut counting, mut earlier) = (Counting::default(), Forgotten::default());
+        let mut counting = Counting::default();
         let mut count = |found: &LedgerRecord| {
-            if !context.corrections.restates(found, &mut earlier) {
-                context.count(found, &mut counting);
-            }
+            context.count(found, &mut counting);
             Ok(())
         };
         if is_permitted(scan_until(source, reports(grant, granted_at), end, &mut count).await)? {
@@ -361,30 +372,6 @@ pub(crate) async fn scan_until(
             if end.is_none_or(|end| found.leaf < end) { visit(found) } else { Ok(()) }
         })
         .await
-}
-
-async fn read_corrections(
-    source: &dyn Source,
-    question: &Question,
-    end: Option<LeafIndex>,
-) -> anyhow::Result<(Corrections, Basis)> {
-    let mut corrections = Corrections::default();
-    let mut add = |found: &LedgerRecord| {
-        if question.submitters.is_empty() || !found.stub.confidential {
-            corrections.add(found);
-        }
-        Ok(())
-    };
-    let basis = scan_until(source, question.clone(), end, &mut add).await?;
-    if corrections.all().next().is_some() {
-        let repetitions = Question { kinds: Vec::new(), flags_any: REPEATED.0, ..question.clone() };
-        let mut add = |found: &LedgerRecord| {
-            corrections.add_repetition(found);
-            Ok(())
-        };
-        scan_until(source, repetitions, end.or(basis.end), &mut add).await?;
-    }
-    Ok((corrections, basis))
 }
 
 const fn from_day_of(time: UnixMillis) -> Option<Period> {

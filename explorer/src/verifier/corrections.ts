@@ -6,7 +6,7 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { RecordSchema } from "../gen/muniment/v1/record_pb";
 import { toHex } from "./bytes";
 import { flagCodes } from "./flags";
-import { KIND_NAMES } from "./kinds";
+import { EXCHANGE_SIDES, KIND_NAMES } from "./kinds";
 import type { Leaf } from "./leaf";
 
 export interface Correction {
@@ -41,9 +41,9 @@ export function isRetry({ stub }: Leaf): boolean {
   return flagCodes(stub.verdict).includes("S04");
 }
 
-/** Before rules version 4, the retry of a report with S03 got S03 again. */
-export function mayBeRetry(leaf: Leaf): boolean {
-  return isRetry(leaf) || flagCodes(leaf.stub.verdict).includes("S03");
+/** Any report may repeat an equal one. Flag S04 does not show them all, because the ledger forgets. */
+export function mayBeRetry({ stub }: Leaf): boolean {
+  return EXCHANGE_SIDES.has(stub.kind);
 }
 
 /** A digest that is equal for a report and its retries. */

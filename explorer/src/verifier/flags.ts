@@ -1,7 +1,7 @@
 // The flags of a verdict, and which of them the rules judged in a record.
 
 import type { Record as LedgerRecord } from "../gen/muniment/v1/record_pb";
-import { FIRST_LEDGER_KIND, KIND_NAMES, kinds, TRANSFERS } from "./kinds";
+import { EXCHANGE_SIDES, FIRST_LEDGER_KIND, KIND_NAMES, kinds, TRANSFERS } from "./kinds";
 import type { Stub } from "./stub";
 
 /** The bit of each flag in a verdict. */
@@ -54,7 +54,6 @@ const FACTS = new Set([48, 49, 50, 51, 60, 64, 67, 72, 84, 85, 90, 94, 112]);
 const GOVERNANCE = new Set([20, 21, 22, 100, 101, 102, 103, 104, 105, 106, 107, 108]);
 const ACCESS = kinds("accessExecuted");
 const LICENCE_USE = kinds("licenceUsed");
-const EXCHANGE_SIDES = kinds("accessExecuted", "dataDelivered", "deliveryAcknowledged");
 const USES = kinds("accessExecuted", "dataDelivered", "licenceUsed");
 const USE_REPORTS = kinds("usageReported", "dataDestroyed");
 

@@ -30,3 +30,6 @@ export function kinds(...bodies: NonNullable<LedgerRecord["body"]["case"]>[]): R
 
 /** The kinds that move data. */
 export const TRANSFERS = kinds("accessExecuted", "dataDelivered");
+
+/** The kinds that report one side of an exchange. */
+export const EXCHANGE_SIDES = kinds("accessExecuted", "dataDelivered", "deliveryAcknowledged");

@@ -60,14 +60,15 @@ test("a correction of a retry applies to the first report, and to no other", () 
   expect(reports.map((report) => corrections(report).length)).toEqual([1, 0, 0, 1]);
 });
 
-test("a correction of a copy with S03 applies to the earlier copy", () => {
-  const access = (index: number, rows: bigint) =>
-    leaf(index, 1, Kind.ACCESS_EXECUTED, { case: "accessExecuted", value: { rows } }, 1n << 18n);
-  const reports = [access(0, 7n), access(1, 40n), access(2, 40n)];
-  const value = { target: { index: 2n }, field: "rows", value: "4" };
-  const corrections = correctionsAmong([
-    ...reports,
-    leaf(3, 1, Kind.CORRECTED, { case: "corrected", value }),
-  ]);
-  expect(reports.map((report) => corrections(report).length)).toEqual([0, 1, 1]);
-});
+for (const [name, verdict] of Object.entries({ S03: 1n << 18n, "no flag": 0n }))
+  test(`a correction of a copy with ${name} applies to the earlier copy`, () => {
+    const access = (index: number, rows: bigint) =>
+      leaf(index, 1, Kind.ACCESS_EXECUTED, { case: "accessExecuted", value: { rows } }, verdict);
+    const reports = [access(0, 7n), access(1, 40n), access(2, 40n)];
+    const value = { target: { index: 2n }, field: "rows", value: "4" };
+    const corrections = correctionsAmong([
+      ...reports,
+      leaf(3, 1, Kind.CORRECTED, { case: "corrected", value }),
+    ]);
+    expect(reports.map((report) => corrections(report).length)).toEqual([0, 1, 1]);
+  });

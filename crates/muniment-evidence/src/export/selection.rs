@@ -7,7 +7,7 @@ use muniment_core::terms::cited;
 use muniment_core::v1::Question;
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Hash, Kind, LeafIndex, UnixMillis};
-use muniment_findings::{REPEATED, repetition_key};
+use muniment_findings::{Corrections, Ledger, Proof, repetition_key};
 use muniment_io::UsageError;
 
 use super::Options;
@@ -32,7 +32,7 @@ pub(super) struct Selection {
     pub(super) leaves: BTreeMap<LeafIndex, BureauNumber>,
     /// The leaves that selected records cite as grants. A fact can cite any leaf.
     cited: BTreeSet<LeafIndex>,
-    /// The first selected record with each content, which a retry may repeat.
+    /// The first selected report with each content, which a retry may repeat.
     by_content: BTreeMap<Hash, LeafIndex>,
     licences: Licences,
     corrected_left_out: usize,
@@ -48,8 +48,8 @@ impl Selection {
     /// Adds a record that the user selected.
     pub(super) fn select(&mut self, found: &LedgerRecord) -> Result<(), UsageError> {
         self.cited.extend(found.record.as_ref().and_then(cited));
-        if let Some(record) = &found.record {
-            self.by_content.entry(repetition_key(record)).or_insert(found.leaf);
+        if let Some(content) = found.record.as_ref().and_then(repetition_key) {
+            self.by_content.entry(content).or_insert(found.leaf);
         }
         self.licences.add(found);
         self.add(found);
@@ -136,22 +136,23 @@ impl Selection {
         Ok([lacking, cut, corrected].into_iter().flatten().collect())
     }
 
-    /// The exact repetitions of selected records that are not selected themselves, by leaf and submitter,
-    /// each with the record that it repeats. Their corrections apply to that record.
+    /// The corrected copies of selected reports that are not selected themselves, by leaf and submitter, each
+    /// with the selected report. Their corrections apply to that one too.
     async fn retries(
         &self,
         client: &Client,
         options: &Options<'_>,
     ) -> anyhow::Result<BTreeMap<(LeafIndex, BureauNumber), LeafIndex>> {
-        let question = Question { flags_any: REPEATED.0, ..Question::default() };
-        let (mut answer, mut retries) = (options.ask(client, question).await?, BTreeMap::new());
-        while let Some(page) = answer.next_page().await? {
-            for found in page.records.iter().filter(|it| !self.leaves.contains_key(&it.leaf)) {
-                let first = found.record.as_ref().and_then(|it| self.by_content.get(&repetition_key(it)));
-                retries.extend(first.map(|first| ((found.leaf, found.stub.submitter), *first)));
-            }
-        }
-        Ok(retries)
+        let Some(since) = self.since.filter(|_| !self.by_content.is_empty()) else {
+            return Ok(BTreeMap::new());
+        };
+        let proof = if options.is_stale() { Proof::FirstEndpoint } else { Proof::Quorum };
+        let corrections =
+            Corrections::read(&Ledger { client, freshness: options.freshness, proof }, since).await?;
+        let others = corrections.reports().filter(|it| !self.leaves.contains_key(&it.leaf));
+        Ok(others
+            .filter_map(|it| Some(((it.leaf, it.submitter), *self.by_content.get(&it.content)?)))
+            .collect())
     }
 
     /// In ascending order.

@@ -16,7 +16,7 @@ use muniment_core::trust::TrustFile;
 use muniment_core::v1::record::Body;
 use muniment_core::verify::{Outcome, Proven, ReceiptVerifier};
 use muniment_core::{Hash, LeafIndex, Stub, Suite, TreeSize};
-use muniment_findings::{REPEATED, repetition_key};
+use muniment_findings::repetition_key;
 
 use super::bureaus::NAMING;
 use super::entry::Entry;
@@ -136,9 +136,8 @@ impl Package {
                 _ => self.check_signers(&proven.members, proven.rests_on_old_keys),
             };
             checked.map_err(|fault| fault.in_file(Entry::Receipt(*leaf)))?;
-            let first =
-                proven.record.as_ref().map(|it| *first_reports.entry(repetition_key(it)).or_insert(*leaf));
-            let repeats = first.filter(|first| first != leaf && proven.stub.verdict.0 & REPEATED.0 != 0);
+            let content = proven.record.as_ref().and_then(repetition_key);
+            let repeats = content.map(|it| *first_reports.entry(it).or_insert(*leaf)).filter(|it| it != leaf);
             self.add_record(&proven, matched.is_some(), repeats);
         }
         match matches.first_key_value() {

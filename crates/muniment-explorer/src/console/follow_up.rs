@@ -229,7 +229,7 @@ impl Action for CloseCase {
             Decision::Dismissed => v1::Result::Dismissed,
         };
         check_supervisor(console).await?;
-        let reader = open(&ledger).await?;
+        let mut reader = open(&ledger).await?;
         if reader.case(case)?.supervisor != console.bureau.0 {
             return Err(Failure::refused(
                 "not_supervisor",

@@ -18,7 +18,7 @@ use crate::search::matches;
 pub(super) type Records = BTreeMap<LeafIndex, LedgerRecord>;
 
 pub(super) struct Search<'a, 'b> {
-    reader: &'a Reader<'b>,
+    reader: &'a mut Reader<'b>,
     bureau: BureauNumber,
     /// Each record that was found, as it was first stated.
     pub(super) stated: Records,
@@ -42,7 +42,7 @@ fn tags_of(found: &LedgerRecord) -> &[Vec<u8>] {
 }
 
 impl<'a, 'b> Search<'a, 'b> {
-    pub(super) const fn new(reader: &'a Reader<'b>, bureau: BureauNumber) -> Self {
+    pub(super) const fn new(reader: &'a mut Reader<'b>, bureau: BureauNumber) -> Self {
         Self { reader, bureau, stated: Records::new(), moved: BTreeSet::new(), unresolved: BTreeSet::new() }
     }
 
@@ -149,6 +149,7 @@ impl<'a, 'b> Search<'a, 'b> {
             Ok(())
         };
         self.reader.source.scan(question.clone(), &mut add).await?;
+        all.iter().for_each(|found| self.reader.context.corrections.add_target(found));
         let corrected = all.into_iter().map(|found| self.corrected(found));
         let is_match =
             |it: &LedgerRecord| it.record.as_ref().is_some_and(|record| matches(&question, it, record));

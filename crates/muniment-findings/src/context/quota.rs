@@ -46,6 +46,7 @@ impl Context {
     /// Adds each version of a report that cites the grant. A version counts if the rules would count it, and
     /// it says that the grantee or its processor got the rows.
     pub(crate) fn count(&mut self, found: &LedgerRecord, counting: &mut Counting) {
+        self.corrections.note_first(found);
         let Some(stated) = &found.record else { return };
         let Some(first) = Statement::of(stated).filter(|_| !self.corrections.is_retry(found)) else {
             return;

@@ -48,14 +48,10 @@ impl Source for Ledger<'_> {
             }
             match Box::pin(self.ask(&question)).await.map_err(failure) {
                 // An empty ledger answers no query.
-                Err(error)
-                    if self.proof == Proof::FirstEndpoint && reason(&error) == Some(Reason::NotFound) =>
-                {
-                    Ok(Basis {
-                        extent: "as the ledger is empty; NOT PROVEN COMPLETE".to_owned(),
-                        ..Basis::default()
-                    })
-                }
+                Err(error) if self.proof == Proof::FirstEndpoint && is_not_found(&error) => Ok(Basis {
+                    extent: "as the ledger is empty; NOT PROVEN COMPLETE".to_owned(),
+                    ..Basis::default()
+                }),
                 answer => self.read(answer?, &mut visit).await,
             }
         }
@@ -189,6 +185,10 @@ pub fn failure(error: QueryError) -> anyhow::Error {
 #[must_use]
 pub fn is_not_permitted(error: &anyhow::Error) -> bool {
     reason(error) == Some(Reason::NotPermitted)
+}
+
+pub(super) fn is_not_found(error: &anyhow::Error) -> bool {
+    reason(error) == Some(Reason::NotFound)
 }
 
 fn reason(error: &anyhow::Error) -> Option<Reason> {

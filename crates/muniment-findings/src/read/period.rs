@@ -177,6 +177,7 @@ impl<'a> Reader<'a> {
         let around =
             |margin: u64| days(period.start.0.saturating_sub(margin), period.end.0.saturating_add(margin));
         let (near, far) = (around(margin_ms(false)), around(margin_ms(true)));
+        self.fetch_targets(UnixMillis(far.unwrap_or_default().from_ms)).await?;
         let mut collected = Collected {
             period,
             kinds,
@@ -262,8 +263,8 @@ impl<'a> Reader<'a> {
         mut leaves: BTreeSet<LeafIndex>,
     ) -> anyhow::Result<BTreeSet<LeafIndex>> {
         let corrections = &self.context.corrections;
-        let stated_days: BTreeSet<_> =
-            corrections.retries_among(&leaves).map(|(by, at)| (by.0, at.0 / DAY_MS)).collect();
+        let among = corrections.reports().filter(|it| leaves.contains(&it.leaf));
+        let stated_days: BTreeSet<_> = among.map(|it| (it.submitter.0, it.occurred_at.0 / DAY_MS)).collect();
         for (submitter, day) in stated_days {
             let occurred = days(day * DAY_MS, (day + 1) * DAY_MS);
             let question = Question { submitters: vec![submitter], occurred, ..Question::default() };

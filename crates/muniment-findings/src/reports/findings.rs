@@ -264,6 +264,9 @@ impl Findings {
         records: &[LedgerRecord],
         selection: &Selection,
     ) -> anyhow::Result<Vec<Entry>> {
+        if let Some(first) = records.first() {
+            reader.fetch_targets(first.stub.accepted_at).await?;
+        }
         let corrected =
             records.iter().flat_map(|it| reader.corrections().of(it)).filter_map(|it| it.new_start());
         let times: BTreeSet<UnixMillis> =

@@ -171,7 +171,7 @@ fn upholding(
     seen: Option<u64>,
 ) -> Result<(Vec<u64>, Vec<LeafIndex>), &'static str> {
     let source = model.caller(AUDITOR);
-    let reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+    let mut reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
     let closing = reader.closing(LeafIndex(case), (v1::Result::Upheld, String::new()), seen.map(LeafIndex));
     block_on(closing)
         .map(|(record, uncovered)| (record.references, uncovered))

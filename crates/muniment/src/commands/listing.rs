@@ -151,7 +151,7 @@ impl Listing {
     }
 
     /// Reads the records back, in order.
-    pub(super) fn each(
+    pub(crate) fn each(
         &self,
         mut visit: impl FnMut(&LedgerRecord) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {

@@ -110,6 +110,10 @@ pub(super) fn run(file: impl std::io::Read, trusted: &Trusted, output: OutputFor
             return Ok(Exit::of_outcome(outcome));
         }
     };
+    listing.each(|record| {
+        corrections.add_target(record);
+        Ok(())
+    })?;
     let shown = listing.printer(&bureaus, Beside::Corrections(&corrections));
     let basis = Basis::new(trusted, &answer.checkpoint().members, &[]);
     if is_json {

@@ -127,6 +127,18 @@ fn corrections_are_shown_with_their_record_and_a_saved_answer_says_what_it_lacks
 }
 
 #[test]
+fn a_saved_answer_and_a_package_apply_a_retry_s_correction_to_the_first_report() {
+    let (ledger, at_ms) = (Ledger::of_members("1"), now_ms());
+    let [first, retry] = [(); 2].map(|()| report(&ledger, "hefei", ("a", at_ms), &json!({"rows": 9})));
+    let corrected = correct(&ledger, "hefei", retry, ("rows", "4"), &json!({}));
+    run(&ledger, "hefei", "query --accepted --save answer").expect_code(0);
+    let answer = printed(&ledger, "hefei", "verify answer --trust trust.json");
+    assert_eq!(answer["records"][0]["corrections"][0]["leaf"], corrected, "{answer}");
+    let package = printed(&ledger, "hefei", &format!("evidence export case --leaf {first}"));
+    assert_eq!(package["records"][0]["corrected_by"], json!([corrected]), "{package}");
+}
+
+#[test]
 fn blank_lines_of_any_number_change_neither_an_answer_nor_its_line_numbers() {
     const HALF: usize = 25 << 20;
     let ledger = Ledger::of_members("1");

@@ -1,0 +1,76 @@
+//! Reads corrections, and the retries that they name.
+
+use std::collections::BTreeSet;
+
+use futures::{StreamExt as _, stream};
+use muniment_client::LedgerRecord;
+use muniment_core::v1::Question;
+use muniment_core::{Flag, Kind, LeafIndex, UnixMillis, Verdict};
+
+use super::ledger::is_not_found;
+use super::{Basis, CONCURRENCY, Reader, Source, of_kinds, scan_until};
+use crate::corrections::Corrections;
+
+/// The flags of a retry whose first report the ledger remembers.
+const REPEATED: Verdict = Verdict::NONE.with(Flag::S03).with(Flag::S04);
+
+impl Reader<'_> {
+    /// Makes sure that the records accepted at or after `since` have the corrections of all their retries.
+    pub(crate) async fn fetch_targets(&mut self, since: UnixMillis) -> anyhow::Result<()> {
+        Box::pin(self.context.corrections.fetch_targets(self.source, since)).await
+    }
+}
+
+impl Corrections {
+    /// Reads all corrections, and the targets of those that were accepted at or after `since`.
+    ///
+    /// # Errors
+    /// If a call fails.
+    pub async fn read(source: &dyn Source, since: UnixMillis) -> anyhow::Result<Self> {
+        let (mut corrections, _) = Self::scan(source, &of_kinds(&[Kind::Corrected]), None).await?;
+        corrections.fetch_targets(source, since).await?;
+        Ok(corrections)
+    }
+
+    /// Reads the corrections that match a question, and the flagged retries that they name.
+    pub(super) async fn scan(
+        source: &dyn Source,
+        question: &Question,
+        end: Option<LeafIndex>,
+    ) -> anyhow::Result<(Self, Basis)> {
+        let mut corrections = Self::default();
+        let mut add = |found: &LedgerRecord| {
+            if question.submitters.is_empty() || !found.stub.confidential {
+                corrections.add(found);
+            }
+            Ok(())
+        };
+        let basis = scan_until(source, question.clone(), end, &mut add).await?;
+        if corrections.all().next().is_some() {
+            let repetitions = Question { kinds: Vec::new(), flags_any: REPEATED.0, ..question.clone() };
+            let mut add = |found: &LedgerRecord| {
+                corrections.add_target(found);
+                Ok(())
+            };
+            scan_until(source, repetitions, end.or(basis.end), &mut add).await?;
+        }
+        Ok((corrections, basis))
+    }
+
+    /// Fetches the targets of the corrections that were accepted at or after `since`, which finds the retries
+    /// that have no flag. It takes a call for each, so it is left to the reads in which they can matter.
+    async fn fetch_targets(&mut self, source: &dyn Source, since: UnixMillis) -> anyhow::Result<()> {
+        let recent = self.all().filter(|(_, it)| it.accepted_at >= since).map(|(target, _)| target);
+        let targets: BTreeSet<LeafIndex> = recent.filter(|it| !self.fetched.contains(it)).collect();
+        self.fetched.extend(&targets);
+        let mut records = stream::iter(targets).map(|leaf| source.get(leaf)).buffered(CONCURRENCY).boxed();
+        while let Some(found) = records.next().await {
+            match found {
+                // A recovered archive may lack the leaf.
+                Err(error) if is_not_found(&error) => {}
+                found => self.add_target(&found?),
+            }
+        }
+        Ok(())
+    }
+}
