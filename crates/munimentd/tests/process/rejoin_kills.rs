@@ -10,7 +10,9 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use muniment_client::Client;
-use muniment_core::LeafIndex;
+use muniment_core::limits::TEXT_BYTES_MAX;
+use muniment_core::v1::record::Body;
+use muniment_core::{LeafIndex, v1};
 use muniment_proto::admin::v1::NodeState;
 use muniment_proto::submission::Level;
 use muniment_raft::AlarmCode;
@@ -26,7 +28,7 @@ const CALLERS: u64 = 1;
 /// A log so short that a member that was down for a few seconds needs a snapshot.
 const SETTINGS: [&str; 2] = ["disk.log_segment_bytes=2097152", "disk.log_keep_bytes=2097152"];
 /// Records of one call: about 150 KiB.
-const BATCH: u64 = 256;
+const BATCH: usize = 64;
 const CALL_INTERVAL: Duration = Duration::from_millis(100);
 /// How many attempts in a row may miss a step.
 const MISSES_MAX: usize = 5;
@@ -64,17 +66,18 @@ impl Step {
 }
 
 /// Submits records in large batches, one after the other.
+///
+/// They are notes, which add nothing to the state. A log is kept until it is as large as the state, so with
+/// accesses each absence would have to be longer than the one before.
 struct Bulk {
-    serial: u64,
     leaves: BTreeSet<LeafIndex>,
 }
 
 impl Bulk {
     async fn submit(&mut self, ledger: &Ledger, client: &Client) {
-        let serials = self.serial..self.serial + BATCH;
-        self.serial += BATCH;
-        let records = serials.map(|serial| ledger.access(client, serial));
-        let batch = client.prepare_batch(records).expect("valid records");
+        let note = v1::Annotated { target: Some(v1::Leaf { index: 0 }), note: "x".repeat(TEXT_BYTES_MAX) };
+        let record = v1::Record { body: Some(Body::Annotated(note)), ..ledger.access(client, 0) };
+        let batch = client.prepare_batch(vec![record; BATCH]).expect("valid records");
         let results = until(async || client.submit_batch(&batch, Level::Committed).await.ok()).await;
         self.leaves.extend(results.iter().map(|record| leaf(record.as_ref().expect("it is accepted"))));
     }
@@ -147,7 +150,7 @@ async fn members_that_are_killed_while_rejoining_still_rejoin() {
     let kills = kills_or(KILLS);
     let mut ledger = Ledger::bootstrap_alone(&SETTINGS).await;
     let load = Load::start(&ledger, CALLERS);
-    let mut bulk = Bulk { serial: 1 << 40, leaves: BTreeSet::new() };
+    let mut bulk = Bulk { leaves: BTreeSet::new() };
     let mut hit = BTreeMap::new();
     let (mut kill, mut missed_in_a_row) = (0, 0);
     while kill < kills {
@@ -195,7 +198,7 @@ pub(crate) fn largest(ledger: &Path) -> (PathBuf, u64) {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_rejoining_member_accepts_no_altered_record_from_a_peer() {
     let mut ledger = Ledger::bootstrap_alone(&SETTINGS).await;
-    let mut bulk = Bulk { serial: 1 << 40, leaves: BTreeSet::new() };
+    let mut bulk = Bulk { leaves: BTreeSet::new() };
     let client = ledger.client(0);
     bulk.submit(&ledger, &client).await;
     let first_leader = ledger.leader().await;
