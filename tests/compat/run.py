@@ -9,7 +9,6 @@ import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-
 # Follows the counts if a test could not run, as in `xtask/src/part.rs`.
 SKIPPED = ", the rest SKIPPED: the reason is above"
 
