@@ -200,6 +200,8 @@ async fn a_grant_is_revoked_while_two_disks_are_at_their_reserve() {
     assert_eq!(flags(&access).await, [0; 0]);
 
     volumes.iter().for_each(|volume| volume.fill_up_to(RESERVE / 16 * 15));
+    // A full leader steps down, and that must not interrupt the single attempts below.
+    until(async || (ledger.leader().await == 0).then_some(())).await;
     let is_full = |result: Result<_, Error>| result.is_err_and(|it| it.reason() == Some(Reason::StorageFull));
     until(async || is_full(submit(Body::AccessExecuted(access.clone())).await).then_some(())).await;
     assert!(
