@@ -195,3 +195,22 @@ fn corrections_neither_keep_a_case_open_nor_choose_what_is_upheld() {
     assert_eq!(upholding(&model, case, Some(last - 1)), Err("corrected"));
     assert_eq!(upholding(&model, case, Some(last)), Err("too_many_corrections"));
 }
+
+#[test]
+fn a_case_about_an_unflagged_report_follows_the_corrections_of_either_copy() {
+    for which in 0..2 {
+        let (mut model, grant) = granted(json!({}));
+        model.later = 0;
+        let report = access("provider", "a", THEN, with(cites(grant), json!({"rows": 40})));
+        let copies = [model.add(HEFEI, &report), model.add_unrecognised(HEFEI, &report)];
+        let case = model.add(AUDITOR, &case(NOW, BOZHOU, "outside-grant", &[copies[0]]));
+        let seen = model.add(HEFEI, &correction(NOW, copies[which], "rows", 4));
+        assert_eq!(upholding(&model, case, None), Err("corrected"), "copy {which}");
+        assert_eq!(upholding(&model, case, Some(seen)), Ok((vec![seen], vec![])), "copy {which}");
+        model.add(AUDITOR, &closing(NOW, case, "upheld", &[seen]));
+        assert_eq!(model.inbox(BOZHOU), [UPHELD], "copy {which}");
+        // No rule can tell whether the changed record still shows what the supervisor found.
+        model.add(HEFEI, &correction(NOW, copies[which], "rows", 50_000));
+        assert_eq!(model.inbox(BOZHOU), ["outside_grant corrected_away null 4"], "copy {which}");
+    }
+}

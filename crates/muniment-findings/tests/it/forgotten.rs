@@ -25,7 +25,7 @@ impl Model {
     }
 
     /// Adds a retry as it is judged once its first report has left the ledger's window.
-    fn add_unrecognised(&mut self, bureau: u32, retry: &Value) -> u64 {
+    pub(crate) fn add_unrecognised(&mut self, bureau: u32, retry: &Value) -> u64 {
         let leaf = self.add(bureau, retry);
         self.records.last_mut().unwrap().as_mut().unwrap().stub.verdict.0 &= !(1 << Flag::S04.bit());
         leaf
