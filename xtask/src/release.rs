@@ -61,7 +61,8 @@ impl Source {
             .args(options)
             .args(tools::PROGRAMS.iter().chain(packages).map(|name| format!("--package={name}")));
         cargo.args(packages.iter().map(|name| format!("--bin={name}")));
-        cargo.env("MUNIMENT_COMMIT", &self.commit);
+        // So does the same debug setting: the oldest commits have line tables, and the later ones do not.
+        cargo.env("CARGO_PROFILE_DEV_DEBUG", "false").env("MUNIMENT_COMMIT", &self.commit);
         cargo.env("CARGO_INCREMENTAL", "0").arg("--target-dir").arg(&target);
         part::succeed(cargo.current_dir(&self.dir))?;
         let staged = bin.with_extension("new");
