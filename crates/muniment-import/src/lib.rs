@@ -15,7 +15,6 @@ mod licences;
 mod lock;
 mod neighbours;
 mod origin;
-mod owners;
 mod problems;
 mod quotas;
 mod reader;
@@ -31,6 +30,7 @@ use std::io;
 use std::path::PathBuf;
 
 use muniment_intake::{Import, Mapping};
+pub use muniment_ledger::Owners;
 use thiserror::Error;
 
 pub use self::event::{Event, Identity, Reading};
@@ -38,7 +38,6 @@ pub use self::grants::{GRANT_KINDS, GrantList, query_grants, read_grants, read_r
 pub use self::key::ImportKey;
 pub use self::key_check::{check_licence_key, open_key};
 pub use self::lock::ImportLock;
-pub use self::owners::Owners;
 pub use self::problems::check_rejects;
 pub use self::quotas::Quotas;
 pub use self::reader::{Counts, no_rows_message};

@@ -15,6 +15,7 @@ pub mod field_error;
 pub mod header;
 pub mod identifiers;
 pub mod metadata;
+mod parties;
 pub mod proof;
 pub mod record_filter;
 pub mod route;

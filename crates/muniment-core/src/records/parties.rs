@@ -2,8 +2,8 @@
 
 use thiserror::Error;
 
-use crate::BureauNumber;
 use crate::identifier::{Identifier, IdentifierError, check_generic};
+use crate::{BureauNumber, LeafIndex, v1};
 
 /// The start of a party list's vocabulary name. The bureau's number follows.
 pub const LIST_PREFIX: &str = "parties/";
@@ -11,6 +11,19 @@ pub const LIST_PREFIX: &str = "parties/";
 pub const ENTRIES_MAX: usize = 512;
 /// The maximum length of an entry, as for any vocabulary's code.
 pub const ENTRY_BYTES_MAX: usize = 64;
+
+/// All names of one bureau.
+#[derive(Clone, Copy, Debug)]
+pub struct BureauNames<'a> {
+    /// The bureau's number.
+    pub bureau: BureauNumber,
+    /// `bureau:<code>` and its official code, which are one party.
+    pub own_names: &'a [String],
+    /// If the bureau is suspended, another bureau's list takes precedence over its names and its list.
+    pub is_suspended: bool,
+    /// The leaf that adopted its party list, and that list's entries.
+    pub list: Option<(LeafIndex, &'a [v1::Word])>,
+}
 
 /// The vocabulary name of a bureau's list.
 #[must_use]

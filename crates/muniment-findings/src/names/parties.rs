@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use muniment_client::{Client, Error};
 use muniment_core::{BureauNumber, RulesVersion};
-use muniment_import::Owners;
+use muniment_ledger::Owners;
 use muniment_proto::header::Freshness;
 use muniment_proto::v1::BureauParties;
 

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use muniment_core::{BureauNumber, LeafIndex};
-use muniment_ledger::state::names::{Names, PartyList};
-use muniment_proto::v1::BureauParties;
+use muniment_core::BureauNumber;
+use muniment_core::parties::BureauNames;
+
+use crate::state::names::{Names, PartyList};
 
 /// The ledger's names, as one member reported them.
 #[derive(Debug, Default)]
@@ -14,16 +15,18 @@ pub struct Owners {
 }
 
 impl Owners {
-    /// Takes the response of `ListParties`.
+    /// Takes the bureaus of a response of `ListParties`.
     #[must_use]
-    pub fn new(bureaus: &[BureauParties]) -> Self {
+    pub fn new<'a>(bureaus: impl IntoIterator<Item: Into<BureauNames<'a>>>) -> Self {
         let mut owners = Self::default();
-        for it in bureaus {
-            let list = it.leaf_index.map(|leaf| PartyList::of(&it.parties, LeafIndex(leaf)));
-            let bureau = BureauNumber(it.bureau);
-            owners.names.add_bureau(bureau, it.own_names.iter().cloned(), it.is_suspended, list);
-            owners.own_names.insert(bureau, it.own_names.clone());
+
+        for names in bureaus {
+            let BureauNames { bureau, own_names, is_suspended, list } = names.into();
+            let list = list.map(|(leaf, words)| PartyList::of(words, leaf));
+            owners.names.add_bureau(bureau, own_names.iter().cloned(), is_suspended, list);
+            owners.own_names.insert(bureau, own_names.to_vec());
         }
+
         owners
     }
 
@@ -34,7 +37,7 @@ impl Owners {
     }
 
     /// A bureau's own names, and the names and prefixes on its list.
-    pub(crate) fn entries_of(&self, bureau: BureauNumber) -> impl Iterator<Item = String> {
+    pub fn entries_of(&self, bureau: BureauNumber) -> impl Iterator<Item = String> {
         let listed =
             self.names.list(bureau).into_iter().flat_map(|list| &list.parties).map(|party| &party.code);
         self.own_names.get(&bureau).into_iter().flatten().chain(listed).cloned()
