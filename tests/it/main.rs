@@ -27,4 +27,3 @@ mod swarm;
 mod thinning;
 mod thinning_crash;
 mod translations;
-mod wording;

@@ -2,6 +2,7 @@
 //!
 //! Uses the standard library only, so that it builds and starts in seconds on a fresh machine.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line speaks on its streams")]
 
 mod advisories;

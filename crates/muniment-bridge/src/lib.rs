@@ -7,6 +7,8 @@
 //!
 //! Must never: buffer rows for a shipper, cache a verdict, or log a row's content.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 mod body;
 mod bridge;
 mod check;

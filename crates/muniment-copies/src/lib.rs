@@ -6,6 +6,8 @@
 //!
 //! Must never: sign or vote; know about TLS or gRPC.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 mod archive;
 mod backup;
 mod error;

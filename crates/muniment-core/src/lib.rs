@@ -21,6 +21,8 @@
 //! `record.rs` is the record codec, and `shape/` has the limits of each field. The folders in the table are
 //! not part of public paths: `trees/leaf.rs` is [`leaf`].
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 mod checkpoints {
     pub mod checkpoint;
     pub mod cosignature;

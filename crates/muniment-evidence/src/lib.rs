@@ -9,6 +9,8 @@
 //!
 //! Must never: contact a time-stamp authority, parse arguments, or print.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 mod anchor;
 mod answer_lines;
 mod digest;

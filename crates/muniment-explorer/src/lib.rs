@@ -7,6 +7,8 @@
 //!
 //! Must never: relay a write, approve a proposal, log a person in, parse arguments, or print.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 mod api;
 mod assets;
 pub mod console;

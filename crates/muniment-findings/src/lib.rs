@@ -10,6 +10,8 @@
 //!
 //! Must never: rank bureaus, sum claims by accused, write to a ledger, or print.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 mod cases;
 pub mod citizen;
 mod context;

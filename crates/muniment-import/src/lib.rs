@@ -5,6 +5,8 @@
 //!
 //! The engine prints nothing, and `muniment-intake` does all parsing.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 mod cache;
 mod event;
 mod grants;

@@ -10,6 +10,8 @@
 //! value in an error (rows may hold personal data that the ledger would refuse). The only row shown is the
 //! one that was read as a CSV header, and only if the mapping tags no persons.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 mod aligned;
 pub mod built_in;
 mod checked;

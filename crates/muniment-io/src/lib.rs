@@ -2,6 +2,8 @@
 //!
 //! It knows nothing of ledgers, TLS sessions or gRPC.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 mod clock;
 pub mod console;
 pub mod dial;

@@ -10,6 +10,8 @@
 //! Must never: do I/O of its own, read a clock, the environment or configuration, make random numbers, run
 //! async code, or let the order of a hash map, the number of threads or a float affect a result.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 mod applied;
 mod apply;
 mod check_access;

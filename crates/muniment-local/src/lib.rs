@@ -3,6 +3,8 @@
 //! The members are `munimentd` processes, which this crate calls like any client. It must never contain the
 //! node's code.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 pub mod bench;
 pub mod demo;
 mod processes;

@@ -8,6 +8,8 @@
 //!
 //! Must never: decide anything about records, write to the store, or interpret a message's payload.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 mod closable_requests;
 mod dial;
 mod lanes;

@@ -8,6 +8,8 @@
 //!
 //! Must never: contain business logic, open a connection, or depend on Raft.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 pub mod bounds;
 pub mod error_code;
 pub mod error_report;

@@ -11,6 +11,8 @@
 //! Must never: know about users, TLS or gRPC; give `apply` any input but the entry and the state; acknowledge
 //! before a flush.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 mod alarm;
 mod answers;
 mod apply;

@@ -14,6 +14,8 @@
 //! Must never: write to the store, make a decision that belongs to apply, or put record content into a log, a
 //! metric or a span.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 mod admit;
 mod caller;
 mod caller_expiry;

@@ -8,6 +8,8 @@
 //!
 //! Must never: know Raft's protocol, the network, or what an object means.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 mod dumps;
 mod engine;
 mod fjall_checks;

@@ -10,6 +10,8 @@
 //!
 //! Must never: know Raft's protocol, the network, a clock, or what a record means.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 mod aborts;
 mod damaged;
 mod data_dir;

@@ -7,6 +7,8 @@
 //!
 //! Must never: do I/O, read a clock, or know the rules by which records are judged.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 pub mod generator;
 mod random;
 pub mod specimen;

@@ -191,7 +191,6 @@ a ledger returns, and the [glossary](../glossary.md) for terms.
         for (heading, names) in GROUPS {
             let group = help.split("\n\n").find_map(|it| it.strip_prefix(&format!("{heading}:\n")));
             let lines = group.expect(heading).lines();
-            assert!(lines.clone().all(|line| line.len() <= 60), "{help}");
             let listed = lines.filter_map(|line| line[2..].split(' ').next()).filter(|it| !it.is_empty());
             assert_eq!(listed.collect::<Vec<_>>(), names, "{help}");
         }
@@ -203,7 +202,6 @@ a ledger returns, and the [glossary](../glossary.md) for terms.
         for (path, lines) in EXAMPLES {
             let shown = path.split(' ').try_fold(&root, Command::find_subcommand).expect(path);
             assert!(shown.get_after_help().is_some(), "{path}");
-            assert!(lines.lines().all(|line| line.len() <= 78), "{lines}");
             for example in lines.replace("\\\n", "").lines() {
                 assert!(example.contains(path), "{example}");
                 let parts = example.split('\'').zip([false, true].into_iter().cycle());

@@ -4,6 +4,8 @@
 //! stderr; `verify` opens only the files and the directory that it is given; `muniment-client` verifies a
 //! ledger's responses before they are printed. Must never contain logic that belongs in a library.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 mod bench;
 mod certificate;
 mod cli;

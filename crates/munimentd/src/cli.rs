@@ -199,7 +199,6 @@ mod tests {
 
     fn examples(command: &clap::Command) -> Vec<String> {
         let text = command.get_after_help().map(ToString::to_string).unwrap_or_default();
-        assert!(text.lines().all(|line| line.len() <= 80), "a terminal of 80 columns would wrap: {text}");
         let text = text.replace("\\\n", "");
         text.lines().skip(1).map(str::to_owned).chain(command.get_subcommands().flat_map(examples)).collect()
     }

@@ -2,6 +2,8 @@
 //!
 //! Owns: the node's command line, its configuration, and its start and stop order. It has no ledger logic.
 
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
 mod access;
 mod addresses;
 mod backup;

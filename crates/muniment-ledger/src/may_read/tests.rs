@@ -151,7 +151,6 @@ const BOTH: &[u32] = &[PROVIDER, CONSUMER];
 const ALL_THREE: &[u32] = &[PROVIDER, CONSUMER, PROCESSOR];
 
 /// A body of a kind with as many parties set as possible, and the parties other than its submitter.
-#[expect(clippy::too_many_lines, reason = "one row a kind")]
 fn sample(kind: Kind) -> (Body, &'static [u32]) {
     let leaf = |index| Some(v1::Leaf { index });
     let (p, c) = (code(PROVIDER), code(CONSUMER));
