@@ -25,43 +25,25 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # Together, the jobs run each part of the full run in xtask/src/lanes.rs once.
+        # Together, the jobs run what .ci/run does.
         include:
-          - name: lints
-            # `licences` works offline, on the crates that `lints` has downloaded.
-            parts: tools format version lints licences scripts workflows proto
+          - name: lint
+            task: lint
             rust-cache: lints
             save-rust-cache: true
             go-cache: "**/go.sum"
-          - name: rust
-            parts: build rust rust-alone doctests
+            npm-cache: explorer/package-lock.json
+          - name: quick
+            task: test
             save-rust-cache: true
-          - name: libraries
-            parts: compilers go java verifier c2sp
+          - name: clients, compat, kills
+            task: test clients compat kills
             go-cache: |
               clients/go/**/go.sum
               examples/go/go.sum
               tests/c2sp/go.sum
             maven-cache: clients/java/**/pom.xml
-          - name: integrations
-            # The runner's user is not root, so `lab` and `manifests` say SKIPPED.
-            parts: scenarios outbox gateway province monitoring lab manifests
-            go-cache: |
-              clients/go/go.sum
-              tests/outbox/go.sum
-            maven-cache: clients/java/*/pom.xml
-          - name: compatibility
-            parts: compat compat-clients archive
-            go-cache: |
-              clients/go/go.sum
-              examples/go/go.sum
-            maven-cache: "**/pom.xml"
-          - name: web
-            parts: web-sources web-verifier web site
             npm-cache: explorer/package-lock.json
-    env:
-      # Ubuntu's package `chromium` installs a snap. The runner has Chrome.
-      MUNIMENT_CHROMIUM: /usr/bin/google-chrome
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -75,8 +57,15 @@ jobs:
           go-cache: ${{ matrix.go-cache }}
           maven-cache: ${{ matrix.maven-cache }}
           npm-cache: ${{ matrix.npm-cache }}
-      - run: cargo xtask test ${{ matrix.parts }}
-      - if: matrix.name == 'lints'
+      # Without micromamba, mdBook is compiled.
+      - if: matrix.name == 'lint'
+        uses: ./.github/actions/micromamba
+      - name: Allow the user namespaces that some tests create
+        run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
+      # The part `licences` works offline.
+      - run: cargo fetch --locked
+      - run: cargo xtask ${{ matrix.task }}
+      - if: matrix.name == 'lint'
         run: cargo xtask test rustdoc
 
   advisories:

@@ -1,7 +1,8 @@
 name: Toolchains
 description: >-
-  Installs the languages that CONTRIBUTING.md lists, and restores their caches. The runner has rustup, Maven and a
-  C compiler. The first job to end saves a cache, so jobs that need different contents must name different files.
+  Installs the languages that CONTRIBUTING.md lists on an Ubuntu runner, and restores their caches. The runner has
+  rustup, Maven and a C compiler. The first job to end saves a cache, so jobs that need different contents must name
+  different files.
 inputs:
   rust-cache:
     description: The name of the cache of compiled Rust dependencies.
