@@ -1,7 +1,7 @@
 //! Finds the commit that a program is built from. `muniment` uses this script too.
 //!
 //! Sets `MUNIMENT_BUILD_COMMIT`, which is empty if the commit is unknown, and `MUNIMENT_BUILD_VERSION` for
-//! `--version`.
+//! `--version`. Only release builds ask git, or every commit would rebuild both programs and their tests.
 
 use std::env;
 use std::path::Path;
@@ -12,11 +12,19 @@ const DIGITS: usize = 12;
 
 fn main() {
     println!("cargo:rerun-if-env-changed=MUNIMENT_COMMIT");
-    let commit = env::var("MUNIMENT_COMMIT").ok().or_else(checked_out).unwrap_or_default();
+
+    // Cargo also says "release" for the profiles that inherit from it.
+    let is_release = env::var("PROFILE").is_ok_and(|profile| profile == "release");
+    let commit = match env::var("MUNIMENT_COMMIT") {
+        Ok(commit) => commit,
+        Err(_) if is_release => checked_out().unwrap_or_default(),
+        Err(_) => String::new(),
+    };
     assert!(
         commit.bytes().all(|byte| byte.is_ascii_hexdigit()),
         "MUNIMENT_COMMIT is {commit:?}: set it to a commit's hash, or leave it empty"
     );
+
     let (version, commit) = (env!("CARGO_PKG_VERSION"), &commit[..commit.len().min(DIGITS)]);
     let suffix = if commit.is_empty() { String::new() } else { format!(" ({commit})") };
     println!("cargo:rustc-env=MUNIMENT_BUILD_COMMIT={commit}");
