@@ -62,8 +62,6 @@ jobs:
         uses: ./.github/actions/micromamba
       - name: Allow the user namespaces that some tests create
         run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
-      # The part `licences` works offline.
-      - run: cargo fetch --locked
       - run: cargo xtask ${{ matrix.task }}
       - if: matrix.name == 'lint'
         run: cargo xtask test rustdoc

@@ -50,6 +50,4 @@ jobs:
           node-version: "22"
       - uses: ./.github/actions/micromamba
       - run: .github/scripts/check-machine.sh
-      # The part `licences` works offline.
-      - run: cargo fetch --locked
       - run: cargo xtask test --no-skips all

@@ -42,6 +42,8 @@ const FOUND_WITH_SPILLS: u64 = 79;
 const SEEDS: u64 = 24;
 /// Seeds of the sweeps of one special scenario. The soak part runs many more.
 const FEW_SEEDS: u64 = 6;
+/// Seeds of every sweep in the quick tests, beside those that found bugs.
+const QUICK_SEEDS: u64 = 2;
 const SEEDS_WITH_CHANGES: u64 = 18;
 /// The seeds within which a planted bug must be found.
 const SEEDS_PER_BUG: u64 = 50;
@@ -50,7 +52,7 @@ const SEEDS_PER_BUG: u64 = 50;
 const SEEDS_PER_VOID: usize = 25;
 
 /// The seeds to run. `MUNIMENT_SEED=n` runs one seed and prints all its events. `MUNIMENT_SEEDS=n` runs that
-/// many, starting at `MUNIMENT_FIRST_SEED` or 0.
+/// many, starting at `MUNIMENT_FIRST_SEED` or 0. The quick tests set `FEW_SEEDS`.
 fn seeds() -> Range<u64> {
     seeds_or(SEEDS)
 }
@@ -61,6 +63,7 @@ fn seeds_or(default: u64) -> Range<u64> {
         Some(seed) => seed..seed + 1,
         None => {
             let first = number("MUNIMENT_FIRST_SEED").unwrap_or(0);
+            let default = if std::env::var_os("FEW_SEEDS").is_some() { QUICK_SEEDS } else { default };
             first..first + number("MUNIMENT_SEEDS").unwrap_or(default)
         }
     }

@@ -39,15 +39,15 @@ const WRITE_CLASS_PATH: &str = "org.apache.maven.plugins:maven-dependency-plugin
 /// The packages of the Go library and its examples, as seen from `examples/go`.
 const GO_PACKAGES: [&str; 2] = ["muniment.example/muniment/...", "./..."];
 
-/// The generated code is current, and the tests of the library and its examples pass.
+/// The tests of the library and its examples pass.
 pub(crate) fn go(root: &Path) -> Outcome {
     let tests = || {
-        let mut go = go_test(root, "examples/go")?;
+        let mut go = go_test(&root.join("examples/go"), &tools::tests()?);
         go.env("MUNIMENT_CASES", verifier::mutated_receipts(root)?);
         go.env("MUNIMENT_GRPCURL", codegen::go_tools(root)?.join("grpcurl"));
         Ok(part::go_test(go.args(GO_PACKAGES)))
     };
-    codegen::check_go(root).and(tests().unwrap_or_else(|error: String| Outcome::broken(&error)))
+    tests().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
 /// The library's tests pass. The modules' tests run side by side, and change nothing that was built.
@@ -74,7 +74,7 @@ fn junit(root: &Path, module: &str, cases: &Path) -> Result<(Command, PathBuf), 
     let dir = Language::Java.library(root).join(module);
     let reports = dir.join("target/test-reports");
     let class_path = format!("target/test-classes:target/classes:{}", java_dependencies(root, module)?);
-    let mut java = with_programs(root, Language::Java, Command::new("java"))?;
+    let mut java = with_programs("java", &tools::tests()?);
     java.current_dir(dir).env("MUNIMENT_CASES", cases);
     java.args(["@../tests/jvm.options", "-cp"]).arg(class_path);
     java.args(["org.junit.platform.console.ConsoleLauncher", "execute", "--fail-if-no-tests"]);
@@ -89,20 +89,16 @@ pub(crate) fn compile_ahead(root: &Path) -> Outcome {
     let mut go = Command::new("go");
     go.args(["list", "-export", "-test", "-f={{/* no output */}}"]).args(GO_PACKAGES);
     let go = part::check(go.current_dir(root.join("examples/go")));
-    let others = [codegen::go_tools(root).map(drop), run_maven(root)];
+    let others = [codegen::go_tools(root).map(drop), java_build(root)];
     let others = others.map(|built| built.map_or_else(|error| Outcome::broken(&error), |()| Outcome::PASSED));
     others.into_iter().fold(go, Outcome::and)
 }
 
-/// Builds `clients/java` with its tests, unless the part `compilers` of a full run has done so.
+/// Builds `clients/java` with its tests.
 ///
 /// Each module then has its classes, its jar and the file `classpath` in its `target`. The benchmark also has
 /// its dependencies in `target/lib`.
 pub(crate) fn java_build(root: &Path) -> Result<(), String> {
-    if std::env::var_os(tools::IS_BUILT).is_some() { Ok(()) } else { run_maven(root) }
-}
-
-fn run_maven(root: &Path) -> Result<(), String> {
     tools::java()?;
     let mut maven = tools::maven();
     maven.args(["--quiet", "-DskipTests", "package", WRITE_CLASS_PATH, "-Dmdep.outputFile=target/classpath"]);
@@ -115,23 +111,21 @@ pub(crate) fn java_dependencies(root: &Path, module: &str) -> Result<String, Str
     fs::read_to_string(&file).map_err(files::at(&file))
 }
 
-/// Returns `go test` in a directory of the checkout, with the programs and without a list of packages.
-pub(crate) fn go_test(root: &Path, dir: &str) -> Result<Command, String> {
-    let mut go = with_programs(root, Language::Go, Command::new("go"))?;
+/// Returns `go test` in a directory, with the programs and without a list of packages.
+pub(crate) fn go_test(dir: &Path, programs: &Path) -> Command {
+    let mut go = with_programs("go", programs);
     // The part `scripts` runs go vet. Most packages wait rather than compute, so four run at a time.
-    go.args(["test", "-v", "-count=1", "-timeout=15m", "-vet=off", "-p=4"]).current_dir(root.join(dir));
-    Ok(go)
+    go.args(["test", "-v", "-count=1", "-timeout=15m", "-vet=off", "-p=4"]).current_dir(dir);
+    go
 }
 
-/// Gives a test runner the library's directory and the programs.
-pub(crate) fn with_programs(
-    root: &Path,
-    language: Language,
-    mut command: Command,
-) -> Result<Command, String> {
-    let mut path: OsString = tools::tests()?.into();
+/// A test runner that finds the programs on its path.
+pub(crate) fn with_programs(runner: &str, programs: &Path) -> Command {
+    let mut path = OsString::from(programs);
     path.push(":");
     path.push(std::env::var_os("PATH").unwrap_or_default());
-    command.current_dir(language.library(root)).env("PATH", path).env_remove("MUNIMENTD");
-    Ok(command)
+
+    let mut command = Command::new(runner);
+    command.env("PATH", path).env_remove("MUNIMENTD");
+    command
 }

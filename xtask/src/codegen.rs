@@ -12,8 +12,13 @@ use crate::{files, tools};
 const GO_TOOLS: &str = "target/go/bin/";
 const GO_CODE: &str = "clients/go/gen";
 
+/// Checks the generated Go code, and the copies of the flags' texts.
+pub(crate) fn check(root: &Path) -> Outcome {
+    crate::flags::check(root).and(check_go(root))
+}
+
 /// Checks that the committed Go code matches the schema.
-pub(crate) fn check_go(root: &Path) -> Outcome {
+fn check_go(root: &Path) -> Outcome {
     let compared = generate(root).and_then(|fresh| {
         let (fresh, committed) = (files(&fresh)?, files(&root.join(GO_CODE))?);
         Ok(fresh

@@ -53,7 +53,7 @@ pub(crate) fn compare(root: &Path, cases: &Path) -> Result<Outcome, String> {
 /// The pages in Chromium, against real ledgers.
 pub(crate) fn browser(root: &Path) -> Outcome {
     let test = || {
-        let mut playwright = with_programs(root, "browser", tools::tests()?)?;
+        let mut playwright = with_programs(root, "browser", tools::long_tests()?)?;
         let Some([proxy, provider]) = login(root)? else {
             let skipped = Outcome::skipped(&"the console's login needs micromamba and Debian's packages");
             return Ok(counted(root, "browser", &mut playwright).and(skipped));
@@ -72,23 +72,26 @@ pub(crate) fn bench(root: &Path) -> Result<(), String> {
     part::succeed(&mut with_programs(root, "bench", tools::release_programs()?)?)
 }
 
-/// Installs Chromium's headless shell, or else Chromium, unless `MUNIMENT_CHROMIUM` names a browser.
+/// Installs Chromium's headless shell, or else Chromium, unless `XTASK_CHROMIUM` names a browser.
 pub(crate) fn chromium() -> Result<(), String> {
-    if std::env::var_os("MUNIMENT_CHROMIUM").is_some() {
+    if std::env::var_os("XTASK_CHROMIUM").is_some() {
         return Ok(());
     }
-    let install = |name: &str| {
-        tools::debian_packages(&[(name, name)], "Chromium, or set MUNIMENT_CHROMIUM to its path")
-    };
+    let install =
+        |name: &str| tools::debian_packages(&[(name, name)], "Chromium, or set XTASK_CHROMIUM to its path");
     install("chromium-headless-shell").or_else(|_| install("chromium"))
+}
+
+/// Installs oauth2-proxy, and returns its prefix. `None` without micromamba.
+pub(crate) fn oauth2_proxy(root: &Path) -> Result<Option<PathBuf>, String> {
+    tools::conda(root, "oauth2-proxy", &["oauth2-proxy>=7.15"])
 }
 
 /// Installs oauth2-proxy and the identity provider Glewlwyd, and returns their prefixes. `None` without
 /// micromamba or dpkg. Glewlwyd is only unpacked: its package would start a server with a known password.
 pub(crate) fn login(root: &Path) -> Result<Option<[PathBuf; 2]>, String> {
     let has_dpkg = Command::new("dpkg-deb").arg("--version").output().is_ok();
-    let Some(proxy) = tools::conda(root, "oauth2-proxy", &["oauth2-proxy>=7.15"])?.filter(|_| has_dpkg)
-    else {
+    let Some(proxy) = oauth2_proxy(root)?.filter(|_| has_dpkg) else {
         return Ok(None);
     };
     let dir = root.join("target/glewlwyd");

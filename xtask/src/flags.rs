@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::files;
+use crate::part::Outcome;
 
 const TABLE: &str = "xtask/flags.txt";
 const BEGIN: &str = "Generated from xtask/flags.txt.\n";
@@ -101,6 +102,17 @@ fn stale(root: &Path) -> Result<Vec<(PathBuf, String)>, String> {
     Ok(stale)
 }
 
+/// Whether every copy is current.
+pub(crate) fn check(root: &Path) -> Outcome {
+    match stale(root).as_deref() {
+        Ok([]) => Outcome::PASSED,
+        Ok([(path, _), ..]) => {
+            Outcome::broken(&format!("{} is stale: run `cargo xtask generate` and commit", path.display()))
+        }
+        Err(error) => Outcome::broken(error),
+    }
+}
+
 /// Rewrites the stale copies.
 pub(crate) fn replace(root: &Path) -> Result<(), String> {
     stale(root)?.iter().try_for_each(|(path, text)| files::write(path, text))
@@ -109,12 +121,6 @@ pub(crate) fn replace(root: &Path) -> Result<(), String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn every_copy_is_current() {
-        let stale = Vec::from_iter(stale(&crate::tools::root()).unwrap().into_iter().map(|it| it.0));
-        assert_eq!(stale, Vec::<PathBuf>::new(), "run `cargo xtask generate`");
-    }
 
     #[test]
     fn only_the_marked_lines_are_replaced() {

@@ -149,7 +149,11 @@ impl<'a> Fuzzer<'a> {
             build.arg("--target-dir").arg(dir.join("build"));
             part::succeed(build.env("RUSTC_WRAPPER", root.join("fuzz/rustc-wrapper")))?;
         }
-        let go = || clients::with_programs(root, Language::Go, Command::new("go"));
+        let go = || -> Result<Command, String> {
+            let mut go = clients::with_programs("go", &tools::tests()?);
+            go.current_dir(Language::Go.library(root));
+            Ok(go)
+        };
         let go = (!options.go.is_empty()).then(go).transpose()?;
         let programs = dir.join("build").join(host.trim()).join("debug");
         Ok(Self { root, seconds: options.seconds, dir, programs, go })

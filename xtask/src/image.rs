@@ -17,7 +17,7 @@ const ZONES: &str = "/usr/share/zoneinfo";
 pub(crate) enum Build {
     /// For operators.
     Release,
-    /// Unoptimised, to test the image and the manifests quickly.
+    /// With the programs of the long tests, to test the image and the manifests quickly.
     Debug,
 }
 
@@ -26,7 +26,7 @@ pub(crate) enum Build {
 pub(crate) fn build(build: Build) -> Result<PathBuf, String> {
     tools::debian_packages(&[("buildah", "buildah"), ("strip", "binutils")], "buildah and binutils")?;
     let programs = match build {
-        Build::Debug => tools::programs()?,
+        Build::Debug => tools::long_tests()?,
         Build::Release => tools::release_programs()?,
     };
     let work = tools::root().join("target/image");

@@ -26,7 +26,7 @@ fn obstacle(tests: &Path) -> Option<Outcome> {
     }
 }
 
-/// Installs what [`manifests`] needs. That writes gigabytes, which would delay the flushes of other tests.
+/// Installs what [`manifests`] needs.
 pub(crate) fn prepare(root: &Path) -> Outcome {
     let tests = root.join("tests/kubernetes");
     let prepare = |name| part::check(script(root, name).arg("--prepare"));
@@ -36,6 +36,10 @@ pub(crate) fn prepare(root: &Path) -> Outcome {
 /// Checks the image and the manifests without a cluster, and runs a member under systemd.
 pub(crate) fn manifests(root: &Path) -> Outcome {
     with_image(root, |archive, programs| {
+        if let Err(error) = tools::restic().and_then(|()| crate::explorer::oauth2_proxy(root)) {
+            return Outcome::broken(&error);
+        }
+
         let mut contents = Command::new("python3");
         contents.arg("-B").arg(root.join("tests/compat/run.py")).arg("test_image");
         is_reproducible(archive)
@@ -54,7 +58,7 @@ pub(crate) fn run(root: &Path) -> Outcome {
 
 /// Runs a test with the image's archive and the programs' directory, if the lab can run here.
 fn with_image(root: &Path, test: impl FnOnce(&Path, &Path) -> Outcome) -> Outcome {
-    let run = || Ok(test(&image::build(Build::Debug)?, &tools::programs()?));
+    let run = || Ok(test(&image::build(Build::Debug)?, &tools::long_tests()?));
     obstacle(&root.join("tests/kubernetes"))
         .unwrap_or_else(|| run().unwrap_or_else(|error: String| Outcome::broken(&error)))
 }
@@ -72,7 +76,7 @@ pub(crate) fn deploy(root: &Path) -> Outcome {
         tools::storage(root)?;
         crate::explorer::login(root)?;
         let mut script = Command::new(tests.join("deploy.sh"));
-        script.arg(image::build(Build::Debug)?).arg(tools::programs()?).env("LAB", root.join(LAB));
+        script.arg(image::build(Build::Debug)?).arg(tools::long_tests()?).env("LAB", root.join(LAB));
         Ok(part::own_test(&mut script, "deploy: "))
     };
     obstacle(&tests).unwrap_or_else(|| command().unwrap_or_else(|error: String| Outcome::broken(&error)))

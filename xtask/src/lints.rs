@@ -45,7 +45,8 @@ pub(crate) fn rustdoc(_: &Path) -> Outcome {
 
 /// Licences, bans and sources of every dependency.
 pub(crate) fn licences(root: &Path) -> Outcome {
-    match tools::python_tool(root, "cargo-deny") {
+    let fetched = part::succeed(&mut tools::cargo(&["fetch", "--locked", "--quiet"]));
+    match fetched.and_then(|()| tools::python_tool(root, "cargo-deny")) {
         Ok(program) => {
             let arguments = ["--offline", "check", "--hide-inclusion-graph", "licenses", "bans", "sources"];
             part::check(Command::new(program).args(arguments).current_dir(root))
@@ -135,4 +136,19 @@ fn linted(root: &Path, wanted: impl Fn(&str) -> bool) -> Result<Vec<String>, Str
 
 fn is_unlinted(path: &str) -> bool {
     UNLINTED.lines().any(|line| line == path)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_workflow_sets_a_variable_that_a_member_would_refuse() {
+        for workflow in crate::files::list(&tools::root().join(".github/workflows")).unwrap() {
+            let text = fs::read_to_string(&workflow).unwrap();
+            let mut settings = text.lines().filter(|line| !line.trim_start().starts_with('#'));
+
+            assert_eq!(settings.find(|line| line.contains("MUNIMENT_")), None, "{}", workflow.display());
+        }
+    }
 }

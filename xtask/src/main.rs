@@ -20,15 +20,18 @@ mod flags;
 mod format_8001;
 mod fuzz;
 mod gateway;
+mod groups;
 mod image;
 mod kubernetes;
-mod lanes;
 mod lints;
 mod monitoring;
 mod outbox;
+mod pages;
 mod part;
+mod parts;
 mod province;
 mod release;
+mod runner;
 mod rust;
 mod scenarios;
 mod site;
@@ -48,13 +51,14 @@ const USAGE: &str = "usage: cargo xtask <command>
   demo [OPTIONS]   build and run all scenes of `muniment demo` (options are passed on; try --help)
   dev [OPTIONS]    build and run `munimentd dev`, a local ledger of three bureaus (try --help)
   gateway          show a real nginx that serves a consumer until its grant is revoked (needs Python)
-  test [PART...]   install what the checks need, and run them all or the parts named (try --help)
+  test [NAME...]   run the quick tests, or the groups and parts named (try --help)
+  lint             run the formatters, linters and type checkers (needs Go, Node.js and Python)
   fuzz [TARGET...] fuzz the parsers, five minutes each (needs a C++ compiler and Go; try --help)
   example go|java  build a library's example outside the checkout, and run it against a new ledger
   scenarios ...    play some retry scenarios against the client libraries (try --help)
   bench NAME...    run benchmarks, with the programs of the archive (try --help)
   dist             build an archive with the programs, client libraries, man pages, mappings and manifests
-  image [--debug]  build the container image, with release or unoptimised programs
+  image [--debug]  build the container image, with release programs or those of the long tests
   release COMMIT   build the programs of an earlier commit from git history, and print their directory
   format-8001 ...  export a ledger of disk format 8001, or verify its receipts (try --help)
   explorer         rebuild the web pages that `muniment` embeds, from explorer/ (needs Node.js)
@@ -72,8 +76,10 @@ fn main() -> ExitCode {
         ["demo", ..] => run(own("muniment"), &arguments),
         ["dev", ..] => run(own("munimentd"), &arguments),
         ["gateway"] => run(gateway::demo(&tools::root()), &[]),
-        ["test", "--help" | "-h"] => help(&suite::usage()),
-        ["test", ref parts @ ..] => suite::run(parts),
+        ["test" | "lint", .., "--help" | "-h"] => help(&suite::usage()),
+        ["test", ref names @ ..] => suite::run(names),
+        ["lint", ..] => suite::run(&arguments),
+        [runner::CHILD_COMMAND, name] => runner::run_as_child(name),
         ["fuzz", .., "--help" | "-h"] => help(fuzz::USAGE),
         ["fuzz", ref options @ ..] => match fuzz::Options::parse(options) {
             Ok(options) => fuzz::run(&tools::root(), &options),

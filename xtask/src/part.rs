@@ -6,20 +6,40 @@ use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// Follows the counts of a part that could not run all its checks.
-const SKIPPED: &str = ", the rest SKIPPED: the reason is above";
+/// The variable that a test names when it lacks the public data sets.
+const PUBLIC_DATA: &str = "MUNIMENT_PUBLIC_DATA";
+
+/// Which checks this machine could not run. That is no failure, but must not look like a pass.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum Skipped {
+    #[default]
+    Nothing,
+    /// Only tests of the public data sets, which are not in the repository.
+    PublicData,
+    Others,
+}
+
+impl Skipped {
+    /// What follows the counts of a part.
+    const fn remark(self) -> &'static str {
+        match self {
+            Self::Nothing => "",
+            Self::PublicData => ", the tests of public data sets SKIPPED",
+            Self::Others => ", the rest SKIPPED: the reason is above",
+        }
+    }
+}
 
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Outcome {
     passed: u64,
     failed: u64,
-    /// Whether this machine could not run some checks. That is no failure, but must not look like a pass.
-    skipped: bool,
+    skipped: Skipped,
 }
 
 impl Outcome {
-    pub(crate) const PASSED: Self = Self { passed: 1, failed: 0, skipped: false };
-    const FAILED: Self = Self { passed: 0, failed: 1, skipped: false };
+    pub(crate) const PASSED: Self = Self { passed: 1, failed: 0, skipped: Skipped::Nothing };
+    const FAILED: Self = Self { passed: 0, failed: 1, skipped: Skipped::Nothing };
 
     /// A part that could not be run at all has failed.
     pub(crate) fn broken(reason: &dyn fmt::Display) -> Self {
@@ -30,31 +50,37 @@ impl Outcome {
     /// A part that this machine can't run.
     pub(crate) fn skipped(reason: &dyn fmt::Display) -> Self {
         println!("SKIPPED: {reason}");
-        Self { skipped: true, ..Self::default() }
+
+        let lacks_public_data = reason.to_string().contains(PUBLIC_DATA);
+        let skipped = if lacks_public_data { Skipped::PublicData } else { Skipped::Others };
+        Self { skipped, ..Self::default() }
     }
 
     /// Reads `N passed, M failed`, with or without the remark on skipped checks.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let (passed, rest) = text.split_once(" passed, ")?;
         let (failed, rest) = rest.split_once(" failed")?;
-        let skipped = rest == SKIPPED;
-        (skipped || rest.is_empty()).then_some(Self {
-            passed: passed.parse().ok()?,
-            failed: failed.parse().ok()?,
-            skipped,
-        })
+        let kinds = [Skipped::Nothing, Skipped::PublicData, Skipped::Others];
+        let skipped = kinds.into_iter().find(|kind| kind.remark() == rest)?;
+
+        Some(Self { passed: passed.parse().ok()?, failed: failed.parse().ok()?, skipped })
+    }
+
+    /// For a machine that should be able to run everything: skipped checks are one failure.
+    pub(crate) fn without_skips(self) -> Self {
+        if self.skipped == Skipped::Others { self.and(Self::FAILED) } else { self }
     }
 
     /// Whether anything ran and nothing failed, or nothing could run here.
     pub(crate) fn is_green(self) -> bool {
-        self.failed == 0 && (self.passed > 0 || self.skipped)
+        self.failed == 0 && (self.passed > 0 || self.skipped != Skipped::Nothing)
     }
 
     pub(crate) fn and(self, other: Self) -> Self {
         Self {
             passed: self.passed + other.passed,
             failed: self.failed + other.failed,
-            skipped: self.skipped || other.skipped,
+            skipped: self.skipped.max(other.skipped),
         }
     }
 
@@ -69,8 +95,7 @@ impl Outcome {
 
 impl fmt::Display for Outcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} passed, {} failed", self.passed, self.failed)?;
-        if self.skipped { f.write_str(SKIPPED) } else { Ok(()) }
+        write!(f, "{} passed, {} failed{}", self.passed, self.failed, self.skipped.remark())
     }
 }
 
@@ -129,8 +154,8 @@ pub(crate) fn go_test(command: &mut Command) -> Outcome {
             outcome.passed += 1;
         } else if line.starts_with("--- FAIL:") {
             outcome.failed += 1;
-        } else if line.starts_with("--- SKIP:") {
-            outcome.skipped = true;
+        } else if line.trim_start().starts_with("--- SKIP:") {
+            outcome.skipped = Skipped::Others;
         }
     })
 }
@@ -160,7 +185,8 @@ fn of_report(text: &str, start: &str) -> Outcome {
     };
     let failed = count("failures") + count("errors");
     let passed = count("tests").saturating_sub(failed + count("skipped"));
-    Outcome { passed, failed, ..Outcome::default() }
+    let skipped = if count("skipped") > 0 { Skipped::Others } else { Skipped::Nothing };
+    Outcome { passed, failed, skipped }
 }
 
 /// Runs a command, shows its output as it comes, and counts by line.
@@ -183,5 +209,28 @@ fn counting(command: &mut Command, count: impl Fn(&str, &mut Outcome)) -> Outcom
     match child.wait() {
         Ok(status) => outcome.with_exit(status.success()),
         Err(error) => Outcome::broken(&error),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn without_skips_only_the_public_data_may_be_missing() {
+        let lacks_data = Outcome { skipped: Skipped::PublicData, ..Outcome::PASSED };
+        let lacks_server = of_report(r#"<testsuite name="a" tests="3" skipped="1">"#, "<testsuite ");
+        let cases = [
+            (Outcome::PASSED, true),
+            (lacks_data, true),
+            (lacks_server, false),
+            (lacks_server.and(lacks_data), false),
+        ];
+
+        for (outcome, is_complete) in cases {
+            let reported = Outcome::parse(&outcome.to_string()).unwrap();
+            assert!(reported.is_green(), "{outcome}");
+            assert_eq!(reported.without_skips().is_green(), is_complete, "{outcome}");
+        }
     }
 }

@@ -10,7 +10,7 @@ const RELEASE: &str = "cbd94cdc";
 
 /// One small run, which starts on the current programs because building the release takes longer than it.
 pub(crate) fn short(root: &Path) -> Outcome {
-    run(root, "Short", tools::tests()).unwrap_or_else(|error| Outcome::broken(&error))
+    run(root, "Short", tools::long_tests()).unwrap_or_else(|error| Outcome::broken(&error))
 }
 
 pub(crate) fn long(root: &Path) -> Outcome {
@@ -21,7 +21,7 @@ fn run(root: &Path, class: &str, first_programs: Result<PathBuf, String>) -> Res
     clients::java_build(root)?;
     outbox::debian_programs()?;
     gateway::servers()?;
-    tools::debian_packages(&[("restic", "restic")], "restic")?;
+    tools::restic()?;
     let modules = std::env::join_paths(["tests/province", "tests/gateway"].map(|dir| root.join(dir)));
     let paths = [
         ("PYTHONPATH", modules.map_err(|error| error.to_string())?.into()),
@@ -29,5 +29,5 @@ fn run(root: &Path, class: &str, first_programs: Result<PathBuf, String>) -> Res
         ("MUNIMENT_CLASSPATH", clients::java_dependencies(root, "tests")?.into()),
         ("MUNIMENT_POSTGRES_BIN", outbox::postgres()?),
     ];
-    Ok(compat::unittest(root, "python3", &[&format!("test_province.{class}")], &tools::tests()?, &paths))
+    Ok(compat::unittest(root, "python3", &[&format!("test_province.{class}")], &tools::long_tests()?, &paths))
 }

@@ -1,82 +1,116 @@
-//! The Rust tests, run by cargo-nextest with the groups of `.config/nextest.toml`.
+//! The Rust tests, run by cargo-nextest. The profiles in `.config/nextest.toml` select them.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use crate::dev_ledger::DevLedger;
 use crate::part::{self, Outcome};
-use crate::{files, tools};
-
-/// The list of test binaries. With it nextest starts without cargo's lock, which clippy holds for minutes.
-const BINARIES: &str = "target/nextest/binaries.json";
+use crate::tools::{self, LONG_TARGETS, QUICK_TARGETS};
 
 /// Compiles the programs, the tests and the examples.
-pub(crate) fn build(root: &Path) -> Outcome {
-    let build = || {
-        part::succeed(&mut tools::cargo(&["test", "--workspace", "--no-run", "--locked"]))?;
-        let mut list = tools::like_cargo(tools::python_tool(root, "cargo-nextest")?);
-        list.args(["nextest", "list", "--workspace", "--list-type=binaries-only", "--message-format=json"]);
-        files::write(&root.join(BINARIES), part::output(&mut list)?)
-    };
-    build().map_or_else(|error| Outcome::broken(&error), |()| Outcome::PASSED)
+pub(crate) fn build(_: &Path) -> Outcome {
+    tools::tests().map_or_else(|error| Outcome::broken(&error), |_| Outcome::PASSED)
 }
 
-/// The tests that can share the machine.
-pub(crate) fn shared(root: &Path) -> Outcome {
-    tools::storage(root).unwrap_or_else(|error| println!("{error}"));
-    let start = |programs: PathBuf| {
-        DevLedger::start(&programs.join("munimentd"), root.join("target/shared-ledger"), "blake3")
-    };
-    // An idle ledger uses a tenth of a core, so it runs only as long as its tests.
-    let on_one_ledger = match tools::tests().and_then(start) {
-        Ok(ledger) => {
-            let dir = ledger.dir().to_string_lossy();
-            run(root, "default", "group(shared-ledger)", &[("XTASK_SHARED_LEDGER", &dir)])
-        }
-        Err(error) => Outcome::broken(&error),
-    };
-    let compute = run(root, "default", "group(compute)", &[]);
-    on_one_ledger.and(compute).and(run(root, "default", "not group(/alone|shared-ledger|compute/)", &[]))
+/// Compiles the programs and the tests of the long groups.
+pub(crate) fn build_long(_: &Path) -> Outcome {
+    tools::long_tests().map_or_else(|error| Outcome::broken(&error), |_| Outcome::PASSED)
+}
+
+pub(crate) fn quick(root: &Path) -> Outcome {
+    Nextest::new("quick", QUICK_TARGETS).variable("FEW_SEEDS", "1").run(root)
 }
 
 /// The examples in documentation, which nextest does not run.
 pub(crate) fn doctests(_: &Path) -> Outcome {
-    part::check(&mut tools::cargo(&["test", "--workspace", "--doc", "--no-fail-fast"]))
+    part::check(&mut tools::cargo(&["test", "--workspace", "--doc", "--no-fail-fast", "--quiet"]))
 }
 
-/// The tests that need the machine to themselves.
+/// The tests of members that can share the machine.
+pub(crate) fn cluster(root: &Path) -> Outcome {
+    let computing = Nextest::long("cluster").filter("group(compute)").run(root);
+    let waiting = Nextest::long("cluster").filter("not group(/alone|compute/)").run(root);
+    computing.and(waiting)
+}
+
+/// The tests of members that need the machine to themselves.
 pub(crate) fn alone(root: &Path) -> Outcome {
-    run(root, "default", "group(alone)", &[])
+    Nextest::long("cluster").filter("group(alone)").run(root)
+}
+
+/// The kill test, with the programs of the quick tests.
+pub(crate) fn kills(root: &Path) -> Outcome {
+    Nextest::new("cluster", QUICK_TARGETS).filter("test(/^kills::/)").run(root)
+}
+
+/// The process tests of the command line.
+pub(crate) fn cli(root: &Path) -> Outcome {
+    // The tests that need these fail or say SKIPPED by themselves.
+    for installed in [tools::storage(root), tools::debian_packages(&[("faketime", "faketime")], "faketime")] {
+        installed.unwrap_or_else(|error| println!("{error}"));
+    }
+
+    let sharing = on_shared_ledger(root).unwrap_or_else(|error| Outcome::broken(&error));
+    let others = Nextest::long("cli").filter("not group(shared-ledger)").run(root);
+    sharing.and(others)
+}
+
+/// An idle ledger uses a tenth of a core, so it runs only as long as its tests.
+fn on_shared_ledger(root: &Path) -> Result<Outcome, String> {
+    let munimentd = tools::long_tests()?.join("munimentd");
+    let ledger = DevLedger::start(&munimentd, root.join("target/shared-ledger"), "blake3")?;
+
+    let dir = ledger.dir().to_string_lossy();
+    Ok(Nextest::long("cli").filter("group(shared-ledger)").variable("XTASK_SHARED_LEDGER", &dir).run(root))
 }
 
 /// The tests that repeat something, with many repetitions.
 pub(crate) fn soak(root: &Path) -> Outcome {
     // Separate runs, because a member refuses to start with an unknown `MUNIMENT_` variable.
-    let kills = run(root, "soak", "test(/^(kills|rejoin_kills|power_cuts)::/)", &[("KILLS", "40")]);
-    let traffic = run(root, "soak", "test(the_invariants_hold_)", &[("ALL_SEEDS", "1")]);
-    kills.and(traffic).and(run(
-        root,
-        "soak",
-        "group(compute) and test(/^(swarm|load)::/)",
-        &[("MUNIMENT_SEEDS", "200")],
-    ))
+    let soak = |filter, name, value| Nextest::long("soak").filter(filter).variable(name, value).run(root);
+
+    let kills = soak("test(/^(kills|rejoin_kills|power_cuts)::/)", "KILLS", "40");
+    let traffic = soak("test(the_invariants_hold_)", "ALL_SEEDS", "1");
+    let simulation = soak("group(compute) and test(/^(swarm|load)::/)", "MUNIMENT_SEEDS", "200");
+    kills.and(traffic).and(simulation)
 }
 
-fn run(root: &Path, profile: &str, filter: &str, variables: &[(&str, &str)]) -> Outcome {
-    // One test needs faketime to give a caller a wrong clock, and reports SKIPPED without it.
-    if let Err(error) = tools::debian_packages(&[("faketime", "faketime")], "faketime") {
-        println!("{error}");
+/// One run of nextest.
+pub(crate) struct Nextest<'a> {
+    profile: &'a str,
+    options: Vec<&'a str>,
+    variables: Vec<(&'a str, &'a str)>,
+}
+
+impl<'a> Nextest<'a> {
+    /// The tests of a nextest profile, among the targets that cargo's options select.
+    pub(crate) fn new(profile: &'a str, targets: &[&'a str]) -> Self {
+        Self { profile, options: targets.to_vec(), variables: Vec::new() }
     }
-    match tools::python_tool(root, "cargo-nextest") {
-        Ok(program) => {
-            let mut nextest = tools::like_cargo(program);
-            nextest.args(["nextest", "run", "--profile", profile, "--filterset", filter]);
-            match std::env::var_os(tools::IS_BUILT) {
-                Some(_) => nextest.args(["--binaries-metadata", BINARIES]),
-                None => nextest.arg("--workspace"),
-            };
-            nextest.envs(variables.iter().copied());
-            part::junit(&mut nextest, &root.join("target/nextest").join(profile).join("junit.xml"))
-        }
-        Err(error) => Outcome::broken(&error),
+
+    fn long(profile: &'a str) -> Self {
+        let mut nextest = Self::new(profile, LONG_TARGETS);
+        nextest.options.extend(["--cargo-profile", tools::LONG_PROFILE]);
+        nextest
+    }
+
+    fn filter(mut self, filter: &'a str) -> Self {
+        self.options.extend(["--filterset", filter]);
+        self
+    }
+
+    fn variable(mut self, name: &'a str, value: &'a str) -> Self {
+        self.variables.push((name, value));
+        self
+    }
+
+    pub(crate) fn run(self, root: &Path) -> Outcome {
+        let mut nextest = match tools::python_tool(root, "cargo-nextest") {
+            Ok(program) => tools::like_cargo(program),
+            Err(error) => return Outcome::broken(&error),
+        };
+        nextest.args(["nextest", "run", "--profile", self.profile]).args(self.options).envs(self.variables);
+
+        let report = root.join("target/nextest").join(self.profile).join("junit.xml");
+        part::junit(&mut nextest, &report)
     }
 }

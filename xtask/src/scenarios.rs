@@ -8,7 +8,7 @@ use crate::clients::Language;
 use crate::part::{self, Outcome};
 use crate::{files, tools};
 
-const RUST_DRIVER: &str = "client_driver";
+pub(crate) const RUST_DRIVER: &str = "client_driver";
 
 /// Plays every scenario.
 pub(crate) fn test(root: &Path) -> Outcome {
@@ -19,7 +19,7 @@ pub(crate) fn test(root: &Path) -> Outcome {
 /// The command that plays scenarios, with the programs of the tests.
 pub(crate) fn play(root: &Path) -> Result<Command, String> {
     haproxy()?;
-    script(root, "play.py", &tools::tests()?)
+    script(root, "play.py", &tools::long_tests()?)
 }
 
 /// The command that measures streams at a distance and failover, with release programs.

@@ -14,8 +14,21 @@ pub(crate) const PROGRAMS: [&str; 2] = ["munimentd", "muniment"];
 pub(crate) const RELEASE_PROFILE: &str = "optimised";
 /// Cargo features of the programs that operators run.
 pub(crate) const RELEASE_FEATURES: &str = "munimentd/jemalloc";
-/// Set for the parts of a full run once all is built, so that they skip cargo, whose lock a linter may hold.
-pub(crate) const IS_BUILT: &str = "XTASK_IS_BUILT";
+/// The Cargo profile of the tests that put members under load.
+pub(crate) const LONG_PROFILE: &str = "long";
+
+/// What is compiled in the dev profile. Another selection would have other features, and compile half of
+/// everything again.
+pub(crate) const QUICK_TARGETS: &[&str] = &["--workspace"];
+/// What is compiled in the long profile: the programs, and the tests of `cluster`, `cli` and `soak`.
+pub(crate) const LONG_TARGETS: &[&str] = &[
+    "--package=munimentd",
+    "--package=muniment",
+    "--package=muniment-findings",
+    "--package=muniment-tests",
+    "--test=process",
+    "--test=it",
+];
 
 /// Programs that come from Python packages, with those packages.
 const PYTHON_TOOLS: [(&str, &str); 6] = [
@@ -108,15 +121,18 @@ pub(crate) fn conda(root: &Path, name: &str, arguments: &[&str]) -> Result<Optio
     Ok(Some(prefix))
 }
 
+/// Installs restic if it is missing.
+pub(crate) fn restic() -> Result<(), String> {
+    debian_packages(&[("restic", "restic")], "restic")
+}
+
 /// Installs restic, and SeaweedFS as an S3 server for it. Without micromamba, the test of S3 says SKIPPED.
 pub(crate) fn storage(root: &Path) -> Result<(), String> {
-    if Command::new("restic").arg("version").output().is_err() {
-        apt_install(&["restic"], "restic")?;
-    }
+    restic()?;
     conda(root, "seaweedfs", &["seaweedfs"]).map(drop)
 }
 
-/// Installs what later parts need, since two that run side by side must not install at the same time.
+/// Installs what most other parts would install when they run.
 pub(crate) fn install_all(root: &Path) -> Outcome {
     // Parts that need these fail or say SKIPPED by themselves.
     let basics = debian_packages(&[("faketime", "faketime"), ("strip", "binutils")], "faketime and binutils");
@@ -149,7 +165,8 @@ fn install(root: &Path, packages: &[&str]) -> Result<(), String> {
     let venv = root.join("target/tools");
     let failed = |error: String| format!("installing {}: {error}", packages.join(" "));
     let _turn = take_turn("pip")?;
-    part::succeed(Command::new("python3").args(["-m", "venv"]).arg(&venv)).map_err(failed)?;
+    part::succeed(Command::new("python3").args(["-m", "venv"]).arg(&venv))
+        .map_err(|error| failed(format!("{error}: install Python 3.11 or newer, with its module venv")))?;
     // Not `bin/pip`, whose first line has the path that the environment was made at.
     let mut pip = Command::new(venv.join("bin/python3"));
     pip.args(["-m", "pip", "install", "--quiet", "--no-compile", "--disable-pip-version-check"])
@@ -165,7 +182,7 @@ fn install(root: &Path, packages: &[&str]) -> Result<(), String> {
     installed.map_err(failed)
 }
 
-/// Waits until no other part holds the lock of this name, and holds it until the result is dropped.
+/// Waits until no other run holds the lock of this name, and holds it until the result is dropped.
 pub(crate) fn take_turn(name: impl AsRef<Path>) -> Result<File, String> {
     let lock = root().join("target/locks").join(name);
     files::write(&lock, "")?;
@@ -180,20 +197,21 @@ fn built() -> Result<PathBuf, String> {
 
 /// Builds the node and the command line, and returns their directory.
 pub(crate) fn programs() -> Result<PathBuf, String> {
-    build(&["build", "--package", "munimentd", "--package", "muniment"])
-}
-
-/// Builds the programs with all tests and examples, and returns their directory. Building examples alone
-/// would select other features, and compile half of everything again.
-pub(crate) fn tests() -> Result<PathBuf, String> {
-    build(&["test", "--workspace", "--no-run", "--quiet"])
-}
-
-fn build(arguments: &[&str]) -> Result<PathBuf, String> {
-    if std::env::var_os(IS_BUILT).is_none() {
-        part::succeed(&mut cargo(arguments))?;
-    }
+    part::succeed(&mut cargo(&["build", "--package", "munimentd", "--package", "muniment"]))?;
     built()
+}
+
+/// Builds the programs with all tests and examples, and returns their directory.
+pub(crate) fn tests() -> Result<PathBuf, String> {
+    part::succeed(cargo(&["build", "--locked", "--bins", "--tests", "--examples"]).args(QUICK_TARGETS))?;
+    built()
+}
+
+/// Builds the programs with the long tests and the scenarios' driver, and returns their directory.
+pub(crate) fn long_tests() -> Result<PathBuf, String> {
+    let mut cargo = cargo(&["build", "--locked", "--profile", LONG_PROFILE, "--bins"]);
+    part::succeed(cargo.args(["--example", crate::scenarios::RUST_DRIVER]).args(LONG_TARGETS))?;
+    Ok(built()?.with_file_name(LONG_PROFILE))
 }
 
 /// Builds the programs that operators run, and returns their directory.

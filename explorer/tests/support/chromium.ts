@@ -10,6 +10,6 @@ const ON_PATH = ["chromium-headless-shell", "chromium"].flatMap((name) =>
 
 /** The system's Chromium, kept off the network. */
 export const CHROMIUM: LaunchOptions = {
-  executablePath: process.env.MUNIMENT_CHROMIUM ?? ON_PATH.find(existsSync) ?? "chromium",
+  executablePath: process.env.XTASK_CHROMIUM ?? ON_PATH.find(existsSync) ?? "chromium",
   args: ["--disable-gpu", "--disable-quic", "--disable-background-networking", "--disable-component-update"],
 };

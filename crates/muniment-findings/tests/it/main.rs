@@ -22,8 +22,14 @@ const NOW: u64 = 1_797_724_800_000;
 
 #[test]
 fn the_invariants_hold_with_a_rival() {
-    // The soak part sets this variable.
-    let seeds = if std::env::var_os("ALL_SEEDS").is_some() { 1_000 } else { 250 };
+    // The part `soak` sets the first variable, and the quick tests set the second.
+    let is_set = |variable| std::env::var_os(variable).is_some();
+    let seeds = match (is_set("ALL_SEEDS"), is_set("FEW_SEEDS")) {
+        (true, _) => 1_000,
+        (false, true) => 10,
+        (false, false) => 250,
+    };
+
     for seed in 0..seeds {
         invariants::check(seed, NOW, &mut model::Model::new(NOW));
     }

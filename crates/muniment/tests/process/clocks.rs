@@ -1,4 +1,4 @@
-//! Callers whose time is not the ledger's. Wrong clocks use libfaketime, which `cargo xtask test` installs.
+//! Callers whose time is not the ledger's. Wrong clocks use libfaketime, which the group `cli` installs.
 
 use std::process::Command;
 

@@ -18,7 +18,7 @@ use crate::bureaus::{Bureaus, FOUNDERS, RECOVERY, access, block, wait_until};
 use crate::ledger::now_ms;
 use crate::muniment::print_note;
 
-/// `cargo xtask test` installs it.
+/// `cargo xtask test cli` installs it.
 const WEED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/seaweedfs/bin/weed");
 const CREDENTIALS: &str = "export AWS_ACCESS_KEY_ID=hefei AWS_SECRET_ACCESS_KEY=secret";
 /// What `muniment-backup.service` runs, with the member's own configuration.

@@ -122,7 +122,7 @@ fn every_relative_link_resolves() {
 
 #[test]
 fn broken_links_are_found_and_code_is_skipped() {
-    let dir = tempfile::tempdir().expect("a directory");
+    let dir = crate::files::Scratch::new("links").expect("a directory");
     let write = |name: &str, lines: &[&str]| {
         let path = dir.path().join(name);
         fs::create_dir_all(path.parent().expect("it has a parent")).expect("created");

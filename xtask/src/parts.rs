@@ -1,0 +1,144 @@
+//! Every part that `cargo xtask test` can run.
+
+use std::path::Path;
+
+use crate::part::Outcome;
+use crate::{
+    advisories, applications, clients, codegen, compat, explorer, gateway, kubernetes, lints, monitoring,
+    outbox, pages, province, rust, scenarios, site, tools, verifier, version,
+};
+
+/// A part that can be run by its name.
+pub(crate) struct Part {
+    pub(crate) name: &'static str,
+    pub(crate) about: &'static str,
+    /// Runs it in the project's root.
+    pub(crate) run: fn(&Path) -> Outcome,
+    /// What it installs inside the checkout.
+    pub(crate) local_tools: &'static [&'static str],
+    /// What it installs on the machine, with apt-get.
+    pub(crate) system_tools: &'static [&'static str],
+}
+
+impl Part {
+    const fn local(self, local_tools: &'static [&'static str]) -> Self {
+        Self { local_tools, ..self }
+    }
+
+    const fn system(self, system_tools: &'static [&'static str]) -> Self {
+        Self { system_tools, ..self }
+    }
+
+    /// Whether it only compiles. If that fails, the parts after it would repeat the same errors.
+    pub(crate) fn is_build(&self) -> bool {
+        matches!(self.name, "build" | "build-long")
+    }
+}
+
+const fn part(name: &'static str, run: fn(&Path) -> Outcome, about: &'static str) -> Part {
+    Part { name, about, run, local_tools: &[], system_tools: &[] }
+}
+
+const NEXTEST: &str = "cargo-nextest";
+const JAVA: &str = "a JDK with Maven";
+const NPM: &str = "the explorer's npm packages";
+const PYTHON: &str = "Python libraries";
+const GO_TOOLS: &str = "protoc-gen-go and grpcurl";
+const LAB: &str = "the packages of tests/kubernetes/lab";
+const DATABASES: &[&str] = &[JAVA, "PostgreSQL", "MariaDB", "faketime"];
+const PROVINCE: &[&str] = &[JAVA, "PostgreSQL", "MariaDB", "faketime", "nginx", "syslog-ng", "restic"];
+
+pub(crate) const PARTS: &[Part] = &[
+    // Preparation.
+    part("tools", tools::install_all, "install the tools of the other parts ahead of time")
+        .local(&[NEXTEST, "the linters", "SeaweedFS", "oauth2-proxy", "Glewlwyd"])
+        .system(&[JAVA, "restic", "binutils", "the servers and the browser of `integrations`"]),
+    part("compilers", clients::compile_ahead, "compile the Go and Java code ahead of time")
+        .local(&[GO_TOOLS])
+        .system(&[JAVA]),
+    part("build", rust::build, "compile the programs and all tests"),
+    part("build-long", rust::build_long, "compile the programs and the long tests, partly optimised"),
+    part("lab", kubernetes::prepare, "install what `manifests` needs").local(&["Kubernetes"]).system(&[LAB]),
+    // Lints.
+    part("version", version::check, "the copies of the version against Cargo.toml"),
+    part("format", lints::format, "rustfmt"),
+    part("pages", pages::check, "links and translations").local(&[NEXTEST]),
+    part("proto", compat::proto, "buf lint, and buf breaking against every release").local(&["buf"]),
+    part("licences", lints::licences, "licences and sources of all dependencies").local(&["cargo-deny"]),
+    part("site", site::check, "the manual as a web site, and its links").local(&["mdbook"]),
+    part("workflows", lints::workflows, "the GitHub workflows").local(&["actionlint", "shellcheck"]),
+    part("generated", codegen::check, "what `cargo xtask generate` writes").local(&["buf", GO_TOOLS]),
+    part("web-sources", explorer::sources, "Prettier, tsc, ESLint, and the embedded pages").local(&[NPM]),
+    part("scripts", lints::scripts, "Python, shell and Go").local(&["ruff", "mypy", "shellcheck", PYTHON]),
+    part("lints", lints::rust, "clippy"),
+    part("rustdoc", lints::rustdoc, "links and markup in Rust documentation"),
+    part("advisories", advisories::check, "known vulnerabilities of dependencies; needs the internet")
+        .local(&["vulnerability scanners"])
+        .system(&[JAVA]),
+    // Rust.
+    part("rust-quick", rust::quick, "the crates, a few simulated runs, the tutorial and the demo")
+        .local(&[NEXTEST]),
+    part("doctests", rust::doctests, "examples in Rust documentation"),
+    part("rust-cluster", rust::cluster, "real nodes, clusters in one process, and the simulation")
+        .local(&[NEXTEST]),
+    part("rust-alone", rust::alone, "real nodes that need the machine to themselves").local(&[NEXTEST]),
+    part("kills", rust::kills, "one test of `rust-alone`: killed members lose nothing").local(&[NEXTEST]),
+    part("rust-cli", rust::cli, "the command line against real members")
+        .local(&[NEXTEST, "SeaweedFS"])
+        .system(&["restic", "faketime"]),
+    part("soak", rust::soak, "long repetitions of the simulation, seeded traffic, kills and power cuts")
+        .local(&[NEXTEST]),
+    // Libraries and verifiers.
+    part("verifier", verifier::run, "a verifier in Python against the Rust one").local(&[PYTHON]),
+    part("web-verifier", explorer::verifier, "the TypeScript verifier against the Rust one").local(&[NPM]),
+    part("c2sp", verifier::c2sp, "checkpoints and proofs under Go's transparency log libraries"),
+    part("go", clients::go, "the Go library against real members").local(&[GO_TOOLS]),
+    part("java", clients::java, "the Java library against real members, and javac -Xlint").system(&[JAVA]),
+    // Integrations.
+    part("scenarios", scenarios::test, "the retry policy's scenarios against all three libraries")
+        .system(&[JAVA, "HAProxy"]),
+    part("outbox", outbox::test, "the Go and Java outboxes against PostgreSQL, MariaDB and real members")
+        .system(DATABASES),
+    part("outbox-long", outbox::long, "kills and restores of the numbered outbox of release 0.3.0")
+        .system(DATABASES),
+    part("mysql", outbox::mysql, "the Go and Java outboxes against MySQL; needs micromamba")
+        .local(&["MySQL"])
+        .system(DATABASES),
+    part("gateway", gateway::test, "the bridge, alone and with nginx, Traefik and syslog-ng")
+        .local(&["Traefik"])
+        .system(&["nginx", "syslog-ng", "faketime"]),
+    part("monitoring", monitoring::test, "the alerts about findings and cases").local(&["Prometheus"]),
+    part("web", explorer::browser, "the explorer, the console and the verifier in Chromium")
+        .local(&[NPM, "oauth2-proxy", "Glewlwyd"])
+        .system(&["Chromium", "Glewlwyd's libraries"]),
+    part("province", province::short, "five bureaus with gateways and faults, against a known truth")
+        .system(PROVINCE),
+    part("province-long", province::long, "five larger runs of `province`, which start on release 0.3.0")
+        .system(PROVINCE),
+    part("spring", applications::others, "the Java libraries on Java 11, and with more of Spring Boot")
+        .local(&["Java 11"])
+        .system(&[JAVA, "PostgreSQL"]),
+    // Releases and packages.
+    part("stored", compat::stored, "each release's stored ledger opens"),
+    part("compat", compat::released, "the current programs against what releases stored and offered")
+        .local(&[PYTHON]),
+    part("compat-clients", compat::libraries, "releases' Go and Java programs with the current libraries")
+        .system(&[JAVA, "PostgreSQL"]),
+    part("upgrade", compat::upgrade, "a rolling upgrade from each release under load"),
+    part("format-8001", compat::format_8001, "export and verify ledgers written by commit 30fe4a2"),
+    part("archive", compat::archive, "the archive's contents, and its examples against its libraries")
+        .local(&[PYTHON])
+        .system(&[JAVA, "PostgreSQL", "binutils"]),
+    part("package", compat::package, "the demo from the release archive and after cargo install")
+        .local(&[PYTHON])
+        .system(&[JAVA, "binutils"]),
+    part("manifests", kubernetes::manifests, "the image, the manifests, and the operator's guide on systemd")
+        .local(&[PYTHON, "Kubernetes", "oauth2-proxy"])
+        .system(&[LAB, "buildah", "binutils", "restic"]),
+    part("kubernetes", kubernetes::run, "the manifests, alerts and operator's guide on a running Kubernetes")
+        .local(&[PYTHON, "Kubernetes", "Prometheus"])
+        .system(&[LAB, "buildah", "binutils"]),
+    part("deploy", kubernetes::deploy, "`setup deploy` with all extras, on Kubernetes; needs micromamba")
+        .local(&[PYTHON, "Kubernetes", "SeaweedFS", "oauth2-proxy", "Glewlwyd"])
+        .system(&[LAB, "buildah", "binutils", "restic", "Glewlwyd's libraries"]),
+];
