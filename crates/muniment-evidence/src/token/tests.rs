@@ -1,7 +1,9 @@
 //! Tokens from `openssl ts`, whole and damaged.
 
+mod draft;
 mod independent;
 mod openssl;
+mod shapes;
 
 use std::fs;
 use std::process::Command;

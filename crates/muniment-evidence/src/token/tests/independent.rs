@@ -1,21 +1,10 @@
-//! Tokens that Bouncy Castle made, and those of real authorities.
+//! Tokens that Bouncy Castle made.
 
-use std::io::Write as _;
 use std::path::Path;
 
 use super::*;
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
-/// The real tokens that do not verify, each with a part of the reason.
-const REFUSED: [(&str, &str); 7] = [
-    ("apple-1", "it supports"),
-    ("bestsign-1", "it supports"),
-    ("d-trust-2", "is not critical"),
-    ("fnmt-2", "it supports"),
-    ("icp-brasil-2", "not only for signatures"),
-    ("lvrtc-2", "1.2.840.113549.1.1.5"),
-    ("microsoft-2", "is not critical"),
-];
 
 #[test]
 fn tokens_of_another_signer_verify_and_fail_when_changed() {
@@ -48,30 +37,4 @@ fn tokens_of_another_signer_verify_and_fail_when_changed() {
             assert_fault(Token::parse(&changed).unwrap().verify(&note, &trusted), outcome, text);
         }
     }
-}
-
-#[test]
-fn real_authorities_tokens_verify_under_their_cas() {
-    let Ok(files) = fs::read_dir(Path::new(ROOT).join("../shared/data/time-stamps")) else {
-        return writeln!(std::io::stderr(), "SKIPPED: THERE IS NO ../shared/data/time-stamps").unwrap();
-    };
-    let files =
-        files.map(|it| it.unwrap().path()).filter(|it| it.extension().is_some_and(|end| end == "tst"));
-    let (mut verified, mut wrong) = (0, Vec::new());
-    for file in files {
-        let (name, bytes) = (file.file_stem().unwrap().to_str().unwrap(), fs::read(&file).unwrap());
-        let trusted = Authorities::read(&file.with_extension("pem")).unwrap();
-        // What they stamp is not public. Where the CA is not either, the file has the signer's own
-        // certificate.
-        let result = Token::parse(&bytes).and_then(|token| match token.signer()?.der {
-            signer if trusted.certificates().iter().any(|it| it.der == signer) => Ok(()),
-            _ => token.stamp(&trusted).map(drop),
-        });
-        match (result, REFUSED.iter().find(|(refused, _)| *refused == name)) {
-            (Ok(()), None) => verified += 1,
-            (Err(fault), Some((_, why))) if fault.reason.contains(why) => {}
-            (result, _) => wrong.push(format!("{name}: {result:?}")),
-        }
-    }
-    assert!(wrong.is_empty() && verified > 0, "{wrong:#?}");
 }

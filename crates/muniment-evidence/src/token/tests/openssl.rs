@@ -2,12 +2,12 @@
 
 use super::*;
 
-const SIGNER: &str = "keyUsage=critical,digitalSignature\nextendedKeyUsage=critical,timeStamping";
-const CA: &str = "basicConstraints=critical,CA:true\nkeyUsage=critical,keyCertSign";
+pub(super) const SIGNER: &str = "keyUsage=critical,digitalSignature\nextendedKeyUsage=critical,timeStamping";
+pub(super) const CA: &str = "basicConstraints=critical,CA:true\nkeyUsage=critical,keyCertSign";
 
 impl Authority {
     /// Issues `NAME.pem` again, for the key that `NAME.key` has now.
-    fn issue(&self, name: &str, extensions: &str, options: &str) {
+    pub(super) fn issue(&self, name: &str, extensions: &str, options: &str) {
         let (subject, issuer) = match name {
             "ca" => ("/CN=Test root", "-key ca.key"),
             "intermediate" => ("/CN=Test intermediate", "-CA ca.pem -CAkey ca.key"),
@@ -38,7 +38,7 @@ impl Authority {
 
     /// `refusal` is a part of the reason, or empty if the token must verify.
     #[track_caller]
-    fn assert_result(&self, case: &str, token: &[u8], refusal: &str) {
+    pub(super) fn assert_result(&self, case: &str, token: &[u8], refusal: &str) {
         match verify(token, &self.trusted()) {
             Ok(_) => assert!(refusal.is_empty() && self.openssl_accepts(token), "{case} verifies"),
             Err(fault) => assert!(
@@ -48,7 +48,7 @@ impl Authority {
         }
     }
 
-    fn token(&self) -> Vec<u8> {
+    pub(super) fn token(&self) -> Vec<u8> {
         Token::parse(&self.reply("-sha256 -cert")).unwrap().bytes().to_vec()
     }
 }
