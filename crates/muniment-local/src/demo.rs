@@ -16,6 +16,7 @@ mod licence;
 mod members;
 mod membership;
 mod narrator;
+mod next_steps;
 mod offline;
 mod scenario;
 mod scenes;
@@ -31,9 +32,9 @@ use muniment_core::verify::Verification;
 use muniment_core::{LedgerId, Suite, UnixMillis};
 use muniment_intake::built_in;
 use muniment_intake::{Import, Rows};
-use muniment_io::{UsageError, console, now, utc};
+use muniment_io::{UsageError, now, utc};
 
-use narrator::Narrator;
+use narrator::{Narrator, Output};
 use scenario::{MEMBERS, Scenario, Source, importer};
 use scenes::Scenes;
 use stage::Stage;
@@ -68,7 +69,10 @@ pub struct DemoArguments {
     /// Path of the node program. Default: munimentd in the same directory as this program.
     #[arg(long, value_name = "FILE")]
     munimentd: Option<PathBuf>,
-    /// Print one JSON document at the end, and send the narration to stderr.
+    /// Print every step with its time, leaf numbers and files, instead of the short story.
+    #[arg(long)]
+    verbose: bool,
+    /// Print one JSON document at the end, and send the lines of --verbose to stderr.
     #[arg(long)]
     json: bool,
     /// Where to write the receipt. Default: receipt.txt in the demo directory.
@@ -85,7 +89,17 @@ pub struct DemoArguments {
     seed: u64,
 }
 
-/// Plays the requested scenes, then prints where the files are.
+impl DemoArguments {
+    fn output(&self) -> Output {
+        match (self.json, self.verbose) {
+            (true, _) => Output::Json,
+            (false, true) => Output::Verbose,
+            (false, false) => Output::Story,
+        }
+    }
+}
+
+/// Plays the requested scenes, then prints where the files are and what to try next.
 ///
 /// # Errors
 /// If a scene or one of its checks fails.
@@ -93,13 +107,14 @@ pub fn run(arguments: &DemoArguments, verify_files: VerifyFiles) -> anyhow::Resu
     check_arguments(arguments)?;
     let log = tracing_subscriber::fmt().with_max_level(tracing::Level::ERROR).with_writer(std::io::stderr);
     log.try_init().map_err(|error| anyhow!("start logging: {error}"))?;
+
     let dir = match &arguments.dir {
         Some(dir) => absolute(dir).with_context(|| format!("find {}", dir.display()))?,
         None => std::env::temp_dir().join(format!("muniment-demo-{:x}", now().0)),
     };
     let runtime = tokio::runtime::Runtime::new().context("start threads")?;
     let program = arguments.munimentd.as_deref();
-    let narrator = Narrator::new(arguments.json);
+    let narrator = Narrator::new(arguments.output());
     let (scenario, processes) = if arguments.scenes.includes_first() {
         let scenario = scenario(arguments, &dir)?;
         let processes = bootstrap(program, &dir, arguments.suite.into(), &scenario)?;
@@ -110,13 +125,18 @@ pub fn run(arguments: &DemoArguments, verify_files: VerifyFiles) -> anyhow::Resu
     if processes.len() != MEMBERS {
         bail!("{} holds a ledger of {} members, not {MEMBERS}", dir.display(), processes.len());
     }
+
     let strict = arguments.strict;
     let mut stage =
         Stage { dir: dir.clone(), processes, scenario, narrator, strict, verify_files, figures: None };
     let played = runtime.block_on(scenes::play(&mut stage, &arguments.scenes));
     stage.narrator.finish(&dir)?;
     played?;
-    print_next_steps(&stage, &dir)
+
+    match arguments.output() {
+        Output::Story => next_steps::print_console_command(&stage),
+        Output::Verbose | Output::Json => next_steps::print_files_and_commands(&stage),
+    }
 }
 
 /// Bootstraps a ledger in `dir`, which must be new or empty.
@@ -188,23 +208,6 @@ fn scenario(arguments: &DemoArguments, dir: &Path) -> anyhow::Result<Scenario> {
         licence: None,
         imported: false,
     })
-}
-
-/// Prints where the demo's files are, and commands to try on them.
-fn print_next_steps(stage: &Stage, dir: &Path) -> anyhow::Result<()> {
-    let Scenario { receipt, trust, .. } = &stage.scenario;
-    let (receipt, trust, dir) = (receipt.display(), trust.display(), dir.display());
-    console::note(format_args!("receipt: {receipt}, trust file: {trust}"))?;
-    for member in 0..stage.processes.len() {
-        let data = stage.processes.data_dir(member);
-        console::note(format_args!("{}'s evidence: {}", stage.name(member), data.join("ledger").display()))?;
-    }
-    console::note(format_args!(
-        "change a byte in these files, then run: muniment demo --scenes 5 --dir {dir}"
-    ))?;
-    console::note(format_args!("verify offline:  muniment verify {receipt} --trust {trust}"))?;
-    console::note(format_args!("keep it running:  munimentd dev --data {dir}"))?;
-    Ok(())
 }
 
 fn format_time(ms: u64) -> String {

@@ -43,6 +43,7 @@ pub(super) async fn damage_and_repair(stage: &mut Stage) -> anyhow::Result<()> {
     let leaf = LeafIndex(used);
     let original = read(stage, member, leaf).await.context("read the record before corrupting it")?;
     wait_durable(stage, member, leaf).await?;
+
     let byte = find(stage, member, &original)?;
     write_byte(&byte.path, byte.offset, byte.original ^ 0x20)?;
     let name = stage.name(member);
@@ -51,6 +52,7 @@ pub(super) async fn damage_and_repair(stage: &mut Stage) -> anyhow::Result<()> {
         byte.offset,
         byte.path.display()
     ))?;
+    stage.narrator.tell(format_args!("One byte of the court's record is changed on {name}'s disk."))?;
 
     match read(stage, member, leaf).await {
         Ok(_) => bail!("{name} serves leaf {leaf} from a damaged file"),
@@ -61,7 +63,12 @@ pub(super) async fn damage_and_repair(stage: &mut Stage) -> anyhow::Result<()> {
     }
     check_other_members(stage, member, leaf, &original).await?;
     wait_for_alarm(stage, member, &byte).await?;
-    wait_repaired(stage, member, &byte, leaf, &original).await
+    stage
+        .narrator
+        .tell(format_args!("{name}'s server refuses to hand that record out, and raises an alarm."))?;
+
+    wait_repaired(stage, member, &byte, leaf, &original).await?;
+    stage.narrator.tell("It then repairs the record by itself, from another bureau's copy.")
 }
 
 /// Reads a leaf at one member, without retries.

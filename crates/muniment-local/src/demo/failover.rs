@@ -62,6 +62,7 @@ pub(super) async fn kill_leaders(stage: &mut Stage) -> anyhow::Result<()> {
             ));
         }
     }
+
     let mut killed = Ok(());
     for kill in 1..=KILLS {
         killed = kill_leader(stage, kill, &load).await;
@@ -69,12 +70,18 @@ pub(super) async fn kill_leaders(stage: &mut Stage) -> anyhow::Result<()> {
             break;
         }
     }
+
     load.is_stopped.store(true, Ordering::SeqCst);
     let mut acknowledged = Vec::new();
     while let Some(caller) = callers.join_next().await {
         acknowledged.extend(caller.context("a caller ended early")??);
     }
     killed?;
+    stage
+        .narrator
+        .tell(format_args!("The leading server is killed {KILLS} times while all bureaus are writing."))?;
+    stage.narrator.tell("Each time, the other two carry on, and it catches up after a restart.")?;
+
     let unanswered = load.unanswered.load(Ordering::SeqCst);
     check_all(stage, acknowledged, unanswered).await
 }
@@ -192,7 +199,8 @@ async fn check_all(
     stage.narrator.say(format_args!(
         "{count} writes acknowledged, {found} found by request ID, every receipt verified against the \
          checkpoint of size {size}; {unanswered} calls failed and were retried"
-    ))
+    ))?;
+    stage.narrator.tell(format_args!("Of the {count} records confirmed meanwhile, none is lost."))
 }
 
 /// Checks that a submission has the acknowledged leaf index and digest, and is in the checkpoint of `size`.

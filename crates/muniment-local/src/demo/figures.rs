@@ -111,6 +111,23 @@ impl Figures {
         self.by_flag.get(&flag).copied().unwrap_or(0)
     }
 
+    /// The totals in plain words. They are true only if [`Self::is_complete`].
+    pub(super) fn story(&self) -> [String; 2] {
+        let imported =
+            format!("{} reports of data use are imported. Every server has all of them.", self.leaves);
+        let judged = match self.injected {
+            Some((planted, _)) => {
+                format!("The demo planted {planted} suspect ones. The ledger flags those, and no others.")
+            }
+            None => format!(
+                "A grant covers {} of them, and {} are flagged for naming no grant.",
+                self.in_force,
+                self.flagged(Flag::A01)
+            ),
+        };
+        [imported, judged]
+    }
+
     /// Lists the flags other than A01, each with its number of accesses.
     pub(super) fn other_flags(&self) -> String {
         let others = self.by_flag.iter().filter(|(flag, _)| **flag != Flag::A01);

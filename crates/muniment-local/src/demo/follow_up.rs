@@ -18,14 +18,17 @@ const HEFEI: usize = 0;
 const BOZHOU: usize = 1;
 const WUHU: usize = 2;
 const ANSWER_WITHIN_MS: u64 = 14 * 24 * 60 * 60 * 1000;
+const EXPLANATION: &str = "The court's counter had cached the grant";
+const REMEDY: &str = "The counter now asks the ledger each time";
 
 /// Fails unless Hefei reads the case and its outcome, and Bozhou only the reply to the record.
 pub(super) async fn follow(stage: &mut Stage, misuse: LeafIndex) -> anyhow::Result<()> {
     let kind = FindingType::OutsideGrant;
     let reply = |answer, text: &str| ReplyNote { answer, is_for_all: false, kind, text: text.to_owned() };
-    let explanation = reply(Answer::Explain, "The court's counter had cached the grant").about(misuse);
+    let explanation = reply(Answer::Explain, EXPLANATION).about(misuse);
     let leaf = write(stage, HEFEI, explanation).await.context("explain the use")?;
     stage.narrator.say(format_args!("leaf {leaf}: Hefei explains the use"))?;
+
     appoint(stage).await.context("make Wuhu a supervisor")?;
     let (bureau, answer_by) = (stage.processes.bureau(HEFEI), UnixMillis(now().0 + ANSWER_WITHIN_MS));
     let ground =
@@ -35,9 +38,11 @@ pub(super) async fn follow(stage: &mut Stage, misuse: LeafIndex) -> anyhow::Resu
         "leaf {case}: Wuhu, which a majority has made a supervisor, opens a case; the reply is due by {}",
         format_time(answer_by.0)
     ))?;
-    let acceptance = reply(Answer::Accept, "The counter now asks the ledger each time").about(case);
+
+    let acceptance = reply(Answer::Accept, REMEDY).about(case);
     let leaf = write(stage, HEFEI, acceptance).await.context("answer the case")?;
     stage.narrator.say(format_args!("leaf {leaf}: Hefei accepts the case"))?;
+
     let finding = "One check, and the cause is fixed".to_owned();
     let closed =
         CaseClosed { case: Some(Leaf { index: case.0 }), result: v1::Result::Upheld.into(), finding };
@@ -45,6 +50,7 @@ pub(super) async fn follow(stage: &mut Stage, misuse: LeafIndex) -> anyhow::Resu
     stage
         .narrator
         .say(format_args!("leaf {leaf}: Wuhu upholds it. Beside leaf {misuse}, Hefei now reads:"))?;
+
     let (accused, lines) = Box::pin(view(&stage.client(HEFEI)?, misuse)).await?;
     lines.iter().try_for_each(|line| stage.narrator.say(format_args!("  {line}")))?;
     let (grantor, _) = Box::pin(view(&stage.client(BOZHOU)?, misuse)).await?;
@@ -53,7 +59,11 @@ pub(super) async fn follow(stage: &mut Stage, misuse: LeafIndex) -> anyhow::Resu
         seen == [(2, Some(CaseState::Closed)), (1, None)],
         "Hefei and Bozhou read these replies and cases: {seen:?}"
     );
-    Ok(())
+
+    stage.narrator.tell(format_args!("Hefei explains: \"{EXPLANATION}.\""))?;
+    stage.narrator.tell("Wuhu, the supervisor, opens a case.")?;
+    stage.narrator.tell(format_args!("Hefei admits the fault: \"{REMEDY}.\""))?;
+    stage.narrator.tell("Wuhu decides that it was a misuse. Replies and decision are on record too.")
 }
 
 async fn write(stage: &Stage, bureau: usize, body: Body) -> anyhow::Result<LeafIndex> {

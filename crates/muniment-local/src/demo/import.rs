@@ -29,6 +29,7 @@ pub(super) async fn import(stage: &mut Stage) -> anyhow::Result<()> {
         return Err(UsageError("scene 4 has already run in this directory".to_owned()).into());
     }
     stage.start_all().await?;
+
     let imported = match stage.scenario.source.clone() {
         Source::Files { inputs, mapping } => import_files(stage, &inputs, mapping.as_deref()).await?,
         Source::Generated { seed, until_ms } => import_traffic(stage, seed, UnixMillis(until_ms)).await?,
@@ -38,13 +39,15 @@ pub(super) async fn import(stage: &mut Stage) -> anyhow::Result<()> {
     }
     stage.scenario.imported = true;
     stage.scenario.write(&stage.dir)?;
+
     let figures = stage.count().await?;
     stage.narrator.say(format_args!("flags other than A01: {}", figures.other_flags()))?;
     stage.narrator.say(&figures)?;
     if !figures.is_complete() || figures.bad_rows > 0 {
         bail!("the ledger's contents do not match the imported rows");
     }
-    Ok(())
+
+    figures.story().iter().try_for_each(|line| stage.narrator.tell(line))
 }
 
 /// Imports files through a mapping, which may cite RestTest's grant. Returns how many records it submitted.

@@ -44,11 +44,13 @@ pub(super) async fn use_licence(stage: &mut Stage) -> anyhow::Result<()> {
         return Err(UsageError("scene 2 has already run in this directory".to_owned()).into());
     }
     stage.start_all().await?;
+
     let today = now();
     let valid = Period { from_ms: today.0 - DAY_MS, to_ms: today.0 + 365 * DAY_MS };
     let issued = stage.record(BOZHOU, REGISTRY, today, issued(valid)?);
     let issued = stage.decide(BOZHOU, issued).await.context("issue the licence")?;
     stage.narrator.say(format_args!("leaf {issued}: Bozhou issues {LICENCE}"))?;
+
     let published = stage.record(BOZHOU, REGISTRY, today, published());
     stage.decide(BOZHOU, published).await.context("publish the register of licences")?;
     let applied = stage.record(HEFEI, COUNTER, today, applied(valid));
@@ -60,12 +62,15 @@ pub(super) async fn use_licence(stage: &mut Stage) -> anyhow::Result<()> {
         format_time(valid.from_ms),
         format_time(valid.to_ms)
     ))?;
+    stage.narrator.tell("Bozhou grants a court in Hefei the right to look up lawyers' licences.")?;
 
     let used = stage.record(HEFEI, COUNTER, now(), used(grant));
     let (place, submitted) = stage.submit(HEFEI, used, Level::Cosigned).await.context("use the licence")?;
     if place.verdict != Verdict::NONE {
         bail!("its use at leaf {} is flagged {}", place.leaf, place.verdict);
     }
+    stage.narrator.tell("The court looks one up. The ledger records it, and finds that it is allowed.")?;
+
     let receipt = match submitted.receipt {
         Some(receipt) => receipt,
         None => stage.client(HEFEI)?.receipt(place.leaf).await.context("get the receipt")?,
@@ -74,14 +79,17 @@ pub(super) async fn use_licence(stage: &mut Stage) -> anyhow::Result<()> {
     fs::write(path, &receipt.text).with_context(|| format!("write {}", path.display()))?;
     stage.scenario.licence = Some(LicenceLeaves { grant: grant.0, used: place.leaf.0 });
     stage.scenario.write(&stage.dir)?;
-    let proven = &receipt.proven;
+
+    let signers = receipt.proven.cosigned.times.len();
+    let bureaus = receipt.proven.members.members.len();
     stage.narrator.say(format_args!(
-        "leaf {}: Hefei's court clerk uses the licence, no flags; receipt verified, cosigned by {} of {} \
-         bureaus",
-        place.leaf,
-        proven.cosigned.times.len(),
-        proven.members.members.len()
-    ))
+        "leaf {}: Hefei's court clerk uses the licence, no flags; receipt verified, cosigned by {signers} \
+         of {bureaus} bureaus",
+        place.leaf
+    ))?;
+    stage
+        .narrator
+        .tell(format_args!("The court gets a receipt, signed by {signers} of the {bureaus} bureaus."))
 }
 
 /// Scene 3: revokes the grant. The next use must be appended, flagged A03 only, explained and followed up.
@@ -91,6 +99,7 @@ pub(super) async fn use_after_revocation(stage: &mut Stage) -> anyhow::Result<()
         UsageError("scene 3 revokes the grant from scene 2: run that scene first".to_owned())
     })?;
     stage.start_all().await?;
+
     let grant = LeafIndex(story.grant);
     let effective = now();
     let revocation = AuthorisationRevoked {
@@ -104,6 +113,7 @@ pub(super) async fn use_after_revocation(stage: &mut Stage) -> anyhow::Result<()
         "leaf {revoked_by}: Bozhou revokes the grant, effective {}",
         format_time(effective.0)
     ))?;
+
     while now() <= effective {
         tokio::time::sleep(POLL_INTERVAL).await;
     }
@@ -115,6 +125,8 @@ pub(super) async fn use_after_revocation(stage: &mut Stage) -> anyhow::Result<()
     stage
         .narrator
         .say(format_args!("leaf {}: the next use is recorded and flagged {}", place.leaf, place.verdict))?;
+    stage.narrator.tell("Bozhou revokes the grant, but the court looks the licence up again.")?;
+
     let explanation = explain(&stage.client(HEFEI)?, place.leaf).await.context("explain the flag")?;
     for line in &explanation.lines {
         stage.narrator.say(line)?;
@@ -123,6 +135,8 @@ pub(super) async fn use_after_revocation(stage: &mut Stage) -> anyhow::Result<()
     if !is_revoked || explanation.version != Some(grant) {
         bail!("unexpected explanation of the flag: {explanation:?}");
     }
+    stage.narrator.tell("The ledger flags this use: its grant had ended. People must now judge it.")?;
+
     Box::pin(super::follow_up::follow(stage, place.leaf)).await
 }
 

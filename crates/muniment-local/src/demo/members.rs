@@ -21,6 +21,7 @@ pub(super) async fn introduce(stage: &mut Stage) -> anyhow::Result<()> {
     let line = format!("ledger {} ({}), suite {}", founding.ledger_id(), founding.origin, founding.suite);
     stage.narrator.say(line)?;
     stage.start_all().await?;
+
     let (mut processes, mut authorities) = (BTreeSet::new(), BTreeSet::new());
     for member in 0..stage.processes.len() {
         let file = stage.processes.bureau_dir(member).join("ca.pem");
@@ -43,11 +44,15 @@ pub(super) async fn introduce(stage: &mut Stage) -> anyhow::Result<()> {
     if processes != stage.processes.len() || authorities != stage.processes.len() {
         bail!("{processes} processes and {authorities} CAs of {} members", stage.processes.len());
     }
+
     let members: Vec<usize> = (0..stage.processes.len()).collect();
     let leader = stage.processes.leader(&members, super::stage::TIMEOUT).await?;
     let line = format!("{processes} processes, {authorities} CAs; {} is the leader", stage.name(leader));
     stage.narrator.say(line)?;
-    appoint(stage).await.context("make Wuhu a supervisor")
+    stage.narrator.tell("Hefei, Bozhou and Wuhu each run their own server, with their own copy.")?;
+
+    appoint(stage).await.context("make Wuhu a supervisor")?;
+    stage.narrator.tell("No bureau rules alone: it takes two votes to make Wuhu the supervisor.")
 }
 
 /// Shows that a proposal takes effect only once a majority of the members' bureaus have submitted it.

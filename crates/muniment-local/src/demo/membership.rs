@@ -62,6 +62,7 @@ pub(super) async fn join_and_leave(stage: &mut Stage) -> anyhow::Result<()> {
     scene.load.is_stopped.store(true, Ordering::SeqCst);
     let acknowledged = caller.await.context("the caller ended early")?;
     changed?;
+
     let acknowledged = acknowledged?;
     let mut epochs = BTreeSet::new();
     for ack in &acknowledged {
@@ -75,8 +76,10 @@ pub(super) async fn join_and_leave(stage: &mut Stage) -> anyhow::Result<()> {
         .stage
         .narrator
         .say(format_args!("{count} writes acknowledged, {count} proven by Hefei's running client"))?;
+
     scene.processes.stop_all()?;
-    ["before", "joined", "after"].into_iter().try_for_each(|name| scene.verify(name))
+    ["before", "joined", "after"].into_iter().try_for_each(|name| scene.verify(name))?;
+    scene.stage.narrator.tell("No record is lost, and receipts from before and after are all valid.")
 }
 
 impl Scene<'_> {
@@ -92,6 +95,9 @@ impl Scene<'_> {
         let signers = self.save_receipt("joined").await?;
         ensure!(signers.iter().any(|code| code == "fuyang"), "Fuyang did not cosign: {signers:?}");
         self.stage.narrator.say(format_args!("Bozhou is stopped; cosigned by {}", signers.join(", ")))?;
+        self.stage
+            .narrator
+            .tell("Hefei invites Fuyang, and Bozhou agrees. Fuyang joins, and signs receipts.")?;
         self.processes.start(BOZHOU)?;
 
         let proposed =
@@ -101,6 +107,8 @@ impl Scene<'_> {
         let reason = self.processes.wait_exit(WUHU, TIMEOUT)?;
         ensure!(reason.contains("MEMBER_REMOVED"), "Wuhu's member exited for another reason: {reason}");
         self.stage.narrator.say(format_args!("Wuhu's member exits: {reason}"))?;
+        self.stage.narrator.tell("Wuhu asks to leave, and two others agree. Its server shuts down.")?;
+
         self.save_receipt("after").await.map(drop)
     }
 

@@ -25,12 +25,22 @@ pub(super) async fn check(stage: &mut Stage) -> anyhow::Result<()> {
             UsageError("scene 5 verifies the receipt from scene 2: run that scene first".to_owned()).into()
         );
     }
-    let (receipt, trust) = (stage.scenario.receipt.clone(), stage.scenario.trust.clone());
-    let verification = (stage.verify_files)(&receipt, &trust)?;
+
+    verify_receipt(stage)?;
+    stage.narrator.tell("With every server switched off, the court's receipt still proves its use.")?;
+
+    reject_changed_receipt(stage)?;
+    stage.narrator.tell("A forger changes one character of the receipt. The forgery is rejected.")
+}
+
+fn verify_receipt(stage: &mut Stage) -> anyhow::Result<()> {
+    let receipt = &stage.scenario.receipt;
+    let verification = (stage.verify_files)(receipt, &stage.scenario.trust)?;
     if let Some(failure) = verification.failure {
         let (outcome, step) = (failure.outcome.name(), failure.step.name());
         bail!("{}: {outcome} at step {step}: {}", receipt.display(), failure.reason);
     }
+
     let proven = verification.proven.context("a verified receipt proves something")?;
     stage.narrator.say(format_args!(
         "{}: verified offline: leaf {} of {}, cosigned by {} of {} bureaus",
@@ -39,10 +49,14 @@ pub(super) async fn check(stage: &mut Stage) -> anyhow::Result<()> {
         proven.checkpoint.size,
         proven.cosigned.times.len(),
         proven.members.members.len(),
-    ))?;
+    ))
+}
+
+fn reject_changed_receipt(stage: &mut Stage) -> anyhow::Result<()> {
     let changed = stage.dir.join(CHANGED);
-    let at = change_byte(&receipt, &changed)?;
-    let verification = (stage.verify_files)(&changed, &trust)?;
+    let at = change_byte(&stage.scenario.receipt, &changed)?;
+
+    let verification = (stage.verify_files)(&changed, &stage.scenario.trust)?;
     match (verification.outcome, verification.failure) {
         (Outcome::Tampered | Outcome::Malformed, Some(failure)) => stage.narrator.say(format_args!(
             "{}: byte {at} changed: {} at step {}: {}",

@@ -4,20 +4,31 @@ use std::str::FromStr;
 
 use anyhow::{Context as _, ensure};
 
+use super::narrator::Title;
 use super::stage::Stage;
 use super::{damage, failover, import, licence, members, membership, offline};
 
 /// The title of each scene, from scene 1.
-const TITLES: [&str; 8] = [
-    "Start three members, each with its own bureau and CA",
-    "Use a licence under an authorisation",
-    "Use it again after the grant is revoked, and answer for it",
-    "Import another system's log",
-    "Stop the cluster and verify offline",
-    "Kill the leader under load",
-    "Corrupt one byte in a member's file",
-    "Admit a fourth bureau under load, and let a founder leave",
+const TITLES: [Title; 8] = [
+    Title {
+        story: "Three cities' data bureaus start a shared audit log, the ledger",
+        steps: "Start three members, each with its own bureau and CA",
+    },
+    Title { story: "A grant, and a lawful use", steps: "Use a licence under an authorisation" },
+    Title {
+        story: "A suspected misuse, and its answer",
+        steps: "Use it again after the grant is revoked, and answer for it",
+    },
+    Title { story: "Another system's log", steps: "Import another system's log" },
+    Title { story: "A forged receipt", steps: "Stop the cluster and verify offline" },
+    Title { story: "A crash", steps: "Kill the leader under load" },
+    Title { story: "A record altered on disk", steps: "Corrupt one byte in a member's file" },
+    Title {
+        story: "A new member, shown on a second ledger",
+        steps: "Admit a fourth bureau under load, and let a founder leave",
+    },
 ];
+const ENDING: Title = Title { story: "A last check", steps: "Stop the cluster and compare every byte" };
 
 /// The requested scenes in ascending order, parsed from text such as "1-4", "5" or "1,4-6".
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -66,12 +77,13 @@ pub(super) async fn play(stage: &mut Stage, scenes: &Scenes) -> anyhow::Result<(
             _ => Box::pin(membership::join_and_leave(stage)).await,
         };
         stage.narrator.end(&played)?;
-        played.with_context(|| format!("scene {scene}, {title}"))?;
+        played.with_context(|| format!("scene {scene}, {}", title.steps))?;
     }
+
     if !stage.is_running() {
         return Ok(());
     }
-    stage.narrator.begin(None, "Stop the cluster and compare every byte")?;
+    stage.narrator.begin(None, ENDING)?;
     let result = stop_and_compare(stage, scenes).await;
     stage.narrator.end(&result)?;
     result
@@ -81,13 +93,15 @@ async fn stop_and_compare(stage: &mut Stage, scenes: &Scenes) -> anyhow::Result<
     stage.settle().await?;
     stage.stop_all()?;
     super::files::check(stage)?;
+
     // If scene 4 was the last, it has just printed and checked these totals.
     if stage.scenario.imported && scenes.0.last() > Some(&4) {
         let figures = stage.figures.take().context("the import totals are missing")?;
         stage.narrator.say(&figures)?;
         ensure!(figures.is_complete(), "the ledger's contents no longer match the imported rows");
     }
-    Ok(())
+
+    stage.narrator.tell("The three copies of the records are intact, and equal byte for byte.")
 }
 
 #[cfg(test)]

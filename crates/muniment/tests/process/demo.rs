@@ -1,14 +1,16 @@
-//! `muniment demo`: its seven scenes, its totals for synthetic and real records, and its findings when a byte
-//! of a file is changed between scenes.
+//! `muniment demo`: its story, its scenes' steps, its totals for synthetic and real records, and its findings
+//! when a byte of a file is changed between scenes.
 
 use std::ffi::OsStr;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use serde_json::Value;
 
 use crate::inputs::{public_data, synthetic};
-use crate::muniment::{copy_dir, demo, demo_dir, print_note};
+use crate::ledger::munimentd;
+use crate::muniment::{copy_dir, demo, demo_dir, ended, print_note};
 
 const SYNTHETIC: &str = "3070 rows, 3070 leaves, 2985 authorised, 5 A01, 5 exchange ids used 2 times, \
                        90 of 90 violations found, 0 false positives, 0 lost";
@@ -23,6 +25,59 @@ fn demo_of_records(dir: &Path, more: &[&str]) -> (crate::muniment::Ended, &'stat
         arguments.extend(["--input".as_ref(), input.as_os_str()]);
     }
     (demo(dir, &arguments), if input.is_some() { XROAD } else { SYNTHETIC })
+}
+
+#[test]
+fn the_default_output_tells_the_story() {
+    let dir = tempfile::tempdir().unwrap();
+    let ended = demo(dir.path(), &["--scenes".as_ref(), "1-8".as_ref()]).expect_code(0);
+    let story = &ended.stdout;
+
+    let mut lines = story.lines();
+    for event in [
+        "Hefei, Bozhou and Wuhu",
+        "Bozhou grants",
+        "gets a receipt",
+        "The ledger flags this use",
+        "Hefei explains",
+        "Wuhu decides",
+        "3070 reports",
+        "planted 90",
+        "forgery is rejected",
+        "killed 5 times",
+        "none is lost",
+        "repairs the record",
+        "Fuyang joins",
+        "Wuhu asks to leave",
+        "equal byte for byte",
+        "Every check passed",
+    ] {
+        assert!(lines.any(|line| line.contains(event)), "{event:?} is missing or out of order:\n{story}");
+    }
+
+    assert!(ended.last_line().ends_with(" dev --console"), "{story}");
+    assert!(!story.contains("leaf "), "the steps need --verbose:\n{story}");
+}
+
+#[test]
+fn the_console_command_suits_how_the_demo_was_started() {
+    let dir = tempfile::tempdir().unwrap();
+    copy_dir(&demo_dir(), dir.path());
+    let programs = dir.path().join("my programs");
+    let program = programs.join("munimentd");
+    fs::create_dir(&programs).unwrap();
+    std::os::unix::fs::symlink(munimentd(), &program).unwrap();
+
+    let last_line = |variable: &str, value: &OsStr| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_muniment"));
+        command.args(["demo", "--scenes", "5", "--dir"]).arg(dir.path()).arg("--munimentd").arg(&program);
+        command.env_clear().env(variable, value);
+        ended(&mut command).expect_code(0).last_line().trim().to_owned()
+    };
+
+    assert_eq!(last_line("CARGO_PKG_NAME", "xtask".as_ref()), "cargo xtask dev --console");
+    assert_eq!(last_line("PATH", programs.as_ref()), "munimentd dev --console");
+    assert_eq!(last_line("PATH", dir.path().as_ref()), format!("'{}' dev --console", program.display()));
 }
 
 #[test]
@@ -81,7 +136,8 @@ fn seven_scenes_pass_on_three_processes_and_report_their_narration_and_duration(
 fn the_figures_are_the_same_in_each_suite() {
     for suite in ["sha256", "sm3"] {
         let dir = tempfile::tempdir().unwrap();
-        let (ended, figures) = demo_of_records(dir.path(), &["--scenes", "1,4", "--suite", suite]);
+        let (ended, figures) =
+            demo_of_records(dir.path(), &["--scenes", "1,4", "--suite", suite, "--verbose"]);
         let ended = ended.expect_code(0);
         assert_eq!(ended.figures(), figures, "{suite}");
         let equal = ended.stdout.lines().any(|line| line.contains("files identical on 3 members"));
@@ -92,7 +148,7 @@ fn the_figures_are_the_same_in_each_suite() {
 #[test]
 fn synthetic_traffic_is_in_the_ledger_and_every_violation_flagged() {
     let dir = tempfile::tempdir().unwrap();
-    let ended = demo(dir.path(), &["--scenes".as_ref(), "1,4".as_ref()]).expect_code(0);
+    let ended = demo(dir.path(), &["--scenes".as_ref(), "1,4".as_ref(), "--verbose".as_ref()]).expect_code(0);
     assert_eq!(ended.figures(), SYNTHETIC);
     // A scene runs only once in a directory, and only after the scenes that it depends on.
     for (scenes, why) in [("4", "has already run in this directory"), ("3", "run that scene first")] {
@@ -147,7 +203,7 @@ fn a_changed_byte_of_any_members_evidence_is_reported_with_file_and_offset() {
             fs::write(&file, &bytes).unwrap();
         }
     }
-    let ended = demo(dir.path(), &["--scenes".as_ref(), "5".as_ref()]).expect_code(0);
+    let ended = demo(dir.path(), &["--scenes".as_ref(), "5".as_ref(), "--verbose".as_ref()]).expect_code(0);
     assert!(ended.stdout.contains("files identical on 3 members"), "{}", ended.stdout);
     print_note(&format!("{tried} of {tried} changed bytes named with file and offset"));
     assert!(tried >= 12, "{tried}");
@@ -161,6 +217,12 @@ fn a_missing_file_of_one_member_is_reported() {
     fs::remove_file(&file).unwrap();
     let ended = demo(dir.path(), &["--scenes".as_ref(), "5".as_ref()]).expect_code(1);
     assert!(ended.stderr.contains(&file.display().to_string()), "{}", ended.stderr);
+
+    // The story gives way to the failed scene's steps, and claims nothing that was not checked.
+    assert!(ended.stdout.contains("leaves, every byte verified"), "{}", ended.stdout);
+    for claim in ["still proves", "Every check passed"] {
+        assert!(!ended.stdout.contains(claim), "{}", ended.stdout);
+    }
 }
 
 #[test]
@@ -183,7 +245,7 @@ fn several_files_are_streams_of_several_bureaus_and_two_of_one_name_are_refused(
     fs::copy(&input, &third).unwrap();
     let inputs = [&input, &second, &third].map(|path| ["--input".as_ref(), path.as_os_str()]);
     // Other bureaus report the same exchanges again. Identical content is not a contradiction.
-    let scenes = [["--scenes".as_ref(), "1,4".as_ref()]];
+    let scenes = [["--scenes=1,4".as_ref(), "--verbose".as_ref()]];
     let arguments = [&scenes[..], &inputs[..]].concat();
     let ended = demo(&dir.path().join("demo"), arguments.as_flattened()).expect_code(0);
     let expected = "54 rows, 54 leaves, 42 authorised, 12 A01, ";

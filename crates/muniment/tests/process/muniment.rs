@@ -23,7 +23,7 @@ impl Ended {
         self.stdout.lines().last().unwrap_or_default()
     }
 
-    /// The last totals that a demo printed, without their timestamp.
+    /// The last totals that a demo printed with `--verbose` or on failing, without their timestamp.
     pub(crate) fn figures(&self) -> &str {
         let mut lines = self.stdout.lines().filter(|line| line.ends_with(" lost"));
         lines
