@@ -4,6 +4,7 @@ import base64
 import hashlib
 import json
 import shutil
+import tarfile
 import tempfile
 import unittest
 from collections.abc import Callable
@@ -20,6 +21,10 @@ FIRST = "fb80b9a"
 LATER = [release for release in RELEASES if release.name != FIRST]
 # These also have rules version 3, tag keys, time stamps, packages, bridges, an outbox and an outside auditor.
 SINCE_0_3 = [release for release in LATER if release.name != "023e893e"]
+# These also have rules version 4, replies, cases, a licence registry, object stores and a deployment.
+SINCE_0_4 = [release for release in SINCE_0_3 if release.name != "cbd94cdc"]
+# The rules version of each release's stored ledger, and of a ledger that the release starts.
+RULES = {FIRST: 1, "023e893e": 2, "cbd94cdc": 3, "62ff261a": 4}
 NEWEST_RULES = 4
 # Small enough for the members to write a state dump and a certified snapshot, and to purge their logs.
 SMALL_LOG = ("disk.log_segment_bytes=2097152", "disk.log_keep_bytes=2097152")
@@ -35,7 +40,10 @@ def corrected_imports(mappings: Path) -> list[list[str | Path]]:
 
 
 def unpack(release: Path, home: Path, programs: Path, name: str = "ledger") -> Cluster:
-    run(["tar", "--no-same-owner", "-xf", release / f"{name}.tar.xz"], cwd=home)
+    with tarfile.open(release / f"{name}.tar.xz") as archive:
+        # The files keep their modes, whatever this version of Python would do by default.
+        archive.extraction_filter = lambda entry, _: entry
+        archive.extractall(home)
     return Cluster(home, programs)
 
 

@@ -2,4 +2,9 @@ module muniment.example/compat
 
 go 1.26.0
 
-require github.com/lib/pq v1.12.3
+require (
+	github.com/go-sql-driver/mysql v1.11.0
+	github.com/lib/pq v1.12.3
+)
+
+require filippo.io/edwards25519 v1.2.0 // indirect

@@ -26,12 +26,19 @@ class Postgres:
     def url(self, database: str, user: str = "owner") -> str:
         return f"postgresql://127.0.0.1:{self.port}/{database}?sslmode=disable&user={user}&password={self.password}"
 
+    def jdbc_url(self, database: str, user: str) -> str:
+        return f"jdbc:{self.url(database, user)}"
+
     def execute(self, database: str, sql: str) -> str:
         options = ["--no-psqlrc", "--quiet", "--no-align", "--tuples-only", "--set=ON_ERROR_STOP=1"]
         return run([self.programs / "psql", *options, self.url(database)], stdin=sql).stdout
 
+    def create(self, database: str, sql: str) -> None:
+        self.execute("postgres", f"CREATE DATABASE {database}")
+        self.execute(database, sql)
+
     def rows(self, database: str) -> list[Json]:
-        """What a service can know of its outbox's rows."""
+        """What a service can know of the rows of its numbered outbox."""
         rows = "SELECT id, kind, state, leaf, flags, refusal FROM muniment_outbox ORDER BY id"
         return list(json.loads(self.execute(database, f"SELECT json_agg(r) FROM ({rows}) r")))
 

@@ -1,21 +1,23 @@
 """Records what a release stores and offers: `record.py PROGRAMS SOURCE OUT POSTGRES`.
 
 PROGRAMS has the release's programs, SOURCE its checkout, OUT is its directory below `releases/`, and POSTGRES has
-PostgreSQL's programs.
+PostgreSQL's programs. Go and MariaDB must be installed.
 """
 
 import json
 import shutil
 import signal
 import sys
-import tarfile
 import tempfile
 from pathlib import Path
 
-import postgres
 import record_bridges
+import record_deployment
 import record_evidence
+import record_findings
+import record_licences
 import record_outbox
+from record_deployment import DAYS
 
 import fixture
 import interface
@@ -30,41 +32,7 @@ IMPORTS = (
     "record import cloudevents.json --mapping mappings/cloudevents.toml --complete",
     "record import nginx.log --mapping mappings/nginx.toml --terminal www",
     record_evidence.IMPORT,
-)
-# The longest validity that `munimentd setup issue` accepts. The certificates of `munimentd dev` do not expire.
-DAYS = "65535"
-# The files below `deploy` that say how the programs are run.
-MANIFESTS = (
-    "console/oauth2-proxy.toml",
-    "image/Containerfile",
-    "jobs/Containerfile",
-    "jobs/muniment-offsite.sh",
-    "kustomize/base/kustomization.yaml",
-    "kustomize/base/member.yaml",
-    "kustomize/base/services.yaml",
-    "kustomize/components/backup/cronjob.yaml",
-    "kustomize/components/bridge/bridge.yaml",
-    "kustomize/components/console/console.yaml",
-    "kustomize/components/offsite/patch.yaml",
-    "kustomize/components/replicas/replicas.yaml",
-    "kustomize/components/restore/patch.yaml",
-    "kustomize/components/watcher/watcher.yaml",
-    "kustomize/examples/gateway-check/check.toml",
-    "kustomize/examples/gateway-check/patch.yaml",
-    "kustomize/overlays/bureau-example/kustomization.yaml",
-    "systemd/muniment-backup.service",
-    "systemd/muniment-bridge.service",
-    "systemd/muniment-console-proxy.service",
-    "systemd/muniment-console.service",
-    "systemd/muniment-replica.service",
-    "systemd/muniment-watcher.service",
-    "systemd/muniment.service",
-    "systemd/munimentd.toml",
-    "timestamp/contexts.toml",
-    "timestamp/cronjob.yaml",
-    "timestamp/muniment-timestamp.service",
-    "timestamp/muniment-timestamp.sh",
-    "timestamp/settings.env",
+    record_licences.IMPORTS[1],
 )
 # Commands that cannot be repeated, each after its context.
 ONCE = (
@@ -83,6 +51,8 @@ ONCE = (
     "munimentd founding --origin other.example/ledger --suite sm3 --out luan/founding luan/keys/founder.toml",
     f"munimentd setup issue ledger/{JOINED} --client another",
     f"munimentd setup revoke ledger/{JOINED} ledger/{JOINED}/clients/another.pem",
+    f"munimentd setup deploy kubernetes/{JOINED}",
+    f"hefei-admin certificate revoke key={'ab' * 32} --reason leaked",
     "munimentd recover backup --founding roster --new-origin successor.example/ledger --out recovered",
 )
 # 2025-06-11T08:00:00Z. Reports on that month do not change as time passes.
@@ -115,7 +85,7 @@ def write_common_kinds(cluster: Cluster) -> dict[str, int]:
     submit_example(cluster, "annotated", target={"index": used})
     flagged = cluster.submit("bozhou", access("misuse"))["leaf"]
     cluster.submit("wuhu", access("hidden", visibility="VISIBILITY_HIDDEN", supervisor=1))
-    auditor = {"number": 3, "name": "Wuhu", "region": "gbt2260:340200", "roles": ["ROLE_AUDITOR"]}
+    auditor = {"number": 3, "name": "Wuhu", "region": "gbt2260:340200", "roles": ["ROLE_SUPERVISOR", "ROLE_AUDITOR"]}
     proposal = cluster.submit("hefei-admin", event("bureau_updated", auditor))["leaf"]
     cluster.muniment("bozhou-admin", "proposal", "approve", str(proposal))
     return {"revoked": revoked, "granted": granted, "used": used, "flagged": flagged}
@@ -192,7 +162,7 @@ def admit_outside(cluster: Cluster, request: Json) -> Json:
 
 
 def judged(cluster: Cluster, quota: int) -> Json:
-    """New records whose flags depend on the state of `write_rules_2_state`, with those flags."""
+    """New records whose flags depend on the state of `write_rules_2_state` or on the registry, with those flags."""
     use = {"side": "SIDE_PROVIDER", "provider": PROVIDER, "consumer": CONSUMER, "purpose": "care"}
     licence = {"issuer": PROVIDER, "relying": CONSUMER, "mode": "LICENCE_USE_CHECKED"}
     cited = {"data_set": DATA_SET, "authorisation": {"index": quota}, "outcome": "OUTCOME_SUCCEEDED"}
@@ -202,6 +172,8 @@ def judged(cluster: Cluster, quota: int) -> Json:
         ("licence_used", licence | {"licence": "licence:consent"}),
         ("licence_used", licence | {"licence": "licence:ended"}),
     ]
+    for name in record_licences.HISTORIES:
+        cases.append(("licence_used", licence | {"issuer": "bureau:hefei", "licence": f"licence:{name}"}))
     return [
         {"kind": kind, "body": body, "flags": cluster.submit("hefei", event(kind, body))["flags"]}
         for kind, body in cases
@@ -228,9 +200,16 @@ def change_members(cluster: Cluster) -> None:
         shutil.rmtree(cluster.home / "ledger" / bureau)
 
 
+def revoke_in_ledger(cluster: Cluster) -> None:
+    """The joined bureau's certificate `leaked`, which is on no revocation list."""
+    cluster.munimentd("setup", "issue", f"ledger/{JOINED}", "--days", DAYS, "--client", "leaked")
+    cluster.add_context(JOINED, JOINED, "admin")
+    cluster.muniment(f"{JOINED}-admin", "certificate", "revoke", f"ledger/{JOINED}/clients/leaked.pem")
+
+
 def write_copies(cluster: Cluster) -> Json:
     """A backup and a replica's directory. Returns their histories."""
-    replica = cluster.start_replica(JOINED)
+    replica = cluster.start_replica(JOINED, f"--set={record_licences.SPILL}")
     cluster.wait_ready()
     cluster.munimentd("backup", "create", "backup", *cluster.as_replica(JOINED))
     histories = {
@@ -246,7 +225,7 @@ def write_evidence(cluster: Cluster) -> None:
     outbox = access("outbox", stream={"id": "outbox", "sequence": 0})
     (cluster.home / "outbox.json").write_text(json.dumps(outbox))
     cluster.submit("hefei", outbox, "--receipt", "last.receipt")
-    cluster.muniment("hefei", "query", "--submitter", "hefei", "--save", "hefei.answer")
+    cluster.muniment("hefei", "query", "--submitter=hefei", "--data-set", DATA_SET, "--save", "hefei.answer")
     cluster.muniment("hefei-admin", "trust", "update", "--out", "updated.json")
     cluster.muniment("hefei-admin", "member", "export", "roster")
 
@@ -257,17 +236,18 @@ def make_movable(home: Path) -> None:
         if scratch.name != "nginx.log":
             scratch.unlink()
     shutil.rmtree(home / "state")
-    for config in home.glob(f"ledger/{JOINED}/**/munimentd.toml"):
+    for config in home.glob(f"*/{JOINED}/**/munimentd.toml"):
         config.write_text(config.read_text().replace(f"{home}/", ""))
     contexts = home / "ledger/contexts.toml"
     contexts.write_text(contexts.read_text().replace(f"{home}/ledger/", ""))
 
 
-def write_ledger(home: Path, programs: Path, source: Path, out: Path, database: postgres.Postgres) -> Json:
+def write_ledger(home: Path, programs: Path, source: Path, out: Path, postgres_programs: Path) -> Json:
     """Returns what is known only while the ledger is written. The directory above `home` is for scratch files."""
     Cluster.bootstrap(home, programs)
     outside = request_outside(home, programs)
     cluster = Cluster(home, programs)
+    cluster.settings.append(record_licences.SPILL)
     fixture.create_authority(home)
     shutil.copytree(source / "mappings", home / "mappings", ignore=shutil.ignore_patterns("*.md"))
     for sample in ("cloudevents.json", "nginx.log"):
@@ -280,9 +260,16 @@ def write_ledger(home: Path, programs: Path, source: Path, out: Path, database: 
         record_evidence.stamp(cluster, "stamped.note", "--tsa-ca", "tsa.pem")
         shutil.copy(home / "reply", home / "stamped.reply")
         record_evidence.write_tagged(cluster)
+        record_evidence.write_replaced_keys(cluster)
+        record_licences.write(cluster, source)
+
         change_members(cluster)
+        revoke_in_ledger(cluster)
         admitted = admit_outside(cluster, outside)
         leaves["outside"], proposal = admitted["leaf"], sorted(interface.fields(admitted))
+        leaves |= record_findings.write(cluster)
+        deployment = record_deployment.write(cluster, leaves["console"])
+
         fixture.fill_log(cluster, "bozhou", 2.5)
         # Before the last records, so that both copies have something to catch up with.
         histories = write_copies(cluster)
@@ -290,8 +277,8 @@ def write_ledger(home: Path, programs: Path, source: Path, out: Path, database: 
             cluster.muniment("hefei", *command.split())
         record_bridges.write_files(cluster, source, leaves["routes"])
         record_bridges.write_state(cluster)
-        rows = record_outbox.write(record_outbox.Outbox(cluster, database, source, home.parent), out)
-        packages = record_evidence.write_packages(cluster, leaves["used"], rows[0]["leaf"])
+        outboxes = record_outbox.write(cluster, source, out, postgres_programs)
+        packages = record_evidence.write_packages(cluster, leaves["used"], outboxes["mysql"][0]["leaf"])
         write_evidence(cluster)
         for bureau in BUREAUS:
             cluster.records(bureau)
@@ -302,16 +289,20 @@ def write_ledger(home: Path, programs: Path, source: Path, out: Path, database: 
         cluster.kill_all()
     make_movable(home)
     record_bridges.write_unsent_batch(home, home.parent / "copy", programs)
-    return {"leaves": leaves, "outbox": rows, "packages": packages, "outside proposal": proposal, **histories}
+    return histories | {
+        "leaves": leaves,
+        "outboxes": outboxes,
+        "packages": packages,
+        "outside proposal": proposal,
+        "deployment": deployment,
+        "registry": record_licences.IMPORTS,
+    }
 
 
-def pack(directory: Path, name: str, archive: Path) -> None:
-    def anonymous(entry: tarfile.TarInfo) -> tarfile.TarInfo:
-        entry.uid, entry.gid, entry.uname, entry.gname = 0, 0, "", ""
-        return entry
-
-    with tarfile.open(archive, "w:xz", preset=9) as opened:
-        opened.add(directory, name, filter=anonymous)
+def pack(parent: Path, name: str, archive: Path) -> None:
+    """Uses GNU tar, because `tarfile` would store the 64 MiB hole in each object store's journal."""
+    options = ["--sparse", "--sort=name", "--owner=0", "--group=0", "--numeric-owner", "--use-compress-program=xz -9"]
+    run(["tar", *options, "-cf", archive.resolve(), name], parent)
 
 
 def questions(leaves: dict[str, int]) -> tuple[list[str], list[str]]:
@@ -339,6 +330,13 @@ def questions(leaves: dict[str, int]) -> tuple[list[str], list[str]]:
         f"hefei tag usage --keys tag-keys --proven <<< {record_evidence.PERSON}",
         *(f"{bureau} report reconcile --all --since 2025-06 --until 2025-07" for bureau in ("hefei", "wuhu")),
         "wuhu report effectiveness --before 2024-01..2025-01 --after 2025-01..2026-01",
+        f"hefei tag usage --keys replaced-keys <<< {record_evidence.PERSON}",
+        "hefei verify packages/cases.zip --trust ledger/trust.json --tsa-ca tsa.pem",
+        *(f"hefei licence show licence:{name}" for name in ("renewed", "suspended")),
+        f"hefei authorisation show {leaves['quota']}",
+        "wuhu case list",
+        f"bozhou case show {leaves['upheld case']}",
+        f"wuhu query --data-set {record_findings.DATA_SET} --kind access_executed",
     ]
     fields = [
         "bozhou flag list --limit 3",
@@ -364,6 +362,11 @@ def questions(leaves: dict[str, int]) -> tuple[list[str], list[str]]:
         "munimentd config show --config ledger/hefei/munimentd.toml",
         "munimentd backup verify backup --trust ledger/trust.json",
         "hefei record submit outbox.json",
+        "wuhu finding list --all",
+        f"bozhou case show {leaves['dismissed case']}",
+        "hefei authorisation review --unused 36500",
+        "hefei access refusals bridges/nginx/api.refused --mapping bridges/nginx/api.toml",
+        "hefei access refusals bridges/nginx/api.refused --mapping bridges/nginx/api.toml --totals",
         *(f"hefei {command}" for command in IMPORTS),
     ]
     return values, fields
@@ -380,15 +383,20 @@ def record_imports(programs: Path, source: Path, out: Path) -> None:
         finally:
             cluster.kill_all()
         (cluster.home / "ledger/moved.toml").unlink()
-        pack(cluster.home / "ledger", "ledger", out / "imports.tar.xz")
+        pack(cluster.home, "ledger", out / "imports.tar.xz")
 
 
-def record_ledger(programs: Path, source: Path, out: Path, postgres_programs: Path) -> None:
-    with tempfile.TemporaryDirectory() as scratch, postgres.server(postgres_programs) as database:
+def record_ledger(programs: Path, source: Path, out: Path, postgres_programs: Path) -> Json:
+    with tempfile.TemporaryDirectory() as scratch:
         home = Path(scratch).resolve() / "home"
         home.mkdir()
-        answers = write_ledger(home, programs, source, out, database)
+        answers = write_ledger(home, programs, source, out, postgres_programs)
         pack(home, ".", out / "ledger.tar.xz")
+    return answers
+
+
+def record_answers(programs: Path, out: Path, answers: Json) -> None:
+    """Asks the release about its stored ledger, and adds that to `answers`."""
     with tempfile.TemporaryDirectory() as scratch:
         cluster = fixture.unpack(out, Path(scratch), programs)
         try:
@@ -397,11 +405,13 @@ def record_ledger(programs: Path, source: Path, out: Path, postgres_programs: Pa
             cluster.start_all()
             values, fields = questions(answers["leaves"])
             answers["history"] = fixture.history(cluster, "hefei")
-            answers["values"] = {question: fixture.answer(cluster, question) for question in values}
+            answered = {question: fixture.answer(cluster, question) for question in values}
+            answers["values"] = record_findings.without_assessments(answered)
             answers["fields"] = {question: fixture.fields(cluster, question) for question in fields}
             answers["bridges"] = {name: record_bridges.answers(cluster, name) for name in record_bridges.NAMES}
             answers["proposal"] = fixture.proposal_fields(cluster)
-            answers["fields once"] = {command: fixture.fields(cluster, command) for command in ONCE}
+            once = [*ONCE, *record_findings.once(answers["leaves"])]
+            answers["fields once"] = {command: fixture.fields(cluster, command) for command in once}
             replica = cluster.start_replica(JOINED)
             cluster.wait_ready()
             cluster.records(replica)
@@ -436,19 +446,13 @@ def record_receipts(programs: Path, suite: str, out: Path) -> None:
         receipt.with_suffix(".json").write_text(verified.stdout)
 
 
-def copy_manifests(source: Path, out: Path) -> None:
-    for name in MANIFESTS:
-        (out / "deploy" / name).parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy(source / "deploy" / name, out / "deploy" / name)
-
-
 def main() -> None:
     programs, source, out, postgres_programs = (Path(argument).resolve() for argument in sys.argv[1:])
     for suite in SUITES:
         record_receipts(programs, suite, out / "receipts" / suite)
-    record_ledger(programs, source, out, postgres_programs)
+    record_answers(programs, out, record_ledger(programs, source, out, postgres_programs))
     record_imports(programs, source, out)
-    copy_manifests(source, out)
+    shutil.copytree(source / "deploy", out / "deploy")
 
 
 if __name__ == "__main__":

@@ -47,6 +47,16 @@ def write_tagged(cluster: Cluster) -> None:
     cluster.muniment("hefei", "tag", "destroy", "tag-keys", "--year", "2023")
 
 
+def write_replaced_keys(cluster: Cluster) -> None:
+    """A copy of those keys in which 2025 has a second key, and a third record of `PERSON` under that key."""
+    shutil.copytree(cluster.home / "tag-keys", cluster.home / "replaced-keys")
+    cluster.muniment("hefei", "tag", "replace", "replaced-keys", "--from", "2025")
+
+    row = f"q-4,2025-08-01T09:30:00Z,police,{PERSON.removeprefix('cn-id:')}"
+    (cluster.home / "replaced.csv").write_text(f"{LOOKUPS.splitlines()[0]}\n{row}\n")
+    cluster.muniment("hefei", "record", "import", "replaced.csv", "--mapping=lookups.toml", "--tag-keys=replaced-keys")
+
+
 def stamp(cluster: Cluster, note: str, *options: str, digest: str = "sha256") -> None:
     cluster.muniment("hefei", "checkpoint", "save", note)
     cluster.muniment("hefei", "anchor", note, fixture.time_stamp(cluster.home, note, digest), *options)
@@ -61,6 +71,7 @@ def write_packages(cluster: Cluster, *leaves: int) -> dict[str, str]:
         "question": "--provider org:example --until 2026-01 --tsa-ca tsa.pem",
         "leaves": " ".join(f"--leaf {leaf}" for leaf in leaves),
         "opaque": "--submitter hefei --data-set dataset:residents --opaque",
+        "cases.zip": "--submitter hefei --data-set dataset:disputed --tsa-ca tsa.pem",
     }
     for name, options in packages.items():
         cluster.muniment("hefei", "evidence", "export", f"packages/{name}", *options.split())

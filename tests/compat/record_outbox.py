@@ -1,74 +1,90 @@
-"""The part of `record.py` that stores an outbox, with the service and relay of the release's own tests."""
+"""The part of `record.py` that stores outboxes, with the service and relay of the release's own tests."""
 
-import contextlib
 import json
 import subprocess
-from collections.abc import Iterator
+from dataclasses import dataclass, field
 from pathlib import Path
 
-from postgres import Postgres
+import mariadb
+import plain_outbox
+import postgres
 
 from cluster import ENVIRONMENT, Cluster, Json, event, run, wait_until
 
 
+@dataclass
 class Outbox:
     """Hefei's outbox in the database `outbox`."""
 
-    def __init__(self, cluster: Cluster, postgres: Postgres, source: Path, scratch: Path) -> None:
-        self.cluster, self.postgres, self.driver = cluster, postgres, scratch / "driver"
-        run(["go", "build", "-buildvcs=false", "-o", self.driver, "./driver"], source / "tests/outbox")
-        postgres.execute("postgres", "CREATE DATABASE outbox")
-        postgres.execute("outbox", (source / "clients/go/outbox/schema.sql").read_text())
-        # The body of each row's record, in the order of the rows.
-        self.bodies: list[Json] = []
+    cluster: Cluster
+    driver: Path
+    dialect: str
+    server: plain_outbox.Server
+    # The body of each row's record, in the order of the rows.
+    bodies: list[Json] = field(default_factory=list)
+
+    @property
+    def data_set(self) -> str:
+        return f"dataset:outbox-{self.dialect}"
+
+    @property
+    def environment(self) -> dict[str, str]:
+        return ENVIRONMENT | {"OUTBOX_TABLE": self.dialect}
 
     def add(self, kind: str, body: Json) -> None:
         encoded = self.cluster.muniment("hefei", "record", "encode", "-", stdin=json.dumps(event(kind, body))).stdout
         lines = f"work {json.loads(encoded)['record']}\nwork commit\n"
-        run([self.driver, "service", self.postgres.url("outbox")], stdin=lines)
+        run([self.driver, "service", self.server.url("outbox")], stdin=lines, environment=self.environment)
         self.bodies.append(body)
 
-    def add_accesses(self, *names: str) -> None:
+    def add_access(self, name: str) -> None:
         parties = {"side": "SIDE_PROVIDER", "provider": "bureau:hefei", "consumer": "bureau:bozhou"}
-        for name in names:
-            self.add("access_executed", parties | {"exchange": f"outbox-{name}", "data_set": "dataset:outbox"})
+        self.add("access_executed", parties | {"exchange": f"{self.dialect}-{name}", "data_set": self.data_set})
+
+    def states(self, database: str) -> list[str]:
+        return [row["state"] for row in plain_outbox.rows(self.server, database)]
 
     def relay(self, database: str) -> None:
         """Runs a relay until it has nothing to send."""
-        with self.relaying(database):
-            states = ("sent", "set_aside")
-            wait_until("all is sent", lambda: all(row["state"] in states for row in self.postgres.rows(database)))
-
-    @contextlib.contextmanager
-    def relaying(self, database: str) -> Iterator[None]:
-        command: list[str | Path] = [self.driver, "relay", self.postgres.url(database), "ledger/moved.toml", "hefei"]
+        command: list[str | Path] = [self.driver, "relay", self.server.url(database), "ledger/moved.toml", "hefei"]
         # The relay ends with its standard input.
-        with subprocess.Popen(command, cwd=self.cluster.home, env=ENVIRONMENT, stdin=subprocess.PIPE):
-            yield
+        with subprocess.Popen(command, cwd=self.cluster.home, env=self.environment, stdin=subprocess.PIPE):
+            wait_until("all is sent", lambda: "waiting" not in self.states(database))
 
 
-def write(outbox: Outbox, out: Path) -> Json:
-    """Dumps an outbox with rows in every state, and returns each row with its record's body."""
-    postgres = outbox.postgres
-    grant = {"grantor": "bureau:hefei", "data_sets": ["dataset:outbox"], "valid": {"from_ms": 1}}
-    entry = {"data_set": "dataset:outbox", "provider": "bureau:hefei", "title": "Outbox", "version": 1}
+def fill(outbox: Outbox) -> Json:
+    """Adds rows in every state, and returns each row with its record's body."""
+    grant = {"grantor": "bureau:hefei", "data_sets": [outbox.data_set], "valid": {"from_ms": 1}}
+    entry = {"data_set": outbox.data_set, "provider": "bureau:hefei", "title": "Outbox", "version": 1}
     entry |= {"share_class": "SHARE_CLASS_UNCONDITIONAL", "modes": ["SHARING_MODE_INTERFACE"]}
     outbox.add("catalogue_published", entry)
-    outbox.add_accesses("sent-a", "sent-b")
+    outbox.add_access("sent")
     outbox.add("authorisation_revoked", {"authorisation": {"index": 0}, "reason": "leaf 0 is no grant"})
     outbox.add("authorisation_granted", grant | {"grantee": "org:sent"})
     outbox.relay("outbox")
-    assert [row["state"] for row in postgres.rows("outbox")].count("set_aside") == 1
+    assert outbox.states("outbox").count("set_aside") == 1
 
-    # A relay claims a batch of two rows and is killed. The ledger has the first, which a copy of the database sends.
-    outbox.add_accesses("arrived")
-    postgres.execute("postgres", "CREATE DATABASE ahead TEMPLATE outbox")
+    # As after a crash of its relay, this row waits although the ledger has it. A copy of the database sends it.
+    outbox.add_access("arrived")
+    outbox.server.create("ahead", outbox.server.dump("outbox"))
     outbox.relay("ahead")
-    outbox.add_accesses("claimed")
-    postgres.execute("outbox", "SELECT muniment_outbox_claim((SELECT prefix FROM muniment_outbox_settings))")
 
-    outbox.add_accesses("waiting-a")
     outbox.add("authorisation_granted", grant | {"grantee": "org:waiting"})
-    outbox.add_accesses("waiting-b")
-    (out / "outbox.sql").write_text(postgres.dump("outbox"))
-    return [row | {"body": body} for row, body in zip(postgres.rows("outbox"), outbox.bodies, strict=True)]
+    outbox.add_access("waiting")
+    rows = plain_outbox.rows(outbox.server, "outbox")
+    return [row | {"body": body} for row, body in zip(rows, outbox.bodies, strict=True)]
+
+
+def write(cluster: Cluster, source: Path, out: Path, postgres_programs: Path) -> Json:
+    """Dumps an outbox of each dialect, and returns their rows."""
+    driver = cluster.home.parent / "driver"
+    run(["go", "build", "-buildvcs=false", "-o", driver, "./driver"], source / "tests/outbox")
+
+    rows = {}
+    with postgres.server(postgres_programs) as postgresql, mariadb.server() as mysql:
+        servers: dict[str, plain_outbox.Server] = {"postgresql": postgresql, "mysql": mysql}
+        for dialect, server in servers.items():
+            server.create("outbox", (source / f"clients/go/outbox/{dialect}.sql").read_text())
+            rows[dialect] = fill(Outbox(cluster, driver, dialect, server))
+            (out / f"outbox-{dialect}.sql").write_text(server.dump("outbox"))
+    return rows

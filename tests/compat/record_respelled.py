@@ -94,7 +94,7 @@ def main() -> None:
         finally:
             cluster.kill_all()
         (cluster.home / "ledger/moved.toml").unlink()
-        pack(cluster.home / "ledger", "ledger", archive)
+        pack(cluster.home, "ledger", archive)
 
 
 if __name__ == "__main__":

@@ -17,6 +17,11 @@ class Bridges(fixture.SharedLedger):
         # An intake with tags needs this year's key.
         cls.cluster.muniment("hefei", "tag", "keys", "tag-keys")
 
+    @property
+    def stored_accesses(self):
+        """The records that the release's mapping makes of a sample. Since 0.4.0, it skips the failed login."""
+        return 3 if self.release in fixture.SINCE_0_4 else 4
+
     def start(self, name):
         bridge = Bridge(self.cluster, name)
         (file,) = bridge.home.glob("state/rejects/api/*")
@@ -30,9 +35,9 @@ class Bridges(fixture.SharedLedger):
         for log in bridge.logs() + bridge.logs("pending"):
             bridge.deliver(log)
         released, found = self.answers["bridges"][bridge.name]["redelivered"], bridge.rows()
-        # The current mappings skip the failed login in each gateway's sample, which a release recorded.
+        # The current mappings skip the failed login in each gateway's sample, which 0.3.0 recorded.
         samples = [log for log in bridge.logs() + bridge.logs("pending") if log.stem in ("api", "apisix", "kong")]
-        logins = len(samples) if has_current_mappings else 0
+        logins = len(samples) if has_current_mappings and self.release not in fixture.SINCE_0_4 else 0
         expected = {"written": 0, "present": released["present"] - logins, "skipped": released["skipped"] + logins}
         self.assertEqual(found, released | expected)
 
@@ -56,7 +61,7 @@ class Bridges(fixture.SharedLedger):
         size = self.size()
         bridge.stop()
         log = ["record", "import", *bridge.logs(), "--terminal", "gw-1", "--complete"]
-        for used, accesses in [(bridge.home / "api.toml", 4), (mapping, 3)]:
+        for used, accesses in [(bridge.home / "api.toml", self.stored_accesses), (mapping, 3)]:
             counts = self.cluster.json("hefei", *log, "--mapping", used)
             self.assertEqual((counts["appended"], counts["duplicates"]), (0, accesses), used)
         shutil.rmtree(bridge.home / "state")
@@ -69,7 +74,7 @@ class Bridges(fixture.SharedLedger):
         size = self.size()
         bridge = self.start("nginx")
         wait_until("the pending batch is written without a delivery", lambda: self.size() > size)
-        self.check(bridge, size + 4)
+        self.check(bridge, size + self.stored_accesses)
         self.check_current_mapping(bridge, "nginx-json")
 
     def test_traefik_whose_pending_batch_is_in_the_ledger(self):

@@ -3,17 +3,17 @@
 A container gets a directory for its root, with nothing but its mounts. Only its network addresses are replaced.
 """
 
-import http.server
 import json
 import os
 import re
 import shutil
 import signal
-import threading
 from pathlib import Path
 
 import bridge
+import stamp_authority
 import yaml
+from units import watched
 
 import fixture
 from cluster import ENVIRONMENT, directory, event, run, wait_until
@@ -229,16 +229,6 @@ class Manifests(Deployment):
         cluster.stop_all()
 
 
-class Authority(http.server.BaseHTTPRequestHandler):
-    """Answers RFC 3161 requests with the authority in the server's `home`."""
-
-    def do_POST(self):
-        (self.server.home / "request").write_bytes(self.rfile.read(int(self.headers["Content-Length"])))
-        self.send_response_only(200)
-        self.end_headers()
-        self.wfile.write((self.server.home / fixture.reply(self.server.home)).read_bytes())
-
-
 class Clients(Deployment):
     """Hefei's bridge, its check beside a gateway, and its time-stamp job."""
 
@@ -278,7 +268,9 @@ class Clients(Deployment):
         intake = self.start_bridge("traefik", "reporter", pod, pod["containers"][0], BRIDGE_CONFIG)
         intake.has_tls = True
         intake.deliver(intake.home / "api.log")
-        self.assertEqual(intake.rows(), {"written": 0, "present": 4, "skipped": 0, "rejected": 0})
+        # Since 0.4.0, the mapping skips the sample's failed login.
+        skipped = int(self.release in fixture.SINCE_0_4)
+        self.assertEqual(intake.rows(), {"written": 0, "present": 4 - skipped, "skipped": skipped, "rejected": 0})
         self.assertEqual(len(intake.new_records()), len(self.answers["bridges"]["traefik"]["new records"]))
 
     def check_sidecar(self):
@@ -291,11 +283,6 @@ class Clients(Deployment):
     def check_time_stamp_job(self):
         """The script, as the CronJob and as the unit run it."""
         fixture.create_authority(self.home, ca="new-tsa.pem")
-        authority = http.server.HTTPServer(("127.0.0.1", 0), Authority)
-        authority.home = self.home
-        self.addCleanup(authority.server_close)
-        threading.Thread(target=authority.serve_forever, args=[0.02]).start()
-        self.addCleanup(authority.shutdown)
         self.fill_client("muniment-timestamp", "stamper", self.text("timestamp/contexts.toml"))
         self.fill("muniment-timestamp", {"tsa.pem": "../new-tsa.pem"})
 
@@ -304,7 +291,7 @@ class Clients(Deployment):
         (container,) = pod["containers"]
         root, _ = self.mount("timestamp", pod, container)
         settings = dict(re.findall(r"^(\w+)=(.*)", self.text("timestamp/settings.env"), re.MULTILINE))
-        settings["TSA_URL"] = f"http://127.0.0.1:{authority.server_port}/"
+        settings["TSA_URL"] = stamp_authority.serve(self.addCleanup, self.home)
         of_job = {variable["name"]: variable["value"] for variable in container["env"]}
         of_unit = dict(re.findall(r"^Environment=(\w+)=(.*)", self.text("timestamp/muniment-timestamp.service"), re.M))
         for variables in (of_job, of_unit | {"TSA_CA": "opaque", "TSA_DIGEST": "sm3"}):
@@ -319,6 +306,42 @@ class Clients(Deployment):
         self.check_intake()
         self.check_sidecar()
         self.check_time_stamp_job()
+
+
+class GeneratedSecrets(Deployment):
+    """The joined bureau's watcher and console, with the Secrets that the release's `setup deploy` generated."""
+
+    def start_pod(self, name, secret):
+        """Returns the pod's first container, and its root."""
+        pod = self.load(f"components/{name}/{name}.yaml")["spec"]["template"]["spec"]
+        container = pod["containers"][0]
+        root, _ = self.mount(name, pod, container)
+
+        generated = self.home / "kubernetes" / fixture.JOINED / "deploy/generated/member" / secret
+        shutil.copytree(generated, self.volume(secret), dirs_exist_ok=True)
+        member = self.cluster.addresses[fixture.JOINED]["client"]
+        for file in self.volume(secret).glob("*.toml"):
+            file.write_text(file.read_text().replace('"/', f'"{root}/').replace("muniment.audit.svc:7443", member))
+
+        listener = self.cluster.reserve(name, "internal")["internal"]
+        container["args"] = [word.replace("0.0.0.0:9466", listener) for word in container["args"]]
+        command, environment, _ = self.container(name, pod, container)
+        self.cluster.launch(name, command, environment)
+        return container, root
+
+    def test_the_watcher_and_the_console_work(self):
+        self.cluster.start_all()
+        watcher, _ = self.start_pod("watcher", "muniment-watcher-client")
+        self.wait_for_probes("watcher", watcher)
+        self.assertRegex(watched(self.cluster, "watcher"), r"(?m)^muniment_cases_open\S* 1$")
+
+        console, root = self.start_pod("console", "muniment-console")
+        probe, environment = self.process(root, console["livenessProbe"]["exec"]["command"], {})
+        wait_until("the console's probe passes", lambda: not run(probe, code=None, environment=environment).returncode)
+
+    def test_an_operators_overlay_still_finds_every_base_and_component(self):
+        released = [file.relative_to(self.deploy) for file in self.deploy.rglob("kustomization.yaml")]
+        self.assertEqual([file for file in released if not (ROOT / "deploy" / file).exists()], [])
 
 
 class CurrentClients(Clients):
@@ -347,5 +370,8 @@ class LimitedClients(CurrentClients):
 
 globals().update(fixture.for_each(fixture.LATER, Manifests))
 globals().update(fixture.for_each(fixture.SINCE_0_3, Clients))
-globals().update(fixture.for_each(fixture.SINCE_0_3, CurrentClients))
-globals().update(fixture.for_each(fixture.SINCE_0_3, LimitedClients))
+globals().update(fixture.for_each(fixture.SINCE_0_4, GeneratedSecrets))
+# Later releases have the same Secrets.
+ONLY_0_3 = [release for release in fixture.SINCE_0_3 if release not in fixture.SINCE_0_4]
+globals().update(fixture.for_each(ONLY_0_3, CurrentClients))
+globals().update(fixture.for_each(ONLY_0_3, LimitedClients))

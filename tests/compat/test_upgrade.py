@@ -22,7 +22,7 @@ RELEASE = directory("MUNIMENT_FIXTURES")
 # Release 0.1.0 knows neither rules version 2 nor replicas and backups.
 IS_FIRST = RELEASE.name == fixture.FIRST
 # The rules version of a ledger that the release starts.
-RULES = 1 if IS_FIRST else 3 if RELEASE in fixture.SINCE_0_3 else 2
+RULES = fixture.RULES[RELEASE.name]
 # The kinds of the join, of the rules' adoption, and of the backups' snapshots.
 OTHER_KINDS = {"policy_adopted", "member_admitted"}
 OTHER_KINDS |= {"member_capabilities", "rule_set_adopted"} if RULES < fixture.NEWEST_RULES else set()

@@ -12,6 +12,12 @@ use crate::{applications, clients, dist, example, files, format_8001, outbox, re
 /// The Python package that reads released manifests, and its module.
 const YAML: (&str, &str) = ("PyYAML==6.0.3", "yaml");
 
+/// Every release's stored ledger opens. This needs only the two programs, and Python's standard library.
+pub(crate) fn stored(root: &Path) -> Outcome {
+    let check = || Ok(unittest(root, "python3", &["test_stored_ledgers"], &tools::tests()?, &[]));
+    check().unwrap_or_else(|error: String| Outcome::broken(&error))
+}
+
 /// Stored files, interfaces, manifests and Rust programs of every release; files of format 8001.
 pub(crate) fn released(root: &Path) -> Outcome {
     let modules = [
@@ -20,6 +26,7 @@ pub(crate) fn released(root: &Path) -> Outcome {
         "test_copies",
         "test_bridges",
         "test_manifests",
+        "test_deployment",
         "test_format_8001",
         "test_evidence",
         "test_object_store",
@@ -29,13 +36,18 @@ pub(crate) fn released(root: &Path) -> Outcome {
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
-/// Go and Java programs of every release, which also relay its stored outbox.
+/// Go and Java programs of every release, which also relay its stored outboxes.
 pub(crate) fn libraries(root: &Path) -> Outcome {
     let check = || {
         clients::java_build(root)?;
-        // The dependencies of that module are the libraries and a PostgreSQL driver.
-        let class_path = PathBuf::from(clients::java_dependencies(root, "tests")?);
-        let paths = [("MUNIMENT_CLASSPATH", class_path), ("MUNIMENT_POSTGRES_BIN", outbox::postgres()?)];
+        outbox::debian_programs()?;
+
+        // The module `tests` depends on the libraries and the databases' drivers, and the starter on Boot.
+        let paths = [
+            ("MUNIMENT_CLASSPATH", clients::java_dependencies(root, "tests")?.into()),
+            ("MUNIMENT_SPRING_CLASSPATH", clients::java_dependencies(root, "spring-boot-starter")?.into()),
+            ("MUNIMENT_POSTGRES_BIN", outbox::postgres()?),
+        ];
         Ok(unittest(root, "python3", &["test_libraries"], &tools::tests()?, &paths))
     };
     check().unwrap_or_else(|error: String| Outcome::broken(&error))

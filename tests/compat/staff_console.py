@@ -1,0 +1,50 @@
+"""The console of a deployment, called through its socket as its proxy calls it."""
+
+import contextlib
+import http.client
+import json
+import socket
+from pathlib import Path
+
+from units import Units
+
+from cluster import PATIENCE_S, Json, run, wait_until
+
+HOST = "console.example"
+
+
+class Console:
+    def __init__(self, units: Units) -> None:
+        self.units = units
+        self.settings = units.root / "etc/muniment-console/console.toml"
+
+    def _explore(self, *arguments: str) -> list[str | Path]:
+        return [self.units.cluster.programs / "muniment", "explore", *arguments, "--settings", self.settings]
+
+    def start(self) -> None:
+        self.units.start("muniment-console")
+        wait_until("the console responds", lambda: run(self._explore("ping"), code=None).returncode == 0)
+
+    def call(self, subject: str, route: str, body: Json) -> tuple[int, Json]:
+        headers = {"Origin": f"https://{HOST}", "X-Muniment-Console": "1", "X-Forwarded-User": subject}
+        with contextlib.closing(http.client.HTTPConnection(HOST)) as connection:
+            connection.sock = socket.socket(socket.AF_UNIX)
+            connection.sock.settimeout(PATIENCE_S)
+            connection.sock.connect(str(self.units.root / "run/muniment-console/console.sock"))
+
+            connection.request("POST", f"/api/{route}", json.dumps(body), headers)
+            response = connection.getresponse()
+            return response.status, json.loads(response.read())
+
+    def explain(self, subject: str, leaf: int) -> int:
+        """Replies to a finding, and returns the leaf of the reply."""
+        status, prepared = self.call(subject, "prepare/reply", {"answer": "explain", "text": "A cache", "leaf": leaf})
+        assert status == 200, prepared
+
+        status, confirmed = self.call(subject, "confirm", {"id": prepared["id"]})
+        assert status == 200, confirmed
+        return int(confirmed["leaves"][0])
+
+    def who(self, leaf: int) -> str:
+        """The subject of the person who wrote a record."""
+        return run(self._explore("who", str(leaf))).stdout.strip()

@@ -1,0 +1,77 @@
+"""The current programs open each release's stored ledger, and verify its receipts.
+
+The default test command runs this module, so it may need nothing but the two programs and Python's standard library.
+"""
+
+import json
+
+import fixture
+import interface
+from cluster import BUREAUS, directory, event, run
+
+PROGRAMS = directory("MUNIMENT_PROGRAMS")
+# Wrong answers of a release, with all that has changed in them.
+CORRECTED = {
+    # It counted the flags of a third party's report.
+    ("cbd94cdc", "wuhu report effectiveness --before 2024-01..2025-01 --after 2025-01..2026-01"): [
+        ".output.after.figures.A01: 12 became 11",
+        ".output.after.figures.A01_percent_of_judged: 92.31 became 91.67",
+        ".output.after.figures.T01: 10 became 9",
+        ".output.after.figures.flagged: 13 became 12",
+        ".output.after.figures.flagged_percent: 100.0 became 92.31",
+    ],
+}
+
+
+class Stored:
+    def test_the_ledger_opens_whole_answers_as_it_did_and_takes_a_record(self):
+        self.cluster, self.answers = fixture.open_ledger(self.addCleanup, self.release, PROGRAMS)
+        self.check_files()
+
+        self.cluster.start_all()
+        self.check_members()
+        self.check_answers()
+        self.check_write()
+
+    def check_files(self):
+        reports = {bureau: self.cluster.fsck(bureau) for bureau in self.cluster.bureaus}
+        self.assertEqual(list(interface.differences(self.answers["fsck"], reports["hefei"])), [])
+        for bureau, report in reports.items():
+            self.assertEqual(report["findings"], [], bureau)
+
+    def check_members(self):
+        for bureau in self.cluster.bureaus:
+            if bureau not in BUREAUS:
+                self.cluster.add_context(bureau, bureau)
+            self.assertEqual(fixture.history(self.cluster, bureau), self.answers["history"], bureau)
+
+    def check_answers(self):
+        for question, released in self.answers["values"].items():
+            current = fixture.answer(self.cluster, question)
+            corrected = CORRECTED.get((self.release.name, question), [])
+            self.assertEqual(list(interface.differences(released, current)), corrected, question)
+
+        # A member that could not read a file would have replaced it, and raised an alarm.
+        for member in self.cluster.json("hefei-admin", "cluster", "status"):
+            for alarm in member["status"]["node"].get("alarms", []):
+                self.assertNotRegex(
+                    alarm, r"^\w*(DAMAGED|REPAIRED|RECOVERED|RESTORED|LOG_LOST|ROLLED_BACK|STATE_STORE)"
+                )
+
+    def check_write(self):
+        note = event("annotated", {"target": {"index": self.answers["leaves"]["used"]}, "note": "opened"})
+        submitted = self.cluster.submit("hefei", note, "--receipt", "receipt.txt")
+        self.assertGreaterEqual(submitted["leaf"], self.answers["history"]["records"])
+        self.cluster.muniment("hefei", "verify", "receipt.txt", "--trust", "ledger/trust.json")
+
+    def test_receipts_and_saved_answers_of_every_suite_verify_with_the_same_findings(self):
+        receipts = list(self.release.glob("receipts/*/*.txt"))
+        self.assertEqual({receipt.parent.name for receipt in receipts}, {"blake3", "sha256", "sm3"})
+        for receipt in receipts:
+            verify = [PROGRAMS / "muniment", "verify", receipt, "--trust", receipt.with_name("trust.json")]
+            current = json.loads(run([*verify, "--output", "json"]).stdout)
+            released = json.loads(receipt.with_suffix(".json").read_text())
+            self.assertEqual(list(interface.differences(released, current)), [], receipt)
+
+
+globals().update(fixture.for_each(fixture.RELEASES, Stored))
