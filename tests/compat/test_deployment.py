@@ -77,8 +77,6 @@ class Deployed:
         certificate = own / "deploy/generated" / console / "tls.crt"
         old_certificate = certificate.read_text()
 
-        # `setup deploy` adds keys from this year on, which leaves a gap once the stored years have passed.
-        self.cluster.muniment(JOINED, "tag", "keys", own / "console/keys")
         self.cluster.munimentd("setup", "issue", own)
         self.cluster.munimentd("setup", "deploy", own)
 

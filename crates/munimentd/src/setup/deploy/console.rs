@@ -164,12 +164,25 @@ fn add_keys(bureau: &Bureau<'_>) -> anyhow::Result<()> {
         std::fs::create_dir_all(&dir).with_context(|| format!("cannot create {}", dir.display()))?;
         TagKeys::new(&founding.origin, founding.suite, bureau.own.number)
     };
-    for year in std::iter::successors(Year::of(muniment_io::now()), |it| it.next()).take(1 + YEARS_AHEAD) {
-        if keys.years().all(|listed| listed != year) {
-            tag_keys::add(&dir, &mut keys, year, &TagKey::new(secrets::random()?))?;
-        }
+
+    let this_year = Year::of(muniment_io::now()).context("this machine's clock is past the year 9999")?;
+    let listed: Vec<Year> = keys.years().collect();
+    for year in missing_years(&listed, this_year) {
+        tag_keys::add(&dir, &mut keys, year, &TagKey::new(secrets::random()?))?;
     }
+
     Ok(tag_keys::write_index(&dir, &keys)?)
+}
+
+/// This year and the next ones, with those between them and the listed years: an index may have no gap.
+fn missing_years(listed: &[Year], this_year: Year) -> Vec<Year> {
+    let years_from = |first| std::iter::successors(first, |year: &Year| year.next());
+
+    let needed = years_from(Some(this_year)).take(1 + YEARS_AHEAD).chain(listed.iter().copied());
+    let first = needed.clone().min();
+    let last = needed.max();
+
+    years_from(first).take_while(|year| Some(*year) <= last).filter(|year| !listed.contains(year)).collect()
 }
 
 /// What a platform deploys.
@@ -253,4 +266,21 @@ fn proxy_settings(dir: &Path, address: &str, listen: u16) -> anyhow::Result<Tabl
     });
     settings.extend(read_toml(&dir.join(DIR).join(PROXY))?.1);
     Ok(settings)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn new_keys_leave_no_gap_however_long_ago_the_last_were_made() {
+        let years = |first: u16, last: u16| Vec::from_iter((first..=last).filter_map(Year::new));
+        let year = |number| Year::new(number).unwrap();
+        let listed = years(2027, 2032);
+
+        assert_eq!(missing_years(&[], year(2027)), listed);
+        assert_eq!(missing_years(&listed, year(2027)), []);
+        assert_eq!(missing_years(&listed, year(2035)), years(2033, 2040));
+        assert_eq!(missing_years(&listed, year(2020)), years(2020, 2026));
+    }
 }
