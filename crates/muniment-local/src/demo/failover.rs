@@ -23,9 +23,9 @@ const KILLS: usize = 5;
 /// Callers of each bureau, each with one call outstanding.
 const CALLERS: usize = 2;
 /// The pause between two calls of one caller.
-const PAUSE: Duration = Duration::from_millis(10);
+const PAUSE: Duration = Duration::from_millis(50);
 /// The number of acknowledgements to wait for before killing a leader, and again before restarting it.
-const ACKS_PER_STEP: u64 = 50;
+const ACKS_PER_STEP: u64 = 20;
 const CONCURRENT_READS: usize = 8;
 
 #[derive(Clone, Debug)]

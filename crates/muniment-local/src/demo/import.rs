@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use anyhow::{Context as _, bail};
 use futures::channel::mpsc;
 use futures::executor::block_on;
-use futures::{SinkExt as _, StreamExt as _};
+use futures::{SinkExt as _, StreamExt as _, TryStreamExt as _};
 use indicatif::{ProgressBar, ProgressStyle};
 use muniment_client::{Answered, Client, Prepared, StreamOptions};
 use muniment_core::v1::{Record, Stream};
@@ -21,6 +21,8 @@ use super::scenario::{self, Source, importer, traffic};
 use super::stage::Stage;
 
 const READ_AHEAD: usize = 1_024;
+/// How many decisions are in flight if their order does not matter.
+const INDEPENDENT_DECISIONS: usize = 32;
 
 /// Submits the decisions, imports the records, and checks the totals at every member. Fails if a row is bad
 /// or lost, or a synthetic violation is not found.
@@ -161,21 +163,22 @@ async fn submit(
     Ok(refused)
 }
 
-/// Imports synthetic traffic: its decisions one at a time, then its accesses. Returns the number of accesses.
+/// Imports synthetic traffic: its decisions, then its accesses. Returns the number of accesses.
 async fn import_traffic(stage: &mut Stage, seed: u64, until: UnixMillis) -> anyhow::Result<u64> {
     let traffic = traffic(stage.ledger_id(), seed, until);
     let catalogue = traffic.catalogue().map(|submission| submission.record).collect();
-    decide_all(stage, catalogue).await.context("publish the data sets")?;
+    decide_all(stage, catalogue, INDEPENDENT_DECISIONS).await.context("publish the data sets")?;
     let applications = traffic.applications().map(|submission| submission.record).collect();
-    let applications = decide_all(stage, applications).await.context("apply for data sets")?;
+    let applications =
+        decide_all(stage, applications, INDEPENDENT_DECISIONS).await.context("apply for data sets")?;
     let grants = traffic.grants(&applications).map(|submission| submission.record).collect();
-    let grants = decide_all(stage, grants).await.context("grant data sets")?;
+    let grants = decide_all(stage, grants, INDEPENDENT_DECISIONS).await.context("grant data sets")?;
     stage
         .narrator
         .say(format_args!("{} data sets are granted; importing their synthetic traffic", grants.len()))?;
     let mut by_bureau: BTreeMap<BureauNumber, Vec<Record>> = BTreeMap::new();
     let decisions = traffic.case_decisions().map(|submission| submission.record).collect();
-    let decisions = decide_all(stage, decisions).await.context("issue licences and quotas")?;
+    let decisions = decide_all(stage, decisions, 1).await.context("issue licences and quotas")?;
     for submission in traffic.accesses(&grants).chain(traffic.cases(&decisions).map(|case| case.submission)) {
         by_bureau.entry(submission.bureau).or_default().push(submission.record);
     }
@@ -209,24 +212,27 @@ async fn import_traffic(stage: &mut Stage, seed: u64, until: UnixMillis) -> anyh
     imported
 }
 
-/// Submits decisions one at a time, each as its own bureau. Returns their leaves.
-async fn decide_all(stage: &Stage, decisions: Vec<Record>) -> anyhow::Result<Vec<LeafIndex>> {
-    let mut clients = BTreeMap::new();
-    let mut leaves = Vec::with_capacity(decisions.len());
-    for decision in decisions {
-        let bureau = BureauNumber(decision.submitter);
-        let client = match clients.get(&bureau) {
-            Some(client) => client,
-            None => clients.entry(bureau).or_insert(stage.client(stage.member(bureau)?)?),
-        };
+/// Submits decisions, each as its own bureau and up to `in_flight` at once. Returns their leaves, in order.
+async fn decide_all(
+    stage: &Stage,
+    decisions: Vec<Record>,
+    in_flight: usize,
+) -> anyhow::Result<Vec<LeafIndex>> {
+    let clients = (0..stage.processes.len()).map(|member| stage.client(member));
+    let clients = clients.collect::<anyhow::Result<Vec<_>>>()?;
+
+    let decide = async |decision: Record| {
+        let client = &clients[stage.member(BureauNumber(decision.submitter))?];
         let submitted = client.submit(&client.prepare(decision)?, Level::Committed).await?;
+
         let place = submitted.place.context("the response has no leaf index")?;
         if place.verdict.0 != 0 {
             bail!("the decision at leaf {} is flagged {}", place.leaf, place.verdict);
         }
-        leaves.push(place.leaf);
-    }
-    Ok(leaves)
+        Ok(place.leaf)
+    };
+
+    futures::stream::iter(decisions).map(decide).buffered(in_flight).try_collect().await
 }
 
 /// Waits for all bureaus; the first error ends the import.
