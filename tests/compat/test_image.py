@@ -30,7 +30,9 @@ class Image(unittest.TestCase):
         self.assertIn("audit log", label["description"])
         self.assertEqual(label["version"], WORKSPACE["version"])
         version = self.inside("/usr/bin/munimentd", "--version").stdout
-        self.assertEqual(version, f"munimentd {label['version']} ({label['revision']})\n")
+        # Only release builds know their commit.
+        commit = f" ({label['revision']})" if label["revision"] else ""
+        self.assertEqual(version, f"munimentd {label['version']}{commit}\n")
 
     def test_it_lists_the_system_packages_too(self):
         purls, notices = assert_lists_third_parties(self, self.root / "usr" / DOC)

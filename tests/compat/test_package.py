@@ -105,4 +105,5 @@ class Installed(unittest.TestCase):
         source = ["--git", ROOT.as_uri(), "--rev", commit, "--locked", "muniment", "munimentd"]
         places = ["--root", home, "--target-dir", ROOT / "target"]
         run([os.environ.get("CARGO", "cargo"), "install", *source, *places], home)
+        self.assertIn(f"({commit[:12]})", run([home / "bin/munimentd", "--version"]).stdout)
         self.assert_demo_passes(home, home / "bin")

@@ -39,7 +39,8 @@ impl Source {
                 continue;
             }
             let text = std::fs::read_to_string(&path).expect("sources are text");
-            let code: Vec<&str> = text.lines().map(|line| line.split("//").next().unwrap_or(line)).collect();
+            let lines = text.lines().filter(|line| !line.starts_with("#!["));
+            let code: Vec<&str> = lines.map(|line| line.split("//").next().unwrap_or(line)).collect();
             if stem == "lib" || stem == "mod" {
                 self.read_list(&path, &code.join(" "), name);
             } else {

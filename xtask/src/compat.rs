@@ -14,7 +14,7 @@ const YAML: (&str, &str) = ("PyYAML==6.0.3", "yaml");
 
 /// Every release's stored ledger opens. This needs only the two programs, and Python's standard library.
 pub(crate) fn stored(root: &Path) -> Outcome {
-    let check = || Ok(unittest(root, "python3", &["test_stored_ledgers"], &tools::tests()?, &[]));
+    let check = || Ok(unittest(root, "python3", &["test_stored_ledgers"], &tools::programs()?, &[]));
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
@@ -48,7 +48,7 @@ pub(crate) fn libraries(root: &Path) -> Outcome {
             ("MUNIMENT_SPRING_CLASSPATH", clients::java_dependencies(root, "spring-boot-starter")?.into()),
             ("MUNIMENT_POSTGRES_BIN", outbox::postgres()?),
         ];
-        Ok(unittest(root, "python3", &["test_libraries"], &tools::tests()?, &paths))
+        Ok(unittest(root, "python3", &["test_libraries"], &tools::long_tests()?, &paths))
     };
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
@@ -84,7 +84,7 @@ pub(crate) fn upgrade(root: &Path) -> Outcome {
             modules.extend((commit == "cbd94cdc").then_some("test_findings"));
             modules
                 .extend(["test_mixed_stores", "test_mixed_rights"].iter().filter(|_| commit == "cbd94cdc"));
-            outcome = outcome.and(unittest(root, "python3", &modules, &tools::tests()?, &paths));
+            outcome = outcome.and(unittest(root, "python3", &modules, &tools::long_tests()?, &paths));
         }
         Ok(outcome)
     };

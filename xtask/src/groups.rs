@@ -45,8 +45,8 @@ pub(crate) const GROUPS: &[Group] = &[
     },
     Group {
         name: "cluster",
-        about: "members with faults, real and simulated",
-        members: &["build-long", "rust-cluster", "rust-alone"],
+        about: "members with faults, real and simulated, and the exhaustive tests",
+        members: &["build", "rust-slow", "build-long", "rust-cluster", "rust-alone"],
     },
     Group { name: "cli", about: "the command line", members: &["build-long", "rust-cli"] },
     Group {
@@ -57,12 +57,17 @@ pub(crate) const GROUPS: &[Group] = &[
     Group {
         name: "packaging",
         about: "earlier releases, the archive and the manifests",
-        members: &["stored", "compat", "compat-clients", "archive", "lab", "manifests"],
+        members: &["compat", "build-long", "compat-clients", "archive", "lab", "manifests"],
+    },
+    Group {
+        name: "compat",
+        about: "earlier releases, without their libraries",
+        members: &["stored", "released"],
     },
     Group {
         name: "rust",
         about: "the Rust tests that can share the machine",
-        members: &["pages", "rust-quick", "rust-cluster", "rust-cli"],
+        members: &["pages", "rust-quick", "rust-slow", "rust-cluster", "rust-cli"],
     },
     Group { name: "all", about: "every group above", members: ALL },
     Group {
@@ -153,7 +158,10 @@ mod tests {
     fn a_part_of_two_groups_runs_once() {
         let parts = expand(&["cli", "cluster", "rust-cli"]).unwrap();
 
-        assert_eq!(names(&parts), ["build-long", "rust-cli", "rust-cluster", "rust-alone"]);
+        assert_eq!(
+            names(&parts),
+            ["build-long", "rust-cli", "build", "rust-slow", "rust-cluster", "rust-alone"]
+        );
     }
 
     #[test]

@@ -78,6 +78,7 @@ pub(crate) const PARTS: &[Part] = &[
     // Rust.
     part("rust-quick", rust::quick, "the crates, a few simulated runs, the tutorial and the demo")
         .local(&[NEXTEST]),
+    part("rust-slow", rust::slow, "the crates' exhaustive tests of damage and determinism").local(&[NEXTEST]),
     part("doctests", rust::doctests, "examples in Rust documentation"),
     part("rust-cluster", rust::cluster, "real nodes, clusters in one process, and the simulation")
         .local(&[NEXTEST]),
@@ -120,10 +121,10 @@ pub(crate) const PARTS: &[Part] = &[
         .system(&[JAVA, "PostgreSQL"]),
     // Releases and packages.
     part("stored", compat::stored, "each release's stored ledger opens"),
-    part("compat", compat::released, "the current programs against what releases stored and offered")
+    part("released", compat::released, "the current programs against what releases stored and offered")
         .local(&[PYTHON]),
     part("compat-clients", compat::libraries, "releases' Go and Java programs with the current libraries")
-        .system(&[JAVA, "PostgreSQL"]),
+        .system(DATABASES),
     part("upgrade", compat::upgrade, "a rolling upgrade from each release under load"),
     part("format-8001", compat::format_8001, "export and verify ledgers written by commit 30fe4a2"),
     part("archive", compat::archive, "the archive's contents, and its examples against its libraries")

@@ -6,9 +6,9 @@ use crate::dev_ledger::DevLedger;
 use crate::part::{self, Outcome};
 use crate::tools::{self, LONG_TARGETS, QUICK_TARGETS};
 
-/// Compiles the programs, the tests and the examples.
+/// Compiles the programs and the tests.
 pub(crate) fn build(_: &Path) -> Outcome {
-    tools::tests().map_or_else(|error| Outcome::broken(&error), |_| Outcome::PASSED)
+    part::check(tools::cargo(&["build"]).args(QUICK_TARGETS))
 }
 
 /// Compiles the programs and the tests of the long groups.
@@ -18,6 +18,15 @@ pub(crate) fn build_long(_: &Path) -> Outcome {
 
 pub(crate) fn quick(root: &Path) -> Outcome {
     Nextest::new("quick", QUICK_TARGETS).variable("FEW_SEEDS", "1").run(root)
+}
+
+/// The tests that are too slow for the quick group, in binaries that no other part runs.
+pub(crate) fn slow(root: &Path) -> Outcome {
+    let others = "not (default() | binary(process) | binary_id(muniment-tests::it) | package(xtask))";
+
+    let mut nextest = Nextest::new("quick", QUICK_TARGETS).filter(others);
+    nextest.options.extend(["--ignore-default-filter", "--status-level=pass"]);
+    nextest.run(root)
 }
 
 /// The examples in documentation, which nextest does not run.

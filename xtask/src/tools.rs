@@ -19,7 +19,7 @@ pub(crate) const LONG_PROFILE: &str = "long";
 
 /// What is compiled in the dev profile. Another selection would have other features, and compile half of
 /// everything again.
-pub(crate) const QUICK_TARGETS: &[&str] = &["--workspace"];
+pub(crate) const QUICK_TARGETS: &[&str] = &["--workspace", "--locked", "--bins", "--tests"];
 /// What is compiled in the long profile: the programs, and the tests of `cluster`, `cli` and `soak`.
 pub(crate) const LONG_TARGETS: &[&str] = &[
     "--package=munimentd",
@@ -203,7 +203,7 @@ pub(crate) fn programs() -> Result<PathBuf, String> {
 
 /// Builds the programs with all tests and examples, and returns their directory.
 pub(crate) fn tests() -> Result<PathBuf, String> {
-    part::succeed(cargo(&["build", "--locked", "--bins", "--tests", "--examples"]).args(QUICK_TARGETS))?;
+    part::succeed(cargo(&["build", "--examples"]).args(QUICK_TARGETS))?;
     built()
 }
 

@@ -27,7 +27,7 @@ pub mod submitted;
 pub mod verdict;
 
 /// Package `muniment.v1`: the ledger's public service. Records are in [`muniment_core::v1`].
-#[expect(
+#[allow(
     clippy::allow_attributes_without_reason,
     clippy::missing_errors_doc,
     clippy::too_many_lines,
@@ -40,7 +40,7 @@ pub mod v1 {
 /// Package `muniment.admin`.
 pub mod admin {
     /// Package `muniment.admin.v1`: the operators' service.
-    #[expect(
+    #[allow(
         clippy::allow_attributes_without_reason,
         clippy::missing_errors_doc,
         clippy::too_many_lines,
@@ -54,7 +54,7 @@ pub mod admin {
 /// Package `muniment.peer`.
 pub mod peer {
     /// Package `muniment.peer.v1`: the services between nodes.
-    #[expect(
+    #[allow(
         clippy::allow_attributes_without_reason,
         clippy::missing_errors_doc,
         clippy::too_many_lines,
