@@ -165,8 +165,14 @@ fn install(root: &Path, packages: &[&str]) -> Result<(), String> {
     let venv = root.join("target/tools");
     let failed = |error: String| format!("installing {}: {error}", packages.join(" "));
     let _turn = take_turn("pip")?;
-    part::succeed(Command::new("python3").args(["-m", "venv"]).arg(&venv))
-        .map_err(|error| failed(format!("{error}: install Python 3.11 or newer, with its module venv")))?;
+
+    // Making it again with another Python, as under sudo, would leave a mixture of the two.
+    if !venv.join("bin/pip").exists() {
+        part::succeed(Command::new("python3").args(["-m", "venv"]).arg(&venv)).map_err(|error| {
+            failed(format!("{error}: install Python 3.11 or newer, with its module venv"))
+        })?;
+    }
+
     // Not `bin/pip`, whose first line has the path that the environment was made at.
     let mut pip = Command::new(venv.join("bin/python3"));
     pip.args(["-m", "pip", "install", "--quiet", "--no-compile", "--disable-pip-version-check"])
