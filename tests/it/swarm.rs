@@ -28,6 +28,9 @@ const IS_OTHER: &str = "MUNIMENT_IS_OTHER_PROCESS";
 /// each peer's refusal before it requested a new snapshot.
 const FOUND: [u64; 3] = [71, 150, 349];
 
+/// A seed with which a member installs a snapshot, so that even the shortest sweep tests that.
+const CATCHES_UP: u64 = 3;
+
 /// Seeds that found bugs with logs kept. 191: a member went on asking for a snapshot after its lost log had
 /// arrived. 276: a deposed leader was reported as leader of the next Raft term.
 /// 318: a slow link counted as healed while still sending a whole log.
@@ -157,7 +160,8 @@ fn a_swarm_of_faulty_runs_breaks_no_invariant() {
 fn snapshot_installs_in_a_swarm_break_no_invariant() {
     let (mut violations, mut caught_up, mut landings) = (0, 0, Landings::default());
     let is_sweep = seeds().start == 0;
-    for seed in seeds_or(FEW_SEEDS).chain(FOUND.into_iter().filter(|_| is_sweep)) {
+    let always = FOUND.into_iter().chain([CATCHES_UP]).filter(|_| is_sweep);
+    for seed in seeds_or(FEW_SEEDS).chain(always).collect::<BTreeSet<_>>() {
         let run = run(seed, |_| Setup::purging(voters(seed)));
         report(&run);
         violations += run.violations.len();
