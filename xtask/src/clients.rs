@@ -94,12 +94,23 @@ pub(crate) fn compile_ahead(root: &Path) -> Outcome {
     others.into_iter().fold(go, Outcome::and)
 }
 
-/// Builds `clients/java` with its tests.
+/// Builds `clients/java` with its tests, if its sources have changed.
 ///
 /// Each module then has its classes, its jar and the file `classpath` in its `target`. The benchmark also has
 /// its dependencies in `target/lib`.
 pub(crate) fn java_build(root: &Path) -> Result<(), String> {
     tools::java()?;
+
+    let mut git = Command::new("git");
+    git.args(["ls-files", "-z", "--cached", "--others", "--exclude-standard", "clients/java", "proto"]);
+    let listed = part::output(git.current_dir(root))?;
+    let paths = listed.split_terminator('\0').map(|path| root.join(path));
+    let sources: Vec<PathBuf> = paths.filter(|path| path.is_file()).collect();
+
+    verifier::make_once(&Language::Java.library(root).join("target"), &sources, || run_maven(root))
+}
+
+fn run_maven(root: &Path) -> Result<(), String> {
     let mut maven = tools::maven();
     maven.args(["--quiet", "-DskipTests", "package", WRITE_CLASS_PATH, "-Dmdep.outputFile=target/classpath"]);
     part::succeed(maven.current_dir(Language::Java.library(root)))

@@ -48,7 +48,7 @@ pub(crate) fn libraries(root: &Path) -> Outcome {
             ("MUNIMENT_SPRING_CLASSPATH", clients::java_dependencies(root, "spring-boot-starter")?.into()),
             ("MUNIMENT_POSTGRES_BIN", outbox::postgres()?),
         ];
-        Ok(unittest(root, "python3", &["test_libraries"], &tools::long_tests()?, &paths))
+        Ok(unittest(root, "python3", &["test_libraries"], &tools::long_programs()?, &paths))
     };
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
@@ -84,7 +84,7 @@ pub(crate) fn upgrade(root: &Path) -> Outcome {
             modules.extend((commit == "cbd94cdc").then_some("test_findings"));
             modules
                 .extend(["test_mixed_stores", "test_mixed_rights"].iter().filter(|_| commit == "cbd94cdc"));
-            outcome = outcome.and(unittest(root, "python3", &modules, &tools::long_tests()?, &paths));
+            outcome = outcome.and(unittest(root, "python3", &modules, &tools::long_programs()?, &paths));
         }
         Ok(outcome)
     };

@@ -10,7 +10,7 @@ use crate::{files, tools};
 /// Runs every test in `tests/gateway`. Its modules mostly wait, so they run side by side.
 pub(crate) fn test(root: &Path) -> Outcome {
     let tests = || {
-        let (dir, mut python) = (root.join("tests/gateway"), python(&tools::long_tests()?)?);
+        let (dir, mut python) = (root.join("tests/gateway"), python(&tools::long_programs()?)?);
         tools::debian_packages(&[("faketime", "faketime")], "faketime")?;
         python.arg(root.join("tests/compat/run.py")).arg("--side-by-side").args(modules(&dir)?);
         python.env("PYTHONPATH", &dir);

@@ -26,7 +26,7 @@ pub(crate) enum Build {
 pub(crate) fn build(build: Build) -> Result<PathBuf, String> {
     tools::debian_packages(&[("buildah", "buildah"), ("strip", "binutils")], "buildah and binutils")?;
     let programs = match build {
-        Build::Debug => tools::long_tests()?,
+        Build::Debug => tools::long_programs()?,
         Build::Release => tools::release_programs()?,
     };
     let work = tools::root().join("target/image");

@@ -58,7 +58,7 @@ pub(crate) fn run(root: &Path) -> Outcome {
 
 /// Runs a test with the image's archive and the programs' directory, if the lab can run here.
 fn with_image(root: &Path, test: impl FnOnce(&Path, &Path) -> Outcome) -> Outcome {
-    let run = || Ok(test(&image::build(Build::Debug)?, &tools::long_tests()?));
+    let run = || Ok(test(&image::build(Build::Debug)?, &tools::long_programs()?));
     obstacle(&root.join("tests/kubernetes"))
         .unwrap_or_else(|| run().unwrap_or_else(|error: String| Outcome::broken(&error)))
 }
@@ -76,7 +76,7 @@ pub(crate) fn deploy(root: &Path) -> Outcome {
         tools::storage(root)?;
         crate::explorer::login(root)?;
         let mut script = Command::new(tests.join("deploy.sh"));
-        script.arg(image::build(Build::Debug)?).arg(tools::long_tests()?).env("LAB", root.join(LAB));
+        script.arg(image::build(Build::Debug)?).arg(tools::long_programs()?).env("LAB", root.join(LAB));
         Ok(part::own_test(&mut script, "deploy: "))
     };
     obstacle(&tests).unwrap_or_else(|| command().unwrap_or_else(|error: String| Outcome::broken(&error)))

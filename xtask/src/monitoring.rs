@@ -8,7 +8,7 @@ use crate::{compat, tools};
 /// Runs the tests, which install Prometheus if it is missing.
 pub(crate) fn test(root: &Path) -> Outcome {
     let paths = [("PYTHONPATH", root.join("tests/monitoring"))];
-    match tools::long_tests() {
+    match tools::long_programs() {
         Ok(programs) => compat::unittest(root, "python3", &["test_alerts"], &programs, &paths),
         Err(error) => Outcome::broken(&error),
     }

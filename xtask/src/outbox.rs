@@ -46,7 +46,7 @@ pub(crate) fn measure(root: &Path) -> Result<Command, String> {
 fn go_test(root: &Path) -> Result<Command, String> {
     clients::java_build(root)?;
     debian_programs()?;
-    let mut go = clients::go_test(&root.join("tests/outbox"), &tools::long_tests()?);
+    let mut go = clients::go_test(&root.join("tests/outbox"), &tools::long_programs()?);
     go.env("MUNIMENT_POSTGRES_BIN", postgres()?);
     go.env("MUNIMENT_CLASSPATH", clients::java_dependencies(root, "tests")?);
     Ok(go)

@@ -57,7 +57,7 @@ pub(crate) const PARTS: &[Part] = &[
         .local(&[GO_TOOLS])
         .system(&[JAVA]),
     part("build", rust::build, "compile the programs and all tests"),
-    part("build-long", rust::build_long, "compile the programs and the long tests, partly optimised"),
+    part("build-long", rust::build_long, "compile the programs of the long groups, partly optimised"),
     part("lab", kubernetes::prepare, "install what `manifests` needs").local(&["Kubernetes"]).system(&[LAB]),
     // Lints.
     part("version", version::check, "the copies of the version against Cargo.toml"),

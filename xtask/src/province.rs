@@ -10,7 +10,7 @@ const RELEASE: &str = "cbd94cdc";
 
 /// One small run, which starts on the current programs because building the release takes longer than it.
 pub(crate) fn short(root: &Path) -> Outcome {
-    run(root, "Short", tools::long_tests()).unwrap_or_else(|error| Outcome::broken(&error))
+    run(root, "Short", tools::long_programs()).unwrap_or_else(|error| Outcome::broken(&error))
 }
 
 pub(crate) fn long(root: &Path) -> Outcome {
@@ -29,5 +29,11 @@ fn run(root: &Path, class: &str, first_programs: Result<PathBuf, String>) -> Res
         ("MUNIMENT_CLASSPATH", clients::java_dependencies(root, "tests")?.into()),
         ("MUNIMENT_POSTGRES_BIN", outbox::postgres()?),
     ];
-    Ok(compat::unittest(root, "python3", &[&format!("test_province.{class}")], &tools::long_tests()?, &paths))
+    Ok(compat::unittest(
+        root,
+        "python3",
+        &[&format!("test_province.{class}")],
+        &tools::long_programs()?,
+        &paths,
+    ))
 }

@@ -4,16 +4,16 @@ use std::path::Path;
 
 use crate::dev_ledger::DevLedger;
 use crate::part::{self, Outcome};
-use crate::tools::{self, LONG_TARGETS, QUICK_TARGETS};
+use crate::tools::{self, LONG_PACKAGES, QUICK_TARGETS};
 
 /// Compiles the programs and the tests.
 pub(crate) fn build(_: &Path) -> Outcome {
     part::check(tools::cargo(&["build"]).args(QUICK_TARGETS))
 }
 
-/// Compiles the programs and the tests of the long groups.
+/// Compiles the programs of the long groups.
 pub(crate) fn build_long(_: &Path) -> Outcome {
-    tools::long_tests().map_or_else(|error| Outcome::broken(&error), |_| Outcome::PASSED)
+    tools::long_programs().map_or_else(|error| Outcome::broken(&error), |_| Outcome::PASSED)
 }
 
 pub(crate) fn quick(root: &Path) -> Outcome {
@@ -65,7 +65,7 @@ pub(crate) fn cli(root: &Path) -> Outcome {
 
 /// An idle ledger uses a tenth of a core, so it runs only as long as its tests.
 fn on_shared_ledger(root: &Path) -> Result<Outcome, String> {
-    let munimentd = tools::long_tests()?.join("munimentd");
+    let munimentd = tools::long_programs()?.join("munimentd");
     let ledger = DevLedger::start(&munimentd, root.join("target/shared-ledger"), "blake3")?;
 
     let dir = ledger.dir().to_string_lossy();
@@ -97,8 +97,8 @@ impl<'a> Nextest<'a> {
     }
 
     fn long(profile: &'a str) -> Self {
-        let mut nextest = Self::new(profile, LONG_TARGETS);
-        nextest.options.extend(["--cargo-profile", tools::LONG_PROFILE]);
+        let mut nextest = Self::new(profile, LONG_PACKAGES);
+        nextest.options.extend(["--cargo-profile", tools::LONG_PROFILE, "--test=process", "--test=it"]);
         nextest
     }
 

@@ -19,7 +19,7 @@ pub(crate) fn test(root: &Path) -> Outcome {
 /// The command that plays scenarios, with the programs of the tests.
 pub(crate) fn play(root: &Path) -> Result<Command, String> {
     haproxy()?;
-    script(root, "play.py", &tools::long_tests()?)
+    script(root, "play.py", &tools::long_programs()?)
 }
 
 /// The command that measures streams at a distance and failover, with release programs.

@@ -20,15 +20,9 @@ pub(crate) const LONG_PROFILE: &str = "long";
 /// What is compiled in the dev profile. Another selection would have other features, and compile half of
 /// everything again.
 pub(crate) const QUICK_TARGETS: &[&str] = &["--workspace", "--locked", "--bins", "--tests"];
-/// What is compiled in the long profile: the programs, and the tests of `cluster`, `cli` and `soak`.
-pub(crate) const LONG_TARGETS: &[&str] = &[
-    "--package=munimentd",
-    "--package=muniment",
-    "--package=muniment-findings",
-    "--package=muniment-tests",
-    "--test=process",
-    "--test=it",
-];
+/// The packages of the long profile: those of the programs, and of the tests of `cluster`, `cli` and `soak`.
+pub(crate) const LONG_PACKAGES: &[&str] =
+    &["--package=munimentd", "--package=muniment", "--package=muniment-findings", "--package=muniment-tests"];
 
 /// Programs that come from Python packages, with those packages.
 const PYTHON_TOOLS: [(&str, &str); 6] = [
@@ -213,10 +207,10 @@ pub(crate) fn tests() -> Result<PathBuf, String> {
     built()
 }
 
-/// Builds the programs with the long tests and the scenarios' driver, and returns their directory.
-pub(crate) fn long_tests() -> Result<PathBuf, String> {
+/// Builds the programs and the scenarios' driver in the long profile, and returns their directory.
+pub(crate) fn long_programs() -> Result<PathBuf, String> {
     let mut cargo = cargo(&["build", "--locked", "--profile", LONG_PROFILE, "--bins"]);
-    part::succeed(cargo.args(["--example", crate::scenarios::RUST_DRIVER]).args(LONG_TARGETS))?;
+    part::succeed(cargo.args(["--example", crate::scenarios::RUST_DRIVER]).args(LONG_PACKAGES))?;
     Ok(built()?.with_file_name(LONG_PROFILE))
 }
 

@@ -118,7 +118,7 @@ fn write_mutations(
 }
 
 /// Calls `make` to fill the directory `output`, unless it has done so since the files at or below `inputs`
-/// last changed. Parts that run side by side wait for the first of them, and share its result.
+/// last changed. Runs that overlap wait for the first of them, and share its result.
 pub(crate) fn make_once(
     output: &Path,
     inputs: &[PathBuf],
