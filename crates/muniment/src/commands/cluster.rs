@@ -90,7 +90,9 @@ async fn status(client: &Client, arguments: &StatusArguments) -> anyhow::Result<
                 responded += 1;
                 writes += u64::from(status.node.as_ref().is_some_and(may_write));
                 silent.extend(silent_peers_warning(&status));
-                let json = proto_json::to_json("muniment.admin.v1.GetStatusResponse", &status)?;
+                let mut json = proto_json::to_json("muniment.admin.v1.GetStatusResponse", &status)?;
+                // Protobuf's JSON omits an empty string, but scripts rely on this field with any build.
+                json["commit"] = status.commit.as_str().into();
                 let cells = cells(&endpoint, &status);
                 rows.push(cells, json!({"endpoint": endpoint, "answered": true, "status": json}));
             }
