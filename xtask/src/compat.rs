@@ -29,10 +29,15 @@ pub(crate) fn released(root: &Path) -> Outcome {
         "test_deployment",
         "test_format_8001",
         "test_evidence",
-        "test_object_store",
         "test_taken_numbers",
     ];
     let check = || Ok(unittest(root, tools::python(root, &[YAML])?, &modules, &tools::tests()?, &[]));
+    check().unwrap_or_else(|error: String| Outcome::broken(&error))
+}
+
+/// Members that spill their state. Thousands of licences and purged logs need the optimised programs.
+pub(crate) fn object_store(root: &Path) -> Outcome {
+    let check = || Ok(unittest(root, "python3", &["test_object_store"], &tools::long_programs()?, &[]));
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 

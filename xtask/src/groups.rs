@@ -46,7 +46,7 @@ pub(crate) const GROUPS: &[Group] = &[
     Group {
         name: "cluster",
         about: "members with faults, real and simulated, and the exhaustive tests",
-        members: &["build", "rust-slow", "build-long", "rust-cluster", "rust-alone"],
+        members: &["build", "rust-slow", "build-long", "rust-cluster", "object-store", "rust-alone"],
     },
     Group { name: "cli", about: "the command line", members: &["build-long", "rust-cli"] },
     Group {
@@ -156,12 +156,9 @@ mod tests {
 
     #[test]
     fn a_part_of_two_groups_runs_once() {
-        let parts = expand(&["cli", "cluster", "rust-cli"]).unwrap();
+        let parts = expand(&["compat", "quick", "released"]).unwrap();
 
-        assert_eq!(
-            names(&parts),
-            ["build-long", "rust-cli", "build", "rust-slow", "rust-cluster", "rust-alone"]
-        );
+        assert_eq!(names(&parts), ["stored", "released", "build", "rust-quick", "doctests"]);
     }
 
     #[test]

@@ -89,6 +89,7 @@ pub(crate) const PARTS: &[Part] = &[
         .system(&["restic", "faketime"]),
     part("soak", rust::soak, "long repetitions of the simulation, seeded traffic, kills and power cuts")
         .local(&[NEXTEST]),
+    part("object-store", compat::object_store, "members with their state on disk, under kills and damage"),
     // Libraries and verifiers.
     part("verifier", verifier::run, "a verifier in Python against the Rust one").local(&[PYTHON]),
     part("web-verifier", explorer::verifier, "the TypeScript verifier against the Rust one").local(&[NPM]),
