@@ -22,7 +22,8 @@ type AccessCheck struct {
 	Proven bool
 }
 
-// CheckAccess asks which flags a record would get if it were submitted now. It writes nothing.
+// CheckAccess asks which flags a record would get if it were submitted now. It writes nothing. For an access
+// that you will record, use [CheckAndDate].
 //
 // The body must be an [AccessExecuted], a [DataDelivered] or a [LicenceUsed]; its Exchange may be empty. Of
 // the record's other fields, the time, actor, visibility, supervisor, stream and sequence are used, and all are

@@ -9,6 +9,7 @@ package main
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"log"
 	"os"
@@ -87,7 +88,7 @@ func share(ctx context.Context, client *muniment.Client, dataSet string) (uint64
 
 // access checks an access against the grant, and then records it. It returns the text of the receipt.
 func access(ctx context.Context, client *muniment.Client, dataSet string, grant uint64) ([]byte, error) {
-	record := muniment.Record{
+	planned := muniment.Record{
 		Actor: muniment.Actor{System: "system:exchange-gateway"},
 		Body: muniment.AccessExecuted{
 			Side:          muniment.SideProvider,
@@ -101,16 +102,21 @@ func access(ctx context.Context, client *muniment.Client, dataSet string, grant 
 			Rows:          1,
 		},
 	}
-	check, err := client.CheckAccess(ctx, record)
+
+	checked, err := muniment.CheckAndDate(ctx, client, planned)
 	if err != nil {
 		return nil, fmt.Errorf("check the access: %w", err)
 	}
-	if check.Flags != 0 {
-		return nil, fmt.Errorf("the access is not allowed: %v", check.Flags)
+	if checked.Flags != 0 {
+		return nil, fmt.Errorf("the access is not allowed: %v", checked.Flags)
+	}
+	if checked.PurposeMissing {
+		return nil, errors.New("the grant limits purposes, but the access states none")
 	}
 	fmt.Println("the access breaks no rule")
 
-	result, err := client.Submit(ctx, record)
+	// Serve the data here. The record has the time of its check, so a revocation meanwhile does not flag it.
+	result, err := client.Submit(ctx, checked.Record)
 	if err != nil {
 		return nil, fmt.Errorf("record the access: %w", err)
 	}

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
+import muniment.client.CheckedAccess;
 import muniment.client.MunimentClient;
 import muniment.client.Submitted;
 import muniment.client.records.AccessExecuted;
@@ -23,7 +24,6 @@ import muniment.verifier.Leaf;
 import muniment.verifier.Receipt;
 import muniment.verifier.ReceiptVerifier;
 import muniment.verifier.TrustFile;
-import muniment.verifier.Verdict;
 
 /**
  * Hefei publishes a data set and grants it to Bozhou. Bozhou checks its access, records it, and
@@ -111,15 +111,21 @@ public final class ShareData {
             .outcome(AccessOutcome.SUCCEEDED)
             .rows(1)
             .build();
-    LedgerRecord record =
+    LedgerRecord planned =
         LedgerRecord.builder(access).actor(Actor.ofSystem("system:exchange-gateway")).build();
 
-    Verdict verdict = bozhou.checkAccess(record).verdict();
-    System.out.println("checked the access (unproven): " + verdict);
-    if (!verdict.isClean()) {
-      throw new IllegalStateException("the access is not authorised: " + verdict);
+    CheckedAccess checked = bozhou.checkAndDate(planned);
+    System.out.println("checked the access (unproven): " + checked.verdict());
+    if (!checked.isAllowed()) {
+      throw new IllegalStateException("the access is not authorised: " + checked.verdict());
     }
-    Submitted written = bozhou.submit(record);
+    if (checked.isPurposeMissing()) {
+      throw new IllegalStateException("the grant limits purposes, but the access states none");
+    }
+
+    // Read the data here. The record has the time of its check, so a revocation meanwhile does not
+    // flag it.
+    Submitted written = bozhou.submit(checked.record());
     System.out.println("recorded the access as leaf " + written.leaf());
     return written.receipt().orElseThrow();
   }

@@ -82,8 +82,27 @@ public interface LedgerClient extends AutoCloseable {
   RecordWriter writer(Confirmation confirmation);
 
   /**
+   * Checks an access, a delivery or a licence use that is about to happen, and returns its record,
+   * dated as it was judged. A revocation that the check did not see does not flag that record.
+   * Nothing is written or proven.
+   *
+   * <p>An access without a purpose is checked with the purpose {@code muniment:unstated}. If that
+   * gets A08, it is checked again as it is, with a new deadline.
+   *
+   * @throws IllegalArgumentException if the record has a time already
+   */
+  default CheckedAccess checkAndDate(LedgerRecord record) {
+    return new PlannedAccess(record).check(this);
+  }
+
+  /** The asynchronous form of {@link #checkAndDate}. */
+  default CompletableFuture<CheckedAccess> checkAndDateAsync(LedgerRecord record) {
+    return new PlannedAccess(record).checkAsync(this);
+  }
+
+  /**
    * Asks which flags an access, a delivery or a licence use would get. Nothing is written or
-   * proven.
+   * proven. For an access that you will record, use {@link #checkAndDate}.
    */
   AccessCheck checkAccess(LedgerRecord record);
 

@@ -39,7 +39,12 @@ public final class LedgerRecord {
 
   /** Returns a builder for a record of this body. */
   public static Builder builder(Body body) {
-    return new Builder(body.toMessage());
+    return new Builder(Record.newBuilder()).body(body);
+  }
+
+  /** Returns a builder that starts with this record's fields, including its time. */
+  public Builder toBuilder() {
+    return new Builder(message.toBuilder());
   }
 
   /** Wraps a generated record, which must have a body. */
@@ -160,16 +165,23 @@ public final class LedgerRecord {
 
   /** Collects the envelope's fields. */
   public static final class Builder {
-    private final Record.Builder message = Record.newBuilder();
+    private final Record.Builder message;
 
-    private Builder(Message body) {
-      FieldDescriptor field = BODY_FIELDS.get(body.getDescriptorForType());
+    private Builder(Record.Builder message) {
+      this.message = message;
+    }
+
+    /** Replaces what happened. */
+    public Builder body(Body body) {
+      Message generated = body.toMessage();
+      FieldDescriptor field = BODY_FIELDS.get(generated.getDescriptorForType());
       if (field == null) {
-        String name = body.getDescriptorForType().getFullName();
+        String name = generated.getDescriptorForType().getFullName();
         throw new IllegalArgumentException(
             name + " is not one of the bodies of muniment.v1.Record");
       }
-      message.setField(field, body);
+      message.setField(field, generated);
+      return this;
     }
 
     /** Sets the id of the region where the action took place, such as {@code gbt2260:340100}. */

@@ -1,0 +1,44 @@
+package muniment.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import muniment.client.records.AccessExecuted;
+import muniment.client.records.Actor;
+import muniment.client.records.LedgerRecord;
+import muniment.client.records.Side;
+import muniment.v1.RecordOuterClass.Record;
+import org.junit.jupiter.api.Test;
+
+/** What needs no ledger. */
+final class CheckedAccessTest {
+  private final FakeClient client = new FakeClient();
+  private final AccessExecuted.Builder access =
+      AccessExecuted.builder()
+          .side(Side.PROVIDER)
+          .exchange("first")
+          .provider("bureau:hefei")
+          .consumer("bureau:bozhou")
+          .dataSet("dataset:lawyers");
+  private final LedgerRecord planned =
+      LedgerRecord.builder(access.build()).actor(Actor.ofSystem("system:test")).build();
+
+  @Test
+  void theTimeSurvivesANewBodyAndTheOutbox() {
+    LedgerRecord dated = client.checkAndDate(planned).record();
+    assertTrue(dated.occurredBefore().isPresent());
+
+    LedgerRecord served = dated.toBuilder().body(access.rows(7).build()).build();
+    Record relayed = Outbox.decode(Outbox.prepare(served).toByteArray());
+
+    assertEquals(dated.toMessage().getOccurredAt(), relayed.getOccurredAt());
+    assertEquals(7, relayed.getAccessExecuted().getRows());
+  }
+
+  @Test
+  void aDatedRecordIsRefused() {
+    LedgerRecord dated = client.checkAndDate(planned).record();
+    assertThrows(IllegalArgumentException.class, () -> client.checkAndDate(dated));
+  }
+}
