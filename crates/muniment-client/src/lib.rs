@@ -69,7 +69,7 @@
 //! ```
 //!
 //! [`Client::submit`], [`Client::submit_batch`], [`Client::submit_stream`], [`Client::receipt`],
-//! [`Client::query`] and [`Client::check_access`] have examples too.
+//! [`Client::query`] and [`Client::check_and_date`] have examples too.
 //!
 //! # Verify a receipt offline
 //!
@@ -90,6 +90,7 @@
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
 
 mod call;
+mod checked_access;
 mod client;
 mod cluster;
 mod consistency;
@@ -120,6 +121,7 @@ mod tls;
 mod verifier;
 mod watch;
 
+pub use checked_access::CheckedAccess;
 pub use client::Client;
 pub use cluster::MemberCheckpoint;
 pub use error::{Class, Error, Refusal, advice};

@@ -344,41 +344,28 @@ impl Client {
     }
 
     /// Returns the flags that an access would get if it were recorded now. The response has no proof and is
-    /// not binding.
+    /// not binding. For an access that you will record, use [`Self::check_and_date`].
     ///
     /// # Errors
     /// [`Error`].
-    ///
-    /// # Examples
-    /// ```no_run
-    /// # async fn run(client: muniment_client::Client) -> Result<(), Box<dyn std::error::Error>> {
-    /// use muniment_proto::v1::{CheckAccessRequest, check_access_request::Access};
-    ///
-    /// let access = Some(Access::AccessExecuted(muniment_core::v1::AccessExecuted {
-    ///     side: muniment_core::v1::Side::Provider.into(),
-    ///     exchange: "request-1".into(),
-    ///     provider: "bureau:hefei".into(),
-    ///     consumer: "bureau:bozhou".into(),
-    ///     data_set: "dataset:vaccinations".into(),
-    ///     ..Default::default()
-    /// }));
-    /// let response = client.check_access(CheckAccessRequest { access, ..Default::default() }).await?;
-    /// if response.verdict.is_some_and(|verdict| verdict.flags.is_empty()) {
-    ///     println!("the access would get no flags");
-    /// }
-    /// # Ok(()) }
-    /// ```
     pub async fn check_access(
         &self,
         request: v1::CheckAccessRequest,
     ) -> Result<v1::CheckAccessResponse, Error> {
+        Ok(self.check_access_reply(request).await?.response)
+    }
+
+    pub(crate) async fn check_access_reply(
+        &self,
+        request: v1::CheckAccessRequest,
+    ) -> Result<Reply<v1::CheckAccessResponse>, Error> {
         const CALL: &str = "CheckAccess";
         let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
             ledger.check_access(request).await
         });
-        let Reply { response, member } = reply.await?;
-        self.header(CALL, &member.address, response.header.clone())?;
-        Ok(response)
+        let reply = reply.await?;
+        self.header(CALL, &reply.member.address, reply.response.header.clone())?;
+        Ok(reply)
     }
 }
 

@@ -3,9 +3,10 @@
 mod refusals;
 
 use std::collections::BTreeSet;
+use std::time::Instant;
 
 use clap::{Args, Subcommand};
-use muniment_client::Client;
+use muniment_client::{CheckedAccess, Client};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Actor, Leaf, Record, Side, Time};
 use muniment_core::{Flag, Judged, LeafIndex, RulesVersion, UnixMillis, Verdict};
@@ -36,6 +37,9 @@ pub(crate) enum AccessCommand {
     ///
     /// Nothing is written, and the result does not guarantee a later verdict. Exits with code 0 whether or
     /// not the access is covered, unless --exit-code is given.
+    ///
+    /// When you record the access, give the printed record time as its `occurred_at`. A revocation in between
+    /// then does not flag it. There is no record time with --at or --stale.
     Check(CheckArguments),
     /// List the requests in a gateway's log that its check did not allow.
     ///
@@ -160,8 +164,16 @@ async fn check(client: &Client, arguments: CheckArguments) -> anyhow::Result<Exi
         stale_ok: super::stale::freshness().into(),
         ..CheckAccessRequest::default()
     };
+
+    let started = Instant::now();
     let response = client.check_access(request).await?;
     let verdict = Verdict(response.verdict.as_ref().map_or(0, |verdict| verdict.bits));
+    let is_current = arguments.at.is_none() && !stale::is_allowed();
+    let record_time = is_current.then(|| {
+        let time = CheckedAccess::record_time(verdict, UnixMillis(response.judged_at_ms), started.elapsed());
+        json!({"from_ms": time.from_ms, "until_ms": time.until_ms})
+    });
+
     let judged_at = utc(UnixMillis(response.judged_at_ms));
     let flags = view::flags(verdict);
     let rules = u8::try_from(response.rules).map_or(RulesVersion(0), RulesVersion);
@@ -171,6 +183,7 @@ async fn check(client: &Client, arguments: CheckArguments) -> anyhow::Result<Exi
         || "which this build does not support".to_owned(),
         |judged| format!("which checks {judged}"),
     );
+
     let mut lines = vec![
         ("covered", if flags.is_empty() { "yes".to_owned() } else { "no".to_owned() }),
         ("access", describe(&access)),
@@ -180,7 +193,9 @@ async fn check(client: &Client, arguments: CheckArguments) -> anyhow::Result<Exi
     if !has_purpose {
         lines.insert(1, ("purpose", "not checked; give it with --purpose".to_owned()));
     }
+    lines.extend(record_time.iter().map(|time| ("record time", time.to_string())));
     lines.extend(verdict.flags().map(|flag| ("flag", format!("{}: {}", flag.code(), meaning(flag)))));
+
     let json = json!({
         "covered": flags.is_empty(),
         "access": proto_json::to_json("muniment.v1.AccessExecuted", &access)?,
@@ -190,6 +205,7 @@ async fn check(client: &Client, arguments: CheckArguments) -> anyhow::Result<Exi
         "rules": response.rules,
         "judged_at": judged_at,
         "judged_at_ms": response.judged_at_ms,
+        "record_time": record_time,
     });
     print_one(arguments.output, &lines, &json)?;
     Ok(if arguments.exit_code && !flags.is_empty() { Exit::Conflict } else { Exit::Ok })

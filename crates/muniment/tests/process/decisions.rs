@@ -68,6 +68,31 @@ fn access(data_set: &str, exchange: &str, authorisation: u64) -> Value {
 }
 
 #[test]
+fn an_access_with_the_record_time_of_its_check_is_not_flagged_by_a_later_revocation() {
+    let ledger = ledger();
+    let grant = granted(ledger, "dataset:dated");
+    let check = |options: &str| {
+        let command = format!(
+            "access check --data-set dataset:dated --provider org:hefei-health --consumer org:bozhou-clinic \
+             --purpose care --authorisation {grant} -o json {options}"
+        );
+        json(&ledger.run("hefei", &Vec::from_iter(command.split_whitespace())).expect_code(0))
+    };
+
+    let allowed = check("");
+    let revocation = json!({"authorisation": {"index": grant}, "effective_ms": now_ms()});
+    ledger.submit("hefei", &record("authorisation_revoked", revocation));
+    let denied = check("");
+
+    for (checked, exchange, flags) in [(allowed, "dated-1", json!([])), (denied, "dated-2", json!(["A03"]))] {
+        let mut dated = access("dataset:dated", exchange, grant);
+        dated["occurred_at"] = checked["record_time"].clone();
+        assert_eq!(ledger.submit("hefei", &dated)["flags"], flags);
+    }
+    assert_eq!(check("--stale")["record_time"], Value::Null);
+}
+
+#[test]
 fn an_access_is_checked_before_and_explained_after() {
     let ledger = ledger();
     let grant = granted(ledger, "dataset:vaccinations");

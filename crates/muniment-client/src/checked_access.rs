@@ -1,0 +1,165 @@
+//! Checks an access before it happens, and dates its record so that the ledger judges it alike.
+//!
+//! The instant of the check is not enough. A revocation applies from when the leader accepted it, which is
+//! before any check can see it. So an allowed access claims a time span that starts before every change that
+//! the check may have missed: the rules judge a span by its most favourable instant.
+
+use std::time::{Duration, Instant};
+
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{Record, Time};
+use muniment_core::{Flag, Reason, RecordError, UnixMillis, Verdict};
+use muniment_proto::FieldError;
+use muniment_proto::v1::CheckAccessRequest;
+use muniment_proto::v1::check_access_request::Access;
+
+use crate::client::{Client, malformed};
+use crate::error::Error;
+
+/// How long before a check the leader may have accepted a change that the check did not see. Members raise an
+/// alarm if the leader's timestamps are further from their clocks.
+const CLOCK_MARGIN: Duration = Duration::from_secs(10);
+/// A purpose that no grant lists, so it gets A08 exactly if the grant limits purposes. It is never recorded.
+const UNLISTED_PURPOSE: &str = "muniment:unstated";
+
+/// The result of [`Client::check_and_date`]. It rests on one member's word.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct CheckedAccess {
+    /// The record with its time. Submit this one.
+    pub record: Record,
+    /// The flags that the check found.
+    pub verdict: Verdict,
+    /// Whether the grant limits purposes, but the access states none. The rules raise no flag for that.
+    pub is_purpose_missing: bool,
+}
+
+impl CheckedAccess {
+    /// Whether the check found no flags.
+    #[must_use]
+    pub fn is_allowed(&self) -> bool {
+        self.verdict == Verdict::NONE
+    }
+
+    /// The time for the record of a linearizable check that took `elapsed`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn record_time(verdict: Verdict, judged_at: UnixMillis, elapsed: Duration) -> Time {
+        // A span could reach back to when the access was allowed, and so clear its flags.
+        if verdict != Verdict::NONE {
+            return Time::at(judged_at);
+        }
+
+        // The member's state may be as old as the call.
+        let length_ms = u64::try_from((CLOCK_MARGIN + elapsed).as_millis()).unwrap_or(u64::MAX);
+        let until_ms = judged_at.0.saturating_add(1);
+        Time { from_ms: until_ms.saturating_sub(length_ms), until_ms }
+    }
+}
+
+impl Client {
+    /// Checks an access, a delivery or the use of a licence that is about to happen, and returns its record,
+    /// dated as it was judged. A revocation that the check did not see does not flag that record.
+    ///
+    /// Nothing is written. The check is linearizable, so it needs a majority.
+    ///
+    /// # Errors
+    /// [`Error::Record`] if the record has a time already, or is of another kind. Otherwise as for any read.
+    ///
+    /// # Examples
+    /// ```no_run
+    /// # async fn run(client: muniment_client::Client, grant: u64) -> Result<(), Box<dyn std::error::Error>> {
+    /// use muniment_core::v1;
+    /// use muniment_proto::submission::Level;
+    ///
+    /// let planned = v1::Record {
+    ///     actor: Some(v1::Actor { system: "system:gateway".into(), ..Default::default() }),
+    ///     body: Some(v1::record::Body::AccessExecuted(v1::AccessExecuted {
+    ///         side: v1::Side::Provider.into(),
+    ///         exchange: "request-1".into(),
+    ///         authorisation: Some(v1::Leaf { index: grant }),
+    ///         provider: "bureau:hefei".into(),
+    ///         consumer: "bureau:bozhou".into(),
+    ///         data_set: "dataset:vaccinations".into(),
+    ///         purpose: "care".into(),
+    ///         rows: 1,
+    ///         ..Default::default()
+    ///     })),
+    ///     ..Default::default()
+    /// };
+    ///
+    /// let checked = client.check_and_date(planned).await?;
+    /// if checked.is_allowed() && !checked.is_purpose_missing {
+    ///     // Serve the data here.
+    ///     client.submit(&client.prepare(checked.record)?, Level::Committed).await?;
+    /// }
+    /// # Ok(()) }
+    /// ```
+    pub async fn check_and_date(&self, mut record: Record) -> Result<CheckedAccess, Error> {
+        let request = request_for(&record)?;
+
+        let mut is_purpose_missing = false;
+        let (verdict, time) = match with_unlisted_purpose(&request) {
+            None => self.judge(request).await?,
+            Some(probe) => {
+                let (verdict, time) = self.judge(probe).await?;
+                is_purpose_missing = verdict.has(Flag::A08);
+                if is_purpose_missing { self.judge(request).await? } else { (verdict, time) }
+            }
+        };
+
+        record.occurred_at = Some(time);
+        Ok(CheckedAccess { record, verdict, is_purpose_missing })
+    }
+
+    /// A member's verdict, and the time for the record.
+    async fn judge(&self, request: CheckAccessRequest) -> Result<(Verdict, Time), Error> {
+        let started = Instant::now();
+        let reply = Box::pin(self.check_access_reply(request)).await?;
+        let Some(verdict) = reply.response.verdict else {
+            return Err(malformed("CheckAccess", &reply.member.address, FieldError::missing("verdict")));
+        };
+
+        let verdict = Verdict(verdict.bits);
+        let judged_at = UnixMillis(reply.response.judged_at_ms);
+        Ok((verdict, CheckedAccess::record_time(verdict, judged_at, started.elapsed())))
+    }
+}
+
+fn request_for(record: &Record) -> Result<CheckAccessRequest, RecordError> {
+    let invalid = |field: &str, detail: &str| RecordError {
+        reason: Reason::InvalidRecord,
+        field: field.to_owned(),
+        detail: detail.to_owned(),
+    };
+    if record.occurred_at.is_some() {
+        return Err(invalid("occurred_at", "is set by the check: leave it out"));
+    }
+
+    let access = match record.body.clone() {
+        Some(Body::AccessExecuted(body)) => Access::AccessExecuted(body),
+        Some(Body::DataDelivered(body)) => Access::DataDelivered(body),
+        Some(Body::LicenceUsed(body)) => Access::LicenceUsed(body),
+        _ => return Err(invalid("body", "must be an access, a delivery or the use of a licence")),
+    };
+    Ok(CheckAccessRequest {
+        access: Some(access),
+        actor: record.actor.clone(),
+        visibility: record.visibility,
+        supervisor: record.supervisor,
+        stream: record.stream.clone(),
+        ..CheckAccessRequest::default()
+    })
+}
+
+/// `None` unless the request is for an access without a purpose.
+fn with_unlisted_purpose(request: &CheckAccessRequest) -> Option<CheckAccessRequest> {
+    let mut probe = request.clone();
+    match &mut probe.access {
+        Some(Access::AccessExecuted(access)) if access.purpose.is_empty() => {
+            UNLISTED_PURPOSE.clone_into(&mut access.purpose);
+            Some(probe)
+        }
+        _ => None,
+    }
+}
