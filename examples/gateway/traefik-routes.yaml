@@ -1,15 +1,16 @@
 # Traefik's dynamic configuration. Serves two data sets, and asks the bridge before each request.
 
 http:
+  # Write all rules in this form: where one route lies below another, Traefik takes the longer rule.
   routers:
     vaccinations:
-      rule: PathPrefix(`/vaccinations/`)
+      rule: Path(`/vaccinations`) || PathPrefix(`/vaccinations/`)
       middlewares: [overwrite, authenticate, check-vaccinations]
       service: backend
       observability:
         accessLogs: true
     lawyers:
-      rule: PathPrefix(`/lawyers/`)
+      rule: Path(`/lawyers`) || PathPrefix(`/lawyers/`)
       middlewares: [overwrite, authenticate, check-lawyers]
       service: backend
       observability:

@@ -29,7 +29,7 @@ RESPONSES = {
 class Backend(http.server.ThreadingHTTPServer):
     """It keeps each request's path and X-User in `served`, and the consumer's part of its ID in `ids`.
 
-    `logins` has the values of Authorization.
+    `logins` has the values of Authorization, and `bodies` the length of each POST.
     """
 
     request_queue_size = 64
@@ -39,6 +39,7 @@ class Backend(http.server.ThreadingHTTPServer):
         self.served: list[tuple[str, str]] = []
         self.ids: set[str] = set()
         self.logins: set[str] = set()
+        self.bodies: list[int] = []
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
         defer(self.server_close)
         defer(self.shutdown)
@@ -77,6 +78,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.wfile.write(body)
 
     do_HEAD = do_GET
+
+    def do_POST(self) -> None:
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        self.server.bodies.append(len(body))
+        self.do_GET()
 
     def log_message(self, format: str, *arguments: object) -> None:
         pass

@@ -31,10 +31,12 @@ class SharedBridge(Bridge):
 class Central(Nginx):
     bridge: SharedBridge
 
-    def __init__(self, defer: Defer, ledger: Ledger, certificate: str = "reporter") -> None:
+    def __init__(
+        self, defer: Defer, ledger: Ledger, certificate: str = "reporter", edits: Mapping[str, str] | None = None
+    ) -> None:
         self.ledger, self.backends = ledger, {bureau: Backend(defer) for bureau in ROUTES}
         self.bridge = SharedBridge(defer, ledger, "", listeners={"intake": {}, "check": {}})
-        self.home, self.address, self.edits = self.bridge.home, ledger.free_address(), {}
+        self.home, self.address, self.edits = self.bridge.home, ledger.free_address(), dict(edits or {})
         (self.home / "central").mkdir()
         for bureau in ROUTES:
             (self.home / bureau).mkdir()

@@ -143,12 +143,12 @@ class Gateway:
         with socket.socket() as probe:
             return probe.connect_ex((host, int(port))) == 0
 
-    def get_decided(self, path: str, *headers: tuple[str, str]) -> tuple[Response, int]:
+    def get_decided(self, path: str, *headers: tuple[str, str], body: bytes | None = None) -> tuple[Response, int]:
         """A busy machine may give no verdict in time, so this retries as a consumer would, and says how often."""
         responses: list[Response] = []
 
         def is_decided() -> bool:
-            responses.append(self.get(path, *headers))
+            responses.append(request(self.address, "POST" if body else "GET", path, body, headers))
             return responses[-1].status != 503
 
         wait_until("the gateway gets a verdict", is_decided)
@@ -190,10 +190,12 @@ class Consumer(Nginx):
     bridge_file, mapping, example = "bridge-consumer.toml", "nginx-consumer", "nginx-consumer.conf"
     context, listeners = "bozhou", ("intake",)
 
-    def __init__(self, defer: Defer, provider: Gateway, offset_s: int = 0) -> None:
+    def __init__(
+        self, defer: Defer, provider: Gateway, offset_s: int = 0, edits: Mapping[str, str] | None = None
+    ) -> None:
         self.provider, self.offset_s = provider, offset_s
-        edits = {f"http:example-{route};": f"{provider.data_set(route)};" for route in ROUTES}
-        super().__init__(defer, provider.ledger, [], edits)
+        names = {f"http:example-{route};": f"{provider.data_set(route)};" for route in ROUTES}
+        super().__init__(defer, provider.ledger, [], {**names, **(edits or {})})
 
     def ports(self) -> Mapping[str, str]:
         return {"8080": self.provider.address, "8082": self.address}

@@ -249,8 +249,9 @@ class CentralGateway(unittest.TestCase):
             count = list(self.truth.values()).count(("hefei", "tax", 403))
             self.assertEqual(self.decided("hefei", "tax", *names, path=path), 403)
             self.assertEqual(list(self.truth.values()).count(("hefei", "tax", 403)), count + 1, "it has no ID")
-        for route in ["vaccinations?", "vaccinations\n", "Vaccinations"]:
+        for route in ["vaccinations?", "vaccinations\n", "vaccinations "]:
             self.assertEqual(self.central.get(f"/hefei/{quote(route)}/1", credentials("tax")).status, 404)
+        self.assert_denied("/hefei/Vaccinations/1", "tax", "route", "routes-hefei.csv lacks", data_set("hefei"))
         self.assertEqual(self.central.get("/hefei/vaccinations/1", credentials("tax", "wrong")).status, 401)
 
     def test_the_nightly_import_writes_only_what_the_shipper_has_not(self):
