@@ -1,6 +1,7 @@
 // Package outbox_test runs the Go and Java outboxes as processes, against real databases and members.
 // `cargo xtask test outbox` sets MUNIMENT_POSTGRES_BIN and MUNIMENT_CLASSPATH, and puts Muniment's programs on PATH.
 // If MUNIMENT_MYSQL_BIN names a directory with mysqld, mysql and mysqldump, these replace Debian's MariaDB.
+// If OUTBOX_POOL names a connection pool, such as druid-off, all Java drivers use it.
 package outbox_test
 
 import (
@@ -59,7 +60,8 @@ func run(m *testing.M) error {
 	if err := errors.Join(
 		complete(exec.Command("go", "build", "-ldflags=-s", "-o", drivers["go"][0], "./driver")),
 		complete(exec.Command("javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-Xlint:all,-path", "-Werror",
-			"-proc:none", "-cp", classpath, "-d", dir, "driver/Driver.java")),
+			"-proc:none", "-cp", classpath, "-d", dir, "driver/Driver.java", "driver/SharedPool.java",
+			"driver/FaultyDriver.java", "driver/Batch.java")),
 	); err != nil {
 		return err
 	}
@@ -125,7 +127,13 @@ func complete(command *exec.Cmd) error {
 
 func startDriver(t testing.TB, language, table string, arguments ...string) *process {
 	t.Helper()
-	p := start(t, driver(language, table, arguments...))
+	return startReady(t, driver(language, table, arguments...))
+}
+
+// startReady starts a driver's command, and waits until it is ready.
+func startReady(t testing.TB, command *exec.Cmd) *process {
+	t.Helper()
+	p := start(t, command)
 	equal(t, "the driver's first line", must(p.output.ReadString('\n'))(t), "ready\n")
 	return p
 }

@@ -35,6 +35,8 @@ type portableScene struct {
 	grant     uint64
 	committed []string
 	relays    map[string]*process
+	// javaStarts counts the Java relays so far.
+	javaStarts int
 }
 
 func onBothDatabases(t *testing.T, test func(t *testing.T, s *portableScene)) {
@@ -113,8 +115,13 @@ func (s *portableScene) insert(record []byte) string {
 }
 
 func (s *portableScene) startRelay(language string, edits ...string) {
-	s.relays[language] = startDriver(s.t, language, s.dialect, "relay", s.address(language, "relay"),
+	command := driver(language, s.dialect, "relay", s.address(language, "relay"),
 		editContexts(s.t, s.contexts, edits...), "hefei")
+	if language == "java" {
+		command.Env = append(command.Env, "OUTBOX_POOL="+s.nextPool())
+	}
+
+	s.relays[language] = startReady(s.t, command)
 }
 
 // askJava returns the Java relay's answer to a line.

@@ -1,5 +1,6 @@
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.alibaba.druid.pool.DruidDataSource;
 import com.zaxxer.hikari.HikariDataSource;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -26,30 +27,85 @@ import muniment.v1.RecordOuterClass;
 /**
  * A service or a relay for the outbox's tests, as main.go describes. "schema" prints the SQL. The
  * relay also answers the lines "backlog", "orphans SINCE_MS SYSTEM" and "sent", the last with what
- * its listener was told.
+ * its listener was told. OUTBOX_POOL names the connection pool.
  */
 final class Driver {
   private static final String TABLE = System.getenv().getOrDefault("OUTBOX_TABLE", "");
 
   /** Null for the tables with streams. */
-  private static final OutboxDialect DIALECT =
+  static final OutboxDialect DIALECT =
       TABLE.isEmpty() ? null : OutboxDialect.valueOf(TABLE.toUpperCase(Locale.ROOT));
 
   private Driver() {}
+
+  /** A connection pool that replaces dead connections, and otherwise has its defaults. */
+  record Pool(DataSource source, Runnable closer) implements AutoCloseable {
+    /** Takes a name such as "druid-off", which is Druid with auto-commit off. */
+    static Pool open(String name, String address, String driverClass, int size) {
+      String url = address.startsWith("jdbc:") ? address : "jdbc:" + address;
+      boolean autoCommit = name.endsWith("-on");
+
+      return switch (name.split("-")[0]) {
+        case "hikari" -> hikari(url, driverClass, size, autoCommit);
+        case "druid" -> druid(url, driverClass, size, autoCommit);
+        case "tomcat" -> tomcat(url, driverClass, size, autoCommit);
+        default -> throw new IllegalArgumentException("there is no pool " + name);
+      };
+    }
+
+    private static Pool hikari(String url, String driverClass, int size, boolean autoCommit) {
+      HikariDataSource pool = new HikariDataSource();
+      pool.setJdbcUrl(url);
+      pool.setDriverClassName(driverClass);
+      pool.setAutoCommit(autoCommit);
+      pool.setMaximumPoolSize(size);
+      pool.setMinimumIdle(0);
+      return new Pool(pool, pool::close);
+    }
+
+    private static Pool druid(String url, String driverClass, int size, boolean autoCommit) {
+      DruidDataSource pool = new DruidDataSource();
+      pool.setUrl(url);
+      pool.setDriverClassName(driverClass);
+      pool.setDefaultAutoCommit(autoCommit);
+      pool.setMaxActive(size);
+      pool.setValidationQuery("SELECT 1");
+      return new Pool(pool, pool::close);
+    }
+
+    private static Pool tomcat(String url, String driverClass, int size, boolean autoCommit) {
+      var pool = new org.apache.tomcat.jdbc.pool.DataSource();
+      pool.setUrl(url);
+      pool.setDriverClassName(driverClass);
+      pool.setDefaultAutoCommit(autoCommit);
+      pool.setMaxActive(size);
+      pool.setMaxIdle(size);
+      pool.setMinIdle(0);
+      pool.setInitialSize(0);
+      pool.setTestOnBorrow(true);
+      pool.setValidationInterval(0);
+      return new Pool(pool, pool::close);
+    }
+
+    @Override
+    public void close() {
+      closer.run();
+    }
+  }
 
   public static void main(String[] arguments) throws IOException, SQLException {
     if (arguments[0].equals("schema")) {
       System.out.print(DIALECT == null ? Outbox.schema() : DIALECT.schema());
       return;
     }
-    try (HikariDataSource dataSource = new HikariDataSource()) {
-      dataSource.setJdbcUrl(arguments[1].startsWith("jdbc:") ? arguments[1] : "jdbc:" + arguments[1]);
-      dataSource.setAutoCommit(false);
-      dataSource.setMinimumIdle(0);
+
+    String poolName = System.getenv().getOrDefault("OUTBOX_POOL", "hikari-off");
+    String driverClass = TABLE.equals("mysql") ? "org.mariadb.jdbc.Driver" : "org.postgresql.Driver";
+    try (Pool pool = Pool.open(poolName, arguments[1], driverClass, 10)) {
       if (arguments[0].equals("service")) {
-        serve(dataSource);
+        serve(pool.source());
       } else {
-        relay(dataSource, Path.of(arguments[2]), arguments[3]);
+        relay(pool.source(), Path.of(arguments[2]), arguments[3]);
       }
     }
   }
@@ -110,6 +166,7 @@ final class Driver {
         open.put(words[0], dataSource.getConnection());
       }
       Connection connection = open.get(words[0]);
+      connection.setAutoCommit(false);
       switch (words[1]) {
         case "commit" -> connection.commit();
         case "rollback" -> connection.rollback();

@@ -2,6 +2,7 @@ package muniment.client;
 
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -9,7 +10,7 @@ import org.slf4j.LoggerFactory;
 final class OutboxProgress {
   private static final Logger LOG = LoggerFactory.getLogger(OutboxRelay.class);
 
-  private Exception error;
+  private Throwable error;
   private Instant lastSuccess;
   private long sent;
   private long setAside;
@@ -19,7 +20,7 @@ final class OutboxProgress {
     lastSuccess = Instant.now();
   }
 
-  synchronized void failed(Exception cause) {
+  synchronized void failed(Throwable cause) {
     error = cause;
     LOG.warn("the outbox relay failed, and will try again: {}", cause.toString());
   }
@@ -34,7 +35,11 @@ final class OutboxProgress {
   }
 
   synchronized OutboxStatus status() {
-    return new OutboxStatus(
-        Optional.ofNullable(error), Optional.ofNullable(lastSuccess), sent, setAside);
+    Optional<Exception> failure = Optional.ofNullable(error).map(OutboxProgress::asException);
+    return new OutboxStatus(failure, Optional.ofNullable(lastSuccess), sent, setAside);
+  }
+
+  private static Exception asException(Throwable failure) {
+    return failure instanceof Exception exception ? exception : new ExecutionException(failure);
   }
 }

@@ -11,8 +11,8 @@ import org.bouncycastle.util.encoders.Hex;
 
 /**
  * Sends the rows of an outbox to the ledger, on a thread of its own. Any number of relays may run
- * at once, in Java or in Go. A relay logs failures of the database and of the ledger, and tries
- * again. Thread-safe.
+ * at once, in Java or in Go. A relay logs every failure, even an {@link Error}, and tries again. It
+ * returns each connection to the pool with the settings that it came with. Thread-safe.
  */
 public final class OutboxRelay implements AutoCloseable {
   private static final long POLL_INTERVAL_MS = 200;
@@ -45,13 +45,30 @@ public final class OutboxRelay implements AutoCloseable {
   /** As {@link #start(DataSource, ClientBuilder, OutboxDialect)}, and reports each sent row. */
   public static OutboxRelay start(
       DataSource database, ClientBuilder builder, OutboxDialect dialect, OutboxListener listener) {
+    return create(database, builder, dialect, listener).startThread();
+  }
+
+  /**
+   * As {@link #start(DataSource, ClientBuilder, OutboxDialect)}, but does not keep the JVM running.
+   * Rows that still wait when it exits are sent by the next relay.
+   */
+  public static OutboxRelay startDaemon(
+      DataSource database, ClientBuilder builder, OutboxDialect dialect) {
+    OutboxRelay relay = create(database, builder, dialect, (rowId, leaf) -> {});
+    relay.thread.setDaemon(true);
+    return relay.startThread();
+  }
+
+  private static OutboxRelay create(
+      DataSource database, ClientBuilder builder, OutboxDialect dialect, OutboxListener listener) {
     OutboxSql sql = new OutboxSql(Objects.requireNonNull(database));
     Objects.requireNonNull(dialect);
     Objects.requireNonNull(listener);
+
     MunimentClient client = build(builder);
     OutboxRows table = new OutboxRows(sql, dialect, submitterOf(client));
     OutboxProgress progress = new OutboxProgress();
-    return start(new OutboxRowSender(table, client, progress, listener), progress);
+    return new OutboxRelay(new OutboxRowSender(table, client, progress, listener), progress);
   }
 
   /**
@@ -67,14 +84,14 @@ public final class OutboxRelay implements AutoCloseable {
     OutboxSql sql = new OutboxSql(Objects.requireNonNull(database));
     try (MunimentClient probe = build(builder)) {
       OutboxProgress progress = new OutboxProgress();
-      return start(new OutboxStreamSender(sql, builder, submitterOf(probe), progress), progress);
+      OutboxSender sender = new OutboxStreamSender(sql, builder, submitterOf(probe), progress);
+      return new OutboxRelay(sender, progress).startThread();
     }
   }
 
-  private static OutboxRelay start(OutboxSender sender, OutboxProgress progress) {
-    OutboxRelay relay = new OutboxRelay(sender, progress);
-    relay.thread.start();
-    return relay;
+  private OutboxRelay startThread() {
+    thread.start();
+    return this;
   }
 
   private static MunimentClient build(ClientBuilder builder) {
@@ -127,22 +144,39 @@ public final class OutboxRelay implements AutoCloseable {
 
   private void run() {
     try {
-      long pauseMs = 0;
-      while (!closed.await(pauseMs, TimeUnit.MILLISECONDS)) {
-        try {
-          pauseMs = sender.step() ? 0 : POLL_INTERVAL_MS;
-          progress.succeeded();
-        } catch (SQLException | RuntimeException e) {
-          pauseMs = RETRY_INTERVAL_MS;
-          if (closed.getCount() > 0) {
-            progress.failed(e);
-          }
-        }
+      while (isOpen()) {
+        long pauseMs = round();
+        pause(pauseMs);
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     } finally {
       sender.close();
     }
+  }
+
+  /** Returns how many milliseconds to wait before the next round. */
+  private long round() {
+    try {
+      boolean hadWork = sender.step();
+      progress.succeeded();
+      return hadWork ? 0 : POLL_INTERVAL_MS;
+    } catch (Throwable e) {
+      // Even an Error can pass, as when one of the service's requests has filled the heap.
+      if (isOpen()) {
+        progress.failed(e);
+      }
+      return RETRY_INTERVAL_MS;
+    }
+  }
+
+  private void pause(long durationMs) {
+    try {
+      closed.await(durationMs, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      // Only close() ends the relay. A listener or a driver may also have set the interrupt flag.
+    }
+  }
+
+  private boolean isOpen() {
+    return closed.getCount() > 0;
   }
 }

@@ -229,7 +229,7 @@ final class OutboxRowSender implements OutboxSender {
     for (Sent each : sent) {
       try {
         listener.sent(each.row().id(), each.leaf().index());
-      } catch (RuntimeException e) {
+      } catch (Throwable e) {
         LOG.warn("the outbox's listener failed for row {}", each.row().id(), e);
       }
     }

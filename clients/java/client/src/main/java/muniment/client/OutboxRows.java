@@ -146,7 +146,7 @@ final class OutboxRows {
       return Set.of();
     }
     return new HashSet<>(
-        sql.query(
+        sql.queryForService(
             row -> ByteString.copyFrom(row.getBytes(1)),
             "SELECT blind FROM muniment_outbox_rows WHERE blind IN " + placeholders(blinds.size()),
             blinds.stream().map(ByteString::toByteArray).toArray()));

@@ -1,20 +1,18 @@
 package muniment.client;
 
-import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import javax.sql.DataSource;
 
 /** Runs a relay's statements, each in a transaction of its own. Thread-safe. */
 final class OutboxSql {
-  /** Ends the wait for a connection that has gone silent. */
-  private static final int NETWORK_TIMEOUT_MS = 60_000;
-
-  private final DataSource database;
+  private final OutboxConnections connections;
 
   /** Converts a JDBC object. */
   interface Reader<S, T> {
@@ -22,7 +20,7 @@ final class OutboxSql {
   }
 
   OutboxSql(DataSource database) {
-    this.database = database;
+    connections = new OutboxConnections(database);
   }
 
   <T> List<T> query(Reader<ResultSet, T> reader, String sql, Object... parameters)
@@ -39,6 +37,29 @@ final class OutboxSql {
           }
           return rows;
         });
+  }
+
+  /**
+   * As {@link #query}, for calls from the service's threads. It uses another thread, because some
+   * data sources give a thread the connection of its open transaction, which the query would end.
+   */
+  <T> List<T> queryForService(Reader<ResultSet, T> reader, String sql, Object... parameters)
+      throws SQLException {
+    FutureTask<List<T>> task = new FutureTask<>(() -> query(reader, sql, parameters));
+    Threads.daemon("muniment-outbox-query", task).start();
+
+    try {
+      return task.get();
+    } catch (InterruptedException e) {
+      task.cancel(true);
+      Thread.currentThread().interrupt();
+      throw new SQLException("interrupted while reading the outbox", e);
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof RuntimeException unchecked) {
+        throw unchecked;
+      }
+      throw e.getCause() instanceof SQLException failure ? failure : new SQLException(e.getCause());
+    }
   }
 
   /** Returns how many rows matched. */
@@ -60,20 +81,19 @@ final class OutboxSql {
         row ->
             new OutboxBacklog(
                 row.getLong(1), row.getLong(3), Duration.ofMillis(Math.max(row.getLong(2), 0)));
-    return query(reader, sql).get(0);
+    return queryForService(reader, sql).get(0);
   }
 
   private <T> T run(String sql, Object[] parameters, Reader<PreparedStatement, T> action)
       throws SQLException {
-    try (Connection connection = database.getConnection()) {
-      connection.setAutoCommit(true);
-      connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MS);
-      try (PreparedStatement statement = connection.prepareStatement(sql)) {
-        for (int i = 0; i < parameters.length; i++) {
-          statement.setObject(i + 1, parameters[i]);
-        }
-        return action.read(statement);
-      }
-    }
+    return connections.borrow(
+        connection -> {
+          try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            for (int i = 0; i < parameters.length; i++) {
+              statement.setObject(i + 1, parameters[i]);
+            }
+            return action.read(statement);
+          }
+        });
   }
 }

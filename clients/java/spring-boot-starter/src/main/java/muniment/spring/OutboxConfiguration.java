@@ -1,6 +1,7 @@
 package muniment.spring;
 
 import javax.sql.DataSource;
+import muniment.client.ClientBuilder;
 import muniment.client.OutboxDialect;
 import muniment.client.OutboxRelay;
 import org.springframework.beans.factory.ObjectProvider;
@@ -21,6 +22,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @ConditionalOnProperty(OutboxConfiguration.DIALECT)
 class OutboxConfiguration {
   static final String DIALECT = "muniment.outbox.dialect";
+  private static final String DAEMON = "muniment.outbox.daemon";
 
   @Bean
   @ConditionalOnMissingBean
@@ -41,8 +43,14 @@ class OutboxConfiguration {
   @ConditionalOnMissingBean
   @ConditionalOnProperty(name = "muniment.outbox.relay", matchIfMissing = true)
   OutboxRelay munimentRelay(DataSource database, Environment environment) {
-    return OutboxRelay.start(
-        database, MunimentAutoConfiguration.builder(environment), dialect(environment));
+    ClientBuilder builder = MunimentAutoConfiguration.builder(environment);
+    OutboxDialect dialect = dialect(environment);
+
+    // Not the default, because an application that is only a relay would exit at once.
+    boolean isDaemon = Binder.get(environment).bind(DAEMON, Boolean.class).orElse(false);
+    return isDaemon
+        ? OutboxRelay.startDaemon(database, builder, dialect)
+        : OutboxRelay.start(database, builder, dialect);
   }
 
   private static OutboxDialect dialect(Environment environment) {
