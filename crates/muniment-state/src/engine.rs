@@ -31,7 +31,7 @@ pub trait Table: Send + Sync {
     /// The current rows, which later ingestions do not affect.
     fn snapshot(&self) -> Box<dyn TableSnapshot>;
 
-    /// The length of its files.
+    /// The length of its files, which may lag behind. It never waits for the disk or for an ingestion.
     fn disk_bytes(&self) -> u64;
 }
 

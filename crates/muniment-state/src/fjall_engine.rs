@@ -1,10 +1,10 @@
 //! The production engine. fjall is used only through sorted ingestion, so it has no memtables and its journal
 //! stays empty.
 
+use std::io;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use std::{fs, io};
 
 use fjall::config::{BlockSizePolicy, PartitioningPolicy, PinningPolicy};
 use fjall::{
@@ -12,9 +12,12 @@ use fjall::{
 };
 use muniment_ledger::state::store::Visit;
 use muniment_store::disk::Disk;
+use parking_lot::RwLock;
 
 use crate::engine::{Engine, Table, TableSnapshot};
 use crate::fjall_checks;
+use crate::fjall_versions::Versions;
+use crate::sweeper::Sweeper;
 
 const CACHE_BYTES: u64 = 64 * 1024 * 1024;
 /// The top level of a table's index stays in memory. Larger blocks make it smaller.
@@ -30,12 +33,14 @@ const COMPACTION_POLL_INTERVAL: Duration = Duration::from_millis(20);
 pub struct Fjall;
 
 struct FjallTable {
+    _sweeper: Sweeper,
+    versions: Arc<Versions>,
     keyspace: Keyspace,
     database: Database,
 }
 
 struct FjallSnapshot {
-    snapshot: Snapshot,
+    snapshot: Arc<RwLock<Snapshot>>,
     keyspace: Keyspace,
 }
 
@@ -62,7 +67,10 @@ impl Engine for Fjall {
         };
         let keyspace = database.keyspace("objects", options).map_err(io_error)?;
         disk.sync_dir(&dir.join("keyspaces"))?;
-        Ok(Box::new(FjallTable { keyspace, database }))
+
+        let versions = Arc::new(Versions::new(database.clone(), keyspace.clone()));
+        let sweeper = Sweeper::start(Arc::clone(&versions))?;
+        Ok(Box::new(FjallTable { _sweeper: sweeper, versions, keyspace, database }))
     }
 
     fn read_threads(&self) -> usize {
@@ -91,7 +99,7 @@ impl FjallTable {
         for (key, value) in rows {
             ingestion.write(key, value)?;
         }
-        ingestion.finish()
+        self.versions.publish(|| ingestion.finish())
     }
 }
 
@@ -101,23 +109,22 @@ impl Table for FjallTable {
     }
 
     fn snapshot(&self) -> Box<dyn TableSnapshot> {
-        Box::new(FjallSnapshot { snapshot: self.database.snapshot(), keyspace: self.keyspace.clone() })
+        Box::new(FjallSnapshot { snapshot: self.versions.snapshot(), keyspace: self.keyspace.clone() })
     }
 
     fn disk_bytes(&self) -> u64 {
-        // fjall's own figure omits indexes, filters and the tables that only old snapshots read.
-        let tables = fs::read_dir(self.keyspace.path().join("tables")).into_iter().flatten();
-        tables.filter_map(|table| Some(table.ok()?.metadata().ok()?.len())).sum()
+        self.versions.disk_bytes()
     }
 }
 
 impl TableSnapshot for FjallSnapshot {
     fn get(&self, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
-        Ok(self.snapshot.get(&self.keyspace, key).map_err(io_error)?.map(|value| value.to_vec()))
+        Ok(self.snapshot.read().get(&self.keyspace, key).map_err(io_error)?.map(|value| value.to_vec()))
     }
 
     fn scan(&self, prefix: &[u8], visit: Visit<'_>) -> io::Result<()> {
-        for row in self.snapshot.prefix(&self.keyspace, prefix) {
+        let snapshot = self.snapshot.read();
+        for row in snapshot.prefix(&self.keyspace, prefix) {
             let (key, value) = row.into_inner().map_err(io_error)?;
             if !visit(&key, &value) {
                 break;

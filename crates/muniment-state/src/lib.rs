@@ -14,8 +14,10 @@ mod dumps;
 mod engine;
 mod fjall_checks;
 mod fjall_engine;
+mod fjall_versions;
 mod object_store;
 mod state_dir;
+mod sweeper;
 
 pub use dumps::{is_dump_due, with_dump};
 pub use engine::{Engine, Table, TableSnapshot};

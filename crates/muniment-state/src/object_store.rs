@@ -3,7 +3,7 @@
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::{fmt, io, thread};
 
@@ -45,8 +45,6 @@ pub(crate) struct ObjectStore {
     pub(crate) dumped_at: Mutex<Option<LogIndex>>,
     /// Held during an ingestion, and while a snapshot is matched with its position.
     writing: Mutex<()>,
-    /// As of the last ingestion. Asking the table could wait for one.
-    disk_bytes: AtomicU64,
     fault: OnceLock<StoreFault>,
     /// Whether a start may need the directory. Otherwise it is removed with the last view of the store.
     pub(crate) is_kept: AtomicBool,
@@ -69,7 +67,6 @@ impl ObjectStore {
             position: Mutex::default(),
             dumped_at: Mutex::default(),
             writing: Mutex::default(),
-            disk_bytes: AtomicU64::new(0),
             fault: OnceLock::new(),
             is_kept: AtomicBool::new(false),
         })
@@ -89,7 +86,7 @@ impl ObjectStore {
     }
 
     pub(crate) fn disk_bytes(&self) -> u64 {
-        self.disk_bytes.load(Ordering::Relaxed)
+        self.table.get().map_or(0, |table| table.disk_bytes())
     }
 
     /// Opens the table that an earlier run wrote, and returns its content. `None` if that is empty.
@@ -134,7 +131,6 @@ impl ObjectStore {
     }
 
     fn snapshot(&self, rows: Box<dyn TableSnapshot>, position: Position) -> Arc<dyn StoreSnapshot> {
-        self.disk_bytes.store(self.table.get().map_or(0, |table| table.disk_bytes()), Ordering::Relaxed);
         let store = self.this.upgrade().expect("a store is used through its `Arc`");
         Arc::new(Snapshot { rows, number: position.number, store })
     }

@@ -7,4 +7,5 @@ mod damage;
 #[expect(dead_code, reason = "shared with the ledger's tests")]
 mod fixture;
 mod member;
+mod space;
 mod starts;
