@@ -1,14 +1,32 @@
 //! The Rust tests, run by cargo-nextest. The profiles in `.config/nextest.toml` select them.
 
+use std::fs;
 use std::path::Path;
 
 use crate::dev_ledger::DevLedger;
+use crate::files;
 use crate::part::{self, Outcome};
 use crate::tools::{self, LONG_PACKAGES, QUICK_TARGETS};
 
 /// Compiles the programs and the tests.
-pub(crate) fn build(_: &Path) -> Outcome {
-    part::check(tools::cargo(&["build"]).args(QUICK_TARGETS))
+pub(crate) fn build(root: &Path) -> Outcome {
+    let built = part::succeed(tools::cargo(&["build"]).args(QUICK_TARGETS));
+    let checked = built.and_then(|()| tools::PROGRAMS.iter().try_for_each(|name| check_inputs(root, name)));
+
+    checked.map_or_else(|error| Outcome::broken(&error), |()| Outcome::PASSED)
+}
+
+/// Fails if a commit to a page would rebuild a program. Cargo lists a program's inputs beside it.
+fn check_inputs(root: &Path, program: &str) -> Result<(), String> {
+    let list = tools::built()?.join(program).with_extension("d");
+    let inputs = fs::read_to_string(&list).map_err(files::at(&list))?;
+    let inputs = inputs.replace(&*root.to_string_lossy(), "");
+
+    let is_page = |input: &str| Path::new(input).extension().is_some_and(|extension| extension == "md");
+    match inputs.split_whitespace().find(|input| is_page(input) || input.contains("/.git/")) {
+        Some(input) => Err(format!("a commit to a page would rebuild {program}, which depends on {input}")),
+        None => Ok(()),
+    }
 }
 
 /// Compiles the programs of the long groups.

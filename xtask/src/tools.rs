@@ -190,7 +190,7 @@ pub(crate) fn take_turn(name: impl AsRef<Path>) -> Result<File, String> {
 }
 
 /// Where cargo puts the programs of the dev profile: beside this one.
-fn built() -> Result<PathBuf, String> {
+pub(crate) fn built() -> Result<PathBuf, String> {
     let own = std::env::current_exe().map_err(|error| format!("where this program is: {error}"))?;
     own.parent().map(Path::to_path_buf).ok_or_else(|| "this program lies nowhere".to_owned())
 }
