@@ -270,6 +270,14 @@ spec:
             summary: The certificate with which {{ $labels.caller }} calls {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. After that its calls fail.
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentCallerCertificateExpiring.md
 
+        - alert: MunimentBindingExpiring
+          expr: muniment_binding_expiry_timestamp_seconds - time() < 30 * 86400
+          labels:
+            severity: ticket
+          annotations:
+            summary: The bound key or outside certificate of {{ $labels.caller }} expires in {{ $value | humanizeDuration }}. After that a service's writes cannot fail over, and an outside bureau cannot call.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentBindingExpiring.md
+
         # Most CAs reissue a list long before it expires; some issue one every hour that is valid for a day.
         - alert: MunimentRevocationListsExpiring
           expr: |-

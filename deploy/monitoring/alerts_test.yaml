@@ -244,6 +244,26 @@ tests:
         eval_time: 32m
         exp_samples: []
 
+  - name: a bound key raises a ticket 30 days ahead, until a new one is bound
+    interval: 1m
+    input_series:
+      - series: up{job="muniment", instance="hefei"}
+        values: 1x60
+      # 30 days and 10 minutes. It is replaced after half an hour.
+      - series: muniment_binding_expiry_timestamp_seconds{instance="hefei", caller="client/gateway"}
+        values: 2592600x30 31536000x30
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 5m
+        exp_samples: []
+      - expr: group by (alertname, severity, caller) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="MunimentBindingExpiring", severity="ticket", caller="client/gateway"}', value: 1}
+      - expr: ALERTS
+        eval_time: 32m
+        exp_samples: []
+
   - name: a member that is no target any more is down, too
     interval: 1m
     input_series:

@@ -59,6 +59,16 @@ impl PeerProbe {
         self.0.as_ref()?.peers.get(node)
     }
 
+    /// The members and invited nodes that have reported another heartbeat interval than this node's.
+    #[must_use]
+    pub fn with_other_timing(&self) -> Vec<NodeId> {
+        let Some(TransportOptions { me, peers, .. }) = &self.0 else { return Vec::new() };
+        let unknown_or_same = [0, peers.heartbeat_ms(*me)];
+
+        let present = peers.all().into_iter().filter(|(_, peer)| peer.standing != Standing::Removed);
+        present.map(|(id, _)| id).filter(|id| !unknown_or_same.contains(&peers.heartbeat_ms(*id))).collect()
+    }
+
     /// Whether this node is invited but not yet a member. Members know its CA only after the last approval.
     fn is_newcomer(&self) -> bool {
         let own = self.0.as_ref().and_then(|options| options.peers.get(options.me));

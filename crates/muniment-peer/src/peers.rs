@@ -48,6 +48,7 @@ pub struct Peers {
 struct Table {
     listed: BTreeMap<NodeId, Peer>,
     advertised: BTreeMap<NodeId, Advertised>,
+    heartbeats_ms: BTreeMap<NodeId, u32>,
 }
 
 impl Peers {
@@ -96,6 +97,18 @@ impl Peers {
     #[must_use]
     pub fn advertised_by(&self, id: NodeId) -> Advertised {
         self.table.read().advertised.get(&id).cloned().unwrap_or_default()
+    }
+
+    /// Stores the interval of a node's heartbeats, which follows from its setting `network`.
+    pub fn set_heartbeat_ms(&self, id: NodeId, heartbeat_ms: u32) {
+        if self.heartbeat_ms(id) != heartbeat_ms {
+            self.table.write().heartbeats_ms.insert(id, heartbeat_ms);
+        }
+    }
+
+    /// 0 if the node has not reported it.
+    pub(crate) fn heartbeat_ms(&self, id: NodeId) -> u32 {
+        self.table.read().heartbeats_ms.get(&id).copied().unwrap_or_default()
     }
 
     pub(crate) fn set_roster(&self, roster: &Roster) {

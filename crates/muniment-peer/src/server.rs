@@ -236,6 +236,7 @@ impl Handler {
         }
         let (peer, client) = (route.from_peer_address.clone(), route.from_client_address.clone());
         self.peers.advertise(from, Advertised { peer, client });
+        self.peers.set_heartbeat_ms(from, route.from_heartbeat_ms);
         Ok(from)
     }
 

@@ -167,6 +167,7 @@ impl GrpcTransport {
             to_node_id: to.0,
             from_peer_address: peer,
             from_client_address: client,
+            from_heartbeat_ms: peers.heartbeat_ms(*me),
         }
     }
 }

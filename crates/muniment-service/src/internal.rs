@@ -58,6 +58,8 @@ async fn metrics(State(internal): State<Internal>) -> Response {
     service.metrics.log_lines_dropped((internal.log_lines_dropped)());
     service.metrics.revocations(&service.restart.trust);
     service.metrics.callers(service.access.expiries());
+    service.metrics.identity(&service.ledger_id.to_string(), service.node.node_id());
+    service.metrics.other_timings(&service.restart.introductions.with_other_timing());
     let indexed = (service.index.size().0, service.index.indexed());
     service.metrics.ledger.observe_leaves(&service.index.present_counts(), Service::now());
     if let Ok(view) = service.node.view() {

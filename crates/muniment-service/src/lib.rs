@@ -17,6 +17,7 @@
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
 
 mod admit;
+mod bindings;
 mod caller;
 mod caller_expiry;
 mod cluster_service;

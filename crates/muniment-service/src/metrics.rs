@@ -1,10 +1,12 @@
 //! The service's metrics, named `muniment_*` or `grpc_server_*`, with base units and bounded labels.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use muniment_copies::Following;
-use muniment_core::BureauNumber;
+use muniment_core::{BureauNumber, NodeId, UnixMillis};
+use muniment_ledger::state::period::Period;
 use muniment_peer::tls::{Closed, Trust};
 use muniment_raft::{FeedServer, NodeState, Status};
 use prometheus_client::encoding::EncodeLabelSet;
@@ -60,6 +62,12 @@ struct CallerLabel {
     caller: String,
 }
 
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct IdentityLabels {
+    ledger_id: String,
+    node_id: u64,
+}
+
 /// The metrics of one server. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Metrics {
@@ -102,6 +110,10 @@ pub(crate) struct Metrics {
     certificate_expiry: Family<PortLabel, Gauge>,
     certificate_refused: Family<PortLabel, Gauge>,
     caller_expiry: Family<CallerLabel, Gauge>,
+    binding_start: Family<CallerLabel, Gauge>,
+    binding_expiry: Family<CallerLabel, Gauge>,
+    identity: Family<IdentityLabels, Gauge>,
+    other_timing: Family<NodeLabel, Gauge>,
     revocations_expiry: Gauge,
     revocations_issued: Gauge,
     revocations_refused: Gauge,
@@ -155,6 +167,10 @@ impl Metrics {
             certificate_expiry: Family::default(),
             certificate_refused: Family::default(),
             caller_expiry: Family::default(),
+            binding_start: Family::default(),
+            binding_expiry: Family::default(),
+            identity: Family::default(),
+            other_timing: Family::default(),
             revocations_expiry: Gauge::default(),
             revocations_issued: Gauge::default(),
             revocations_refused: Gauge::default(),
@@ -273,6 +289,21 @@ impl Metrics {
         let help =
             "Unix time at which a backup from this member last completed; 0 if none has since it started";
         registry.register_with_unit("muniment_backup_timestamp", help, Unit::Seconds, self.backed_up.clone());
+
+        let help = "Always 1. The labels say which member this is";
+        registry.register("muniment_member", help, self.identity.clone());
+        let help =
+            "1 for each node whose setting `network` differs from this member's; absent for the others";
+        registry.register("muniment_peer_network_differs", help, self.other_timing.clone());
+
+        let help =
+            "Unix time at which a bound key of this bureau, or an outside bureau's certificate, expires";
+        let name = "muniment_binding_expiry_timestamp";
+        registry.register_with_unit(name, help, Unit::Seconds, self.binding_expiry.clone());
+        let help = "Unix time from which that key or certificate is valid";
+        let name = "muniment_binding_start_timestamp";
+        registry.register_with_unit(name, help, Unit::Seconds, self.binding_start.clone());
+
         let gauges = [
             (
                 "muniment_clock_unsynced",
@@ -352,6 +383,35 @@ impl Metrics {
         self.caller_expiry.clear();
         for (caller, expires_at) in expiries {
             self.caller_expiry.get_or_create(&CallerLabel { caller }).set(expires_at);
+        }
+    }
+
+    /// Records the validity of each caller's bound key or outside certificate.
+    pub(crate) fn bindings(&self, validities: BTreeMap<String, Period>) {
+        let seconds = |time: UnixMillis| i64::try_from(time.0 / 1_000).unwrap_or(i64::MAX);
+
+        let _registry = self.registry.lock();
+        self.binding_start.clear();
+        self.binding_expiry.clear();
+
+        for (caller, valid) in validities {
+            let label = CallerLabel { caller };
+            self.binding_start.get_or_create(&label).set(seconds(valid.from));
+            self.binding_expiry.get_or_create(&label).set(seconds(valid.until));
+        }
+    }
+
+    pub(crate) fn identity(&self, ledger_id: &str, node: NodeId) {
+        let labels = IdentityLabels { ledger_id: ledger_id.to_owned(), node_id: node.0 };
+        self.identity.get_or_create(&labels).set(1);
+    }
+
+    pub(crate) fn other_timings(&self, nodes: &[NodeId]) {
+        let _registry = self.registry.lock();
+        self.other_timing.clear();
+
+        for node in nodes {
+            self.other_timing.get_or_create(&NodeLabel { node_id: node.0 }).set(1);
         }
     }
 
@@ -456,6 +516,11 @@ or `peer`. `deploy/monitoring` has alerts and a dashboard for them; each alert h
         metrics.rate_limited(BureauNumber(1));
         metrics.ledger.list_alarm(muniment_raft::AlarmCode::SlowFlush);
         metrics.callers(vec![("client/service".to_owned(), 0)]);
+        metrics.bindings(
+            [("outside/9".to_owned(), Period { from: UnixMillis(0), until: UnixMillis(1) })].into(),
+        );
+        metrics.identity("0", NodeId(1));
+        metrics.other_timings(&[NodeId(2)]);
         metrics.peer_silence.get_or_create(&NodeLabel { node_id: 1 }).set(0);
         for family in [&metrics.connections_closed, &metrics.peer_connections_closed] {
             family.get_or_create(&ReasonLabel { reason: "age" }).inc();

@@ -153,12 +153,15 @@ impl Server {
             ready.send_replace(all_pass(&readiness(sample, &limits, &tls.credentials, is_draining)));
             watched_index.check_stuck();
         };
-        let tasks = vec![
+        let mut tasks = vec![
             spawn(&node, "following seals", follow_checkpoints(node.clone(), sealed, stopping_seen.clone())),
             spawn(&node, "watching the status", status_cache.run(node.clone(), stopping_seen, on_sample)),
             spawn(&node, "reporting health", report_health(reporter, ready_seen)),
             spawn(&node, "logging writes", service.write_log.clone().run()),
         ];
+        if node.member().is_ok() {
+            tasks.push(spawn(&node, "following bound keys", crate::bindings::follow(Arc::clone(&service))));
+        }
         Ok(RunningServer {
             public_address,
             internal_address,

@@ -6,8 +6,14 @@ use std::time::Duration;
 use muniment_client::Client;
 use muniment_client::contexts::user_dir;
 pub(crate) use muniment_client::contexts::{Context, ContextAuthority, Contexts, resolve};
+use muniment_core::UnixMillis;
+use muniment_io::{console, now, utc};
 
+use crate::certificate::Certificate;
 use crate::cli::Connection;
+
+/// How long before an outside certificate expires every command says so.
+const OUTSIDE_WARNING: Duration = Duration::from_hours(30 * 24);
 
 pub(crate) fn file(connection: &Connection) -> anyhow::Result<PathBuf> {
     let default = || user_dir("XDG_CONFIG_HOME", ".config").map(|dir| dir.join("muniment/contexts.toml"));
@@ -24,7 +30,26 @@ pub(crate) fn client(connection: &Connection) -> anyhow::Result<(Client, PathBuf
     let file = file(connection)?;
     let contexts = Contexts::read(&file)?;
     let (name, context) = contexts.chosen(connection.context.as_deref(), &file)?;
+
+    warn_of_expiry(&resolve(&file, &context.certificate))?;
     open(connection, &file, &name, context)
+}
+
+/// An outside bureau has no member that would alert it, and its renewal needs a majority's approval.
+fn warn_of_expiry(file: &Path) -> anyhow::Result<()> {
+    let Ok(Certificate { outside: Some(_), valid, .. }) = Certificate::read(file) else { return Ok(()) };
+
+    let left = Duration::from_millis(valid.to_ms.saturating_sub(now().0));
+    if !left.is_zero() && left < OUTSIDE_WARNING {
+        console::note(format_args!(
+            "muniment: {} expires at {}: run `muniment outside request`, and have a majority admit the new \
+             certificate",
+            file.display(),
+            utc(UnixMillis(valid.to_ms))
+        ))?;
+    }
+
+    Ok(())
 }
 
 /// The certificate file of the context that `client` uses.

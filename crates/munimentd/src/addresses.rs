@@ -30,6 +30,7 @@ pub(crate) fn peers(config: &Config, roster: &Roster) -> Peers {
         }
     }
     peers.advertise(config.node, config.advertised.clone());
+    peers.set_heartbeat_ms(config.node, config.timings.heartbeat.as_millis().try_into().unwrap_or(u32::MAX));
     peers
 }
 

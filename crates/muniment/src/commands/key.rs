@@ -7,6 +7,7 @@ use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
+use muniment_core::identifier::Identifier;
 use muniment_core::keys::SigningKey;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{CertificateBound, CertificateRevoked, Record, Time};
@@ -213,16 +214,26 @@ fn binding(client: &Client, certificate: &Certificate, key: &SigningKey) -> anyh
         fingerprint: fingerprint.to_vec(),
         admission_key: key.public_key().to_bytes().to_vec(),
         valid: Some(certificate.valid),
+        system: system(certificate),
         bureau: bureau.0,
         possession: possession::prove(key, &client.trust().ledger_id, bureau, &fingerprint).to_vec(),
         ..CertificateBound::default()
     })
 }
 
-/// Appends a binding, unless the ledger already has an identical one. Returns its leaf.
+/// A service's name, by which its member sees that a binding replaces an earlier one. An administrator's name
+/// may be a person's, and so stays out of the ledger.
+fn system(certificate: &Certificate) -> String {
+    let system = format!("system:{}", certificate.name);
+    let is_recorded = certificate.role == "client" && Identifier::parse(&system).is_ok();
+
+    if is_recorded { system } else { String::new() }
+}
+
+/// Appends a binding, unless the ledger already binds that key to that certificate. Returns its leaf.
 async fn bind(client: &Client, body: CertificateBound) -> anyhow::Result<LeafIndex> {
-    let (submitter, body) = (Some(body.bureau), Body::CertificateBound(body));
-    let refusal = match append(client, body.clone()).await {
+    let submitter = Some(body.bureau);
+    let refusal = match append(client, Body::CertificateBound(body.clone())).await {
         Err(error) if is_refused(&error) => error,
         appended => return appended,
     };
@@ -230,7 +241,10 @@ async fn bind(client: &Client, body: CertificateBound) -> anyhow::Result<LeafInd
     let filter = Some(RecordFilter { submitter, kinds, ..RecordFilter::default() });
     let mut bindings = std::pin::pin!(client.list(ListOptions { filter, ..ListOptions::default() }));
     while let Some(earlier) = bindings.try_next().await? {
-        if earlier.record.is_some_and(|record| record.body.as_ref() == Some(&body)) {
+        if let Some(Body::CertificateBound(bound)) = earlier.record.and_then(|record| record.body)
+            && bound.fingerprint == body.fingerprint
+            && bound.admission_key == body.admission_key
+        {
             return Ok(earlier.leaf);
         }
     }

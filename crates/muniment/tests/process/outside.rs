@@ -180,6 +180,32 @@ fn an_auditor_works_once_a_majority_admits_it_and_with_any_member_down() {
 }
 
 #[test]
+fn the_holder_and_the_members_are_warned_before_a_certificate_expires() {
+    const EXPIRY: &str = "muniment_binding_expiry_timestamp_seconds{caller=\"outside/100\"}";
+    let bureaus = Bureaus::bootstrap(&FOUNDERS, "");
+    approve(&bureaus, &propose(&bureaus, block("register")));
+
+    let admit = |request: &str, prefix: &str| {
+        let fingerprint = field(&run(&bureaus, request).expect_code(0), "fingerprint");
+        approve(&bureaus, &propose_admission(&bureaus, prefix, &fingerprint));
+        wait_served(&bureaus, "hefei", prefix);
+    };
+
+    admit(&block("request").replace("1095", "20"), "outside");
+    assert!(run(&bureaus, READ).expect_code(0).stderr.contains("outside.pem expires at"));
+    bureaus.wait_page("wuhu", "/metrics", EXPIRY);
+    let report = bureaus.run("wuhu", "munimentd doctor wuhu").stdout;
+    assert!(report.contains("the outside certificate of bureau 100 expires in "), "{report}");
+
+    let first = bureaus.metric("wuhu", EXPIRY);
+    admit(block("renew"), "renewed");
+    wait_until("the renewal replaces it", || bureaus.metric("wuhu", EXPIRY) > first);
+    assert!(
+        !run(&bureaus, &format!("{}\n{READ}", block("switch"))).expect_code(0).stderr.contains("expires")
+    );
+}
+
+#[test]
 fn a_majority_renews_and_revokes_at_members_and_replicas() {
     let (mut bureaus, fingerprint) = requested("");
     let admitted = propose_admission(&bureaus, "outside", &fingerprint);
