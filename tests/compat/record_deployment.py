@@ -45,7 +45,13 @@ def write_directories(cluster: Cluster) -> None:
     cluster.muniment(JOINED, "tag", "keys", own / "tag-keys", "--from=2025")
     mapping = (cluster.home / "lookups.toml").read_text().replace('"csv"', '"json-lines"')
     (cluster.home / "persons.toml").write_text(mapping.replace("org:example", f"bureau:{JOINED}"))
+
+    # A first deployment must not leave the member's data behind.
+    cluster.stop(JOINED)
+    moved = (own / "data").rename(cluster.home / "moved")
     deploy(cluster, f"ledger/{JOINED}", SYSTEMD)
+    moved.rename(own / "data")
+    cluster.start_all()
 
     with (own / "console/console.toml").open("a") as settings:
         settings.writelines(f'"{subject}" = {json.dumps(roles)}\n' for subject, roles in STAFF.items())

@@ -219,7 +219,7 @@ without_root() {
 deploys() {
   cut_power && rm -rf "$disk"/{etc,var/lib}/muniment "$disk"/etc/systemd/system/* "${disk:?}$home" && mkdir "$disk$home" &&
     cp "$root"/tests/{kubernetes/authority.py,evidence/authority.sh} "$disk$home" && start_server || return 1
-  echo 'CODE=hefei PEER=127.0.0.1:7444 CLIENT=127.0.0.1:7443 INTERNAL=127.0.0.1:7445 FIRST= PLACE=/srv/vault TSA_URL=http://127.0.0.1:3161/' \
+  echo 'CODE=hefei PEER=127.0.0.1:7444 CLIENT=127.0.0.1:7443 INTERNAL=127.0.0.1:7445 PLACE=/srv/vault TSA_URL=http://127.0.0.1:3161/' \
     >"$disk$home/member.env"
   server bash -euc 'cd; sh authority.sh authority; cp authority/ca.pem tsa.pem
     systemd-run python3 "$HOME/authority.py" 127.0.0.1 3161 "$HOME/authority/tsa.cnf"' && typed setup.md new &&
@@ -260,6 +260,30 @@ jobs_run() {
 }
 # As after a restore on a machine where the job's user has another number.
 takes_over_repository() { server chown --recursive root /srv/vault/ledger && server systemctl start muniment-backup; }
+# The mount stands in for NFS with root_squash: one file cannot be given away.
+survives_failed_chown() {
+  server bash -euc 'touch /srv/vault/ledger/fixed; mount --bind --read-only /etc/hostname /srv/vault/ledger/fixed
+    trap "umount /srv/vault/ledger/fixed" EXIT; systemctl start muniment-backup'
+}
+notices_lost_repository() {
+  server rm --recursive /srv/vault/ledger && ! server systemctl start muniment-backup && ! server test -e /srv/vault/ledger &&
+    server bash -euc 'cd; munimentd setup save hefei --create; systemctl start muniment-backup'
+}
+# As if the member had run in the bureau's directory, as root.
+takes_over_data() {
+  server bash -euc 'cd; systemctl stop muniment; rm --recursive hefei/data
+    cp --recursive /var/lib/muniment/data hefei/; rm --recursive /var/lib/muniment' &&
+    typed setup.md move && server sh "$home/hefei/deploy/generated/install.sh" muniment && ready &&
+    server muniment --config "$home/hefei/contexts.toml" record get 0
+}
+# A lone member is never restored, so this shows only that its user can read the backup.
+reads_restored_backup() {
+  echo BACKUP=restored >>"$disk$home/member.env"
+  server bash -euc 'cd; systemctl stop muniment; mv /var/lib/muniment/data old
+    restic --repo /srv/vault/ledger --password-file hefei/restic/ledger.password restore latest --target restored' || return 1
+  ! typed recovery.md restore-server 2>"$work/refusal" && grep 'only member' "$work/refusal" &&
+    server runuser --user muniment -- munimentd backup verify /var/lib/muniment/backup --trust /etc/muniment/trust.json
+}
 keeps_other_node() {
   server bash -euc 'cd; cp --archive hefei/deploy/generated other; sed --in-place "s/^node = 1/node = 5/" other/etc/muniment/munimentd.toml' &&
     ! server sh "$home/other/install.sh" && server grep '^node = 1' /etc/muniment/munimentd.toml
@@ -311,7 +335,11 @@ else
 fi
 check "  the jobs stamp and back up, and the doctor finds no problem" jobs_run
 check "  the backup takes over a repository of another user" takes_over_repository
+check "  and runs even if it cannot" survives_failed_chown
+check "  it fails on a lost repository, until setup creates one" notices_lost_repository
+check "  the unit takes over the data of a member that ran by hand" takes_over_data
 check "  another node does not replace this one unasked" keeps_other_node
 check "  an edit in /etc is not overwritten" keeps_edit
+check "  the member's user can read a backup that restic restored" reads_restored_backup
 echo "systemd: $passed passed, $failed failed$skipped"
 [ "$failed" = 0 ]

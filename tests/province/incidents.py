@@ -141,7 +141,16 @@ class Incidents:
         ledger, bureau = self.ledger, self.random.choice(self.ledger.bureaus)
         machine, vault, backup = ledger.machine(bureau), ledger.home / f"vault-{bureau}", ledger.home / "backup"
         ledger.munimentd("setup", "issue", machine, "--backup")
-        ledger.munimentd("setup", "deploy", machine, "--to=systemd", f"--backups={vault}")
+        # The members run in their bureaus' directories, so only a copy without the data can be deployed.
+        office = ledger.home / "office-copy"
+        shutil.copytree(machine, office, ignore=shutil.ignore_patterns("data", "state"))
+        config = office / "munimentd.toml"
+        config.write_text(config.read_text().replace(str(machine), str(office)))
+        ledger.munimentd("setup", "deploy", office, "--to=systemd", f"--backups={vault}")
+        shutil.copy(office / "deploy.toml", machine)
+        shutil.copytree(office / "restic", machine / "restic", dirs_exist_ok=True)
+        shutil.rmtree(office)
+
         ledger.munimentd("setup", "save", machine)
         password = shutil.copy(machine / "restic/keys.password", ledger.home / "offices" / bureau)
         ledger.munimentd("backup", "create", backup, f"--config={machine}/backup/munimentd.toml")

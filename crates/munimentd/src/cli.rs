@@ -24,7 +24,7 @@ pub(crate) struct Cli {
 pub(crate) enum Command {
     /// Set up a member: certificates, keys, configuration, contexts and deployment.
     #[command(after_help = r"Examples:
-  munimentd setup finish hefei --founding founding --first
+  munimentd setup finish hefei --founding founding
   munimentd setup issue hefei --client gateway")]
     Setup {
         #[command(subcommand)]

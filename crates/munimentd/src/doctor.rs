@@ -2,9 +2,10 @@
 
 mod directory;
 mod member;
+mod repositories;
 
 use std::net::{Ipv4Addr, SocketAddr};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Args;
@@ -15,7 +16,7 @@ use crate::cli::ConfigArguments;
 use crate::config::Layers;
 use crate::files::Files;
 use crate::output::{Outcome, Output};
-use crate::{describe, setup};
+use crate::{describe, founding, setup};
 use member::Pages;
 
 const DAY: i64 = 86_400;
@@ -92,7 +93,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     if address.ip().is_unspecified() {
         address.set_ip(Ipv4Addr::LOCALHOST.into());
     }
-    let pages = member::check(address, now, &mut checks);
+    let pages = member::check(address, identity(&layers).as_deref(), now, &mut checks);
     let json = json!({"problems": checks.problems(), "checks": checks.0});
     if let Some(file) = &arguments.bundle {
         setup::write(
@@ -102,6 +103,14 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     }
     arguments.output.print(Outcome { text: checks.text(), json })?;
     Ok(if checks.problems() == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// The labels of the configured member's metric `muniment_member`.
+fn identity(layers: &Layers) -> Option<String> {
+    let roster = founding::read(Path::new(layers.require("founding").ok()?)).ok()?;
+    let node: u64 = layers.parse("node").ok()?;
+
+    Some(format!("ledger_id=\"{}\",node_id=\"{node}\"", roster.founding().ledger_id()))
 }
 
 fn check_configuration(given: &ConfigArguments, checks: &mut Checks) {

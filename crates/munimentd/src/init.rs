@@ -14,7 +14,7 @@ use muniment_store::{DataDir, FileDisk, Identity, SideFile, clear_unused, raft_l
 use crate::access;
 use crate::config::Config;
 use crate::files::{self, Files};
-use crate::founding;
+use crate::{founding, used_keys};
 
 /// A node with this file in its data directory bootstraps the ledger.
 const FIRST: &str = "FIRST";
@@ -63,7 +63,10 @@ pub(crate) fn run(config: &Config, arguments: InitArguments) -> anyhow::Result<O
     if let (Some(found), true) = (&found, arguments.first)
         && *found == identity(&roster, config, found.incarnation)?
     {
-        return mark_first_later(&disk, &config.data).map(Some);
+        return mark_first_later(&disk, config).map(Some);
+    }
+    if arguments.first {
+        used_keys::ensure_unused(&config.keys)?;
     }
     let mut message = None;
     if let Some(found) = found {
@@ -105,13 +108,16 @@ pub(crate) fn new_incarnation() -> anyhow::Result<u64> {
 }
 
 /// `--first` for a directory that is initialised already.
-fn mark_first_later(disk: &Arc<dyn Disk>, data: &Path) -> anyhow::Result<String> {
+fn mark_first_later(disk: &Arc<dyn Disk>, config: &Config) -> anyhow::Result<String> {
+    let data = &config.data;
     let has_voted = raft_log::has_vote(disk, &data.join("raft"));
     if has_voted.context("cannot tell whether this member has voted; if it has run before, omit `--first`")?
         || data.join(SideFile::Vote.name()).exists()
     {
         bail!("the ledger is already bootstrapped, and this member has taken part in it; omit `--first`");
     }
+    used_keys::ensure_unused(&config.keys)?;
+
     mark_first(data)?;
     let message = "this member will bootstrap the ledger once it runs and reaches all other members, unless one of \
              them already has";

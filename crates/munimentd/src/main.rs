@@ -27,6 +27,7 @@ mod secrets;
 mod serve;
 mod setup;
 mod shell;
+mod used_keys;
 
 use std::io::{self, Write as _};
 use std::process::ExitCode;
@@ -70,6 +71,10 @@ fn run(command: Command) -> anyhow::Result<ExitCode> {
         }
         Command::Init { given, arguments, output } => {
             let config = given.config()?;
+            if arguments.first {
+                used_keys::ensure_undeployed(&config.keys)?;
+            }
+
             let message = init::run(&config, arguments)?.unwrap_or_default();
             output.print(Outcome::with_message(message, json!({ "data": config.data.to_string_lossy() })))
         }

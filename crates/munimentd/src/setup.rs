@@ -1,6 +1,7 @@
 //! `munimentd setup`: everything that a bureau needs, in one directory.
 
 pub(crate) mod authority;
+mod bound_keys;
 pub(crate) mod contexts;
 mod copy_config;
 pub(crate) mod deploy;
@@ -10,7 +11,7 @@ pub(crate) mod member_config;
 mod predecessor;
 pub(crate) mod requests;
 pub(crate) mod restic;
-mod revoke;
+pub(crate) mod revoke;
 
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -74,7 +75,7 @@ pub(crate) enum Command {
     ///
     /// Until the member has run, repeat it to use a corrected founding file. An existing configuration is
     /// then replaced.
-    #[command(after_help = "Example:\n  munimentd setup finish hefei --founding founding --first")]
+    #[command(after_help = "Example:\n  munimentd setup finish hefei --founding founding")]
     Finish(FinishArguments),
     /// Write the deployment into DIR/deploy: a Kustomize overlay with its Secrets, or systemd units.
     ///
@@ -86,13 +87,9 @@ pub(crate) enum Command {
     Deploy(Box<deploy::Arguments>),
     /// Back up the directory's keys and settings with restic, to the repository that `setup deploy` was
     /// given.
-    Save {
-        /// The directory that `setup new` created.
-        dir: PathBuf,
-        /// Also delete the earlier generations. Use this after `muniment tag destroy`.
-        #[arg(long)]
-        forget_earlier: bool,
-    },
+    ///
+    /// The first run creates that repository, and the one for the ledger's nightly backups.
+    Save(restic::SaveArguments),
     /// Renew all certificates in the directory, each with a new key.
     ///
     /// A running member loads its new certificate by itself. Every certificate is also kept in issued/,
@@ -143,7 +140,8 @@ pub(crate) struct FinishArguments {
     /// `muniment member invite`.
     #[arg(long, visible_alias = "invitation", value_name = "FILE")]
     founding: PathBuf,
-    /// Bootstrap the ledger from this member. Exactly one bureau uses this.
+    /// Bootstrap the ledger from this member, if it is to run in DIR and never be deployed. Exactly one bureau
+    /// uses this.
     #[arg(long)]
     first: bool,
     /// Address for /livez, /readyz and /metrics.
@@ -163,7 +161,7 @@ pub(crate) fn run(command: &Command) -> anyhow::Result<Outcome> {
             return new(dir, bureau, from.as_deref().map(open).transpose()?.as_ref(), ca.as_deref());
         }
         Command::Deploy(arguments) => deploy::run(arguments)?,
-        Command::Save { dir, forget_earlier } => restic::save(dir, *forget_earlier)?,
+        Command::Save(arguments) => restic::save(arguments)?,
         Command::Finish(arguments) => return finish(arguments),
         Command::Revoke { dir, certificates, days } => revoke::run(dir, certificates, *days)?,
         Command::Issue { dir, replica: Some(address), days, .. } => {
@@ -268,8 +266,7 @@ fn finish(arguments: &FinishArguments) -> anyhow::Result<Outcome> {
     let is_kept = |name: &str, text: &[u8]| fs::read(dir.join(name)).is_ok_and(|found| found == text);
     ensure!(
         !is_kept(TRUST_FILE, trust.as_bytes()) || !is_kept("founding", &text),
-        "{} is already set up for this ledger. If its data directory is gone, run `munimentd init`; add `--first` \
-         only to bootstrap a ledger that has never run",
+        "{} is already set up for this ledger. If its data directory is gone, run `munimentd init`",
         dir.display()
     );
     let is_other_member = |node: &&Founder| {
@@ -326,7 +323,8 @@ fn after_finish(arguments: &FinishArguments, ledger_id: LedgerId, config: &Path)
     };
     format!(
         "ledger ID {ledger_id}{network}\nCompare the ID with the other bureaus over a separate channel. Then run:\n  \
-         munimentd serve --config {config}"
+         munimentd setup deploy {} --to systemd    # or --to kubernetes",
+        arguments.dir.display()
     )
 }
 

@@ -66,7 +66,9 @@ pub(super) async fn run(
 ) -> anyhow::Result<Exit> {
     let own = Certificate::read(&contexts::certificate(connection)?)?;
     match command {
-        CertificateCommand::Revoke(arguments) => revoke::run(client, &own, &arguments).await,
+        CertificateCommand::Revoke(arguments) => {
+            revoke::run(client, &own, &contexts::file(connection)?, &arguments).await
+        }
         CertificateCommand::Writes(arguments) => writes::run(client, &own, &arguments).await,
     }
 }

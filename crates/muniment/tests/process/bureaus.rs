@@ -37,6 +37,11 @@ pub(crate) fn block(page: &'static str, label: &str) -> &'static str {
     page.split_once(&format!("```sh {label}\n")).unwrap().1.split_once("\n```").unwrap().0
 }
 
+/// The guide's `setup finish`, for members that run in their bureaus' directories. Hefei's bootstraps the ledger.
+pub(crate) fn finish_in_place() -> String {
+    format!("{} $FIRST", block(SETUP, "finish"))
+}
+
 pub(crate) fn official_code(code: &str) -> String {
     format!("gov:{code}-data-bureau")
 }
@@ -110,7 +115,7 @@ impl Bureaus {
         let command = setup("founding").split_once('\\').unwrap().0.to_owned();
         bureaus.run(codes[0], &format!("{command} {options} {}", files.join(" "))).expect_code(0);
         for code in codes {
-            bureaus.run(code, block(SETUP, "finish")).expect_code(0);
+            bureaus.run(code, &finish_in_place()).expect_code(0);
             bureaus.start(code);
         }
         bureaus.wait_healthy(codes[0], codes);

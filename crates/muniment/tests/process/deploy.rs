@@ -1,13 +1,16 @@
 //! `munimentd setup deploy`, `setup save` and `doctor`, as `docs/operate/setup.md` has them.
 //! `tests/kubernetes` runs the results.
 
+mod doctor;
 mod lost_machine;
+mod repositories;
+mod used_keys;
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-use crate::bureaus::{Bureaus, RECOVERY, SETUP, block};
+use crate::bureaus::{Bureaus, RECOVERY, SETUP, block, finish_in_place};
 use crate::ledger::json;
 use crate::muniment::Ended;
 
@@ -33,9 +36,28 @@ fn finished() -> Bureaus {
     let bureaus = Bureaus::new();
     run(&bureaus, block(SETUP, "new")).expect_code(0);
     found(&bureaus);
-    run(&bureaus, block(SETUP, "finish")).expect_code(0);
+    run(&bureaus, &finish_in_place()).expect_code(0);
     run(&bureaus, "muniment mapping show kubernetes-audit >audit.toml").expect_code(0);
     bureaus
+}
+
+/// Deploys Hefei's running member for the first time, and returns the output. These tests have no systemd, so its
+/// data then goes back to where it was.
+fn deploy_running(bureaus: &mut Bureaus, command: &str) -> String {
+    bureaus.stop("hefei");
+    let output = run(bureaus, &format!("mv hefei/data moved\n{command}\nmv moved hefei/data")).expect_code(0);
+
+    bureaus.start("hefei");
+    bureaus.wait_page("hefei", "/readyz", "200 OK");
+    output.stdout
+}
+
+/// The subjects of the problems that the doctor finds.
+fn problems(bureaus: &Bureaus) -> Vec<String> {
+    let report = json(&run(bureaus, "munimentd doctor hefei -o json"));
+    let problems = report["checks"].as_array().unwrap().iter().filter(|check| check["remedy"].is_string());
+
+    problems.map(|check| check["subject"].as_str().unwrap().to_owned()).collect()
 }
 
 fn contents(dir: &Path) -> BTreeMap<String, Vec<u8>> {
@@ -213,6 +235,8 @@ fn a_wrong_option_is_named_and_not_remembered() {
         ("--to systemd --console http://console.example", "must be https://HOST"),
         ("--to systemd --console https://console.example", "needs --console-issuer"),
         ("--to kubernetes --image a:1 --console https://console.example", "needs --proxy-image"),
+        ("--to systemd --restic-options s3.bucket-lookup=dns", "as on restic's command line"),
+        ("--to systemd --backups-ca founding", "--backups-ca founding"),
         ("--to systemd --bridge absent.toml", "cannot read absent.toml"),
     ] {
         assert_has(
@@ -240,15 +264,15 @@ fn a_bureaus_own_ca_signs_requests_and_the_doctor_finds_nothing() {
     assert_has(&without_extensions.stderr, "lacks the requested name");
     let sign = format!("COPY='-copy_extensions copy'; {SIGN}");
     run(&bureaus, &format!("{sign}\n{}", block(SETUP, "finish"))).expect_code(0);
-    bureaus.start("hefei");
-    bureaus.write("hefei");
 
     let lacking = run(&bureaus, &format!("{AGAIN} --to systemd --watcher --replica")).expect_code(1);
     assert_has(&lacking.stderr, "requests/clients.watcher.csr");
-    assert_has(
-        &run(&bureaus, &format!("{sign}\n{AGAIN}")).expect_code(0).stdout,
-        "Stop that member for good",
-    );
+    run(&bureaus, "munimentd init --first --config hefei/munimentd.toml").expect_code(0);
+    bureaus.start("hefei");
+    bureaus.write("hefei");
+
+    deploy_running(&mut bureaus, &format!("{sign}\n{AGAIN}"));
+    assert_has(&run(&bureaus, AGAIN).expect_code(0).stdout, "Stop that member for good");
     run(&bureaus, "openssl verify -CAfile root.pem hefei/deploy/generated/etc/muniment-watcher/tls.crt")
         .expect_code(0);
     assert!(contents(&bureaus.at("hefei/requests")).is_empty());
@@ -262,7 +286,6 @@ fn a_bureaus_own_ca_signs_requests_and_the_doctor_finds_nothing() {
     assert_has(&bundle, "muniment_tree_size 1");
     assert!(!bundle.contains("PRIVATE KEY") && !bundle.contains("dataset:c"), "{bundle}");
     bureaus.stop("hefei");
-    let report = json(&run(&bureaus, "rm hefei/stream.key; munimentd doctor hefei -o json").expect_code(1));
-    let problems = report["checks"].as_array().unwrap().iter().filter(|check| check["remedy"].is_string());
-    assert_eq!(problems.map(|check| &check["subject"]).collect::<Vec<_>>(), ["secrets", "member"]);
+    run(&bureaus, "rm hefei/stream.key; munimentd doctor hefei").expect_code(1);
+    assert_eq!(problems(&bureaus), ["secrets", "member"]);
 }

@@ -4,7 +4,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-use crate::bureaus::{Bureaus, SETUP};
+use crate::bureaus::{Bureaus, SETUP, finish_in_place};
 use crate::records::access;
 
 const CODES: [&str; 3] = ["hefei", "bozhou", "wuhu"];
@@ -34,7 +34,14 @@ fn three_bureaus_bootstrap_a_ledger_and_renew_their_certificates() {
     (0..3).for_each(|bureau| drop(bureaus.run(CODES[bureau], block("new")).expect_code(0)));
     bureaus.run(CODES[0], block("founding")).expect_code(0);
     let id = |bureau: usize| {
-        bureaus.run(CODES[bureau], block("finish")).expect_code(0).stdout.lines().next().unwrap().to_owned()
+        bureaus
+            .run(CODES[bureau], &finish_in_place())
+            .expect_code(0)
+            .stdout
+            .lines()
+            .next()
+            .unwrap()
+            .to_owned()
     };
     let ids = [0, 1, 2].map(id);
     assert!(ids[0] == ids[1] && ids[1] == ids[2], "{ids:?}");

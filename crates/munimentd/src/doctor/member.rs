@@ -1,5 +1,6 @@
 //! The checks of a running member, from the pages of its internal port.
 
+use std::collections::BTreeMap;
 use std::io::{self, Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
@@ -9,6 +10,7 @@ use super::{Checks, DAY};
 const TIMEOUT: Duration = Duration::from_secs(10);
 const PAGE_BYTES_MAX: u64 = 8 << 20;
 const HOUR: i64 = 3_600;
+const BINDING_WARNING_MAX: i64 = 122 * DAY;
 /// What a record of the usual size takes, with its evidence and index.
 const LEAF_BYTES: i64 = 1_024;
 
@@ -18,8 +20,18 @@ pub(super) struct Pages {
 }
 
 /// Returns the member's pages, if it responds.
-pub(super) fn check(address: SocketAddr, now: i64, checks: &mut Checks) -> Option<Pages> {
+pub(super) fn check(
+    address: SocketAddr,
+    identity: Option<&str>,
+    now: i64,
+    checks: &mut Checks,
+) -> Option<Pages> {
     match get(address, "/readyz?verbose").and_then(|ready| Ok((ready, get(address, "/metrics")?.1))) {
+        Ok((_, metrics)) if identity.is_some_and(|own| is_other_member(&metrics, own)) => {
+            let finding = format!("{address} belongs to another member or ledger");
+            checks.add("member", true, finding, "name your member's internal port with --member");
+            None
+        }
         Ok(((is_ready, readiness), metrics)) => {
             let faults: Vec<&str> = readiness.lines().filter_map(|line| line.strip_prefix("[-]")).collect();
             let finding =
@@ -35,6 +47,11 @@ pub(super) fn check(address: SocketAddr, now: i64, checks: &mut Checks) -> Optio
             None
         }
     }
+}
+
+fn is_other_member(metrics: &str, own: &str) -> bool {
+    let labels = metrics.lines().find_map(|line| line.strip_prefix("muniment_member{"));
+    labels.is_some_and(|labels| !labels.starts_with(own))
 }
 
 /// Whether the status is 200, and the body.
@@ -83,6 +100,11 @@ impl Metrics<'_> {
             let finding = format!("node {node} last responded {silence} s ago");
             checks.add("peers", silence > 10, finding, &runbook("tell its bureau", "OtherMemberSilent"));
         }
+        for (node, _) in self.series("muniment_peer_network_differs") {
+            let remedy = "agree on one value, `wan` if any two members are in different cities, and restart the \
+                members that change it";
+            checks.add("peers", true, format!("node {node} has another `network` than this member"), remedy);
+        }
         let is_off = self.value("muniment_clock_unsynced") == Some(1);
         let finding =
             if is_off { "over 5 s from the other members'" } else { "no other member's differs by much" };
@@ -100,6 +122,7 @@ impl Metrics<'_> {
             );
         }
         self.check_expiries(checks);
+        self.check_bindings(checks);
         self.check_jobs(started, checks);
         self.check_disk(checks);
     }
@@ -122,6 +145,27 @@ impl Metrics<'_> {
         if let Some((issued, end)) = list("issued").zip(list("expiry")).filter(|(_, end)| *end > 0) {
             let remedy = runbook("have its bureau issue a new one", "RevocationListsExpiring");
             checks.expiry("a revocation list", (end, self.now), end - self.now < (end - issued) / 4, &remedy);
+        }
+    }
+
+    /// A key is due when `setup deploy` would renew its certificate, so the quarterly check cannot miss it.
+    fn check_bindings(&self, checks: &mut Checks) {
+        let starts: BTreeMap<&str, i64> = self.series("muniment_binding_start_timestamp_seconds").collect();
+
+        for (caller, end) in self.series("muniment_binding_expiry_timestamp_seconds") {
+            let validity = end - starts.get(caller).copied().unwrap_or_default();
+            let is_due = end - self.now < (validity / 3).min(BINDING_WARNING_MAX);
+
+            let (what, action) = match caller.strip_prefix("outside/") {
+                Some(bureau) => {
+                    (format!("the outside certificate of bureau {bureau}"), "ask it for a new request")
+                }
+                None => (
+                    format!("the bound key of {caller}"),
+                    "renew its certificate, and run `muniment key bind`",
+                ),
+            };
+            checks.expiry(&what, (end, self.now), is_due, &runbook(action, "BindingExpiring"));
         }
     }
 
@@ -191,6 +235,9 @@ mod tests {
         assert_eq!(problems(&[]), [""; 0]);
         for (name, value, subject) in [
             ("muniment_peer_silence_seconds{node_id=\"3\"}", 60, "peers"),
+            ("muniment_peer_network_differs{node_id=\"3\"}", 1, "peers"),
+            ("muniment_binding_expiry_timestamp_seconds{caller=\"client/a\"}", NOW + 91 * DAY, "expiry"),
+            ("muniment_binding_expiry_timestamp_seconds{caller=\"outside/9\"}", NOW - DAY, "expiry"),
             ("muniment_clock_unsynced", 1, "clock"),
             ("muniment_listed_alarms{code=\"SLOW_FLUSH\"}", 1, "alarms"),
             ("muniment_proposals_waiting", 2, "proposals"),

@@ -21,7 +21,7 @@ use tokio::task::JoinHandle;
 use super::{Served, reload};
 use crate::config::Config;
 use crate::files::Files;
-use crate::{addresses, init};
+use crate::{addresses, init, used_keys};
 
 /// How long peers' calls may finish after the public port is closed.
 const PEER_DRAIN: Duration = Duration::from_secs(3);
@@ -135,8 +135,8 @@ impl RunningMember {
             internal_address: config.internal,
         })
         .await?;
-        let bootstrapping =
-            tokio::spawn(handle.guard("ledger bootstrap", bootstrap(config.data.clone(), handle.clone())));
+        let bootstrapping = bootstrap(config.data.clone(), config.keys.clone(), handle.clone());
+        let bootstrapping = tokio::spawn(handle.guard("ledger bootstrap", bootstrapping));
         let introducing = transport.peer_probe().run(Arc::clone(&peer));
         runtime.handle().spawn(handle.guard("certificate probe", introducing));
         let credentials = [client, peer];
@@ -203,7 +203,7 @@ impl Served for RunningMember {
 }
 
 /// Bootstraps the ledger after `init --first`, once all founders are reachable. Returns when any member has.
-async fn bootstrap(data: PathBuf, handle: Handle<SystemEnvironment>) {
+async fn bootstrap(data: PathBuf, keys: PathBuf, handle: Handle<SystemEnvironment>) {
     let mut has_tried = false;
     while handle.status().last_log_index.is_none() {
         if !has_tried && init::is_first(&data) {
@@ -216,6 +216,10 @@ async fn bootstrap(data: PathBuf, handle: Handle<SystemEnvironment>) {
             }
         }
         tokio::time::sleep(BOOTSTRAP_POLL_INTERVAL).await;
+    }
+
+    if let Err(error) = used_keys::mark(&keys) {
+        tracing::debug!(%error, "cannot mark the keys as used");
     }
     if init::is_first(&data)
         && let Err(error) = init::unmark_first(&data)

@@ -2,6 +2,7 @@
 
 pub(crate) mod bridge;
 pub(crate) mod console;
+mod earlier_member;
 mod generated;
 mod kubernetes;
 pub(crate) mod plan;
@@ -23,12 +24,16 @@ use super::issue::{self, Wanted};
 use super::{CONFIG, files_in, host, restic, revoke, settings, write};
 use crate::config::Layers;
 use crate::founding::{self, TRUST_FILE};
-use crate::{init, secrets};
+use crate::{secrets, used_keys};
 use generated::Files;
 use plan::{Plan, Platform};
 
 /// The directory for the results.
-pub(super) const DIR: &str = "deploy";
+pub(crate) const DIR: &str = "deploy";
+/// The part of it that every run replaces.
+pub(crate) const GENERATED: &str = "generated";
+/// The file in which `muniment member sync` lists all members.
+const ROSTER: &str = "roster";
 /// The time-stamp authority's CA.
 pub(super) const STAMPS_CA: &str = "tsa.pem";
 /// The settings that name a file that is deployed, with its place in the directory.
@@ -48,6 +53,8 @@ pub(crate) struct Arguments {
     dir: PathBuf,
     #[command(flatten)]
     plan: Plan,
+    #[command(flatten)]
+    storage_options: restic::StorageOptions,
     /// The time-stamp authority's CA certificates (PEM).
     #[arg(long, value_name = "FILE")]
     stamps_ca: Option<PathBuf>,
@@ -70,45 +77,71 @@ struct Bureau<'a> {
 
 /// Writes the deployment, and returns what to tell the operator.
 pub(super) fn run(arguments: &Arguments) -> anyhow::Result<String> {
-    let (dir, out) = (arguments.dir.as_path(), arguments.dir.join(DIR));
+    let dir = arguments.dir.as_path();
+    let out = dir.join(DIR);
     let member = settings(&dir.join(CONFIG))?.context("run `munimentd setup finish` first")?;
+
     let earlier = Plan::read(dir)?.unwrap_or_default();
     let plan = arguments.plan.clone().over(earlier.clone());
-    // The setting may name a later roster.
-    let configured = Some(PathBuf::from(member.require("founding")?)).filter(|file| file.exists());
-    let founding = path::absolute(configured.unwrap_or_else(|| dir.join("founding")))?;
-    let (platform, roster) = (plan.check()?, founding::read(&founding)?);
-    let own = founding::node_of(&roster, NodeId(member.parse("node")?))?.clone();
-    generated::check_unedited(&out.join("generated"))?;
+    let platform = plan.check()?;
+    plan.check_change(&earlier)?;
+
     let needs_proxy = platform == Platform::Kubernetes && (arguments.console.adds() || console::is_in(dir));
     ensure!(!needs_proxy || plan.proxy_image.is_some(), "on Kubernetes, the console needs --proxy-image");
+
+    let (founding, roster) = newest_roster(dir, &member)?;
+    let own = founding::node_of(&roster, NodeId(member.parse("node")?))?.clone();
     let bureau = Bureau { dir, plan, founding, roster, own, member };
+
+    generated::check_unedited(&out.join(GENERATED))?;
+    earlier_member::ensure_none(&bureau)?;
+
     bureau.take_inputs(arguments, &earlier)?;
+    let about_earlier_member = earlier_member::retire(&bureau, &earlier)?;
     write(&dir.join(plan::FILE), toml::to_string(&bureau.plan)?)?;
+
     let mut lines = issue::renew_due(dir, bureau.certificates(platform))?;
     lines.extend(revoke::renew_due(dir, &bureau.own)?);
+
     let (files, next) = match platform {
         Platform::Kubernetes => kubernetes::files(&bureau, &out)?,
         Platform::Systemd => systemd::files(&bureau, &out)?,
     };
-    files.replace(&out.join("generated"))?;
-    lines.extend([format!("wrote {}; it has private keys. Next, run:\n  {next}", out.display())]);
-    lines.extend(bureau.retire_local_member()?);
-    if bureau.plan.keys_repository().is_some() && !restic::is_saved(dir)? {
-        lines.push(format!("back up the keys:\n  munimentd setup save {}", dir.display()));
+    files.replace(&out.join(GENERATED))?;
+
+    lines.push(format!("wrote {}; it has private keys. Next, run:\n  {next}", out.display()));
+    lines.extend(about_earlier_member);
+    if bureau.plan.keys_repository().is_some() && restic::has_changed(dir)? {
+        lines.push(format!(
+            "back up the keys; the first time, this also creates the repositories:\n  munimentd setup save {}",
+            dir.display()
+        ));
     }
     Ok(lines.join("\n"))
+}
+
+/// The member's founding file, or the roster of `muniment member sync` if that continues it.
+fn newest_roster(dir: &Path, member: &Layers) -> anyhow::Result<(PathBuf, Roster)> {
+    let configured = Some(PathBuf::from(member.require("founding")?)).filter(|file| file.exists());
+    let file = path::absolute(configured.unwrap_or_else(|| dir.join("founding")))?;
+    let known = founding::read(&file)?;
+
+    let synced_file = dir.join(ROSTER);
+    if !synced_file.exists() {
+        return Ok((file, known));
+    }
+
+    let synced = founding::read(&synced_file)?;
+    let is_later = synced.founding() == known.founding() && synced.epoch() > known.epoch();
+    // It has no open invitations, so it lacks a node that is still joining.
+    let has_member = synced.node(NodeId(member.parse("node")?)).is_some();
+
+    Ok(if is_later && has_member { (synced_file, synced) } else { (file, known) })
 }
 
 impl Bureau<'_> {
     /// Copies the given files into the directory, so that a later run needs none of them.
     fn take_inputs(&self, arguments: &Arguments, earlier: &Plan) -> anyhow::Result<()> {
-        ensure!(
-            earlier.to != Some(Platform::Kubernetes) || earlier.storage == self.plan.storage,
-            "Kubernetes cannot resize a StatefulSet: grow its volume claims instead. If nothing is applied yet, set \
-             `storage` in {}",
-            plan::FILE
-        );
         // The directory may have been moved since its configuration was written.
         let keys = Path::new(self.member.require("keys")?);
         for (key, name) in FILE_SETTINGS {
@@ -131,7 +164,7 @@ impl Bureau<'_> {
         if self.plan.stamps.is_some() && !self.dir.join(STAMPS_CA).exists() {
             bail!("--stamps needs --stamps-ca, with the authority's root and issuing CAs");
         }
-        restic::prepare(self.dir, &self.plan, earlier)?;
+        restic::prepare(self.dir, &self.plan, earlier, &arguments.storage_options)?;
         console::prepare(self, &arguments.console)?;
         arguments.bridge.iter().try_for_each(|mapping| bridge::add_source(self.dir, mapping))
     }
@@ -197,7 +230,8 @@ impl Bureau<'_> {
         let (dir, mut files) = (self.dir.join("keys"), Files::default());
         let Founding { origin, suite, .. } = self.roster.founding();
         secrets::check_keys(&secrets::load(&dir, origin, &self.own.code, *suite)?, &self.own)?;
-        let mut present = secrets::NAMES.into_iter().filter(|name| dir.join(name).exists());
+        let names = secrets::NAMES.into_iter().chain([used_keys::MARK]);
+        let mut present = names.filter(|name| dir.join(name).exists());
         present.try_for_each(|name| files.copy(name, &dir.join(name)))?;
         Ok(files)
     }
@@ -243,18 +277,5 @@ impl Bureau<'_> {
             "TSA_URL={url}\nTSA_CA={dir}/{STAMPS_CA}\nTSA_DIGEST={digest}\nMUNIMENT_CONFIG={dir}/contexts.toml\n\
              CURL_HOME={dir}\n"
         )
-    }
-
-    /// Keeps the data directory that `setup finish` created from bootstrapping a second ledger.
-    fn retire_local_member(&self) -> anyhow::Result<Option<String>> {
-        let data = path::absolute(self.dir.join("data"))?;
-        if muniment_copies::has_been_used(&data) {
-            let warning = "Stop that member for good first: two must never run with the same keys";
-            return Ok(Some(format!("a member has run on {}. {warning}", data.display())));
-        }
-        let was_first = init::is_first(&data);
-        was_first.then(|| init::unmark_first(&data)).transpose()?;
-        Ok(was_first
-            .then(|| "to bootstrap the ledger, run `munimentd init --first` where the member runs".into()))
     }
 }

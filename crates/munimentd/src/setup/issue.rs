@@ -15,7 +15,8 @@ use x509_parser::time::ASN1Time;
 use super::authority::{Issued, Subject};
 use super::copy_config::{BACKUP, REPLICA};
 use super::{
-    CONFIG, DAYS, authority_name, host, open_authority, own_founder, read_small, requests, settings, write,
+    CONFIG, DAYS, authority_name, bound_keys, host, open_authority, own_founder, read_small, requests,
+    revoke, settings, write,
 };
 
 /// The directory of the further services' certificates.
@@ -112,12 +113,14 @@ pub(super) fn keep(dir: &Path, file: &str, issued: Issued) -> anyhow::Result<Str
     };
     let certificate = dir.join(format!("{file}.pem"));
     let previous = read_small(&certificate).ok().map(|text| copy(&text)).filter(|copy| copy.exists());
+    let warning = bound_keys::renewal_warning(dir, file).unwrap_or_default();
+
     write(&copy(issued.certificate.as_bytes()), &issued.certificate)?;
     write(&dir.join(format!("{file}.key")), issued.key)?;
     write(&certificate, issued.certificate)?;
     let remark =
         |copy: PathBuf| format!("\n  the previous one stays valid; to revoke it, use {}", copy.display());
-    Ok(previous.map(remark).unwrap_or_default())
+    Ok(previous.map(remark).unwrap_or_default() + &warning)
 }
 
 pub(crate) fn now() -> i64 {
@@ -197,11 +200,43 @@ pub(super) fn issue(dir: &Path, bearer: Bearer<'_>, days: u16) -> anyhow::Result
         Bearer::Backup => vec![Wanted::backup(&own)],
         Bearer::Bureau => of_bureau(dir, &own)?,
     };
-    Ok(wanted.iter().map(|it| it.issue(dir, &own, days)).collect::<anyhow::Result<Vec<_>>>()?.join("\n"))
+
+    let mut lines = Vec::new();
+    for wanted in wanted {
+        let is_unnamed_service = matches!(bearer, Bearer::Bureau) && service_of(&wanted.file).is_some();
+
+        if is_unnamed_service && revoke::is_revoked(dir, &own, &wanted.file) {
+            lines.push(not_renewed(dir, &wanted.file));
+        } else {
+            lines.push(wanted.issue(dir, &own, days)?);
+        }
+    }
+    Ok(lines.join("\n"))
 }
 
-/// Issues those of the directory's certificates and of `extras` that are missing or due. Fails if the
-/// bureau's own CA has yet to sign one that a deployment cannot do without.
+/// The name of the further service that a certificate's path belongs to.
+fn service_of(file: &str) -> Option<&str> {
+    file.strip_prefix(CLIENTS)?.strip_prefix('/')
+}
+
+fn not_renewed(dir: &Path, file: &str) -> String {
+    format!("{file}.pem is revoked, and was not renewed: {}", after_revocation(dir, file))
+}
+
+/// What to do about a revoked certificate that is still in the directory.
+pub(crate) fn after_revocation(dir: &Path, file: &str) -> String {
+    let issue = format!("munimentd setup issue {}", dir.display());
+
+    match service_of(file) {
+        Some(name) => {
+            format!("replace it with `{issue} --client {name}`, or delete it if the service is gone")
+        }
+        None => format!("replace it with `{issue}`"),
+    }
+}
+
+/// Issues those of the directory's certificates and of `extras` that are missing or due, and not revoked.
+/// Fails if the bureau's own CA has yet to sign one that a deployment cannot do without.
 pub(super) fn renew_due(dir: &Path, extras: Vec<Wanted>) -> anyhow::Result<Vec<String>> {
     let own = own_founder(dir)?;
     let (mut lines, mut all) = (requests::take_signed(dir, &own)?, of_bureau(dir, &own)?);
@@ -209,7 +244,9 @@ pub(super) fn renew_due(dir: &Path, extras: Vec<Wanted>) -> anyhow::Result<Vec<S
     all.retain(|it| extras.iter().all(|extra| extra.file != it.file));
     let mut is_complete = true;
     for wanted in all.iter().chain(&extras) {
-        if !wanted.is_usable(dir)? || is_due(&validity(&dir.join(format!("{}.pem", wanted.file)))?) {
+        if revoke::is_revoked(dir, &own, &wanted.file) {
+            lines.push(not_renewed(dir, &wanted.file));
+        } else if !wanted.is_usable(dir)? || is_due(&validity(&dir.join(format!("{}.pem", wanted.file)))?) {
             lines.push(wanted.issue(dir, &own, DAYS)?);
             is_complete &= !is_needed(wanted) || wanted.is_usable(dir)?;
         }

@@ -6,7 +6,7 @@ use std::path::{self, Path, PathBuf};
 
 use anyhow::{Context as _, anyhow, ensure};
 use muniment_core::founding::Founder;
-use muniment_core::pem;
+use muniment_core::{Suite, pem};
 use muniment_peer::tls::certificates;
 use rcgen::{RevokedCertParams, SerialNumber};
 use x509_parser::certificate::X509Certificate;
@@ -71,6 +71,27 @@ pub(super) fn renew_due(dir: &Path, own: &Founder) -> anyhow::Result<Option<Stri
         Pem::iter_from_buffer(&text).map_while(Result::ok).filter_map(validity).max_by_key(|it| it.start);
     let is_due = newest.is_some_and(|it| issue::is_due(&it)) && !issue::has_own_ca(dir, own);
     is_due.then(|| run(dir, &[], DAYS)).transpose()
+}
+
+/// Whether a certificate is on the bureau's list, or `muniment certificate revoke` has noted its key in `issued/`.
+/// `file` is its path in the directory, without the extension.
+pub(crate) fn is_revoked(dir: &Path, own: &Founder, file: &str) -> bool {
+    let Ok(chain) = certificates(&dir.join(format!("{file}.pem"))) else { return false };
+    let Ok((_, certificate)) = parse_x509_certificate(&chain[0]) else { return false };
+
+    let key = Suite::Sha256.hash(&[certificate.public_key().raw]);
+    if dir.join(format!("issued/{key}.revoked")).exists() {
+        return true;
+    }
+
+    let lists_it = |block: Pem| {
+        let Ok((_, list)) = parse_x509_crl(&block.contents) else { return false };
+        let mut entries = list.iter_revoked_certificates();
+        list.issuer() == certificate.issuer()
+            && entries.any(|entry| entry.raw_serial() == certificate.raw_serial())
+    };
+    let lists = read_small(&dir.join(DIR).join(file_name(&own.code))).unwrap_or_default();
+    Pem::iter_from_buffer(&lists).map_while(Result::ok).any(lists_it)
 }
 
 /// Writes the list into `dir` and into its [`DIR`], and returns how many certificates it revokes. Fails as

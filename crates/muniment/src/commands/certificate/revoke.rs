@@ -3,6 +3,8 @@
 //! The rules revoke only what is bound. So the command binds the SHA-256 of the public key and revokes it in
 //! one batch, which nodes then look for (`ledger_access.rs` in `muniment-service`).
 
+use std::path::Path;
+
 use anyhow::Context as _;
 use clap::Args;
 use muniment_client::{Client, Error};
@@ -11,6 +13,7 @@ use muniment_core::v1::{
     CertificateBound, CertificateRevoked, Leaf, Period, ProposalWithdrawn, Record, Time,
 };
 use muniment_core::{BureauNumber, Hash, Reason};
+use muniment_io::draft::write_public;
 use muniment_io::{UsageError, console, now};
 use muniment_proto::header::Freshness;
 use muniment_proto::submission::Level;
@@ -43,12 +46,15 @@ pub(crate) struct RevokeArguments {
 pub(super) async fn run(
     client: &Client,
     own: &Certificate,
+    contexts_file: &Path,
     arguments: &RevokeArguments,
 ) -> anyhow::Result<Exit> {
     let ((key, certificate), bureau) = (arguments.named.read(own)?, own_bureau(client)?);
     refuse_unfit(own, key, certificate.as_ref())?;
     let reason = arguments.reason.clone().unwrap_or_default();
     let leaf = revoke(client, bureau, (key, certificate.as_ref()), reason).await?;
+    prevent_renewal(contexts_file, key)?;
+
     let state = leaf.map_or_else(|| "earlier".to_owned(), |leaf| format!("as leaf {leaf}"));
     let mut lines = vec![("key", key.to_string()), ("revoked", state)];
     let is_bare = certificate.is_none();
@@ -87,6 +93,20 @@ pub(super) async fn run(
         )?;
     }
     Ok(Exit::Ok)
+}
+
+/// `munimentd setup` does not call the ledger. If the contexts file is in its directory, a file there tells it
+/// that the key is revoked.
+fn prevent_renewal(contexts_file: &Path, key: Hash) -> anyhow::Result<()> {
+    let issued = contexts_file.with_file_name("issued");
+
+    if issued.is_dir()
+        && let Err(error) = write_public(&issued.join(format!("{key}.revoked")), b"")
+    {
+        console::note(format_args!("muniment: `munimentd setup` may still renew this certificate: {error}"))?;
+    }
+
+    Ok(())
 }
 
 fn refuse_unfit(own: &Certificate, key: Hash, certificate: Option<&Certificate>) -> Result<(), UsageError> {

@@ -76,6 +76,12 @@ pub(super) async fn run(
     }
     write_public(&roster_file, &roster.encode())?;
     console::result(format_args!("wrote {}", roster_file.display()))?;
+    if file.with_file_name("deploy.toml").exists() {
+        console::note(
+            "muniment: the deployed jobs have their own trust files: run `munimentd setup deploy` on this \
+             directory, and install or apply the result",
+        )?;
+    }
     if is_changing {
         console::note("muniment: a node is still joining or leaving: run this again when it has finished")?;
     }

@@ -13,7 +13,7 @@ use muniment_core::v1::record::Body;
 use muniment_core::v1::{Anchor, Record};
 use serde_json::json;
 
-use super::{assert_has, contents, run};
+use super::{assert_has, contents, deploy_running, run};
 use crate::bureaus::{Bureaus, FOUNDERS, RECOVERY, access, block, wait_until};
 use crate::ledger::now_ms;
 use crate::muniment::print_note;
@@ -23,14 +23,14 @@ const WEED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/seaweedfs/
 const CREDENTIALS: &str = "export AWS_ACCESS_KEY_ID=hefei AWS_SECRET_ACCESS_KEY=secret";
 /// What `muniment-backup.service` runs, with the member's own configuration.
 const NIGHTLY: &str = "munimentd backup create backup --config hefei/munimentd.toml
-    set -a; . hefei/deploy/generated/etc/muniment-backup/restic.env; RESTIC_CACHE_DIR=$PWD/cache
-    [ ! -d storage/keys ] || RESTIC_REPOSITORY=$PWD/storage/ledger
-    sh hefei/deploy/generated/bin/muniment-offsite.sh backup";
+    rm -rf job; cp -r hefei/deploy/generated/etc/muniment-backup job
+    [ ! -d storage/keys ] || echo RESTIC_REPOSITORY=$PWD/storage/ledger >>job/restic.env
+    RESTIC_CACHE_DIR=$PWD/cache sh hefei/deploy/generated/bin/muniment-offsite.sh backup job/restic.env";
 const TEXT: &str = "dataset:in-plain-words";
 const MIB: f64 = 1_048_576.0;
 const BATCH_BYTES: f64 = MIB / 2.0;
 
-/// SeaweedFS on loopback.
+/// SeaweedFS on loopback. Wuhu's CA stands in for the private CA of a storage provider.
 struct Storage(Child);
 
 impl Drop for Storage {
@@ -53,6 +53,7 @@ fn storage(bureaus: &Bureaus) -> (String, Option<Storage>) {
     fs::write(bureaus.at("s3.json"), json!({"identities": [identity]}).to_string()).unwrap();
     let mut weed = Command::new(WEED);
     let options = "server -dir=storage -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.telemetry=false -s3 -s3.port.iceberg=0 \
+        -s3.cert.file=wuhu/node.pem -s3.key.file=wuhu/node.key \
         -s3.config=s3.json -master.volumeSizeLimitMB=256 -volume.max=16 -volume.preStopSeconds=0";
     weed.args(options.split_whitespace())
         .current_dir(bureaus.root.path())
@@ -64,7 +65,7 @@ fn storage(bureaus: &Bureaus) -> (String, Option<Storage>) {
     }
     let (storage, port) = (Storage(weed.spawn().unwrap()), bureaus.ports("s3")[0]);
     wait_until("S3 listens", || TcpStream::connect(("127.0.0.1", port)).is_ok());
-    (format!("s3:http://127.0.0.1:{port}/hefei"), Some(storage))
+    (format!("s3:https://127.0.0.1:{port}/hefei"), Some(storage))
 }
 
 fn record_a_person(bureaus: &Bureaus) {
@@ -103,8 +104,10 @@ fn the_repositories_and_one_password_bring_a_bureau_back() {
     let (place, _server) = storage(&bureaus);
     record_a_person(&bureaus);
     fill(&bureaus, 0..48);
-    let deploy = format!("{CREDENTIALS}; munimentd setup deploy hefei --to systemd --backups {place}");
-    assert_has(&run(&bureaus, &deploy).expect_code(0).stdout, "munimentd setup save hefei");
+    let deploy = format!(
+        "{CREDENTIALS}; munimentd setup deploy hefei --to systemd --backups {place} --backups-ca wuhu/ca.pem"
+    );
+    assert_has(&deploy_running(&mut bureaus, &deploy), "munimentd setup save hefei");
     assert_has(&run(&bureaus, "munimentd doctor hefei").expect_code(1).stdout, "PROBLEM  backup");
     run(&bureaus, "munimentd setup save hefei; cp hefei/restic/keys.password .").expect_code(0);
     assert_has(&run(&bureaus, "munimentd doctor hefei").stdout, "ok       backup: the keys are saved");
@@ -130,7 +133,8 @@ fn the_repositories_and_one_password_bring_a_bureau_back() {
     bureaus.kill("hefei");
     ["hefei", "backup", "cache"].iter().for_each(|dir| fs::remove_dir_all(bureaus.at(dir)).unwrap());
     let settings = format!("{CREDENTIALS} RESTIC_CACHE_DIR=$PWD/cache; PLACE={place} BACKUP=restored");
-    run(&bureaus, &format!("{settings}\n{}", block(RECOVERY, "lost-machine"))).expect_code(0);
+    let options = "OPTIONS='--cacert wuhu/ca.pem'";
+    run(&bureaus, &format!("{settings} {options}\n{}", block(RECOVERY, "lost-machine"))).expect_code(0);
     assert!(!bureaus.at("hefei/data").exists() && !bureaus.at("hefei/deploy/generated").exists());
     run(&bureaus, &format!("munimentd setup deploy hefei\n{settings}\n{}", block(RECOVERY, "restore")))
         .expect_code(0);

@@ -1,5 +1,7 @@
 //! What a deployment consists of. The options are remembered in `deploy.toml`.
 
+use std::net::IpAddr;
+use std::num::NonZeroU16;
 use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
@@ -7,6 +9,9 @@ use clap::{Args, ValueEnum};
 use serde::{Deserialize, Serialize};
 
 pub(crate) const FILE: &str = "deploy.toml";
+/// The size of the volumes in the shipped manifests.
+const DEFAULT_STORAGE: &str = "50Gi";
+const ZONES: &str = "/usr/share/zoneinfo";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -33,9 +38,26 @@ pub(crate) struct Plan {
     /// Kubernetes: the namespace. Default: muniment.
     #[arg(long)]
     pub(crate) namespace: Option<String>,
-    /// Kubernetes: the size of each volume with a copy of the ledger. Default: 50Gi.
+    /// Kubernetes: the size of each volume with a copy of the ledger. It can only grow. Default: 50Gi.
     #[arg(long, value_name = "SIZE")]
     pub(crate) storage: Option<String>,
+    /// Whether this run changes the size of an earlier deployment's volumes.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub(crate) is_resized: bool,
+    /// Kubernetes: open the client port to these networks outside the cluster, such as 10.1.0.0/16,10.2.0.7/32.
+    /// The list replaces the earlier one. Default: none.
+    #[arg(long, value_name = "CIDR", value_delimiter = ',')]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) clients_from: Vec<String>,
+    /// Kubernetes: further ports that the member may dial, for a member that is joining or has moved. The list
+    /// replaces the earlier one.
+    #[arg(long, value_name = "PORT", value_delimiter = ',')]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) peer_ports: Vec<NonZeroU16>,
+    /// Kubernetes: the time zone of the console, the watcher and the backups' schedule, such as Asia/Shanghai.
+    #[arg(long, value_name = "ZONE")]
+    pub(crate) time_zone: Option<String>,
     /// Kubernetes: add the alerts and the dashboard. This needs prometheus-operator.
     #[arg(long)]
     pub(crate) monitoring: bool,
@@ -70,6 +92,9 @@ impl Plan {
 
     /// These options, and the earlier ones that they do not replace.
     pub(super) fn over(self, earlier: Self) -> Self {
+        let has_other_size =
+            self.storage.is_some() && gibibytes(self.storage()) != gibibytes(earlier.storage());
+
         Self {
             to: self.to.or(earlier.to),
             image: self.image.or(earlier.image),
@@ -77,6 +102,10 @@ impl Plan {
             proxy_image: self.proxy_image.or(earlier.proxy_image),
             namespace: self.namespace.or(earlier.namespace),
             storage: self.storage.or(earlier.storage),
+            is_resized: has_other_size && earlier.to == Some(Platform::Kubernetes),
+            clients_from: given_or(self.clients_from, earlier.clients_from),
+            peer_ports: given_or(self.peer_ports, earlier.peer_ports),
+            time_zone: self.time_zone.or(earlier.time_zone),
             monitoring: self.monitoring || earlier.monitoring,
             replica: self.replica || self.replica_address.is_some() || earlier.replica,
             replica_address: self.replica_address.or(earlier.replica_address),
@@ -91,6 +120,10 @@ impl Plan {
         self.namespace.as_deref().unwrap_or("muniment")
     }
 
+    fn storage(&self) -> &str {
+        self.storage.as_deref().unwrap_or(DEFAULT_STORAGE)
+    }
+
     pub(crate) fn ledger_repository(&self) -> Option<String> {
         self.backups.as_ref().map(|place| format!("{}/ledger", place.trim_end_matches('/')))
     }
@@ -103,21 +136,18 @@ impl Plan {
     /// Checks the options, whose values go into units, manifests and files of variables as they are.
     pub(super) fn check(&self) -> anyhow::Result<Platform> {
         let platform = self.to.context("say where the member runs: --to kubernetes, or --to systemd")?;
-        let is_image = |it: &str| split_image(it).is_some();
-        let is_place = |it: &str| {
-            it.starts_with("s3:") && !it.starts_with("s3://")
-                || it.starts_with('/') && !it.contains(['%', ':'])
-        };
-        let is_label =
-            |it: &str| it.len() <= 50 && it.bytes().all(|it| matches!(it, b'a'..=b'z' | b'0'..=b'9' | b'-'));
-        let is_size = |it: &str| ["Gi", "Ti"].iter().any(|unit| it.strip_suffix(unit).is_some_and(is_number));
-        let is_url = |it: &str| it.starts_with("https://") || it.starts_with("http://");
+
+        let is_image = |image: &str| split_image(image).is_some();
+        let is_size = |size: &str| gibibytes(size).is_some();
+        let is_url = |url: &str| url.starts_with("https://") || url.starts_with("http://");
         let check =
             |name: &str, value: &Option<String>, is_valid: &dyn Fn(&str) -> bool, shape: &str| match value {
                 Some(value) if !is_plain(value) => bail!("--{name} {value:?}: {PLAIN}"),
                 Some(value) if !is_valid(value) => bail!("--{name} {value}: expected {shape}"),
                 _ => Ok(()),
             };
+
+        let zone = format!("the name of a zone in {ZONES}, such as Asia/Shanghai");
         let place = "s3:https://HOST/BUCKET, or a directory's absolute path";
         check("image", &self.image, &is_image, "NAME:TAG")?;
         check("jobs-image", &self.jobs_image, &is_image, "NAME:TAG")?;
@@ -128,14 +158,41 @@ impl Plan {
         check("backups", &self.backups, &is_place, place)?;
         check("keys-repository", &self.keys_repository, &is_place, place)?;
         check("stamps", &self.stamps, &is_url, "an HTTP or HTTPS address")?;
+        check("time-zone", &self.time_zone, &is_time_zone, &zone)?;
+        if let Some(network) = self.clients_from.iter().find(|network| !is_network(network)) {
+            bail!(
+                "--clients-from {network:?}: expected a network's first address and its prefix length, such as \
+                 10.1.0.0/16 or 10.2.0.7/32"
+            );
+        }
+
         if platform == Platform::Kubernetes {
             ensure!(self.image.is_some(), "Kubernetes needs --image, such as registry.example/muniment:TAG");
             let has_digest = self.image.as_ref().is_some_and(|image| image.contains('@'));
             ensure!(!has_digest || self.jobs_image.is_some(), "an --image with a digest needs --jobs-image");
             let is_local = self.backups.as_ref().is_some_and(|place| place.starts_with('/'));
             ensure!(!is_local, "a pod cannot reach a directory of this machine; give --backups an S3 bucket");
+        } else {
+            ensure!(
+                self.clients_from.is_empty(),
+                "--clients-from restricts nothing under systemd; use a firewall, and omit it here and in {FILE}"
+            );
         }
         Ok(platform)
+    }
+
+    /// Refuses a change that the running deployment could not follow.
+    pub(super) fn check_change(&self, earlier: &Self) -> anyhow::Result<()> {
+        let size = self.storage();
+        let before = earlier.storage();
+        let shrinks = self.is_resized && gibibytes(size) < gibibytes(before);
+
+        ensure!(
+            !shrinks,
+            "--storage {size}: Kubernetes cannot shrink volumes of {before}. If none has that size yet, set \
+             `storage` in {FILE}"
+        );
+        Ok(())
     }
 }
 
@@ -146,8 +203,46 @@ pub(crate) fn is_plain(value: &str) -> bool {
     !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_graphic() && !b"\"'`\\$#".contains(&byte))
 }
 
-fn is_number(text: &str) -> bool {
-    text.parse::<u32>().is_ok_and(|number| number > 0)
+fn given_or<T>(given: Vec<T>, earlier: Vec<T>) -> Vec<T> {
+    if given.is_empty() { earlier } else { given }
+}
+
+fn is_place(place: &str) -> bool {
+    let is_bucket = place.starts_with("s3:") && !place.starts_with("s3://");
+    let is_directory = place.starts_with('/') && !place.contains(['%', ':']);
+    is_bucket || is_directory
+}
+
+fn is_label(name: &str) -> bool {
+    name.len() <= 50 && name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'))
+}
+
+/// Reads a size such as `200Gi` or `2Ti`.
+fn gibibytes(size: &str) -> Option<u64> {
+    let (number, unit) = match size.strip_suffix("Ti") {
+        Some(number) => (number, 1024),
+        None => (size.strip_suffix("Gi")?, 1),
+    };
+    let number: u32 = number.parse().ok()?;
+    (number > 0).then(|| u64::from(number) * unit)
+}
+
+/// Whether `text` is a network in CIDR notation. `10.1.2.3/8` is not: it may have been meant as one host.
+fn is_network(text: &str) -> bool {
+    let Some((address, prefix)) = text.split_once('/') else { return false };
+    let (bits, zeros) = match address.parse() {
+        Ok(IpAddr::V4(address)) => (32, address.to_bits().trailing_zeros()),
+        Ok(IpAddr::V6(address)) => (128, address.to_bits().trailing_zeros()),
+        Err(_) => return false,
+    };
+    (bits - zeros..=bits).any(|length| length.to_string() == prefix)
+}
+
+/// Whether `name` is in the IANA database. With any other `TZ`, a pod would silently use UTC.
+fn is_time_zone(name: &str) -> bool {
+    // This excludes paths, and the machine's own entries such as `localtime`.
+    let is_name = name.split('/').all(|part| part.starts_with(|first: char| first.is_ascii_uppercase()));
+    is_name && std::fs::read(Path::new(ZONES).join(name)).is_ok_and(|file| file.starts_with(b"TZif"))
 }
 
 /// The name and the tag of an image. A registry's port is part of the name.

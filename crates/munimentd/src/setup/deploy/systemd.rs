@@ -11,6 +11,8 @@ use super::{Bureau, STAMPS_CA, console, shipped};
 use crate::setup::copy_config::set;
 use crate::setup::{CONFIG, listen_on, restic, revoke};
 
+/// The member's data directory.
+pub(super) const DATA: &str = "/var/lib/muniment/data";
 /// Where the backup job sees a repository that is a directory.
 const MOUNTED_REPOSITORY: &str = "/var/lib/muniment-backup/repository";
 
@@ -28,7 +30,9 @@ pub(super) fn files(bureau: &Bureau<'_>, out: &Path) -> anyhow::Result<(Files, S
         let mut own = node(bureau, ("muniment-backup", "backup/backup"), link(bureau)?)?;
         let is_directory = repository.starts_with('/');
         let seen = if is_directory { MOUNTED_REPOSITORY } else { &repository };
-        own.add("restic.env", restic::ledger_variables(bureau.dir, seen)?);
+        for (name, content) in restic::job_files(bureau.dir, seen)? {
+            own.add(name, content);
+        }
         add(&mut files, "muniment-backup", own);
         add_shipped(&mut files, "jobs/", "bin");
         let text = if is_directory { mount(&repository) } else { String::new() };
@@ -65,12 +69,11 @@ pub(super) fn files(bureau: &Bureau<'_>, out: &Path) -> anyhow::Result<(Files, S
 }
 
 /// Settings that give the job a directory, even if it may not enter those above it. `+` runs a command as
-/// root, and without the unit's restrictions.
+/// root, and without the unit's restrictions. `-` lets it fail, as it does on NFS with `root_squash`.
 fn mount(repository: &str) -> String {
     format!(
         "[Unit]\nRequiresMountsFor={repository}\n\n[Service]\n\
-         ExecStartPre=+/usr/bin/install --owner muniment-backup --mode 700 --directory {repository}\n\
-         ExecStartPre=+/bin/chown --recursive muniment-backup {repository}\n\
+         ExecStartPre=-+/bin/chown --recursive muniment-backup {repository}\n\
          BindPaths=-{repository}:{MOUNTED_REPOSITORY}\n"
     )
 }
@@ -110,7 +113,7 @@ fn member(bureau: &Bureau<'_>) -> anyhow::Result<Files> {
     let mut config = Table::new();
     bureau.settings().for_each(|(key, text)| set(&mut config, key.name, value(text)));
     for (key, path) in [
-        ("data", "/var/lib/muniment/data"),
+        ("data", DATA),
         ("keys", "/etc/muniment/keys"),
         ("peer.certificate", "/etc/muniment/tls.crt"),
         ("peer.key", "/etc/muniment/tls.key"),

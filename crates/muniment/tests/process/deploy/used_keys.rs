@@ -1,0 +1,77 @@
+//! Keys that have signed a history never bootstrap another.
+
+use super::{AGAIN, assert_has, contents, finished, run};
+use crate::bureaus::{Bureaus, SETUP, block};
+
+const KUBERNETES: &str = "--to kubernetes --image registry.example/muniment:1";
+const SYSTEMD_KEYS: &str = "hefei/deploy/generated/etc/muniment/keys";
+const KUBERNETES_KEYS: &str = "hefei/deploy/generated/member/muniment-keys";
+
+/// What a start and `init --first` do with these keys and an empty disk.
+fn bootstrap(keys: &str) -> String {
+    let settings = format!("--config hefei/munimentd.toml --set keys={keys} --set data=disk");
+    format!("rm -rf disk; munimentd init --if-needed {settings}; munimentd init --first {settings}")
+}
+
+#[track_caller]
+fn assert_refused(bureaus: &Bureaus, script: &str) {
+    assert_has(&run(bureaus, script).expect_code(1).stderr, "second history");
+    assert!(!bureaus.at("disk/FIRST").exists() && !bureaus.at("hefei/data/FIRST").exists());
+}
+
+#[test]
+fn a_ledger_that_was_tried_is_deployed_with_its_data_or_not_at_all() {
+    let mut bureaus = Bureaus::bootstrap(&["hefei"], "");
+    bureaus.write_receipt("hefei", "first");
+    bureaus.stop("hefei");
+
+    let before = contents(&bureaus.at("hefei"));
+    for options in ["--to systemd", KUBERNETES] {
+        let refused = run(&bureaus, &format!("{AGAIN} {options}")).expect_code(1);
+        assert_has(&refused.stderr, "a member has run on");
+        assert!(contents(&bureaus.at("hefei")) == before);
+    }
+
+    run(&bureaus, "mv hefei/data moved; rm -rf hefei/state; cp -a hefei/keys by-hand").expect_code(0);
+    assert_refused(&bureaus, "munimentd init --first --config hefei/munimentd.toml");
+    assert_refused(&bureaus, &format!("echo >>hefei/trust.json; {} --first", block(SETUP, "finish")));
+    assert_refused(&bureaus, &bootstrap("by-hand"));
+
+    run(&bureaus, &format!("{AGAIN} --to systemd")).expect_code(0);
+    assert_refused(&bureaus, &bootstrap(SYSTEMD_KEYS));
+
+    bureaus.start_with("hefei", &format!("--set keys={SYSTEMD_KEYS} --set data=moved"));
+    bureaus.write("hefei");
+    run(&bureaus, "grep -x 'index 0' first; grep '^index [1-9]' receipt").expect_code(0);
+}
+
+#[test]
+fn only_the_first_place_of_a_deployment_can_bootstrap() {
+    let bureaus = finished();
+    run(&bureaus, &format!("{AGAIN} --to systemd; {AGAIN}; {}; rm -r disk", bootstrap(SYSTEMD_KEYS)))
+        .expect_code(0);
+    assert_refused(&bureaus, "munimentd init --first --config hefei/munimentd.toml");
+
+    for elsewhere in [KUBERNETES, "--namespace other"] {
+        assert_has(&run(&bureaus, &format!("{AGAIN} {elsewhere}")).expect_code(0).stdout, "another place");
+        assert_refused(&bureaus, &bootstrap(KUBERNETES_KEYS));
+
+        // The manual's way out, if the earlier deployment never ran.
+        run(&bureaus, &format!("rm hefei/keys/USED; {AGAIN}; {}", bootstrap(KUBERNETES_KEYS))).expect_code(0);
+    }
+}
+
+#[test]
+fn a_renewal_marks_the_keys_of_a_deployed_member_that_has_served() {
+    let mut bureaus = finished();
+    let install = format!("{AGAIN} --to systemd; cp -a {SYSTEMD_KEYS} installed");
+    run(&bureaus, &format!("{install}; {}", bootstrap("installed"))).expect_code(0);
+
+    bureaus.start_with("hefei", "--set keys=installed --set data=disk");
+    bureaus.write("hefei");
+    bureaus.admin("hefei", "muniment record get 0").expect_code(0);
+    bureaus.stop("hefei");
+
+    run(&bureaus, AGAIN).expect_code(0);
+    assert_refused(&bureaus, &bootstrap(SYSTEMD_KEYS));
+}

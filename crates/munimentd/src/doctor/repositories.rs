@@ -1,0 +1,61 @@
+//! The checks of a bureau's two restic repositories.
+
+use std::path::Path;
+
+use anyhow::{Context as _, ensure};
+
+use super::{Checks, DAY};
+use crate::describe;
+use crate::setup::deploy::plan::Plan;
+use crate::setup::restic::{self, KEYS_PASSWORD, LEDGER_PASSWORD, Repository};
+
+const BACKUP_AGE_MAX: i64 = DAY * 3 / 2;
+
+pub(super) fn check(dir: &Path, plan: &Plan, now: i64, checks: &mut Checks) {
+    let mut add = |subject, result: anyhow::Result<String>, remedy: &str| {
+        checks.add(subject, result.is_err(), result.unwrap_or_else(|error| describe(&error)), remedy);
+    };
+
+    if let Some(name) = plan.keys_repository() {
+        add("backup", of_keys(dir, name, now), &format!("run `munimentd setup save {}`", dir.display()));
+    }
+
+    if let Some(name) = plan.ledger_repository() {
+        let remedy = "start the job, and see docs/operate/runbooks/MunimentJobFailing.md. Only root can read a \
+            repository that is a directory";
+        add("off site", of_ledger(dir, name, now), remedy);
+    }
+}
+
+fn of_keys(dir: &Path, name: String, now: i64) -> anyhow::Result<String> {
+    let repository = Repository::new(dir, name, KEYS_PASSWORD)?;
+    let newest = repository.newest()?.context("the repository has no copy of the keys")?;
+
+    ensure!(
+        newest.time < now + DAY,
+        "the newest copy of the keys is dated in the future, and hides later ones; save with --forget-earlier"
+    );
+    ensure!(
+        newest.tags.contains(&restic::digest(dir)?),
+        "the newest copy of the keys is not known to match the directory"
+    );
+    repository.check(&["--read-data"])?;
+
+    Ok("the keys are saved".to_owned())
+}
+
+/// The nightly job reads the data back, a part at a time.
+fn of_ledger(dir: &Path, name: String, now: i64) -> anyhow::Result<String> {
+    let repository = Repository::new(dir, name, LEDGER_PASSWORD)?;
+    let age = now - repository.newest()?.context("the repository has no backup")?.time;
+
+    let finding = format!("the newest is {} hours old", age / 3_600);
+    ensure!(
+        age > -DAY,
+        "the newest is dated in the future, and hides later ones; remove it with `restic forget`"
+    );
+    ensure!(age <= BACKUP_AGE_MAX, finding);
+    repository.check(&[])?;
+
+    Ok(finding)
+}

@@ -1,0 +1,47 @@
+//! The mark on signing keys whose ledger has begun.
+//!
+//! An empty data directory cannot know that its keys have signed a history elsewhere, so the mark lies beside
+//! the keys, and is copied, saved and deployed with them.
+
+use std::path::Path;
+
+use anyhow::ensure;
+
+use crate::setup;
+
+pub(crate) const MARK: &str = "USED";
+const TEXT: &str = "These keys belong to a ledger that has begun. They must never bootstrap one again.\n";
+
+/// Fails if the directory is read-only, as a deployed member's is.
+pub(crate) fn mark(keys: &Path) -> anyhow::Result<()> {
+    let file = keys.join(MARK);
+    let is_unmarked = keys.is_dir() && !file.exists();
+
+    if is_unmarked { setup::write(&file, TEXT) } else { Ok(()) }
+}
+
+pub(crate) fn ensure_unused(keys: &Path) -> anyhow::Result<()> {
+    let file = keys.join(MARK);
+
+    ensure!(
+        !file.exists(),
+        "{} shows that these keys have been used, so `--first` would make them sign a second history. To keep the \
+         ledger, give the members their data and omit `--first`. To begin another, every bureau runs `munimentd \
+         setup new` with a new origin. See \"Used keys\" in docs/operate/setup.md",
+        file.display()
+    );
+    Ok(())
+}
+
+/// The keys in a bureau's directory cannot tell what their deployed copy has signed.
+pub(crate) fn ensure_undeployed(keys: &Path) -> anyhow::Result<()> {
+    let deployment = keys.with_file_name(setup::deploy::DIR).join(setup::deploy::GENERATED);
+
+    ensure!(
+        !deployment.exists(),
+        "these keys are deployed by {}, and could sign a second history here; run `munimentd init --first` where \
+         the deployed member runs",
+        deployment.display()
+    );
+    Ok(())
+}
