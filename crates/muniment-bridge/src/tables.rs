@@ -98,7 +98,7 @@ impl Shape {
         let position =
             |name: &&str| table.column(name)?.ok_or_else(|| format!("no column is called `{name}`: add it"));
         let positions = columns.iter().map(position).collect::<Result<Vec<_>, String>>()?;
-        for (line, cells) in &table.rows {
+        for (line, cells) in table.rows() {
             let cell = |column: usize| match cells.get(positions[column]).filter(|it| !it.is_empty()) {
                 Some(cell) if table.is_unicode || cell.is_ascii() => Ok(cell),
                 Some(_) => Err(format!("line {line}: {}", Table::NOT_UNICODE)),
@@ -152,6 +152,7 @@ mod tests {
             (&b"account,party\ntax,org:\xba\xcf"[..], "line 2: it is not UTF-8"),
             (b"tax,org:a", "begin the file with the line `account,party`"),
             (b"account,name\ntax,org:a", "no column is called `party`"),
+            (format!("account;party\n{}", ";".repeat(16_384)).as_bytes(), "line 2 has more than 16384 cells"),
             (b"account,party\ntax,", "line 2: `party` is empty"),
             (b"account,party\ntax,bozhou", "line 2: `party` is no name"),
             (b"account,party\ntax,org:a\n\ntax,org:b", "line 4: tax has other names"),

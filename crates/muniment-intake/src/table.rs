@@ -1,6 +1,8 @@
 //! Reads a small CSV file as a spreadsheet saves it: with any usual delimiter, and perhaps a title above.
 
-use muniment_core::spelling;
+mod rows;
+
+use self::rows::Rows;
 
 /// The cell delimiters that spreadsheets use.
 const DELIMITERS: [char; 3] = [',', ';', '\t'];
@@ -10,11 +12,13 @@ const DELIMITERS: [char; 3] = [',', ';', '\t'];
 pub struct Table {
     /// The header's cells.
     pub columns: Vec<String>,
-    /// The rows below it, each with its line. Blank rows and repeated headers are left out.
-    pub rows: Vec<(usize, Vec<String>)>,
     /// Whether the file is UTF-8, or UTF-16 with a byte order mark. Otherwise only its ASCII cells are right:
     /// other encodings are not guessed, since a wrong name would be permanent.
     pub is_unicode: bool,
+    /// Rows are parsed on demand, because a list of short rows takes a hundred times the memory of its text.
+    text: String,
+    delimiter: char,
+    header_line: usize,
 }
 
 impl Table {
@@ -30,30 +34,40 @@ impl Table {
         if text.contains('\0') {
             return Err(Self::NOT_UNICODE.to_owned());
         }
-        let (text, first) = (text.replace("\r\n", "\n").replace('\r', "\n"), expected[0]);
-        let with_header = |delimiter| {
-            let mut rows = rows(&text, delimiter).ok()?;
-            let header =
-                rows.iter().position(|(_, cells)| cells.iter().any(|it| it.eq_ignore_ascii_case(first)))?;
-            Some(rows.split_off(header))
+        let text = text.replace("\r\n", "\n").replace('\r', "\n");
+
+        let first = expected[0];
+        let find_header = |delimiter| {
+            let mut rows = Rows::new(&text, delimiter);
+            let (line, columns) =
+                rows.find(|(_, cells)| cells.iter().any(|cell| cell.eq_ignore_ascii_case(first)))?;
+            Some((line, columns, delimiter, rows.finish()))
         };
         // With a wrong delimiter, a part of a later cell can look like that column.
-        let Some(mut found) = DELIMITERS.into_iter().filter_map(with_header).min_by_key(|rows| rows[0].0)
-        else {
-            rows(&text, ',')?;
+        let headers = DELIMITERS.into_iter().filter_map(find_header);
+        let best = headers.min_by_key(|(line, _, _, syntax)| (syntax.is_err(), *line));
+        let Some((header_line, columns, delimiter, syntax)) = best else {
+            Rows::new(&text, ',').finish()?;
             let header = expected.join(",");
             return Err(format!("no line has the column `{first}`: begin the file with the line `{header}`"));
         };
-        let (_, columns) = found.remove(0);
-        found.retain(|(_, cells)| *cells != columns);
-        if let Some((line, _)) =
-            found.iter().find(|(_, it)| it.iter().skip(columns.len()).any(|it| !it.is_empty()))
-        {
-            return Err(format!(
-                "line {line} has more cells than the header: put quotes around text with a comma"
-            ));
+        syntax?;
+
+        let table = Self { columns, is_unicode: !is_malformed, text, delimiter, header_line };
+        for (line, cells) in table.rows() {
+            if cells.iter().skip(table.columns.len()).any(|cell| !cell.is_empty()) {
+                return Err(format!(
+                    "line {line} has more cells than the header: put quotes around text with a comma"
+                ));
+            }
         }
-        Ok(Self { columns, rows: found, is_unicode: !is_malformed })
+        Ok(table)
+    }
+
+    /// The rows below the header, each with its line. Blank rows and repeated headers are left out.
+    pub fn rows(&self) -> impl Iterator<Item = (usize, Vec<String>)> {
+        Rows::new(&self.text, self.delimiter)
+            .filter(|(line, cells)| *line > self.header_line && *cells != self.columns)
     }
 
     /// The position of a column, in any letter case.
@@ -65,28 +79,4 @@ impl Table {
         let first = found.next();
         found.next().map_or(Ok(first), |_| Err(format!("the column `{name}` stands twice: remove one")))
     }
-}
-
-/// The non-blank rows, each with its first line's number. Unlike in RFC 4180, space may precede a quote.
-fn rows(text: &str, delimiter: char) -> Result<Vec<(usize, Vec<String>)>, String> {
-    let (mut rows, mut cells, mut cell) = (Vec::new(), Vec::new(), String::new());
-    let (mut line, mut first_line, mut is_quoted) = (1, 1, false);
-    let mut characters = text.chars().chain(['\n']).peekable();
-    while let Some(character) = characters.next() {
-        line += usize::from(character == '\n');
-        match character {
-            '"' if is_quoted && characters.next_if_eq(&'"').is_some() => cell.push('"'),
-            '"' if is_quoted || cell.trim().is_empty() => is_quoted = !is_quoted,
-            _ if is_quoted || character != delimiter && character != '\n' => cell.push(character),
-            _ => cells.push(spelling::text(&std::mem::take(&mut cell)).into_owned()),
-        }
-        if character == '\n' && !is_quoted {
-            rows.push((std::mem::replace(&mut first_line, line), std::mem::take(&mut cells)));
-        }
-    }
-    if is_quoted {
-        return Err(format!("line {first_line} has a quote that is never closed"));
-    }
-    rows.retain(|(_, cells)| cells.iter().any(|cell| !cell.is_empty()));
-    Ok(rows)
 }

@@ -51,16 +51,16 @@ impl Target for Tables {
         let Ok(entries) = shape.parse(bytes) else { return false };
         let position = |name: &&str| table.column(name).ok().flatten().expect("the column is there once");
         let mut keys = BTreeSet::new();
-        for (_, cells) in &table.rows {
+        for (_, cells) in table.rows() {
             let cells: Vec<&String> = shape.columns.iter().map(|name| &cells[position(name)]).collect();
             assert!(table.is_unicode || cells.iter().all(|it| it.is_ascii()), "an encoding was guessed");
             // A request's key is normalised before it is looked up.
             let names = &entries[&*spelling::text(cells[0])];
             assert_eq!(*names, Vec::from_iter(cells[1..].iter().flat_map(|it| spelling::identifier(it))));
             assert!(names.iter().all(|it| Identifier::parse(it).is_ok()), "the ledger refuses {names:?}");
-            keys.insert(cells[0]);
+            keys.insert(cells[0].clone());
         }
-        assert!(entries.keys().eq(keys));
+        assert!(entries.keys().eq(&keys));
         true
     }
 }
@@ -69,7 +69,7 @@ impl Target for Tables {
 fn is_split_at(delimiter: &str, text: &str, table: &Table) -> bool {
     let cells = |line: &str| Vec::from_iter(line.split(delimiter).map(|it| spelling::text(it).into_owned()));
     let rows = (1..).zip(text.split('\n').map(cells)).skip_while(|(_, it)| *it != table.columns);
-    rows.filter(|(_, it)| *it != table.columns && !it.concat().is_empty()).eq(table.rows.iter().cloned())
+    rows.filter(|(_, it)| *it != table.columns && !it.concat().is_empty()).eq(table.rows())
 }
 
 /// A table keeps its cells, whichever delimiter and encoding it is saved with.
@@ -84,7 +84,7 @@ fn check_saved_again(table: &Table, shape: &Shape) {
             true => format!("\"{}\"", cell.replace('"', "\"\"")),
             false => cell.clone(),
         };
-        let line = |cells: &[String]| Vec::from_iter(cells.iter().map(quoted)).join(delimiter) + "\r\n";
+        let line = |cells: Vec<String>| Vec::from_iter(cells.iter().map(quoted)).join(delimiter) + "\r\n";
         let text: String = lines(table).map(line).collect();
         let bytes = if delimiter == "\t" { utf16(&text) } else { text.clone().into() };
         let again = Table::parse(&bytes, shape.columns);
@@ -92,8 +92,8 @@ fn check_saved_again(table: &Table, shape: &Shape) {
     }
 }
 
-fn lines(table: &Table) -> impl Iterator<Item = &[String]> {
-    std::iter::once(&table.columns[..]).chain(table.rows.iter().map(|(_, cells)| &cells[..]))
+fn lines(table: &Table) -> impl Iterator<Item = Vec<String>> {
+    std::iter::once(table.columns.clone()).chain(table.rows().map(|(_, cells)| cells))
 }
 
 fn utf16(text: &str) -> Vec<u8> {

@@ -30,7 +30,7 @@ fn parse(bytes: &[u8]) -> Result<Vec<Word>, String> {
         );
     }
     let mut titles = BTreeMap::new();
-    for (line, cells) in &table.rows {
+    for (line, cells) in table.rows() {
         let cell = |at: Option<usize>| at.and_then(|at| cells.get(at)).map_or("", String::as_str);
         for Word { code, label } in
             entries(cell(name), cell(title)).map_err(|error| format!("line {line}: {error}"))?
