@@ -20,6 +20,8 @@ const USER: &str = "x-forwarded-user";
 /// Another site's page cannot send a header of its choice without CORS.
 const OWN_PAGE: &str = "x-muniment-console";
 const DEMO: &str = "demo";
+/// How much of a header a refusal quotes.
+const QUOTED_CHARS_MAX: usize = 100;
 /// The routes that the log names. Any other path is the caller's text.
 const LOGGED: [&str; 10] = [
     "context",
@@ -64,13 +66,42 @@ fn wrong(what: impl Into<String>) -> Failure {
     Failure::new(StatusCode::FORBIDDEN, "request", what)
 }
 
+/// A header's value for a message. The caller chooses it and the log gets it, so it is cut and escaped.
+fn quoted(value: Option<&str>) -> String {
+    let Some(value) = value else { return "missing, repeated or not UTF-8".to_owned() };
+    let start: String = value.chars().take(QUOTED_CHARS_MAX).collect();
+    format!("{start:?}")
+}
+
+fn check_address(settings: &Settings, headers: &HeaderMap) -> Result<(), Failure> {
+    let address = &settings.origin;
+
+    let origin = only(headers, "origin");
+    if origin != Some(address) {
+        return Err(wrong(format!(
+            "the header Origin is {}, but the console's address is {address}: open that address, or correct \
+             `address` in the console's settings",
+            quoted(origin)
+        )));
+    }
+
+    // The browser is at the right address, so a proxy has changed the header.
+    let host = only(headers, "host");
+    if host != Some(settings.host()) {
+        return Err(wrong(format!(
+            "the header Host is {}, but the console's address is {address}: make each proxy pass Host on with \
+             its port, in nginx with `proxy_set_header Host $http_host`",
+            quoted(host)
+        )));
+    }
+    Ok(())
+}
+
 /// The file is read for each call, so that a removal works at once.
 fn listed(file: &Path, subject: &str, headers: &HeaderMap) -> Result<Staff, Failure> {
     let mut settings = Settings::read(file)
         .map_err(|error| Failure::new(StatusCode::SERVICE_UNAVAILABLE, "settings", error.0))?;
-    if only(headers, "host") != Some(settings.host()) || only(headers, "origin") != Some(&settings.origin) {
-        return Err(wrong(format!("wrong Host or Origin: the console's address is {}", settings.origin)));
-    }
+    check_address(&settings, headers)?;
     if only(headers, OWN_PAGE).is_none() {
         return Err(wrong(format!("the header {OWN_PAGE} is missing: load the page again")));
     }
@@ -135,4 +166,46 @@ fn log(console: &Console, subject: &str, route: &str, problem: &Problem) {
     let detail = (is_for_operator || *code == Some("no_key")).then_some(message.as_str());
     let (tag, recorded) = (console.logged(subject), recorded.map(tracing::field::debug));
     tracing::warn!(%tag, route, class, code, reason, recorded, detail, "refused");
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ADDRESS: &str = "https://console.example:8443";
+
+    fn refusal(host: &str, origin: &str) -> String {
+        let settings = Settings {
+            contexts: None,
+            context: None,
+            socket: "socket".into(),
+            origin: ADDRESS.to_owned(),
+            keys: "keys".into(),
+            staff: [].into(),
+        };
+        let mut headers = HeaderMap::new();
+        headers.insert("host", host.parse().unwrap());
+        headers.insert("origin", origin.parse().unwrap());
+
+        check_address(&settings, &headers).unwrap_err().0.message
+    }
+
+    #[test]
+    fn a_wrong_address_is_refused_with_the_received_header_and_a_remedy() {
+        let message = refusal("console.example", ADDRESS);
+        for part in [r#"Host is "console.example""#, ADDRESS, "Host $http_host"] {
+            assert!(message.contains(part), "{message}");
+        }
+
+        let message = refusal("other.example", "https://other.example");
+        for part in [r#"Origin is "https://other.example""#, ADDRESS, "open that address"] {
+            assert!(message.contains(part), "{message}");
+        }
+    }
+
+    #[test]
+    fn a_wrong_address_is_cut_and_escaped() {
+        let message = refusal(&format!("a\"\t{}", "b".repeat(10_000)), ADDRESS);
+        assert!(message.contains(r#""a\"\tbb"#) && message.len() < 400, "{message}");
+    }
 }
