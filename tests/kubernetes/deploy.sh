@@ -13,30 +13,41 @@ version=$("$programs/munimentd" --version | cut --delimiter ' ' --fields 2)
 bureaus=(hefei bozhou wuhu)
 # The address of the lab's control plane, which exists only in the lab.
 outside=10.90.0.1
+# Hefei has one load balancer, as in the guide. Bozhou has two, with unusual ports. Wuhu has only its Services' names.
+declare -A peers=([hefei]=10.91.0.1:7444 [bozhou]=10.91.0.2:9444 [wuhu]=muniment-peer.wuhu.svc.cluster.local:7444)
+declare -A clients=([hefei]=10.91.0.1:7443 [bozhou]=10.91.0.3:443 [wuhu]=muniment.wuhu.svc.cluster.local:7443)
 work=$(mktemp --directory)
 trap '"$here/lab/down.sh" --keep-programs; rm -rf "$work"' EXIT
 . "$here/checks.sh"
 . "$here/console.sh"
+. "$here/ports.sh"
+. "$here/released.sh"
+. "$here/volumes.sh"
 members_state() {
   kubectl get pods --all-namespaces
   kubectl get events --all-namespaces --field-selector type=Warning | tail --lines 10
 }
-# `setup save` calls the storage, and `doctor` a forwarded port.
-rm "$work/bin/munimentd"
-printf '#!/bin/sh\nexec %q host %q "$@"\n' "$lab" "$programs/munimentd" >"$work/bin/munimentd"
-chmod +x "$work/bin/munimentd"
+# Both programs run outside the node, as on an operator's machine, so that NetworkPolicies apply to their calls.
+for program in muniment munimentd; do
+  rm "$work/bin/$program"
+  printf '#!/bin/sh\nexec %q host %q "$@"\n' "$lab" "$programs/$program" >"$work/bin/$program"
+  chmod +x "$work/bin/$program"
+done
+unset NAMESPACE CALLERS
 export AWS_ACCESS_KEY_ID=bureaus AWS_SECRET_ACCESS_KEY=secret
 cd "$work"
 
+typed_from() { # PAGE LABEL BUREAU
+  block "$1" "$2" >"$2.sh"
+  [ -s "$2.sh" ] || return
+  CODE=$3 NAMESPACE=${NAMESPACE:-$3} OVERLAY=$3/deploy PEER=${peers[$3]:-} CLIENT=${clients[$3]:-} \
+    MUNIMENT_CONFIG=$3/contexts.toml CALLERS=${CALLERS:-$outside/32} INTERNAL=127.0.0.1:7445 IMAGE=localhost/muniment:$version \
+    PLACE=s3:http://$outside:8333/$3 TSA_URL=http://$outside:3161/ timeout 300 bash -euo pipefail "$2.sh"
+}
 typed() { # LABEL BUREAU...
-  local code first
-  block setup.md "$1" >"$1.sh"
-  [ -s "$1.sh" ]
+  local code
   for code in "${@:2}"; do
-    first=$([ "$code" != hefei ] || echo --first)
-    CODE=$code NAMESPACE=$code FIRST=$first INTERNAL=127.0.0.1:7445 IMAGE=localhost/muniment:$version \
-      PEER=muniment-peer.$code.svc.cluster.local:7444 CLIENT=muniment.$code.svc.cluster.local:7443 \
-      PLACE=s3:http://$outside:8333/$code TSA_URL=http://$outside:3161/ timeout 300 bash -euo pipefail "$1.sh"
+    typed_from setup.md "$1" "$code"
     [ "$code" != hefei ] || grep --count --invert-match '^ ' "$1.sh" >>commands
   done
 }
@@ -135,6 +146,26 @@ adds_console() {
   address=$(kubectl --namespace hefei get service muniment-console --output 'jsonpath={.spec.clusterIP}')
   eventually 30 guards "$lab" node curl --cacert "$work/web.pem" --resolve "console.example:443:$address"
 }
+console_pod() { # JSONPATH
+  kubectl --namespace hefei get pods --selector app.kubernetes.io/name=muniment-console --output "jsonpath={.items[*]$1}"
+}
+has_time_zone() {
+  [ "$(console_pod '.spec.containers[?(@.name=="console")].env[?(@.name=="TZ")].value')" = Asia/Shanghai ]
+  [ "$(kubectl --namespace hefei get cronjob muniment-backup --output 'jsonpath={.spec.timeZone}')" = Asia/Shanghai ]
+}
+replaces_secrets() {
+  local pod secrets
+  pod=$(console_pod .metadata.uid)
+  secrets=$(kubectl --namespace hefei get secrets --output name)
+
+  rm hefei/console/cookie.secret
+  munimentd setup deploy hefei
+  kubectl apply --kustomize hefei/deploy
+  kubectl --namespace hefei rollout status deployment/muniment-console --timeout 2m
+
+  [ "$(console_pod .metadata.uid)" != "$pod" ]
+  [ "$(kubectl --namespace hefei get secrets --output name)" = "$secrets" ]
+}
 expiry() {
   local address
   address=$(kubectl --namespace wuhu get pod muniment-0 --output 'jsonpath={.status.podIP}')
@@ -167,19 +198,31 @@ revokes() {
 "$lab" load "$archive"
 check "the image of the jobs is loaded" load_jobs_image
 check "an S3 server and a time-stamp authority start" start_neighbours
+check "the overlay that release 0.4.0 wrote is applied" applies_released
+check "  its renewal applies over it, keeps an edit and opens no port" renews_released
+check "  and its replaced Secrets can be deleted" deletes_replaced_secrets
 check "each bureau creates its files" typed new "${bureaus[@]}"
 check "one assembles the founding file" typed founding hefei
 check "each takes it" typed finish "${bureaus[@]}"
 check "each deploys" typed kubernetes "${bureaus[@]}"
+check "  and the load balancers get their addresses" assign_addresses
 check "one bootstraps the ledger" typed begin hefei
 check "  which took it ten commands at most" at_most_ten
 check "all members, replicas, bridges and watchers are ready" all_ready
 check "  two replicas make room for jobs" make_room
+check "  the first member restarts, to clear the alarm from its wait" typed_from upgrade.md restart hefei
+check "the guide's cluster status reaches every member from outside" reaches_all
+check "the client port is open only to the networks that the operator names" admits_only_callers
+check "a replica is reached at its own address" reaches_replica
 check "the bridge records a row" bridge_records
 check "the time-stamp job records a stamp" run_job hefei-timestamp muniment-timestamp
 check "the backup job uploads a backup that verifies" backs_up
 check "the doctor finds no problem" doctor
+check "the volumes grow without a restart, and the overlay applies again" grows
+check "  and the member is restored onto the larger size" restores_larger
 check "the console runs behind its proxy" adds_console
+check "  in the bureau's time zone" has_time_zone
+check "  and a new secret restarts it, and leaves no old Secret" replaces_secrets
 check "renewed certificates are used without a restart" renews
 check "a revocation list reaches the member" revokes
 echo "deploy: $passed passed, $failed failed"

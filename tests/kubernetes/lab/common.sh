@@ -16,7 +16,7 @@ mkdir -p "$bin" "$keys" "$run" "$log"
 is_built() { [ -e "$bin/image.tar" ] && [ -z "$(find "$here"/{addons,crds,kubernetes} -type f -newer "$bin/image.tar")" ]; }
 
 # These addresses exist in the lab's own network namespaces alone, and nothing leads from there to the machine's network.
-control=10.90.0.1 node=10.90.0.2 pods=10.244.0.0/24 services=10.96.0.0/16 dns=10.96.0.10
+control=10.90.0.1 node=10.90.0.2 pods=10.244.0.0/24 services=10.96.0.0/16 dns=10.96.0.10 balancers=10.91.0.0/24
 
 cgroup=muniment-lab-$(cksum <<<"$LAB" | cut -d ' ' -f 1)
 # Version 2 of control groups has one tree for everything, version 1 has one for each resource.

@@ -14,6 +14,7 @@ ip address add "$control/24" dev hosts
 ip link set hosts up
 ip route add "$pods" via "$node"
 ip route add "$services" via "$node"
+ip route add "$balancers" via "$node"
 cat >"$run/resolv.conf" <<END
 nameserver $dns
 search default.svc.cluster.local svc.cluster.local cluster.local

@@ -5,4 +5,6 @@ metadata:
   name: directory
   annotations: {storageclass.kubernetes.io/is-default-class: "true"}
 provisioner: muniment.example/directory
+# A directory has no size, so a claim may ask for more. The capacity in its status stays.
+allowVolumeExpansion: true
 volumeBindingMode: WaitForFirstConsumer
