@@ -210,7 +210,6 @@ check "one bootstraps the ledger" typed begin hefei
 check "  which took it ten commands at most" at_most_ten
 check "all members, replicas, bridges and watchers are ready" all_ready
 check "  two replicas make room for jobs" make_room
-check "  the first member restarts, to clear the alarm from its wait" typed_from upgrade.md restart hefei
 check "the guide's cluster status reaches every member from outside" reaches_all
 check "the client port is open only to the networks that the operator names" admits_only_callers
 check "a replica is reached at its own address" reaches_replica

@@ -27,6 +27,7 @@ pub(crate) fn released(root: &Path) -> Outcome {
         "test_bridges",
         "test_manifests",
         "test_deployment",
+        "test_overlay",
         "test_format_8001",
         "test_evidence",
         "test_taken_numbers",

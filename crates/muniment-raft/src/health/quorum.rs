@@ -67,6 +67,8 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let mut progress = CommitProgress { committed: None, at_ms: core.time.uptime.now_ms() };
     let (mut was_lost, mut was_unreached, mut stepped_down_ms) = (false, false, 0);
     let (mut polled_at, mut leader) = (core.time.uptime.elapsed(), None);
+    // A new member that waits for the bootstrap or for its approval has no quorum to lose.
+    let mut has_taken_part = false;
     while !core.lifecycle.has_stopped() {
         for peer in core.membership.others().into_iter().filter(|peer| polled.insert(*peer)) {
             core.spawn("peer health poll", poll_peer(Arc::clone(&core), peer));
@@ -83,9 +85,12 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         leader = leads;
         update_written_at(&core, &mut progress);
         let lost = core.quorum_lost();
+        has_taken_part |= lost.is_none() && core.tail.last().is_some();
         match &lost {
             Some(lost) if !was_lost => {
-                core.lifecycle.alarm(AlarmCode::QuorumLost, lost.to_string());
+                if has_taken_part {
+                    core.lifecycle.alarm(AlarmCode::QuorumLost, lost.to_string());
+                }
                 if core.lifecycle.is_recovering() {
                     core.workers.apply.send(ApplyCommand::KnownCommitted).ok();
                 }

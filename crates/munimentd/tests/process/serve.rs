@@ -262,6 +262,23 @@ async fn a_founder_that_was_restarted_while_it_waited_still_bootstraps_the_ledge
     ledger.submit(&ledger.client(0), 1, Level::Cosigned).await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_founder_that_waits_for_the_others_raises_no_alarm() {
+    let mut ledger = Ledger::create();
+    ledger.start(0);
+
+    let has_waited = |metrics: &String| {
+        let seconds = metrics.lines().find_map(|line| line.strip_prefix("muniment_quorum_lost_seconds "));
+        seconds.is_some_and(|seconds| seconds.parse::<u32>().unwrap() > 11)
+    };
+    until(async || ledger.get_internal(0, "/metrics").await.filter(has_waited)).await;
+
+    ledger.start(1);
+    ledger.start(2);
+    ledger.submit(&ledger.client(0), 1, Level::Cosigned).await;
+    assert!(!ledger.get_internal(0, "/metrics").await.unwrap().contains("QUORUM_LOST"));
+}
+
 /// Otherwise a ledger could be bootstrapped with a mistyped address, which cannot be corrected afterwards.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_ledger_is_not_bootstrapped_before_every_founder_reaches_every_other() {
