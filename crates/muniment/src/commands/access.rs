@@ -5,15 +5,15 @@ mod refusals;
 use std::collections::BTreeSet;
 use std::time::Instant;
 
-use clap::{Args, Subcommand};
+use clap::{Args, Subcommand, ValueEnum};
 use muniment_client::{CheckedAccess, Client};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Actor, Leaf, Record, Side, Time};
-use muniment_core::{Flag, Judged, LeafIndex, RulesVersion, UnixMillis, Verdict};
+use muniment_core::{BureauNumber, Flag, Judged, LeafIndex, RulesVersion, UnixMillis, Verdict};
 use muniment_findings::{Bureaus, Parties};
 use muniment_io::utc;
-use muniment_proto::v1::CheckAccessRequest;
 use muniment_proto::v1::check_access_request::Access;
+use muniment_proto::v1::{AuthorisationState, CheckAccessRequest};
 use serde_json::json;
 
 use super::spellings::Spellings;
@@ -72,6 +72,10 @@ pub(crate) struct CheckArguments {
     /// Number of rows that would be read. The default finds a quota that is spent.
     #[arg(long, value_name = "COUNT", default_value_t = 1)]
     rows: u64,
+    /// The side that will record the access. Each has its own count of a quota's rows. Default: the provider's
+    /// count, and for any bureau but the grantor's also the consumer's.
+    #[arg(long, value_enum)]
+    side: Option<RecordingSide>,
     /// System that would make the access, as SCHEME:VALUE.
     #[arg(long, value_name = "CODE", value_parser = Spellings::of_identifier)]
     system: Option<Spellings>,
@@ -89,9 +93,24 @@ pub(crate) struct CheckArguments {
     output: OutputFormat,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum RecordingSide {
+    Provider,
+    Consumer,
+}
+
 impl CheckArguments {
+    /// Errors are ignored: the check itself reports why the authorisation cannot be read.
+    async fn cited(&self, client: &Client) -> Option<AuthorisationState> {
+        client.authorisation(LeafIndex(self.authorisation?), stale::freshness()).await.ok()
+    }
+
     /// Builds the access. Of an argument's possible spellings, prefers the one in the cited authorisation.
-    async fn access(&self, client: &Client) -> anyhow::Result<AccessExecuted> {
+    async fn access(
+        &self,
+        client: &Client,
+        cited: Option<AuthorisationState>,
+    ) -> anyhow::Result<AccessExecuted> {
         let typed = [&self.provider, &self.consumer];
         let (bureaus, parties) = if typed.iter().all(|name| name.contains(':')) {
             (Bureaus::of_lists(&[]), Parties::default())
@@ -103,10 +122,7 @@ impl CheckArguments {
         };
         let [provider, consumer] = typed.map(|name| Spellings::of_party(name, &bureaus, &parties));
         let mut known = BTreeSet::new();
-        // Ignore errors here: the check itself reports why the authorisation cannot be read.
-        if let Some(leaf) = self.authorisation
-            && let Ok(state) = client.authorisation(LeafIndex(leaf), super::stale::freshness()).await
-        {
+        if let Some(state) = cited {
             known.extend([state.grantor, state.grantee]);
             for it in state.versions {
                 known.extend([it.data_sets, it.items, it.purposes, vec![it.processor]].concat());
@@ -115,8 +131,10 @@ impl CheckArguments {
         let resolve = |typed: &Spellings| typed.choose(|spelling| known.contains(spelling));
         let items: BTreeSet<String> =
             self.items.iter().map(|item| resolve(&Spellings::of_text(item))).collect();
+        let side = if self.side == Some(RecordingSide::Consumer) { Side::Consumer } else { Side::Provider };
+
         Ok(AccessExecuted {
-            side: Side::Provider.into(),
+            side: side.into(),
             authorisation: self.authorisation.map(|index| Leaf { index }),
             provider: resolve(&provider?),
             consumer: resolve(&consumer?),
@@ -149,8 +167,28 @@ pub(crate) async fn run(client: &Client, command: AccessCommand) -> anyhow::Resu
     }
 }
 
+/// The flags that a variant of the request's access would get.
+async fn verdict_of(
+    client: &Client,
+    request: &CheckAccessRequest,
+    variant: AccessExecuted,
+) -> anyhow::Result<Verdict> {
+    let request = CheckAccessRequest { access: Some(Access::AccessExecuted(variant)), ..request.clone() };
+    let response = Box::pin(client.check_access(request)).await?;
+
+    Ok(Verdict(response.verdict.map_or(0, |verdict| verdict.bits)))
+}
+
+/// The purposes to which an authorisation is limited at a time. Empty if it allows any.
+fn purposes_at(cited: Option<&AuthorisationState>, time_ms: u64) -> &[String] {
+    let version =
+        cited.and_then(|state| state.versions.iter().rfind(|version| version.effective_ms <= time_ms));
+    version.map_or(&[], |version| &version.purposes)
+}
+
 async fn check(client: &Client, arguments: CheckArguments) -> anyhow::Result<Exit> {
-    let access = Box::pin(arguments.access(client)).await?;
+    let cited = Box::pin(arguments.cited(client)).await;
+    let access = Box::pin(arguments.access(client, cited.clone())).await?;
     let has_purpose = !access.purpose.is_empty();
     let certificate = arguments.certificate.map(Vec::from).unwrap_or_default();
     let actor =
@@ -166,8 +204,18 @@ async fn check(client: &Client, arguments: CheckArguments) -> anyhow::Result<Exi
     };
 
     let started = Instant::now();
-    let response = client.check_access(request).await?;
-    let verdict = Verdict(response.verdict.as_ref().map_or(0, |verdict| verdict.bits));
+    let response = client.check_access(request.clone()).await?;
+    let mut verdict = Verdict(response.verdict.as_ref().map_or(0, |verdict| verdict.bits));
+
+    let is_grantor =
+        cited.as_ref().is_some_and(|state| client.bureau() == Some(BureauNumber(state.submitter)));
+    if arguments.side.is_none() && arguments.authorisation.is_some() && !is_grantor {
+        let as_consumer = AccessExecuted { side: Side::Consumer.into(), ..access.clone() };
+        if verdict_of(client, &request, as_consumer).await?.has(Flag::A09) {
+            verdict.raise(Flag::A09);
+        }
+    }
+
     let is_current = arguments.at.is_none() && !stale::is_allowed();
     let record_time = is_current.then(|| {
         let time = CheckedAccess::record_time(verdict, UnixMillis(response.judged_at_ms), started.elapsed());
@@ -190,8 +238,11 @@ async fn check(client: &Client, arguments: CheckArguments) -> anyhow::Result<Exi
         ("rules", format!("version {}, {judged_by}", response.rules)),
         ("judged at", judged_at.clone()),
     ];
+    let purposes = purposes_at(cited.as_ref(), response.judged_at_ms);
     if !has_purpose {
-        lines.insert(1, ("purpose", "not checked; give it with --purpose".to_owned()));
+        let limit =
+            if purposes.is_empty() { String::new() } else { format!(". The grant allows only {purposes:?}") };
+        lines.insert(1, ("purpose", format!("not checked; give it with --purpose{limit}")));
     }
     lines.extend(record_time.iter().map(|time| ("record time", time.to_string())));
     lines.extend(verdict.flags().map(|flag| ("flag", format!("{}: {}", flag.code(), meaning(flag)))));
@@ -200,6 +251,7 @@ async fn check(client: &Client, arguments: CheckArguments) -> anyhow::Result<Exi
         "covered": flags.is_empty(),
         "access": proto_json::to_json("muniment.v1.AccessExecuted", &access)?,
         "purpose_checked": has_purpose,
+        "purpose_missing": !has_purpose && !purposes.is_empty(),
         "flags": flags,
         "flags_judged": judged.map(view::flags),
         "rules": response.rules,

@@ -92,6 +92,69 @@ fn an_access_with_the_record_time_of_its_check_is_not_flagged_by_a_later_revocat
     assert_eq!(check("--stale")["record_time"], Value::Null);
 }
 
+/// Amends a grant of [`granted`] from its beginning, to the purpose `study` and 3 rows. Returns the leaf.
+fn amend(ledger: &Ledger, data_set: &str, grant: u64) -> Value {
+    let terms = json!({
+        "grantor": "org:hefei-health", "grantee": "org:bozhou-clinic", "data_sets": [data_set],
+        "purposes": ["study"], "legal_basis": "agreement", "valid": {"from_ms": now_ms() - DAY_MS}, "quota_rows": 3,
+    });
+    let amendment =
+        record("authorisation_amended", json!({"authorisation": {"index": grant}, "terms": terms}));
+
+    ledger.submit("hefei", &amendment)["leaf"].clone()
+}
+
+#[test]
+fn a_consumers_check_counts_its_own_rows_and_names_a_missing_purpose() {
+    let ledger = ledger();
+    let grant = granted(ledger, "dataset:sided");
+    amend(ledger, "dataset:sided", grant);
+
+    let mut used = access("dataset:sided", "sided", grant);
+    used["access_executed"]["side"] = "SIDE_CONSUMER".into();
+    used["access_executed"]["purpose"] = "study".into();
+    assert_eq!(ledger.submit("bozhou", &used)["flags"], json!([]));
+
+    for (bureau, options, flags) in [
+        ("bozhou", "", json!(["A09"])),
+        ("bozhou", "--side provider", json!([])),
+        ("hefei", "--purpose study", json!([])),
+        ("hefei", "--side consumer", json!(["A09"])),
+    ] {
+        let command = format!(
+            "access check --data-set dataset:sided --provider org:hefei-health --consumer org:bozhou-clinic \
+             --authorisation {grant} -o json {options}"
+        );
+        let checked = json(&ledger.run(bureau, &Vec::from_iter(command.split_whitespace())).expect_code(0));
+
+        assert_eq!(checked["flags"], flags, "{bureau} {options}");
+        assert_eq!(checked["purpose_missing"], !options.contains("--purpose"));
+    }
+}
+
+#[test]
+fn an_explanation_has_the_versions_that_the_rules_had() {
+    let ledger = ledger();
+    let grant = granted(ledger, "dataset:versions");
+    let began = now_ms();
+    let before = ledger.submit("hefei", &access("dataset:versions", "versions-1", grant));
+    let amendment = amend(ledger, "dataset:versions", grant);
+
+    let mut spanning = access("dataset:versions", "versions-2", grant);
+    spanning["occurred_at"] = json!({"from_ms": began, "until_ms": now_ms()});
+    let spanning = ledger.submit("hefei", &spanning);
+    let after = ledger.submit("hefei", &access("dataset:versions", "versions-3", grant));
+
+    let versions = |submitted: &Value| {
+        let arguments = ["record", "explain", &submitted["leaf"].to_string(), "-o", "json"];
+        let explained = &json(&ledger.run("hefei", &arguments).expect_code(0))["authorisation"];
+        json!([explained["in_force"]["leaf"], explained["also_in_force"][0]["leaf"]])
+    };
+    assert_eq!(versions(&before), json!([grant, null]));
+    assert_eq!(versions(&spanning), json!([amendment, grant]));
+    assert_eq!(versions(&after), json!([amendment, null]));
+}
+
 #[test]
 fn an_access_is_checked_before_and_explained_after() {
     let ledger = ledger();

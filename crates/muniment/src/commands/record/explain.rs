@@ -1,12 +1,14 @@
 //! `muniment record explain`: the rules behind a record's flags, and the authorisation version that applied,
 //! with its period and leaf.
 
+mod versions;
+
 use futures::TryStreamExt as _;
 use muniment_client::{Client, Error, ListOptions};
 use muniment_core::{Flag, Kind, LeafIndex, Reason, UnixMillis};
 use muniment_io::utc;
 use muniment_proto::record_filter::RecordName;
-use muniment_proto::v1::{AuthorisationState, AuthorisationVersion, RecordFilter};
+use muniment_proto::v1::RecordFilter;
 use serde_json::{Value, json};
 
 use super::super::view::{self, cited, meaning};
@@ -17,15 +19,22 @@ use crate::commands::authorisation::rows_used;
 use crate::commands::stale;
 use crate::exit::Exit;
 use crate::rows::print_one;
+use versions::{Claim, InForce};
 
 pub(super) async fn explain(client: &Client, arguments: &ExplainArguments) -> anyhow::Result<Exit> {
     let name = RecordName::Leaf(LeafIndex(arguments.leaf));
     let record = client.get(name, stale::freshness()).await?;
     let stub = &record.stub;
     let known: Vec<Flag> = stub.verdict.flags().collect();
+    let claim = Claim::of(&record);
+    let occurred = match claim.last_instant > claim.first_instant {
+        true => format!("between {} and {}", utc(claim.first_instant), utc(claim.last_instant)),
+        false => view::occurred_at(stub),
+    };
+
     let mut lines = vec![
         ("leaf", format!("{}, {}", record.leaf, view::kind_name(stub.kind))),
-        ("occurred at", view::occurred_at(stub)),
+        ("occurred at", occurred),
         ("accepted at", utc(stub.accepted_at)),
         ("judged", view::judged(stub, record.record.as_ref())),
     ];
@@ -37,7 +46,7 @@ pub(super) async fn explain(client: &Client, arguments: &ExplainArguments) -> an
     }
     let cited = record.record.as_ref().and_then(cited);
     let authorisation = match cited {
-        Some(leaf) => explain_authorisation(client, leaf, stub.occurred_at, &mut lines).await?,
+        Some(leaf) => explain_authorisation(client, leaf, &claim, &mut lines).await?,
         None => {
             let why = if record.is_withheld() { "the body is withheld" } else { "none is cited" };
             lines.push(("authorisation", why.to_owned()));
@@ -76,7 +85,7 @@ pub(super) async fn explain(client: &Client, arguments: &ExplainArguments) -> an
 async fn explain_authorisation(
     client: &Client,
     leaf: LeafIndex,
-    occurred: UnixMillis,
+    claim: &Claim,
     lines: &mut Vec<(&'static str, String)>,
 ) -> anyhow::Result<Value> {
     let state = match client.authorisation(leaf, stale::freshness()).await {
@@ -88,19 +97,13 @@ async fn explain_authorisation(
         Err(error) => return Err(error.into()),
     };
     lines.push(("authorisation", format!("leaf {leaf}: {} to {}", state.grantor, state.grantee)));
-    let version = in_force(&state, occurred);
-    if let Some((version, until)) = &version {
-        let effective = if version.effective_ms == 0 {
-            "the beginning".to_owned()
-        } else {
-            utc(UnixMillis(version.effective_ms))
-        };
-        let until = until.map_or_else(|| "further notice".to_owned(), |until| utc(UnixMillis(until)));
-        let (from, to) = version.valid.map_or((0, 0), |valid| (valid.from_ms, valid.to_ms));
-        lines.push(("version", format!("by leaf {}, from {effective} to {until}", version.leaf_index)));
-        lines.push(("valid", format!("[{}, {})", utc(UnixMillis(from)), view::end(to))));
-        lines.push(("covers", covers(version)));
+
+    let versions = Box::pin(claim.versions(client, &state)).await?;
+    lines.extend(versions.iter().rev().flat_map(InForce::lines));
+    if versions.len() > 1 {
+        lines.push(("judged by", "whichever of these versions covers the use best".to_owned()));
     }
+
     lines.push(("rows used", rows_used(&state)));
     for suspension in &state.suspensions {
         let (from, to) = suspension.period.map_or((0, 0), |period| (period.from_ms, period.to_ms));
@@ -119,13 +122,8 @@ async fn explain_authorisation(
     let state_json = crate::proto_json::to_json("muniment.v1.AuthorisationState", &state)?;
     Ok(json!({
         "leaf": leaf.0,
-        "in_force": version.map(|(version, until)| json!({
-            "leaf": version.leaf_index,
-            "effective_ms": version.effective_ms,
-            "until_ms": until,
-            "valid_from_ms": version.valid.map(|valid| valid.from_ms),
-            "valid_to_ms": version.valid.map(|valid| valid.to_ms),
-        })),
+        "in_force": versions.first().map(InForce::json),
+        "also_in_force": Vec::from_iter(versions.iter().skip(1).map(InForce::json)),
         "revoked_by": revoked_by.map(|leaf| leaf.0),
         "state": state_json,
     }))
@@ -136,31 +134,6 @@ fn error_text(error: &Error) -> String {
         Error::Refused(refusal) => format!("{}: {}", refusal.report.reason, refusal.report.message),
         other => other.to_string(),
     }
-}
-
-/// The version that was in force at `at`, and the time at which the next one took effect.
-fn in_force(state: &AuthorisationState, at: UnixMillis) -> Option<(AuthorisationVersion, Option<u64>)> {
-    let index = state.versions.iter().rposition(|version| version.effective_ms <= at.0)?;
-    let next = state.versions.get(index + 1).map(|version| version.effective_ms);
-    Some((state.versions.get(index)?.clone(), next))
-}
-
-fn covers(version: &AuthorisationVersion) -> String {
-    let list = |what: &str, values: &[String], none: &str| {
-        if values.is_empty() { format!("{none} {what}") } else { format!("{what} {}", values.join(" ")) }
-    };
-    let quota = if version.quota_rows == 0 {
-        "no row limit".to_owned()
-    } else {
-        format!("{} rows", version.quota_rows)
-    };
-    let parts = [
-        list("data sets", &version.data_sets, "no"),
-        list("items", &version.items, "all"),
-        list("purposes", &version.purposes, "any"),
-        quota,
-    ];
-    parts.join("; ")
 }
 
 /// Finds the record that revoked an authorisation. The authorisation's state has only the time, not the leaf.
