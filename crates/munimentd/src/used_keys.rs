@@ -8,6 +8,7 @@ use std::path::Path;
 use anyhow::ensure;
 
 use crate::setup;
+use crate::setup::deploy::{is_deployed, is_restored};
 
 pub(crate) const MARK: &str = "USED";
 const TEXT: &str = "These keys belong to a ledger that has begun. They must never bootstrap one again.\n";
@@ -35,13 +36,13 @@ pub(crate) fn ensure_unused(keys: &Path) -> anyhow::Result<()> {
 
 /// The keys in a bureau's directory cannot tell what their deployed copy has signed.
 pub(crate) fn ensure_undeployed(keys: &Path) -> anyhow::Result<()> {
-    let deployment = keys.with_file_name(setup::deploy::DIR).join(setup::deploy::GENERATED);
+    let dir = keys.with_file_name("");
 
     ensure!(
-        !deployment.exists(),
-        "these keys are deployed by {}, and could sign a second history here; run `munimentd init --first` where \
-         the deployed member runs",
-        deployment.display()
+        !is_deployed(&dir) && !is_restored(&dir),
+        "the keys in {} have been deployed, and could sign a second history here; for a new ledger, run \
+         `munimentd init --first` where the deployed member runs",
+        keys.display()
     );
     Ok(())
 }

@@ -125,6 +125,7 @@ fn a_second_run_renews_only_what_is_due_and_loses_no_edit() {
 
     let edit =
         "echo '# mine' >>hefei/deploy/kustomization.yaml; sed -i '1i network = \"wan\"' hefei/munimentd.toml
+        echo '# mine' >>hefei/deploy.toml
         echo 'envelope = \"kubernetes\"' >>hefei/bridge/bridge.toml
         faketime '-300 days' munimentd setup issue hefei --client watcher
         faketime '-300 days' munimentd setup revoke hefei";
@@ -141,6 +142,7 @@ fn a_second_run_renews_only_what_is_due_and_loses_no_edit() {
     assert_has(&renewed, "hefei.crl, valid for 365 days");
     let text = |name: &str| fs::read_to_string(bureaus.at(&format!("hefei/deploy/{name}"))).unwrap();
     assert_has(&text("kustomization.yaml"), "# mine");
+    assert_has(&text("../deploy.toml"), "# mine");
     assert_has(&text("generated/member/kustomization.yaml"), "MUNIMENT_NETWORK=wan");
     assert_has(&text("generated/member/muniment-bridge/bridge.toml"), "envelope = \"kubernetes\"");
 

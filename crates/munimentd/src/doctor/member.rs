@@ -162,7 +162,7 @@ impl Metrics<'_> {
                 }
                 None => (
                     format!("the bound key of {caller}"),
-                    "renew its certificate, and run `muniment key bind`",
+                    "run `muniment key bind` for its renewed certificate",
                 ),
             };
             checks.expiry(&what, (end, self.now), is_due, &runbook(action, "BindingExpiring"));

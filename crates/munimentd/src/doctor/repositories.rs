@@ -10,6 +10,8 @@ use crate::setup::deploy::plan::Plan;
 use crate::setup::restic::{self, KEYS_PASSWORD, LEDGER_PASSWORD, Repository};
 
 const BACKUP_AGE_MAX: i64 = DAY * 3 / 2;
+const IF_MISSING: &str =
+    "if the repository is missing, mount its storage, or start again with `setup save --create`";
 
 pub(super) fn check(dir: &Path, plan: &Plan, now: i64, checks: &mut Checks) {
     let mut add = |subject, result: anyhow::Result<String>, remedy: &str| {
@@ -17,13 +19,16 @@ pub(super) fn check(dir: &Path, plan: &Plan, now: i64, checks: &mut Checks) {
     };
 
     if let Some(name) = plan.keys_repository() {
-        add("backup", of_keys(dir, name, now), &format!("run `munimentd setup save {}`", dir.display()));
+        let remedy = format!("run `munimentd setup save {}`; {IF_MISSING}", dir.display());
+        add("backup", of_keys(dir, name, now), &remedy);
     }
 
     if let Some(name) = plan.ledger_repository() {
-        let remedy = "start the job, and see docs/operate/runbooks/MunimentJobFailing.md. Only root can read a \
-            repository that is a directory";
-        add("off site", of_ledger(dir, name, now), remedy);
+        let remedy = format!(
+            "start the job, and see docs/operate/runbooks/MunimentJobFailing.md; {IF_MISSING}. Only root can read a \
+             repository that is a directory"
+        );
+        add("off site", of_ledger(dir, name, now), &remedy);
     }
 }
 

@@ -98,7 +98,12 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<String> {
 
     bureau.take_inputs(arguments, &earlier)?;
     let about_earlier_member = earlier_member::retire(&bureau, &earlier)?;
-    write(&dir.join(plan::FILE), toml::to_string(&bureau.plan)?)?;
+
+    // A plain renewal keeps the file's comments.
+    let options = toml::to_string(&bureau.plan)?;
+    if options != toml::to_string(&earlier)? {
+        write(&dir.join(plan::FILE), options)?;
+    }
 
     let mut lines = issue::renew_due(dir, bureau.certificates(platform))?;
     lines.extend(revoke::renew_due(dir, &bureau.own)?);
@@ -112,12 +117,21 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<String> {
     lines.push(format!("wrote {}; it has private keys. Next, run:\n  {next}", out.display()));
     lines.extend(about_earlier_member);
     if bureau.plan.keys_repository().is_some() && restic::has_changed(dir)? {
-        lines.push(format!(
-            "back up the keys; the first time, this also creates the repositories:\n  munimentd setup save {}",
-            dir.display()
-        ));
+        lines.push(format!("back up the keys:\n  munimentd setup save {}", dir.display()));
     }
     Ok(lines.join("\n"))
+}
+
+pub(crate) fn is_deployed(dir: &Path) -> bool {
+    dir.join(DIR).join(GENERATED).exists()
+}
+
+/// Whether a deployed directory has come back from `setup save`, which leaves out the data and the deployment.
+pub(crate) fn is_restored(dir: &Path) -> bool {
+    dir.join(plan::FILE).exists()
+        && dir.join(CONFIG).exists()
+        && !is_deployed(dir)
+        && !dir.join("data").exists()
 }
 
 /// The member's founding file, or the roster of `muniment member sync` if that continues it.

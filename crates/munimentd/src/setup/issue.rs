@@ -113,6 +113,7 @@ pub(super) fn keep(dir: &Path, file: &str, issued: Issued) -> anyhow::Result<Str
     };
     let certificate = dir.join(format!("{file}.pem"));
     let previous = read_small(&certificate).ok().map(|text| copy(&text)).filter(|copy| copy.exists());
+    let is_revoked = revoke::is_revoked(dir, &own_founder(dir)?, file);
     let warning = bound_keys::renewal_warning(dir, file).unwrap_or_default();
 
     write(&copy(issued.certificate.as_bytes()), &issued.certificate)?;
@@ -120,7 +121,7 @@ pub(super) fn keep(dir: &Path, file: &str, issued: Issued) -> anyhow::Result<Str
     write(&certificate, issued.certificate)?;
     let remark =
         |copy: PathBuf| format!("\n  the previous one stays valid; to revoke it, use {}", copy.display());
-    Ok(previous.map(remark).unwrap_or_default() + &warning)
+    Ok(previous.filter(|_| !is_revoked).map(remark).unwrap_or_default() + &warning)
 }
 
 pub(crate) fn now() -> i64 {

@@ -12,6 +12,7 @@ use clap::Args;
 use muniment_core::pem;
 use muniment_peer::tls::certificates;
 
+use super::deploy::is_restored;
 use super::deploy::plan::{PLAIN, Plan, is_plain};
 use super::{create_secret, read_small, write};
 pub(crate) use repository::Repository;
@@ -28,6 +29,7 @@ const OPTIONS: &str = "RESTIC_OPTIONS";
 /// The CAs of the storage's server, if the system does not trust them.
 const CA: &str = "restic/ca.pem";
 /// The digest of what `save` last stored in the present repositories. It does not show that they still have it.
+/// In a restored directory it is empty, and shows only that the repositories have existed.
 const SAVED: &str = "restic/saved";
 const CREDENTIALS: [&str; 2] = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"];
 
@@ -64,6 +66,10 @@ pub(super) fn prepare(dir: &Path, plan: &Plan, earlier: &Plan, given: &StorageOp
         write(&dir.join(CA), chain.iter().map(|der| pem::certificate(der)).collect::<String>())?;
     }
     set_variables(dir, &added)?;
+
+    if is_restored(dir) && earlier.keys_repository().is_some() && !dir.join(SAVED).exists() {
+        write(&dir.join(SAVED), "")?;
+    }
 
     for (password, repository, before) in repositories {
         if repository.is_some() {

@@ -99,11 +99,13 @@ pub(super) async fn run(
 /// that the key is revoked.
 fn prevent_renewal(contexts_file: &Path, key: Hash) -> anyhow::Result<()> {
     let issued = contexts_file.with_file_name("issued");
+    let is_noted = issued.is_dir() && write_public(&issued.join(format!("{key}.revoked")), b"").is_ok();
 
-    if issued.is_dir()
-        && let Err(error) = write_public(&issued.join(format!("{key}.revoked")), b"")
-    {
-        console::note(format_args!("muniment: `munimentd setup` may still renew this certificate: {error}"))?;
+    if !is_noted {
+        console::note(
+            "if `munimentd setup` issued this certificate, replace or delete it in that directory, or it will be \
+             renewed",
+        )?;
     }
 
     Ok(())

@@ -75,3 +75,21 @@ fn a_renewal_marks_the_keys_of_a_deployed_member_that_has_served() {
     run(&bureaus, AGAIN).expect_code(0);
     assert_refused(&bureaus, &bootstrap(SYSTEMD_KEYS));
 }
+
+/// The guide saves the directory before the ledger begins, so the saved keys have no mark.
+#[test]
+fn a_restored_directory_neither_bootstraps_nor_creates_repositories() {
+    let bureaus = finished();
+    let lose = format!(
+        "{AGAIN} --to systemd --backups $PWD/vault; munimentd setup save hefei; mv hefei lost
+        restic --no-cache --repo vault/keys --password-file lost/restic/keys.password restore latest --target hefei"
+    );
+    run(&bureaus, &lose).expect_code(0);
+    assert_refused(&bureaus, "munimentd init --first --config hefei/munimentd.toml");
+
+    run(&bureaus, AGAIN).expect_code(0);
+    assert_refused(&bureaus, &bootstrap(SYSTEMD_KEYS));
+
+    let unmounted = run(&bureaus, "rm -r vault; munimentd setup save hefei").expect_code(1);
+    assert_has(&unmounted.stderr, "add --create");
+}

@@ -5,7 +5,7 @@ use std::path::{self, Path, PathBuf};
 use anyhow::bail;
 
 use super::plan::{Plan, Platform};
-use super::{Bureau, DIR, GENERATED, systemd};
+use super::{Bureau, is_deployed, is_restored, systemd};
 use crate::setup::files_in;
 use crate::{init, used_keys};
 
@@ -30,7 +30,8 @@ pub(super) fn retire(bureau: &Bureau<'_>, earlier: &Plan) -> anyhow::Result<Opti
     let has_other_namespace =
         plan.to == Some(Platform::Kubernetes) && plan.namespace() != earlier.namespace();
     let has_other_platform = earlier.to.is_some() && plan.to != earlier.to;
-    let moves = is_deployed(bureau.dir) && (has_other_platform || has_other_namespace);
+    let has_other_place = is_deployed(bureau.dir) && (has_other_platform || has_other_namespace);
+    let moves = has_other_place || is_restored(bureau.dir);
 
     if moves || used_data.is_some() || has_seen_ledger(bureau)? {
         used_keys::mark(&bureau.dir.join("keys"))?;
@@ -54,10 +55,6 @@ pub(super) fn retire(bureau: &Bureau<'_>, earlier: &Plan) -> anyhow::Result<Opti
         }
         None => None,
     })
-}
-
-fn is_deployed(dir: &Path) -> bool {
-    dir.join(DIR).join(GENERATED).exists()
 }
 
 /// A data directory of these keys that a member has run on, and that the deployment does not use.

@@ -54,7 +54,7 @@ pub(super) fn check_unedited(dir: &Path) -> anyhow::Result<()> {
         ensure!(
             written.get(&name) == Some(&digest(&read_small(&file)?)),
             "{} was edited, and would be overwritten. Make the change in munimentd.toml, bridge/ or \
-             deploy/kustomization.yaml instead, and delete this file",
+             deploy/kustomization.yaml instead, or with `systemctl edit`, and delete this file",
             file.display()
         );
     }
