@@ -97,7 +97,13 @@ final class OutboxConnections {
 
   private static void disconnect(Connection connection) {
     try {
-      connection.unwrap(Connection.class).close();
+      Connection unwrapped = connection.unwrap(Connection.class);
+      if (unwrapped == connection) {
+        // Spring's proxies unwrap to themselves, and closing one would return it to the pool.
+        connection.abort(Runnable::run);
+      } else {
+        unwrapped.close();
+      }
 
       // HikariCP discards a connection only once it has seen a call fail.
       try (Statement statement = connection.createStatement()) {
