@@ -43,6 +43,24 @@ fn emptied_storage_fails_the_job_and_the_doctor_until_the_operator_starts_again(
 }
 
 #[test]
+fn saving_names_a_missing_repository_of_the_ledger() {
+    let bureaus = saved();
+    let output = run(&bureaus, &format!("rm -r vault/ledger; {SAVE}")).expect_code(0).stdout;
+
+    assert_has(&output, "THE LEDGER'S REPOSITORY CANNOT BE OPENED");
+    assert!(!bureaus.at("vault/ledger").exists());
+}
+
+#[test]
+fn saving_gives_up_on_a_restic_that_keeps_retrying() {
+    let bureaus = saved();
+    let retrying = r"mkdir bin; printf '#!/bin/sh\necho retrying >&2; exec sleep 100\n' >bin/restic; chmod +x bin/restic";
+    let failed = run(&bureaus, &format!("{retrying}; PATH=$PWD/bin:$PATH {SAVE}")).expect_code(1);
+
+    assert_has(&failed.stderr, "(no response): retrying");
+}
+
+#[test]
 fn the_job_waits_for_a_lock_that_restic_takes_for_live() {
     let bureaus = saved();
 

@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use super::{CA, CREDENTIALS, OPTIONS, SETTINGS, Variables, value_of, variables};
 
-/// restic retries an unreachable server for many minutes.
+/// restic retries an unreachable server or a missing bucket for many minutes.
 const RESPONSE_TIMEOUT_S: u32 = 30;
 const CHECK_TIMEOUT_S: u32 = 600;
 /// The exit code of `timeout` if it ended the command.
@@ -65,7 +65,7 @@ impl Repository {
     }
 
     pub(super) fn open(&self) -> anyhow::Result<()> {
-        self.run(&["cat", "config", "--no-lock"]).map(drop)
+        self.run_within(RESPONSE_TIMEOUT_S, &["cat", "config", "--no-lock"]).map(drop)
     }
 
     /// Returns what to tell the operator, if the repository is new.
@@ -73,7 +73,7 @@ impl Repository {
         let Err(unread) = self.open() else { return Ok(None) };
 
         // `init` fails on a repository that exists, so a wrong password replaces nothing.
-        self.run(&["init"]).map_err(|failed| unread.context(failed))?;
+        self.run_within(2 * RESPONSE_TIMEOUT_S, &["init"]).map_err(|failed| unread.context(failed))?;
         Ok(Some(format!("created the empty repository {}", self.name)))
     }
 
@@ -84,7 +84,7 @@ impl Repository {
 
     fn run_within(&self, seconds: u32, arguments: &[&str]) -> anyhow::Result<String> {
         let mut limited = Command::new("timeout");
-        limited.args([&seconds.to_string(), "restic"]);
+        limited.args(["--foreground", &seconds.to_string(), "restic"]);
 
         self.output(limited, arguments)
     }

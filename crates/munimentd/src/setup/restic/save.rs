@@ -25,6 +25,8 @@ const UNSAVED: [&str; 7] = [
     "deploy/generated.old/",
     SAVED,
 ];
+const NO_LEDGER_REPOSITORY: &str = "the keys are saved, but THE LEDGER'S REPOSITORY CANNOT BE OPENED; correct the \
+    cause, and if it is new or lost, repeat this with --create";
 
 /// Arguments of `munimentd setup save`.
 #[derive(Debug, Args)]
@@ -80,12 +82,14 @@ pub(crate) fn save(arguments: &SaveArguments) -> anyhow::Result<String> {
 
     store(&dir, &keys, arguments.forget_earlier)?;
 
-    if let Some(name) = plan.ledger_repository().filter(|name| may_create && !belongs_to_job(name)) {
-        let created = Repository::new(&dir, name, LEDGER_PASSWORD)?.open_or_create();
-        lines.extend(created.context(
-            "the keys are saved, but the nightly job has no repository; correct the cause, and repeat this with \
-             --create",
-        )?);
+    if let Some(name) = plan.ledger_repository().filter(|name| !belongs_to_job(name)) {
+        let ledger = Repository::new(&dir, name, LEDGER_PASSWORD)?;
+        if may_create {
+            lines.extend(ledger.open_or_create().context(NO_LEDGER_REPOSITORY)?);
+        } else if let Err(error) = ledger.open() {
+            // The job may reach storage that this machine cannot.
+            lines.push(format!("{NO_LEDGER_REPOSITORY}: {error:#}"));
+        }
     }
 
     lines.push(format!(
@@ -146,6 +150,7 @@ fn store(dir: &Path, keys: &Repository, forgets_earlier: bool) -> anyhow::Result
 
     // By their IDs, because a wrong clock may have dated one of them later than the new one.
     if forgets_earlier && !earlier.is_empty() {
+        keys.run(&["check", "--read-data"])?;
         keys.run(&[&["forget", "--prune", "--max-unused=0"][..], &earlier].concat())?;
     }
 
