@@ -201,34 +201,14 @@ pub(super) fn issue(dir: &Path, bearer: Bearer<'_>, days: u16) -> anyhow::Result
         Bearer::Backup => vec![Wanted::backup(&own)],
         Bearer::Bureau => of_bureau(dir, &own)?,
     };
-
-    let mut lines = Vec::new();
-    for wanted in wanted {
-        let is_unnamed_service = matches!(bearer, Bearer::Bureau) && service_of(&wanted.file).is_some();
-
-        if is_unnamed_service && revoke::is_revoked(dir, &own, &wanted.file) {
-            lines.push(not_renewed(dir, &wanted.file));
-        } else {
-            lines.push(wanted.issue(dir, &own, days)?);
-        }
-    }
-    Ok(lines.join("\n"))
-}
-
-/// The name of the further service that a certificate's path belongs to.
-fn service_of(file: &str) -> Option<&str> {
-    file.strip_prefix(CLIENTS)?.strip_prefix('/')
-}
-
-fn not_renewed(dir: &Path, file: &str) -> String {
-    format!("{file}.pem is revoked, and was not renewed: {}", after_revocation(dir, file))
+    Ok(wanted.iter().map(|it| it.issue(dir, &own, days)).collect::<anyhow::Result<Vec<_>>>()?.join("\n"))
 }
 
 /// What to do about a revoked certificate that is still in the directory.
 pub(crate) fn after_revocation(dir: &Path, file: &str) -> String {
     let issue = format!("munimentd setup issue {}", dir.display());
 
-    match service_of(file) {
+    match file.strip_prefix(&format!("{CLIENTS}/")) {
         Some(name) => {
             format!("replace it with `{issue} --client {name}`, or delete it if the service is gone")
         }
@@ -246,7 +226,8 @@ pub(super) fn renew_due(dir: &Path, extras: Vec<Wanted>) -> anyhow::Result<Vec<S
     let mut is_complete = true;
     for wanted in all.iter().chain(&extras) {
         if revoke::is_revoked(dir, &own, &wanted.file) {
-            lines.push(not_renewed(dir, &wanted.file));
+            let remedy = after_revocation(dir, &wanted.file);
+            lines.push(format!("{}.pem is revoked, and was not renewed: {remedy}", wanted.file));
         } else if !wanted.is_usable(dir)? || is_due(&validity(&dir.join(format!("{}.pem", wanted.file)))?) {
             lines.push(wanted.issue(dir, &own, DAYS)?);
             is_complete &= !is_needed(wanted) || wanted.is_usable(dir)?;

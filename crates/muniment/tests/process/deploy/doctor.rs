@@ -28,7 +28,7 @@ fn a_renewal_warns_that_the_bound_key_ends_until_a_new_one_is_bound() {
 }
 
 #[test]
-fn a_revoked_certificate_is_renewed_only_by_name() {
+fn a_deployment_does_not_renew_a_revoked_certificate() {
     let mut bureaus = Bureaus::bootstrap(&["hefei"], "");
     let issue = "for name in listed recorded valid; do
         faketime '-300 days' munimentd setup issue hefei --client $name; done";
@@ -36,11 +36,8 @@ fn a_revoked_certificate_is_renewed_only_by_name() {
     bureaus.admin("hefei", "muniment certificate revoke hefei/clients/recorded.pem").expect_code(0);
 
     let deployed = deploy_running(&mut bureaus, &format!("{AGAIN} --to systemd"));
-    let issued = run(&bureaus, "munimentd setup issue hefei").expect_code(0).stdout;
-    for output in [deployed, issued] {
-        assert_eq!(output.matches("issued hefei/clients/").count(), 1, "{output}");
-        assert_eq!(output.matches("is revoked, and was not renewed").count(), 2, "{output}");
-    }
+    assert_eq!(deployed.matches("issued hefei/clients/").count(), 1, "{deployed}");
+    assert_eq!(deployed.matches("is revoked, and was not renewed").count(), 2, "{deployed}");
 
     run(&bureaus, "munimentd setup issue hefei --client listed").expect_code(0);
     let report = run(&bureaus, "munimentd doctor hefei").expect_code(1).stdout;
