@@ -27,10 +27,14 @@ CONSTANT = {
 }
 
 
-def granted_ledger(stack: ExitStack) -> Ledger:
-    ledger = Ledger.temporary(stack.callback)
+def grant_route(ledger: Ledger) -> None:
     ledger.publish(f"http:example-{ROUTE}")
     ledger.grant(f"user:{USER}", f"http:example-{ROUTE}")
+
+
+def granted_ledger(stack: ExitStack) -> Ledger:
+    ledger = Ledger.temporary(stack.callback)
+    grant_route(ledger)
     return ledger
 
 
@@ -40,7 +44,7 @@ def bodies(rows: int, per_body: int) -> list[bytes]:
     common = {"address": "192.0.2.7", "user": USER, "route": ROUTE, "purpose": "", "status": "200", "bytes": "512"}
 
     def row(number: int) -> dict[str, str]:
-        request_id = hashlib.sha256(str(number).encode()).hexdigest()[:32]
+        request_id = hashlib.sha256(f"{began_ms}-{number}".encode()).hexdigest()[:32]
         at_ms = began_ms + number // 20
         check = f"decision=allow&grant={GRANT_LEAF}&from={at_ms - 10_000}&until={at_ms}"
         return {"id": request_id, "started": f"{at_ms / 1000:.3f}", "check": check} | common

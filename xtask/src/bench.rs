@@ -14,7 +14,7 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use crate::{files, part, tools};
+use crate::{files, outbox, part, tools};
 use library::Library;
 use options::Part;
 pub(crate) use options::{Options, USAGE, with_current_name};
@@ -96,6 +96,23 @@ pub(crate) fn registry(root: &Path) -> Result<Command, String> {
     let mut python = Command::new("python3");
     python.arg("-uB").arg(root.join("tests/compat/measure_registry.py"));
     python.env("MUNIMENT_PROGRAMS", tools::release_programs()?);
+    Ok(python)
+}
+
+/// The command of `cargo xtask bench large`. It builds the programs only if these options need them.
+pub(crate) fn large(root: &Path, options: &[&str]) -> Result<Command, String> {
+    let modules = std::env::join_paths([root.join("tests/gateway"), root.join("tests/compat")]);
+    let mut python = Command::new("python3");
+    python.arg("-uB").arg(root.join("tests/large/measure_large.py"));
+    python.env("PYTHONPATH", modules.map_err(|error| error.to_string())?);
+    if options.contains(&"--help") || options.contains(&"-h") {
+        return Ok(python);
+    }
+
+    python.env("MUNIMENT_POSTGRES_BIN", outbox::postgres()?);
+    if !options.iter().any(|option| option.starts_with("--programs")) {
+        python.env("MUNIMENT_PROGRAMS", tools::release_programs()?);
+    }
     Ok(python)
 }
 

@@ -93,6 +93,7 @@ fn main() -> ExitCode {
         ["bench", "links", ref options @ ..] => run(scenarios::measure(&tools::root()), options),
         ["bench", "gateway", ref options @ ..] => run(gateway::measure(&tools::root()), options),
         ["bench", "registry", ref options @ ..] => run(bench::registry(&tools::root()), options),
+        ["bench", "large", ref options @ ..] => run(bench::large(&tools::root(), options), options),
         ["bench", "explorer"] => explorer::bench(&tools::root()).map(|()| ExitCode::SUCCESS),
         ["bench", name @ ("ledger" | "state"), ref options @ ..] => run(Ok(bench::in_process(name)), options),
         ["bench", .., "--help" | "-h"] => help(bench::USAGE),
