@@ -1,39 +1,36 @@
-//! An on-disk cache of the bureau's events, read from the ledger once and rebuilt if the file is deleted.
+//! A table on disk that follows a bureau's records, so that each is read from the ledger once.
+//!
+//! It has only what the ledger listed. It is rebuilt if it is missing or damaged, was made for another key,
+//! bureau or ledger, or has leaves that the ledger has lost.
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::Context as _;
 use futures::TryStreamExt as _;
-use muniment_client::{Client, ListOptions};
-use muniment_core::leaf::Content;
-use muniment_core::v1::record::Body;
-use muniment_core::v1::{Record, Stream};
-use muniment_core::{BureauNumber, LeafIndex, Stub};
-use muniment_intake::event;
+use muniment_client::{Client, LedgerRecord, ListOptions};
+use muniment_core::{BureauNumber, Kind, LeafIndex};
 use muniment_proto::v1::RecordFilter;
 
-use crate::Observer;
 use crate::key::{ImportKey, Name};
-use crate::lock::ImportLock;
-use crate::origin::{Origin, written};
 use crate::tally::Tally;
+use crate::tip::Tip;
 
-pub(crate) const CACHE: &str = "import.cache";
 /// The page size for listing records: the largest allowed.
 pub(crate) const PAGE_SIZE: u32 = 1_000;
+/// The table is saved after this many records, so a killed import has to read at most these again.
+const UNSAVED_RECORDS_MAX: u64 = 1 << 20;
 
-/// The cached data: how often each event is in the ledger, the file positions of rows without IDs, and each
-/// stream's next sequence number.
-pub(crate) type Events = Tally<1>;
-
-/// Access to the cache. Only one import at a time has it.
+/// Where a table is and what it follows. Its user must hold the [`crate::ImportLock`].
 pub(crate) struct Cache {
-    dir: PathBuf,
-    mark: Name,
-    bureau: BureauNumber,
-    key: ImportKey,
-    _lock: ImportLock,
+    pub(crate) dir: PathBuf,
+    pub(crate) file_name: &'static str,
+    /// Identifies everything but the records that the table's content depends on.
+    pub(crate) mark: Name,
+    pub(crate) key: ImportKey,
+    pub(crate) filter: RecordFilter,
+    /// The kinds of which this import needs every record.
+    pub(crate) needed_kinds: Vec<Kind>,
 }
 
 /// Identifies a combination of import key, bureau and ledger. State files store it, so that a file written
@@ -43,126 +40,107 @@ pub(crate) fn mark(client: &Client, bureau: BureauNumber, key: &ImportKey) -> Na
 }
 
 impl Cache {
-    /// Opens the cache, waiting for any other import to release its lock.
-    pub(crate) async fn open(
-        dir: &Path,
+    /// Opens the table, and calls `add` with each record up to `tip` that it lacks. `progress` gets their
+    /// running count.
+    pub(crate) async fn read<const N: usize>(
+        &self,
         client: &Client,
-        bureau: BureauNumber,
-        key: ImportKey,
-        observer: &dyn Observer,
-    ) -> anyhow::Result<Self> {
-        let lock = ImportLock::for_import(dir, observer).await?;
-        let mark = mark(client, bureau, &key);
-        Ok(Self { dir: dir.to_owned(), mark, bureau, key, _lock: lock })
-    }
+        tip: Option<Tip>,
+        add: impl Fn(LedgerRecord, &mut Tally<N>) -> io::Result<()>,
+        progress: impl Fn(u64),
+    ) -> anyhow::Result<Tally<N>> {
+        let (mut table, from) = self.open(client).await?;
+        let Some(tip) = tip.filter(|tip| tip.leaf >= from) else { return Ok(table) };
 
-    /// Reads the records that are not cached yet, and reports their running count to `progress`.
-    pub(crate) async fn read(&self, client: &Client, progress: impl Fn(u64)) -> anyhow::Result<Events> {
-        let path = self.dir.join(CACHE);
-        let using = || format!("use {}", path.display());
-        let mut cached = Events::open(&path, &self.dir, &self.mark).with_context(using)?;
-        if let Some((events, next)) = &mut cached {
-            match self.is_still_valid(client, events, *next).await {
-                Ok(true) => {}
-                Ok(false) => cached = None,
-                Err(error) => {
-                    // A failed request does not invalidate the cache.
-                    events.finish(&self.mark, *next).with_context(using)?;
-                    return Err(error);
-                }
-            }
-        }
-        let (mut events, mut next) = match cached {
-            Some(cached) => cached,
-            None => (Events::create(&path, &self.dir).with_context(using)?, 0),
-        };
-        let filter = RecordFilter { submitter: Some(self.bureau.0), ..RecordFilter::default() };
-        let options = ListOptions {
-            from: LeafIndex(next),
-            filter: Some(filter),
-            page_size: Some(PAGE_SIZE),
-            ..ListOptions::default()
-        };
-        let mut records = std::pin::pin!(client.list(options));
-        // Consecutive records are mostly in the same stream, so its position is stored only when the stream
-        // changes.
-        let mut last: Option<Stream> = None;
-        let (mut newest, mut count) = (None, 0);
-        let ended = loop {
+        let options = ListOptions { until: Some(tip.size().next_leaf()), ..self.records_from(from) };
+        let mut records = Box::pin(client.list(options));
+        let mut last_read = None;
+        let mut count = 0_u64;
+
+        loop {
             let found = match records.try_next().await {
                 Ok(Some(found)) => found,
-                Ok(None) => break Ok(()),
-                Err(error) => break Err(error),
-            };
-            next = found.leaf.0 + 1;
-            newest = Some((found.leaf, found.stub));
-            // A pruned record cannot be recognised.
-            if let Some(mut record) = found.record {
-                if let Some(stream) = record.stream.take() {
-                    match &mut last {
-                        Some(last) if last.id == stream.id => {
-                            last.sequence = last.sequence.max(stream.sequence)
-                        }
-                        _ => self.record_stream_end(last.replace(stream), &mut events).with_context(using)?,
+                Ok(None) => break,
+                Err(error) => {
+                    if let Some(last_read) = &last_read {
+                        self.save(&mut table, last_read)?;
                     }
+                    return Err(error.into());
                 }
-                self.record_event(record, &found.content, &mut events).with_context(using)?;
+            };
+
+            let position = last_read.insert(Tip { leaf: found.leaf, stub: found.stub });
+            if found.record.is_none() {
+                table.set(&self.withheld(found.stub.kind), [1; N]).with_context(|| self.using())?;
             }
+            add(found, &mut table).with_context(|| self.using())?;
+
             count += 1;
             progress(count);
-        };
-        self.record_stream_end(last, &mut events).with_context(using)?;
-        if let Some((leaf, stub)) = newest {
-            events.set(&self.read_up_to(leaf, &stub), [1]).with_context(using)?;
-        }
-        // Keep what was read, even if the listing failed part of the way.
-        events.finish(&self.mark, next).with_context(using)?;
-        ended?;
-        Ok(events)
-    }
-
-    /// Counts a record's event, and adds markers for its row's position and for each person that it tags.
-    fn record_event(&self, mut record: Record, content: &Content, events: &mut Events) -> io::Result<()> {
-        // Licences are recognised without the cache, and a registry would add gigabytes to it.
-        if matches!(record.body, Some(Body::LicenceIssued(_))) {
-            return Ok(());
-        }
-        let has_id = event::has_id(&mut record);
-        let (event, cited) = self.key.event(&mut record);
-        if let Content::Open { blind, .. } = content {
-            let origin = Origin::read(blind, &self.key, &cited);
-            if !has_id || origin.was_corrected() || origin == Origin::with_id(origin.row) {
-                origin.record_in(events)?;
-                events.set(&written(origin.row, &event), [1])?;
+            if count.is_multiple_of(UNSAVED_RECORDS_MAX) {
+                self.save(&mut table, position)?;
             }
         }
-        if has_id {
-            self.key.persons(&event, &record).iter().try_for_each(|person| events.set(person, [1]))?;
-        }
-        let [count] = events.get(&event)?;
-        events.set(&event, [count.saturating_add(1)])
+
+        self.save(&mut table, &tip)?;
+        Ok(table)
     }
 
-    /// Whether the ledger still has the last leaf in `events`, the one before `next`. A ledger that was
-    /// restored from a backup does not, and lacks rows that `events` has.
-    async fn is_still_valid(&self, client: &Client, events: &Events, next: u64) -> anyhow::Result<bool> {
-        let Some(last) = next.checked_sub(1) else { return Ok(true) };
-        let options =
-            ListOptions { from: LeafIndex(last), until: Some(LeafIndex(next)), ..ListOptions::default() };
-        let Some(found) = std::pin::pin!(client.list(options)).try_next().await? else { return Ok(false) };
-        Ok(events.get(&self.read_up_to(found.leaf, &found.stub)).context("read the import's cache")? != [0])
+    /// The options that list the table's records from a leaf on.
+    pub(crate) fn records_from(&self, from: LeafIndex) -> ListOptions {
+        let filter = Some(self.filter.clone());
+        ListOptions { from, filter, page_size: Some(PAGE_SIZE), ..ListOptions::default() }
+    }
+
+    pub(crate) fn path(&self) -> PathBuf {
+        self.dir.join(self.file_name)
+    }
+
+    /// The context of an error in the table's file.
+    pub(crate) fn using(&self) -> String {
+        format!("use {}", self.path().display())
+    }
+
+    /// Returns the stored table if it is valid, or else an empty one, with the first leaf that it lacks.
+    async fn open<const N: usize>(&self, client: &Client) -> anyhow::Result<(Tally<N>, LeafIndex)> {
+        let stored = Tally::open(&self.path(), &self.dir, &self.mark).with_context(|| self.using())?;
+
+        if let Some((table, next)) = stored
+            && let Some(last) = Tip::at(client, LeafIndex(next.saturating_sub(1))).await?
+            && self.is_valid(&table, &last).with_context(|| self.using())?
+        {
+            return Ok((table, LeafIndex(next)));
+        }
+
+        let empty = Tally::create(&self.path(), &self.dir).with_context(|| self.using())?;
+        Ok((empty, LeafIndex(0)))
+    }
+
+    /// Whether a table can be continued, given what the ledger now has at the table's last leaf.
+    fn is_valid<const N: usize>(&self, table: &Tally<N>, last: &Tip) -> io::Result<bool> {
+        // A certificate with fewer rights may have filled the table.
+        for kind in &self.needed_kinds {
+            if table.get(&self.withheld(kind.number()))? != [0; N] {
+                return Ok(false);
+            }
+        }
+
+        // A ledger that was restored from a backup has another leaf there, and lacks records of the table.
+        Ok(table.get(&self.read_up_to(last))? != [0; N])
+    }
+
+    fn save<const N: usize>(&self, table: &mut Tally<N>, last: &Tip) -> anyhow::Result<()> {
+        table.set(&self.read_up_to(last), [1; N]).with_context(|| self.using())?;
+        table.finish(&self.mark, last.size().0).with_context(|| self.using())
     }
 
     /// The name that marks a leaf as the last one read.
-    fn read_up_to(&self, leaf: LeafIndex, stub: &Stub) -> Name {
-        self.key.name(b"read", &[&leaf.0.to_be_bytes()[..], &stub.encode()].concat())
+    fn read_up_to(&self, last: &Tip) -> Name {
+        self.key.name(b"read", &[&last.leaf.0.to_be_bytes()[..], &last.stub.encode()].concat())
     }
 
-    /// Raises a stream's next sequence number to beyond this position.
-    fn record_stream_end(&self, position: Option<Stream>, events: &mut Events) -> io::Result<()> {
-        let Some(Stream { id, sequence }) = position else { return Ok(()) };
-        let name = self.key.name(b"next", id.as_bytes());
-        let [before] = events.get(&name)?;
-        events.set(&name, [before.max(u32::try_from(sequence.saturating_add(1)).unwrap_or(u32::MAX))])
+    /// The name that marks a kind of which a record was withheld.
+    fn withheld(&self, kind: u8) -> Name {
+        self.key.name(b"withheld kind", &[kind])
     }
 }

@@ -17,7 +17,8 @@ use muniment_io::draft::write_new;
 use muniment_io::{read_small, state_dir};
 use muniment_proto::v1::RecordFilter;
 
-use crate::cache::{CACHE, PAGE_SIZE, mark};
+use crate::cache::{PAGE_SIZE, mark};
+use crate::history::CACHE;
 use crate::key::{ImportKey, Name};
 use crate::{Observer, Progress, Unusable};
 
@@ -38,10 +39,33 @@ pub async fn open_key(
     is_new: bool,
     observer: &dyn Observer,
 ) -> anyhow::Result<ImportKey> {
-    let (dir, shown) = (client.state_dir().context("the client has no state directory")?, key_file.display());
+    let dir = client.state_dir().context("the client has no state directory")?;
     if !is_new {
         Box::pin(check_key(client, bureau, (dir, key_file), observer)).await?;
     }
+
+    let key = read_or_create(key_file, observer)?;
+    let mark = mark(client, bureau, &key);
+    if !is_accepted(dir, &mark) {
+        let file = dir.join(ACCEPTED);
+        state_dir::replace(&file, &mark).with_context(|| format!("write {}", file.display()))?;
+    }
+    Ok(key)
+}
+
+/// As [`open_key`] without searching the ledger, for rows that any key recognises. The key is not accepted.
+pub(crate) fn open_unchecked_key(
+    dir: &Path,
+    key_file: &Path,
+    observer: &dyn Observer,
+) -> anyhow::Result<ImportKey> {
+    refuse_lost_key(dir, key_file)?;
+    read_or_create(key_file, observer)
+}
+
+fn read_or_create(key_file: &Path, observer: &dyn Observer) -> anyhow::Result<ImportKey> {
+    let shown = key_file.display();
+
     if !key_file.exists() {
         let mut key = [0; 32];
         getrandom::fill(&mut key).map_err(|error| anyhow!("cannot generate random numbers: {error}"))?;
@@ -53,13 +77,20 @@ pub async fn open_key(
                 .note(&format!("created the import key {shown}: back it up with the bureau's other keys"))?;
         }
     }
-    let key = ImportKey::read(key_file)?;
-    let mark = mark(client, bureau, &key);
-    if !is_accepted(dir, &mark) {
-        let file = dir.join(ACCEPTED);
-        state_dir::replace(&file, &mark).with_context(|| format!("write {}", file.display()))?;
+
+    ImportKey::read(key_file)
+}
+
+fn refuse_lost_key(dir: &Path, key_file: &Path) -> anyhow::Result<()> {
+    let shown = key_file.display();
+
+    // Check the cache first, because a concurrent import creates it after the key.
+    if dir.join(CACHE).exists() && !key_file.exists() {
+        let what = "is missing, but earlier imports used one: restore it";
+        return Err(Unusable(format!("the import key {shown} {what}. {NEW_KEY}")).into());
     }
-    Ok(key)
+
+    Ok(())
 }
 
 /// Refuses to create a key if the bureau has issued licences, whose digests would all differ under it.
@@ -93,11 +124,7 @@ async fn check_key(
     observer: &dyn Observer,
 ) -> anyhow::Result<()> {
     let shown = key_file.display();
-    // Check the cache first, because a concurrent import creates it after the key.
-    if dir.join(CACHE).exists() && !key_file.exists() {
-        let what = "is missing, but earlier imports used one: restore it";
-        return Err(Unusable(format!("the import key {shown} {what}. {NEW_KEY}")).into());
-    }
+    refuse_lost_key(dir, key_file)?;
     if read(key_file)?.is_some_and(|key| is_accepted(dir, &mark(client, bureau, &key))) {
         return Ok(());
     }
@@ -110,12 +137,12 @@ async fn check_key(
     .into())
 }
 
-fn is_accepted(dir: &Path, mark: &Name) -> bool {
+pub(crate) fn is_accepted(dir: &Path, mark: &Name) -> bool {
     read_small(dir.join(ACCEPTED), mark.len()).is_ok_and(|found| found == mark)
 }
 
 /// The last imported record that only another key can recognise. `None` if there is none, or if this key has
-/// written any record.
+/// written any record since it was accepted.
 async fn written_by_others(
     client: &Client,
     bureau: BureauNumber,
@@ -135,7 +162,8 @@ async fn written_by_others(
         };
         if own_streams.is_none() {
             // Read this late: a concurrent first import may have created the key and written this record.
-            own_streams = Some(read(key_file)?.map(|key| key.streams().collect()).unwrap_or_default());
+            own_streams =
+                Some(read(key_file)?.map(|key| key.accepted_streams().collect()).unwrap_or_default());
         }
         if own_streams.as_ref().is_some_and(|streams| streams.contains(&stream.id)) {
             return Ok(None);

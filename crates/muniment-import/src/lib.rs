@@ -9,12 +9,15 @@
 
 mod cache;
 mod event;
+mod events;
 mod grants;
+mod history;
 mod input_file;
 mod key;
 mod key_check;
 mod licences;
 mod lock;
+mod lookup;
 mod neighbours;
 mod origin;
 mod problems;
@@ -27,6 +30,9 @@ mod server_name;
 mod spool;
 mod taken_over;
 mod tally;
+mod tip;
+mod undo;
+mod wanted;
 
 use std::io;
 use std::path::PathBuf;
@@ -40,6 +46,7 @@ pub use self::grants::{GRANT_KINDS, GrantList, query_grants, read_grants, read_r
 pub use self::key::ImportKey;
 pub use self::key_check::{check_licence_key, open_key};
 pub use self::lock::ImportLock;
+pub use self::lookup::{Exchange, find_reports};
 pub use self::problems::check_rejects;
 pub use self::quotas::Quotas;
 pub use self::reader::{Counts, no_rows_message};
@@ -88,7 +95,7 @@ pub trait Observer: Send + Sync {
     fn progress(&self, progress: Progress);
 }
 
-/// The progress of an import. The phases occur in this order.
+/// The progress of an import. The phases occur in this order, but reading can also interrupt importing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Progress {
     /// It has read this many of the bureau's existing records.

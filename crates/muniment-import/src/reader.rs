@@ -179,6 +179,11 @@ impl Reader {
         let (source, is_rejects_file) = (Source::new(path, rows), rows.is_rejects_file());
         // A pipe's next row may not arrive for hours.
         let is_live = !std::fs::metadata(path).is_ok_and(|metadata| metadata.is_file());
+        if is_rejects_file {
+            // Its position lines are encrypted with the key.
+            block_on(self.recogniser.history.check_key())?;
+        }
+
         self.recogniser.begin(is_rejects_file);
         while let Some(row) = rows.next() {
             self.counts.rows += 1;
@@ -187,6 +192,8 @@ impl Reader {
             }
             match row {
                 Ok(mut row) => {
+                    block_on(self.recogniser.history.cover_row(&mut row))?;
+
                     if let Some(id) = row.refused_id.take() {
                         self.recogniser.key.withhold_exchange(&mut row.record, &id);
                     }
@@ -263,6 +270,9 @@ impl Reader {
             let mut problems = self.problems.lock();
             return problems.save_reject(source, rows.position_line(), text.as_ref());
         }
+
+        // No lookup can find the record that the user made of it.
+        block_on(self.recogniser.history.cover_all())?;
         self.held.push(Held { error, digest: rows.digest(), text });
         if self.recogniser.knows_positions() || self.held.len() > HELD_MAX {
             self.report_held(source)?;

@@ -18,7 +18,7 @@ use muniment_intake::event::{self, GENERATED};
 use muniment_intake::{Allowance, Position, Row, RowError};
 
 use crate::Job;
-use crate::cache::Events;
+use crate::history::History;
 use crate::key::{ImportKey, Name};
 use crate::neighbours::{FileKind, Neighbours, Presence};
 use crate::origin::{BEGINNING, Fingerprint, Origin, followed, seen, written};
@@ -32,7 +32,7 @@ const FIRST_ROWS: usize = 256;
 
 /// Recognises rows from the ledger's records and from those that this import added.
 pub(crate) struct Recogniser {
-    events: Events,
+    pub(crate) history: History,
     /// The catalogue entries and authorisations that other bureaus recorded in this bureau's names.
     taken_over: HashSet<Name>,
     /// For each event without an ID: how often the ledger has it so far, the number of the last file that had
@@ -120,14 +120,14 @@ pub(crate) struct ReadBack {
 
 impl Recogniser {
     pub(crate) fn new(
-        events: Events,
+        history: History,
         taken_over: HashSet<Name>,
         key: ImportKey,
         job: &Job,
         dir: &Path,
     ) -> io::Result<Self> {
         Ok(Self {
-            events,
+            history,
             taken_over,
             met: Tally::temporary(dir)?,
             written: Tally::temporary(dir)?,
@@ -250,7 +250,7 @@ impl Recogniser {
                 }
             } else if name != event
                 && earlier_events.iter().all(|(other, _)| *other != name)
-                && self.events.get(&name)? != [0]
+                && self.history.get(&name)? != [0]
             {
                 earlier_events.push((name, cited));
             }
@@ -302,7 +302,7 @@ impl Recogniser {
         }
         let [is_tagged, tags @ ..] = &known[..] else { return Ok(false) };
         let is_current =
-            self.written.get(event)? != [0] || self.events.get(&written(self.reading, event))? != [0];
+            self.written.get(event)? != [0] || self.history.get(&written(self.reading, event))? != [0];
         Ok((*is_tagged || is_current) && tags.contains(&false))
     }
 
@@ -310,8 +310,8 @@ impl Recogniser {
     /// release, mapping or rules version must have written `former`; with `is_variant`, this mapping may have
     /// too. It matches only the first such row, because rows that differ now are different accesses.
     fn stands_for(&mut self, former: &Name, event: &Name, is_variant: bool) -> io::Result<bool> {
-        let is_present = self.events.get(former)? != [0] || self.taken_over.contains(former);
-        if !is_present || !is_variant && self.events.get(&written(self.reading, former))? != [0] {
+        let is_present = self.history.get(former)? != [0] || self.taken_over.contains(former);
+        if !is_present || !is_variant && self.history.get(&written(self.reading, former))? != [0] {
             return Ok(false);
         }
         let row = std::array::from_fn(|half| u32::from_be_bytes(event.as_chunks().0[half]));
@@ -440,7 +440,7 @@ impl Recogniser {
             Presence::Known
         } else if self.was_declared_same(origin, names)? {
             Presence::Copied
-        } else if nth <= self.events.get(event)?[0] {
+        } else if nth <= self.history.get(event)?[0] {
             Presence::Ambiguous
         } else {
             Presence::Absent
@@ -452,17 +452,22 @@ impl Recogniser {
         found.cited = self.key.event(&mut found.record).1;
     }
 
-    /// Returns the next sequence number of the current stream. If the stream has none left, for example
+    /// Takes the next position of the current stream. If the stream has none left, for example
     /// because a record used a very high one, it switches to another stream.
-    fn next_position(&mut self) -> io::Result<u32> {
+    fn next_position(&mut self) -> io::Result<Stream> {
+        if let Some(position) = self.history.next_lookup_position() {
+            return Ok(position);
+        }
+
         for id in std::iter::once(self.stream.clone()).chain(self.key.streams()) {
             let sequence = match self.next.get(&id) {
                 Some(next) => *next,
-                None => self.events.get(&self.key.name(b"next", id.as_bytes()))?[0],
+                None => self.history.get(&self.key.name(b"next", id.as_bytes()))?[0],
             };
             if sequence < u32::MAX {
-                self.stream = id;
-                return Ok(sequence);
+                self.stream.clone_from(&id);
+                self.next.insert(id.clone(), sequence + 1);
+                return Ok(Stream { id, sequence: sequence.into() });
             }
         }
         Err(io::Error::other("all streams of the import key are used up: import new logs with a new key"))
@@ -470,10 +475,9 @@ impl Recogniser {
 
     /// Gives a new event its stream position, an exchange ID if it has none, and a blind.
     pub(crate) fn assign_position(&mut self, found: &mut Found) -> io::Result<Blind> {
-        let (sequence, origin) =
-            (self.next_position()?, found.origin.unwrap_or(Origin::with_id(self.reading)));
-        let id = self.stream.clone();
-        self.next.insert(id.clone(), sequence + 1);
+        let Stream { id, sequence } = self.next_position()?;
+        let origin = found.origin.unwrap_or(Origin::with_id(self.reading));
+
         origin.record_in(&mut self.firsts)?;
         if event::has_id(&mut found.record) {
             self.written.set(&found.event, [self.file])?;
@@ -489,7 +493,8 @@ impl Recogniser {
                 *exchange = format!("{GENERATED}{id}-{sequence}");
             }
         }
-        found.record.stream = Some(Stream { id, sequence: sequence.into() });
+
+        found.record.stream = Some(Stream { id, sequence });
         Ok(origin.blind(&self.key, &found.cited))
     }
 
@@ -508,35 +513,35 @@ impl Recogniser {
 
     /// Whether the ledger has this name, from earlier imports or in `written`.
     fn has(&self, name: &Name) -> io::Result<bool> {
-        Ok(self.events.get(name)? != [0] || self.written.get(name)? != [0])
+        Ok(self.history.get(name)? != [0] || self.written.get(name)? != [0])
     }
 
     /// Whether the ledger has this marker, from earlier imports or in `firsts`.
     fn has_marker(&self, name: &Name) -> io::Result<bool> {
-        Ok(self.events.get(name)? != [0] || self.firsts.get(name)? != [0])
+        Ok(self.history.get(name)? != [0] || self.firsts.get(name)? != [0])
     }
 
     /// The entry of `met` for an event, or its initial value.
     fn met(&self, event: &Name) -> io::Result<[u32; 3]> {
         match self.met.get(event)? {
-            [0, 0, 0] => self.events.get(event).map(|[count]| [count, 0, 0]),
+            [0, 0, 0] => self.history.get(event).map(|[count]| [count, 0, 0]),
             met => Ok(met),
         }
     }
 
-    /// Ends the import, and compares the rows that it wrote with what the ledger has now.
-    pub(crate) fn end_import(&mut self, events: &Events) -> io::Result<ReadBack> {
+    /// Ends the import, and compares the rows that it wrote with what [`History::read_back`] found.
+    pub(crate) fn end_import(&mut self) -> io::Result<ReadBack> {
         self.same_rows.finish()?;
         let mut found = ReadBack::default();
         self.written.each(|name, _| {
-            let [count] = events.get(name)?;
+            let [count] = self.history.get(name)?;
             found.missing += u64::from(count == 0);
             // A row without an ID has a marker here, which is at most 1. Its copies are counted below.
             found.written_twice += u64::from(count > 1);
             Ok(())
         })?;
         self.met.each(|event, [expected, ..]| {
-            let [count] = events.get(event)?;
+            let [count] = self.history.get(event)?;
             found.written_twice += u64::from(count.saturating_sub(expected));
             Ok(())
         })?;

@@ -11,14 +11,15 @@ use muniment_core::Flag;
 use muniment_proto::submission::Level;
 use parking_lot::Mutex;
 
-use crate::cache::Cache;
+use crate::history::History;
 use crate::input_file::InputFile;
-use crate::key::ImportKey;
+use crate::key_check::{open_key, open_unchecked_key};
 use crate::problems::Problems;
 use crate::reader::{BATCH_RECORDS, Counts, Reader, Sent};
 use crate::recognise::{ReadBack, Recogniser};
 use crate::spool::Spool;
-use crate::{Job, Observer, Owners, Progress, Quotas, Report, licences, taken_over};
+use crate::wanted::Wanted;
+use crate::{ImportLock, Job, Observer, Owners, Progress, Quotas, Report, licences, taken_over};
 
 const READ_AHEAD_ROWS: usize = 1_024;
 
@@ -36,7 +37,8 @@ struct Written {
     last_leaf: Option<u64>,
 }
 
-/// Imports files one after another. The client needs a state directory. Call [`crate::open_key`] first.
+/// Imports files one after another. The client needs a state directory. To accept a new key, call
+/// [`crate::open_key`] first.
 ///
 /// # Errors
 /// What ended the import early: [`crate::Unusable`], a [`muniment_intake::FileError`], a
@@ -49,14 +51,20 @@ pub async fn run(
 ) -> anyhow::Result<Report> {
     let dir = client.state_dir().context("the client has no state directory")?;
     let files: Vec<InputFile> = job.files.iter().map(|file| InputFile::new(file)).collect();
-    let key = ImportKey::read(&job.key_file)?;
-    let cache = Cache::open(dir, client, job.import.submitter, key.clone(), &*observer).await?;
+    let wanted = Wanted::of_files(&job, &files);
+    let key = if wanted.as_ref().is_none_or(Wanted::needs_earlier_key) {
+        open_key(client, job.import.submitter, &job.key_file, false, &*observer).await?
+    } else {
+        open_unchecked_key(dir, &job.key_file, &*observer)?
+    };
+
+    let _lock = ImportLock::for_import(dir, &*observer).await?;
     observer.progress(Progress::Reading(0));
     if job.mapping.is_for_licences() {
-        // Licences need only the cache's lock.
-        return Box::pin(licences::run(client, (job, files), (key, dir), owners, observer)).await;
+        return Box::pin(licences::run(client, (job, files), (key, dir), observer)).await;
     }
-    let events = cache.read(client, |records| observer.progress(Progress::Reading(records))).await?;
+    let history =
+        Box::pin(History::open(client, &job, (key.clone(), dir), wanted, Arc::clone(&observer))).await?;
     let taken_over = taken_over::read(client, &job, owners, &key).await?;
 
     let making = || format!("create files in {}", dir.display());
@@ -66,7 +74,7 @@ pub async fn run(
     let (sent, sent_rows) = std::sync::mpsc::channel();
     let reader = Reader {
         client: client.clone(),
-        recogniser: Recogniser::new(events, taken_over, key, &job, dir).with_context(making)?,
+        recogniser: Recogniser::new(history, taken_over, key, &job, dir).with_context(making)?,
         job,
         held: Vec::new(),
         observer: Arc::clone(&observer),
@@ -86,15 +94,21 @@ pub async fn run(
     let mut problems = problems.into_inner();
     // If the import ended early, leave the rejects file unchanged, because it may be the input.
     let mut written = written?;
-    let found = read_back(client, &*observer, &cache, &mut recogniser, &problems).await;
+    let found = read_back(&mut recogniser, &problems).await;
     // The rows of an imported rejects file may be in no other file.
     let finished = problems.finish(matches!(found, Ok(ReadBack { missing: 0, .. })));
     let ReadBack { missing, written_twice } = found?;
     written.subtract_missing(missing, &mut problems)?;
     finished?;
-    let Written { appended, duplicates, flagged, unordered, first_leaf, last_leaf, .. } = written;
-    let Problems { unreadable, refused, ambiguous: doubtful, files: bad_files, .. } = problems;
-    Ok(Report {
+
+    Ok(report(counts, &written, written_twice, &problems))
+}
+
+fn report(counts: Counts, written: &Written, written_twice: u64, problems: &Problems) -> Report {
+    let Written { appended, duplicates, flagged, unordered, first_leaf, last_leaf, .. } = *written;
+    let Problems { unreadable, refused, ambiguous: doubtful, files: bad_files, .. } = *problems;
+
+    Report {
         counts,
         appended,
         duplicates,
@@ -108,7 +122,7 @@ pub async fn run(
         doubtful,
         bad_files,
         ..Report::default()
-    })
+    }
 }
 
 /// Writes records as they arrive, and reports those that the ledger refuses.
@@ -152,15 +166,9 @@ async fn write(
 pub(crate) const STOPPED: &str = "the import stopped early, without saving rejected rows";
 
 /// Checks that the ledger lists every written row that it acknowledged.
-async fn read_back(
-    client: &Client,
-    observer: &dyn Observer,
-    cache: &Cache,
-    recogniser: &mut Recogniser,
-    problems: &Problems,
-) -> anyhow::Result<ReadBack> {
-    let events = cache.read(client, |records| observer.progress(Progress::Verifying(records))).await?;
-    let mut found = recogniser.end_import(&events).context("verify the imported rows")?;
+async fn read_back(recogniser: &mut Recogniser, problems: &Problems) -> anyhow::Result<ReadBack> {
+    Box::pin(recogniser.history.read_back()).await?;
+    let mut found = recogniser.end_import().context("verify the imported rows")?;
     // Refused rows are absent too, but were already reported.
     found.missing = found.missing.saturating_sub(problems.refused);
     Ok(found)

@@ -1,10 +1,11 @@
 //! An on-disk hash table from names to counters, which uses little memory however many names it has.
 //!
-//! Changes are buffered and written together in file order, so that many share a page. A killed process loses
-//! them, and leaves a file without its mark, which is never opened again.
+//! Changes are buffered and written together in file order, so that many share a page. After a kill, a stored
+//! table opens as it was last finished: changed pages are in an [`Undo`] log, and a new or grown table has
+//! another name until it is finished.
 
 use std::cell::RefCell;
-use std::fs::{File, OpenOptions};
+use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
@@ -14,12 +15,13 @@ use muniment_core::Suite;
 use muniment_io::state_dir;
 
 use crate::key::Name;
+use crate::undo::{Undo, remove_if_present};
 
 /// First bytes of the file; the last is the format's version.
 const MAGIC: &[u8; 8] = b"munimp\0\x05";
-const HEAD_BYTES: usize = 64;
+pub(crate) const HEAD_BYTES: usize = 64;
 /// The unit of reading and writing. The first page has the header, and each other as many slots as fit.
-const PAGE_BYTES: usize = 4_096;
+pub(crate) const PAGE_BYTES: usize = 4_096;
 /// The number of slot pages in a new table.
 const PAGES: u64 = 16;
 /// The most words in `filter`: 4 MiB.
@@ -28,19 +30,21 @@ const FILTER_WORDS_MAX: u64 = 1 << 19;
 const PENDING_MAX: usize = (1 << 16) / 8 * 7;
 const NAME_BYTES: usize = size_of::<Name>();
 
-type Page = [u8; PAGE_BYTES];
+pub(crate) type Page = [u8; PAGE_BYTES];
 
 /// Maps each name to `N` numbers. A name whose numbers are all 0 is absent.
 pub(crate) struct Tally<const N: usize> {
     file: File,
     /// The file's path, or `None` for a temporary table.
     path: Option<PathBuf>,
+    /// Present once the file is at `path`.
+    undo: Option<Undo>,
     dir: PathBuf,
     /// The number of slot pages.
     pages: u64,
     /// The number of names in the file.
     used: u64,
-    /// A checksum over all names in the file and their numbers, to detect damage.
+    /// A checksum over all names in the file and their numbers, to detect damage to a stored table.
     sum: u128,
     /// The changes that are not in the file yet.
     pending: HashMap<Name, [u32; N]>,
@@ -58,7 +62,7 @@ impl<const N: usize> Tally<N> {
         Self::with_pages(None, dir, PAGES)
     }
 
-    /// An empty table in a file, which replaces what was there.
+    /// An empty table in a file, which replaces what was there when it is finished.
     pub(crate) fn create(path: &Path, dir: &Path) -> io::Result<Self> {
         Self::with_pages(Some(path.to_owned()), dir, PAGES)
     }
@@ -68,7 +72,7 @@ impl<const N: usize> Tally<N> {
             None => tempfile::tempfile_in(dir)?,
             Some(path) => {
                 // Replace the file by a rename, so that open handles keep the old one.
-                state_dir::draft(dir)?.persist(path)?
+                state_dir::draft(dir)?.persist(draft_path(path))?
             }
         };
         file.set_len(page_offset(pages))?;
@@ -84,6 +88,7 @@ impl<const N: usize> Tally<N> {
         Self {
             file,
             path,
+            undo: None,
             dir: dir.to_owned(),
             pages,
             used: 0,
@@ -94,47 +99,80 @@ impl<const N: usize> Tally<N> {
         }
     }
 
-    /// Opens a table that [`Self::finish`] left with this mark, and clears the mark until it is finished
-    /// again. Also returns its stored cursor. `None` if there is no such table, or it is damaged.
+    /// Opens a table as [`Self::finish`] last left it with this mark. Also returns its stored cursor. `None`
+    /// if there is no such table, or it is damaged.
     pub(crate) fn open(path: &Path, dir: &Path, mark: &Name) -> io::Result<Option<(Self, u64)>> {
+        remove_if_present(&draft_path(path))?;
         let file = match state_dir::open(path, OpenOptions::new().read(true).write(true)) {
             Ok(file) => file,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             Err(error) => return Err(error),
         };
+
         let mut head = [0; HEAD_BYTES];
         if file.read_exact_at(&mut head, 0).is_err() || head[..8] != *MAGIC || head[8..24] != *mark {
             return Ok(None);
         }
+        Undo::restore(path, &file, &head)?;
+
         let number = |at: usize| head[at..at + 8].iter().fold(0, |sum, byte| sum << 8 | u64::from(*byte));
         let (pages, used, cursor) = (number(24), number(32), number(40));
         let bytes = file.metadata()?.len();
         if pages == 0 || pages > bytes || bytes != page_offset(pages) {
             return Ok(None);
         }
+
         let mut table = Self::from_file(file, Some(path.to_owned()), dir, pages);
-        let (mut sum, mut filter): (u128, _) = (0, std::mem::take(&mut table.filter));
-        table.each(|name, numbers| {
-            sum = sum.wrapping_add(checksum_term(name, numbers));
-            let (word, bit) = filter_bit(name, filter.len());
-            filter[word] |= bit;
-            Ok(())
-        })?;
-        (table.used, table.sum, table.filter) = (used, sum, filter);
-        if head[..] != table.head(mark, cursor) {
+        table.used = used;
+        if !table.load()? || head[..] != table.head(mark, cursor) {
             return Ok(None);
         }
-        table.file.write_all_at(&[0; HEAD_BYTES], 0)?;
+
+        table.undo = Some(Undo::begin(path, &head)?);
         Ok(Some((table, cursor)))
     }
 
-    /// Flushes the table, then marks it complete. After a crash before that, the file is never opened again.
+    /// Computes the checksum and the filter from the file. Returns whether each name is on a page where it is
+    /// found, which the checksum does not show.
+    fn load(&mut self) -> io::Result<bool> {
+        let mut page = [0; PAGE_BYTES];
+
+        for number in 0..self.pages {
+            self.file.read_exact_at(&mut page, page_offset(number))?;
+
+            for (name, numbers) in slots(&page).filter(|(_, numbers)| *numbers != [0; N]) {
+                self.sum = self.sum.wrapping_add(checksum_term(&name, numbers));
+                let (word, bit) = filter_bit(&name, self.filter.len());
+                self.filter[word] |= bit;
+
+                if self.page_of(&name) != number && self.get(&name)? != numbers {
+                    return Ok(false);
+                }
+            }
+        }
+
+        Ok(true)
+    }
+
+    /// Flushes the table, and makes this the state that [`Self::open`] returns.
     pub(crate) fn finish(&mut self, mark: &Name, cursor: u64) -> io::Result<()> {
         self.write()?;
         self.pending = HashMap::new();
         self.file.sync_data()?;
-        self.file.write_all_at(&self.head(mark, cursor), 0)?;
-        self.file.sync_data()
+
+        // The undo log applies only to the old header. So this write commits the changes, or for a new file
+        // the rename does.
+        let head = self.head(mark, cursor);
+        self.file.write_all_at(&head, 0)?;
+        self.file.sync_data()?;
+
+        let Some(path) = &self.path else { return Ok(()) };
+        if self.undo.is_none() {
+            fs::rename(draft_path(path), path)?;
+        }
+        self.undo = Some(Undo::begin(path, &head)?);
+
+        Ok(())
     }
 
     /// The header of a complete table.
@@ -215,6 +253,9 @@ impl<const N: usize> Tally<N> {
                         self.file.write_all_at(&page, page_offset(number))?;
                     }
                     self.file.read_exact_at(&mut page, page_offset(wanted))?;
+                    if let Some(undo) = &mut self.undo {
+                        undo.save(page_offset(wanted), &page)?;
+                    }
                     number = Some(wanted);
                 }
                 match find(&page, &name) {
@@ -228,10 +269,10 @@ impl<const N: usize> Tally<N> {
             let (word, bit) = filter_bit(&name, self.filter.len());
             self.filter[word] |= bit;
             self.used += u64::from(before == [0; N]);
-            self.sum = self
-                .sum
-                .wrapping_add(checksum_term(&name, numbers))
-                .wrapping_sub(checksum_term(&name, before));
+            if self.path.is_some() {
+                let change = checksum_term(&name, numbers).wrapping_sub(checksum_term(&name, before));
+                self.sum = self.sum.wrapping_add(change);
+            }
         }
         number.map_or(Ok(()), |number| self.file.write_all_at(&page, page_offset(number)))
     }
@@ -257,6 +298,11 @@ impl<const N: usize> Tally<N> {
     fn page_of(&self, name: &Name) -> u64 {
         ((position(name) >> 32) * self.pages) >> 32
     }
+}
+
+/// Where a stored table is until it is first finished.
+fn draft_path(path: &Path) -> PathBuf {
+    path.with_extension("new")
 }
 
 /// A name's hash position. It combines both 8-byte halves, because many names have one half in common.
@@ -292,8 +338,14 @@ fn find<const N: usize>(page: &Page, name: &Name) -> Option<(usize, [u32; N])> {
 
 /// What a name and its numbers add to the checksum. Names are hashes, so damage is unlikely to keep the sum.
 fn checksum_term<const N: usize>(name: &Name, numbers: [u32; N]) -> u128 {
-    let numbers = numbers.iter().fold(0, |all: u128, number| all << 32 | u128::from(*number));
-    u128::from_be_bytes(*name).wrapping_mul(numbers)
+    match numbers[..] {
+        [number] => u128::from_be_bytes(*name).wrapping_mul(number.into()),
+        _ if numbers == [0; N] => 0,
+        _ => {
+            let digest = Suite::Blake3.hash(&[name, numbers.map(u32::to_be_bytes).as_flattened()]);
+            u128::from_be_bytes(digest.0.as_chunks().0[0])
+        }
+    }
 }
 
 fn slots<const N: usize>(page: &Page) -> impl Iterator<Item = (Name, [u32; N])> {
@@ -379,7 +431,75 @@ mod tests {
             })
             .unwrap();
         assert_eq!(count, 19_999);
-        drop(tally);
-        assert!(Tally::<1>::open(&path, dir.path(), &mark).unwrap().is_none(), "it was not finished");
+    }
+
+    const MARK: Name = [7; 16];
+
+    /// Stores a table in which the first 100 names have only ones, with the cursor 1.
+    fn stored(dir: &Path) -> PathBuf {
+        let path = dir.join("table");
+        let mut tally = Tally::<8>::create(&path, dir).unwrap();
+        for number in 0..100 {
+            tally.set(&name(number), [1; 8]).unwrap();
+        }
+
+        tally.finish(&MARK, 1).unwrap();
+        path
+    }
+
+    #[test]
+    fn a_table_whose_writer_was_killed_opens_as_it_was_last_finished() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = stored(dir.path());
+        let before = fs::read(&path).unwrap();
+        let open = || Tally::<8>::open(&path, dir.path(), &MARK).unwrap().expect("it opens");
+
+        // The table grows only for the last count.
+        for counts in [[0, 0], [50, 200], [50, 5_000]] {
+            let (mut tally, _) = open();
+            for count in counts {
+                (0..count).for_each(|number| tally.set(&name(number), [count; 8]).unwrap());
+                tally.write().unwrap();
+            }
+            drop(tally);
+
+            assert_eq!(open().1, 1);
+            assert!(fs::read(&path).unwrap() == before, "{counts:?}");
+            assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1, "no other file is left");
+        }
+
+        // This kill comes after the new header, and before the undo log is removed.
+        let (mut tally, _) = open();
+        tally.set(&name(0), [2; 8]).unwrap();
+        tally.write().unwrap();
+        let log = fs::read(path.with_extension("undo")).unwrap();
+        tally.finish(&MARK, 2).unwrap();
+        fs::write(path.with_extension("undo"), log).unwrap();
+
+        let (tally, cursor) = open();
+        assert_eq!((tally.get(&name(0)).unwrap(), cursor), ([2; 8], 2));
+    }
+
+    #[test]
+    fn a_table_with_a_changed_byte_or_exchanged_pages_does_not_open() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = stored(dir.path());
+        let whole = fs::read(&path).unwrap();
+        let opens = |bytes: &[u8]| {
+            fs::write(&path, bytes).unwrap();
+            Tally::<8>::open(&path, dir.path(), &MARK).unwrap().is_some()
+        };
+
+        let slot = whole.windows(NAME_BYTES).position(|bytes| bytes == name(0)).unwrap();
+        for offset in (0..HEAD_BYTES).chain(slot..slot + Tally::<8>::SLOT_BYTES) {
+            let mut damaged = whole.clone();
+            damaged[offset] ^= 0x80;
+            assert!(!opens(&damaged), "{offset}");
+        }
+
+        let mut exchanged = whole.clone();
+        exchanged[PAGE_BYTES..3 * PAGE_BYTES].rotate_left(PAGE_BYTES);
+        assert!(!opens(&exchanged));
+        assert!(opens(&whole));
     }
 }

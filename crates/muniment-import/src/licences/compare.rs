@@ -14,7 +14,7 @@ use muniment_intake::Import;
 use muniment_ledger::state::period::Period;
 use thiserror::Error;
 
-use super::known::{Fact, Issue, Known, Suspension, Terms};
+use super::known::{Fact, Issue, Known, Registry, Suspension, Terms};
 use super::reader::LicenceRow;
 use crate::key::Name;
 
@@ -120,11 +120,11 @@ pub(super) fn compare(
     exported: Option<UnixMillis>,
 ) -> io::Result<Plan> {
     let licence = known.facts(name)?.into_iter().fold(Licence::default(), Licence::with);
-    Ok(Comparison { known, import, exported, now: (import.now)(), licence }.plan(row))
+    Ok(Comparison { registry: known.registry, import, exported, now: (import.now)(), licence }.plan(row))
 }
 
 struct Comparison<'a> {
-    known: &'a Known<'a>,
+    registry: &'a Registry,
     import: &'a Import,
     exported: Option<UnixMillis>,
     now: UnixMillis,
@@ -196,9 +196,9 @@ impl Comparison<'_> {
         let tags = || self.import.tag_keys.as_ref()?.tags_in(holder?, issued.year?).ok();
         let valid = Period::of(row.valid.as_ref());
         let is_later = |terms: &Terms| terms.valid.from > valid.from && terms.valid.until > valid.until;
-        if tags().is_some_and(|tags| tags.iter().all(|tag| self.known.hash(tag) != issued.holder_tag)) {
+        if tags().is_some_and(|tags| tags.iter().all(|tag| self.registry.hash(tag) != issued.holder_tag)) {
             Err(Conflict::Identity("holder"))
-        } else if self.known.hash(row.r#type.as_bytes()) != issued.r#type {
+        } else if self.registry.hash(row.r#type.as_bytes()) != issued.r#type {
             Err(Conflict::Identity("`type`"))
         } else if self.licence.terms.last().is_some_and(is_later) {
             Err(Conflict::Older)
@@ -244,7 +244,7 @@ impl Comparison<'_> {
         if new == *current {
             // Digests are compared only if the licence was never changed: a `licence_changed` record that was
             // submitted directly may have a digest that no row gives.
-            return match (earlier, self.known.hash(&row.digest) == issued.digest) {
+            return match (earlier, self.registry.hash(&row.digest) == issued.digest) {
                 ([], _) if is_early => Err(Conflict::Older),
                 ([], false) => Err(Conflict::Digest),
                 _ => Ok(None),
@@ -291,7 +291,7 @@ impl Comparison<'_> {
         row: &LicenceIssued,
         listed: Option<UnixMillis>,
     ) -> Result<Vec<Record>, Conflict> {
-        let (at, system) = (self.exported.unwrap_or(self.now), self.known.system(record));
+        let (at, system) = (self.exported.unwrap_or(self.now), self.registry.system(record));
         let end = |it: &Suspension| at.0.max(it.period.from.0 + 1);
         let is_lacking = |it: &&Suspension| {
             Some(it.period.from) != listed

@@ -1,31 +1,36 @@
 //! What the ledger has about a bureau's licences, in a table on disk.
 //!
-//! Each licence has a list of [`Fact`]s, one for each of its records, in the ledger's order.
+//! Each licence has a list of [`Fact`]s, one for each of its records, in the ledger's order. Numbers, tags
+//! and digests are stored only as hashes under the import key. Tag keys play no part until a row is compared.
 
 use std::io;
 use std::path::Path;
 
 use anyhow::Context as _;
-use futures::TryStreamExt as _;
-use muniment_client::{Client, ListOptions};
+use muniment_client::{Client, LedgerRecord};
 use muniment_core::tag::Year;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, Record};
-use muniment_core::{BureauNumber, Kind, RulesVersion, UnixMillis};
+use muniment_core::{Kind, RulesVersion, UnixMillis};
 use muniment_intake::Import;
 use muniment_ledger::state::period::Period;
 use muniment_proto::v1::RecordFilter;
 
-use crate::Owners;
-use crate::cache::PAGE_SIZE;
+use super::issuers::Issuers;
+use crate::cache::{Cache, mark};
 use crate::key::{ImportKey, Name};
 use crate::tally::Tally;
+use crate::tip::Tip;
+
+const FILE: &str = "licences.cache";
+/// Part of the table's mark. Change it with the meaning of [`Words`], so that stored tables are rebuilt.
+const FORMAT: &[u8] = b"licences 1";
 
 const KINDS: [Kind; 4] =
     [Kind::LicenceIssued, Kind::LicenceChanged, Kind::LicenceSuspended, Kind::LicenceRevoked];
 
 /// The context of an error in the table's file.
-pub(super) const USING: &str = "use a temporary file in the context's state directory";
+pub(super) const USING: &str = "use a file in the context's state directory";
 
 /// A [`Fact`] in the table: its kind and flags, a period, and three words that depend on the kind.
 type Words = [u32; 8];
@@ -116,38 +121,77 @@ impl Fact {
     }
 }
 
+/// The facts that rows are compared with.
 pub(super) struct Known<'a> {
-    table: Tally<8>,
-    key: ImportKey,
-    /// Resolves an issuer's several names to one. `None` before rules version 3, where each name is a
-    /// separate issuer.
-    owners: Option<&'a Owners>,
-    bureau: BureauNumber,
+    pub(super) registry: &'a Registry,
+    /// What the ledger had when the import began.
+    listed: Tally<8>,
+    /// What this import wrote. It is not kept, because its times of acceptance are estimates.
+    written: Tally<8>,
 }
 
-impl<'a> Known<'a> {
-    pub(super) fn new(dir: &Path, key: ImportKey, owners: &'a Owners, import: &Import) -> io::Result<Self> {
-        let owners = (import.rules >= RulesVersion::PARTIES).then_some(owners);
-        Ok(Self { table: Tally::temporary(dir)?, key, owners, bureau: import.submitter })
+impl Known<'_> {
+    /// Adds a record that this import wrote under `rules`.
+    pub(super) fn add(
+        &mut self,
+        name: Name,
+        record: &Record,
+        rules: RulesVersion,
+        now: UnixMillis,
+    ) -> io::Result<()> {
+        self.registry.add(&mut self.written, name, record, rules, now)
     }
 
-    /// Adds the bureau's records from the ledger, and reports their running count to `progress`.
-    pub(super) async fn read(&mut self, client: &Client, progress: impl Fn(u64)) -> anyhow::Result<()> {
+    /// A licence's facts, oldest first.
+    pub(super) fn facts(&self, name: Name) -> io::Result<Vec<Fact>> {
+        let mut facts = self.registry.facts(&self.listed, name)?;
+        facts.extend(self.registry.facts(&self.written, name)?);
+
+        Ok(facts)
+    }
+}
+
+/// Turns a bureau's licence records into tables of facts.
+pub(super) struct Registry {
+    cache: Cache,
+    issuers: Issuers,
+}
+
+impl Registry {
+    pub(super) async fn new(
+        client: &Client,
+        dir: &Path,
+        key: ImportKey,
+        import: &Import,
+    ) -> anyhow::Result<Self> {
+        let issuers = Issuers::read(client, import.rules).await?;
+        let inputs = [&mark(client, import.submitter, &key)[..], &issuers.encode()].concat();
+
         let kinds = KINDS.map(|kind| kind.number().into()).into();
-        let filter = Some(RecordFilter { submitter: Some(self.bureau.0), kinds, ..RecordFilter::default() });
-        let options = ListOptions { filter, page_size: Some(PAGE_SIZE), ..ListOptions::default() };
-        let (mut records, mut count) = (std::pin::pin!(client.list(options)), 0_u64);
-        while let Some(found) = records.try_next().await? {
-            if let Some(record) = &found.record {
-                self.add(self.name(record), record, found.stub.rules, found.stub.accepted_at)
-                    .context(USING)?;
-            }
-            count += 1;
-            if count.is_multiple_of(PAGE_SIZE.into()) {
-                progress(count);
-            }
-        }
-        Ok(())
+        let cache = Cache {
+            dir: dir.to_owned(),
+            file_name: FILE,
+            mark: key.name(FORMAT, &inputs),
+            key,
+            filter: RecordFilter { submitter: Some(import.submitter.0), kinds, ..RecordFilter::default() },
+            needed_kinds: KINDS.into(),
+        };
+
+        Ok(Self { cache, issuers })
+    }
+
+    /// Adds the ledger's new records to the stored table, and reports their running count to `progress`.
+    pub(super) async fn read(&self, client: &Client, progress: impl Fn(u64)) -> anyhow::Result<Known<'_>> {
+        let add = |found: LedgerRecord, table: &mut Tally<8>| {
+            let Some(record) = &found.record else { return Ok(()) };
+            self.add(table, self.name(record), record, found.stub.rules, found.stub.accepted_at)
+        };
+
+        let tip = Tip::read(client).await?;
+        let listed = self.cache.read(client, tip, add, progress).await?;
+        let written = Tally::temporary(&self.cache.dir).context(USING)?;
+
+        Ok(Known { registry: self, listed, written })
     }
 
     /// The name of the licence that a record is about.
@@ -159,13 +203,14 @@ impl<'a> Known<'a> {
             Some(Body::LicenceRevoked(it)) => (&it.issuer, &it.licence),
             _ => return Name::default(),
         };
-        let issuer = self.owners.and_then(|owners| owners.names_of(issuer).first()).unwrap_or(issuer);
-        self.key.name(b"licence", &[issuer.as_bytes(), b"\0", number.as_bytes()].concat())
+        let issuer = self.issuers.resolve(issuer);
+        self.cache.key.name(b"licence", &[issuer.as_bytes(), b"\0", number.as_bytes()].concat())
     }
 
     /// Adds a record that the ledger has accepted under `rules`.
-    pub(super) fn add(
-        &mut self,
+    fn add(
+        &self,
+        table: &mut Tally<8>,
         mut name: Name,
         record: &Record,
         rules: RulesVersion,
@@ -190,23 +235,23 @@ impl<'a> Known<'a> {
             _ => return Ok(()),
         };
         loop {
-            let mut words = self.table.get(&name)?;
+            let mut words = table.get(&name)?;
             if words[0] == 0 {
-                return self.table.set(&name, fact.words());
+                return table.set(&name, fact.words());
             }
             if words[0] & HAS_NEXT == 0 {
                 words[0] |= HAS_NEXT;
-                self.table.set(&name, words)?;
+                table.set(&name, words)?;
             }
             name = self.next(&name);
         }
     }
 
-    /// A licence's facts, oldest first.
-    pub(super) fn facts(&self, mut name: Name) -> io::Result<Vec<Fact>> {
+    /// A licence's facts in one table, oldest first.
+    fn facts(&self, table: &Tally<8>, mut name: Name) -> io::Result<Vec<Fact>> {
         let mut facts = Vec::new();
         loop {
-            let words = self.table.get(&name)?;
+            let words = table.get(&name)?;
             facts.extend(Fact::from_words(words));
             if words[0] & HAS_NEXT == 0 {
                 return Ok(facts);
@@ -217,7 +262,7 @@ impl<'a> Known<'a> {
 
     /// The hash of a field of an [`Issue`].
     pub(super) fn hash(&self, value: &[u8]) -> u32 {
-        let [a, b, c, d, ..] = self.key.name(b"term", value);
+        let [a, b, c, d, ..] = self.cache.key.name(b"term", value);
         u32::from_be_bytes([a, b, c, d])
     }
 
@@ -228,7 +273,7 @@ impl<'a> Known<'a> {
 
     /// The name of the fact that follows.
     fn next(&self, name: &Name) -> Name {
-        self.key.name(b"next", name)
+        self.cache.key.name(b"next", name)
     }
 }
 

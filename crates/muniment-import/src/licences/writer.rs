@@ -72,7 +72,7 @@ impl Writer<'_> {
         let mut rows = rows.into_iter();
         while let Some(row) = rows.next() {
             let record = row.issue.as_ref().or(row.end.as_ref());
-            let name = record.map(|record| self.known.name(record)).unwrap_or_default();
+            let name = record.map(|record| self.known.registry.name(record)).unwrap_or_default();
             if names.contains(&name) {
                 later.push(row);
                 continue;

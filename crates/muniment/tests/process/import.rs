@@ -89,6 +89,11 @@ impl Logs {
     }
 }
 
+/// A log without rows that is so large that its import uses the cache, and looks no row up.
+pub(crate) fn blank_log() -> String {
+    (" ".repeat(1_023) + "\n").repeat(4_100)
+}
+
 pub(crate) fn gzip(content: impl AsRef<[u8]>) -> Vec<u8> {
     let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default());
     encoder.write_all(content.as_ref()).unwrap();

@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use crate::import::{Logs, MAPPING, row, rows};
+use crate::import::{Logs, MAPPING, blank_log, row, rows};
 use crate::ledger::{Ledger, json, munimentd};
 use crate::muniment::{copy_dir, ended};
 use crate::records::access;
 
 /// Opens a named pipe as soon as an import reads it.
-fn writer(pipe: &Path) -> File {
+pub(crate) fn writer(pipe: &Path) -> File {
     let (pipe, (opened, file)) = (pipe.to_owned(), std::sync::mpsc::channel());
     std::thread::spawn(move || opened.send(File::create(pipe).unwrap()));
     file.recv_timeout(Duration::from_secs(120)).expect("the import opens it")
@@ -49,9 +49,10 @@ fn rows_that_the_ledger_refuses_are_reported_and_saved_and_the_others_are_import
     // Use a separate ledger, because other tests check that the shared one has no stream flags.
     let (ledger, logs) = (Ledger::of_members("1"), Logs::new(MAPPING));
     let (mapping, rejects) = (logs.write("mapping.toml", MAPPING), logs.dir.path().join("rejects"));
+    let blank = logs.write("blank", blank_log());
     let import = |file| {
         let mut command = ledger.command("hefei");
-        command.args(["record", "import", "-o", "json", "--mapping"]).args([&mapping, file]);
+        command.args(["record", "import", "-o", "json", "--mapping"]).args([&mapping, file, &blank]);
         ended(command.arg("--rejects").arg(&rejects))
     };
     let first = logs.write("first.jsonl", rows("taken", 0..1));
@@ -150,6 +151,7 @@ fn rows_that_a_ledger_lost_in_a_restore_are_not_treated_as_present() {
     let logs = Logs::new(MAPPING);
     let (dir, mapping) = (logs.dir.path().join("ledger"), logs.write("mapping.toml", MAPPING));
     let (data, backup, state) = (dir.join("hefei/data"), dir.join("backup"), dir.join("state/hefei"));
+    let blank = logs.write("blank", blank_log());
     let import = |name: &str, count| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_muniment"));
         command.arg("--config").arg(dir.join("contexts.toml")).args([
@@ -159,7 +161,7 @@ fn rows_that_a_ledger_lost_in_a_restore_are_not_treated_as_present() {
             "json",
             "--mapping",
         ]);
-        ended(command.args([&mapping, &logs.write(name, rows(name, 0..count))]))
+        ended(command.args([&mapping, &logs.write(name, rows(name, 0..count)), &blank]))
     };
     let appended = |name, count| json(&import(name, count).expect_code(0))["appended"].clone();
     while_running(&dir, || assert_eq!(appended("kept", 5), 5));

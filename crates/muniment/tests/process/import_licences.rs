@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
+use crate::import_reads::pages_listed;
 use crate::ledger::{Ledger, json, now_ms};
 use crate::muniment::{Ended, ended};
 
@@ -349,5 +350,61 @@ fn a_killed_import_leaves_no_revoked_licence_valid_and_is_resumed() {
     import.kill().unwrap();
     import.wait().unwrap();
     assert_eq!(expect(&run(&ledger, mapping(), &rows, &[]), [476, 1_024, 0, 0, 0]), 2 * 476);
+    ledger.stop();
+}
+
+#[test]
+fn an_unchanged_registry_is_not_listed_again_unless_its_table_is_unusable() {
+    let ledger = start("1");
+    let table = ledger.dir.join("state/hefei/licences.cache");
+    let rows: Vec<String> = (0..1_100).map(|number| row(&format!("n{number}"), REVOKED)).collect();
+    let import = |rows: &[String], expected| {
+        pages_listed(&ledger, || _ = expect(&run(&ledger, mapping(), rows, &[]), expected))
+    };
+
+    import(&rows[..1_090], [1_090, 0, 0, 0, 0]);
+    assert_eq!(import(&rows[..10], [0, 10, 0, 0, 0]), 2, "the last leaves of the ledger and of the table");
+
+    let older = fs::read(&table).unwrap();
+    assert!(!older.windows(8).any(|bytes| bytes == b"licence:"));
+    import(&rows[1_090..], [10, 0, 0, 0, 0]);
+    fs::write(&table, &older).unwrap();
+    assert_eq!(import(&rows[1_080..], [0, 20, 0, 0, 0]), 3, "an older table is continued");
+
+    let mut damaged = older.clone();
+    damaged[8_192..12_288].fill(0);
+    for unusable in [&damaged[..], &older[..8_192], &[]] {
+        fs::write(&table, unusable).unwrap();
+        assert_eq!(import(&rows[1_080..], [0, 20, 0, 0, 0]), 4);
+    }
+
+    ledger.stop();
+}
+
+#[test]
+fn a_table_of_another_ledger_or_from_a_certificate_with_fewer_rights_is_rebuilt() {
+    let ledger = start("1");
+    let table = |ledger: &Ledger| ledger.dir.join("state/hefei/licences.cache");
+    let rows = [row("kept", VALID)];
+    expect(&run(&ledger, mapping(), &rows, &[]), [1, 0, 0, 0, 0]);
+
+    // A reporter, who may not read licences, fills the table under the same import key.
+    let contexts = fs::read_to_string(ledger.config()).unwrap();
+    let as_reporter = contexts.replace("/client.", "/reporter.");
+    assert_ne!(as_reporter, contexts);
+    fs::remove_file(table(&ledger)).unwrap();
+    fs::write(ledger.config(), as_reporter).unwrap();
+    run(&ledger, mapping(), &rows, &[]).expect_code(6);
+    assert!(table(&ledger).exists());
+
+    fs::write(ledger.config(), contexts).unwrap();
+    expect(&run(&ledger, mapping(), &rows, &[]), [0, 1, 0, 0, 0]);
+
+    let other = start("1");
+    expect(&run(&other, mapping(), &[row("other", VALID)], &[]), [1, 0, 0, 0, 0]);
+    fs::copy(table(&ledger), table(&other)).unwrap();
+    expect(&run(&other, mapping(), &rows, &[]), [1, 0, 0, 0, 0]);
+
+    other.stop();
     ledger.stop();
 }

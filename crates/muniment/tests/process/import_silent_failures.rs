@@ -10,7 +10,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use crate::import::{Logs, MAPPING, WITHOUT_IDS, gzip, rejected_rows, rejects, row, rows};
+use crate::import::{Logs, MAPPING, WITHOUT_IDS, blank_log, gzip, rejected_rows, rejects, row, rows};
 use crate::ledger::{Ledger, json};
 use crate::muniment::ended;
 
@@ -195,10 +195,11 @@ fn an_import_that_races_another_reads_back_the_outcome_of_its_rows() {
     let contexts = fs::read_to_string(own.config()).unwrap();
     let other_state = own.dir.join("other.toml");
     fs::write(&other_state, contexts.replace("state/wuhu\"", "state/other\"")).unwrap();
+    let blank = logs.write("blank", blank_log());
     let import = |config: &Path, file: &Path| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_muniment"));
         command.arg("--config").arg(config).args(["--context", "wuhu", "record", "import", "-o", "json"]);
-        command.arg("--mapping").arg(&mapping).arg(file);
+        command.arg("--mapping").arg(&mapping).arg(file).arg(&blank);
         command
     };
     // The other import writes its rows after this one has read the ledger, and before it reads its file.
@@ -368,7 +369,7 @@ fn a_file_s_name_does_nothing_to_the_terminal() {
 #[test]
 fn a_damaged_cache_is_rebuilt() {
     let logs = Logs::new(MAPPING);
-    let file = logs.write("log", rows("cached", 0..1_000));
+    let file = logs.write("log", rows("cached", 0..1_000) + &blank_log());
     assert_eq!(logs.import(&[&file]), (1_000, 0));
     let cache = fs::OpenOptions::new().read(true).write(true).open(logs.state.join("import.cache")).unwrap();
     for at in (100..cache.metadata().unwrap().len()).step_by(997) {

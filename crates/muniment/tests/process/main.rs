@@ -25,6 +25,7 @@ mod import_exit;
 mod import_keys;
 mod import_licences;
 mod import_memory;
+mod import_reads;
 mod import_rules;
 mod import_same_start;
 mod import_silent_failures;
@@ -37,6 +38,7 @@ mod invariants;
 mod keys;
 mod leaks;
 mod ledger;
+mod licences;
 mod members;
 #[path = "../../../muniment-findings/tests/it/model.rs"]
 mod model;
@@ -56,6 +58,7 @@ mod sample;
 #[path = "../../../muniment-findings/tests/it/samples.rs"]
 mod samples;
 mod setup;
+mod small_reads;
 mod tags;
 #[path = "../../../muniment-findings/tests/it/traffic.rs"]
 mod traffic;

@@ -53,7 +53,9 @@ pub(super) async fn import(
     if mapping.kind() == Kind::LicenceIssued && !arguments.new_key {
         Box::pin(muniment_import::check_licence_key(client, submitter, key_file)).await?;
     }
-    Box::pin(muniment_import::open_key(client, submitter, key_file, arguments.new_key, &Bar::new())).await?;
+    if arguments.new_key {
+        Box::pin(muniment_import::open_key(client, submitter, key_file, true, &Bar::new())).await?;
+    }
     let ImportArguments { files, complete, strict, equal_rows, rejects, exported, output, .. } = arguments;
     let equal_rows = equal_rows.map(|choice| match choice {
         EqualRows::Same => muniment_import::EqualRows::Same,

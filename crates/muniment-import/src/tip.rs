@@ -1,0 +1,45 @@
+//! The ledger's last leaf, which fixes the state that an import compares its rows with.
+
+use anyhow::{Context as _, ensure};
+use futures::TryStreamExt as _;
+use muniment_client::{Client, Error, ListOptions};
+use muniment_core::{LeafIndex, Stub, TreeSize};
+use muniment_proto::header::Freshness;
+
+/// The last leaf of a ledger, or of the part of it that was read.
+#[derive(Clone, Copy)]
+pub(crate) struct Tip {
+    pub(crate) leaf: LeafIndex,
+    pub(crate) stub: Stub,
+}
+
+impl Tip {
+    /// Reads the last committed leaf, or `None` if the ledger is empty. It fails if the ledger contradicts
+    /// the client's pinned checkpoint.
+    pub(crate) async fn read(client: &Client) -> anyhow::Result<Option<Self>> {
+        // Statistics are the second choice, because a member refuses them while it builds its index.
+        let header = match client.parties(Freshness::Linearizable).await {
+            Err(Error::Foreign { .. }) => client.statistics(Freshness::Linearizable).await?.header,
+            parties => parties?.header,
+        };
+        let size = header.context("the member did not report its tree size")?.tree_size;
+
+        let tip = Self::at(client, LeafIndex(size.saturating_sub(1))).await?;
+        ensure!(size == 0 || tip.is_some(), "the ledger does not list its last leaf: notify the operators");
+
+        Ok(tip)
+    }
+
+    /// Reads one leaf, or `None` if the ledger ends before it.
+    pub(crate) async fn at(client: &Client, leaf: LeafIndex) -> Result<Option<Self>, Error> {
+        let until = Some(TreeSize::after(leaf).next_leaf());
+        let options = ListOptions { from: leaf, until, ..ListOptions::default() };
+        let found = Box::pin(client.list(options)).try_next().await?;
+
+        Ok(found.map(|found| Self { leaf: found.leaf, stub: found.stub }))
+    }
+
+    pub(crate) fn size(&self) -> TreeSize {
+        TreeSize::after(self.leaf)
+    }
+}
