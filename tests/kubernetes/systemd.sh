@@ -208,8 +208,22 @@ stays_down() {
     server systemctl daemon-reload && server systemctl start --no-block muniment &&
     eventually 30 eval '[ "$(of_service ActiveState) $(of_service ExecMainStatus)" = "failed 3" ]'
 }
-# The same founder again, as an ordinary user and with a data directory of its own. The service has stopped.
+no_second_history() { # COMMAND...
+  ! "$@" 2>"$work/refusal" && grep 'second history' "$work/refusal"
+}
+# The service has stopped.
+loses_disk() { # KEYS
+  local init=(runuser --user muniment -- munimentd init --config /etc/muniment/munimentd.toml)
+  server rm --recursive --force /var/lib/muniment/data &&
+    no_second_history server "${init[@]}" --first &&
+    no_second_history server munimentd bootstrap "$home/$1" -- "${init[@]}"
+}
+# The same founder again, as an ordinary user and with new keys. The service has stopped.
 without_root() {
+  local step
+  server bash -euc 'cd; rm --recursive keys /srv/founding/*' || return 1
+  for step in founder once take; do typed ../reference/by-hand.md "$step" || return 1; done
+
   server bash -euc 'useradd founder; chown --recursive founder "$HOME"' && AS=founder typed ../reference/by-hand.md plain || return 1
   AS=founder typed ../reference/by-hand.md serve &
   eventually 30 server curl --silent --show-error --fail http://127.0.0.1:7445/readyz
@@ -320,6 +334,7 @@ check "the founder's commands make no second CA where its key was put away" no_s
 check "a certificate is revoked as documented" revoke
 check "it stops in time, and its files are whole" stop
 check "a removed member is not restarted" stays_down
+check "its disk is lost: its keys bootstrap no second ledger" loses_disk keys
 check "a member runs without root and without systemd" without_root
 check "a founder deploys by munimentd setup" deploys
 check "  and is as confined" confined
@@ -341,5 +356,6 @@ check "  the unit takes over the data of a member that ran by hand" takes_over_d
 check "  another node does not replace this one unasked" keeps_other_node
 check "  an edit in /etc is not overwritten" keeps_edit
 check "  the member's user can read a backup that restic restored" reads_restored_backup
+check "  its disk is lost: its keys bootstrap no second ledger" loses_disk hefei/keys
 echo "systemd: $passed passed, $failed failed$skipped"
 [ "$failed" = 0 ]

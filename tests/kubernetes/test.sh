@@ -328,6 +328,11 @@ lose_all_volumes() {
   for code in "${members[@]}"; do kubectl --namespace "$code" delete pvc/data-muniment-0 --timeout 2m; done
   for code in "${members[@]}"; do kubectl --namespace "$code" scale statefulset/muniment --replicas 1; done
   unbegun
+
+  for code in "${bureaus[@]}"; do
+    refused 'second history' typed ../reference/by-hand.md begin "$code"
+    refused 'second history' kubectl --namespace "$code" exec muniment-0 -- /usr/bin/munimentd init --first
+  done
 }
 
 # The API server knows the objects of cert-manager and prometheus-operator, and takes all as if for good.

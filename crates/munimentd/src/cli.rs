@@ -55,6 +55,19 @@ pub(crate) enum Command {
         #[command(flatten)]
         output: Output,
     },
+    /// Bootstrap a new ledger from the first bureau's deployed member, with the ticket of its keys.
+    ///
+    /// The ticket is spent on the member's present data directory, and never works for another. So the command
+    /// is safe to repeat, and is refused after the member has lost its disk.
+    #[command(
+        after_help = "Example:\n  munimentd bootstrap hefei/keys -- kubectl exec muniment-0 -- munimentd init"
+    )]
+    Bootstrap {
+        #[command(flatten)]
+        arguments: crate::bootstrap::Arguments,
+        #[command(flatten)]
+        output: Output,
+    },
     /// Run the node.
     ///
     /// SIGTERM or SIGINT stops it gracefully; a second signal exits immediately. SIGHUP reloads certificates

@@ -79,7 +79,10 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if configured.iter().all(|there| !there) {
         bureau::create_ledger_files(dir, &bureaus, arguments.suite)?;
         for (position, bureau) in bureaus.iter().enumerate() {
-            init::run(&bureau.config()?, InitArguments { first: position == 0, if_needed: false })?;
+            init::run(
+                &bureau.config()?,
+                &InitArguments { first: position == 0, ..InitArguments::default() },
+            )?;
         }
     } else if configured.iter().any(|there| !there) {
         bail!("{} has a ledger with fewer than {} members", dir.display(), bureaus.len());

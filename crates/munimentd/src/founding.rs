@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::output::Outcome;
+use crate::ticket::Ticket;
 use crate::{own_ca, secrets, setup};
 
 /// Name of a founder's file beside its keys.
@@ -59,6 +60,10 @@ pub(crate) struct BureauArguments {
     /// The host:port at which clients reach the node.
     #[arg(long)]
     pub(crate) client_address: String,
+    /// Let the new keys bootstrap a ledger only once, with a ticket that is written beside their directory.
+    /// Every founder should use this. See `munimentd bootstrap`.
+    #[arg(long)]
+    pub(crate) ticket: bool,
 }
 
 /// Arguments of `munimentd keys`.
@@ -184,6 +189,9 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<NewKeys> {
         files.iter().try_for_each(|(name, text)| setup::write(&arguments.out.join(name), text))?;
     } else {
         secrets::write_new(&arguments.out, &files)?;
+        if bureau.ticket {
+            Ticket::create(&arguments.out)?;
+        }
     }
     Ok(NewKeys { fingerprint: request.fingerprint(), remark })
 }

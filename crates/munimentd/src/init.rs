@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::path::{self, Path};
 use std::sync::Arc;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use muniment_core::roster::Roster;
 use muniment_store::disk::Disk;
@@ -14,29 +14,39 @@ use muniment_store::{DataDir, FileDisk, Identity, SideFile, clear_unused, raft_l
 use crate::access;
 use crate::config::Config;
 use crate::files::{self, Files};
+use crate::ticket::{self, Ticket};
 use crate::{founding, used_keys};
 
 /// A node with this file in its data directory bootstraps the ledger.
 const FIRST: &str = "FIRST";
 /// The process that uses the data directory holds a lock on this file.
 const LOCK: &str = "LOCK";
+const WILL_BOOTSTRAP: &str = "this member will bootstrap the ledger once it runs and reaches all other members, \
+    unless one of them already has";
 
 /// Arguments of `munimentd init`.
-#[derive(Clone, Copy, Debug, Default, Args)]
+#[derive(Debug, Default, Args)]
 pub(crate) struct InitArguments {
     /// Bootstrap the ledger once this node runs and reaches all other members. One founder runs this once,
-    /// before or after starting its member. Never use it for a ledger that has had records.
+    /// before or after starting its member. Never use it for a ledger that has had records. If the keys have a
+    /// ticket and are deployed, use `munimentd bootstrap` instead.
     #[arg(long)]
     pub(crate) first: bool,
     /// Succeed if the directory already belongs to this node; for init containers and other pre-start steps.
     /// A node that lost its directory gets an empty one, and rejoins once all other members are reachable.
     #[arg(long)]
     pub(crate) if_needed: bool,
+    /// For `munimentd bootstrap`: print this directory's claim to the ticket.
+    #[arg(long, hide = true, conflicts_with = "first")]
+    pub(crate) print_claim: bool,
+    /// For `munimentd bootstrap`: the claim on which it has spent the ticket.
+    #[arg(long, hide = true, requires = "first")]
+    pub(crate) granted_claim: Option<String>,
 }
 
 /// Creates the node's data directory. Returns a message for the user if an existing one was changed. Fails if
 /// the configuration is inconsistent, or the directory already belongs to a node. Existing data is kept.
-pub(crate) fn run(config: &Config, arguments: InitArguments) -> anyhow::Result<Option<String>> {
+pub(crate) fn run(config: &Config, arguments: &InitArguments) -> anyhow::Result<Option<String>> {
     if arguments.first && arguments.if_needed {
         bail!(
             "`--first` must not run at every start: if all members lost their data, it would bootstrap a \
@@ -56,72 +66,126 @@ pub(crate) fn run(config: &Config, arguments: InitArguments) -> anyhow::Result<O
     }
     let Files { roster, trust, .. } = Files::read(config)?;
     files::warn_of_lists(&trust);
-    let founding = roster.founding();
     if arguments.first && roster.invitation(config.node).is_some() {
         bail!("node {} joins a ledger that is already running; omit `--first`", config.node);
     }
-    if let (Some(found), true) = (&found, arguments.first)
-        && *found == identity(&roster, config, found.incarnation)?
-    {
-        return mark_first_later(&disk, config).map(Some);
+
+    // An unused directory keeps its incarnation, and so its ticket, when the founding file is corrected.
+    let incarnation = found.as_ref().map_or_else(new_incarnation, |found| Ok(found.incarnation))?;
+    let identity = identity(&roster, config, incarnation)?;
+
+    let is_only_marked = arguments.first && found.as_ref() == Some(&identity);
+    if is_only_marked {
+        ensure_never_voted(&disk, &config.data)?;
+    }
+    let ticket = if arguments.first { check_first(config, arguments, incarnation)? } else { None };
+
+    let message = if is_only_marked {
+        Some(WILL_BOOTSTRAP.to_owned())
+    } else {
+        let cleared =
+            found.map(|found| clear_other_ledger(&disk, &config.data, &found, &identity)).transpose()?;
+        DataDir::open(disk, &config.data, &identity)?;
+        cleared
+    };
+
+    if let Some(ticket) = ticket {
+        ticket.spend(&ticket.claim(incarnation))?;
     }
     if arguments.first {
-        used_keys::ensure_unused(&config.keys)?;
-    }
-    let mut message = None;
-    if let Some(found) = found {
-        let owner = format!("{} is the directory of node {}", config.data.display(), found.node_id);
-        if found.ledger_id == founding.ledger_id() {
-            bail!("{owner} of bureau {} already", found.bureau);
-        }
-        let is_cleared = clear_unused(&disk, &config.data, &found)
-            .with_context(|| format!("{owner} of another ledger, {}", found.ledger_id))?;
-        if !is_cleared {
-            bail!(
-                "{owner} of another ledger, {}, and has been used; check `data` and `founding`, whose ledger \
-                 is {}",
-                found.ledger_id,
-                founding.ledger_id()
-            );
-        }
-        // The marker was for the old ledger. The new one needs its own `--first`.
-        if is_first(&config.data) {
-            unmark_first(&config.data)?;
-        }
-        message = Some(format!(
-            "{} was initialised for ledger {}, which never ran there; reinitialised it for {}",
-            config.data.display(),
-            found.ledger_id,
-            founding.ledger_id()
-        ));
-    }
-    let identity = identity(&roster, config, new_incarnation()?)?;
-    let data = DataDir::open(disk, &config.data, &identity)?;
-    if arguments.first {
-        mark_first(data.path())?;
+        mark_first(&config.data)?;
     }
     Ok(message)
+}
+
+/// Clears a directory that was initialised for an earlier founding file, and says so.
+fn clear_other_ledger(
+    disk: &Arc<dyn Disk>,
+    data: &Path,
+    found: &Identity,
+    wanted: &Identity,
+) -> anyhow::Result<String> {
+    let owner = format!("{} is the directory of node {}", data.display(), found.node_id);
+    if found.ledger_id == wanted.ledger_id {
+        bail!("{owner} of bureau {} already", found.bureau);
+    }
+
+    let is_cleared = clear_unused(disk, data, found)
+        .with_context(|| format!("{owner} of another ledger, {}", found.ledger_id))?;
+    ensure!(
+        is_cleared,
+        "{owner} of another ledger, {}, and has been used; check `data` and `founding`, whose ledger is {}",
+        found.ledger_id,
+        wanted.ledger_id
+    );
+
+    // The marker was for the old ledger. The new one needs its own `--first`.
+    if is_first(data) {
+        unmark_first(data)?;
+    }
+
+    Ok(format!(
+        "{} was initialised for ledger {}, which never ran there; reinitialised it for {}",
+        data.display(),
+        found.ledger_id,
+        wanted.ledger_id
+    ))
 }
 
 pub(crate) fn new_incarnation() -> anyhow::Result<u64> {
     getrandom::u64().context("cannot generate an incarnation ID")
 }
 
-/// `--first` for a directory that is initialised already.
-fn mark_first_later(disk: &Arc<dyn Disk>, config: &Config) -> anyhow::Result<String> {
-    let data = &config.data;
+fn ensure_never_voted(disk: &Arc<dyn Disk>, data: &Path) -> anyhow::Result<()> {
     let has_voted = raft_log::has_vote(disk, &data.join("raft"));
     if has_voted.context("cannot tell whether this member has voted; if it has run before, omit `--first`")?
         || data.join(SideFile::Vote.name()).exists()
     {
         bail!("the ledger is already bootstrapped, and this member has taken part in it; omit `--first`");
     }
-    used_keys::ensure_unused(&config.keys)?;
+    Ok(())
+}
 
-    mark_first(data)?;
-    let message = "this member will bootstrap the ledger once it runs and reaches all other members, unless one of \
-             them already has";
-    Ok(message.to_owned())
+/// Checks that the keys may bootstrap on this incarnation. Returns their ticket if it must be spent here.
+fn check_first(
+    config: &Config,
+    arguments: &InitArguments,
+    incarnation: u64,
+) -> anyhow::Result<Option<Ticket>> {
+    used_keys::ensure_unused(&config.keys)?;
+    let Some(ticket) = Ticket::of(&config.keys)? else { return Ok(None) };
+    ensure_first_founder(config)?;
+
+    let claim = ticket.claim(incarnation);
+    if arguments.granted_claim.as_ref() == Some(&claim) {
+        return Ok(None);
+    }
+
+    ticket.check(&claim)?;
+    Ok(Some(ticket))
+}
+
+/// The data directory's claim to the ticket of its keys.
+pub(crate) fn claim(config: &Config) -> anyhow::Result<String> {
+    used_keys::ensure_unused(&config.keys)?;
+    ensure_first_founder(config)?;
+
+    Ok(Ticket::required(&config.keys)?.claim(incarnation(&config.data)?))
+}
+
+/// The other founders' tickets stay unspent when the ledger begins, so they must not count.
+fn ensure_first_founder(config: &Config) -> anyhow::Result<()> {
+    let roster = founding::read(&config.founding)?;
+    let first = roster.founding().founders.first().context("the founding file has no founders")?;
+
+    ensure!(
+        first.node_id == config.node,
+        "only node {}, of the first bureau, {}, bootstraps this ledger. {}",
+        first.node_id,
+        first.code,
+        ticket::ADVICE
+    );
+    Ok(())
 }
 
 /// Marks the node to bootstrap the ledger, unless it or another member already has ledger state by then.

@@ -7,6 +7,7 @@
 mod access;
 mod addresses;
 mod backup;
+mod bootstrap;
 mod cli;
 mod config;
 mod dev;
@@ -27,6 +28,7 @@ mod secrets;
 mod serve;
 mod setup;
 mod shell;
+mod ticket;
 mod used_keys;
 
 use std::io::{self, Write as _};
@@ -75,9 +77,11 @@ fn run(command: Command) -> anyhow::Result<ExitCode> {
                 used_keys::ensure_undeployed(&config.keys)?;
             }
 
-            let message = init::run(&config, arguments)?.unwrap_or_default();
+            let message = init::run(&config, &arguments)?.unwrap_or_default();
+            let message = if arguments.print_claim { init::claim(&config)? } else { message };
             output.print(Outcome::with_message(message, json!({ "data": config.data.to_string_lossy() })))
         }
+        Command::Bootstrap { arguments, output } => output.print(bootstrap::run(&arguments)?),
         Command::Serve(given) => serve::run(&given.config()?, given),
         Command::Replica { given, offline } => serve::replica(&given.replica_config()?, offline),
         Command::Dev(arguments) => dev::run(&arguments),

@@ -71,7 +71,8 @@ fn describe_subcommands(parent: &mut Command, page: &mut String) {
         let examples = command.get_after_help().map(|text| format!("\n\n{text}")).unwrap_or_default();
         *page += &format!("\n## {name}\n\n{about}\n\n```\n{usage}{examples}\n```\n");
         let mut head = "\n| Argument | Description |\n|---|---|\n";
-        for argument in command.get_arguments().filter(|argument| argument.get_id() != "help") {
+        let shown = command.get_arguments().filter(|argument| !argument.is_hide_set());
+        for argument in shown.filter(|argument| argument.get_id() != "help") {
             let help = argument.get_help().expect("every argument is described");
             *page += &format!("{}| `{argument}` | {help}.", std::mem::take(&mut head));
             if let ([default], true) = (argument.get_default_values(), argument.get_action().takes_values()) {

@@ -50,7 +50,7 @@ pub(crate) enum Command {
     /// Create a directory with a CA, certificates, signing keys, and the files to send for founding or
     /// joining.
     #[command(after_help = r"Example:
-  munimentd setup new hefei --origin anhui.example/ledger/2026 --suite sha256 \
+  munimentd setup new hefei --ticket --origin anhui.example/ledger/2026 --suite sha256 \
     --code hefei --region gbt2260:340100 --trust-domain hefei.example \
     --peer-address hefei.example:7444 --client-address hefei.example:7443")]
     New {
@@ -292,7 +292,7 @@ fn finish(arguments: &FinishArguments) -> anyhow::Result<Outcome> {
     let layers = Layers::load(Some(draft.path()), std::iter::empty(), &given)?;
     init::run(
         &Config::read(&layers)?,
-        InitArguments { first: arguments.first, if_needed: !arguments.first },
+        &InitArguments { first: arguments.first, if_needed: !arguments.first, ..InitArguments::default() },
     )?;
 
     let ca = |code: &str| format!("authorities/{code}.pem");

@@ -1,7 +1,8 @@
 //! The mark on signing keys whose ledger has begun.
 //!
 //! An empty data directory cannot know that its keys have signed a history elsewhere, so the mark lies beside
-//! the keys, and is copied, saved and deployed with them.
+//! the keys, and is copied, saved and deployed with them. It cannot reach earlier or read-only copies; only a
+//! [ticket](crate::ticket) protects those.
 
 use std::path::Path;
 
@@ -40,8 +41,8 @@ pub(crate) fn ensure_undeployed(keys: &Path) -> anyhow::Result<()> {
 
     ensure!(
         !is_deployed(&dir) && !is_restored(&dir),
-        "the keys in {} have been deployed, and could sign a second history here; for a new ledger, run \
-         `munimentd init --first` where the deployed member runs",
+        "the keys in {} have been deployed, and could sign a second history here; for a new ledger, \
+         bootstrap the deployed member, as step 4 of docs/operate/setup.md says",
         keys.display()
     );
     Ok(())

@@ -115,7 +115,8 @@ impl Bureaus {
         let command = setup("founding").split_once('\\').unwrap().0.to_owned();
         bureaus.run(codes[0], &format!("{command} {options} {}", files.join(" "))).expect_code(0);
         for code in codes {
-            bureaus.run(code, &finish_in_place()).expect_code(0);
+            let first = if *code == codes[0] { "--first" } else { "" };
+            bureaus.run(code, &format!("FIRST={first}\n{}", finish_in_place())).expect_code(0);
             bureaus.start(code);
         }
         bureaus.wait_healthy(codes[0], codes);
@@ -253,6 +254,10 @@ impl Bureaus {
     pub(crate) fn metric(&self, name: &str, metric: &str) -> Option<f64> {
         let page = self.page(name, "/metrics");
         page.lines().find_map(|line| line.strip_prefix(metric)?.strip_prefix(' ')?.parse().ok())
+    }
+
+    pub(crate) fn process_id(&self, name: &str) -> u32 {
+        self.members[name].id()
     }
 
     pub(crate) fn stop(&mut self, name: &str) {

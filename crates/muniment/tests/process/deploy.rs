@@ -4,6 +4,7 @@
 mod doctor;
 mod lost_machine;
 mod repositories;
+mod tickets;
 mod used_keys;
 
 use std::collections::BTreeMap;
@@ -88,7 +89,8 @@ fn the_manuals_table_has_every_secret_and_a_replacement_keeps_those_that_it_need
     let mut secrets = contents(&bureaus.at("hefei"));
     let public =
         ["data/*", "deploy/*", "*.pem", "*.toml", "founding", "trust.json", "*/join-request", "*/index"];
-    secrets.retain(|name, _| !public.iter().any(|pattern| matches(pattern, name)));
+    let of_ticket = ["keys.ticket", "keys/NEEDS_TICKET"];
+    secrets.retain(|name, _| !public.iter().chain(&of_ticket).any(|pattern| matches(pattern, name)));
     for name in secrets.keys() {
         assert!(patterns.iter().any(|pattern| matches(pattern, name)), "the manual lacks {name}");
     }

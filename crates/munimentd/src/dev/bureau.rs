@@ -110,6 +110,7 @@ pub(super) fn create_ledger_files(root: &Path, bureaus: &[Bureau], suite: Suite)
         certify(bureau)?;
         write(&bureau.dir.join("stream.key"), secrets::random()?)?;
         let about = BureauArguments {
+            ticket: false,
             origin: origin.clone(),
             suite,
             code: bureau.city.code.to_owned(),

@@ -24,7 +24,7 @@ use super::issue::{self, Wanted};
 use super::{CONFIG, files_in, host, restic, revoke, settings, write};
 use crate::config::Layers;
 use crate::founding::{self, TRUST_FILE};
-use crate::{secrets, used_keys};
+use crate::{secrets, ticket, used_keys};
 use generated::Files;
 use plan::{Plan, Platform};
 
@@ -244,7 +244,7 @@ impl Bureau<'_> {
         let (dir, mut files) = (self.dir.join("keys"), Files::default());
         let Founding { origin, suite, .. } = self.roster.founding();
         secrets::check_keys(&secrets::load(&dir, origin, &self.own.code, *suite)?, &self.own)?;
-        let names = secrets::NAMES.into_iter().chain([used_keys::MARK]);
+        let names = secrets::NAMES.into_iter().chain([used_keys::MARK, ticket::MARK]);
         let mut present = names.filter(|name| dir.join(name).exists());
         present.try_for_each(|name| files.copy(name, &dir.join(name)))?;
         Ok(files)

@@ -1,11 +1,20 @@
-//! Keys that have signed a history never bootstrap another.
+//! Keys that have signed a history never bootstrap another, even if they have no ticket.
 
-use super::{AGAIN, assert_has, contents, finished, run};
-use crate::bureaus::{Bureaus, SETUP, block};
+use super::{AGAIN, assert_has, contents, found, run};
+use crate::bureaus::{Bureaus, SETUP, block, finish_in_place};
 
-const KUBERNETES: &str = "--to kubernetes --image registry.example/muniment:1";
-const SYSTEMD_KEYS: &str = "hefei/deploy/generated/etc/muniment/keys";
-const KUBERNETES_KEYS: &str = "hefei/deploy/generated/member/muniment-keys";
+pub(super) const KUBERNETES: &str = "--to kubernetes --image registry.example/muniment:1";
+pub(super) const SYSTEMD_KEYS: &str = "hefei/deploy/generated/etc/muniment/keys";
+pub(super) const KUBERNETES_KEYS: &str = "hefei/deploy/generated/member/muniment-keys";
+
+/// Hefei's directory, as a script for an earlier release makes it.
+fn finished() -> Bureaus {
+    let bureaus = Bureaus::new();
+    run(&bureaus, &block(SETUP, "new").replace("--ticket", "")).expect_code(0);
+    found(&bureaus);
+    run(&bureaus, &finish_in_place()).expect_code(0);
+    bureaus
+}
 
 /// What a start and `init --first` do with these keys and an empty disk.
 fn bootstrap(keys: &str) -> String {
@@ -14,14 +23,16 @@ fn bootstrap(keys: &str) -> String {
 }
 
 #[track_caller]
-fn assert_refused(bureaus: &Bureaus, script: &str) {
+pub(super) fn assert_refused(bureaus: &Bureaus, script: &str) {
     assert_has(&run(bureaus, script).expect_code(1).stderr, "second history");
     assert!(!bureaus.at("disk/FIRST").exists() && !bureaus.at("hefei/data/FIRST").exists());
 }
 
 #[test]
 fn a_ledger_that_was_tried_is_deployed_with_its_data_or_not_at_all() {
-    let mut bureaus = Bureaus::bootstrap(&["hefei"], "");
+    let mut bureaus = finished();
+    bureaus.start("hefei");
+    bureaus.wait_healthy("hefei", &["hefei"]);
     bureaus.write_receipt("hefei", "first");
     bureaus.stop("hefei");
 

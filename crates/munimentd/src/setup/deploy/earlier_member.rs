@@ -50,9 +50,10 @@ pub(super) fn retire(bureau: &Bureau<'_>, earlier: &Plan) -> anyhow::Result<Opti
             "these keys were deployed to another place before. {stop}. The new one cannot bootstrap a ledger; see \
              \"Used keys\" in docs/operate/setup.md"
         )),
-        None if was_first => {
-            Some("to bootstrap the ledger, run `munimentd init --first` where the member runs".to_owned())
-        }
+        None if was_first => Some(
+            "the deployed member must be bootstrapped again; see \"Used keys\" in docs/operate/setup.md"
+                .to_owned(),
+        ),
         None => None,
     })
 }

@@ -15,8 +15,10 @@ use crate::setup::{files_in_except, inventory, issue, own_founder, read_small, w
 
 /// Secrets that only some bureaus have. One that was saved must not go missing.
 const OPTIONAL: [&str; 3] = ["tag-keys/index", "import.key", "clients/import.key"];
-/// What the directory has besides keys and settings. All of it can be made again.
-const UNSAVED: [&str; 7] = [
+/// What the directory has besides keys and settings. All of it can be made again, except the ticket: a restored
+/// one could be spent a second time.
+const UNSAVED: [&str; 8] = [
+    "keys.ticket",
     "data/",
     "state/",
     "replica/data/",
