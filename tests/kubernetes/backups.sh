@@ -5,7 +5,7 @@ back_up() {
   local begun completed
   begun=$(date +%s)
   typed kubernetes.md backup hefei | tee "$work/backup.log"
-  grep --quiet '^intact:' "$work/backup.log"
+  grep --quiet '^intact: part ' "$work/backup.log"
   completed=$(get hefei muniment-0 7445 /metrics | awk '/^muniment_backup_timestamp_seconds / { printf "%d", $2 }')
   ((completed >= begun))
 }

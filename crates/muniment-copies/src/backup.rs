@@ -17,7 +17,7 @@ use muniment_ledger::{Keep, Ledger};
 use muniment_raft::standalone::{Certified, Request};
 use muniment_raft::{Environment as _, Feed, SystemEnvironment};
 use muniment_store::disk::{Disk, DiskLock};
-use muniment_store::fsck::{Finding, Report};
+use muniment_store::fsck::{Finding, LeafCheck, Part, Report};
 use muniment_store::ledger::DumpedState;
 use muniment_store::manifest::Manifest;
 use muniment_store::snapshot_dir::{SnapshotDir, held_bytes};
@@ -56,6 +56,14 @@ pub struct BackupCheck {
     pub backup: Option<Backup>,
     /// The damage found. File names are relative to the backup's directory.
     pub report: Report,
+}
+
+/// The evidence that a check reads.
+#[derive(Clone, Copy)]
+enum Scope<'a> {
+    /// All that an earlier backup, if any, did not have.
+    Beyond(Option<&'a Manifest>),
+    Part(Part),
 }
 
 impl Backup {
@@ -147,11 +155,12 @@ impl Backup {
         })
     }
 
-    /// Checks every byte of a backup against its cosigned checkpoint. It only reads.
+    /// Checks every byte of a backup against its cosigned checkpoint, except for the leaves outside `part`. It only
+    /// reads.
     ///
     /// # Errors
     /// If the directory is no backup, or cannot be read. Damage is in the report.
-    pub fn verify(dir: &Path, progress: &Progress) -> Result<BackupCheck, CopyError> {
+    pub fn verify(dir: &Path, part: Option<Part>, progress: &Progress) -> Result<BackupCheck, CopyError> {
         if !Self::is_at(dir)? {
             let what = "is not a backup; name the directory that `munimentd backup create` wrote";
             return Err(CopyError::Refused(format!("{} {what}", dir.display())));
@@ -165,7 +174,8 @@ impl Backup {
             }
         };
         progress.begin(backup.checkpoint.body.size, 0);
-        let mut report = check(&backup.files(), None, &backup.snapshot, progress)?;
+        let scope = part.map_or(Scope::Beyond(None), Scope::Part);
+        let mut report = check(&backup.files(), scope, &backup.snapshot, progress)?;
         let founding = backup.roster().founding().encode();
         match fs::read(dir.join(FOUNDING)) {
             Ok(found) if found == founding => {}
@@ -319,17 +329,18 @@ fn extend(
         progress.add_bytes(file.offset() - held_bytes(base, &about.name));
         Source::Member(feed).copy(&about.name, file, progress)?;
     }
-    let Some(finding) = check(files, base, snapshot, progress)?.findings.into_iter().next() else {
+    let Some(finding) = check(files, Scope::Beyond(base), snapshot, progress)?.findings.into_iter().next()
+    else {
         return Ok(bytes);
     };
     files.trim(base)?;
     Err(CopyError::Invalid(format!("the copy is damaged, or needs a newer release: {finding}; {REMEDY}")))
 }
 
-/// Checks the state dump, and the evidence beyond `base`.
+/// Checks the state dump, and the evidence in `scope`.
 fn check(
     files: &SnapshotDir,
-    base: Option<&Manifest>,
+    scope: Scope<'_>,
     Snapshot { roster, offer, .. }: &Snapshot,
     progress: &Progress,
 ) -> Result<Report, StorageError> {
@@ -339,13 +350,20 @@ fn check(
         let restored = offer.restore(roster.founding(), || dump.reader(), Keep::AdmissionKeys);
         restored.map_err(|error| Finding { file, offset: 0, length: 0, what: error.to_string() })
     };
+
+    let leaves = match scope {
+        Scope::Beyond(base) => manifest.size().0 - base.map_or(0, |base| base.size().0),
+        Scope::Part(part) => part.stripes(manifest.size()).map(|stripe| stripe.end - stripe.start).sum(),
+    };
+    let check_evidence = |leaf_check: LeafCheck<'_>| match scope {
+        Scope::Beyond(base) => files.check(base, manifest, leaf_check),
+        Scope::Part(part) => files.check_part(part, manifest, leaf_check),
+    };
+
     let mut report = match files.state(manifest)?.and_then(restore) {
-        Ok(state) => {
-            let leaves = manifest.size().0 - base.map_or(0, |base| base.size().0);
-            files.check(base, manifest, &progress.check(leaves, state.view()))?
-        }
+        Ok(state) => check_evidence(&progress.check(leaves, state.view()))?,
         Err(finding) => {
-            let mut report = files.check(base, manifest, &muniment_store::fsck::check_leaves)?;
+            let mut report = check_evidence(&muniment_store::fsck::check_leaves)?;
             report.findings.insert(0, finding);
             report
         }

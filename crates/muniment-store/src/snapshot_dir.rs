@@ -8,7 +8,9 @@ use std::sync::Arc;
 
 use crate::disk::Disk;
 use crate::error::{At as _, StorageError};
-use crate::fsck::{Finding, LeafCheck, Report, check_beyond, drop_findings_in_missing_files};
+use crate::fsck::{
+    CopyCheck, Finding, LeafCheck, Part, Report, check_beyond, check_lengths, drop_findings_in_missing_files,
+};
 use crate::identity::Identity;
 use crate::install::IncomingFile;
 use crate::ledger::current::Current;
@@ -117,6 +119,33 @@ impl SnapshotDir {
         let (mut report, points) = (Report::default(), (&base, &manifest.current));
         check_beyond(&*self.disk, &self.dir, &self.identity, points, leaf_check, &mut report)?;
         drop_findings_in_missing_files(&mut report);
+        Ok(report)
+    }
+
+    /// Checks the length of every evidence file, and one part of the leaves up to the manifest's root. It stops
+    /// after the first damaged stripe, and may name a file that only disagrees with the damaged one.
+    ///
+    /// # Errors
+    /// If disk I/O fails. Damage is in the report.
+    pub fn check_part(
+        &self,
+        part: Part,
+        manifest: &Manifest,
+        leaf_check: LeafCheck<'_>,
+    ) -> Result<Report, StorageError> {
+        let Self { disk, dir, identity } = self;
+        let current = &manifest.current;
+
+        let mut report = Report::default();
+        check_lengths(&**disk, dir, current, &mut report)?;
+
+        let check = CopyCheck { disk: &**disk, dir, identity, current, leaf_check };
+        for stripe in part.stripes(manifest.size()) {
+            if !report.is_sound() {
+                break;
+            }
+            check.check_stripe(stripe, &mut report)?;
+        }
         Ok(report)
     }
 

@@ -1,5 +1,7 @@
 //! `munimentd backup`.
 
+mod turn;
+
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -18,6 +20,7 @@ use crate::link::LinkFiles;
 use crate::output::{Outcome, Output};
 use crate::progress::{size, with_progress};
 use crate::{access, describe, founding, fsck, init, print_line};
+use turn::Turn;
 
 /// The subcommands.
 #[derive(Debug, Subcommand)]
@@ -58,6 +61,11 @@ pub(crate) struct VerifyArguments {
     /// ID.
     #[arg(long, value_name = "FILE")]
     trust: Option<PathBuf>,
+    /// Check only one part of the records, such as 3/28, besides the state and all files' lengths. All parts
+    /// together check everything, even while the backup grows. With next/28, runs take the parts in turn, and
+    /// record the last intact one in DIR.
+    #[arg(long, value_name = "N/COUNT", value_parser = Turn::parse)]
+    part: Option<Turn>,
     /// Same as `-o json`.
     #[arg(long)]
     json: bool,
@@ -138,15 +146,25 @@ fn verify(arguments: &VerifyArguments, output: Output) -> anyhow::Result<ExitCod
         trust.with_context(|| format!("cannot read the trust file {}", file.display()))
     };
     let trust = arguments.trust.as_deref().map(read_trust).transpose()?;
-    let BackupCheck { backup, report } = with_progress(|progress| Backup::verify(&arguments.dir, progress))?;
+
+    let part = arguments.part.map(|turn| turn.part(&arguments.dir)).transpose()?;
+    let BackupCheck { backup, report } =
+        with_progress(|progress| Backup::verify(&arguments.dir, part, progress))?;
     let ledger_id = backup.as_ref().map(|backup| backup.roster().founding().ledger_id());
     if let Some((trust, backup)) = trust.as_ref().zip(backup.as_ref()) {
         check_trust(backup, trust)?;
     }
+
+    if let Some((turn, part)) = arguments.part.zip(part)
+        && report.is_sound()
+    {
+        turn.record_intact(&arguments.dir, part)?;
+    }
+
     let is_interrupted = !report.notes.is_empty();
     if arguments.json || output.is_json() {
         let body = backup.as_ref().map(|backup| &backup.checkpoint().body);
-        let value = json!({
+        let mut value = json!({
             "intact": report.is_sound(),
             "findings": report.findings.iter().map(fsck::finding_json).collect::<Vec<_>>(),
             "later_backup_unfinished": is_interrupted,
@@ -156,6 +174,10 @@ fn verify(arguments: &VerifyArguments, output: Output) -> anyhow::Result<ExitCod
             "root": body.map(|body| body.root.to_string()),
             "created_at_ms": backup.as_ref().map(|backup| backup.created_at().0),
         });
+        if let Some(part) = part {
+            value["part"] = json!(part.to_string());
+            value["checked_leaves"] = json!(report.counts.leaves);
+        }
         print_line(&format!("{value:#}"))?;
     } else {
         report.findings.iter().try_for_each(|finding| print_line(&format!("damaged: {finding}")))?;
@@ -164,8 +186,11 @@ fn verify(arguments: &VerifyArguments, output: Output) -> anyhow::Result<ExitCod
                 "note: a later backup is running or was interrupted; its bytes are not part of this one",
             )?;
         }
+        let share = part.map(|part| format!("part {part}, with {} of the ", report.counts.leaves));
         match backup.filter(|_| report.is_sound()) {
-            Some(backup) => print_line(&format!("intact: {}", summary(&backup)))?,
+            Some(backup) => {
+                print_line(&format!("intact: {}{}", share.unwrap_or_default(), summary(&backup)))?
+            }
             None => print_line("this backup cannot be restored; create a new one in an empty directory")?,
         }
     }

@@ -93,7 +93,7 @@ impl Backups {
         let Some(manifest) = decode(bytes) else { return false };
         let file = expand(&self.input_with(bytes, <[u8]>::to_vec));
         fs::write(self.path().join("BACKUP"), file).expect("the directory is writable");
-        let checked = Backup::verify(&self.path(), &Progress::default());
+        let checked = Backup::verify(&self.path(), None, &Progress::default());
         if !checked.is_ok_and(|checked| checked.report.is_sound()) {
             return false;
         }

@@ -284,7 +284,7 @@ pub(crate) fn for_each_note(
 
 /// Checks that the files are as long as the recovery point and its tree size require. Extra bytes are
 /// unflushed data, not damage.
-fn check_lengths(
+pub(crate) fn check_lengths(
     disk: &dyn Disk,
     dir: &Path,
     current: &Current,

@@ -2,7 +2,8 @@
 //!
 //! Bytes that are equal in the copy and the local file stay as they are. Changed tree hashes, with their
 //! stored siblings, must lead to the root of this node's recovery point. Any other change belongs to some
-//! leaves. These are checked as in a full check, and their stubs must lead to that root.
+//! leaves. These are checked as in a full check, and their stubs must lead to that root. The stripes of a
+//! [part](super::Part) are checked in the same way.
 
 use std::collections::BTreeMap;
 use std::ops::{Range, RangeInclusive};
@@ -23,7 +24,7 @@ use crate::frame::FRAME_HEADER;
 use crate::identity::Identity;
 use crate::ledger::address::{ADDRESS_LENGTH, Address};
 use crate::ledger::current::{Current, RecoveryPoint};
-use crate::ledger::cursor::{Cursor, Cursors, FramePosition, Sequence};
+use crate::ledger::cursor::{Cursor, Cursors, FrameLocation, FramePosition, Sequence};
 use crate::ledger::{LedgerFile, ROWS_PER_FILE};
 
 /// The most leaves that are checked together. More require a full check.
@@ -245,29 +246,80 @@ impl CopyCheck<'_> {
         Frames::of_segment(self.disk, self.dir, sequence, segment_lengths, *segments.start())
     }
 
+    /// Checks a stripe, and that no record lies between its records and those of later leaves. Admissions need no
+    /// such check, because neighbouring stripes share one.
+    pub(crate) fn check_stripe(&self, stripe: Range<u64>, report: &mut Report) -> Result<(), StorageError> {
+        let leaves = self.with_neighbours(stripe)?;
+        let later = leaves.end..self.current.point.size.0;
+
+        let Some(mut checked) = self.whole_admissions(leaves, report)? else { return Ok(()) };
+        if later.is_empty() || !report.is_sound() {
+            return Ok(());
+        }
+
+        for class in RetentionClass::ALL {
+            self.check_next_frame(Sequence::Records(class), checked.frames_of(class), later.clone(), report)?;
+        }
+        Ok(())
+    }
+
+    /// Checks that the next frame is the first one of the `later` leaves, or that the sequence ends here.
+    fn check_next_frame(
+        &self,
+        sequence: Sequence,
+        frames: &mut Frames<'_>,
+        later: Range<u64>,
+        report: &mut Report,
+    ) -> Result<(), StorageError> {
+        let Some(item) = frames.next(report)? else {
+            let end = frames.end();
+            if Some(end) != self.current.cursors.of(sequence) {
+                let what = "the frames do not end where the recovery point says";
+                report.find(frames.name(end.segment), end.offset.into(), 0, what);
+            }
+            return Ok(());
+        };
+
+        let FrameLocation { segment, offset, .. } = item.location;
+        let expected = self.first_with_frame(sequence, later)?.map(|(_, frame)| frame);
+        if expected != Some((segment, offset)) {
+            report.find(frames.name(segment), offset.into(), 0, "no leaf belongs to this record");
+        }
+        Ok(())
+    }
+
     /// Checks leaves as a full check does, and that their stubs lead to the root.
     fn leaves(&self, leaves: Range<u64>, report: &mut Report) -> Result<(), StorageError> {
-        let leaves = self.with_neighbours(leaves)?;
+        self.whole_admissions(self.with_neighbours(leaves)?, report).map(drop)
+    }
+
+    /// As [`Self::leaves`], for a range that splits no admission. Returns the finished check, if it could begin.
+    fn whole_admissions(
+        &self,
+        leaves: Range<u64>,
+        report: &mut Report,
+    ) -> Result<Option<Leaves<'_>>, StorageError> {
         let mut stubs = self.rows::<{ Stub::LENGTH }>(leaves.clone(), LedgerFile::Stubs);
         let (file, offset) = stubs.locate(leaves.start);
         if leaves.end - leaves.start > LEAVES_MAX {
             report.find(file.relative(), offset, 0, "more leaves than are checked together");
-            return Ok(());
+            return Ok(None);
         }
         let leaf = |stub: [u8; Stub::LENGTH]| self.identity.suite.leaf(Tree::Ledger, &stub);
         let hashes: Result<Vec<Hash>, _> = leaves.clone().map(|_| stubs.next().map(leaf)).collect();
         if !self.leads_to_root(0, leaves.start, hashes?)? {
             report.find(file.relative(), offset, 0, "the stubs do not match the root");
-            return Ok(());
+            return Ok(None);
         }
         let base = self.point_at(leaves.start, self.cursors(leaves.clone(), report)?)?;
         let end = self.point_at(leaves.end, self.current.cursors)?;
         let mut checked = Leaves::new(self.disk, self.dir, self.identity, (&base, &end), self.leaf_check)?;
         if end.point.size == self.current.point.size {
-            checked.check(report)
+            checked.check(report)?;
         } else {
-            checked.check_range(report)
+            checked.check_range(report)?;
         }
+        Ok(Some(checked))
     }
 
     /// Extends a range on both sides through the nearest admission. The outer leaves determine which

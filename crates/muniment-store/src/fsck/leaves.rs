@@ -124,6 +124,11 @@ impl<'a> Leaves<'a> {
         Ok(())
     }
 
+    /// The record frames of a class, positioned after the leaves that were checked.
+    pub(super) fn frames_of(&mut self, class: RetentionClass) -> &mut Frames<'a> {
+        &mut self.records[usize::from(class.number())].frames
+    }
+
     /// Cross-checks the files in order, while all CPUs do the slowest part: checking records against stubs.
     fn check_each(&mut self, report: &mut Report) -> Result<(), StorageError> {
         let (identity, leaf_check) = (self.identity, self.leaf_check);

@@ -11,14 +11,18 @@ mod file_check;
 mod frames;
 mod leaf_check;
 mod leaves;
+mod part;
 mod report;
 mod rows;
 mod tree;
 
 pub use crate::ledger::damage::Finding;
 pub use check::fsck;
-pub(crate) use check::{check_beyond, check_ledger, drop_findings_in_missing_files, for_each_note};
+pub(crate) use check::{
+    check_beyond, check_ledger, check_lengths, drop_findings_in_missing_files, for_each_note,
+};
 pub(crate) use copies::{CopyCheck, counterpart};
 pub use file_check::{check_file, newest_files, synced_files};
 pub use leaf_check::{CheckLeaf, LeafCheck, check_leaves};
+pub use part::Part;
 pub use report::{Counts, Report};

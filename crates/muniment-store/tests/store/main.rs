@@ -8,6 +8,7 @@ mod fsck;
 mod install;
 mod ledger;
 mod local_files;
+mod parts;
 mod raft_log;
 mod repair;
 mod support;

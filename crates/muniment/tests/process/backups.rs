@@ -259,3 +259,33 @@ fn a_backup_seeds_a_replica_and_the_replacement_of_a_dead_member() {
     let read = format!("muniment --stale record get {}", bureaus.digest_in("receipt"));
     bureaus.run_at_replica(&read).expect_code(0);
 }
+
+#[test]
+fn the_parts_take_turns_and_a_damaged_one_keeps_its_turn() {
+    let bureaus = Bureaus::bootstrap(&["hefei"], "");
+    let verify =
+        |part: &str| bureaus.run("hefei", &format!("munimentd backup verify backup --json --part {part}"));
+
+    for expected in ["1/3", "2/3", "3/3", "1/3"] {
+        bureaus.write("hefei");
+        guide(&bureaus, "hefei", "backup").expect_code(0);
+        assert_eq!(json(&verify("next/3").expect_code(0))["part"], expected);
+    }
+    assert_eq!(json(&verify("1/28").expect_code(0))["checked_leaves"], leaves(&bureaus));
+
+    let records = files(&bureaus.at("backup/evidence/records")).remove(0);
+    let mut bytes = fs::read(&records).unwrap();
+    *bytes.last_mut().unwrap() ^= 4;
+    fs::write(&records, bytes).unwrap();
+
+    for (expected, code) in [("2/3", 0), ("3/3", 0), ("1/3", 1), ("1/3", 1)] {
+        assert_eq!(json(&verify("next/3").expect_code(code))["part"], expected);
+    }
+
+    fs::remove_file(records).unwrap();
+    verify("2/3").expect_code(1);
+
+    for wrong in ["0/3", "4/3", "next/0", "3"] {
+        assert!(verify(wrong).expect_code(2).stderr.contains("N/COUNT"));
+    }
+}

@@ -1,4 +1,4 @@
-# Updates the backup over the member's client port, and then verifies all of it. The pod gets neither the
+# Updates the backup over the member's client port, and then verifies a part of it. The pod gets neither the
 # member's keys nor its volume.
 apiVersion: batch/v1
 kind: CronJob
@@ -57,11 +57,12 @@ spec:
             - name: verify
               image: muniment
               imagePullPolicy: IfNotPresent
-              args: [backup, verify, /backup/ledger, --trust, /etc/muniment/founding/trust.json]
+              args: [backup, verify, /backup/ledger, --trust, /etc/muniment/founding/trust.json, --part, next/28]
               resources: *resources
               securityContext: *restricted
               volumeMounts:
-                - { name: backup, mountPath: /backup, readOnly: true }
+                # It records which part it has verified.
+                - { name: backup, mountPath: /backup }
                 - { name: founding, mountPath: /etc/muniment/founding, readOnly: true }
           volumes:
             - name: backup
