@@ -29,10 +29,11 @@ type AccessCheck struct {
 // the record's other fields, the time, actor, visibility, supervisor, stream and sequence are used, and all are
 // optional. Gaps and reuse in a stream are not checked.
 func (c *Client) CheckAccess(ctx context.Context, record Record, opts ...ReadOption) (AccessCheck, error) {
+	options := readOptionsOf(opts)
 	var e encoder
 	message := record.toMessage(&e)
 	request := &munimentv1.CheckAccessRequest{
-		OccurredAt: message.OccurredAt, Actor: message.Actor, StaleOk: staleOK(opts),
+		OccurredAt: message.OccurredAt, Actor: message.Actor, StaleOk: options.staleOK, Settle: options.settled != nil,
 		Visibility: message.Visibility, Supervisor: message.Supervisor, Stream: message.Stream,
 	}
 	switch body := message.Body.(type) {
@@ -61,6 +62,10 @@ func (c *Client) CheckAccess(ctx context.Context, record Record, opts ...ReadOpt
 	}
 	if response.Verdict == nil {
 		return AccessCheck{}, from.invalid("the response has no verdict")
+	}
+
+	if options.settled != nil {
+		*options.settled = response.Settled
 	}
 	return AccessCheck{Flags: verify.Flags(response.Verdict.Bits), JudgedAt: fromMillis(response.JudgedAtMs)}, nil
 }

@@ -30,7 +30,7 @@ type CheckedAccess struct {
 // CheckAndDate checks an access, a delivery or the use of a licence that is about to happen, and returns its
 // record, dated as it was judged. A revocation that the check did not see does not flag that record.
 //
-// The record must have no time. Nothing is written. The check is linearizable, so it needs a majority.
+// The record must have no time. Nothing is recorded. The check is linearizable, so it needs a majority.
 //
 // An access without a purpose is checked with the purpose "muniment:unstated". If that gets A08, it is checked
 // again as it is.
@@ -43,19 +43,23 @@ func CheckAndDate(ctx context.Context, client LedgerClient, record Record) (Chec
 		return CheckedAccess{}, err
 	}
 
+	// An option also passes through a LedgerClient that wraps a Client.
+	var settled bool
+	settle := func(o *readOptions) { o.settled = &settled }
+
 	started := time.Now()
-	check, err := client.CheckAccess(ctx, probe)
+	check, err := client.CheckAccess(ctx, probe, settle)
 	if err != nil {
 		return CheckedAccess{}, err
 	}
 	purposeMissing := hasNoPurpose && check.Flags.Has(verify.A08)
 	if purposeMissing {
-		if check, err = client.CheckAccess(ctx, record); err != nil {
+		if check, err = client.CheckAccess(ctx, record, settle); err != nil {
 			return CheckedAccess{}, err
 		}
 	}
 
-	record.OccurredAt, record.OccurredBefore = check.recordTime(time.Since(started))
+	record.OccurredAt, record.OccurredBefore = check.recordTime(settled, time.Since(started))
 	return CheckedAccess{Record: record, Flags: check.Flags, PurposeMissing: purposeMissing}, nil
 }
 
@@ -78,12 +82,13 @@ func withUnlistedPurpose(record Record) (probe Record, changed bool, err error) 
 
 // recordTime returns the time for the record of a check that took this long.
 //
-// A revocation applies from when the leader accepted it, which is before any check can see it. So an allowed access
-// claims a span that starts before every change that the check may have missed: the rules judge a span by its most
-// favourable instant. A denied access claims the exact time, because a span could clear its flags.
-func (c AccessCheck) recordTime(elapsed time.Duration) (at, before time.Time) {
+// A revocation applies from when the leader accepted it, which is before any check can see it. So the member judges
+// at a settled instant, which precedes every change that it has not seen. Members up to 0.4.0 cannot. An allowed access
+// then claims a span, which the rules judge by its most favourable instant. A denied access never does, because a
+// span could clear its flags.
+func (c AccessCheck) recordTime(settled bool, elapsed time.Duration) (at, before time.Time) {
 	judgedAt := c.JudgedAt.Truncate(time.Millisecond)
-	if c.Flags != 0 {
+	if settled || c.Flags != 0 {
 		return judgedAt, time.Time{}
 	}
 

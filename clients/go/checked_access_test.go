@@ -148,6 +148,22 @@ func TestCheckAndDateReportsAMissingPurpose(t *testing.T) {
 	}
 }
 
+func TestOnlyAnUnsettledCheckClaimsASpan(t *testing.T) {
+	t.Parallel()
+	client := sharedClient(t)
+	planned := plan(grantNew(t, client), "care")
+
+	settled := must(muniment.CheckAndDate(t.Context(), client, planned))(t)
+	if settled.Flags != 0 || !settled.Record.OccurredBefore.IsZero() {
+		t.Errorf("got %+v, want an instant without flags", settled)
+	}
+
+	unsettled := must(muniment.CheckAndDate(t.Context(), new(munimenttest.Fake), planned))(t).Record
+	if span := unsettled.OccurredBefore.Sub(unsettled.OccurredAt); span < 10*time.Second {
+		t.Errorf("got a span of %v, want at least 10 s", span)
+	}
+}
+
 func TestCheckAndDateRefusesADatedRecord(t *testing.T) {
 	record := access("dated")
 	record.OccurredAt = time.Now()

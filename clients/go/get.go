@@ -45,6 +45,8 @@ type ReadOption func(*readOptions)
 
 type readOptions struct {
 	staleOK *munimentv1.StaleOk
+	// settled makes CheckAccess ask for a settled instant, and receives whether it got one.
+	settled *bool
 }
 
 // AllowStale lets a member respond from its own copy, without asking the leader, if that copy is at most
@@ -54,12 +56,16 @@ func AllowStale(maxLag time.Duration) ReadOption {
 	return func(o *readOptions) { o.staleOK = &munimentv1.StaleOk{MaxLagMs: uint64(milliseconds)} }
 }
 
-func staleOK(opts []ReadOption) *munimentv1.StaleOk {
+func readOptionsOf(opts []ReadOption) readOptions {
 	var o readOptions
 	for _, opt := range opts {
 		opt(&o)
 	}
-	return o.staleOK
+	return o
+}
+
+func staleOK(opts []ReadOption) *munimentv1.StaleOk {
+	return readOptionsOf(opts).staleOK
 }
 
 // Get returns the record at a leaf, or [ErrNotFound].

@@ -1,8 +1,8 @@
 //! Checks an access before it happens, and dates its record so that the ledger judges it alike.
 //!
-//! The instant of the check is not enough. A revocation applies from when the leader accepted it, which is
-//! before any check can see it. So an allowed access claims a time span that starts before every change that
-//! the check may have missed: the rules judge a span by its most favourable instant.
+//! A revocation applies from when the leader accepted it, which is before any check can see it. So the member
+//! judges at a settled instant, which precedes every change that it has not seen. Members up to 0.4.0 cannot.
+//! An allowed access then claims a span, which the rules judge by its most favourable instant.
 
 use std::time::{Duration, Instant};
 
@@ -10,8 +10,8 @@ use muniment_core::v1::record::Body;
 use muniment_core::v1::{Record, Time};
 use muniment_core::{Flag, Reason, RecordError, UnixMillis, Verdict};
 use muniment_proto::FieldError;
-use muniment_proto::v1::CheckAccessRequest;
 use muniment_proto::v1::check_access_request::Access;
+use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse};
 
 use crate::client::{Client, malformed};
 use crate::error::Error;
@@ -44,9 +44,10 @@ impl CheckedAccess {
     /// The time for the record of a linearizable check that took `elapsed`.
     #[doc(hidden)]
     #[must_use]
-    pub fn record_time(verdict: Verdict, judged_at: UnixMillis, elapsed: Duration) -> Time {
-        // A span could reach back to when the access was allowed, and so clear its flags.
-        if verdict != Verdict::NONE {
+    pub fn record_time(verdict: Verdict, response: &CheckAccessResponse, elapsed: Duration) -> Time {
+        let judged_at = UnixMillis(response.judged_at_ms);
+        // A span could reach back to when a denied access was allowed, and so clear its flags.
+        if response.settled || verdict != Verdict::NONE {
             return Time::at(judged_at);
         }
 
@@ -61,7 +62,7 @@ impl Client {
     /// Checks an access, a delivery or the use of a licence that is about to happen, and returns its record,
     /// dated as it was judged. A revocation that the check did not see does not flag that record.
     ///
-    /// Nothing is written. The check is linearizable, so it needs a majority.
+    /// Nothing is recorded. The check is linearizable, so it needs a majority.
     ///
     /// # Errors
     /// [`Error::Record`] if the record has a time already, or is of another kind. Otherwise as for any read.
@@ -116,13 +117,12 @@ impl Client {
     async fn judge(&self, request: CheckAccessRequest) -> Result<(Verdict, Time), Error> {
         let started = Instant::now();
         let reply = Box::pin(self.check_access_reply(request)).await?;
-        let Some(verdict) = reply.response.verdict else {
+        let Some(verdict) = &reply.response.verdict else {
             return Err(malformed("CheckAccess", &reply.member.address, FieldError::missing("verdict")));
         };
 
         let verdict = Verdict(verdict.bits);
-        let judged_at = UnixMillis(reply.response.judged_at_ms);
-        Ok((verdict, CheckedAccess::record_time(verdict, judged_at, started.elapsed())))
+        Ok((verdict, CheckedAccess::record_time(verdict, &reply.response, started.elapsed())))
     }
 }
 
@@ -148,6 +148,7 @@ fn request_for(record: &Record) -> Result<CheckAccessRequest, RecordError> {
         visibility: record.visibility,
         supervisor: record.supervisor,
         stream: record.stream.clone(),
+        settle: true,
         ..CheckAccessRequest::default()
     })
 }

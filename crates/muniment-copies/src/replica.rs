@@ -5,11 +5,12 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use muniment_core::checkpoint::Checkpoint;
+use muniment_core::reader::Reader;
 use muniment_core::roster::Roster;
 use muniment_core::signatures::HeldSignatures;
 use muniment_core::verify::ReceiptVerifier;
-use muniment_core::{LeafIndex, LogIndex, NodeId, RaftTerm, TreeSize};
-use muniment_raft::standalone::{Cosigned, LONG_POLL, Lifecycle, Published, prove};
+use muniment_core::{LeafIndex, LogIndex, NodeId, RaftTerm, TreeSize, UnixMillis};
+use muniment_raft::standalone::{Cosigned, LONG_POLL, Lifecycle, Published, Request, prove};
 use muniment_raft::{Feed, LedgerView, NodeState, ProvenReceipt, ReadError, ReceiptError, Role, Status};
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk as _;
@@ -26,6 +27,8 @@ const READ_TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// Why a replica without a member is not current.
 const OFFLINE: &str = "it runs offline, without a member";
+/// How members up to 0.4.0 refuse [`Request::AdvanceTime`].
+const CANNOT_ADVANCE: &str = "feed request 6 is unknown";
 
 /// The options with which a replica is started.
 pub struct ReplicaOptions {
@@ -211,6 +214,36 @@ impl Replica {
         confirmed.insert((began, request_size(feed).await)).1.clone()
     }
 
+    /// As [`muniment_raft::Handle::advance_time`]. The time comes beside the view, because a replica gets an
+    /// empty entry only with the next leaf. No leaf that the view lacks is accepted before that time.
+    ///
+    /// # Errors
+    /// [`ReadError`].
+    pub async fn advance_time(
+        &self,
+        lag_ms: u64,
+    ) -> Result<Option<(Arc<LedgerView>, UnixMillis)>, ReadError> {
+        let feed =
+            self.0.options.feed.as_deref().ok_or_else(|| ReadError::Unconfirmed(OFFLINE.to_owned()))?;
+        let response = match feed.call(Request::AdvanceTime { lag_ms }.encode()).await {
+            Ok(response) if response.is_empty() => return Ok(None),
+            Ok(response) => response,
+            Err(fault) if fault.contains(CANNOT_ADVANCE) => return Ok(None),
+            Err(fault) => return Err(ReadError::Unconfirmed(fault)),
+        };
+
+        let mut reader = Reader::new(&response);
+        let too_short = |_| ReadError::Unconfirmed("the member's response is too short".to_owned());
+        let size = TreeSize(reader.u64().map_err(too_short)?);
+        let time = UnixMillis(reader.u64().map_err(too_short)?);
+
+        // An empty ledger has no checkpoint.
+        if size.0 > 0 {
+            self.wait_cosigned(size).await?;
+        }
+        Ok(Some((self.view()?, time)))
+    }
+
     /// Waits until it serves the entry at `index`.
     ///
     /// # Errors
@@ -284,6 +317,12 @@ impl Replica {
         F: Future<Output = ()> + Send,
     {
         self.0.lifecycle.clone().guard(name, task)
+    }
+
+    /// Where the replica's server raises its alarms and failures.
+    #[must_use]
+    pub fn lifecycle(&self) -> &Lifecycle {
+        &self.0.lifecycle
     }
 
     /// Stops following, makes a recovery point, and releases the directory.

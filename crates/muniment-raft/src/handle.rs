@@ -37,6 +37,7 @@ use crate::shared::evaluator::Evaluator;
 use crate::submission::{PartResult, Refusal, SignedPart, Submission, SubmissionOutcome, SubmitError};
 use crate::write::admitter;
 use crate::write::flow_control::{self, Offer};
+use crate::write::ledger_time;
 
 /// A running node. Cheap to clone; the node runs until [`Handle::shutdown`].
 pub struct Handle<R: Environment> {
@@ -255,6 +256,17 @@ impl<R: Environment> Handle<R> {
         })?
     }
 
+    /// A view whose time is later than `lag_ms` before the leader's present time. If there is none yet, the
+    /// leader commits an entry. `None` if the leader's release cannot do that.
+    ///
+    /// # Errors
+    /// [`ReadError::TimedOut`] after the submission timeout.
+    pub async fn advance_time(&self, lag_ms: u64) -> Result<Option<Arc<LedgerView>>, ReadError> {
+        let waited = self.core.timings.submit;
+        let advanced = R::Runtime::timeout(waited, ledger_time::advance(&self.core, lag_ms)).await;
+        advanced.map_err(|_| ReadError::time_stands_still(waited))
+    }
+
     /// Waits until an entry is applied here. Fails at once while a repair blocks applying. If the disk is too
     /// full for entries, it waits only briefly, since a new leader's first entry is still accepted.
     async fn wait_applied_or_stalled(&self, index: LogIndex) -> Result<Arc<LedgerView>, ReadError> {
@@ -341,6 +353,12 @@ impl<R: Environment> Handle<R> {
         F: Future<Output = ()> + Send,
     {
         self.core.lifecycle.clone().guard(name, task)
+    }
+
+    /// Where the node's servers raise their alarms and failures.
+    #[must_use]
+    pub fn lifecycle(&self) -> &crate::lifecycle::Lifecycle {
+        &self.core.lifecycle
     }
 
     /// The node's status.

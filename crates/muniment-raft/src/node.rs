@@ -428,6 +428,7 @@ impl<R: Environment> Parts<R> {
             workers: WorkerQueues {
                 files: self.files,
                 submissions: queues.submissions.sender(),
+                entry_wanted: tokio::sync::Notify::new(),
                 apply: queues.apply.sender(),
                 seals: queues.seals.sender(),
                 ended: tokio::sync::Mutex::new(self.ended),

@@ -32,6 +32,7 @@ use crate::peers::transport::PeerService;
 use crate::shared::core::Core;
 use crate::submission::Refusal;
 use crate::write::flow_control::{self, Append, Offer};
+use crate::write::ledger_time;
 
 /// The node's side of the peer protocol.
 pub(crate) struct Service<R: Environment> {
@@ -78,16 +79,22 @@ impl<R: Environment> Service<R> {
             Ok(Kind::RollbackCheck) => {
                 Ok(Some(rollback_check::rollback_response(&core, from, reader.u8().unwrap_or(0))))
             }
-            Ok(Kind::ReadIndex) => {
-                let index = core.router.read_log_index_as_leader().await.flatten();
-                Ok(index.map(|index| Bytes::copy_from_slice(&index.0.to_be_bytes())))
-            }
+            Ok(Kind::ReadIndex) => Ok(Self::read_index(&core, &mut reader).await),
             Err(error) => Err(error),
         };
         result.unwrap_or_else(|error| {
             tracing::warn!(from = from.0, %error, "refused a peer's message");
             None
         })
+    }
+
+    async fn read_index(core: &Core<R>, reader: &mut Reader<'_>) -> Option<Bytes> {
+        if let Ok(lag_ms) = reader.u64() {
+            return ledger_time::respond(core, lag_ms).await;
+        }
+
+        let index = core.router.read_log_index_as_leader().await??;
+        Some(Bytes::copy_from_slice(&index.0.to_be_bytes()))
     }
 
     async fn raft_message(

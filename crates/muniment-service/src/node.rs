@@ -7,8 +7,9 @@ use futures::future::{BoxFuture, Either};
 use muniment_copies::{Following, Replica};
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::roster::Roster;
-use muniment_core::{LeafIndex, LogIndex, NodeId, TreeSize};
+use muniment_core::{LeafIndex, LogIndex, NodeId, TreeSize, UnixMillis};
 use muniment_peer::{MemberLink, Supervisor};
+use muniment_raft::standalone::Lifecycle;
 use muniment_raft::{Handle, LedgerView, ProvenReceipt, ReadError, ReceiptError, Status, SystemEnvironment};
 use tokio::task::JoinHandle;
 
@@ -76,6 +77,10 @@ impl Node {
         either!(self, node => node.roster())
     }
 
+    pub(crate) fn lifecycle(&self) -> &Lifecycle {
+        either!(self, node => node.lifecycle())
+    }
+
     pub(crate) fn status(&self) -> Status {
         either!(self, node => node.status())
     }
@@ -94,6 +99,21 @@ impl Node {
 
     pub(crate) async fn read_index_within(&self, timeout: Duration) -> Result<Arc<LedgerView>, ReadError> {
         either!(self, node => node.read_index_within(timeout).await)
+    }
+
+    /// See [`Handle::advance_time`]. No leaf that the view lacks is accepted before the time beside it.
+    pub(crate) async fn advance_time(
+        &self,
+        lag_ms: u64,
+    ) -> Result<Option<(Arc<LedgerView>, UnixMillis)>, ReadError> {
+        match self {
+            Self::Member(member) => {
+                let Some(view) = member.advance_time(lag_ms).await? else { return Ok(None) };
+                let time = view.state.head().accepted_at;
+                Ok(Some((view, time)))
+            }
+            Self::Replica(replica, _) => replica.advance_time(lag_ms).await,
+        }
     }
 
     pub(crate) async fn receipt(&self, leaf: LeafIndex) -> Result<ProvenReceipt, ReceiptError> {

@@ -2,9 +2,10 @@
 //! the record gets the same verdict.
 //!
 //! A change to a grant, such as a revocation, applies from when the leader accepted it, which is before any
-//! check can see it. So an allowed request claims a time span that starts before every change that the check
-//! may have missed: the rules judge a span by its most favourable instant. A denied request claims the
-//! earliest instant of that span that gets the same verdict, so that a missed change cannot clear its flags.
+//! check can see it. So an allowed request claims a settled instant, which precedes every change that the
+//! check has missed. If the member has none, it claims a span, which the rules judge by its most favourable
+//! instant. A denied request claims the earliest instant of that span that gets the same verdict, so that a
+//! missed change cannot clear its flags.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -49,6 +50,8 @@ struct Plan {
 struct Judged {
     verdict: Verdict,
     at: UnixMillis,
+    /// Whether every change that the member has not seen applies only after that instant.
+    is_settled: bool,
     /// The size of the member's tree when it gave the verdict.
     size: TreeSize,
 }
@@ -87,7 +90,12 @@ impl Judge {
         let ask_at = |at| Box::pin(self.ask(&plan, Some(at)));
         let (now, before) = try_join(ask_at(first.at), ask_at(since)).await?;
         if now.verdict == Verdict::NONE {
-            return Ok(self.allow(&plan, &now));
+            // A verdict for a given time is not settled.
+            let last = self.ask(&plan, None).await?;
+            if last.verdict == Verdict::NONE {
+                return Ok(self.allow(&plan, &last));
+            }
+            return Ok(plan.finding(last.verdict, Time::at(last.at)));
         }
         let time = Time::at(if before.verdict == now.verdict { before.at } else { now.at });
         Ok(plan.finding(now.verdict, time))
@@ -118,11 +126,12 @@ impl Judge {
         Ok(Plan { access, visibility: record.visibility })
     }
 
-    /// Without `at`, the member judges at its present time.
+    /// Without `at`, the member judges at its present time, or at a settled instant that stands for it.
     async fn ask(&self, plan: &Plan, at: Option<UnixMillis>) -> Result<Judged, Finding> {
         let request = CheckAccessRequest {
             access: Some(Access::AccessExecuted(plan.access.clone())),
             occurred_at: at.map(Time::at),
+            settle: at.is_none(),
             visibility: plan.visibility,
             stale_ok: self.freshness.into(),
             ..CheckAccessRequest::default()
@@ -131,10 +140,19 @@ impl Judge {
         let verdict =
             response.verdict.ok_or_else(|| Finding::undecided("the member's response has no verdict"))?;
         let size = TreeSize(response.header.map_or(0, |header| header.tree_size));
-        Ok(Judged { verdict: Verdict(verdict.bits), at: UnixMillis(response.judged_at_ms), size })
+        Ok(Judged {
+            verdict: Verdict(verdict.bits),
+            at: UnixMillis(response.judged_at_ms),
+            is_settled: response.settled,
+            size,
+        })
     }
 
     fn allow(&self, plan: &Plan, judged: &Judged) -> Finding {
+        if judged.is_settled {
+            return plan.finding(Verdict::NONE, Time::at(judged.at));
+        }
+
         let lag = match self.freshness {
             Freshness::Linearizable => None,
             Freshness::StaleOk { max_lag } => {

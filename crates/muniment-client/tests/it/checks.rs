@@ -122,6 +122,7 @@ async fn no_allowed_access_is_flagged_through_twenty_revocations() {
         let (checks, revoked) = join(join_all(callers), revoke).await;
 
         for (allowed, denied) in checks {
+            assert_eq!(allowed.record.occurred_at.expect("a time").until_ms, 0, "it claims an instant");
             let recorded = submit(&client, allowed.record).await;
             assert!(recorded.leaf > revoked.leaf, "the access straddles the revocation");
             assert_eq!(recorded.verdict, Verdict::NONE);

@@ -70,6 +70,15 @@ pub enum ReadError {
     },
 }
 
+impl ReadError {
+    /// The ledger's time did not advance on request.
+    #[must_use]
+    pub fn time_stands_still(waited: Duration) -> Self {
+        let what = "the ledger's time to advance (this needs a commit, and a correct clock on the leader)";
+        Self::TimedOut { what: what.to_owned(), waited }
+    }
+}
+
 impl From<StoreFault> for ReadError {
     fn from(fault: StoreFault) -> Self {
         // File paths go only to the log, for operators.

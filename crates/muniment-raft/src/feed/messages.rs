@@ -42,6 +42,8 @@ pub enum Request {
     Size,
     /// A backup is complete.
     BackedUp,
+    /// The tree size and the time of [`crate::Handle::advance_time`]. Empty if the leader cannot advance it.
+    AdvanceTime { lag_ms: u64 },
 }
 
 /// The response to [`Request::Entries`].
@@ -80,6 +82,7 @@ impl Request {
             Self::Range { offset, length, .. } => (3, vec![*offset, *length]),
             Self::Size => (4, Vec::new()),
             Self::BackedUp => (5, Vec::new()),
+            Self::AdvanceTime { lag_ms } => (6, vec![*lag_ms]),
         };
         let mut bytes = vec![kind];
         bytes.extend(numbers.into_iter().flat_map(u64::to_be_bytes));
@@ -101,6 +104,7 @@ impl Request {
             3 => Self::Range { offset: reader.u64()?, length: reader.u64()?, name: read_text(&mut reader)? },
             4 => Self::Size,
             5 => Self::BackedUp,
+            6 => Self::AdvanceTime { lag_ms: reader.u64()? },
             found => return Err(CodecError::Unknown { what: "feed request", found }),
         };
         reader.end()?;
@@ -195,6 +199,7 @@ mod tests {
             Request::Range { name: "stubs/0000".to_owned(), offset: 5, length: 6 },
             Request::Size,
             Request::BackedUp,
+            Request::AdvanceTime { lag_ms: 8 },
         ];
         for request in requests {
             assert_eq!(Request::decode(&request.encode()).unwrap(), request);

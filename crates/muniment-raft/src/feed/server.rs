@@ -93,6 +93,10 @@ impl FeedServer {
                 self.read(move |core| range(core, &name, offset, length)).await?
             }
             Request::Size => Bytes::copy_from_slice(&self.node.read_index().await?.size.0.to_be_bytes()),
+            Request::AdvanceTime { lag_ms } => {
+                let Some(view) = self.node.advance_time(lag_ms).await? else { return Ok(Bytes::new()) };
+                [view.size.0, view.state.head().accepted_at.0].map(u64::to_be_bytes).concat().into()
+            }
             Request::BackedUp => {
                 self.backed_up_at.store(SystemEnvironment.now().0, Ordering::Relaxed);
                 Bytes::new()

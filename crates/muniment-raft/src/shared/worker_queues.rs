@@ -1,6 +1,6 @@
 //! The queues through which a node's tasks reach its workers.
 
-use tokio::sync::{Mutex, mpsc};
+use tokio::sync::{Mutex, Notify, mpsc};
 
 use crate::environment::Environment;
 use crate::messages::{ApplyCommand, SealTask, Waiting};
@@ -10,6 +10,8 @@ pub(crate) struct WorkerQueues<R: Environment> {
     pub(crate) files: Files,
     /// To the admitter.
     pub(crate) submissions: mpsc::UnboundedSender<Waiting>,
+    /// Asks the proposer for an entry, even an empty one.
+    pub(crate) entry_wanted: Notify,
     pub(crate) apply: mpsc::UnboundedSender<ApplyCommand<R::Runtime>>,
     pub(crate) seals: mpsc::UnboundedSender<SealTask>,
     /// Closes when every worker has stopped, after which the node no longer touches the disk.

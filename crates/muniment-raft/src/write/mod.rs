@@ -4,6 +4,7 @@ mod admission_queue;
 pub(crate) mod admitter;
 pub(crate) mod charge;
 pub(crate) mod flow_control;
+pub(crate) mod ledger_time;
 pub(crate) mod proposer;
 pub(crate) mod voters;
 mod window;

@@ -57,6 +57,7 @@ struct Flight<Rt: AsyncRuntime> {
 enum Event<Rt: AsyncRuntime> {
     Completed(Flight<Rt>),
     Proposed(Option<Proposal>),
+    EntryWanted,
     Time,
 }
 
@@ -66,6 +67,8 @@ pub(crate) struct Proposer<R: Environment> {
     core: Arc<Core<R>>,
     queue: PartQueue,
     pace: SealPace,
+    /// Whether someone has asked to advance the ledger's time since the last entry was stamped.
+    is_entry_wanted: bool,
     rates: RateLimiter,
     /// Separate rate limits for parts that another bureau's node relays.
     relayed_rates: RateLimiter,
@@ -179,6 +182,7 @@ impl<R: Environment> Proposer<R> {
             core: Arc::clone(core),
             queue: PartQueue::default(),
             pace: SealPace::default(),
+            is_entry_wanted: false,
             rates: RateLimiter::new(core.limits.bureau_rates),
             relayed_rates: RateLimiter::new(core.limits.bureau_rates),
         }
@@ -195,10 +199,12 @@ impl<R: Environment> Proposer<R> {
                 let mut stopped = std::pin::pin!(self.core.lifecycle.stopped().fuse());
                 let mut timer = self.until_seal_is_due(flights.len()).fuse();
                 let mut proposal = std::pin::pin!(self.proposals.recv().fuse());
+                let mut wanted = std::pin::pin!(self.core.workers.entry_wanted.notified().fuse());
                 futures::select_biased! {
                     () = stopped => return,
                     flight = flights.select_next_some() => Event::Completed(flight),
                     proposal = proposal => Event::Proposed(proposal),
+                    () = wanted => Event::EntryWanted,
                     () = timer => Event::Time,
                 }
             };
@@ -206,6 +212,7 @@ impl<R: Environment> Proposer<R> {
                 Event::Completed(flight) => self.complete(flight),
                 Event::Proposed(Some(proposal)) => self.enqueue(proposal),
                 Event::Proposed(None) => return,
+                Event::EntryWanted => self.is_entry_wanted = true,
                 Event::Time => {}
             }
             while let Ok(proposal) = self.proposals.try_recv() {
@@ -260,7 +267,8 @@ impl<R: Environment> Proposer<R> {
         let sealed_too_late = || self.may_seal_alone(in_flight) && self.seal_wait().is_zero();
         let snapshot_too_late =
             || self.snapshot_is_due() && self.core.time.uptime.elapsed() >= self.pace.quiet_until;
-        let seal_alone = sealed_too_late() || in_flight == 0 && snapshot_too_late();
+        let advances_time = self.is_entry_wanted && self.may_mark();
+        let seal_alone = sealed_too_late() || in_flight == 0 && (advances_time || snapshot_too_late());
         seal_alone.then(Vec::new)
     }
 
@@ -365,6 +373,7 @@ impl<R: Environment> Proposer<R> {
         let now = self.core.time.uptime.elapsed();
         let view = self.core.published.view();
         let proposed_at = self.core.time.environment.now();
+        self.is_entry_wanted = false;
         let count = proposals.len();
         let proposals = self.timely(proposals, proposed_at.max(view.state.head().accepted_at));
         if proposals.is_empty() && count > 0 {

@@ -1,14 +1,24 @@
 //! `CheckAccess`: evaluates the rules for an access before it happens.
+//!
+//! A revocation applies from when the leader accepted it, which is before any check can see it. So a verdict
+//! for the present may already be wrong. But the ledger's time never decreases, so every instant before it is
+//! *settled*: whatever a view lacks is accepted later. On request, an access is judged at such an instant.
+
+use std::sync::Arc;
+use std::time::Duration;
 
 use muniment_core::record::{self, SCHEMA_VERSION};
 use muniment_core::v1::record::Body;
-use muniment_core::{LeafIndex, v1 as records};
+use muniment_core::{BureauNumber, LeafIndex, UnixMillis, Verdict, v1 as records};
 use muniment_ledger::may_read_authorisation;
 use muniment_ledger::state::entities::Authorisation;
 use muniment_proto::field_error::FieldError;
 use muniment_proto::v1;
 use muniment_proto::v1::check_access_request::Access;
+use muniment_raft::{LedgerView, ReadError};
+use tokio::time::timeout;
 
+use crate::deadline::Deadline;
 use crate::read::authorisation::not_a_party;
 use crate::read::read_state;
 use crate::refused::ApiResult;
@@ -19,6 +29,28 @@ use crate::service::Service;
 const UNKNOWN_EXCHANGE: &str = "-";
 /// The placeholder for an actor that the caller does not name.
 const UNKNOWN_ACTOR: &str = "system:unnamed";
+/// How old a settled instant may be. Within this time, checks share one advance of the ledger's time.
+const SETTLED_LAG_MS: u64 = 1_000;
+/// How long a stale check waits for the ledger's time. It must also work without a majority.
+const STALE_SETTLE_TIMEOUT: Duration = Duration::from_millis(100);
+
+/// An access before it happens.
+#[derive(Clone)]
+struct Plan {
+    record: records::Record,
+    body: Body,
+}
+
+/// What the rules find for one view and one claimed time.
+struct Judged {
+    view: Arc<LedgerView>,
+    at: UnixMillis,
+    verdict: Verdict,
+    /// Whether the rows count against a quota.
+    is_under_quota: bool,
+    /// Whether the cited grant's newest terms were recorded after that time.
+    predates_terms: bool,
+}
 
 /// The flags that an access would get if the caller's bureau recorded it now.
 pub(crate) async fn check_access(
@@ -26,9 +58,79 @@ pub(crate) async fn check_access(
     call: &Call,
     request: v1::CheckAccessRequest,
 ) -> ApiResult<v1::CheckAccessResponse> {
+    let is_stale = request.stale_ok.is_some();
+    let wants_settled = request.settle && request.occurred_at.is_none();
+
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
-    // The ledger's time stands still while nothing is recorded.
-    let now = view.state.head().accepted_at.max(Service::now());
+    let occurred_at = request.occurred_at.unwrap_or_else(|| records::Time::at(now(&view)));
+    let plan = plan(service, call, request, occurred_at)?;
+    record::check(&plan.record, None).map_err(FieldError::from)?;
+    record::check_rules(&plan.record, view.state.head().rules).map_err(FieldError::from)?;
+
+    let present = judge(&plan, view, occurred_at).await?;
+    let settled = if !wants_settled || present.verdict != Verdict::NONE {
+        None
+    } else if is_stale {
+        settle(service, &plan, &present, call.deadline.within(STALE_SETTLE_TIMEOUT)).await.ok().flatten()
+    } else {
+        settle(service, &plan, &present, call.deadline).await?
+    };
+
+    let judged = settled.as_ref().unwrap_or(&present);
+    Ok(v1::CheckAccessResponse {
+        header: Some(service.header_at(judged.view.size)),
+        verdict: Some(judged.verdict.into()),
+        rules: u32::from(judged.view.state.head().rules.0),
+        judged_at_ms: judged.at.0,
+        settled: settled.is_some(),
+    })
+}
+
+/// Judges again, at a settled instant that stands for the present. `None` if that would need a later release
+/// on the leader, or on a replica's member.
+async fn settle(
+    service: &Service,
+    plan: &Plan,
+    present: &Judged,
+    deadline: Deadline,
+) -> ApiResult<Option<Judged>> {
+    let ledger_time = present.view.state.head().accepted_at;
+    let settled = judge(plan, Arc::clone(&present.view), just_before(ledger_time)).await?;
+
+    // An access that seems to precede its grant is harmless, and not worth waiting for clocks to catch up.
+    let is_ledger_ahead = ledger_time > Service::now();
+    let is_in_order = !settled.predates_terms || is_ledger_ahead;
+    let is_judged_alike =
+        settled.verdict == present.verdict && settled.is_under_quota == present.is_under_quota;
+    let lag_ms = if is_judged_alike && is_in_order { SETTLED_LAG_MS } else { 0 };
+    if present.at.0.saturating_sub(settled.at.0) <= lag_ms {
+        return Ok(Some(settled));
+    }
+
+    let waited = deadline.left();
+    let advanced = timeout(waited, Box::pin(service.node.advance_time(lag_ms))).await;
+    let Some((view, time)) = advanced.map_err(|_| ReadError::time_stands_still(waited))?? else {
+        return Ok(None);
+    };
+    judge(plan, view, just_before(time)).await.map(Some)
+}
+
+/// The ledger's time stands still while nothing is recorded.
+fn now(view: &LedgerView) -> UnixMillis {
+    view.state.head().accepted_at.max(Service::now())
+}
+
+/// The last settled instant. The next entry may still be accepted at the ledger's time itself.
+fn just_before(ledger_time: UnixMillis) -> records::Time {
+    records::Time::at(UnixMillis(ledger_time.0.saturating_sub(1)))
+}
+
+fn plan(
+    service: &Service,
+    call: &Call,
+    request: v1::CheckAccessRequest,
+    occurred_at: records::Time,
+) -> ApiResult<Plan> {
     let mut body = match request.access.ok_or_else(|| FieldError::missing("access"))? {
         Access::AccessExecuted(body) => Body::AccessExecuted(body),
         Access::DataDelivered(body) => Body::DataDelivered(body),
@@ -43,9 +145,8 @@ pub(crate) async fn check_access(
         }
         _ => {}
     }
+
     let unnamed = || records::Actor { system: UNKNOWN_ACTOR.to_owned(), ..records::Actor::default() };
-    let occurred_at = request.occurred_at.unwrap_or(records::Time::at(now));
-    let judged_at_ms = occurred_at.from_ms;
     let record = records::Record {
         schema_version: SCHEMA_VERSION,
         ledger_id: service.ledger_id.0.to_vec(),
@@ -58,28 +159,37 @@ pub(crate) async fn check_access(
         stream: request.stream,
         ..records::Record::default()
     };
-    record::check(&record, None).map_err(FieldError::from)?;
-    record::check_rules(&record, view.state.head().rules).map_err(FieldError::from)?;
+    Ok(Plan { record, body })
+}
+
+async fn judge(plan: &Plan, view: Arc<LedgerView>, occurred_at: records::Time) -> ApiResult<Judged> {
+    let Plan { mut record, body } = plan.clone();
+    record.occurred_at = Some(occurred_at);
+
+    let at = UnixMillis(occurred_at.from_ms);
+    let caller = BureauNumber(record.submitter);
     let cited = match &body {
         Body::AccessExecuted(body) => body.authorisation,
         Body::DataDelivered(body) => body.authorisation,
         Body::LicenceUsed(body) => body.authorisation,
         _ => None,
     };
-    let (header, rules, caller) =
-        (Some(service.header_at(view.size)), view.state.head().rules, call.caller.bureau);
-    let verdict = read_state(view, move |state| {
+
+    read_state(Arc::clone(&view), move |state| {
         // Otherwise anyone could learn the authorisation's terms from the flags of repeated checks.
         let known = cited.and_then(|leaf| state.get::<Authorisation>(&LeafIndex(leaf.index)));
         if known.is_some_and(|known| !may_read_authorisation(known, caller, state)) {
             return Err(not_a_party());
         }
-        Ok(muniment_ledger::check_access(state, &record, &body, caller, now)?)
-    });
-    Ok(v1::CheckAccessResponse {
-        header,
-        verdict: Some(verdict.await?.into()),
-        rules: u32::from(rules.0),
-        judged_at_ms,
+
+        let newest_terms = known.and_then(|known| known.versions.last());
+        Ok(Judged {
+            verdict: muniment_ledger::check_access(state, &record, &body, caller, now(&view))?,
+            is_under_quota: known.is_some_and(|known| known.is_under_quota(at)),
+            predates_terms: newest_terms.is_some_and(|terms| at < terms.accepted_at),
+            view,
+            at,
+        })
     })
+    .await
 }

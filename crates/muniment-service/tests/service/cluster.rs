@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use futures::TryFutureExt as _;
 use futures::future::BoxFuture;
-use harness::network::{MemoryNetwork, PerfectLinks};
+use harness::network::{Links, MemoryNetwork, PerfectLinks};
 use hyper_util::rt::TokioIo;
 use muniment_core::contact::Contact;
 use muniment_core::cosignature::CosigningKey;
@@ -57,7 +57,7 @@ pub(crate) struct Cluster {
     pub(crate) limits: ServiceLimits,
     accept: AcceptOptions,
     leader_rates: RateLimits,
-    network: MemoryNetwork<SystemEnvironment>,
+    pub(crate) network: MemoryNetwork<SystemEnvironment>,
 }
 
 pub(crate) fn now() -> UnixMillis {
@@ -86,15 +86,25 @@ impl Cluster {
     }
 
     pub(crate) async fn with_accept(limits: ServiceLimits, accept: AcceptOptions) -> Self {
-        Self::with_all(limits, accept, RateLimits::default()).await
+        Self::with_all(limits, accept, RateLimits::default(), Arc::new(PerfectLinks)).await
     }
 
     /// Starts members whose leader limits each bureau to these rates.
     pub(crate) async fn with_leader_rates(rates: RateLimits) -> Self {
-        Self::with_all(ServiceLimits::default(), AcceptOptions::default(), rates).await
+        Self::with_all(ServiceLimits::default(), AcceptOptions::default(), rates, Arc::new(PerfectLinks))
+            .await
     }
 
-    async fn with_all(limits: ServiceLimits, accept: AcceptOptions, leader_rates: RateLimits) -> Self {
+    pub(crate) async fn with_links(links: Arc<dyn Links>) -> Self {
+        Self::with_all(ServiceLimits::default(), AcceptOptions::default(), RateLimits::default(), links).await
+    }
+
+    async fn with_all(
+        limits: ServiceLimits,
+        accept: AcceptOptions,
+        leader_rates: RateLimits,
+        links: Arc<dyn Links>,
+    ) -> Self {
         let root = tempfile::tempdir().expect("a temporary directory");
         let authorities: Vec<Authority> =
             CODES.iter().map(|code| Authority::new(code, root.path())).collect();
@@ -123,7 +133,7 @@ impl Cluster {
         };
         founding.validate().expect("a founding file");
         let trust = Trust::new(&founding.clone().into(), &BTreeMap::new()).expect("three CAs");
-        let network = MemoryNetwork::new(Arc::new(PerfectLinks));
+        let network = MemoryNetwork::new(links);
         let members = BTreeMap::new();
         let mut cluster =
             Self { root, founding, authorities, trust, members, limits, accept, leader_rates, network };

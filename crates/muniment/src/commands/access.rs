@@ -203,8 +203,9 @@ async fn check(client: &Client, arguments: CheckArguments) -> anyhow::Result<Exi
         ..CheckAccessRequest::default()
     };
 
+    let is_current = arguments.at.is_none() && !stale::is_allowed();
     let started = Instant::now();
-    let response = client.check_access(request.clone()).await?;
+    let response = client.check_access(CheckAccessRequest { settle: is_current, ..request.clone() }).await?;
     let mut verdict = Verdict(response.verdict.as_ref().map_or(0, |verdict| verdict.bits));
 
     let is_grantor =
@@ -216,9 +217,8 @@ async fn check(client: &Client, arguments: CheckArguments) -> anyhow::Result<Exi
         }
     }
 
-    let is_current = arguments.at.is_none() && !stale::is_allowed();
     let record_time = is_current.then(|| {
-        let time = CheckedAccess::record_time(verdict, UnixMillis(response.judged_at_ms), started.elapsed());
+        let time = CheckedAccess::record_time(verdict, &response, started.elapsed());
         json!({"from_ms": time.from_ms, "until_ms": time.until_ms})
     });
 

@@ -80,6 +80,7 @@ fn an_access_with_the_record_time_of_its_check_is_not_flagged_by_a_later_revocat
     };
 
     let allowed = check("");
+    assert_eq!(allowed["record_time"], json!({"from_ms": allowed["judged_at_ms"], "until_ms": 0}));
     let revocation = json!({"authorisation": {"index": grant}, "effective_ms": now_ms()});
     ledger.submit("hefei", &record("authorisation_revoked", revocation));
     let denied = check("");

@@ -5,8 +5,8 @@ use std::fs;
 use futures::{StreamExt as _, TryStreamExt as _};
 use muniment_client::{StreamOptions, WatchOptions, Watched};
 use muniment_core::LeafIndex;
-use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
+use muniment_core::v1::{LicenceUse, LicenceUsed, Record};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 
@@ -95,6 +95,29 @@ fn a_replica_serves_every_read_forwards_writes_and_follows_a_membership_change()
         "muniment checkpoint show; muniment receipt get 0 >old; muniment verify old --trust trust.json";
     assert!(bureaus.run_at_replica(script).expect_code(0).stdout.contains("epoch 1"));
     wait_until("no lag", || bureaus.metric("replica", LAG) == Some(0.0));
+}
+
+#[test]
+fn a_replica_settles_checks_while_the_ledger_is_idle() {
+    let bureaus = with_replica(&FOUNDERS);
+    let used = LicenceUsed {
+        issuer: "org:a".into(),
+        licence: "licence:b".into(),
+        relying: "org:c".into(),
+        mode: LicenceUse::Shown.into(),
+        ..Default::default()
+    };
+    let planned = Record { occurred_at: None, body: Some(Body::LicenceUsed(used)), ..access() };
+    let settled_ms = || {
+        let replica = bureaus.client_at("hefei", bureaus.replica_address());
+        let checked = block_on(Box::pin(replica.check_and_date(planned.clone()))).unwrap();
+        let time = checked.record.occurred_at.unwrap();
+        assert!(checked.is_allowed() && time.until_ms == 0, "{checked:?}");
+        time.from_ms
+    };
+
+    let first_ms = settled_ms();
+    wait_until("a later settled time", || settled_ms() > first_ms + 1_000);
 }
 
 #[test]

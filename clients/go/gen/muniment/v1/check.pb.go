@@ -47,7 +47,10 @@ type CheckAccessRequest struct {
 	// The supervisor of a confidential record, as in the record.
 	Supervisor uint32 `protobuf:"varint,8,opt,name=supervisor,proto3" json:"supervisor,omitempty"`
 	// The record's position in a stream, for flag T03. Gaps and reuse are not checked.
-	Stream        *Stream `protobuf:"bytes,9,opt,name=stream,proto3" json:"stream,omitempty"`
+	Stream *Stream `protobuf:"bytes,9,opt,name=stream,proto3" json:"stream,omitempty"`
+	// Asks to judge an allowed action at a recent time that no later record can affect. Set it if you will
+	// record the action. The check may then wait for a commit. Ignored if `occurred_at` is present.
+	Settle        bool `protobuf:"varint,10,opt,name=settle,proto3" json:"settle,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -158,6 +161,13 @@ func (x *CheckAccessRequest) GetStream() *Stream {
 	return nil
 }
 
+func (x *CheckAccessRequest) GetSettle() bool {
+	if x != nil {
+		return x.Settle
+	}
+	return false
+}
+
 type isCheckAccessRequest_Access interface {
 	isCheckAccessRequest_Access()
 }
@@ -195,7 +205,10 @@ type CheckAccessResponse struct {
 	// The rules version that was applied.
 	Rules uint32 `protobuf:"varint,3,opt,name=rules,proto3" json:"rules,omitempty"`
 	// The time at which the rules were evaluated, in milliseconds since 1970 UTC.
-	JudgedAtMs    uint64 `protobuf:"varint,4,opt,name=judged_at_ms,json=judgedAtMs,proto3" json:"judged_at_ms,omitempty"`
+	JudgedAtMs uint64 `protobuf:"varint,4,opt,name=judged_at_ms,json=judgedAtMs,proto3" json:"judged_at_ms,omitempty"`
+	// Whether every record that the check did not see is accepted after `judged_at_ms`. Only `settle` can make
+	// it true (docs/reference/clients.md, "Checked accesses").
+	Settled       bool `protobuf:"varint,5,opt,name=settled,proto3" json:"settled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -256,6 +269,13 @@ func (x *CheckAccessResponse) GetJudgedAtMs() uint64 {
 		return x.JudgedAtMs
 	}
 	return 0
+}
+
+func (x *CheckAccessResponse) GetSettled() bool {
+	if x != nil {
+		return x.Settled
+	}
+	return false
 }
 
 // Requests the canonical bytes of a record, for grpcurl and languages without a client library. The libraries
@@ -394,7 +414,7 @@ var File_muniment_v1_check_proto protoreflect.FileDescriptor
 
 const file_muniment_v1_check_proto_rawDesc = "" +
 	"\n" +
-	"\x17muniment/v1/check.proto\x12\vmuniment.v1\x1a\x18muniment/v1/header.proto\x1a\x18muniment/v1/record.proto\x1a\x18muniment/v1/submit.proto\x1a\x19muniment/v1/verdict.proto\"\xff\x03\n" +
+	"\x17muniment/v1/check.proto\x12\vmuniment.v1\x1a\x18muniment/v1/header.proto\x1a\x18muniment/v1/record.proto\x1a\x18muniment/v1/submit.proto\x1a\x19muniment/v1/verdict.proto\"\x97\x04\n" +
 	"\x12CheckAccessRequest\x12F\n" +
 	"\x0faccess_executed\x18\x01 \x01(\v2\x1b.muniment.v1.AccessExecutedH\x00R\x0eaccessExecuted\x12C\n" +
 	"\x0edata_delivered\x18\x02 \x01(\v2\x1a.muniment.v1.DataDeliveredH\x00R\rdataDelivered\x12=\n" +
@@ -409,14 +429,17 @@ const file_muniment_v1_check_proto_rawDesc = "" +
 	"\n" +
 	"supervisor\x18\b \x01(\rR\n" +
 	"supervisor\x12+\n" +
-	"\x06stream\x18\t \x01(\v2\x13.muniment.v1.StreamR\x06streamB\b\n" +
-	"\x06access\"\xb2\x01\n" +
+	"\x06stream\x18\t \x01(\v2\x13.muniment.v1.StreamR\x06stream\x12\x16\n" +
+	"\x06settle\x18\n" +
+	" \x01(\bR\x06settleB\b\n" +
+	"\x06access\"\xcc\x01\n" +
 	"\x13CheckAccessResponse\x123\n" +
 	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x12.\n" +
 	"\averdict\x18\x02 \x01(\v2\x14.muniment.v1.VerdictR\averdict\x12\x14\n" +
 	"\x05rules\x18\x03 \x01(\rR\x05rules\x12 \n" +
 	"\fjudged_at_ms\x18\x04 \x01(\x04R\n" +
-	"judgedAtMs\"X\n" +
+	"judgedAtMs\x12\x18\n" +
+	"\asettled\x18\x05 \x01(\bR\asettled\"X\n" +
 	"\x13EncodeRecordRequest\x12+\n" +
 	"\x06record\x18\x01 \x01(\v2\x13.muniment.v1.RecordR\x06record\x12\x14\n" +
 	"\x05blind\x18\x02 \x01(\fR\x05blind\"\xbf\x01\n" +

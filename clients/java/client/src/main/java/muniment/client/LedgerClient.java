@@ -89,15 +89,21 @@ public interface LedgerClient extends AutoCloseable {
    * <p>An access without a purpose is checked with the purpose {@code muniment:unstated}. If that
    * gets A08, it is checked again as it is, with a new deadline.
    *
+   * <p>A class that wraps a client must delegate this method and its asynchronous form. The default
+   * only allows for a revocation of the last 10 seconds.
+   *
    * @throws IllegalArgumentException if the record has a time already
    */
   default CheckedAccess checkAndDate(LedgerRecord record) {
-    return new PlannedAccess(record).check(this);
+    return new PlannedAccess(record)
+        .check(planned -> PlannedAccess.Judged.unsettled(checkAccess(planned)));
   }
 
   /** The asynchronous form of {@link #checkAndDate}. */
   default CompletableFuture<CheckedAccess> checkAndDateAsync(LedgerRecord record) {
-    return new PlannedAccess(record).checkAsync(this);
+    return new PlannedAccess(record)
+        .checkAsync(
+            planned -> checkAccessAsync(planned).thenApply(PlannedAccess.Judged::unsettled));
   }
 
   /**

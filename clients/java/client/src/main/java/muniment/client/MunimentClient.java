@@ -101,6 +101,21 @@ public final class MunimentClient implements LedgerClient {
   }
 
   @Override
+  public CheckedAccess checkAndDate(LedgerRecord record) {
+    return new PlannedAccess(record).check(planned -> checkSettled(planned, deadline()));
+  }
+
+  @Override
+  public CompletableFuture<CheckedAccess> checkAndDateAsync(LedgerRecord record) {
+    return new PlannedAccess(record)
+        .checkAsync(planned -> async(deadline -> checkSettled(planned, deadline)).start());
+  }
+
+  private PlannedAccess.Judged checkSettled(LedgerRecord record, Deadline deadline) {
+    return session.reads().checkSettled(Lists.sorted(record.toMessage()), deadline);
+  }
+
+  @Override
   public AccessCheck checkAccess(LedgerRecord record) {
     return session.reads().checkAccess(Lists.sorted(record.toMessage()), deadline());
   }

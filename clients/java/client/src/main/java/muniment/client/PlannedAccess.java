@@ -3,6 +3,7 @@ package muniment.client;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import muniment.client.records.LedgerRecord;
 import muniment.v1.RecordOuterClass.Record;
 import muniment.verifier.Flag;
@@ -11,9 +12,9 @@ import muniment.verifier.Flag;
  * One call of {@link LedgerClient#checkAndDate}.
  *
  * <p>A revocation applies from when the leader accepted it, which is before any check can see it.
- * So an allowed access claims a span that starts before every change that the check may have
- * missed: the rules judge a span by its most favourable instant. A denied access claims the exact
- * time, because a span could clear its flags.
+ * So the member judges at a settled instant, which precedes every change that it has not seen.
+ * Members up to 0.4.0 cannot. An allowed access then claims a span, which the rules judge by its
+ * most favourable instant. A denied access never does, because a span could clear its flags.
  */
 final class PlannedAccess {
   /**
@@ -25,6 +26,13 @@ final class PlannedAccess {
   /** In no grant, so it gets A08 exactly if the grant limits purposes. It is never recorded. */
   private static final String UNLISTED_PURPOSE = "muniment:unstated";
 
+  /** A check, and whether its instant is settled. */
+  record Judged(AccessCheck check, boolean isSettled) {
+    static Judged unsettled(AccessCheck check) {
+      return new Judged(check, false);
+    }
+  }
+
   private final LedgerRecord record;
   private final long startedNanos = System.nanoTime();
 
@@ -35,21 +43,22 @@ final class PlannedAccess {
     this.record = record;
   }
 
-  CheckedAccess check(LedgerClient client) {
-    AccessCheck probed = client.checkAccess(probe());
+  CheckedAccess check(Function<LedgerRecord, Judged> judge) {
+    Judged probed = judge.apply(probe());
     if (isPurposeMissing(probed)) {
-      return dated(client.checkAccess(record), true);
+      return dated(judge.apply(record), true);
     }
     return dated(probed, false);
   }
 
-  CompletableFuture<CheckedAccess> checkAsync(LedgerClient client) {
-    return client
-        .checkAccessAsync(probe())
+  CompletableFuture<CheckedAccess> checkAsync(
+      Function<LedgerRecord, CompletableFuture<Judged>> judge) {
+    return judge
+        .apply(probe())
         .thenCompose(
             probed -> {
               if (isPurposeMissing(probed)) {
-                return client.checkAccessAsync(record).thenApply(check -> dated(check, true));
+                return judge.apply(record).thenApply(judged -> dated(judged, true));
               }
               return CompletableFuture.completedFuture(dated(probed, false));
             });
@@ -70,13 +79,14 @@ final class PlannedAccess {
     return message.hasAccessExecuted() && message.getAccessExecuted().getPurpose().isEmpty();
   }
 
-  private boolean isPurposeMissing(AccessCheck probed) {
-    return hasNoPurpose() && probed.verdict().has(Flag.A08);
+  private boolean isPurposeMissing(Judged probed) {
+    return hasNoPurpose() && probed.check().verdict().has(Flag.A08);
   }
 
-  private CheckedAccess dated(AccessCheck check, boolean isPurposeMissing) {
+  private CheckedAccess dated(Judged judged, boolean isPurposeMissing) {
+    AccessCheck check = judged.check();
     LedgerRecord.Builder dated = record.toBuilder();
-    if (check.verdict().isClean()) {
+    if (check.verdict().isClean() && !judged.isSettled()) {
       // The member's state may be as old as the call.
       Duration length = CLOCK_MARGIN.plusNanos(System.nanoTime() - startedNanos);
       Instant end = check.judgedAt().plusMillis(1);

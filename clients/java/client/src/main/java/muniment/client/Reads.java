@@ -124,6 +124,14 @@ final class Reads {
   }
 
   AccessCheck checkAccess(Record record, Deadline deadline) {
+    return judge(checkRequest(record).build(), deadline).check();
+  }
+
+  PlannedAccess.Judged checkSettled(Record record, Deadline deadline) {
+    return judge(checkRequest(record).setSettle(true).build(), deadline);
+  }
+
+  private static CheckAccessRequest.Builder checkRequest(Record record) {
     CheckAccessRequest.Builder request = CheckAccessRequest.newBuilder();
     switch (record.getBodyCase()) {
       case ACCESS_EXECUTED -> request.setAccessExecuted(record.getAccessExecuted());
@@ -144,14 +152,20 @@ final class Reads {
       request.setStream(record.getStream());
     }
     request.setVisibilityValue(record.getVisibilityValue()).setSupervisor(record.getSupervisor());
+    return request;
+  }
+
+  private PlannedAccess.Judged judge(CheckAccessRequest request, Deadline deadline) {
     var method = LedgerServiceGrpc.getCheckAccessMethod();
-    var response = cluster.read(method, request.build(), CheckAccessResponse::getHeader, deadline);
+    var response = cluster.read(method, request, CheckAccessResponse::getHeader, deadline);
     CheckAccessResponse check = response.message();
     if (!check.hasVerdict()) {
       throw new VerificationException(response.endpoint(), "the verdict is missing");
     }
     Verdict verdict = new Verdict(check.getVerdict().getBits());
-    return new AccessCheck(verdict, check.getRules(), Instant.ofEpochMilli(check.getJudgedAtMs()));
+    Instant judgedAt = Instant.ofEpochMilli(check.getJudgedAtMs());
+    return new PlannedAccess.Judged(
+        new AccessCheck(verdict, check.getRules(), judgedAt), check.getSettled());
   }
 
   /**

@@ -109,6 +109,7 @@ final class CheckAndDateTest {
       assertEquals(flags, checked.verdict().flags());
       assertEquals(isMissing, checked.isPurposeMissing());
       assertEquals(planned.body(), checked.record().body());
+      assertTrue(checked.record().occurredBefore().isEmpty(), "it claims an instant");
     }
   }
 
