@@ -116,6 +116,16 @@ spec:
             summary: Records reach {{ $labels.instance }}, but too few bureaus sign checkpoints. New records get no receipts.
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentNotCosigned.md
 
+        # Compares with the tree size of five minutes ago. A node without a working index reports 0.
+        - alert: MunimentIndexBehind
+          expr: muniment_lookup_size < muniment_tree_size offset 5m
+          for: 5m
+          labels:
+            severity: page
+          annotations:
+            summary: The secondary index of {{ $labels.instance }} has failed or is far behind. Outboxes that use only this node wait.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentIndexBehind.md
+
         # Alarms stay listed until a restart, so only new ones count: the number rose within the last hour, or the
         # member appeared or restarted within it.
         - alert: MunimentAlarmRaised

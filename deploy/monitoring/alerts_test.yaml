@@ -24,6 +24,8 @@ tests:
         values: 0x1000 300 0x900
       - series: muniment_damaged_places{instance="hefei"}
         values: 0x1440 _x3 2x5 0x400
+      - series: muniment_lookup_size{instance="hefei"}
+        values: 0+600x1440 _x3 0 865100+600x399
       - series: muniment_tree_size{instance="hefei"}
         values: 0+600x1440 _x3 864600+600x400
       - series: muniment_cosigned_size{instance="hefei"}
@@ -101,6 +103,10 @@ tests:
         values: 0x120
       - series: muniment_signs{instance="unsigned"}
         values: 1x120
+      - series: muniment_tree_size{instance="without an index"}
+        values: 600x120
+      - series: muniment_lookup_size{instance="without an index"}
+        values: 600x60 0x60
       - series: muniment_tree_size{instance="unsigned"}
         values: 0+600x120
       - series: muniment_cosigned_size{instance="unsigned"}
@@ -158,6 +164,7 @@ tests:
           - {labels: '{alertname="MunimentOtherMemberSilent", severity="ticket", instance="lonely"}', value: 1}
           - {labels: '{alertname="MunimentEvidenceDamaged", severity="ticket", instance="damaged"}', value: 1}
           - {labels: '{alertname="MunimentDoesNotSign", severity="page", instance="doubtful"}', value: 1}
+          - {labels: '{alertname="MunimentIndexBehind", severity="page", instance="without an index"}', value: 1}
           - {labels: '{alertname="MunimentNotCosigned", severity="page", instance="unsigned"}', value: 1}
           - {labels: '{alertname="MunimentAlarmRaised", severity="ticket", instance="alarmed"}', value: 1}
           - {labels: '{alertname="MunimentAlarmRaised", severity="ticket", instance="new and alarmed"}', value: 1}

@@ -68,13 +68,15 @@ pub struct RecordFilter {
     pub flags_any: u64,
     /// The period in which the ledger accepted the record.
     pub accepted_at: Range<UnixMillis>,
+    /// Whether only confidential records match.
+    pub confidential_only: bool,
 }
 
 impl Default for RecordFilter {
     /// All leaves.
     fn default() -> Self {
         let accepted_at = UnixMillis(0)..UnixMillis(u64::MAX);
-        Self { submitter: None, kinds: Vec::new(), flags_any: 0, accepted_at }
+        Self { submitter: None, kinds: Vec::new(), flags_any: 0, accepted_at, confidential_only: false }
     }
 }
 
@@ -103,6 +105,7 @@ impl TryFrom<Option<v1::RecordFilter>> for RecordFilter {
             kinds,
             flags_any: filter.flags_any,
             accepted_at: UnixMillis(from)..UnixMillis(until),
+            confidential_only: filter.confidential_only,
         })
     }
 }
@@ -177,6 +180,11 @@ fn arguments_digest(request: &v1::ListRecordsRequest) -> [u8; 16] {
     arguments.page_size = 0;
     arguments.page_token.clear();
     arguments.stale_ok = None;
+    if let Some(filter) = &mut arguments.filter {
+        // A member that does not know the field must accept the token too.
+        filter.confidential_only = false;
+    }
+
     let digest = Suite::Blake3.hash(&[b"muniment/v1/page\0", &arguments.encode_to_vec()]).0;
     let mut short = [0; 16];
     short.copy_from_slice(&digest[..16]);

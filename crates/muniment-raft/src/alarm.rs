@@ -105,6 +105,10 @@ alarm_codes! {
     StateStoreRebuilt "STATE_STORE_REBUILT"
         "The member has rebuilt its object store."
         "None.",
+    IndexFailed "INDEX_FAILED"
+        "The secondary index in `lookup/` cannot be read or written, or was stuck. The node rebuilds it from the \
+         ledger. Meanwhile queries are slow, and lookups by digest need another member."
+        "@MunimentIndexBehind",
     SnapshotDamaged "SNAPSHOT_DAMAGED"
         "The state dump of this member's certified snapshot is damaged. The member requests a new snapshot."
         "Check the disk. A new snapshot needs as many signatures as a checkpoint.",

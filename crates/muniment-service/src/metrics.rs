@@ -23,6 +23,7 @@ use parking_lot::Mutex;
 
 use crate::ledger_metrics::LedgerMetrics;
 use crate::options::ObservedPort;
+use crate::read::secondary_index::IndexStatus;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct Handled {
@@ -101,6 +102,8 @@ pub(crate) struct Metrics {
     state_store: Gauge,
     state_unspilled: Gauge,
     indexed_leaves: Gauge,
+    unbuilt_spans: Gauge,
+    index_rows_read: Counter,
     runs: Gauge,
     clock_unsynced: Gauge,
     quorum_lost: Gauge,
@@ -158,6 +161,8 @@ impl Metrics {
             state_store: Gauge::default(),
             state_unspilled: Gauge::default(),
             indexed_leaves: Gauge::default(),
+            unbuilt_spans: Gauge::default(),
+            index_rows_read: Counter::default(),
             runs: Gauge::default(),
             clock_unsynced: Gauge::default(),
             quorum_lost: Gauge::default(),
@@ -196,6 +201,8 @@ impl Metrics {
         registry.register("grpc_server_handled", help, self.handled.clone());
         let help = "Time from request headers to response headers";
         registry.register_with_unit("grpc_server_handling", help, Unit::Seconds, self.handling.clone());
+        let help = "Rows read from the secondary index's database";
+        registry.register("muniment_index_rows_read", help, self.index_rows_read.clone());
         let help = "Time to read, prove and verify one receipt, excluding any wait for its checkpoint";
         registry.register_with_unit(
             "muniment_receipt_making",
@@ -267,6 +274,11 @@ impl Metrics {
             ),
             ("muniment_lookup_size", "Leaves covered by the secondary index", &self.lookup_size),
             ("muniment_indexed_leaves", "Leaves that queries need not scan", &self.indexed_leaves),
+            (
+                "muniment_index_unbuilt_spans",
+                "Blocks and summaries that the secondary index has yet to build",
+                &self.unbuilt_spans,
+            ),
         ];
         for (name, help, gauge) in gauges {
             registry.register(name, help, gauge.clone());
@@ -431,11 +443,17 @@ impl Metrics {
         self.state_unspilled.set(i64::try_from(view.state.unspilled_bytes()).unwrap_or(i64::MAX));
     }
 
+    pub(crate) fn observe_index(&self, index: IndexStatus) {
+        self.lookup_size.set(index.size.cast_signed());
+        self.indexed_leaves.set(index.indexed_leaves.cast_signed());
+        self.unbuilt_spans.set(index.unbuilt_spans.cast_signed());
+        self.index_rows_read.inner().store(index.rows_read, Ordering::Relaxed);
+    }
+
     /// Encodes all metrics in the OpenMetrics text format.
     pub(crate) fn text(
         &self,
         status: &Status,
-        (lookup_size, indexed_leaves): (u64, u64),
         public: &ObservedPort,
         peer: Option<&ObservedPort>,
     ) -> Result<String, std::fmt::Error> {
@@ -452,8 +470,6 @@ impl Metrics {
         set(&self.alarms, status.alarms_raised);
         set(&self.damaged_places, status.damaged.len() as u64);
         set(&self.signs, u64::from(status.signs));
-        set(&self.lookup_size, lookup_size);
-        set(&self.indexed_leaves, indexed_leaves);
         set(&self.runs, u64::from(status.state == NodeState::Running));
         set(&self.clock_unsynced, u64::from(status.clock_unsynced));
         set(&self.quorum_lost, status.quorum_lost.as_ref().map_or(0, |lost| lost.lasting.as_secs()));

@@ -106,9 +106,11 @@ pub struct ServiceLimits {
     pub ready_without_member: Option<Duration>,
     /// How long shutdown waits for running calls.
     pub drain: Duration,
-    /// Leaves per block of the secondary index, at least 1. A block is written to disk as a whole, and at
+    /// Leaves per block of the secondary index, 1 to 65,536. A block is written to disk as a whole, and at
     /// most this many leaves are indexed again at the next start.
     pub index_block_leaves: u64,
+    /// An operation on the secondary index's database that takes longer than this fails the node.
+    pub index_stuck: Duration,
 }
 
 impl Default for ServiceLimits {
@@ -132,6 +134,7 @@ impl Default for ServiceLimits {
             ready_without_member: Some(Duration::from_mins(10)),
             drain: Duration::from_secs(10),
             index_block_leaves: 65_536,
+            index_stuck: Duration::from_secs(60),
         }
     }
 }

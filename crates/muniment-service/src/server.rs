@@ -111,8 +111,8 @@ impl Server {
         let (sealed, sealed_seen) = watch::channel(None);
         let (status_cache, metrics) = (StatusCache::of(&node), Metrics::new(node.member().is_ok()));
         let founding = node.roster().founding().clone();
-        let (block, suite) = (limits.index_block_leaves.max(1), founding.suite);
-        let index = SecondaryIndex::start(lookup_dir, block, suite, founding.ledger_id(), node.clone());
+        let index =
+            SecondaryIndex::start(lookup_dir, limits.index_block_leaves, founding.ledger_id(), node.clone());
         let parts = ServiceParts {
             access,
             index: index.clone(),
@@ -148,10 +148,11 @@ impl Server {
 
         let (ready, ready_seen) = watch::channel(false);
         let (watched_index, drain) = (index.clone(), limits.drain);
+        let watched_node = node.clone();
         let on_sample = move |sample: &StatusSample| {
             let is_draining = *draining_seen.borrow();
             ready.send_replace(all_pass(&readiness(sample, &limits, &tls.credentials, is_draining)));
-            watched_index.check_stuck();
+            watched_index.check_stuck(&watched_node, limits.index_stuck);
         };
         let mut tasks = vec![
             spawn(&node, "following seals", follow_checkpoints(node.clone(), sealed, stopping_seen.clone())),
@@ -192,6 +193,12 @@ impl RunningServer {
     /// Announces that this node is about to stop. It reports not ready and NOT_SERVING, but still serves.
     pub fn drain(&self) {
         self.draining.send_replace(true);
+    }
+
+    /// For tests: runs a function within each read of the secondary index's database.
+    #[doc(hidden)]
+    pub fn on_index_read(&self, hook: impl Fn() + Send + Sync + 'static) {
+        self.index.set_read_hook(Box::new(hook));
     }
 
     /// Stops accepting calls and ends streams with HALTED, which sends clients to another member. Waits up to

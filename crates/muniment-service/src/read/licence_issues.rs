@@ -8,9 +8,7 @@ use muniment_raft::LedgerView;
 use parking_lot::Mutex;
 
 use super::leaf_reader::LeafReader;
-use super::list_records::ScanLimits;
-use super::search::search;
-use super::secondary_index::SecondaryIndex;
+use super::secondary_index::{SecondaryIndex, TermFilter};
 use crate::refused::ApiResult;
 
 /// The cache is emptied at this many licences.
@@ -39,8 +37,8 @@ impl LicenceIssues {
         let of_issuer = v1::Question { kinds, providers: vec![issuer.clone()], ..Default::default() };
         let by_number = v1::Question { licences: vec![licence.clone()], ..of_issuer.clone() };
         // A confidential issue has no index term for its licence.
-        let found = match find(index, view, &by_number, used)? {
-            None => find(index, view, &of_issuer, used)?,
+        let found = match find(index, view, &TermFilter::of(&by_number), used)? {
+            None => find(index, view, &TermFilter::of(&of_issuer).confidential(true), used)?,
             found => found,
         };
         let Some(issued) = found else { return Ok(false) };
@@ -53,26 +51,30 @@ impl LicenceIssues {
     }
 }
 
-/// The issue of a licence among the matches of a question.
+/// The issue of a licence among the candidates of a filter.
 fn find(
     index: &SecondaryIndex,
     view: &LedgerView,
-    question: &v1::Question,
+    filter: &TermFilter,
     used: &v1::LicenceUsed,
 ) -> ApiResult<Option<LeafIndex>> {
     let (reader, mut range) = (LeafReader::of_node(view, index), LeafIndex(0)..view.size.next_leaf());
     while range.start < range.end {
-        let found =
-            search(index, view, question, range.clone(), ScanLimits { records: 1_000, bytes: usize::MAX })?;
-        for leaf in found.leaves {
-            let (_, _, record) = reader.decoded(leaf, &reader.stub(leaf)?)?;
+        let mut candidates = index.candidates(&view.files, filter.clone(), range.clone());
+        for leaf in candidates.by_ref() {
+            let stub = reader.stub(leaf)?;
+            if stub.kind != Kind::LicenceIssued.number() {
+                continue;
+            }
+
+            let (_, _, record) = reader.decoded(leaf, &stub)?;
             if let Some(Body::LicenceIssued(issued)) = record.and_then(|record| record.body)
                 && (&issued.issuer, &issued.licence) == (&used.issuer, &used.licence)
             {
                 return Ok(Some(leaf));
             }
         }
-        range.start = found.until;
+        range.start = candidates.until();
     }
     Ok(None)
 }

@@ -1,10 +1,11 @@
-//! `ListRecords`: scans leaves by the fields of their stubs, page by page, at one pinned tree size.
+//! `ListRecords`: lists leaves by the fields of their stubs, page by page, at one pinned tree size.
 
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muniment_core::{LeafIndex, Stub, TreeSize};
+use muniment_core::v1::Question;
+use muniment_core::{LeafIndex, TreeSize};
 use muniment_proto::record_filter::{PageToken, RecordFilter, page_size};
 use muniment_proto::{identifiers, v1};
 use muniment_raft::LedgerView;
@@ -14,13 +15,12 @@ use tracing::instrument;
 use crate::read::blocking;
 use crate::read::leaf_reader::LeafReader;
 use crate::read::proofs::page_proof;
-use crate::read::secondary_index::SecondaryIndex;
+use crate::read::secondary_index::{SecondaryIndex, TermFilter};
 use crate::refused::ApiResult;
 use crate::request_validator::Call;
 use crate::rights::Reader;
 use crate::service::Service;
 
-const SCANNED_LEAVES_MAX: u64 = 65_536;
 /// Bytes of records in one page, at most, unless its first record alone has more.
 const PAGE_BYTES_MAX: usize = 1024 * 1024;
 
@@ -102,38 +102,47 @@ impl Scan {
         blocking(move || self.run(&view, leaves, limits)).await
     }
 
-    /// Scans leaves in order until a limit is reached, and returns those that match the filter.
+    /// Examines the index's candidates in order until a limit is reached, and returns those that match the filter.
     fn run(&self, view: &LedgerView, leaves: Range<LeafIndex>, limits: ScanLimits) -> ApiResult<Scanned> {
         let reader = LeafReader { view, index: &self.index, caller: self.caller, decode: self.decode };
         let from = reader.first_accepted(leaves.clone(), self.filter.accepted_at.start)?;
-        let end = LeafIndex(leaves.end.0.min(from.0.saturating_add(SCANNED_LEAVES_MAX)));
-        let (mut records, mut bytes) = (Vec::new(), 0);
-        let mut next = from;
-        while next < end && records.len() < limits.records {
-            let stub = reader.stub(next)?;
+        let question = self.question();
+        let terms = TermFilter::of(&question).confidential(self.filter.confidential_only);
+
+        let mut candidates = self.index.candidates(&view.files, terms, from..leaves.end);
+        let mut records = Vec::new();
+        let mut bytes = 0;
+        while records.len() < limits.records
+            && let Some(leaf) = candidates.next()
+        {
+            let stub = reader.stub(leaf)?;
             if stub.accepted_at >= self.filter.accepted_at.end {
                 // Times never decrease: nothing later is in the range.
-                next = leaves.end;
-                break;
+                return Ok(Scanned { records, next: leaves.end });
             }
-            if self.matches(&stub) {
-                let stored = reader.stored(next, &stub)?;
+
+            let is_wanted = stub.confidential || !self.filter.confidential_only;
+            if is_wanted && question.admits(&stub) {
+                let stored = reader.stored(leaf, &stub)?;
                 bytes += stored.encoded_len();
                 if bytes > limits.bytes && !records.is_empty() {
-                    break;
+                    return Ok(Scanned { records, next: leaf });
                 }
                 records.push(stored);
             }
-            next = TreeSize::after(next).next_leaf();
         }
-        Ok(Scanned { records, next })
+
+        Ok(Scanned { records, next: candidates.until() })
     }
 
-    /// Whether a leaf's stub meets every condition but those of time.
-    fn matches(&self, stub: &Stub) -> bool {
+    /// The filter's submitter, kinds and flags.
+    fn question(&self) -> Question {
         let RecordFilter { submitter, kinds, flags_any, .. } = &self.filter;
-        submitter.is_none_or(|submitter| submitter == stub.submitter)
-            && (kinds.is_empty() || kinds.iter().any(|kind| kind.number() == stub.kind))
-            && (*flags_any == 0 || stub.verdict.0 & flags_any != 0)
+        Question {
+            submitters: submitter.iter().map(|submitter| submitter.0).collect(),
+            kinds: kinds.iter().map(|kind| kind.number().into()).collect(),
+            flags_any: *flags_any,
+            ..Question::default()
+        }
     }
 }

@@ -7,7 +7,6 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use muniment_core::answer::PAGE_RECORDS_MAX;
 use muniment_core::{LeafIndex, UnixMillis, v1};
-use muniment_proto::bounds::SCAN_LEAVES_MAX;
 use muniment_raft::{Evaluator, LedgerView, Matches};
 use tokio::sync::OwnedSemaphorePermit;
 
@@ -15,9 +14,6 @@ use super::leaf_reader::LeafReader;
 use super::list_records::ScanLimits;
 use super::secondary_index::{SecondaryIndex, TermFilter};
 use crate::refused::ApiResult;
-
-/// Reading one block's index counts as examining this many leaves.
-const BLOCK_WORK: u64 = 32;
 
 /// The matches from the start of a range, until the page is full or has taken enough work. It blocks.
 pub(crate) fn search(
@@ -32,30 +28,27 @@ pub(crate) fn search(
     let start = reader.first_accepted(range.clone(), UnixMillis(from_ms))?;
     let end =
         if to_ms == 0 { range.end } else { reader.first_accepted(start..range.end, UnixMillis(to_ms))? };
-    let (filter, mut leaves) = (TermFilter::of(question), Vec::new());
-    let (mut next, mut work, mut bytes) = (start.0, 0, 0);
-    while next < end.0 {
-        if work >= SCAN_LEAVES_MAX {
-            return Ok(Matches { leaves, until: LeafIndex(next) });
+
+    let mut candidates = index.candidates(&view.files, TermFilter::of(question), start..end);
+    let mut leaves = Vec::new();
+    let mut bytes = 0;
+    for leaf in candidates.by_ref() {
+        if leaves.len() >= limits.records || bytes >= limits.bytes {
+            return Ok(Matches { leaves, until: leaf });
         }
-        let candidates = index.candidates(&view.files, &filter, next..end.0);
-        for leaf in candidates.leaves.into_iter().map(LeafIndex) {
-            if work >= SCAN_LEAVES_MAX || leaves.len() >= limits.records || bytes >= limits.bytes {
-                return Ok(Matches { leaves, until: leaf });
-            }
-            work += 1;
-            let stub = reader.stub(leaf)?;
-            if question.admits(&stub) {
-                let (_, content, record) = reader.decoded(leaf, &stub)?;
-                if question.matches(&stub, record.as_ref()) {
-                    leaves.push(leaf);
-                    bytes += content.len();
-                }
+
+        let stub = reader.stub(leaf)?;
+        if question.admits(&stub) {
+            let (_, content, record) = reader.decoded(leaf, &stub)?;
+            if question.matches(&stub, record.as_ref()) {
+                leaves.push(leaf);
+                bytes += content.len();
             }
         }
-        (next, work) = (candidates.until, work + BLOCK_WORK);
     }
-    Ok(Matches { leaves, until: range.end })
+
+    let until = if candidates.until() < end { candidates.until() } else { range.end };
+    Ok(Matches { leaves, until })
 }
 
 impl Evaluator for SecondaryIndex {

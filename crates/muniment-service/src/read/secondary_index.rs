@@ -6,13 +6,25 @@
 //! checked against the evidence files before it is returned. It reports "not found" only once it covers the
 //! view that the caller must see.
 
+mod builder;
+mod candidates;
+mod contents;
 mod counts;
+mod database;
+mod filter;
 mod indexer;
+mod lookup;
+mod new_leaves;
 mod open;
 mod postings;
 mod rows;
+mod span;
+mod spans;
+mod summary;
 mod tail;
 mod terms;
+mod watchdog;
+mod watermark;
 
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -22,20 +34,21 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 
-use muniment_core::{BureauNumber, Hash, LeafIndex, LedgerId, Reason, RequestId, Suite, TreeSize};
+use muniment_core::{BureauNumber, Hash, LeafIndex, LedgerId, Reason, RequestId, TreeSize};
 use muniment_raft::LedgerView;
 use muniment_store::ledger::View;
-use parking_lot::{Mutex, MutexGuard};
-use sled::IVec;
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
+use self::candidates::Candidates;
+use self::contents::Contents;
 pub(crate) use self::counts::{Counts, DAY_MS};
+use self::database::{Observers, ReadHook};
+pub(crate) use self::filter::TermFilter;
 use self::indexer::Indexer;
-pub(crate) use self::postings::TermFilter;
-use self::rows::Rows;
-use self::tail::Tail;
-use self::terms::{Candidates, TermIndex};
+use self::span::Layout;
+use super::blocking;
 use super::licence_issues::LicenceIssues;
 use crate::deadline::Deadline;
 use crate::node::Node;
@@ -43,10 +56,8 @@ use crate::refused::{ApiResult, Refused};
 
 /// How long a caller waits for the index to cover its view.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
-/// A database operation that takes longer than this counts as stuck. sled has been seen to deadlock.
-const STUCK_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long a read waits for the database.
-const READ_TIMEOUT: Duration = Duration::from_secs(5);
+/// An index that lacks more leaves than this is being rebuilt, and will not catch up in that time.
+const NEARLY_CURRENT: u64 = 262_144;
 /// How long shutdown waits for a block that is being written.
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -69,32 +80,37 @@ pub(crate) struct SecondaryIndex {
     shared: Arc<Shared>,
 }
 
+/// What the metrics say of the index.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct IndexStatus {
+    /// Leaves that can be found by digest and submission.
+    pub(crate) size: u64,
+    /// Leaves that the term index covers. Queries scan the others.
+    pub(crate) indexed_leaves: u64,
+    pub(crate) unbuilt_spans: u64,
+    pub(crate) rows_read: u64,
+}
+
 enum State {
     Opening,
-    Open(Arc<Rows>),
+    Open(Arc<Contents>),
     /// Why there is none.
     Absent(String),
 }
 
 /// The state shared by the indexer and readers.
 struct Shared {
-    suite: Suite,
     ledger_id: LedgerId,
     dir: Option<PathBuf>,
-    block_leaves: u64,
-    /// The number of leaves processed: counted and, if there is a database, indexed.
-    size: watch::Sender<TreeSize>,
-    /// The newest rows, which are not yet in the database.
-    tail: Tail,
-    terms: TermIndex,
+    layout: Layout,
+    /// Signalled when the state, the index's size or the counts may have changed.
+    progress: watch::Sender<()>,
     licence_issues: LicenceIssues,
     /// Counts over the processed leaves. Locked only to copy them.
     counts: Mutex<(TreeSize, Counts)>,
     /// Locked only to clone a pointer.
     state: Mutex<State>,
-    /// When the indexer's current database operation started. Locked only to read or set it.
-    busy_since: Mutex<Option<Instant>>,
-    is_disabled: AtomicBool,
+    observers: Arc<Observers>,
     is_stopping: AtomicBool,
     wake: SyncSender<()>,
     /// Disconnected when the indexer has stopped.
@@ -103,38 +119,28 @@ struct Shared {
 
 impl SecondaryIndex {
     /// Opens and updates the index on a dedicated thread. A panic on that thread fails the node.
-    pub(crate) fn start(
-        dir: Option<PathBuf>,
-        block_leaves: u64,
-        suite: Suite,
-        ledger_id: LedgerId,
-        node: Node,
-    ) -> Self {
+    pub(crate) fn start(dir: Option<PathBuf>, block_leaves: u64, ledger_id: LedgerId, node: Node) -> Self {
         let (wake, wakeups) = sync_channel(1);
         let (running, ended) = sync_channel(0);
         let shared = Arc::new(Shared {
-            suite,
             ledger_id,
             dir,
-            block_leaves,
-            size: watch::channel(TreeSize(0)).0,
-            tail: Tail::default(),
-            terms: TermIndex::new(block_leaves),
+            layout: Layout::new(block_leaves),
+            progress: watch::Sender::new(()),
             licence_issues: LicenceIssues::default(),
             counts: Mutex::new((TreeSize(0), Counts::default())),
             state: Mutex::new(State::Opening),
-            busy_since: Mutex::new(None),
-            is_disabled: AtomicBool::new(false),
+            observers: Arc::default(),
             is_stopping: AtomicBool::new(false),
             wake,
             ended: Mutex::new(ended),
         });
-        let indexer = Indexer::new(Arc::clone(&shared), node.clone(), wakeups);
+        let indexer = Indexer { shared: Arc::clone(&shared), node: node.clone(), wakeups };
         let task_shared = Arc::clone(&shared);
         let indexing = node.guard("secondary index", async move {
             if let Err(panic) = catch_unwind(AssertUnwindSafe(|| indexer.run())) {
                 // Mark the index for a rebuild first, or a damaged database would make every start fail.
-                task_shared.disable("its thread panicked");
+                task_shared.give_up("its thread panicked");
                 resume_unwind(panic);
             }
         });
@@ -144,14 +150,26 @@ impl SecondaryIndex {
             drop(running);
         });
         if let Err(error) = started {
-            shared.set_state(State::Absent(format!("cannot start its thread: {error}")));
+            node.lifecycle().fail(format!("cannot start the thread of the secondary index: {error}"));
         }
         Self { shared }
     }
 
-    /// The number of leaves that the index covers.
-    pub(crate) fn size(&self) -> TreeSize {
-        *self.shared.size.borrow()
+    pub(crate) fn status(&self) -> IndexStatus {
+        let rows_read = self.shared.observers.rows_read.load(Ordering::Relaxed);
+        let Ok(contents) = self.shared.contents() else {
+            return IndexStatus { rows_read, ..IndexStatus::default() };
+        };
+
+        let with_terms = contents.terms.block().next();
+        let unbuilt = contents.spans.unbuilt();
+        let scanned = unbuilt.iter().filter(|span| span.is_block()).map(|span| span.end - span.first).sum();
+        IndexStatus {
+            size: contents.size().0,
+            indexed_leaves: with_terms.saturating_sub(scanned),
+            unbuilt_spans: unbuilt.len() as u64,
+            rows_read,
+        }
     }
 
     /// Finds a leaf. `None` means that there is none in a tree that includes all of `view`. Fails with
@@ -162,36 +180,37 @@ impl SecondaryIndex {
         view: &Arc<LedgerView>,
         deadline: Deadline,
     ) -> ApiResult<Option<LeafIndex>> {
-        if matches!(*lock(&self.shared.state), State::Opening) {
-            self.wait(view.size, deadline).await?;
-        }
-        let reached = self.size() >= view.size;
-        let found = self.find_now(key, view).await?;
-        if found.is_some() || reached {
-            return Ok(found);
-        }
-        self.wait(view.size, deadline).await?;
-        self.find_now(key, view).await
-    }
-
-    /// Leaves that the term index covers. Queries scan the others.
-    pub(crate) fn indexed(&self) -> u64 {
-        self.shared.terms.indexed()
-    }
-
-    /// The leaves that may match a question, from a range's start to somewhere in the same block. It blocks.
-    pub(crate) fn candidates(&self, files: &View, filter: &TermFilter, range: Range<u64>) -> Candidates {
-        self.shared.terms.candidates((files, &|first, row| self.term_row(first, row)), filter, range)
-    }
-
-    /// One row of the term index; `None` if the database does not supply it. It blocks.
-    fn term_row(&self, first: u64, row: u16) -> Option<IVec> {
-        let rows = match &*lock(&self.shared.state) {
-            State::Open(rows) if !self.shared.is_disabled.load(Ordering::SeqCst) => Arc::clone(rows),
-            _ => return None,
+        // An index that is nearly current is worth waiting for: most lookups find nothing, and would run twice.
+        let is_worth_waiting = || match &*self.shared.state.lock() {
+            State::Opening => true,
+            State::Open(contents) => {
+                (1..=NEARLY_CURRENT).contains(&view.size.0.saturating_sub(contents.size().0))
+            }
+            State::Absent(_) => false,
         };
-        let read = with_timeout(READ_TIMEOUT, move || rows.term_row(first, row));
-        read.inspect_err(|why| self.shared.disable(why)).ok()?.ok()?
+        self.wait_while(is_worth_waiting, deadline).await;
+
+        let contents = self.shared.contents()?;
+        let covered = contents.size();
+        let own_view = Arc::clone(view);
+        let read = blocking(move || lookup::find(&contents, key, &own_view));
+        let found =
+            timeout(watchdog::STALL, read).await.map_err(|_| unavailable("did not respond in time"))??;
+
+        if found.is_none() && covered < view.size {
+            return Err(behind(covered, view.size));
+        }
+        Ok(found)
+    }
+
+    /// The leaves of a range that may pass a filter.
+    pub(crate) fn candidates<'a>(
+        &self,
+        files: &'a View,
+        filter: TermFilter,
+        leaves: Range<LeafIndex>,
+    ) -> Candidates<'a> {
+        Candidates::new(self.shared.contents().ok(), files, filter, leaves.start.0..leaves.end.0)
     }
 
     /// At which leaves licences were issued.
@@ -201,21 +220,32 @@ impl SecondaryIndex {
 
     /// Counts over all leaves of a tree of at least `size`, or MEMBER_NOT_CAUGHT_UP if not ready in time.
     pub(crate) async fn counts(&self, size: TreeSize, deadline: Deadline) -> ApiResult<(TreeSize, Counts)> {
-        self.wait(size, deadline).await?;
-        Ok(lock(&self.shared.counts).clone())
+        self.wait_while(|| self.shared.counted() < size, deadline).await;
+
+        let (counted, counts) = self.shared.counts.lock().clone();
+        if counted < size { Err(behind(counted, size)) } else { Ok((counted, counts)) }
     }
 
     /// Counts over the leaves that are processed so far.
     pub(crate) fn present_counts(&self) -> Counts {
-        lock(&self.shared.counts).1.clone()
+        self.shared.counts.lock().1.clone()
     }
 
-    /// Disables the index if the indexer is stuck in the database, so that the next start rebuilds it.
-    pub(crate) fn check_stuck(&self) {
-        let stuck = lock(&self.shared.busy_since).is_some_and(|since| since.elapsed() > STUCK_TIMEOUT);
-        if stuck {
-            self.shared.disable("a database operation is stuck");
+    /// Fails the node if a database operation has run for longer than `limit`. Call it several times a second.
+    ///
+    /// Only a new process gets rid of a stuck thread, and sled frees no memory while one is inside it.
+    pub(crate) fn check_stuck(&self, node: &Node, limit: Duration) {
+        let is_stuck = self.shared.observers.watchdog.tick(Instant::now()) > limit;
+
+        if is_stuck && !self.shared.is_stopping() {
+            self.shared.give_up("a database operation was stuck");
+            node.lifecycle().fail("the secondary index is stuck; the next start rebuilds it".to_owned());
         }
+    }
+
+    /// Only the first hook counts.
+    pub(crate) fn set_read_hook(&self, hook: ReadHook) {
+        self.shared.observers.read_hook.get_or_init(|| hook);
     }
 
     /// Stops the indexer and waits for it, up to `STOP_TIMEOUT`. Leaves of an incomplete block are indexed
@@ -225,77 +255,49 @@ impl SecondaryIndex {
         // A full channel means that a wake-up is already pending.
         self.shared.wake.try_send(()).ok();
         // Nothing is ever sent: the channel disconnects when the thread exits.
-        if lock(&self.shared.ended).recv_timeout(STOP_TIMEOUT) == Err(RecvTimeoutError::Timeout) {
+        if self.shared.ended.lock().recv_timeout(STOP_TIMEOUT) == Err(RecvTimeoutError::Timeout) {
             tracing::warn!("the secondary index did not stop in time; it catches up at the next start");
         }
     }
 
-    async fn find_now(&self, key: IndexKey, view: &Arc<LedgerView>) -> ApiResult<Option<LeafIndex>> {
-        let rows = match &*lock(&self.shared.state) {
-            State::Open(rows) if !self.shared.is_disabled.load(Ordering::SeqCst) => Arc::clone(rows),
-            State::Open(_) => return Err(unavailable("is stuck")),
-            State::Opening => return Err(unavailable("is being opened")),
-            State::Absent(why) => return Err(unavailable(&format!("is unavailable: {why}"))),
-        };
-        let (shared, view) = (Arc::clone(&self.shared), Arc::clone(view));
-        let read = tokio::task::spawn_blocking(move || rows.find(key, &shared.tail, &view));
-        match timeout(READ_TIMEOUT, read).await {
-            Ok(Ok(found)) => found,
-            Ok(Err(error)) => {
-                self.shared.disable(&format!("a query failed: {error}"));
-                Err(unavailable("failed"))
-            }
-            Err(_) => {
-                self.shared.disable("a query got no response");
-                Err(unavailable("does not respond"))
-            }
+    /// Waits for the indexer while a condition holds, up to `CATCH_UP_TIMEOUT`.
+    async fn wait_while(&self, condition: impl Fn() -> bool + Send + Sync, deadline: Deadline) {
+        let mut progress = self.shared.progress.subscribe();
+        if !condition() {
+            return;
         }
-    }
 
-    async fn wait(&self, size: TreeSize, deadline: Deadline) -> ApiResult<()> {
-        let mut reached = self.shared.size.subscribe();
         // Wake the indexer before its next poll. A full channel means that a wake-up is already pending.
         self.shared.wake.try_send(()).ok();
-        let wait =
-            timeout(deadline.left().min(CATCH_UP_TIMEOUT), reached.wait_for(|reached| *reached >= size))
-                .await;
-        match wait {
-            Ok(Ok(_)) => Ok(()),
-            Ok(Err(_)) | Err(_) => {
-                let reached = self.size();
-                Err(unavailable(&format!("covers {reached} of the {size} leaves that this read must see")))
-            }
-        }
+        timeout(deadline.left().min(CATCH_UP_TIMEOUT), progress.wait_for(|()| !condition())).await.ok();
     }
 }
 
 impl Shared {
+    fn contents(&self) -> ApiResult<Arc<Contents>> {
+        match &*self.state.lock() {
+            State::Open(contents) => Ok(Arc::clone(contents)),
+            State::Opening => Err(unavailable("is being opened")),
+            State::Absent(why) => Err(unavailable(&format!("is unavailable: {why}"))),
+        }
+    }
+
     fn set_state(&self, state: State) {
-        if let State::Absent(why) = &state {
-            tracing::error!(why, "the secondary index is unavailable: reads by digest or submission fail");
-        }
-        *lock(&self.state) = state;
+        *self.state.lock() = state;
+        self.progress.send_replace(());
     }
 
-    /// Runs a database operation and records its start time for `check_stuck`.
-    fn with_watchdog<T>(&self, operation: impl FnOnce() -> T) -> T {
-        *lock(&self.busy_since) = Some(Instant::now());
-        let result = operation();
-        *lock(&self.busy_since) = None;
-        result
+    fn counted(&self) -> TreeSize {
+        self.counts.lock().0
     }
 
-    /// Disables the database until the next start, which moves it aside and rebuilds it.
-    fn disable(&self, why: &str) {
-        if self.is_disabled.swap(true, Ordering::SeqCst) {
-            return;
+    /// Ends indexing until the next start, which rebuilds the index.
+    fn give_up(&self, why: &str) {
+        self.is_stopping.store(true, Ordering::SeqCst);
+        if let Some(dir) = &self.dir {
+            open::mark_suspect(dir, why);
         }
-        tracing::error!(why, "the secondary index is disabled; the next start rebuilds it");
-        if let Some(dir) = &self.dir
-            && let Err(error) = std::fs::write(open::suspect_file(dir), why)
-        {
-            tracing::error!(%error, "cannot mark the secondary index for a rebuild");
-        }
+        self.set_state(State::Absent(why.to_owned()));
     }
 
     fn is_stopping(&self) -> bool {
@@ -303,39 +305,10 @@ impl Shared {
     }
 }
 
-/// Reads the database on another thread, because it is known to hang and to panic. This call blocks.
-fn with_timeout<T: Send + 'static>(
-    limit: Duration,
-    read: impl FnOnce() -> T + Send + 'static,
-) -> Result<T, &'static str> {
-    let (done, result) = sync_channel(1);
-    tokio::task::spawn_blocking(move || drop(done.send(read())));
-    result.recv_timeout(limit).map_err(|error| match error {
-        RecvTimeoutError::Timeout => "a query got no response",
-        RecvTimeoutError::Disconnected => "a query panicked",
-    })
+fn behind(covered: TreeSize, needed: TreeSize) -> Refused {
+    unavailable(&format!("covers {covered} of the {needed} leaves that this read must see"))
 }
 
 fn unavailable(what: &str) -> Refused {
     Refused::new(Reason::MemberNotCaughtUp, format!("this node's secondary index {what}; use another member"))
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test]
-    async fn a_read_that_hangs_or_panics_releases_its_caller() {
-        let (_release, released) = sync_channel::<()>(0);
-        assert_eq!(
-            with_timeout(Duration::from_millis(10), move || released.recv()),
-            Err("a query got no response")
-        );
-        assert_eq!(with_timeout::<()>(STUCK_TIMEOUT, || panic!("a damaged page")), Err("a query panicked"));
-        assert_eq!(with_timeout(STUCK_TIMEOUT, || 7), Ok(7));
-    }
 }

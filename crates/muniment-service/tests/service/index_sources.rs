@@ -89,7 +89,7 @@ async fn the_index_takes_applied_leaves_and_equals_a_rebuild_from_the_files() {
     let size = fill(&cluster, 100..200).await;
     let applied = stored(&mut cluster).await;
     let term_rows = applied.keys().filter(|(tree, _)| tree.starts_with(b"terms-")).count();
-    assert_eq!(term_rows as u64, size / BLOCK_LEAVES * 257);
+    assert_eq!(term_rows as u64, size / BLOCK_LEAVES * 6);
 
     std::fs::remove_dir_all(cluster.data_dir(1).join("lookup")).unwrap();
     cluster.start_member(1).await;

@@ -124,7 +124,7 @@ async fn a_deleted_damaged_or_foreign_index_is_rebuilt_with_the_same_results() {
 }
 
 /// Waits until member 1's liveness probe fails, and returns the response.
-async fn wait_failed(cluster: &Cluster) -> String {
+pub(crate) async fn wait_failed(cluster: &Cluster) -> String {
     let deadline = tokio::time::Instant::now() + Duration::from_secs(20);
     loop {
         let (code, body) = cluster.get("/livez?verbose").await;
@@ -172,7 +172,7 @@ async fn a_panic_on_a_damaged_index_fails_the_node_and_the_next_start_rebuilds_i
     cluster.stop().await;
 }
 
-fn copy(from: &Path, to: &Path) {
+pub(crate) fn copy(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).expect("made");
     for entry in std::fs::read_dir(from).expect("read") {
         let entry = entry.expect("read");

@@ -133,7 +133,7 @@ async fn the_index_agrees_with_a_scan_also_after_rows_are_changed_lost_or_never_
         cluster.stop_member(1).await;
         let db = sled::open(cluster.data_dir(1).join("lookup")).unwrap();
         let terms = db.open_tree("terms-00000000").unwrap();
-        assert_eq!(terms.len(), 6 * 257, "before they are {damage}");
+        assert_eq!(terms.len(), 6 * 6, "before they are {damage}");
         for (key, value) in
             terms.iter().map(Result::unwrap).filter(|(_, value)| value.len() > 4 && value.len() != 20)
         {
@@ -154,6 +154,17 @@ async fn the_index_agrees_with_a_scan_also_after_rows_are_changed_lost_or_never_
         assert!(!cluster.data_dir(1).join("lookup.aside").exists(), "the other lookups stay");
     }
     assert_agrees_with_scan(&cluster, base_ms, &all, "rebuilt").await;
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_index_agrees_with_a_scan_through_summaries() {
+    let cluster = Cluster::with(ServiceLimits { index_block_leaves: 4, ..ServiceLimits::default() }).await;
+    let base_ms = now().0 - 13 * HOUR_MS;
+    let all = fill(&cluster, base_ms).await;
+
+    crate::indexed::wait_built(&cluster).await;
+    assert_agrees_with_scan(&cluster, base_ms, &all, "with three summaries").await;
     cluster.stop().await;
 }
 

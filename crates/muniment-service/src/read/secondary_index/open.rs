@@ -2,17 +2,45 @@
 
 use std::ffi::OsString;
 use std::io;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 
-use muniment_core::{LedgerId, Suite};
+use muniment_core::tree::TreeAt;
+use muniment_core::{LeafIndex, Tree};
 use muniment_raft::LedgerView;
 
-use super::rows::{Rows, RowsError, Watermark};
+use super::Shared;
+use super::contents::Contents;
+use super::counts::Counts;
+use super::database::{Database, DatabaseError};
+use super::rows::digest_key;
+use super::span::Layout;
+use super::spans::Spans;
+use super::watermark::Watermark;
+
+/// The format of the rows. A database in any other format is rebuilt.
+const FORMAT: &[u8] = b"muniment/lookup/3";
 
 /// The marker file, next to the directory, that requests a rebuild.
-pub(super) fn suspect_file(dir: &Path) -> PathBuf {
+fn suspect_file(dir: &Path) -> PathBuf {
     beside(dir, ".suspect")
+}
+
+/// Makes the next start rebuild the index.
+pub(super) fn mark_suspect(dir: &Path, why: &str) {
+    if let Err(error) = std::fs::write(suspect_file(dir), why) {
+        tracing::error!(%error, "cannot mark the secondary index for a rebuild");
+    }
+}
+
+/// Why the index is marked for a rebuild, if it is.
+pub(super) fn suspicion(dir: &Path) -> Option<String> {
+    std::fs::read_to_string(suspect_file(dir)).ok()
+}
+
+/// Deletes a failed index. The rename leaves no half-deleted database after a crash.
+pub(super) fn discard(dir: &Path, why: &str) -> io::Result<()> {
+    move_aside(dir, why)?;
+    remove_aside(dir)
 }
 
 fn beside(dir: &Path, suffix: &str) -> PathBuf {
@@ -22,12 +50,8 @@ fn beside(dir: &Path, suffix: &str) -> PathBuf {
 }
 
 /// Opens the index and checks it against the ledger. If there is any doubt, starts an empty one.
-pub(super) fn open(
-    dir: &Path,
-    suite: Suite,
-    ledger_id: &LedgerId,
-    view: &LedgerView,
-) -> Result<(Rows, Watermark), String> {
+/// The counts are those at its size.
+pub(super) fn open(dir: &Path, shared: &Shared, view: &LedgerView) -> Result<(Contents, Counts), String> {
     // Delete a directory that an earlier start moved aside, or it would use space permanently.
     remove_aside(dir).map_err(|error| error.to_string())?;
     let suspect = suspect_file(dir);
@@ -35,34 +59,74 @@ pub(super) fn open(
         move_aside(dir, "it was marked for a rebuild").map_err(|error| error.to_string())?;
         std::fs::remove_file(&suspect).map_err(|error| error.to_string())?;
     }
-    match try_open(dir, suite, ledger_id, view) {
-        Ok(opened) => Ok(opened),
-        Err(why) => {
-            move_aside(dir, &why).map_err(|error| error.to_string())?;
-            try_open(dir, suite, ledger_id, view)
+    remove_partial_snapshots(dir).map_err(|error| error.to_string())?;
+
+    try_open(dir, shared, view).or_else(|doubt| {
+        move_aside(dir, &doubt.to_string()).map_err(|error| error.to_string())?;
+        try_open(dir, shared, view).map_err(|error| error.to_string())
+    })
+}
+
+fn try_open(dir: &Path, shared: &Shared, view: &LedgerView) -> Result<(Contents, Counts), DatabaseError> {
+    let database = Database::open(dir, &shared.observers)?;
+    claim(&database, shared)?;
+
+    let watermark = Watermark::newest(&database, view.size)?;
+    let spans = Spans::new(database, shared.layout);
+    if let Some(watermark) = &watermark {
+        check_against_ledger(&spans, watermark, view)?;
+    }
+
+    spans.survey(&view.files, view.size.0);
+    let unbuilt = spans.unbuilt().len();
+    if unbuilt > 0 {
+        tracing::info!(spans = unbuilt, "indexing in the background; searches are slower meanwhile");
+    }
+
+    let (size, counts) = watermark.map(|watermark| (watermark.size, watermark.counts)).unwrap_or_default();
+    Ok((Contents::new(spans, size, view.size), counts))
+}
+
+/// Checks that the database belongs to this ledger, or makes an empty one belong to it.
+fn claim(database: &Database, shared: &Shared) -> Result<(), DatabaseError> {
+    let mut about = [FORMAT, &shared.ledger_id.0].concat();
+    if shared.layout != Layout::STANDARD {
+        about.extend(shared.layout.block_leaves().to_be_bytes());
+    }
+
+    let has_rows = database.read(|db| Ok(db.tree_names().len() > 1))?;
+    match database.read(|db| db.get("about"))? {
+        Some(found) if found == about => Ok(()),
+        Some(_) => Err(database.fail("it belongs to another ledger or format")),
+        None if has_rows => Err(database.fail("it has rows but no ledger ID")),
+        None => {
+            database.write(|db| db.insert("about", about))?;
+            database.flush()
         }
     }
 }
 
-fn try_open(
-    dir: &Path,
-    suite: Suite,
-    ledger_id: &LedgerId,
+/// sled may open an empty or outdated database without an error.
+fn check_against_ledger(
+    spans: &Spans,
+    watermark: &Watermark,
     view: &LedgerView,
-) -> Result<(Rows, Watermark), String> {
-    remove_partial_snapshots(dir).map_err(|error| error.to_string())?;
-    // sled is known to panic on its own files. Nothing that it touched is used after that.
-    let opened = catch_unwind(AssertUnwindSafe(|| {
-        let rows = Rows::open(dir, suite, ledger_id)?;
-        let watermark = rows.watermark()?;
-        rows.check_against_ledger(&watermark, view)?;
-        Ok::<_, RowsError>((rows, watermark))
-    }));
-    match opened {
-        Ok(Ok(opened)) => Ok(opened),
-        Ok(Err(error)) => Err(error.to_string()),
-        Err(_) => Err("opening the database panicked".to_owned()),
+) -> Result<(), DatabaseError> {
+    let size = watermark.size;
+    let tree = TreeAt { suite: view.state.suite(), tree: Tree::Ledger, size };
+    let ends_a_block = spans.layout.block_of(size.0).first == size.0;
+    if !ends_a_block || tree.root(&view.files).ok() != Some(watermark.root) {
+        return Err(spans.database.fail("its watermark does not match the ledger"));
     }
+
+    for leaf in [0, size.0 / 2, size.0 - 1].map(LeafIndex) {
+        let Ok(location) = view.files.leaf_address(leaf) else { continue };
+        let rows = spans.rows(spans.layout.block_of(leaf.0));
+        if !rows.leaves_of(&digest_key(&location.record_digest))?.contains(&leaf) {
+            return Err(spans.database.fail("a row below its watermark is missing"));
+        }
+    }
+    Ok(())
 }
 
 /// Removes sled's unfinished snapshots. One left by a kill at startup can break the directory permanently.

@@ -6,95 +6,57 @@ use std::ops::Range;
 
 use muniment_core::question::overlaps;
 use muniment_core::terms::Term;
-use muniment_core::{Kind, Stub, Verdict, v1};
+use muniment_core::{Kind, Stub, v1};
 use muniment_ledger::{RecordTerms, term_checksum};
 use prost::encoding::{decode_varint, encode_varint};
 
-/// A block's keys are spread over this many rows. One more row has its times.
-const BUCKETS: u16 = 256;
-/// The row with the times that the block's records claim.
-pub(super) const TIMES_ROW: u16 = BUCKETS;
+use super::span::Layout;
+
+/// A block's keys are spread over this many buckets.
+const BUCKETS: usize = 256;
 /// The field number under which submitters are indexed. No index term has it.
 const SUBMITTER: u8 = 0;
 
-fn submitter_key(bureau: u32) -> u32 {
+/// The key of all confidential leaves. Their index term differs by supervisor.
+pub(super) const CONFIDENTIAL: u32 = 1;
+
+pub(super) fn submitter_key(bureau: u32) -> u32 {
     term_checksum(SUBMITTER, &bureau.to_be_bytes())
 }
 
-fn key_of(term: &Term<'_>) -> u32 {
+pub(super) fn key_of(term: &Term<'_>) -> u32 {
     term_checksum(term.field.number(), term.value())
 }
 
-fn row_of(key: u32) -> u16 {
+fn bucket_of(key: u32) -> usize {
     key.to_be_bytes()[0].into()
 }
 
-#[derive(Clone, Debug)]
-pub(crate) struct TermFilter {
-    /// A matching leaf has at least one key from each list.
-    lists: Vec<Vec<u32>>,
-    occurred: Option<v1::Period>,
+/// The earliest start and the latest end of the times that some records claim.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Times {
+    from_ms: u64,
+    until_ms: u64,
 }
 
-impl TermFilter {
-    pub(crate) fn of(question: &v1::Question) -> Self {
-        let kinds = question.kinds.iter().filter_map(|kind| Kind::from_number(u8::try_from(*kind).ok()?));
-        let of_stub: [Vec<u32>; 3] = [
-            Verdict(question.flags_any).bits().map(|bit| key_of(&Term::flag(bit))).collect(),
-            kinds.map(|kind| key_of(&Term::kind(kind))).collect(),
-            question.submitters.iter().copied().map(submitter_key).collect(),
-        ];
-        let of_terms = question.term_lists().into_iter().map(|(_, terms)| terms.iter().map(key_of).collect());
-        let lists = of_terms.chain(of_stub).filter(|keys| !keys.is_empty()).collect();
-        Self { lists, occurred: question.occurred }
+impl Times {
+    pub(super) const NONE: Self = Self { from_ms: u64::MAX, until_ms: 0 };
+
+    pub(super) fn with(self, other: Self) -> Self {
+        Self { from_ms: self.from_ms.min(other.from_ms), until_ms: self.until_ms.max(other.until_ms) }
     }
 
-    /// The offsets in a block of `leaves` that may match, ascending; `None` if a row cannot be read.
-    fn offsets(
-        &self,
-        leaves: u32,
-        times: impl FnOnce() -> Option<[u64; 2]>,
-        mut with_key: impl FnMut(u32, &mut Vec<Range<u32>>) -> Option<()>,
-    ) -> Option<Vec<u32>> {
-        if self.occurred.is_some() && !times().map(|[from, until]| overlaps(self.occurred, from, until))? {
-            return Some(Vec::new());
-        }
-        let mut common: Option<Vec<u32>> = None;
-        for keys in &self.lists {
-            let mut runs = Vec::new();
-            keys.iter().try_for_each(|key| with_key(*key, &mut runs))?;
-            // Runs are expanded only for the first list: a submitter's or a kind's may cover the whole block.
-            let any = if let Some(mut any) = common.take() {
-                let mut is_listed = vec![false; leaves as usize];
-                for run in runs {
-                    is_listed.get_mut(run.start as usize..run.end as usize)?.fill(true);
-                }
-                any.retain(|offset| is_listed.get(*offset as usize) == Some(&true));
-                any
-            } else {
-                let mut any: Vec<u32> = runs.into_iter().flatten().collect();
-                any.sort_unstable();
-                any.dedup();
-                any
-            };
-            if common.insert(any).is_empty() {
-                break;
-            }
-        }
-        Some(common.unwrap_or_else(|| (0..leaves).collect()))
+    pub(super) fn overlap(self, period: Option<v1::Period>) -> bool {
+        overlaps(period, self.from_ms, self.until_ms)
     }
 
-    /// Like `offsets`, but reads a block's stored rows.
-    pub(super) fn offsets_in_rows(
-        &self,
-        leaves: u32,
-        row: impl Fn(u16) -> Option<Vec<u8>>,
-    ) -> Option<Vec<u32>> {
-        let times = || match row(TIMES_ROW)?.as_chunks() {
-            ([from, until], []) => Some([*from, *until].map(u64::from_be_bytes)),
-            _ => None,
-        };
-        self.offsets(leaves, times, |key, runs| read_list(&row(row_of(key))?, key, runs))
+    pub(super) fn encode(self) -> Vec<u8> {
+        [self.from_ms, self.until_ms].map(u64::to_be_bytes).concat()
+    }
+
+    pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
+        let ([from, until], []) = bytes.as_chunks() else { return None };
+        Some(Self { from_ms: u64::from_be_bytes(*from), until_ms: u64::from_be_bytes(*until) })
     }
 }
 
@@ -110,16 +72,15 @@ struct Run {
 #[derive(Clone, Debug)]
 pub(super) struct Block {
     pub(super) first: u64,
-    pub(super) leaves: u32,
+    leaves: u32,
     /// The runs of each bucket, in leaf order.
     buckets: Vec<Vec<Run>>,
-    /// The earliest start and the latest end of the claimed times.
-    times: [u64; 2],
+    pub(super) times: Times,
 }
 
 impl Block {
     pub(super) fn at(first: u64) -> Self {
-        Self { first, leaves: 0, buckets: vec![Vec::new(); BUCKETS.into()], times: [u64::MAX, 0] }
+        Self { first, leaves: 0, buckets: vec![Vec::new(); BUCKETS], times: Times::NONE }
     }
 
     pub(super) fn next(&self) -> u64 {
@@ -130,31 +91,27 @@ impl Block {
     pub(super) fn add(&mut self, stub: &Stub, kind: Kind, terms: &RecordTerms) {
         let flags = stub.verdict.bits().map(Term::flag);
         let of_stub = flags.chain([Term::kind(kind)]).map(|term| key_of(&term));
+        let of_stub = of_stub.chain(stub.confidential.then_some(CONFIDENTIAL));
         let offset = u16::try_from(self.leaves).expect("a full block is not added to");
         for key in terms.checksums.iter().copied().chain(of_stub).chain([submitter_key(stub.submitter.0)]) {
-            push(&mut self.buckets[usize::from(row_of(key))], key, offset);
+            push(&mut self.buckets[bucket_of(key)], key, offset);
         }
-        let (from, until) = (stub.occurred_at.0, terms.occurred_until_ms);
-        self.times = [self.times[0].min(from), self.times[1].max(until).max(from.saturating_add(1))];
+
+        let from_ms = stub.occurred_at.0;
+        let until_ms = terms.occurred_until_ms.max(from_ms.saturating_add(1));
+        self.times = self.times.with(Times { from_ms, until_ms });
         self.leaves += 1;
     }
 
-    /// The offsets that may match, ascending.
-    pub(super) fn offsets(&self, filter: &TermFilter) -> Option<Vec<u32>> {
-        let with_key = |key, runs: &mut Vec<Range<u32>>| {
-            let bucket = self.buckets[usize::from(row_of(key))].iter();
-            runs.extend(
-                bucket.filter(|run| run.key == key).map(|run| run.first.into()..u32::from(run.last) + 1),
-            );
-            Some(())
-        };
-        filter.offsets(self.leaves, || Some(self.times), with_key)
+    /// The leaves that have a key.
+    pub(super) fn runs_of(&self, key: u32) -> Vec<Range<u64>> {
+        let runs = self.buckets[bucket_of(key)].iter().filter(|run| run.key == key);
+        runs.map(|run| self.first + u64::from(run.first)..self.first + u64::from(run.last) + 1).collect()
     }
 
     /// All rows, empty ones too: a row that is missing must mean damage.
-    pub(super) fn rows(&self) -> impl Iterator<Item = (u16, Vec<u8>)> {
-        let times = self.times.map(u64::to_be_bytes).concat();
-        (0..).zip(self.buckets.iter().map(|bucket| encode(bucket.clone()))).chain([(TIMES_ROW, times)])
+    pub(super) fn rows(&self, layout: Layout) -> impl Iterator<Item = Vec<u8>> {
+        self.buckets.chunks(layout.buckets_per_row()).map(|buckets| encode(buckets.concat()))
     }
 }
 
@@ -187,24 +144,41 @@ fn encode(mut bucket: Vec<Run>) -> Vec<u8> {
     row
 }
 
-/// Appends the runs of one key in a row; `None` if the row is malformed.
-fn read_list(mut row: &[u8], key: u32, runs: &mut Vec<Range<u32>>) -> Option<()> {
-    let number = |bytes: &mut &[u8]| u32::try_from(decode_varint(bytes).ok()?).ok();
-    while let Some((found, rest)) = row.split_first_chunk() {
-        row = rest;
-        let length = number(&mut row)?;
-        let (mut list, rest) = row.split_at_checked(length as usize)?;
-        row = rest;
-        let mut next = 0_u32;
-        while u32::from_be_bytes(*found) == key && !list.is_empty() {
-            let head = number(&mut list)?;
+/// The keys in a row; `None` if it is malformed.
+pub(super) fn keys_in(mut row: &[u8]) -> Option<Vec<u32>> {
+    let mut keys = Vec::new();
+    while !row.is_empty() {
+        keys.push(take_list(&mut row)?.0);
+    }
+    Some(keys)
+}
+
+/// The leaves that have a key, from a row of the block at `first_leaf`; `None` if the row is malformed.
+pub(super) fn runs_in(mut row: &[u8], key: u32, first_leaf: u64) -> Option<Vec<Range<u64>>> {
+    let mut runs = Vec::new();
+
+    while !row.is_empty() {
+        let (found, mut list) = take_list(&mut row)?;
+        let mut next = first_leaf;
+        while found == key && !list.is_empty() {
+            let head = decode_varint(&mut list).ok()?;
             let first = next.checked_add(head >> 1)?;
-            let more = if head & 1 == 1 { u16::try_from(number(&mut list)?).ok()? } else { 0 };
-            next = first.checked_add(u32::from(more) + 1)?;
+            let more = if head & 1 == 1 { decode_varint(&mut list).ok()? } else { 0 };
+            next = first.checked_add(more)?.checked_add(1)?;
             runs.push(first..next);
         }
     }
-    row.is_empty().then_some(())
+    Some(runs)
+}
+
+/// Takes a key and its list from the start of a row.
+fn take_list<'a>(row: &mut &'a [u8]) -> Option<(u32, &'a [u8])> {
+    let (key, mut rest) = row.split_first_chunk()?;
+    let length = usize::try_from(decode_varint(&mut rest).ok()?).ok()?;
+    let (list, rest) = rest.split_at_checked(length)?;
+
+    *row = rest;
+    Some((u32::from_be_bytes(*key), list))
 }
 
 #[cfg(test)]
@@ -230,15 +204,15 @@ mod tests {
             bucket.sort_unstable();
             bucket.dedup();
             for key in 0..4 {
-                let mut found = Vec::new();
-                assert_eq!(read_list(&row, key, &mut found), Some(()));
-                let expected = bucket.iter().filter(|it| it.0 == key).map(|it| u32::from(it.1));
+                let found = runs_in(&row, key, 0).unwrap();
+                assert_eq!(keys_in(&row).unwrap().contains(&key), !found.is_empty());
+                let expected = bucket.iter().filter(|it| it.0 == key).map(|it| u64::from(it.1));
                 assert!(found.into_iter().flatten().eq(expected), "{seed}");
             }
-            assert_eq!(read_list(&row[..row.len() - 1], 0, &mut Vec::new()), None);
+            assert_eq!(runs_in(&row[..row.len() - 1], 0, 0), None);
             let at = seed as usize % row.len();
             row[at] ^= random[0];
-            read_list(&row, 1, &mut Vec::new());
+            runs_in(&row, 1, 0);
         }
     }
 }

@@ -1,97 +1,50 @@
-//! The secondary index's rows, stored in sled 0.34.7. sled can deadlock under a load that overwrites keys, so
-//! a key is written again only after a crash, or to repair a block of the term index.
+//! A block's rows of digests and submissions.
 //!
-//! One sled key per leaf would cost more than everything else that a node does with a record. So rows are
-//! stored by *block*: the 65,536 leaves between two watermarks. A block's rows are split into 256 buckets by
-//! one byte of the row key.
+//! One sled key per leaf would cost more than everything else that a node does with a record. So a row has all
+//! names of a block that share one byte. Its key is that byte and the block's first leaf (u64).
 //!
-//! - `digests-G`: the key is a byte of a record digest and the block's first leaf (u64). Each row in the
-//!   value has the digest's first 16 bytes and the leaf's offset in the block (u32).
-//! - `requests-G`: the key is a byte of a request ID and the block's first leaf (u64). Each row in the value
-//!   has the submitter, the request ID and the offset of the submission's first leaf (u32).
-//! - `terms-G`: the key is a row number (u16) and the block's first leaf (u64). The value is a row of the
-//!   term index.
-//! - `watermarks-N`: a tree size, with the root and counts at that size. All rows below it are durable.
+//! - `digests-G`: each name is a record digest's first 16 bytes, followed by the leaf's offset (u32).
+//! - `requests-G`: each name is a submitter and a request ID, followed by the offset of the submission's first
+//!   leaf (u32).
 //!
-//! G numbers ranges of 2^24 leaves, so that pruning can drop whole trees. Finding a leaf reads one bucket of
-//! each block: about 5 KiB per 65,536 leaves.
+//! G numbers ranges of 2^24 leaves, so that pruning can drop whole trees.
 
-use std::fs::File;
-use std::path::{Path, PathBuf};
+use muniment_core::{BureauNumber, Hash, LeafIndex, RequestId};
 
-use muniment_core::admission::KeptAdmission;
-use muniment_core::reader::Reader;
-use muniment_core::{Hash, LeafIndex, LedgerId, Suite, TreeSize};
-use muniment_raft::LedgerView;
-use muniment_store::ledger::AdmissionOfLeaf;
-use sled::{Batch, Db, IVec};
-use thiserror::Error;
-
-use super::IndexKey;
-use super::counts::Counts;
-use super::tail::{Buckets, DIGEST_KEY_BYTES, NewRows, REQUEST_KEY_BYTES, Tail};
-use crate::refused::{ApiResult, Refused};
+use super::database::{Database, DatabaseError};
+use super::span::{Layout, Span};
+use super::summary::Family;
+use super::tail::{Buckets, DIGEST_KEY_BYTES, NewRows, REQUEST_KEY_BYTES};
 
 /// Leaves of one generation of trees, as a power of two.
 const GENERATION_BITS: u32 = 24;
-/// The most watermarks in one tree. When it is full, a new tree is started and all older than the full one
-/// are dropped.
-const WATERMARKS_MAX: usize = 256;
-/// Bytes that the database may keep in memory.
-const CACHE_BYTES: u64 = 16 * 1024 * 1024;
-/// The format of the rows. A database in any other format is rebuilt.
-const FORMAT: &[u8] = b"muniment/lookup/3";
 
-/// Why the database is unusable. It is then moved aside and rebuilt.
-#[derive(Debug, Error)]
-pub(super) enum RowsError {
-    #[error("the database: {0}")]
-    Sled(#[from] sled::Error),
-    #[error("cannot sync the database file: {0}")]
-    Sync(std::io::Error),
-    /// The contents are damaged or do not belong to this ledger.
-    #[error("{0}")]
-    Doubtful(String),
-}
+/// A name of a leaf: a digest prefix, or a submitter and request ID.
+pub(super) trait RowKey: AsRef<[u8]> + PartialEq + for<'a> TryFrom<&'a [u8]> {
+    const FAMILY: Family;
 
-/// Records that the rows of all leaves below a size are durable.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Watermark {
-    pub(super) size: TreeSize,
-    /// Root over those leaves.
-    pub(super) root: Option<Hash>,
-    pub(super) counts: Counts,
-}
+    /// The key in summaries. Its first byte spreads names evenly over the buckets.
+    fn short(&self) -> u32;
 
-pub(super) struct Rows {
-    db: Db,
-    file: PathBuf,
-    suite: Suite,
-}
-
-/// The key of a row: a digest prefix, or a submitter and request ID.
-pub(super) trait RowKey: AsRef<[u8]> + PartialEq {
-    /// The name prefix of the sled trees that hold these rows.
-    const TREE_PREFIX: &str;
-
-    /// A byte that spreads keys evenly over the buckets.
-    fn bucket(&self) -> u8;
+    fn bucket(&self) -> u8 {
+        self.short().to_be_bytes()[0]
+    }
 }
 
 impl RowKey for [u8; DIGEST_KEY_BYTES] {
-    const TREE_PREFIX: &str = "digests";
+    const FAMILY: Family = Family::Digests;
 
-    fn bucket(&self) -> u8 {
-        self[0]
+    fn short(&self) -> u32 {
+        u32::from_be_bytes([self[0], self[1], self[2], self[3]])
     }
 }
 
 impl RowKey for [u8; REQUEST_KEY_BYTES] {
-    const TREE_PREFIX: &str = "requests";
+    const FAMILY: Family = Family::Requests;
 
     /// A request id begins with its time and ends with random bytes (RFC 9562 5.7).
-    fn bucket(&self) -> u8 {
-        self[REQUEST_KEY_BYTES - 1]
+    fn short(&self) -> u32 {
+        u32::from(self[REQUEST_KEY_BYTES - 1]) << 24 | crc32c::crc32c(self) >> 8
     }
 }
 
@@ -100,270 +53,95 @@ pub(super) fn digest_key(digest: &Hash) -> [u8; DIGEST_KEY_BYTES] {
     std::array::from_fn(|at| digest.0[at])
 }
 
-pub(super) fn request_key(
-    submitter: muniment_core::BureauNumber,
-    id: &muniment_core::RequestId,
-) -> [u8; REQUEST_KEY_BYTES] {
+pub(super) fn request_key(submitter: BureauNumber, id: &RequestId) -> [u8; REQUEST_KEY_BYTES] {
     let mut name = [0; REQUEST_KEY_BYTES];
     name[..4].copy_from_slice(&submitter.0.to_be_bytes());
     name[4..].copy_from_slice(&id.0);
     name
 }
 
-impl Rows {
-    /// Opens the database in a directory and checks that it belongs to this ledger.
-    pub(super) fn open(dir: &Path, suite: Suite, ledger_id: &LedgerId) -> Result<Self, RowsError> {
-        let config = sled::Config::new().path(dir).cache_capacity(CACHE_BYTES).flush_every_ms(None);
-        let rows = Self { db: config.open()?, file: dir.join("db"), suite };
-        let about = [FORMAT, &ledger_id.0].concat();
-        match rows.db.get("about")? {
-            Some(found) if found == about => {}
-            Some(_) => return Err(RowsError::Doubtful("it belongs to another ledger or format".to_owned())),
-            None if rows.db.tree_names().len() > 1 => {
-                return Err(RowsError::Doubtful("it has rows but no ledger ID".to_owned()));
-            }
-            None => {
-                rows.db.insert("about", about)?;
-                rows.flush()?;
-            }
-        }
-        Ok(rows)
+/// The tree that has a block's rows of one family.
+pub(super) fn tree_of(family: Family, block: Span) -> String {
+    let prefix = match family {
+        Family::Digests => "digests",
+        Family::Requests => "requests",
+        Family::Terms => "terms",
+    };
+    format!("{prefix}-{:08x}", block.first >> GENERATION_BITS)
+}
+
+/// The rows of one block.
+pub(super) struct Rows<'a> {
+    pub(super) database: &'a Database,
+    pub(super) layout: Layout,
+    pub(super) block: Span,
+}
+
+impl Rows<'_> {
+    /// Inserts all rows. Empty ones replace whatever an earlier attempt left.
+    pub(super) fn insert(&self, rows: &NewRows) -> Result<(), DatabaseError> {
+        self.insert_buckets(&rows.digests)?;
+        self.insert_buckets(&rows.requests)
     }
 
-    /// The newest watermark; size 0 if there is none.
-    pub(super) fn watermark(&self) -> Result<Watermark, RowsError> {
-        for generation in self.generations("watermarks-").into_iter().rev() {
-            let tree = self.db.open_tree(format!("watermarks-{generation:08x}"))?;
-            let Some((key, value)) = tree.last()? else { continue };
-            let doubtful = || RowsError::Doubtful("its watermark cannot be read".to_owned());
-            let size = u64::from_be_bytes(key.as_ref().try_into().map_err(|_| doubtful())?);
-            let mut reader = Reader::new(&value);
-            let root = Hash(reader.array().map_err(|_| doubtful())?);
-            let counts = Counts::read(&mut reader).map_err(|_| doubtful())?;
-            if reader.end().is_err() || counts.total() != size {
-                return Err(doubtful());
-            }
-            return Ok(Watermark { size: TreeSize(size), root: Some(root), counts });
-        }
-        Ok(Watermark::default())
-    }
+    fn insert_buckets<N: RowKey>(&self, buckets: &Buckets<N>) -> Result<(), DatabaseError> {
+        let tree = tree_of(N::FAMILY, self.block);
 
-    /// Checks the watermark against the ledger. sled may open an empty or outdated database without an error.
-    pub(super) fn check_against_ledger(
-        &self,
-        watermark: &Watermark,
-        view: &LedgerView,
-    ) -> Result<(), RowsError> {
-        let doubtful = |what: &str| Err(RowsError::Doubtful(what.to_owned()));
-        let size = watermark.size;
-        if size.0 == 0 {
-            return Ok(());
-        }
-        if size > view.size {
-            return doubtful("it covers more leaves than the ledger has");
-        }
-        let tree = muniment_core::tree::TreeAt { suite: self.suite, tree: muniment_core::Tree::Ledger, size };
-        if tree.root(&view.files).ok() != watermark.root {
-            return doubtful("the root in its watermark does not match the ledger");
-        }
-        for leaf in [0, size.0 / 2, size.0 - 1].map(LeafIndex) {
-            let Ok(location) = view.files.leaf_address(leaf) else { continue };
-            if !self.leaves_of(&digest_key(&location.record_digest))?.contains(&leaf) {
-                return doubtful("a row below its watermark is missing");
+        for (row, names) in (0..=u8::MAX).zip(buckets.rows(self.layout)) {
+            let mut value = Vec::new();
+            for (name, leaf) in names {
+                let offset =
+                    leaf.0.checked_sub(self.block.first).and_then(|offset| u32::try_from(offset).ok());
+                let offset = offset.ok_or_else(|| self.database.fail("a leaf lies outside its block"))?;
+                value.extend_from_slice(name.as_ref());
+                value.extend_from_slice(&offset.to_be_bytes());
             }
+            self.database.insert(&tree, &self.key(row), &value)?;
         }
         Ok(())
     }
 
-    /// Inserts the rows of the block at leaf `first`, at most 256 keys per batch: 1,500 keys take 1.1 GB.
-    pub(super) fn insert(&self, first: LeafIndex, rows: &NewRows) -> Result<(), RowsError> {
-        self.insert_buckets(first, &rows.digests)?;
-        self.insert_buckets(first, &rows.requests)
+    /// The leaves with a name, ascending.
+    pub(super) fn leaves_of<N: RowKey>(&self, name: &N) -> Result<Vec<LeafIndex>, DatabaseError> {
+        self.read(name.short(), |found: N, leaf| (found == *name).then_some(leaf))
     }
 
-    fn insert_buckets<N: RowKey>(&self, first: LeafIndex, rows: &Buckets<N>) -> Result<(), RowsError> {
-        let generation = first.0 >> GENERATION_BITS;
-        let tree = self.db.open_tree(format!("{}-{generation:08x}", N::TREE_PREFIX))?;
-        let mut batch = Batch::default();
-        for (bucket, rows) in rows.iter().filter(|(_, rows)| !rows.is_empty()) {
-            let mut value = Vec::new();
-            for (name, leaf) in rows {
-                let distance = leaf.0.checked_sub(first.0).and_then(|distance| u32::try_from(distance).ok());
-                let distance = distance.ok_or_else(|| {
-                    RowsError::Doubtful(format!("leaf {leaf} does not belong to the block from {first} on"))
-                })?;
-                value.extend_from_slice(name.as_ref());
-                value.extend_from_slice(&distance.to_be_bytes());
-            }
-            batch.insert([&[bucket][..], &first.0.to_be_bytes()].concat(), value);
-        }
-        Ok(tree.apply_batch(batch)?)
+    /// The short keys in the same row as `key`.
+    pub(super) fn keys_beside<N: RowKey>(&self, key: u32) -> Result<Vec<u32>, DatabaseError> {
+        self.read(key, |name: N, _| Some(name.short()))
     }
 
-    /// Stores the rows of one block of the term index, and overwrites any damaged ones that are there.
-    pub(super) fn insert_term_rows(
+    fn read<N: RowKey, T>(
         &self,
-        first: u64,
-        rows: impl Iterator<Item = (u16, Vec<u8>)>,
-    ) -> Result<(), RowsError> {
-        let mut batch = Batch::default();
-        rows.for_each(|(row, value)| batch.insert(term_key(first, row), value));
-        self.term_tree(first)?.apply_batch(batch)?;
-        self.flush()
-    }
+        key: u32,
+        select: impl Fn(N, LeafIndex) -> Option<T>,
+    ) -> Result<Vec<T>, DatabaseError> {
+        // Releases up to 0.4.0 stored no empty rows.
+        let row = self.key(self.layout.row_of(key));
+        let value = self.database.get(&tree_of(N::FAMILY, self.block), &row)?.unwrap_or_default();
 
-    /// One row of the term index, unchecked.
-    pub(super) fn term_row(&self, first: u64, row: u16) -> Result<Option<IVec>, RowsError> {
-        Ok(self.term_tree(first)?.get(term_key(first, row))?)
-    }
-
-    fn term_tree(&self, first: u64) -> sled::Result<sled::Tree> {
-        self.db.open_tree(format!("terms-{:08x}", first >> GENERATION_BITS))
-    }
-
-    /// Flushes all rows, then writes the watermark, then flushes that.
-    ///
-    /// A crash in between leaves rows beyond the watermark, which the next start inserts again.
-    pub(super) fn checkpoint(&self, watermark: &Watermark) -> Result<(), RowsError> {
-        self.flush()?;
-        let existing = self.generations("watermarks-");
-        let newest = existing.last().copied().unwrap_or(0);
-        let tree = self.db.open_tree(format!("watermarks-{newest:08x}"))?;
-        let tree = if tree.len() < WATERMARKS_MAX {
-            tree
-        } else {
-            for old in existing.iter().filter(|generation| **generation < newest) {
-                self.db.drop_tree(format!("watermarks-{old:08x}"))?;
-            }
-            self.db.open_tree(format!("watermarks-{:08x}", newest + 1))?
-        };
-        let mut value = watermark.root.map_or([0; 32], |root| root.0).to_vec();
-        watermark.counts.encode(&mut value);
-        tree.insert(watermark.size.0.to_be_bytes(), value)?;
-        self.flush()
-    }
-
-    /// Flushes sled and syncs its file. sled's own flush does not reach the device, so a power cut would lose
-    /// everything.
-    fn flush(&self) -> Result<(), RowsError> {
-        self.db.flush()?;
-        File::open(&self.file).and_then(|file| file.sync_data()).map_err(RowsError::Sync)
-    }
-
-    /// Finds a leaf in the database or the tail, and checks it against the evidence files.
-    pub(super) fn find(
-        &self,
-        index_key: IndexKey,
-        tail: &Tail,
-        view: &LedgerView,
-    ) -> ApiResult<Option<LeafIndex>> {
-        match index_key {
-            IndexKey::Digest(digest) => {
-                for leaf in self.candidates(&digest_key(&digest), Tail::digests, tail)? {
-                    if leaf.0 >= view.size.0 {
-                        return Ok(None);
-                    }
-                    if view.files.leaf_address(leaf)?.record_digest == digest {
-                        return Ok(Some(leaf));
-                    }
-                }
-                Ok(None)
-            }
-            IndexKey::Submission { submitter, request_id, position } => {
-                let name = request_key(submitter, &request_id);
-                let first = self.candidates(&name, Tail::requests, tail)?.first().copied();
-                let Some(first) = first.filter(|leaf| leaf.0 < view.size.0) else { return Ok(None) };
-                let Some(found) = view.files.admission(first)? else { return Ok(None) };
-                leaf_of(&found, first, position)
-            }
+        let malformed = || self.database.fail("one of its blocks cannot be read");
+        let mut selected = Vec::new();
+        for entry in value.chunks(size_of::<N>() + size_of::<u32>()) {
+            let (name, offset) = entry.split_last_chunk().ok_or_else(malformed)?;
+            let name = N::try_from(name).map_err(|_| malformed())?;
+            let leaf = LeafIndex(self.block.first + u64::from(u32::from_be_bytes(*offset)));
+            selected.extend(select(name, leaf));
         }
+        Ok(selected)
     }
 
-    /// The leaves that may have this key, ascending.
-    fn candidates<N: RowKey>(
-        &self,
-        name: &N,
-        in_tail: impl FnOnce(&Tail, &N) -> Vec<LeafIndex>,
-        tail: &Tail,
-    ) -> ApiResult<Vec<LeafIndex>> {
-        // Read the tail first: rows leave it only after they are in the database, so none is missed.
-        let newest = in_tail(tail, name);
-        let mut leaves = self.leaves_of(name).map_err(|error| {
-            tracing::error!(%error, "cannot read the secondary index");
-            super::unavailable("cannot be read")
-        })?;
-        leaves.extend(newest);
-        leaves.sort_unstable();
-        Ok(leaves)
+    /// The row's number comes first, so that a lookup reads neighbouring keys.
+    fn key(&self, row: u8) -> Vec<u8> {
+        [&[row][..], &self.block.first.to_be_bytes()].concat()
     }
-
-    /// The leaves with this key in the database, in no particular order.
-    fn leaves_of<N: RowKey>(&self, name: &N) -> Result<Vec<LeafIndex>, RowsError> {
-        let doubtful = || RowsError::Doubtful("one of its blocks cannot be read".to_owned());
-        let name_length = name.as_ref().len();
-        let mut leaves = Vec::new();
-        for generation in self.generations(&format!("{}-", N::TREE_PREFIX)) {
-            let tree = self.db.open_tree(format!("{}-{generation:08x}", N::TREE_PREFIX))?;
-            for block in tree.scan_prefix([name.bucket()]) {
-                let (key, rows) = block?;
-                let first = key.get(1..).and_then(|first| first.try_into().ok()).ok_or_else(doubtful)?;
-                let first = u64::from_be_bytes(first);
-                let rows = rows.chunks_exact(name_length + size_of::<u32>());
-                if !rows.remainder().is_empty() {
-                    return Err(doubtful());
-                }
-                for row in rows.filter(|row| row.starts_with(name.as_ref())) {
-                    let distance = row[name_length..].try_into().map_err(|_| doubtful())?;
-                    leaves.push(LeafIndex(first + u64::from(u32::from_be_bytes(distance))));
-                }
-            }
-        }
-        Ok(leaves)
-    }
-
-    /// The numbers of the trees whose names start with `prefix`, ascending.
-    fn generations(&self, prefix: &str) -> Vec<u64> {
-        let names = self.db.tree_names();
-        let numbers = names.iter().filter_map(|name| {
-            let number = std::str::from_utf8(name).ok()?.strip_prefix(prefix)?;
-            u64::from_str_radix(number, 16).ok()
-        });
-        let mut numbers: Vec<u64> = numbers.collect();
-        numbers.sort_unstable();
-        numbers
-    }
-}
-
-/// The row's number comes first, so that a query reads neighbouring keys.
-fn term_key(first: u64, row: u16) -> Vec<u8> {
-    [&row.to_be_bytes()[..], &first.to_be_bytes()].concat()
-}
-
-/// The leaf of the record at `position` in the submission whose first leaf is `first`.
-fn leaf_of(found: &AdmissionOfLeaf, first: LeafIndex, position: u32) -> ApiResult<Option<LeafIndex>> {
-    let KeptAdmission::Admission { admission, absent, .. } = &found.kept else {
-        return Err(Refused::internal("a statement of the ledger has no submission"));
-    };
-    let mut start = 0;
-    for submission in &admission.submissions {
-        let end = start + submission.count;
-        if (start..end).contains(&found.position) {
-            let wanted = start.saturating_add(position);
-            let is_absent = |position: u32| absent.binary_search_by_key(&position, |(at, _)| *at).is_ok();
-            if wanted >= end || wanted < found.position || is_absent(wanted) {
-                return Ok(None);
-            }
-            let between = (found.position..wanted).filter(|position| !is_absent(*position)).count();
-            return Ok(Some(LeafIndex(first.0 + between as u64)));
-        }
-        start = end;
-    }
-    Err(Refused::internal("a leaf lies beyond its admission's submissions"))
 }
 
 #[cfg(test)]
 mod tests {
-    use muniment_core::{BureauNumber, RequestId};
+    use std::sync::Arc;
+
+    use muniment_core::Suite;
 
     use super::*;
 
@@ -385,41 +163,57 @@ mod tests {
         rows
     }
 
-    #[test]
-    fn every_row_is_found_after_a_restart_and_a_repeated_insertion() {
-        let dir = tempfile::tempdir().expect("a directory");
-        let ledger_id = LedgerId([3; 32]);
-        let late = 1 << GENERATION_BITS;
-        let blocks = [0..700, 700..1_900, late..late + 40];
-        let rows = Rows::open(dir.path(), Suite::Blake3, &ledger_id).expect("it opens");
-        for leaves in &blocks {
-            rows.insert(LeafIndex(leaves.start), &block(leaves.clone())).expect("it is inserted");
-        }
-        // A crash before the watermark: the next start inserts the same again.
-        rows.insert(LeafIndex(700), &block(700..1_900)).expect("it is inserted");
-        rows.checkpoint(&Watermark::default()).expect("it is flushed");
-        drop(rows);
-        let rows = Rows::open(dir.path(), Suite::Blake3, &ledger_id).expect("it opens");
-        for leaf in blocks.into_iter().flatten() {
-            let found = rows.leaves_of(&digest_key(&digest(leaf))).expect("it is read");
-            assert_eq!(found, [LeafIndex(leaf)]);
-            assert_eq!(rows.leaves_of(&request(leaf)).expect("it is read"), [LeafIndex(leaf)]);
-        }
-        let unknown = rows.leaves_of(&digest_key(&digest(1_900))).expect("it is read");
-        assert_eq!(unknown, []);
+    fn rows_at(database: &Database, leaf: u64) -> Rows<'_> {
+        Rows { database, layout: Layout::STANDARD, block: Layout::STANDARD.block_of(leaf) }
     }
 
     #[test]
-    fn a_leaf_outside_its_block_and_a_truncated_row_are_reported() {
-        let dir = tempfile::tempdir().expect("a directory");
-        let rows = Rows::open(dir.path(), Suite::Blake3, &LedgerId([3; 32])).expect("it opens");
-        let outside = rows.insert(LeafIndex(5), &block(4..6));
-        assert!(matches!(outside, Err(RowsError::Doubtful(_))), "{outside:?}");
-        let tree = rows.db.open_tree("digests-00000000").expect("a tree");
+    fn every_row_is_found_after_a_repeated_insertion() {
+        let dir = tempfile::tempdir().unwrap();
+        let database = Database::open(dir.path(), &Arc::default()).unwrap();
+        let late = 1 << GENERATION_BITS;
+        let blocks = [0..700, 65_536..66_000, late..late + 40, 0..700];
+        for leaves in &blocks {
+            rows_at(&database, leaves.start).insert(&block(leaves.clone())).unwrap();
+        }
+
+        for leaf in blocks.into_iter().flatten() {
+            let rows = rows_at(&database, leaf);
+            assert_eq!(rows.leaves_of(&digest_key(&digest(leaf))).unwrap(), [LeafIndex(leaf)]);
+            assert_eq!(rows.leaves_of(&request(leaf)).unwrap(), [LeafIndex(leaf)]);
+        }
+        assert_eq!(rows_at(&database, 0).leaves_of(&digest_key(&digest(700))).unwrap(), []);
+    }
+
+    #[test]
+    fn rows_of_released_nodes_are_read_and_a_truncated_one_fails_the_database() {
+        let dir = tempfile::tempdir().unwrap();
+        let database = Database::open(dir.path(), &Arc::default()).unwrap();
+        let rows = rows_at(&database, 65_536);
+        let store = |tree, bucket, name: &[u8]| {
+            database
+                .insert(tree, &[bucket, 0, 0, 0, 0, 0, 1, 0, 0], &[name, &[0, 0, 0, 9]].concat())
+                .unwrap();
+        };
+
         let name = digest_key(&digest(9));
-        let key = [&[name[0]][..], &0_u64.to_be_bytes()].concat();
-        tree.insert(key, &[0; 19]).expect("it is inserted");
-        let half = rows.leaves_of(&name);
-        assert!(matches!(half, Err(RowsError::Doubtful(_))), "{half:?}");
+        store("digests-00000000", name[0], &name);
+        store("requests-00000000", request(9)[19], &request(9));
+        assert_eq!(rows.leaves_of(&name).unwrap(), [LeafIndex(65_545)]);
+        assert_eq!(rows.leaves_of(&request(9)).unwrap(), [LeafIndex(65_545)]);
+        assert_eq!(rows.leaves_of(&request(10)).unwrap(), []);
+
+        store("digests-00000000", name[0], &name[1..]);
+        rows.leaves_of(&name).unwrap_err();
+        assert_eq!(database.failure(), Some("one of its blocks cannot be read"));
+    }
+
+    #[test]
+    fn a_leaf_outside_its_block_fails_the_database() {
+        let dir = tempfile::tempdir().unwrap();
+        let database = Database::open(dir.path(), &Arc::default()).unwrap();
+
+        rows_at(&database, 65_536).insert(&block(65_535..65_537)).unwrap_err();
+        assert_eq!(database.failure(), Some("a leaf lies outside its block"));
     }
 }

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use muniment_core::{Hash, LeafIndex};
 use parking_lot::Mutex;
 
-use super::lock;
 use super::rows::{RowKey, digest_key};
+use super::span::Layout;
 
 /// The length of the record digest prefix that a row stores.
 pub(super) const DIGEST_KEY_BYTES: usize = 16;
@@ -52,8 +52,9 @@ impl<N: RowKey> Buckets<N> {
         bucket.filter(move |(found, _)| found == key).map(|(_, leaf)| *leaf)
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = (u8, &[(N, LeafIndex)])> {
-        (0..=u8::MAX).zip(self.0.iter().map(Vec::as_slice))
+    /// The names of each stored row.
+    pub(super) fn rows(&self, layout: Layout) -> impl Iterator<Item = impl Iterator<Item = &(N, LeafIndex)>> {
+        self.0.chunks(layout.buckets_per_row()).map(|buckets| buckets.iter().flatten())
     }
 }
 
@@ -69,12 +70,12 @@ impl NewRows {
 
 impl Tail {
     pub(super) fn add(&self, add: impl FnOnce(&mut NewRows)) {
-        add(&mut lock(&self.0).newest);
+        add(&mut self.0.lock().newest);
     }
 
     /// Closes the current block and returns its rows. Readers still find them until [`Tail::drop_closed`].
     pub(super) fn close(&self) -> Arc<NewRows> {
-        let mut state = lock(&self.0);
+        let mut state = self.0.lock();
         let closing = Arc::new(take(&mut state.newest));
         state.closing = Some(Arc::clone(&closing));
         closing
@@ -82,7 +83,7 @@ impl Tail {
 
     /// Drops the closed block, once it is in the database.
     pub(super) fn drop_closed(&self) {
-        let closed = lock(&self.0).closing.take();
+        let closed = self.0.lock().closing.take();
         // Freed outside the lock.
         drop(closed);
     }
@@ -96,7 +97,7 @@ impl Tail {
     }
 
     fn leaves_of<N: RowKey>(&self, of: impl Fn(&NewRows) -> &Buckets<N>, key: &N) -> Vec<LeafIndex> {
-        let state = lock(&self.0);
+        let state = self.0.lock();
         let closing = state.closing.iter().flat_map(|rows| of(rows).leaves_of(key));
         closing.chain(of(&state.newest).leaves_of(key)).collect()
     }
@@ -114,7 +115,7 @@ mod tests {
         let (tail, old, new) = (Tail::default(), digest(1), digest(2));
         tail.add(|rows| rows.digest(&old, LeafIndex(1)));
         let block = tail.close();
-        assert_eq!(block.digests.iter().map(|(_, rows)| rows.len()).sum::<usize>(), 1);
+        assert_eq!(block.digests.rows(Layout::STANDARD).flatten().count(), 1);
         tail.add(|rows| {
             rows.digest(&new, LeafIndex(2));
             rows.digest(&old, LeafIndex(3));
