@@ -52,6 +52,8 @@ struct Judged {
     at: UnixMillis,
     /// Whether every change that the member has not seen applies only after that instant.
     is_settled: bool,
+    /// Otherwise an earlier instant for which that holds, unless a node is of release 0.4.0 or earlier.
+    last_settled_ms: Option<u64>,
     /// The size of the member's tree when it gave the verdict.
     size: TreeSize,
 }
@@ -144,6 +146,7 @@ impl Judge {
             verdict: Verdict(verdict.bits),
             at: UnixMillis(response.judged_at_ms),
             is_settled: response.settled,
+            last_settled_ms: response.last_settled_ms,
             size,
         })
     }
@@ -153,6 +156,11 @@ impl Judge {
             return plan.finding(Verdict::NONE, Time::at(judged.at));
         }
 
+        let until_ms = judged.at.0.saturating_add(1);
+        if let Some(from_ms) = judged.last_settled_ms {
+            return plan.finding(Verdict::NONE, Time { from_ms, until_ms });
+        }
+
         let lag = match self.freshness {
             Freshness::Linearizable => None,
             Freshness::StaleOk { max_lag } => {
@@ -160,7 +168,6 @@ impl Judge {
             }
         };
         let lag_ms = lag.map_or(0, |lag| u64::try_from(lag.as_millis()).unwrap_or(u64::MAX));
-        let until_ms = judged.at.0.saturating_add(1);
         let from_ms = until_ms.saturating_sub(CLOCK_MARGIN_MS.saturating_add(lag_ms).min(CLAIMED_TIME_MS));
         plan.finding(Verdict::NONE, Time { from_ms, until_ms })
     }

@@ -7,6 +7,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use muniment_core::limits::CLAIMED_TIME_MS;
 use muniment_core::record::{self, SCHEMA_VERSION};
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis, Verdict, v1 as records};
@@ -33,6 +34,9 @@ const UNKNOWN_ACTOR: &str = "system:unnamed";
 const SETTLED_LAG_MS: u64 = 1_000;
 /// How long a stale check waits for the ledger's time. It must also work without a majority.
 const STALE_SETTLE_TIMEOUT: Duration = Duration::from_millis(100);
+/// Beyond this age of the last settled instant, the span from it would say little, so a stale check waits longer.
+const LONG_SPAN_MS: u64 = 10_000;
+const LONG_SPAN_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// An access before it happens.
 #[derive(Clone)]
@@ -52,6 +56,15 @@ struct Judged {
     predates_terms: bool,
 }
 
+enum Settling {
+    /// At an instant that stands for the present.
+    Recent(Judged),
+    /// The ledger's time did not advance, but the access is also allowed at this earlier instant.
+    Earlier(UnixMillis),
+    /// It was not needed, or would need a later release on the leader or on a replica's member.
+    None,
+}
+
 /// The flags that an access would get if the caller's bureau recorded it now.
 pub(crate) async fn check_access(
     service: &Service,
@@ -68,32 +81,31 @@ pub(crate) async fn check_access(
     record::check_rules(&plan.record, view.state.head().rules).map_err(FieldError::from)?;
 
     let present = judge(&plan, view, occurred_at).await?;
-    let settled = if !wants_settled || present.verdict != Verdict::NONE {
-        None
-    } else if is_stale {
-        settle(service, &plan, &present, call.deadline.within(STALE_SETTLE_TIMEOUT)).await.ok().flatten()
+    let settling = if wants_settled && present.verdict == Verdict::NONE {
+        settle(service, &plan, &present, is_stale, call.deadline).await?
     } else {
-        settle(service, &plan, &present, call.deadline).await?
+        Settling::None
     };
 
-    let judged = settled.as_ref().unwrap_or(&present);
+    let judged = if let Settling::Recent(settled) = &settling { settled } else { &present };
     Ok(v1::CheckAccessResponse {
         header: Some(service.header_at(judged.view.size)),
         verdict: Some(judged.verdict.into()),
         rules: u32::from(judged.view.state.head().rules.0),
         judged_at_ms: judged.at.0,
-        settled: settled.is_some(),
+        settled: matches!(settling, Settling::Recent(_)),
+        last_settled_ms: if let Settling::Earlier(at) = settling { Some(at.0) } else { None },
     })
 }
 
-/// Judges again, at a settled instant that stands for the present. `None` if that would need a later release
-/// on the leader, or on a replica's member.
+/// Judges an allowed access again, at a settled instant.
 async fn settle(
     service: &Service,
     plan: &Plan,
     present: &Judged,
+    is_stale: bool,
     deadline: Deadline,
-) -> ApiResult<Option<Judged>> {
+) -> ApiResult<Settling> {
     let ledger_time = present.view.state.head().accepted_at;
     let settled = judge(plan, Arc::clone(&present.view), just_before(ledger_time)).await?;
 
@@ -103,16 +115,23 @@ async fn settle(
     let is_judged_alike =
         settled.verdict == present.verdict && settled.is_under_quota == present.is_under_quota;
     let lag_ms = if is_judged_alike && is_in_order { SETTLED_LAG_MS } else { 0 };
-    if present.at.0.saturating_sub(settled.at.0) <= lag_ms {
-        return Ok(Some(settled));
+    let age_ms = present.at.0.saturating_sub(settled.at.0);
+    if age_ms <= lag_ms {
+        return Ok(Settling::Recent(settled));
     }
 
-    let waited = deadline.left();
+    let may_span = is_stale && is_judged_alike && age_ms < CLAIMED_TIME_MS;
+    let patience = if age_ms > LONG_SPAN_MS { LONG_SPAN_TIMEOUT } else { STALE_SETTLE_TIMEOUT };
+    let waited = if may_span { deadline.left().min(patience) } else { deadline.left() };
+
     let advanced = timeout(waited, Box::pin(service.node.advance_time(lag_ms))).await;
-    let Some((view, time)) = advanced.map_err(|_| ReadError::time_stands_still(waited))?? else {
-        return Ok(None);
-    };
-    judge(plan, view, just_before(time)).await.map(Some)
+    match advanced {
+        Ok(Ok(Some((view, time)))) => judge(plan, view, just_before(time)).await.map(Settling::Recent),
+        Ok(Ok(None)) => Ok(Settling::None),
+        _ if may_span => Ok(Settling::Earlier(settled.at)),
+        Ok(Err(error)) => Err(error.into()),
+        Err(_) => Err(ReadError::time_stands_still(waited).into()),
+    }
 }
 
 /// The ledger's time stands still while nothing is recorded.

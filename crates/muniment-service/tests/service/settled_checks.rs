@@ -257,3 +257,23 @@ async fn a_follower_of_a_released_leader_answers_without_settling() {
     assert!(unsettled > 0, "only the leader can advance the time");
     cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_stale_check_without_a_majority_names_the_last_settled_instant() {
+    let mut cluster = Cluster::start().await;
+    let gateway = Gateway::with_grant(&cluster, 0).await;
+    gateway.check(0).await.expect("a verdict");
+    cluster.stop_member(2).await;
+    cluster.stop_member(3).await;
+    wait_until_idle(&cluster).await;
+
+    let access = Some(Access::AccessExecuted(gateway.access()));
+    let stale_ok = Some(v1::StaleOk::default());
+    let request = v1::CheckAccessRequest { access, stale_ok, settle: true, ..Default::default() };
+    let checked = gateway.members[0].clone().check_access(request).await.expect("a verdict").into_inner();
+
+    let ledger_time = cluster.node(1).view().expect("it runs").state.head().accepted_at;
+    assert_eq!((verdict(&checked), checked.settled), (Verdict::NONE, false));
+    assert_eq!(checked.last_settled_ms, Some(ledger_time.0 - 1));
+    cluster.stop().await;
+}

@@ -208,7 +208,10 @@ type CheckAccessResponse struct {
 	JudgedAtMs uint64 `protobuf:"varint,4,opt,name=judged_at_ms,json=judgedAtMs,proto3" json:"judged_at_ms,omitempty"`
 	// Whether every record that the check did not see is accepted after `judged_at_ms`. Only `settle` can make
 	// it true (docs/reference/clients.md, "Checked accesses").
-	Settled       bool `protobuf:"varint,5,opt,name=settled,proto3" json:"settled,omitempty"`
+	Settled bool `protobuf:"varint,5,opt,name=settled,proto3" json:"settled,omitempty"`
+	// Present if a stale check could not settle a recent time: the last settled one, at which the action is allowed
+	// too. Claim a span from it to `judged_at_ms`.
+	LastSettledMs *uint64 `protobuf:"varint,6,opt,name=last_settled_ms,json=lastSettledMs,proto3,oneof" json:"last_settled_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -276,6 +279,13 @@ func (x *CheckAccessResponse) GetSettled() bool {
 		return x.Settled
 	}
 	return false
+}
+
+func (x *CheckAccessResponse) GetLastSettledMs() uint64 {
+	if x != nil && x.LastSettledMs != nil {
+		return *x.LastSettledMs
+	}
+	return 0
 }
 
 // Requests the canonical bytes of a record, for grpcurl and languages without a client library. The libraries
@@ -432,14 +442,16 @@ const file_muniment_v1_check_proto_rawDesc = "" +
 	"\x06stream\x18\t \x01(\v2\x13.muniment.v1.StreamR\x06stream\x12\x16\n" +
 	"\x06settle\x18\n" +
 	" \x01(\bR\x06settleB\b\n" +
-	"\x06access\"\xcc\x01\n" +
+	"\x06access\"\x8d\x02\n" +
 	"\x13CheckAccessResponse\x123\n" +
 	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x12.\n" +
 	"\averdict\x18\x02 \x01(\v2\x14.muniment.v1.VerdictR\averdict\x12\x14\n" +
 	"\x05rules\x18\x03 \x01(\rR\x05rules\x12 \n" +
 	"\fjudged_at_ms\x18\x04 \x01(\x04R\n" +
 	"judgedAtMs\x12\x18\n" +
-	"\asettled\x18\x05 \x01(\bR\asettled\"X\n" +
+	"\asettled\x18\x05 \x01(\bR\asettled\x12+\n" +
+	"\x0flast_settled_ms\x18\x06 \x01(\x04H\x00R\rlastSettledMs\x88\x01\x01B\x12\n" +
+	"\x10_last_settled_ms\"X\n" +
 	"\x13EncodeRecordRequest\x12+\n" +
 	"\x06record\x18\x01 \x01(\v2\x13.muniment.v1.RecordR\x06record\x12\x14\n" +
 	"\x05blind\x18\x02 \x01(\fR\x05blind\"\xbf\x01\n" +
@@ -516,6 +528,7 @@ func file_muniment_v1_check_proto_init() {
 		(*CheckAccessRequest_DataDelivered)(nil),
 		(*CheckAccessRequest_LicenceUsed)(nil),
 	}
+	file_muniment_v1_check_proto_msgTypes[1].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

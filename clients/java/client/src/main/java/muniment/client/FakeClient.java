@@ -150,6 +150,19 @@ public final class FakeClient implements LedgerClient {
   }
 
   @Override
+  public CheckedAccess checkAndDate(LedgerRecord record) {
+    return new PlannedAccess(record)
+        .check(planned -> PlannedAccess.Judged.unsettled(checkAccess(planned)));
+  }
+
+  @Override
+  public CompletableFuture<CheckedAccess> checkAndDateAsync(LedgerRecord record) {
+    return new PlannedAccess(record)
+        .checkAsync(
+            planned -> checkAccessAsync(planned).thenApply(PlannedAccess.Judged::unsettled));
+  }
+
+  @Override
   public synchronized AccessCheck checkAccess(LedgerRecord record) {
     checkOpen();
     return new AccessCheck(judge.apply(record), 0, Instant.now());

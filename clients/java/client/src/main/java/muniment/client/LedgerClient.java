@@ -90,20 +90,17 @@ public interface LedgerClient extends AutoCloseable {
    * gets A08, it is checked again as it is, with a new deadline.
    *
    * <p>A class that wraps a client must delegate this method and its asynchronous form. The default
-   * only allows for a revocation of the last 10 seconds.
+   * throws {@link UnsupportedOperationException}: {@link #checkAccess} cannot date a record safely.
    *
    * @throws IllegalArgumentException if the record has a time already
    */
   default CheckedAccess checkAndDate(LedgerRecord record) {
-    return new PlannedAccess(record)
-        .check(planned -> PlannedAccess.Judged.unsettled(checkAccess(planned)));
+    throw PlannedAccess.notDelegated(this, "checkAndDate");
   }
 
   /** The asynchronous form of {@link #checkAndDate}. */
   default CompletableFuture<CheckedAccess> checkAndDateAsync(LedgerRecord record) {
-    return new PlannedAccess(record)
-        .checkAsync(
-            planned -> checkAccessAsync(planned).thenApply(PlannedAccess.Judged::unsettled));
+    throw PlannedAccess.notDelegated(this, "checkAndDateAsync");
   }
 
   /**

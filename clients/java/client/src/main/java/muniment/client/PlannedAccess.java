@@ -43,6 +43,11 @@ final class PlannedAccess {
     this.record = record;
   }
 
+  static UnsupportedOperationException notDelegated(LedgerClient wrapper, String method) {
+    return new UnsupportedOperationException(
+        wrapper.getClass().getName() + " must delegate " + method + " to the client that it wraps");
+  }
+
   CheckedAccess check(Function<LedgerRecord, Judged> judge) {
     Judged probed = judge.apply(probe());
     if (isPurposeMissing(probed)) {

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import muniment.client.records.AccessExecuted;
 import muniment.client.records.Actor;
 import muniment.client.records.LedgerRecord;
@@ -40,5 +42,16 @@ final class CheckedAccessTest {
   void aDatedRecordIsRefused() {
     LedgerRecord dated = client.checkAndDate(planned).record();
     assertThrows(IllegalArgumentException.class, () -> client.checkAndDate(dated));
+  }
+
+  @Test
+  void aWrapperThatDoesNotDelegateIsRefused() {
+    Class<?>[] types = {LedgerClient.class};
+    ClassLoader loader = getClass().getClassLoader();
+    var wrapper =
+        (LedgerClient) Proxy.newProxyInstance(loader, types, InvocationHandler::invokeDefault);
+
+    assertThrows(UnsupportedOperationException.class, () -> wrapper.checkAndDate(planned));
+    assertThrows(UnsupportedOperationException.class, () -> wrapper.checkAndDateAsync(planned));
   }
 }
