@@ -4,7 +4,7 @@ use muniment_core::v1::{Period, Question, Visibility};
 use muniment_proto::v1;
 use muniment_service::ServiceLimits;
 
-use crate::cluster::{Cluster, now};
+use crate::cluster::Cluster;
 use crate::indexed::{UNKNOWN_DIGEST, Written, assert_found, find, metrics, restart_with, wait_built, write};
 use crate::queries::{ask, request};
 use crate::synthetic::{access, batch};
@@ -79,7 +79,7 @@ async fn a_year_of_blocks_leaves_lookups_small() {
 
     // The bridge asks for 64 IDs in their period: new ones, and after a retry those that it has written.
     let recent = &written[54_900..54_964];
-    let occurred = Some(Period { from_ms: recent[0].occurred_ms, to_ms: now().0 });
+    let occurred = Some(Period { from_ms: recent[0].occurred_ms, to_ms: recent[63].occurred_ms + 1 });
     let new_ids = (0..64).map(|number| format!("new-{number}")).collect();
     let known_ids = recent.iter().map(|record| record.exchange.clone()).collect();
     let known_leaves = recent.iter().map(|record| record.leaf).collect();

@@ -41,7 +41,7 @@ impl Builder<'_> {
 
         let mut all_succeeded = true;
         for span in spans.into_iter().take_while(|_| self.is_running()) {
-            all_succeeded &= self.build(span).is_some();
+            all_succeeded &= self.build(span).is_some() && self.contents.spans.database.flush().is_ok();
         }
         all_succeeded
     }

@@ -225,11 +225,9 @@ impl Spans {
         self.write(head, &head.summary_key(family, row.last), row.encode())
     }
 
-    /// Writes a span's head. From then on, readers use its rows.
+    /// Writes a span's head. From then on, readers use its rows. They are durable with the next flush.
     pub(super) fn finish(&self, head: &Head) -> Option<()> {
         self.write(head, &head.key(), head.times.encode())?;
-        self.database.flush().ok()?;
-
         self.unbuilt.lock().remove(&head.span);
         Some(())
     }
