@@ -2,7 +2,7 @@
 
 use futures::future::BoxFuture;
 use futures::{FutureExt as _, TryStreamExt as _};
-use muniment_client::{Answer, Client, Error, LedgerRecord, ListOptions, QueryError, QueryOptions};
+use muniment_client::{Answer, Class, Client, Error, LedgerRecord, ListOptions, QueryError, QueryOptions};
 use muniment_core::limits::{CLAIMED_TIME_MS, FUTURE_MS};
 use muniment_core::v1::{Period, Question};
 use muniment_core::{BureauNumber, LeafIndex, Reason, RulesVersion, UnixMillis};
@@ -21,7 +21,8 @@ pub enum Proof {
     Quorum,
     /// By queries to the first endpoint alone.
     FirstEndpoint,
-    /// By lists from one node. That works with every release and without a quorum, but uses no index.
+    /// By one node's lists, and its queries where it answers them. That works with every release and without a
+    /// quorum.
     List,
 }
 
@@ -42,10 +43,11 @@ impl Source for Ledger<'_> {
             let mut visit = |found: &LedgerRecord| {
                 if question.matches(&found.stub, found.record.as_ref()) { visit(found) } else { Ok(()) }
             };
-            // A list would read a whole registry for a few licences, so those come from the node's index.
-            if self.proof == Proof::List && question.licences.is_empty() {
-                return self.list(&question, &mut visit).await;
+            if self.proof == Proof::List {
+                let rest = Box::pin(self.read_indexed(&question, &mut visit)).await?;
+                return self.list(&question, rest, &mut visit).await;
             }
+
             match Box::pin(self.ask(&question)).await.map_err(failure) {
                 // An empty ledger answers no query.
                 Err(error) if self.proof == Proof::FirstEndpoint && is_not_found(&error) => Ok(Basis {
@@ -99,7 +101,28 @@ impl Ledger<'_> {
         }
     }
 
-    async fn list(&self, question: &Question, visit: Visit<'_>) -> anyhow::Result<Basis> {
+    /// A list selects only by stubs, so it would read all accesses for those of one grant or one day. This
+    /// visits such matches by a query, and returns the leaf from which a list must continue.
+    async fn read_indexed(&self, question: &Question, visit: Visit<'_>) -> anyhow::Result<LeafIndex> {
+        if !question.needs_records() {
+            return Ok(LeafIndex(0));
+        }
+
+        // A stale query waits for no signatures. The list adds what follows its checkpoint.
+        let cosigned = Self { freshness: Freshness::StaleOk { max_lag: None }, ..*self };
+        // A registry is too large to list for a few licences.
+        let may_list_all = question.licences.is_empty();
+
+        match cosigned.ask(question).await {
+            Ok(answer) => Ok(self.read(answer, visit).await?.end.unwrap_or(LeafIndex(0))),
+            // Nothing is cosigned yet.
+            Err(error) if error.class() == Class::NotFound => Ok(LeafIndex(0)),
+            Err(error) if may_list_all && error.class() != Class::Tampered => Ok(LeafIndex(0)),
+            Err(error) => Err(failure(error)),
+        }
+    }
+
+    async fn list(&self, question: &Question, from: LeafIndex, visit: Visit<'_>) -> anyhow::Result<Basis> {
         let kinds = question.kinds.iter().map(|kind| kind.cast_signed()).collect();
         let (flags_any, accepted_from_ms) = (question.flags_any, earliest_acceptance(question));
         let accepted_until_ms = question.accepted.map_or(0, |it| it.to_ms);
@@ -111,6 +134,7 @@ impl Ledger<'_> {
             ..RecordFilter::default()
         });
         let options = ListOptions {
+            from,
             filter,
             page_size: Some(1_000),
             freshness: self.freshness,

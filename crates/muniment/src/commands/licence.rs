@@ -1,10 +1,13 @@
 //! `muniment licence show`: what was recorded about one licence.
 
+mod search;
+
 use clap::{Args, Subcommand};
 use muniment_client::{Client, LedgerRecord, ListOptions};
 use muniment_core::Kind;
 use muniment_core::v1::record::Body;
 use muniment_findings::Bureaus;
+use muniment_findings::licences::decided_licence;
 use muniment_io::console;
 use muniment_proto::v1::RecordFilter;
 
@@ -20,8 +23,9 @@ use crate::exit::{Exit, Missing};
 pub(crate) enum LicenceCommand {
     /// Show the records of one licence: issue, changes, suspensions, revocation and uses.
     ///
-    /// Prints the records that the caller may read, in order of occurrence. This scans all licence records.
-    /// `muniment query --licence` is faster and proves completeness, but omits confidential records.
+    /// Prints the records that the caller may read, in order of occurrence. Auditors, supervisors and the
+    /// issuer's bureau search the index; other bureaus scan all licence records. `muniment query --licence`
+    /// never scans and proves completeness, but omits confidential records.
     Show(ShowArguments),
 }
 
@@ -46,44 +50,74 @@ const KINDS: [Kind; 5] = [
     Kind::LicenceUsed,
 ];
 
+const NONE_IN_PERIOD: &str = "this licence has records, but none in that period: omit --since and --until";
+
 pub(crate) async fn run(client: &Client, command: LicenceCommand) -> anyhow::Result<Exit> {
     let LicenceCommand::Show(arguments) = command;
-    let kinds = KINDS.iter().map(|kind| i32::from(kind.number())).collect();
-    let filter = Some(RecordFilter { kinds, ..RecordFilter::default() });
-    let options = ListOptions { filter, ..stale::list_options() };
-    let (spellings, mut withheld) = (arguments.licence.searched(true), 0_u64);
-    let mut is_match = |record: &LedgerRecord| {
-        withheld += u64::from(record.is_withheld());
-        let body = record.record.as_ref().and_then(|record| record.body.as_ref());
-        body.and_then(licence).is_some_and(|licence| spellings.contains(licence))
-    };
+    arguments.period.check()?;
+    let spellings = arguments.licence.searched(true);
     let bureaus = Bureaus::read(client, stale::freshness()).await?;
-    let period = &arguments.period;
-    let wanted = (period, usize::MAX);
-    let records = Listing::read(client, options.clone(), wanted, &mut is_match).await?;
-    let all = Period::default();
-    let is_outside = records.is_empty() && *period != all;
-    if is_outside && !Listing::read(client, options, (&all, usize::MAX), is_match).await?.is_empty() {
-        console::note("this licence has records, but none in that period: omit --since and --until")?;
-    } else if records.is_empty() {
-        let text = format!(
-            "no readable record about licence {:?}; {withheld} licence records are withheld from this \
-             caller",
-            arguments.licence.0[0]
-        );
-        return Err(Missing(text).into());
-    }
+
+    let records = match Box::pin(search::indexed(client, &spellings)).await? {
+        Some(found) if found.is_empty() => {
+            return Err(Missing(format!("no readable record about licence {:?}", spellings[0])).into());
+        }
+        Some(found) => select(&found, &arguments.period)?,
+        None => Box::pin(scan(client, &spellings, &arguments.period)).await?,
+    };
+
     Box::pin(super::views::print(client, &records, &bureaus, arguments.output)).await?;
     Ok(Exit::Ok)
 }
 
-const fn licence(body: &Body) -> Option<&String> {
-    match body {
-        Body::LicenceIssued(issued) => Some(&issued.licence),
-        Body::LicenceChanged(changed) => Some(&changed.licence),
-        Body::LicenceSuspended(suspended) => Some(&suspended.licence),
-        Body::LicenceRevoked(revoked) => Some(&revoked.licence),
-        Body::LicenceUsed(used) => Some(&used.licence),
-        _ => None,
+/// The index's matches in a period.
+fn select(found: &search::Found, period: &Period) -> anyhow::Result<Listing> {
+    let mut records = Listing::new();
+    for record in found.values().filter(|record| period.admits(record)) {
+        records.push(record, period.sorts_by_occurrence(true))?;
+    }
+
+    records.note_unproven()?;
+    if records.is_empty() {
+        console::note(NONE_IN_PERIOD)?;
+    }
+
+    Ok(records)
+}
+
+/// Lists all licence records, and keeps the licence's in a period.
+async fn scan(client: &Client, spellings: &[String], period: &Period) -> anyhow::Result<Listing> {
+    console::note("reading all licence records; on a large ledger, `muniment query --licence` is faster")?;
+
+    let kinds = KINDS.iter().map(|kind| i32::from(kind.number())).collect();
+    let filter = Some(RecordFilter { kinds, ..RecordFilter::default() });
+    let options = ListOptions { filter, ..stale::list_options() };
+    let mut withheld = 0_u64;
+    let mut is_match = |record: &LedgerRecord| {
+        withheld += u64::from(record.is_withheld());
+        issuer_and_licence(record).is_some_and(|(_, licence)| spellings.contains(licence))
+    };
+    let records = Listing::read(client, options.clone(), (period, usize::MAX), &mut is_match).await?;
+
+    let all = Period::default();
+    let is_outside = records.is_empty() && *period != all;
+    if is_outside && !Listing::read(client, options, (&all, usize::MAX), is_match).await?.is_empty() {
+        console::note(NONE_IN_PERIOD)?;
+    } else if records.is_empty() {
+        let text = format!(
+            "no readable record about licence {:?}; {withheld} licence records are withheld from this \
+             caller",
+            spellings[0]
+        );
+        return Err(Missing(text).into());
+    }
+
+    Ok(records)
+}
+
+fn issuer_and_licence(found: &LedgerRecord) -> Option<(&String, &String)> {
+    match found.record.as_ref()?.body.as_ref()? {
+        Body::LicenceUsed(used) => Some((&used.issuer, &used.licence)),
+        _ => decided_licence(found),
     }
 }

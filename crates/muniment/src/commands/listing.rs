@@ -105,13 +105,19 @@ impl Listing {
                  the period: ask their bureaus"
             ))?;
         }
-        let unproven = listing.records.iter().filter(|(_, entry)| !entry.is_proven);
+        listing.note_unproven()?;
+        Ok(listing)
+    }
+
+    /// Prints which records lack a checkpoint.
+    pub(super) fn note_unproven(&self) -> anyhow::Result<()> {
+        let unproven = self.records.iter().filter(|(_, entry)| !entry.is_proven);
         if let Some(first) = unproven.map(|((_, leaf), _)| leaf).min() {
             console::note(format_args!(
                 "records from leaf {first} onwards are not proven: no checkpoint covers them yet"
             ))?;
         }
-        Ok(listing)
+        Ok(())
     }
 
     fn add(&mut self, key: (u64, u64), record: &LedgerRecord) -> anyhow::Result<()> {

@@ -43,16 +43,23 @@ impl Period {
         !self.accepted && (all || self.since.is_some() || self.until.is_some())
     }
 
+    /// Fails if the period ends before it begins.
+    pub(super) fn check(&self) -> Result<(), UsageError> {
+        if self.until.is_some_and(|until| until <= self.since.unwrap_or(UnixMillis(0))) {
+            return Err(UsageError("--until must be later than --since".to_owned()));
+        }
+        Ok(())
+    }
+
     /// Returns the filters with which the ledger can preselect records, to be run in turn. No record passes
     /// more than one. Fails if the period ends before it begins.
     pub(super) fn filters(
         &self,
         filter: Option<RecordFilter>,
     ) -> Result<Vec<Option<RecordFilter>>, UsageError> {
+        self.check()?;
+
         let since = self.since.map_or(0, |since| since.0);
-        if self.until.is_some_and(|until| until.0 <= since) {
-            return Err(UsageError("--until must be later than --since".to_owned()));
-        }
         let (accepted_from_ms, accepted_until_ms) = if self.accepted {
             (since, self.until.map_or(0, |until| until.0))
         } else {
@@ -76,6 +83,15 @@ impl Period {
         let latest = record.stub.accepted_at.0.saturating_add(FUTURE_MARGIN_MS);
         let is_between = |since: UnixMillis| record.stub.occurred_at < since && since.0 < latest;
         !self.accepted && is_open_ended(record) && self.since.is_some_and(is_between)
+    }
+
+    /// Whether the period selects a record that the ledger has not preselected.
+    pub(super) fn admits(&self, record: &LedgerRecord) -> bool {
+        let accepted_at = record.stub.accepted_at;
+        let is_early = self.since.is_some_and(|since| accepted_at < since);
+        let is_late = self.until.is_some_and(|until| until <= accepted_at);
+
+        if self.accepted { !is_early && !is_late } else { self.overlaps(record) }
     }
 
     /// Whether a record's stated time overlaps the period.

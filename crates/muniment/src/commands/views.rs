@@ -12,7 +12,7 @@ use super::stale;
 use crate::cli::RowsFormat;
 use crate::exit::Exit;
 
-/// How long a command about one record waits for a quorum's answer, before it lists records instead.
+/// How long a command about one record waits for a quorum's answer, before it takes one node's word.
 const QUERY_WAIT: Duration = Duration::from_secs(2);
 
 /// One record's view, and the names that it refers to. `None` if it cannot be read, as on a damaged copy.
@@ -30,8 +30,7 @@ pub(super) async fn of_record(
         let view = reader.views(std::slice::from_ref(record)).await?.pop();
         Ok(view.map(|view| (view, reader.bureaus)))
     };
-    // A query uses the index, but needs a quorum and members of 0.2.0 or later. Reading the record needs
-    // neither.
+    // A proven answer needs a quorum and members of 0.2.0 or later. Reading the record needs neither.
     if record.included_in.is_some() && !stale::is_allowed() {
         match Box::pin(read(Proof::Quorum, QUERY_WAIT)).await {
             Err(error) if Exit::of(&error) != Exit::Tampered => {}

@@ -3,12 +3,12 @@
 
 mod versions;
 
-use futures::TryStreamExt as _;
-use muniment_client::{Client, Error, ListOptions};
+use muniment_client::{Client, Error, LedgerRecord};
+use muniment_core::v1::Question;
 use muniment_core::{Flag, Kind, LeafIndex, Reason, UnixMillis};
+use muniment_findings::{Proof, Source as _};
 use muniment_io::utc;
 use muniment_proto::record_filter::RecordName;
-use muniment_proto::v1::RecordFilter;
 use serde_json::{Value, json};
 
 use super::super::view::{self, cited, meaning};
@@ -137,15 +137,19 @@ fn error_text(error: &Error) -> String {
 }
 
 /// Finds the record that revoked an authorisation. The authorisation's state has only the time, not the leaf.
-async fn revocation(client: &Client, authorisation: LeafIndex) -> Result<Option<LeafIndex>, Error> {
-    let kinds = vec![i32::from(Kind::AuthorisationRevoked.number())];
-    let filter = Some(RecordFilter { kinds, ..RecordFilter::default() });
-    let options = ListOptions { from: authorisation, filter, ..stale::list_options() };
-    let mut records = std::pin::pin!(client.list(options));
-    while let Some(record) = records.try_next().await? {
-        if record.record.as_ref().and_then(cited) == Some(authorisation) {
-            return Ok(Some(record.leaf));
-        }
-    }
-    Ok(None)
+async fn revocation(client: &Client, authorisation: LeafIndex) -> anyhow::Result<Option<LeafIndex>> {
+    let question = Question {
+        authorisations: vec![authorisation.0],
+        kinds: vec![Kind::AuthorisationRevoked.number().into()],
+        ..Question::default()
+    };
+
+    let mut first = None;
+    let mut keep_first = |record: &LedgerRecord| {
+        first.get_or_insert(record.leaf);
+        Ok(())
+    };
+    stale::ledger(client, Proof::List).scan(question, &mut keep_first).await?;
+
+    Ok(first)
 }

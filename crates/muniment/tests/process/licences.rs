@@ -1,0 +1,61 @@
+//! `muniment licence show` finds all that the caller may read, whether it searches the index or scans.
+
+use serde_json::{Value, json};
+
+use crate::bureaus::{Bureaus, FOUNDERS};
+use crate::ledger::{json, now_ms};
+
+fn submit(bureaus: &Bureaus, code: &str, mut record: Value) -> Value {
+    record["occurred_at"] = json!({"from_ms": now_ms()});
+    record["actor"] = json!({"system": "system:test"});
+
+    let script = format!("echo '{record}' | muniment record submit - -o json");
+    json(&bureaus.admin(code, &script).expect_code(0))["leaf"].clone()
+}
+
+fn use_of(licence: &str, issuer: &str, relying: &str) -> Value {
+    json!({"licence_used": {"licence": licence, "issuer": issuer, "relying": relying, "mode": "LICENCE_USE_CHECKED"}})
+}
+
+#[test]
+fn a_licence_is_shown_whole_to_its_issuer_to_a_relying_bureau_and_to_a_supervisor() {
+    let bureaus = Bureaus::bootstrap(&FOUNDERS, "");
+    for code in ["hefei", "bozhou"] {
+        let roles =
+            json!({"number": 3, "name": "Wuhu", "region": "gbt2260:340200", "roles": ["ROLE_SUPERVISOR"]});
+        submit(&bureaus, code, json!({"bureau_updated": roles}));
+    }
+    bureaus.by_majority(&["hefei", "bozhou"], "muniment party add hefei 'org:hefei/*'");
+
+    let open = |code, licence, issuer, relying| submit(&bureaus, code, use_of(licence, issuer, relying));
+    let confidential = |licence| {
+        let mut record = use_of(licence, "org:hefei/trade", "bureau:hefei");
+        record["visibility"] = "VISIBILITY_HIDDEN".into();
+        record["supervisor"] = 3.into();
+        submit(&bureaus, "hefei", record)
+    };
+    let own = open("hefei", "licence:a", "org:hefei/trade", "bureau:hefei");
+    let foreign = open("bozhou", "licence:a", "org:hefei/trade", "bureau:bozhou");
+    let hidden = confidential("licence:a");
+    let only_hidden = confidential("licence:b");
+    let issued_here = open("bozhou", "licence:c", "bureau:hefei", "bureau:bozhou");
+    let issued_elsewhere = open("bozhou", "licence:c", "bureau:bozhou", "bureau:hefei");
+
+    for (code, arguments, expected, is_indexed) in [
+        ("hefei", "licence:a", vec![&own, &foreign, &hidden], true),
+        ("wuhu", "licence:a", vec![&own, &foreign, &hidden], true),
+        ("wuhu", "licence:a --accepted --since 2020-01", vec![&own, &foreign, &hidden], true),
+        ("wuhu", "licence:a --accepted --until 2020-01", vec![], true),
+        ("wuhu", "licence:b", vec![&only_hidden], true),
+        ("bozhou", "licence:a", vec![&foreign], false),
+        ("hefei", "licence:b", vec![&only_hidden], false),
+        ("hefei", "licence:c", vec![&issued_here, &issued_elsewhere], false),
+    ] {
+        let shown = bureaus.admin(code, &format!("muniment licence show {arguments} -o json")).expect_code(0);
+        let records = json(&shown);
+        let leaves: Vec<&Value> = records.as_array().unwrap().iter().map(|record| &record["leaf"]).collect();
+
+        assert_eq!(leaves, expected, "{code}: {arguments}");
+        assert_eq!(shown.stderr.contains("reading all licence records"), !is_indexed, "{code}: {arguments}");
+    }
+}
