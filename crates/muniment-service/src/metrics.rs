@@ -276,7 +276,7 @@ impl Metrics {
             ("muniment_indexed_leaves", "Leaves that queries need not scan", &self.indexed_leaves),
             (
                 "muniment_index_unbuilt_spans",
-                "Blocks and summaries that the secondary index has yet to build",
+                "Blocks, summaries and sieves that the secondary index has yet to build",
                 &self.unbuilt_spans,
             ),
         ];

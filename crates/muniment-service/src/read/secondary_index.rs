@@ -18,6 +18,7 @@ mod new_leaves;
 mod open;
 mod postings;
 mod rows;
+mod sieves;
 mod span;
 mod spans;
 mod summary;
@@ -161,13 +162,16 @@ impl SecondaryIndex {
             return IndexStatus { rows_read, ..IndexStatus::default() };
         };
 
+        let size = contents.size().0;
         let with_terms = contents.terms.block().next();
         let unbuilt = contents.spans.unbuilt();
         let scanned = unbuilt.iter().filter(|span| span.is_block()).map(|span| span.end - span.first).sum();
+        let without_sieve = contents.sieves.missing(self.shared.layout, size);
+
         IndexStatus {
-            size: contents.size().0,
+            size,
             indexed_leaves: with_terms.saturating_sub(scanned),
-            unbuilt_spans: unbuilt.len() as u64,
+            unbuilt_spans: (unbuilt.len() + without_sieve.len()) as u64,
             rows_read,
         }
     }

@@ -92,6 +92,24 @@ async fn a_year_of_blocks_leaves_lookups_small() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn most_absent_digests_need_no_row_of_the_newest_spans() {
+    let (cluster, written) = ledger(3 * 16 + 5).await;
+    assert_found(&cluster, &written).await;
+
+    // These digests are spread evenly, so one in 16 passes each of the eight sieves, whatever the records.
+    let client = cluster.client(1, 1).await;
+    let lookups = async {
+        for byte in 0..=u8::MAX {
+            let name = v1::get_record_request::Name::RecordDigest(vec![byte; 32].into());
+            assert_eq!(find(&client, &name).await.unwrap(), None);
+        }
+    };
+    let rows = rows_read(&cluster, lookups).await;
+    assert!(rows <= 8 * 256 / 16, "{rows}");
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn summaries_that_are_missing_or_damaged_hide_nothing_and_are_built_again() {
     let (mut cluster, written) = ledger(256 + 16 + 2).await;
     assert!(rows_of_single_reads(&cluster, &written[100]).await < 20);

@@ -5,9 +5,10 @@ use std::sync::mpsc::{Sender, channel};
 use std::time::Duration;
 
 use muniment_proto::v1;
+use muniment_proto::v1::get_record_request::Name;
 use muniment_service::ServiceLimits;
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, Ledger};
 use crate::indexed::{Written, assert_found, find, index_alarms, restart_with, wait_built, write};
 use crate::lookups::wait_failed;
 use crate::synthetic::reason;
@@ -30,6 +31,18 @@ fn in_next_reads(cluster: &Cluster, faults: Vec<Box<dyn FnOnce() + Send>>) {
             fault();
         }
     });
+}
+
+/// The first answer to a lookup that is not a refusal.
+async fn once_recovered(client: &Ledger, name: &Name) -> Option<u64> {
+    let answered = async {
+        loop {
+            if let Ok(found) = find(client, name).await {
+                break found;
+            }
+        }
+    };
+    tokio::time::timeout(Duration::from_mins(1), answered).await.unwrap()
 }
 
 /// A fault that lasts until the sender is dropped.
@@ -75,14 +88,7 @@ async fn a_dead_index_raises_an_alarm_and_is_rebuilt_while_the_member_runs() {
     written.extend(write(&cluster, 1, 5).await);
     let statistics = client.get_statistics(v1::GetStatisticsRequest::default()).await.unwrap();
     assert_eq!(statistics.into_inner().by_submitter[0].count, 75);
-    let recovered = async {
-        loop {
-            if let Ok(found) = find(&client, &written[74].digest).await {
-                break found;
-            }
-        }
-    };
-    assert_eq!(tokio::time::timeout(Duration::from_mins(1), recovered).await.unwrap(), Some(74));
+    assert_eq!(once_recovered(&client, &written[74].digest).await, Some(74));
 
     assert_found(&cluster, &written).await;
     assert_eq!(
@@ -128,5 +134,31 @@ async fn an_index_that_is_ahead_of_the_ledger_is_kept() {
     written.extend(write(&cluster, 1, 10).await);
     assert_found(&cluster, &written).await;
     assert!(!cluster.data_dir(1).join("lookup.aside").exists());
+    cluster.stop().await;
+}
+
+/// sled skips a damaged part of its log without an error, and keeps the watermarks after it.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lost_row_never_makes_a_record_absent() {
+    let (mut cluster, written) = ledger(ServiceLimits::default()).await;
+
+    for (tree, first_leaf, name) in
+        [("digests-00000000", 8_u64, &written[9].digest), ("requests-00000000", 0, &written[9].submission)]
+    {
+        let lose_rows = |db: &sled::Db| {
+            let rows = db.open_tree(tree).unwrap();
+            for row in [0, 1] {
+                rows.remove([&[row][..], &first_leaf.to_be_bytes()].concat()).unwrap().unwrap();
+            }
+        };
+        restart_with(&mut cluster, lose_rows).await;
+        wait_built(&cluster).await;
+
+        let client = cluster.client(1, 1).await;
+        assert_eq!(reason(find(&client, name).await), "MEMBER_NOT_CAUGHT_UP");
+        assert_eq!(once_recovered(&client, name).await, Some(9));
+        assert!(index_alarms(&cluster)[0].ends_with("it has lost a row"));
+        wait_built(&cluster).await;
+    }
     cluster.stop().await;
 }

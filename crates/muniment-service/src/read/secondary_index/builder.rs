@@ -1,4 +1,4 @@
-//! Builds summaries, and blocks whose terms are missing or damaged. It has a thread of its own, so that new
+//! Builds summaries, sieves, and blocks whose terms are missing or damaged. It has a thread of its own, so that new
 //! leaves never wait for it.
 
 use std::cmp::Reverse;
@@ -10,6 +10,7 @@ use muniment_store::ledger::View;
 use super::contents::Contents;
 use super::indexer::{POLL_INTERVAL, RETRY_INTERVAL};
 use super::postings::Times;
+use super::sieves::Sieve;
 use super::span::Span;
 use super::summary::{Family, RowKeys, merge};
 use super::tail::{DIGEST_KEY_BYTES, REQUEST_KEY_BYTES};
@@ -43,7 +44,23 @@ impl Builder<'_> {
         for span in spans.into_iter().take_while(|_| self.is_running()) {
             all_succeeded &= self.build(span).is_some() && self.contents.spans.database.flush().is_ok();
         }
+
+        self.renew_sieves(stored_size);
         all_succeeded
+    }
+
+    /// A span that cannot be read yet gets its sieve in a later round.
+    fn renew_sieves(&self, stored_size: u64) {
+        let Contents { spans, sieves, terms, .. } = self.contents;
+        let Ok(files) = self.node.view().map(|view| view.files.clone()) else { return };
+        let size = stored_size.min(terms.block().first);
+
+        sieves.drop_outdated(spans.layout, size);
+        for span in sieves.missing(spans.layout, size) {
+            if let Some(sieve) = Sieve::of(span, |key| self.row_keys(&files, span, Family::Digests, key)) {
+                sieves.insert(span, sieve);
+            }
+        }
     }
 
     fn build(&self, span: Span) -> Option<()> {

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use muniment_core::TreeSize;
 
 use super::database::DatabaseError;
+use super::sieves::Sieves;
 use super::span::Span;
 use super::spans::Spans;
 use super::tail::Tail;
@@ -13,6 +14,7 @@ use super::watermark::Watermark;
 
 pub(super) struct Contents {
     pub(super) spans: Spans,
+    pub(super) sieves: Sieves,
     /// The digests and submissions that are not yet in the database.
     pub(super) tail: Tail,
     pub(super) terms: NewestTerms,
@@ -26,6 +28,7 @@ impl Contents {
         Self {
             terms: NewestTerms::at(spans.layout.block_of(ledger.0)),
             spans,
+            sieves: Sieves::default(),
             tail: Tail::default(),
             size: watermark.0.into(),
             stored_size: watermark.0.into(),

@@ -5,7 +5,7 @@
 
 use std::fs::File;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -16,10 +16,11 @@ use thiserror::Error;
 
 use super::watchdog::Watchdog;
 
-/// Bytes that the database may keep in memory.
+/// The size of sled's cache. It evicts late, and so keeps several times as much.
 const CACHE_BYTES: u64 = 16 * 1024 * 1024;
 /// Opening reads all that was written since the last time. Even a slow disk reads this many bytes a second.
 const OPENED_PER_SECOND: u64 = 4 * 1024 * 1024;
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
 
 /// Runs within each read of the index's database. Tests stall or panic in it.
 pub(crate) type ReadHook = Box<dyn Fn() + Send + Sync>;
@@ -43,22 +44,23 @@ pub(super) struct Observers {
 
 pub(super) struct Database {
     db: Db,
-    file: PathBuf,
+    file: File,
     observers: Arc<Observers>,
-    /// Held for each write, so that sled has one writer at a time.
+    /// Held for each write, so that the indexer and the builder take turns.
     writing: Mutex<()>,
     failure: OnceLock<String>,
 }
 
 impl Database {
     pub(super) fn open(dir: &Path, observers: &Arc<Observers>) -> Result<Self, DatabaseError> {
-        let file = dir.join("db");
-        let bytes = file.metadata().map_or(0, |found| found.len());
+        let bytes = bytes_in(dir) + bytes_in(&dir.join("blobs"));
         let _running =
             observers.watchdog.start_with_allowance(Duration::from_secs(bytes / OPENED_PER_SECOND));
 
         let config = sled::Config::new().path(dir).cache_capacity(CACHE_BYTES).flush_every_ms(None);
         let db = caught(|| config.open()).map_err(DatabaseError::Failed)?;
+        let file = caught(|| Ok(File::open(dir.join("db"))?)).map_err(DatabaseError::Failed)?;
+
         Ok(Self {
             db,
             file,
@@ -93,7 +95,10 @@ impl Database {
             if let Some(hook) = self.observers.read_hook.get() {
                 hook();
             }
-            read(&self.db).or_else(|_| read(&self.db))
+            read(&self.db).or_else(|_| {
+                std::thread::sleep(RETRY_PAUSE);
+                read(&self.db)
+            })
         })
     }
 
@@ -107,10 +112,10 @@ impl Database {
     }
 
     /// Flushes sled and syncs its file. sled's own flush does not reach the device, so a power cut would lose
-    /// everything.
+    /// everything. Pages over 128 KiB have their own files, which are not synced: a lost one causes a rebuild.
     pub(super) fn flush(&self) -> Result<(), DatabaseError> {
         self.write(|db| db.flush())?;
-        self.run(|| Ok(File::open(&self.file)?.sync_data()?))
+        self.run(|| Ok(self.file.sync_data()?))
     }
 
     fn run<T>(&self, operation: impl FnOnce() -> sled::Result<T>) -> Result<T, DatabaseError> {
@@ -121,6 +126,11 @@ impl Database {
         let _running = self.observers.watchdog.start();
         caught(operation).map_err(|why| self.fail(&why))
     }
+}
+
+fn bytes_in(dir: &Path) -> u64 {
+    let files = dir.read_dir().into_iter().flatten();
+    files.filter_map(|file| Some(file.ok()?.metadata().ok()?.len())).sum()
 }
 
 /// sled is known to panic on its own files. Nothing that it touched is used after that.

@@ -1,12 +1,13 @@
 //! Finds a leaf by its record's digest or by its submission.
 
-use muniment_core::LeafIndex;
 use muniment_core::admission::KeptAdmission;
+use muniment_core::{LeafIndex, RequestId};
 use muniment_raft::LedgerView;
 use muniment_store::ledger::{AdmissionOfLeaf, View};
 
 use super::contents::Contents;
 use super::rows::{RowKey, digest_key, request_key};
+use super::summary::Family;
 use super::tail::Tail;
 use super::{IndexKey, unavailable};
 use crate::refused::{ApiResult, Refused};
@@ -30,7 +31,7 @@ pub(super) fn find(contents: &Contents, key: IndexKey, view: &LedgerView) -> Api
                 leaves_of(contents, &view.files, &request_key(submitter, &request_id), Tail::requests)?;
             let Some(first) = leaves.into_iter().find(is_in_view) else { return Ok(None) };
             let Some(found) = view.files.admission(first)? else { return Ok(None) };
-            leaf_of(&found, first, position)
+            leaf_of(&found, first, request_id, position)
         }
     }
 }
@@ -48,6 +49,10 @@ fn leaves_of<N: RowKey>(
     let mut waiting = spans.layout.cover(contents.stored_size());
 
     while let Some(span) = waiting.pop() {
+        if N::FAMILY == Family::Digests && contents.sieves.rule_out(span, name.short()) {
+            continue;
+        }
+
         if span.is_block() {
             let found = spans.rows(span).leaves_of(name);
             leaves.extend(found.map_err(|error| unavailable(&format!("cannot be read: {error}")))?);
@@ -63,7 +68,12 @@ fn leaves_of<N: RowKey>(
 }
 
 /// The leaf of the record at `position` in the submission whose first leaf is `first`.
-fn leaf_of(found: &AdmissionOfLeaf, first: LeafIndex, position: u32) -> ApiResult<Option<LeafIndex>> {
+fn leaf_of(
+    found: &AdmissionOfLeaf,
+    first: LeafIndex,
+    request_id: RequestId,
+    position: u32,
+) -> ApiResult<Option<LeafIndex>> {
     let KeptAdmission::Admission { admission, absent, .. } = &found.kept else {
         return Err(Refused::internal("a statement of the ledger has no submission"));
     };
@@ -71,6 +81,10 @@ fn leaf_of(found: &AdmissionOfLeaf, first: LeafIndex, position: u32) -> ApiResul
     for submission in &admission.submissions {
         let end = start + submission.count;
         if (start..end).contains(&found.position) {
+            if submission.request_id != request_id {
+                return Err(unavailable("names a leaf of another submission"));
+            }
+
             let wanted = start.saturating_add(position);
             let is_absent = |position: u32| absent.binary_search_by_key(&position, |(at, _)| *at).is_ok();
             if wanted >= end || wanted < found.position || is_absent(wanted) {

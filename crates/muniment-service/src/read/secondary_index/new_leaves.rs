@@ -58,7 +58,9 @@ impl NewLeaves<'_> {
             let stored = self.contents.store_tail(&Watermark { size, root, counts: self.counts.clone() });
             stored.map_err(|error| unavailable(&format!("cannot be written: {error}")))?;
         }
-        Ok(has_more_terms? || size < view.size)
+
+        // A record that cannot be read must not slow down the other rows.
+        Ok(size < view.size || has_more_terms?)
     }
 
     /// Indexes leaves as the apply worker left them, their terms too.

@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use muniment_core::tree::TreeAt;
-use muniment_core::{LeafIndex, Tree};
+use muniment_core::{LeafIndex, Tree, TreeSize};
 use muniment_raft::LedgerView;
 
 use super::Shared;
@@ -72,7 +72,10 @@ fn try_open(dir: &Path, shared: &Shared, view: &LedgerView) -> Result<(Contents,
     claim(&database, shared)?;
 
     let watermark = Watermark::newest(&database, view.size)?;
-    let spans = Spans::new(database, shared.layout);
+    let size = watermark.as_ref().map_or(TreeSize(0), |watermark| watermark.size);
+    let complete_from = complete_from(&database, size)?;
+
+    let spans = Spans::new(database, shared.layout, complete_from);
     if let Some(watermark) = &watermark {
         check_against_ledger(&spans, watermark, view)?;
     }
@@ -83,7 +86,7 @@ fn try_open(dir: &Path, shared: &Shared, view: &LedgerView) -> Result<(Contents,
         tracing::info!(spans = unbuilt, "indexing in the background; searches are slower meanwhile");
     }
 
-    let (size, counts) = watermark.map(|watermark| (watermark.size, watermark.counts)).unwrap_or_default();
+    let counts = watermark.map(|watermark| watermark.counts).unwrap_or_default();
     Ok((Contents::new(spans, size, view.size), counts))
 }
 
@@ -104,6 +107,17 @@ fn claim(database: &Database, shared: &Shared) -> Result<(), DatabaseError> {
             database.flush()
         }
     }
+}
+
+/// The leaf from which blocks have their empty rows too. It is the watermark that the first opening found.
+fn complete_from(database: &Database, watermark: TreeSize) -> Result<u64, DatabaseError> {
+    let stored = database.read(|db| db.get("complete-from"))?;
+    if let Some(leaf) = stored.and_then(|bytes| bytes.first_chunk().copied()) {
+        return Ok(u64::from_be_bytes(leaf));
+    }
+
+    database.write(|db| db.insert("complete-from", &watermark.0.to_be_bytes()))?;
+    Ok(watermark.0)
 }
 
 /// sled may open an empty or outdated database without an error.

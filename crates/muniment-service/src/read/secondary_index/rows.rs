@@ -75,10 +75,13 @@ pub(super) struct Rows<'a> {
     pub(super) database: &'a Database,
     pub(super) layout: Layout,
     pub(super) block: Span,
+    /// Releases up to 0.4.0 stored no empty rows. A block has too many digests for any of theirs to be empty.
+    pub(super) may_lack_requests: bool,
 }
 
 impl Rows<'_> {
-    /// Inserts all rows. Empty ones replace whatever an earlier attempt left.
+    /// Inserts all rows, empty ones too. sled skips damaged parts of its log silently, so a row that is missing
+    /// must mean damage.
     pub(super) fn insert(&self, rows: &NewRows) -> Result<(), DatabaseError> {
         self.insert_buckets(&rows.digests)?;
         self.insert_buckets(&rows.requests)
@@ -116,9 +119,11 @@ impl Rows<'_> {
         key: u32,
         select: impl Fn(N, LeafIndex) -> Option<T>,
     ) -> Result<Vec<T>, DatabaseError> {
-        // Releases up to 0.4.0 stored no empty rows.
         let row = self.key(self.layout.row_of(key));
-        let value = self.database.get(&tree_of(N::FAMILY, self.block), &row)?.unwrap_or_default();
+        let Some(value) = self.database.get(&tree_of(N::FAMILY, self.block), &row)? else {
+            let was_empty = N::FAMILY == Family::Requests && self.may_lack_requests;
+            return if was_empty { Ok(Vec::new()) } else { Err(self.database.fail("it has lost a row")) };
+        };
 
         let malformed = || self.database.fail("one of its blocks cannot be read");
         let mut selected = Vec::new();
@@ -164,7 +169,12 @@ mod tests {
     }
 
     fn rows_at(database: &Database, leaf: u64) -> Rows<'_> {
-        Rows { database, layout: Layout::STANDARD, block: Layout::STANDARD.block_of(leaf) }
+        Rows {
+            database,
+            layout: Layout::STANDARD,
+            block: Layout::STANDARD.block_of(leaf),
+            may_lack_requests: true,
+        }
     }
 
     #[test]

@@ -29,6 +29,8 @@ const UNLISTED_ROW: u16 = 257;
 pub(super) struct Spans {
     pub(super) database: Database,
     pub(super) layout: Layout,
+    /// The blocks before this leaf may have been written by release 0.4.0 or earlier.
+    complete_from: u64,
     /// The heads that were read since the start.
     heads: Mutex<HashMap<Span, Head>>,
     unbuilt: Mutex<BTreeSet<Span>>,
@@ -79,13 +81,18 @@ impl Head {
 
 /// Where a method returns `None`, the cause is on record: as an unbuilt span, in the database or in the files.
 impl Spans {
-    pub(super) fn new(database: Database, layout: Layout) -> Self {
-        Self { database, layout, heads: Mutex::default(), unbuilt: Mutex::default() }
+    pub(super) fn new(database: Database, layout: Layout, complete_from: u64) -> Self {
+        Self { database, layout, complete_from, heads: Mutex::default(), unbuilt: Mutex::default() }
     }
 
     /// A block's rows of digests and submissions.
     pub(super) const fn rows(&self, block: Span) -> Rows<'_> {
-        Rows { database: &self.database, layout: self.layout, block }
+        Rows {
+            database: &self.database,
+            layout: self.layout,
+            block,
+            may_lack_requests: block.first < self.complete_from,
+        }
     }
 
     /// Lower levels first.
@@ -127,12 +134,13 @@ impl Spans {
 
     /// The leaves of a block that have a key.
     pub(super) fn runs_of(&self, files: &View, head: &Head, key: u32) -> Option<Vec<Range<u64>>> {
+        // Read these first: a repair moves them to the other row.
+        let unlisted =
+            if key == CONFIDENTIAL { self.unlisted_confidential(files, head)? } else { Vec::new() };
+
         let row = head.term_key(self.layout.row_of(key).into());
         let mut runs = self.read(head, &row, |row| runs_in(row, key, head.span.first))?;
-
-        if key == CONFIDENTIAL {
-            runs.extend(self.unlisted_confidential(files, head)?.into_iter().map(|leaf| leaf..leaf + 1));
-        }
+        runs.extend(unlisted.into_iter().map(|leaf| leaf..leaf + 1));
         Some(runs)
     }
 
@@ -225,7 +233,7 @@ impl Spans {
         self.write(head, &head.summary_key(family, row.last), row.encode())
     }
 
-    /// Writes a span's head. From then on, readers use its rows. They are durable with the next flush.
+    /// Writes a span's head. From then on, readers use its rows. The caller flushes them.
     pub(super) fn finish(&self, head: &Head) -> Option<()> {
         self.write(head, &head.key(), head.times.encode())?;
         self.unbuilt.lock().remove(&head.span);
