@@ -682,3 +682,34 @@ class Start(Case):
         self.assertIn("another bridge", self.refusal(second))
         first.kill()
         second.start()
+
+
+class SlowKeyCheck(Case):
+    """A ledger without a quorum stands for one that takes long to read."""
+
+    def test_only_rows_with_withheld_ids_wait_for_the_right_key(self):
+        self.ledger = Ledger.temporary(self.addCleanup)
+        self.first_leaf = 0
+        bridge = self.bridge()
+        withheld = row(id="withheld:imitated")
+        self.import_rows(bridge, [withheld])
+
+        # A new machine has neither the key nor the state.
+        key = self.ledger.home / "ledger/hefei/import.key"
+        earlier_key = key.rename(bridge.home / "earlier.key")
+        shutil.rmtree(self.ledger.home / "ledger/state/hefei-reporter")
+        self.ledger.lose_quorum()
+        bridge.start()
+        wait_until("the bridge makes its own key", key.exists)
+        self.ledger.start_all()
+
+        bridge.deliver("api", lines([row()]))
+        self.assertIn("not yet confirmed", bridge.post("api", lines([withheld])).text)
+        wait_until("the check fails", lambda: "does not match" in bridge.log())
+        self.assert_refused(bridge, bridge.post("api", lines([withheld])), "ledger")
+        bridge.deliver("api", lines([row()]))
+
+        bridge.stop()
+        earlier_key.replace(key)
+        bridge.start().deliver("api", lines([withheld]))
+        self.assertEqual(len(self.written()), 3)

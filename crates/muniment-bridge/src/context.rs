@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt as _;
+use futures::future::try_join;
 use muniment_client::Client;
 use muniment_core::BureauNumber;
 use muniment_import::{ImportKey, Observer, Progress};
@@ -126,9 +127,9 @@ impl Running {
         ));
         let waiting = Arc::clone(&intake);
         let writing = async move {
-            let key = Box::pin(context.open_key(is_shared)).await?;
-            waiting.key.send_replace(Some(key.clone()));
-            Box::pin(Writer::new(context.client, key, pending).run(left, queue)).await;
+            let key = Box::pin(waiting.key.open(&context, is_shared)).await?;
+            let writer = Box::pin(Writer::new(context.client.clone(), key, pending).run(left, queue));
+            try_join(writer.map(Ok), Box::pin(waiting.key.check_when_needed(&context))).await?;
             Ok(())
         };
         tasks.spawn(writing.instrument(span(self.name.as_ref())));
@@ -144,10 +145,14 @@ impl Running {
 }
 
 impl Context {
+    /// The import key, if it can be opened without the ledger.
+    pub(crate) fn unchecked_key(&self) -> Option<ImportKey> {
+        muniment_import::open_unchecked_key(self.client.state_dir()?, &self.import_key, &Log).ok()
+    }
+
     /// Opens the import key. It waits for the ledger, which shows whether the bureau's earlier imports used
-    /// this key. With `is_shared`, the bridge may serve other bureaus too, so a wrong key is logged and tried
-    /// again, and does not stop the bridge.
-    async fn open_key(&self, is_shared: bool) -> anyhow::Result<ImportKey> {
+    /// this key. With `keeps_trying`, a wrong key is logged and tried again, and does not stop the bridge.
+    pub(crate) async fn open_key(&self, keeps_trying: bool) -> anyhow::Result<ImportKey> {
         loop {
             match muniment_import::open_key(
                 &self.client,
@@ -161,8 +166,8 @@ impl Context {
                 Err(error) if error.is::<muniment_client::Error>() => {
                     tokio::time::sleep(RETRY_INTERVAL).await
                 }
-                Err(error) if is_shared => {
-                    tracing::error!("the intake takes no rows of this context: {error}");
+                Err(error) if keeps_trying => {
+                    tracing::error!("the intake takes no rows that need the import key: {error}");
                     tokio::time::sleep(KEY_RETRY_INTERVAL).await;
                 }
                 opened => return opened,

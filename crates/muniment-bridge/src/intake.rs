@@ -12,13 +12,14 @@ use muniment_core::v1::{Record, Side, record};
 use muniment_import::{ImportKey, Reading};
 use muniment_intake::{Import, IntakeError, RowFault, Rows};
 use serde_json::json;
-use tokio::sync::{Semaphore, mpsc, oneshot, watch};
+use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::task::block_in_place;
 use tokio::time::timeout;
 
 use crate::body::{self, Body, Unpacked, WAITING_BYTES_MAX};
 use crate::envelope::{self, Envelope};
 use crate::grants::Grants;
+use crate::intake_key::IntakeKey;
 use crate::listener::{Handler, REQUEST_TIMEOUT, Request, Response, respond, text};
 use crate::metrics::{Metrics, RowCounts};
 use crate::refusal::Refusal;
@@ -40,8 +41,7 @@ pub(crate) struct Intake {
     grants: Grants,
     metrics: Arc<Metrics>,
     rejects: Arc<Rejects>,
-    /// Set once the ledger has confirmed that the key is the bureau's.
-    pub(crate) key: watch::Sender<Option<ImportKey>>,
+    pub(crate) key: IntakeKey,
     writer: mpsc::UnboundedSender<Work>,
     body_bytes: Arc<Semaphore>,
     mapped_rows: Semaphore,
@@ -131,7 +131,7 @@ impl Intake {
             grants,
             metrics,
             rejects,
-            key: watch::Sender::new(None),
+            key: IntakeKey::default(),
             writer,
             body_bytes,
             mapped_rows,
@@ -196,8 +196,7 @@ impl Intake {
         let import = block_in_place(|| with_tag_keys(&self.client, source, import))
             .map_err(|what| Refusal::new("tag_keys", what))?;
         let stopping = || Refusal::new("ledger", "the bridge is stopping");
-        let key = self.key.subscribe().wait_for(Option::is_some).await.ok().and_then(|key| key.clone());
-        let key = &key.ok_or_else(stopping)?;
+        let key = &self.key.opened().await.ok_or_else(stopping)?;
         if source.mapping.needs_grants() && import.grants.is_empty() {
             let what = "the mapping cites by `granted_to`, but this bureau has no authorisation to cite, and \
                         every row would be flagged: record the authorisations first";
@@ -252,6 +251,7 @@ impl Intake {
                         delivery.reject_row(rows.raw(), error);
                         continue;
                     }
+                    self.key.admit(&row)?;
                     chunk.foreign =
                         chunk.foreign.or_else(|| self.grants.foreign(reporting_provider(&row.record)?));
                     let allowances = std::mem::take(&mut row.allowances);

@@ -18,6 +18,7 @@ mod envelope;
 mod expiry;
 mod grants;
 mod intake;
+mod intake_key;
 mod listener;
 mod lookup;
 mod metrics;

@@ -25,7 +25,7 @@ pub(crate) type Name = [u8; 16];
 
 /// A bureau's secret for recognising imported rows. Its holder can confirm guesses about records whose
 /// content is withheld, so protect it like the certificate's key.
-#[derive(Clone)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct ImportKey(pub(crate) [u8; 32]);
 
 impl ImportKey {

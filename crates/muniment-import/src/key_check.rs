@@ -54,7 +54,10 @@ pub async fn open_key(
 }
 
 /// As [`open_key`] without searching the ledger, for rows that any key recognises. The key is not accepted.
-pub(crate) fn open_unchecked_key(
+///
+/// # Errors
+/// [`Unusable`] if the state directory shows that the key is lost, or if a file cannot be written.
+pub fn open_unchecked_key(
     dir: &Path,
     key_file: &Path,
     observer: &dyn Observer,

@@ -44,7 +44,7 @@ use thiserror::Error;
 pub use self::event::{Event, Identity, Reading};
 pub use self::grants::{GRANT_KINDS, GrantList, query_grants, read_grants, read_rules};
 pub use self::key::ImportKey;
-pub use self::key_check::{check_licence_key, open_key};
+pub use self::key_check::{check_licence_key, open_key, open_unchecked_key};
 pub use self::lock::ImportLock;
 pub use self::lookup::{Exchange, find_reports};
 pub use self::problems::check_rejects;
