@@ -16,6 +16,7 @@ use muniment_core::v1::Stream;
 use muniment_core::{BureauNumber, TreeSize};
 use muniment_intake::Row;
 use muniment_io::state_dir;
+use muniment_proto::bounds::{SMALL_IMPORT_ROWS_MAX, small_import_position};
 use muniment_proto::v1::RecordFilter;
 
 use crate::cache::{Cache, mark};
@@ -24,7 +25,7 @@ use crate::key::{ImportKey, Name};
 use crate::key_check::{is_accepted, open_key};
 use crate::lookup::{Exchange, find_reports};
 use crate::tip::Tip;
-use crate::wanted::{ROWS_MAX, Wanted};
+use crate::wanted::Wanted;
 use crate::{Job, Observer, Progress, Unusable};
 
 pub(crate) const CACHE: &str = "import.cache";
@@ -110,7 +111,7 @@ impl History {
         let Some(lookups) = &mut self.lookups else { return Ok(()) };
         lookups.rows_read += 1;
 
-        let is_small = lookups.rows_read <= ROWS_MAX && lookups.rounds < ROUNDS_MAX;
+        let is_small = lookups.rows_read <= SMALL_IMPORT_ROWS_MAX && lookups.rounds < ROUNDS_MAX;
         let wanted = if is_small { Wanted::of_row(row) } else { None };
         Box::pin(self.cover(wanted)).await
     }
@@ -148,7 +149,7 @@ impl History {
     /// Lookups do not show where a stream ends. So each tree size has its own range of positions: an earlier
     /// import that wrote anything began at a smaller size, and used lower ones.
     pub(crate) fn next_lookup_position(&mut self) -> Option<Stream> {
-        let first = self.size().0 * ROWS_MAX;
+        let first = small_import_position(self.size().0);
         let lookups = self.lookups.as_mut()?;
 
         let id = self.cache.key.lookup_stream(lookups.stream, self.is_key_accepted);

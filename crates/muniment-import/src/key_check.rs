@@ -57,11 +57,7 @@ pub async fn open_key(
 ///
 /// # Errors
 /// [`Unusable`] if the state directory shows that the key is lost, or if a file cannot be written.
-pub fn open_unchecked_key(
-    dir: &Path,
-    key_file: &Path,
-    observer: &dyn Observer,
-) -> anyhow::Result<ImportKey> {
+pub fn open_unchecked_key(dir: &Path, key_file: &Path, observer: &dyn Observer) -> anyhow::Result<ImportKey> {
     refuse_lost_key(dir, key_file)?;
     read_or_create(key_file, observer)
 }

@@ -5,14 +5,13 @@ use std::path::Path;
 use muniment_core::RulesVersion;
 use muniment_core::v1::Record;
 use muniment_intake::{IntakeError, Row, Rows, event};
+use muniment_proto::bounds::SMALL_IMPORT_ROWS_MAX;
 
 use crate::Job;
 use crate::input_file::InputFile;
 use crate::key::ImportKey;
 use crate::lookup::Exchange;
 
-/// The most rows that one import looks up. Stream positions are multiples of it, so it must never decrease.
-pub(crate) const ROWS_MAX: u64 = 4_096;
 /// Larger files are not read ahead, because they probably have too many rows.
 const BYTES_MAX: u64 = 4 << 20;
 
@@ -44,7 +43,7 @@ impl Wanted {
             for row in rows.growing(!job.complete) {
                 count += 1;
                 match row {
-                    Ok(mut row) if count <= ROWS_MAX => wanted.add_row(&mut row)?,
+                    Ok(mut row) if count <= SMALL_IMPORT_ROWS_MAX => wanted.add_row(&mut row)?,
                     Ok(_) | Err(IntakeError::Row(_)) => return None,
                     Err(IntakeError::File(_)) => break,
                 }

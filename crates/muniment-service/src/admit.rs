@@ -9,6 +9,7 @@ use muniment_core::limits::REQUEST_ID_WINDOW_MS;
 use muniment_core::record::NewRecord;
 use muniment_core::{BureauNumber, Kind, Reason, RequestId, RulesVersion, UnixMillis, record, v1 as records};
 use muniment_ledger::Rejection;
+use muniment_proto::bounds::small_import_position;
 use muniment_proto::error_report::ErrorReport;
 use muniment_proto::field_error::{FieldError, RequestError};
 use muniment_proto::metadata;
@@ -70,12 +71,30 @@ pub(crate) fn decode_into(
     }
     let kind = record::kind(record);
     kind.into_iter().try_for_each(|kind| check_role(caller, kind, record))?;
+    check_import_position(service, record)?;
     if let Some(objection) = record.body.as_ref().and_then(|body| service.node.member().ok()?.objection(body))
     {
         let name = kind.map_or("body", |kind| kind.row().name);
         return Err(FieldError::new(Reason::UnsafeMembershipChange, format!("record.{name}"), objection));
     }
     Ok(())
+}
+
+/// Refuses the positions that later imports will take, so that a leaked certificate cannot use them up.
+fn check_import_position(service: &Service, record: &records::Record) -> Result<(), FieldError> {
+    let is_reserved = |stream: &records::Stream| {
+        let size = || service.node.view().map_or(0, |view| view.size.0);
+        let is_of_small_import =
+            stream.sequence >= small_import_position(0) && record::is_import_stream(&stream.id);
+        is_of_small_import && stream.sequence >= small_import_position(size() + 1)
+    };
+    if !record.stream.as_ref().is_some_and(is_reserved) {
+        return Ok(());
+    }
+
+    // An honest import can have read the tree's size from a member that is ahead.
+    let detail = "is reserved for an import into a larger tree than this member has; use another member";
+    Err(FieldError::new(Reason::MemberNotCaughtUp, "record.stream.sequence", detail))
 }
 
 /// Refuses a record that is not for the caller's role.

@@ -55,7 +55,8 @@ pub(crate) fn may_submit(role: Role, kind: Kind) -> bool {
 }
 
 /// Whether a role may write to a stream. Positions that it takes make others' records count as duplicates,
-/// even decisions. Only the importer is safe from that, because it reads where its streams end.
+/// even decisions. Only the importer is safe from that, because it reads where its streams end, or takes
+/// reserved positions.
 pub(crate) fn may_use_stream(role: Role, id: &str) -> bool {
     matches!(role, Role::Admin | Role::Client) || role == Role::Reporter && is_import_stream(id)
 }

@@ -149,3 +149,26 @@ async fn a_change_of_leader_only_pauses_a_stream() {
     assert_eq!(cluster.node(member).read_index().await.expect("a majority").size.0, 20);
     cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn nobody_can_take_the_positions_of_later_imports() {
+    use muniment_proto::bounds::small_import_position;
+
+    let cluster = Cluster::start().await;
+    let client = cluster.client(1, 1).await;
+    let write = async |id, sequence| {
+        cluster.node(1).read_index().await.unwrap();
+        let record = in_stream(&cluster.ledger_id(), 1, id, sequence);
+        client.clone().submit(crate::synthetic::submit(&record)).await
+    };
+
+    let stream = "import-abcdefghijklmnop";
+    for reserved in [small_import_position(1), 1 << 60] {
+        assert_eq!(crate::synthetic::reason(write(stream, reserved).await), "MEMBER_NOT_CAUGHT_UP");
+    }
+
+    write(stream, small_import_position(1) - 1).await.unwrap();
+    write(stream, small_import_position(1)).await.unwrap();
+    write("gateway", 1 << 60).await.unwrap();
+    cluster.stop().await;
+}
