@@ -35,6 +35,9 @@ pub(crate) struct ShowArguments {
     /// Licence, as SCHEME:VALUE.
     #[arg(value_name = "LICENCE", value_parser = Spellings::of_identifier)]
     licence: Spellings,
+    /// Scan all licence records, to find other issuers' licences with the same number as your bureau's.
+    #[arg(long)]
+    all_issuers: bool,
     #[command(flatten)]
     period: Period,
     /// Output format.
@@ -58,7 +61,9 @@ pub(crate) async fn run(client: &Client, command: LicenceCommand) -> anyhow::Res
     let spellings = arguments.licence.searched(true);
     let bureaus = Bureaus::read(client, stale::freshness()).await?;
 
-    let records = match Box::pin(search::indexed(client, &spellings)).await? {
+    let indexed =
+        if arguments.all_issuers { None } else { Box::pin(search::indexed(client, &spellings)).await? };
+    let records = match indexed {
         Some(found) if found.is_empty() => {
             return Err(Missing(format!("no readable record about licence {:?}", spellings[0])).into());
         }

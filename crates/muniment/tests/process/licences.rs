@@ -34,20 +34,30 @@ fn a_licence_is_shown_whole_to_its_issuer_to_a_relying_bureau_and_to_a_superviso
         record["supervisor"] = 3.into();
         submit(&bureaus, "hefei", record)
     };
+    let digest = "AgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgI=";
+    let terms = json!({
+        "licence": "licence:a", "issuer": "org:hefei/trade", "type": "trade", "valid": {"from_ms": 1000},
+        "digest": digest, "holder_tag": digest,
+    });
+    let issue = submit(&bureaus, "hefei", json!({"licence_issued": terms}));
     let own = open("hefei", "licence:a", "org:hefei/trade", "bureau:hefei");
     let foreign = open("bozhou", "licence:a", "org:hefei/trade", "bureau:bozhou");
     let hidden = confidential("licence:a");
     let only_hidden = confidential("licence:b");
     let issued_here = open("bozhou", "licence:c", "bureau:hefei", "bureau:bozhou");
     let issued_elsewhere = open("bozhou", "licence:c", "bureau:bozhou", "bureau:hefei");
+    let by_prefix = open("wuhu", "licence:d", "bureau:wuhu", "org:hefei/tax");
+    let decoy = open("bozhou", "licence:d", "bureau:hefei", "bureau:bozhou");
 
     for (code, arguments, expected, is_indexed) in [
-        ("hefei", "licence:a", vec![&own, &foreign, &hidden], true),
-        ("wuhu", "licence:a", vec![&own, &foreign, &hidden], true),
-        ("wuhu", "licence:a --accepted --since 2020-01", vec![&own, &foreign, &hidden], true),
+        ("hefei", "licence:a", vec![&issue, &own, &foreign, &hidden], true),
+        ("wuhu", "licence:a", vec![&issue, &own, &foreign, &hidden], true),
+        ("wuhu", "licence:a --accepted --since 2020-01", vec![&issue, &own, &foreign, &hidden], true),
         ("wuhu", "licence:a --accepted --until 2020-01", vec![], true),
         ("wuhu", "licence:b", vec![&only_hidden], true),
         ("bozhou", "licence:a", vec![&foreign], false),
+        ("hefei", "licence:a --all-issuers", vec![&issue, &own, &foreign, &hidden], false),
+        ("hefei", "licence:d", vec![&by_prefix, &decoy], false),
         ("hefei", "licence:b", vec![&only_hidden], false),
         ("hefei", "licence:c", vec![&issued_here, &issued_elsewhere], false),
     ] {

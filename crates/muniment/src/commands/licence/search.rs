@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use futures::TryStreamExt as _;
 use muniment_client::{Client, LedgerRecord, ListOptions};
-use muniment_core::LeafIndex;
 use muniment_core::question::VALUES_MAX;
 use muniment_core::v1::Question;
+use muniment_core::{Kind, LeafIndex};
 use muniment_findings::{Parties, Proof, Source as _, is_not_permitted};
+use muniment_io::console;
 use muniment_proto::v1::RecordFilter;
 
 use super::{KINDS, issuer_and_licence};
@@ -77,8 +78,16 @@ async fn as_issuer(client: &Client, question: &Question) -> anyhow::Result<Optio
         found.extend(ask(client, Question { consumers: names.to_vec(), ..question.clone() }).await?);
     }
 
-    let is_issuer = !found.is_empty() && issuers(&found).all(|issuer| names.contains(issuer));
-    Ok(is_issuer.then_some(found))
+    // Anybody can report a use that names this bureau as the issuer, so only an issue counts.
+    let has_issue = found.values().any(|record| record.stub.kind == Kind::LicenceIssued.number());
+    if !has_issue || !issuers(&found).all(|issuer| names.contains(issuer)) {
+        return Ok(None);
+    }
+
+    console::note(
+        "your bureau issued this licence; if another issuer has the same number, add --all-issuers",
+    )?;
+    Ok(Some(found))
 }
 
 fn issuers(found: &Found) -> impl Iterator<Item = &String> {
