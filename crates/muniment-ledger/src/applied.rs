@@ -12,8 +12,6 @@ use muniment_core::{
 };
 use thiserror::Error;
 
-use crate::record_terms::RecordTerms;
-
 /// A batch's position in the Raft log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EntryPosition {
@@ -54,8 +52,8 @@ pub struct Leaf {
     pub record_digest: Hash,
     /// Keys of its index terms, flags included, strictly ascending.
     pub term_keys: Vec<Hash>,
-    /// What the term index keeps of it.
-    pub terms: RecordTerms,
+    /// The end of its claimed time; 0 if it has none.
+    pub occurred_until_ms: u64,
     /// The request ID of its submission, if it is that submission's first leaf.
     pub first_of: Option<RequestId>,
     /// The index of its admission in [`Applied::admissions`].

@@ -24,7 +24,6 @@ use muniment_core::{Blind, Hash, HashInputs, Kind, LedgerId, Reason, RequestId, 
 
 use self::sides::find_sides;
 use crate::applied::{RecordBytes, Rejection};
-use crate::record_terms::RecordTerms;
 use crate::state::exchanges::SideReport;
 use crate::state::stream::short_digest;
 
@@ -105,7 +104,6 @@ pub(crate) struct CheckedRecord {
     pub(crate) kind: Kind,
     /// The keys of its index terms, without flags, strictly ascending.
     pub(crate) term_keys: Vec<Hash>,
-    pub(crate) terms: RecordTerms,
     pub(crate) side: Option<SideReport>,
 }
 
@@ -310,14 +308,12 @@ fn check_record(
         record: v1::Record::default(),
         kind: Kind::AccessExecuted,
         term_keys: Vec::new(),
-        terms: RecordTerms::default(),
         side: None,
     });
     record::decode_into(&mut checked.record, bytes, Some(&context.ledger_id))?;
     checked.kind = record::kind(&checked.record).ok_or_else(fault)?;
     let terms = terms_of(&checked.record, checked.kind);
     checked.term_keys = memo.keys(&terms, Verdict::NONE);
-    checked.terms = RecordTerms::of(&checked.record, &terms);
     Ok(checked)
 }
 

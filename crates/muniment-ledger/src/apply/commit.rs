@@ -10,7 +10,6 @@ use muniment_core::{
 use super::BatchRun;
 use crate::applied::{Leaf, RecordBytes};
 use crate::judge::Effects;
-use crate::record_terms::RecordTerms;
 use crate::verify::{CheckedRecord, VerifiedRecord};
 
 /// A stub's content until [`BatchRun::hash_contents`] has run.
@@ -54,7 +53,7 @@ impl BatchRun<'_> {
             record: record.bytes.clone(),
             record_digest: record.record_digest,
             term_keys,
-            terms: checked.terms.clone(),
+            occurred_until_ms: checked.record.occurred_at.map_or(0, |time| time.end().0),
             first_of: None,
             admission: self.next_admission(),
             position,
@@ -87,7 +86,7 @@ impl BatchRun<'_> {
             record: RecordBytes(bytes.to_vec().into()),
             record_digest,
             term_keys,
-            terms: RecordTerms::default(),
+            occurred_until_ms: 0,
             first_of: None,
             admission: self.next_admission(),
             position: 0,

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use muniment_core::{Hash, LeafIndex, RequestId, Stub, TreeSize};
-use muniment_ledger::{Leaf, RecordTerms};
+use muniment_ledger::Leaf;
 use parking_lot::Mutex;
 
 /// The most leaves that wait for the index. Each takes about 200 bytes.
@@ -18,8 +18,10 @@ pub struct RecentLeaf {
     pub stub: Stub,
     /// Its record's digest.
     pub record_digest: Hash,
-    /// What the term index keeps of its record.
-    pub terms: RecordTerms,
+    /// The keys of its index terms and flags.
+    pub term_keys: Vec<Hash>,
+    /// The end of its claimed time; 0 if it has none.
+    pub occurred_until_ms: u64,
     /// The request ID of its submission, if it is that submission's first leaf.
     pub first_of: Option<RequestId>,
 }
@@ -38,10 +40,11 @@ struct Queue {
 impl RecentLeaves {
     /// Adds the leaves of an entry, after which the tree has `size`. The oldest make room for them.
     pub(crate) fn push(&self, leaves: Vec<Leaf>, size: TreeSize) {
-        let recent = |Leaf { stub, record_digest, terms, first_of, .. }| RecentLeaf {
+        let recent = |Leaf { stub, record_digest, term_keys, occurred_until_ms, first_of, .. }| RecentLeaf {
             stub,
             record_digest,
-            terms,
+            term_keys,
+            occurred_until_ms,
             first_of,
         };
         self.0.lock().extend(leaves.into_iter().map(recent), size.0);
@@ -98,7 +101,8 @@ mod tests {
                 content: Hash([0; 32]),
             },
             record_digest: Hash([0; 32]),
-            terms: RecordTerms::default(),
+            term_keys: Vec::new(),
+            occurred_until_ms: 0,
             first_of: None,
         };
         recent.0.lock().extend(leaves.clone().map(leaf), leaves.end.into());

@@ -8,7 +8,7 @@ use muniment_raft::LedgerView;
 use parking_lot::Mutex;
 
 use super::leaf_reader::LeafReader;
-use super::secondary_index::{SecondaryIndex, TermFilter};
+use super::secondary_index::{SecondaryIndex, Wanted};
 use crate::refused::ApiResult;
 
 /// The cache is emptied at this many licences.
@@ -37,8 +37,8 @@ impl LicenceIssues {
         let of_issuer = v1::Question { kinds, providers: vec![issuer.clone()], ..Default::default() };
         let by_number = v1::Question { licences: vec![licence.clone()], ..of_issuer.clone() };
         // A confidential issue has no index term for its licence.
-        let found = match find(index, view, &TermFilter::of(&by_number), used)? {
-            None => find(index, view, &TermFilter::of(&of_issuer).confidential(true), used)?,
+        let found = match find(index, view, Wanted::of(&by_number), used)? {
+            None => find(index, view, Wanted { question: &of_issuer, confidential_only: true }, used)?,
             found => found,
         };
         let Some(issued) = found else { return Ok(false) };
@@ -51,16 +51,16 @@ impl LicenceIssues {
     }
 }
 
-/// The issue of a licence among the candidates of a filter.
+/// The issue of a licence among the candidates of a search.
 fn find(
     index: &SecondaryIndex,
     view: &LedgerView,
-    filter: &TermFilter,
+    wanted: Wanted<'_>,
     used: &v1::LicenceUsed,
 ) -> ApiResult<Option<LeafIndex>> {
     let (reader, mut range) = (LeafReader::of_node(view, index), LeafIndex(0)..view.size.next_leaf());
     while range.start < range.end {
-        let mut candidates = index.candidates(&view.files, filter.clone(), range.clone());
+        let mut candidates = index.candidates(&view.files, wanted, range.clone());
         for leaf in candidates.by_ref() {
             let stub = reader.stub(leaf)?;
             if stub.kind != Kind::LicenceIssued.number() {

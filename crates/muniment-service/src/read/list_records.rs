@@ -15,7 +15,7 @@ use tracing::instrument;
 use crate::read::blocking;
 use crate::read::leaf_reader::LeafReader;
 use crate::read::proofs::page_proof;
-use crate::read::secondary_index::{SecondaryIndex, TermFilter};
+use crate::read::secondary_index::{SecondaryIndex, Wanted};
 use crate::refused::ApiResult;
 use crate::request_validator::Call;
 use crate::rights::Reader;
@@ -107,14 +107,12 @@ impl Scan {
         let reader = LeafReader { view, index: &self.index, caller: self.caller, decode: self.decode };
         let from = reader.first_accepted(leaves.clone(), self.filter.accepted_at.start)?;
         let question = self.question();
-        let terms = TermFilter::of(&question).confidential(self.filter.confidential_only);
+        let wanted = Wanted { question: &question, confidential_only: self.filter.confidential_only };
 
-        let mut candidates = self.index.candidates(&view.files, terms, from..leaves.end);
+        let mut candidates = self.index.candidates(&view.files, wanted, from..leaves.end);
         let mut records = Vec::new();
         let mut bytes = 0;
-        while records.len() < limits.records
-            && let Some(leaf) = candidates.next()
-        {
+        for leaf in candidates.by_ref() {
             let stub = reader.stub(leaf)?;
             if stub.accepted_at >= self.filter.accepted_at.end {
                 // Times never decrease: nothing later is in the range.
@@ -128,7 +126,11 @@ impl Scan {
                 if bytes > limits.bytes && !records.is_empty() {
                     return Ok(Scanned { records, next: leaf });
                 }
+
                 records.push(stored);
+                if records.len() >= limits.records {
+                    return Ok(Scanned { records, next: TreeSize::after(leaf).next_leaf() });
+                }
             }
         }
 

@@ -12,7 +12,7 @@ use tokio::sync::OwnedSemaphorePermit;
 
 use super::leaf_reader::LeafReader;
 use super::list_records::ScanLimits;
-use super::secondary_index::{SecondaryIndex, TermFilter};
+use super::secondary_index::{SecondaryIndex, Wanted};
 use crate::refused::ApiResult;
 
 /// The matches from the start of a range, until the page is full or has taken enough work. It blocks.
@@ -29,18 +29,19 @@ pub(crate) fn search(
     let end =
         if to_ms == 0 { range.end } else { reader.first_accepted(start..range.end, UnixMillis(to_ms))? };
 
-    let mut candidates = index.candidates(&view.files, TermFilter::of(question), start..end);
+    let mut candidates = index.candidates(&view.files, Wanted::of(question), start..end);
     let mut leaves = Vec::new();
     let mut bytes = 0;
     for leaf in candidates.by_ref() {
-        if leaves.len() >= limits.records || bytes >= limits.bytes {
-            return Ok(Matches { leaves, until: leaf });
-        }
-
         let stub = reader.stub(leaf)?;
         if question.admits(&stub) {
             let (_, content, record) = reader.decoded(leaf, &stub)?;
             if question.matches(&stub, record.as_ref()) {
+                // A page that ended at a mere candidate would show the caller what the index knows of it.
+                if leaves.len() >= limits.records || bytes >= limits.bytes {
+                    return Ok(Matches { leaves, until: leaf });
+                }
+
                 leaves.push(leaf);
                 bytes += content.len();
             }

@@ -13,6 +13,7 @@ mod counts;
 mod database;
 mod filter;
 mod indexer;
+mod keys;
 mod lookup;
 mod new_leaves;
 mod open;
@@ -46,7 +47,7 @@ use self::candidates::Candidates;
 use self::contents::Contents;
 pub(crate) use self::counts::{Counts, DAY_MS};
 use self::database::{Observers, ReadHook};
-pub(crate) use self::filter::TermFilter;
+pub(crate) use self::filter::Wanted;
 use self::indexer::Indexer;
 use self::span::Layout;
 use super::blocking;
@@ -207,14 +208,14 @@ impl SecondaryIndex {
         Ok(found)
     }
 
-    /// The leaves of a range that may pass a filter.
+    /// The leaves of a range that may be wanted.
     pub(crate) fn candidates<'a>(
         &self,
         files: &'a View,
-        filter: TermFilter,
+        wanted: Wanted<'a>,
         leaves: Range<LeafIndex>,
     ) -> Candidates<'a> {
-        Candidates::new(self.shared.contents().ok(), files, filter, leaves.start.0..leaves.end.0)
+        Candidates::new(self.shared.contents().ok(), files, wanted, leaves.start.0..leaves.end.0)
     }
 
     /// At which leaves licences were issued.

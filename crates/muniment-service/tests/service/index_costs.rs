@@ -114,7 +114,6 @@ async fn summaries_that_are_missing_or_damaged_hide_nothing_and_are_built_again(
     let (mut cluster, written) = ledger(256 + 16 + 2).await;
     assert!(rows_of_single_reads(&cluster, &written[100]).await < 20);
 
-    // The index of a released node has no summaries.
     for damage in ["never written", "lost", "changed"] {
         let change = |db: &sled::Db| {
             let summaries = db.open_tree("summaries").unwrap();
@@ -139,9 +138,8 @@ async fn summaries_that_are_missing_or_damaged_hide_nothing_and_are_built_again(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn confidential_leaves_are_listed_from_new_blocks_and_from_those_of_released_nodes() {
-    let mut cluster =
-        Cluster::with(ServiceLimits { index_block_leaves: 2, ..ServiceLimits::default() }).await;
+async fn confidential_leaves_are_listed_from_the_index() {
+    let cluster = Cluster::with(ServiceLimits { index_block_leaves: 2, ..ServiceLimits::default() }).await;
     let mut records: Vec<_> = (0..99).map(|_| access(&cluster.ledger_id(), 1)).collect();
     // They are below a summary, in a single block, and in the newest block.
     let confidential = [5, 96, 98];
@@ -151,38 +149,15 @@ async fn confidential_leaves_are_listed_from_new_blocks_and_from_those_of_releas
     }
     cluster.client(1, 1).await.submit_batch(batch(&records)).await.unwrap();
 
-    let assert_listed = async |cluster: &Cluster| {
-        wait_built(cluster).await;
-        let filter = Some(v1::RecordFilter { confidential_only: true, ..Default::default() });
-        let list = async {
-            let request = v1::ListRecordsRequest { filter, ..Default::default() };
-            let page = cluster.client(1, 1).await.list_records(request).await.unwrap().into_inner();
-            let leaves: Vec<_> = page.records.iter().map(|record| record.leaf_index).collect();
-            assert_eq!(leaves, confidential.map(|leaf| leaf as u64));
-        };
-        let rows = rows_read(cluster, Box::pin(list)).await;
-        assert!((1..20).contains(&rows), "{rows}");
+    wait_built(&cluster).await;
+    let filter = Some(v1::RecordFilter { confidential_only: true, ..Default::default() });
+    let list = async {
+        let request = v1::ListRecordsRequest { filter, ..Default::default() };
+        let page = cluster.client(1, 1).await.list_records(request).await.unwrap().into_inner();
+        let leaves: Vec<_> = page.records.iter().map(|record| record.leaf_index).collect();
+        assert_eq!(leaves, confidential.map(|leaf| leaf as u64));
     };
-    assert_listed(&cluster).await;
-
-    let view = cluster.node(1).view().unwrap();
-    let last_hashes = [4_u64, 96].map(|first| (first, view.files.node(0, first + 1).unwrap()));
-    drop(view);
-    let as_released = |db: &sled::Db| {
-        db.drop_tree("summaries").unwrap();
-        let terms = db.open_tree("terms-00000000").unwrap();
-        for (first, last_hash) in last_hashes {
-            let key = |row: u16| [&row.to_be_bytes()[..], &first.to_be_bytes()].concat();
-            terms.remove(key(257)).unwrap().unwrap();
-
-            let row = terms.get(key(0)).unwrap().unwrap();
-            assert_eq!(row[..5], [0, 0, 0, 1, 1], "the key of confidential leaves, with one of them");
-            let others = &row[6..row.len() - 4];
-            let checksum = crc32c::crc32c_append(2, &[&last_hash.0[..], &[0, 0], others].concat());
-            terms.insert(key(0), [others, &checksum.to_be_bytes()].concat()).unwrap();
-        }
-    };
-    restart_with(&mut cluster, as_released).await;
-    assert_listed(&cluster).await;
+    let rows = rows_read(&cluster, Box::pin(list)).await;
+    assert!((1..20).contains(&rows), "{rows}");
     cluster.stop().await;
 }

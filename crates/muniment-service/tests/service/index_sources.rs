@@ -88,10 +88,18 @@ async fn the_index_takes_applied_leaves_and_equals_a_rebuild_from_the_files() {
     cluster.wait_running().await;
     let size = fill(&cluster, 100..200).await;
     let applied = stored(&mut cluster).await;
-    let term_rows = applied.keys().filter(|(tree, _)| tree.starts_with(b"terms-")).count();
-    assert_eq!(term_rows as u64, size / BLOCK_LEAVES * 6);
+    let term_rows = applied.keys().filter(|(tree, _)| tree.starts_with(b"postings-")).count();
+    assert_eq!(term_rows as u64, size / BLOCK_LEAVES * 5);
 
-    std::fs::remove_dir_all(cluster.data_dir(1).join("lookup")).unwrap();
+    // Only the secret of the keys stays.
+    let dir = cluster.data_dir(1).join("lookup");
+    let emptied = tempfile::tempdir().unwrap();
+    let db = sled::open(emptied.path()).unwrap();
+    db.insert("secret", &applied[&(db.name(), "secret".into())]).unwrap();
+    db.flush().unwrap();
+    std::fs::remove_dir_all(&dir).unwrap();
+    crate::lookups::copy(emptied.path(), &dir);
+
     cluster.start_member(1).await;
     cluster.wait_running().await;
     wait_indexed(&cluster, size).await;

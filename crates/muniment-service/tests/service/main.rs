@@ -9,6 +9,7 @@ mod connections;
 mod frames;
 mod index_costs;
 mod index_faults;
+mod index_released;
 mod index_sources;
 mod indexed;
 mod limits_and_probes;

@@ -132,8 +132,8 @@ async fn the_index_agrees_with_a_scan_also_after_rows_are_changed_lost_or_never_
     for damage in ["emptied", "lost", "never written"] {
         cluster.stop_member(1).await;
         let db = sled::open(cluster.data_dir(1).join("lookup")).unwrap();
-        let terms = db.open_tree("terms-00000000").unwrap();
-        assert_eq!(terms.len(), 6 * 6, "before they are {damage}");
+        let terms = db.open_tree("postings-00000000").unwrap();
+        assert_eq!(terms.len(), 6 * 5, "before they are {damage}");
         for (key, value) in
             terms.iter().map(Result::unwrap).filter(|(_, value)| value.len() > 4 && value.len() != 20)
         {
@@ -143,7 +143,7 @@ async fn the_index_agrees_with_a_scan_also_after_rows_are_changed_lost_or_never_
             };
         }
         if damage == "never written" {
-            db.drop_tree("terms-00000000").unwrap();
+            db.drop_tree("postings-00000000").unwrap();
         }
         db.flush().unwrap();
         drop((terms, db));

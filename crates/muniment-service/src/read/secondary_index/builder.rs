@@ -70,7 +70,7 @@ impl Builder<'_> {
             return self.summarise(&files, span);
         }
 
-        let block = read_block(&files, span).inspect_err(|refused| {
+        let block = read_block(&self.contents.spans.keys, &files, span).inspect_err(|refused| {
             let reason = refused.reason();
             tracing::error!(block = span.first, %reason, "the secondary index cannot read a leaf");
         });
@@ -107,7 +107,7 @@ impl Builder<'_> {
         let keys = match family {
             Family::Digests => spans.rows(span).keys_beside::<[u8; DIGEST_KEY_BYTES]>(key).ok()?,
             Family::Requests => spans.rows(span).keys_beside::<[u8; REQUEST_KEY_BYTES]>(key).ok()?,
-            Family::Terms => spans.keys_beside(files, &head, key)?,
+            Family::Terms => spans.keys_beside(&head, key)?,
         };
         Some(RowKeys { keys, last: spans.layout.last_in_row(key) })
     }

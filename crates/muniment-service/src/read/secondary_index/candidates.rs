@@ -3,19 +3,22 @@
 use std::collections::VecDeque;
 use std::ops::Range;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use muniment_core::LeafIndex;
 use muniment_proto::bounds::SCAN_LEAVES_MAX;
 use muniment_store::ledger::View;
 
 use super::contents::Contents;
-use super::filter::TermFilter;
+use super::filter::{TermFilter, Wanted};
+use super::keys::released_key;
 use super::span::Span;
 use super::spans::Spans;
 use super::summary::Family;
 
-/// Visiting one span counts as examining this many leaves.
-const SPAN_WORK: u64 = 32;
+/// A page ends once it has read the index for this long. Counting spans instead would make the page's end show
+/// which of them have a term in withheld records.
+const VISITING_MAX: Duration = Duration::from_secs(1);
 /// Examining this many leaves costs less than asking the index. Watches mostly ask for so few.
 const FEW_LEAVES: u64 = 8;
 
@@ -25,13 +28,16 @@ const FEW_LEAVES: u64 = 8;
 pub(crate) struct Candidates<'a> {
     contents: Option<Arc<Contents>>,
     files: &'a View,
+    wanted: Wanted<'a>,
     filter: TermFilter,
     /// Candidates that were not returned yet. They come before `waiting`.
     found: VecDeque<Range<u64>>,
     /// The spans to visit, each with its part in the range. The first is last. They come before `rest`.
     waiting: Vec<Visit>,
     rest: Range<u64>,
-    work: u64,
+    first: u64,
+    returned: u64,
+    visiting: Duration,
 }
 
 struct Visit {
@@ -50,13 +56,31 @@ impl<'a> Candidates<'a> {
     pub(super) fn new(
         contents: Option<Arc<Contents>>,
         files: &'a View,
-        filter: TermFilter,
+        wanted: Wanted<'a>,
         leaves: Range<u64>,
     ) -> Self {
-        let is_worth_asking = !filter.admits_all() && leaves.end.saturating_sub(leaves.start) > FEW_LEAVES;
-        let contents = contents.filter(|_| is_worth_asking);
+        let contents = contents.filter(|_| leaves.end.saturating_sub(leaves.start) > FEW_LEAVES);
+        let keys = contents.as_ref().map(|contents| contents.spans.keys);
+        let filter =
+            keys.map(|keys| TermFilter::of(wanted, |feature| Some(keys.of(feature)))).unwrap_or_default();
 
-        Self { contents, files, filter, found: VecDeque::new(), waiting: Vec::new(), rest: leaves, work: 0 }
+        Self {
+            contents: contents.filter(|_| !filter.admits_all()),
+            files,
+            wanted,
+            filter,
+            found: VecDeque::new(),
+            waiting: Vec::new(),
+            first: leaves.start,
+            rest: leaves,
+            returned: 0,
+            visiting: Duration::ZERO,
+        }
+    }
+
+    fn has_worked_enough(&self) -> bool {
+        let has_advanced = self.until().0 > self.first;
+        self.returned >= SCAN_LEAVES_MAX || has_advanced && self.visiting >= VISITING_MAX
     }
 
     /// The first leaf that was neither returned nor excluded.
@@ -96,15 +120,21 @@ impl<'a> Candidates<'a> {
         leaves
     }
 
-    fn visit(&mut self, spans: &Spans, Visit { span, leaves, filter }: Visit) {
-        let head = spans.head(self.files, span);
+    fn visit(&mut self, spans: &Spans, Visit { span, leaves, mut filter }: Visit) {
+        let mut head = spans.head(self.files, span);
+        if head.is_none()
+            && let Some(released) = spans.released_head(self.files, span)
+        {
+            head = Some(released);
+            filter = TermFilter::of(self.wanted, released_key);
+        }
+
         if head.is_some_and(|head| !filter.admits(head.times)) {
             return;
         }
-        self.work += SPAN_WORK;
 
         if span.is_block() {
-            let runs = filter.runs(leaves.clone(), |key| spans.runs_of(self.files, &head?, key));
+            let runs = filter.runs(leaves.clone(), |key| spans.runs_of(&head?, key));
             self.found.extend(runs.unwrap_or_else(|| vec![leaves]));
             return;
         }
@@ -132,10 +162,10 @@ impl Iterator for Candidates<'_> {
     type Item = LeafIndex;
 
     fn next(&mut self) -> Option<LeafIndex> {
-        while self.work < SCAN_LEAVES_MAX {
+        while !self.has_worked_enough() {
             if let Some(run) = self.found.front_mut() {
                 if let Some(leaf) = run.next() {
-                    self.work += 1;
+                    self.returned += 1;
                     return Some(LeafIndex(leaf));
                 }
                 self.found.pop_front();
@@ -143,7 +173,11 @@ impl Iterator for Candidates<'_> {
             }
 
             match (self.contents.clone(), self.waiting.pop()) {
-                (Some(contents), Some(visit)) => self.visit(&contents.spans, visit),
+                (Some(contents), Some(visit)) => {
+                    let started = Instant::now();
+                    self.visit(&contents.spans, visit);
+                    self.visiting += started.elapsed();
+                }
                 _ if self.rest.is_empty() => break,
                 (Some(contents), None) => self.enter_rest(&contents),
                 (None, _) => self.accept_rest(),

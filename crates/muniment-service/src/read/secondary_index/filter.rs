@@ -5,11 +5,19 @@ use std::ops::Range;
 use muniment_core::terms::Term;
 use muniment_core::{Flag, Kind, Verdict, v1};
 
-use super::postings::{CONFIDENTIAL, Times, key_of, submitter_key};
+use super::keys::Feature;
+use super::postings::Times;
 use super::span::Children;
 
-#[derive(Clone, Debug)]
-pub(crate) struct TermFilter {
+/// What a search asks the index for.
+#[derive(Clone, Copy)]
+pub(crate) struct Wanted<'a> {
+    pub(crate) question: &'a v1::Question,
+    pub(crate) confidential_only: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct TermFilter {
     /// A matching leaf has at least one key from each list.
     lists: Vec<Vec<u32>>,
     occurred: Option<v1::Period>,
@@ -23,31 +31,41 @@ pub(super) struct Located {
     matching: Children,
 }
 
-impl TermFilter {
-    pub(crate) fn of(question: &v1::Question) -> Self {
-        let of_terms = question.term_lists().into_iter().map(|(_, terms)| terms.iter().map(key_of).collect());
-        let mut lists: Vec<Vec<u32>> = of_terms.collect();
+impl<'a> Wanted<'a> {
+    pub(crate) const fn of(question: &'a v1::Question) -> Self {
+        Self { question, confidential_only: false }
+    }
+
+    /// A matching leaf has at least one feature from each list.
+    fn lists(self) -> Vec<Vec<Feature<'a>>> {
+        let Self { question, confidential_only } = self;
+        let of_terms = question.term_lists().into_iter();
+        let mut lists: Vec<Vec<_>> =
+            of_terms.map(|(_, terms)| terms.into_iter().map(Feature::Term).collect()).collect();
 
         if question.flags_any != 0 {
             // Callers ask for any flag with all 64 bits, of which the rules set only some.
             let flags = Flag::ALL.iter().filter(|flag| Verdict(question.flags_any).has(**flag));
-            lists.push(flags.map(|flag| key_of(&Term::flag(flag.bit()))).collect());
+            lists.push(flags.map(|flag| Feature::Term(Term::flag(flag.bit()))).collect());
         }
 
         let kinds = question.kinds.iter().filter_map(|kind| Kind::from_number(u8::try_from(*kind).ok()?));
-        let kinds: Vec<u32> = kinds.map(|kind| key_of(&Term::kind(kind))).collect();
-        let submitters = question.submitters.iter().copied().map(submitter_key).collect();
-        lists.extend([kinds, submitters].into_iter().filter(|keys| !keys.is_empty()));
-
-        Self { lists, occurred: question.occurred }
+        let of_stub: [Vec<_>; 3] = [
+            confidential_only.then_some(Feature::Confidential).into_iter().collect(),
+            kinds.map(Feature::Kind).collect(),
+            question.submitters.iter().copied().map(Feature::Submitter).collect(),
+        ];
+        lists.extend(of_stub.into_iter().filter(|features| !features.is_empty()));
+        lists
     }
+}
 
-    /// Adds the condition that a leaf is confidential, if `only` is set.
-    pub(crate) fn confidential(mut self, only: bool) -> Self {
-        if only {
-            self.lists.push(vec![CONFIDENTIAL]);
-        }
-        self
+impl TermFilter {
+    /// A list is left out if one of its features has no key.
+    pub(super) fn of(wanted: Wanted<'_>, key_of: impl Fn(Feature<'_>) -> Option<u32>) -> Self {
+        let lists =
+            wanted.lists().into_iter().filter_map(|features| features.into_iter().map(&key_of).collect());
+        Self { lists: lists.collect(), occurred: wanted.question.occurred }
     }
 
     pub(super) const fn admits_all(&self) -> bool {

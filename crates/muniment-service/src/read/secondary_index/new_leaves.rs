@@ -74,7 +74,7 @@ impl NewLeaves<'_> {
             }
         });
 
-        self.contents.terms.add_recent(self.contents.spans.layout, first.0, leaves);
+        self.contents.terms.add_recent(&self.contents.spans, first.0, leaves);
         leaves.iter().for_each(|leaf| self.counts.add(&leaf.stub));
     }
 

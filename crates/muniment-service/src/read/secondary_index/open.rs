@@ -12,6 +12,7 @@ use super::Shared;
 use super::contents::Contents;
 use super::counts::Counts;
 use super::database::{Database, DatabaseError};
+use super::keys::Keys;
 use super::rows::digest_key;
 use super::span::Layout;
 use super::spans::Spans;
@@ -73,9 +74,14 @@ fn try_open(dir: &Path, shared: &Shared, view: &LedgerView) -> Result<(Contents,
 
     let watermark = Watermark::newest(&database, view.size)?;
     let size = watermark.as_ref().map_or(TreeSize(0), |watermark| watermark.size);
-    let complete_from = complete_from(&database, size)?;
+    let complete_from = u64::from_be_bytes(first_value(&database, "complete-from", size.0.to_be_bytes())?);
 
-    let spans = Spans::new(database, shared.layout, complete_from);
+    let mut secret = [0; 16];
+    getrandom::fill(&mut secret)
+        .map_err(|error| database.fail(&format!("cannot generate a secret: {error}")))?;
+    let keys = Keys { suite: view.state.suite(), secret: first_value(&database, "secret", secret)? };
+
+    let spans = Spans::new(database, shared.layout, keys, complete_from);
     if let Some(watermark) = &watermark {
         check_against_ledger(&spans, watermark, view)?;
     }
@@ -109,15 +115,19 @@ fn claim(database: &Database, shared: &Shared) -> Result<(), DatabaseError> {
     }
 }
 
-/// The leaf from which blocks have their empty rows too. It is the watermark that the first opening found.
-fn complete_from(database: &Database, watermark: TreeSize) -> Result<u64, DatabaseError> {
-    let stored = database.read(|db| db.get("complete-from"))?;
-    if let Some(leaf) = stored.and_then(|bytes| bytes.first_chunk().copied()) {
-        return Ok(u64::from_be_bytes(leaf));
+/// Stores a value unless an earlier opening has. Returns the one that is stored.
+fn first_value<const N: usize>(
+    database: &Database,
+    name: &str,
+    value: [u8; N],
+) -> Result<[u8; N], DatabaseError> {
+    let stored = database.read(|db| db.get(name))?;
+    if let Some(earlier) = stored.and_then(|bytes| bytes.first_chunk().copied()) {
+        return Ok(earlier);
     }
 
-    database.write(|db| db.insert("complete-from", &watermark.0.to_be_bytes()))?;
-    Ok(watermark.0)
+    database.write(|db| db.insert(name, &value[..]))?;
+    Ok(value)
 }
 
 /// sled may open an empty or outdated database without an error.

@@ -1,32 +1,15 @@
 //! The term index of one block: for each key, the leaves that have it (`docs/internals/storage.md`).
-//!
-//! Keys are 32-bit checksums of terms. A collision only adds a candidate to check against its record.
 
 use std::ops::Range;
 
 use muniment_core::question::overlaps;
-use muniment_core::terms::Term;
-use muniment_core::{Kind, Stub, v1};
-use muniment_ledger::{RecordTerms, term_checksum};
+use muniment_core::{Stub, v1};
 use prost::encoding::{decode_varint, encode_varint};
 
 use super::span::Layout;
 
 /// A block's keys are spread over this many buckets.
 const BUCKETS: usize = 256;
-/// The field number under which submitters are indexed. No index term has it.
-const SUBMITTER: u8 = 0;
-
-/// The key of all confidential leaves. Their index term differs by supervisor.
-pub(super) const CONFIDENTIAL: u32 = 1;
-
-pub(super) fn submitter_key(bureau: u32) -> u32 {
-    term_checksum(SUBMITTER, &bureau.to_be_bytes())
-}
-
-pub(super) fn key_of(term: &Term<'_>) -> u32 {
-    term_checksum(term.field.number(), term.value())
-}
 
 fn bucket_of(key: u32) -> usize {
     key.to_be_bytes()[0].into()
@@ -88,17 +71,14 @@ impl Block {
     }
 
     /// Adds the next leaf.
-    pub(super) fn add(&mut self, stub: &Stub, kind: Kind, terms: &RecordTerms) {
-        let flags = stub.verdict.bits().map(Term::flag);
-        let of_stub = flags.chain([Term::kind(kind)]).map(|term| key_of(&term));
-        let of_stub = of_stub.chain(stub.confidential.then_some(CONFIDENTIAL));
+    pub(super) fn add(&mut self, stub: &Stub, occurred_until_ms: u64, keys: impl Iterator<Item = u32>) {
         let offset = u16::try_from(self.leaves).expect("a full block is not added to");
-        for key in terms.checksums.iter().copied().chain(of_stub).chain([submitter_key(stub.submitter.0)]) {
+        for key in keys {
             push(&mut self.buckets[bucket_of(key)], key, offset);
         }
 
         let from_ms = stub.occurred_at.0;
-        let until_ms = terms.occurred_until_ms.max(from_ms.saturating_add(1));
+        let until_ms = occurred_until_ms.max(from_ms.saturating_add(1));
         self.times = self.times.with(Times { from_ms, until_ms });
         self.leaves += 1;
     }

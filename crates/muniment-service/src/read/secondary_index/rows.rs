@@ -22,6 +22,7 @@ const GENERATION_BITS: u32 = 24;
 /// A name of a leaf: a digest prefix, or a submitter and request ID.
 pub(super) trait RowKey: AsRef<[u8]> + PartialEq + for<'a> TryFrom<&'a [u8]> {
     const FAMILY: Family;
+    const TREE_PREFIX: &str;
 
     /// The key in summaries. Its first byte spreads names evenly over the buckets.
     fn short(&self) -> u32;
@@ -33,6 +34,7 @@ pub(super) trait RowKey: AsRef<[u8]> + PartialEq + for<'a> TryFrom<&'a [u8]> {
 
 impl RowKey for [u8; DIGEST_KEY_BYTES] {
     const FAMILY: Family = Family::Digests;
+    const TREE_PREFIX: &str = "digests";
 
     fn short(&self) -> u32 {
         u32::from_be_bytes([self[0], self[1], self[2], self[3]])
@@ -41,6 +43,7 @@ impl RowKey for [u8; DIGEST_KEY_BYTES] {
 
 impl RowKey for [u8; REQUEST_KEY_BYTES] {
     const FAMILY: Family = Family::Requests;
+    const TREE_PREFIX: &str = "requests";
 
     /// A request id begins with its time and ends with random bytes (RFC 9562 5.7).
     fn short(&self) -> u32 {
@@ -60,13 +63,8 @@ pub(super) fn request_key(submitter: BureauNumber, id: &RequestId) -> [u8; REQUE
     name
 }
 
-/// The tree that has a block's rows of one family.
-pub(super) fn tree_of(family: Family, block: Span) -> String {
-    let prefix = match family {
-        Family::Digests => "digests",
-        Family::Requests => "requests",
-        Family::Terms => "terms",
-    };
+/// The tree that has one kind of a block's rows.
+pub(super) fn tree_of(prefix: &str, block: Span) -> String {
     format!("{prefix}-{:08x}", block.first >> GENERATION_BITS)
 }
 
@@ -88,7 +86,7 @@ impl Rows<'_> {
     }
 
     fn insert_buckets<N: RowKey>(&self, buckets: &Buckets<N>) -> Result<(), DatabaseError> {
-        let tree = tree_of(N::FAMILY, self.block);
+        let tree = tree_of(N::TREE_PREFIX, self.block);
 
         for (row, names) in (0..=u8::MAX).zip(buckets.rows(self.layout)) {
             let mut value = Vec::new();
@@ -120,7 +118,7 @@ impl Rows<'_> {
         select: impl Fn(N, LeafIndex) -> Option<T>,
     ) -> Result<Vec<T>, DatabaseError> {
         let row = self.key(self.layout.row_of(key));
-        let Some(value) = self.database.get(&tree_of(N::FAMILY, self.block), &row)? else {
+        let Some(value) = self.database.get(&tree_of(N::TREE_PREFIX, self.block), &row)? else {
             let was_empty = N::FAMILY == Family::Requests && self.may_lack_requests;
             return if was_empty { Ok(Vec::new()) } else { Err(self.database.fail("it has lost a row")) };
         };

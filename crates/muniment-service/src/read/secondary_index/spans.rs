@@ -3,19 +3,20 @@
 //! They have no watermark. A span whose rows are missing or damaged is *unbuilt*: readers search what is below
 //! it instead, and it is built again in the background. Its *head* row has its claimed times, and is written last.
 //!
-//! - `terms-G`: the key is a row number (u16) and the block's first leaf (u64).
+//! - `postings-G`: the key is a row number (u16) and the block's first leaf (u64).
+//! - `terms-G`: the same, as releases up to 0.4.0 wrote it. It is read only while the block is unbuilt.
 //! - `summaries`: the head's key is the span's level (u8) and first leaf (u64). The other keys continue with a
 //!   family (u8) and the row's last key (u32).
 
 use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
 
-use muniment_core::{LeafIndex, Stub};
 use muniment_store::ledger::View;
 use parking_lot::Mutex;
 
 use super::database::Database;
-use super::postings::{Block, CONFIDENTIAL, Times, keys_in, runs_in};
+use super::keys::Keys;
+use super::postings::{Block, Times, keys_in, runs_in};
 use super::rows::{Rows, tree_of};
 use super::span::{Children, Layout, Span};
 use super::summary::{Family, Row};
@@ -23,12 +24,11 @@ use super::summary::{Family, Row};
 const SUMMARIES: &str = "summaries";
 /// The number of a block's head row.
 const HEAD_ROW: u16 = 256;
-/// The offsets (u16) of the confidential leaves that a block's other rows do not list as such.
-const UNLISTED_ROW: u16 = 257;
 
 pub(super) struct Spans {
     pub(super) database: Database,
     pub(super) layout: Layout,
+    pub(super) keys: Keys,
     /// The blocks before this leaf may have been written by release 0.4.0 or earlier.
     complete_from: u64,
     /// The heads that were read since the start.
@@ -40,14 +40,17 @@ pub(super) struct Spans {
 #[derive(Clone, Copy)]
 pub(super) struct Head {
     span: Span,
-    /// From the span's last leaf hash. It seeds each checksum, to reject rows of another ledger history.
+    /// From the span's last leaf hash and the secret. It seeds each checksum, to reject rows of another ledger
+    /// history, or with other keys.
     seed: u32,
+    is_released: bool,
     pub(super) times: Times,
 }
 
 impl Head {
     fn tree(&self) -> String {
-        if self.span.is_block() { tree_of(Family::Terms, self.span) } else { SUMMARIES.to_owned() }
+        let prefix = if self.is_released { "terms" } else { "postings" };
+        if self.span.is_block() { tree_of(prefix, self.span) } else { SUMMARIES.to_owned() }
     }
 
     fn key(&self) -> Vec<u8> {
@@ -81,8 +84,8 @@ impl Head {
 
 /// Where a method returns `None`, the cause is on record: as an unbuilt span, in the database or in the files.
 impl Spans {
-    pub(super) fn new(database: Database, layout: Layout, complete_from: u64) -> Self {
-        Self { database, layout, complete_from, heads: Mutex::default(), unbuilt: Mutex::default() }
+    pub(super) fn new(database: Database, layout: Layout, keys: Keys, complete_from: u64) -> Self {
+        Self { database, layout, keys, complete_from, heads: Mutex::default(), unbuilt: Mutex::default() }
     }
 
     /// A block's rows of digests and submissions.
@@ -132,51 +135,28 @@ impl Spans {
         Some(head)
     }
 
-    /// The leaves of a block that have a key.
-    pub(super) fn runs_of(&self, files: &View, head: &Head, key: u32) -> Option<Vec<Range<u64>>> {
-        // Read these first: a repair moves them to the other row.
-        let unlisted =
-            if key == CONFIDENTIAL { self.unlisted_confidential(files, head)? } else { Vec::new() };
+    /// The head of a block's rows from release 0.4.0 or earlier, if it has such rows.
+    pub(super) fn released_head(&self, files: &View, span: Span) -> Option<Head> {
+        if !span.is_block() || span.first >= self.complete_from {
+            return None;
+        }
 
-        let row = head.term_key(self.layout.row_of(key).into());
-        let mut runs = self.read(head, &row, |row| runs_in(row, key, head.span.first))?;
-        runs.extend(unlisted.into_iter().map(|leaf| leaf..leaf + 1));
-        Some(runs)
+        let mut head =
+            Head { span, seed: self.history_seed(files, span)?, is_released: true, times: Times::NONE };
+        head.times = self.read(&head, &head.key(), Times::decode)?;
+        Some(head)
+    }
+
+    /// The leaves of a block that have a key.
+    pub(super) fn runs_of(&self, head: &Head, key: u32) -> Option<Vec<Range<u64>>> {
+        self.read(head, &head.term_key(self.layout.row_of(key).into()), |row| {
+            runs_in(row, key, head.span.first)
+        })
     }
 
     /// The keys of a block's terms that are in the same row as `key`.
-    pub(super) fn keys_beside(&self, files: &View, head: &Head, key: u32) -> Option<Vec<u32>> {
-        let row = self.layout.row_of(key);
-        let mut keys = self.read(head, &head.term_key(row.into()), keys_in)?;
-
-        if row == self.layout.row_of(CONFIDENTIAL) && !self.unlisted_confidential(files, head)?.is_empty() {
-            keys.push(CONFIDENTIAL);
-        }
-        Some(keys)
-    }
-
-    /// Releases up to 0.4.0 indexed no leaf as confidential. Their blocks get this row from the stubs, once.
-    fn unlisted_confidential(&self, files: &View, head: &Head) -> Option<Vec<u64>> {
-        let Span { first, end, .. } = head.span;
-        let leaves_in = |row: &[u8]| -> Vec<u64> {
-            let (offsets, _) = row.as_chunks();
-            offsets.iter().map(|offset| first + u64::from(u16::from_be_bytes(*offset))).collect()
-        };
-
-        let key = head.term_key(UNLISTED_ROW);
-        let stored = self.database.get(&head.tree(), &key).ok()?.unwrap_or_default();
-        if let Some(row) = head.checked(&key, &stored) {
-            return Some(leaves_in(row));
-        }
-
-        let mut row = Vec::new();
-        for (offset, stub) in (0..=u16::MAX).zip(files.stubs(LeafIndex(first)..LeafIndex(end)).ok()?) {
-            if Stub::decode(&stub).ok()?.confidential {
-                row.extend(offset.to_be_bytes());
-            }
-        }
-        self.write(head, &key, row.clone())?;
-        Some(leaves_in(&row))
+    pub(super) fn keys_beside(&self, head: &Head, key: u32) -> Option<Vec<u32>> {
+        self.read(head, &head.term_key(self.layout.row_of(key).into()), keys_in)
     }
 
     /// The row of a summary that has a key.
@@ -200,7 +180,7 @@ impl Spans {
     }
 
     fn or_unbuilt<T>(&self, head: &Head, row: Option<T>) -> Option<T> {
-        if row.is_none() {
+        if row.is_none() && !head.is_released {
             self.mark_unbuilt(head.span);
         }
         row
@@ -213,7 +193,6 @@ impl Spans {
         for (row, content) in (0..).zip(block.rows(self.layout)) {
             self.write(&head, &head.term_key(row), content)?;
         }
-        self.write(&head, &head.term_key(UNLISTED_ROW), Vec::new())?;
         self.finish(&head)
     }
 
@@ -246,7 +225,12 @@ impl Spans {
     }
 
     fn new_head(&self, files: &View, span: Span, times: Times) -> Option<Head> {
+        let seed = crc32c::crc32c_append(self.history_seed(files, span)?, &self.keys.secret);
+        Some(Head { span, seed, is_released: false, times })
+    }
+
+    fn history_seed(&self, files: &View, span: Span) -> Option<u32> {
         let last = files.node(0, span.end - 1).ok()?;
-        Some(Head { span, seed: crc32c::crc32c_append(self.layout.block_leaves(), &last.0), times })
+        Some(crc32c::crc32c_append(self.layout.block_leaves(), &last.0))
     }
 }

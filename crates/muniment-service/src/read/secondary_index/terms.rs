@@ -1,14 +1,14 @@
 //! Collects the terms of leaves into blocks.
 
-use muniment_core::terms::terms_of;
+use muniment_core::terms::{Term, TermMemo, terms_of};
 use muniment_core::{Kind, LeafIndex, Stub, canonical, v1};
-use muniment_ledger::RecordTerms;
 use muniment_raft::RecentLeaf;
 use muniment_store::ledger::View;
 use parking_lot::{RwLock, RwLockReadGuard};
 
+use super::keys::Keys;
 use super::postings::Block;
-use super::span::{Layout, Span};
+use super::span::Span;
 use super::spans::Spans;
 use crate::refused::{ApiResult, Refused};
 
@@ -28,12 +28,12 @@ impl NewestTerms {
     }
 
     /// Adds those of the leaves from `first` on that continue the block. `advance` reads the others.
-    pub(super) fn add_recent(&self, layout: Layout, first: u64, leaves: &[RecentLeaf]) {
+    pub(super) fn add_recent(&self, spans: &Spans, first: u64, leaves: &[RecentLeaf]) {
         let mut block = self.0.write();
-        let end = layout.block_of(block.first).end;
-        for (index, RecentLeaf { stub, terms, .. }) in (first..end).zip(leaves) {
+        let end = spans.layout.block_of(block.first).end;
+        for (index, RecentLeaf { stub, term_keys, occurred_until_ms, .. }) in (first..end).zip(leaves) {
             if let Some(kind) = Kind::from_number(stub.kind).filter(|_| index == block.next()) {
-                block.add(stub, kind, terms);
+                block.add(stub, *occurred_until_ms, spans.keys.of_leaf(stub, kind, term_keys));
             }
         }
     }
@@ -44,7 +44,7 @@ impl NewestTerms {
         let next = self.block().next();
         let until = size.clamp(next, span.end.min(next + STEP_LEAVES));
         if until > next {
-            read_into(&mut self.0.write(), files, until)?;
+            read_into(&mut self.0.write(), &spans.keys, files, until)?;
         }
 
         if until == span.end {
@@ -59,30 +59,34 @@ impl NewestTerms {
 }
 
 /// Reads the terms of a whole block from the evidence files.
-pub(super) fn read_block(files: &View, span: Span) -> ApiResult<Block> {
+pub(super) fn read_block(keys: &Keys, files: &View, span: Span) -> ApiResult<Block> {
     let mut block = Block::at(span.first);
     while block.next() < span.end {
         let until = span.end.min(block.next() + STEP_LEAVES);
-        read_into(&mut block, files, until)?;
+        read_into(&mut block, keys, files, until)?;
     }
     Ok(block)
 }
 
 /// Adds the leaves up to `until` to a block. After an error, the block ends before the leaf that failed.
-fn read_into(block: &mut Block, files: &View, until: u64) -> ApiResult<()> {
+fn read_into(block: &mut Block, keys: &Keys, files: &View, until: u64) -> ApiResult<()> {
     let leaves = LeafIndex(block.next())..LeafIndex(until);
     let (stubs, mut all_decoded) = (files.stubs(leaves.clone())?, true);
     let (mut stubs, mut record) = (stubs.iter(), v1::Record::default());
+    let mut memo = TermMemo::new(keys.suite);
+
     let mut add = |bytes: &[u8]| {
         let stub = Stub::decode(stubs.next()?).ok()?;
         let kind = Kind::from_number(stub.kind)?;
-        let terms = if kind.is_submitted() {
+        let (terms, occurred_at) = if kind.is_submitted() {
             canonical::decode_into(&mut record, bytes).ok()?;
-            RecordTerms::of(&record, &terms_of(&record, kind))
+            (terms_of(&record, kind), record.occurred_at)
         } else {
-            RecordTerms::default()
+            (vec![Term::kind(kind)], None)
         };
-        block.add(&stub, kind, &terms);
+
+        let term_keys = memo.keys(&terms, stub.verdict);
+        block.add(&stub, occurred_at.map_or(0, |time| time.end().0), keys.of_leaf(&stub, kind, &term_keys));
         Some(())
     };
     files.each_record(leaves, |_, bytes| all_decoded = all_decoded && add(bytes).is_some())?;
