@@ -73,7 +73,7 @@ fn read_or_create(key_file: &Path, observer: &dyn Observer) -> anyhow::Result<Im
         if write_new(key_file, &key).map_err(failed)? {
             state_dir::hand_over_key(key_file);
             observer
-                .note(&format!("created the import key {shown}: back it up with the bureau's other keys"))?;
+                .note(&format!("created the import key {shown}: back it up with the bureau's other keys, and keep any earlier import key too"))?;
         }
     }
 

@@ -70,13 +70,22 @@ pub struct RecordFilter {
     pub accepted_at: Range<UnixMillis>,
     /// Whether only confidential records match.
     pub confidential_only: bool,
+    /// Matches if the claimed time starts before this.
+    pub occurred_until: Option<UnixMillis>,
 }
 
 impl Default for RecordFilter {
     /// All leaves.
     fn default() -> Self {
         let accepted_at = UnixMillis(0)..UnixMillis(u64::MAX);
-        Self { submitter: None, kinds: Vec::new(), flags_any: 0, accepted_at, confidential_only: false }
+        Self {
+            submitter: None,
+            kinds: Vec::new(),
+            flags_any: 0,
+            accepted_at,
+            confidential_only: false,
+            occurred_until: None,
+        }
     }
 }
 
@@ -106,6 +115,7 @@ impl TryFrom<Option<v1::RecordFilter>> for RecordFilter {
             flags_any: filter.flags_any,
             accepted_at: UnixMillis(from)..UnixMillis(until),
             confidential_only: filter.confidential_only,
+            occurred_until: (filter.occurred_until_ms != 0).then_some(UnixMillis(filter.occurred_until_ms)),
         })
     }
 }
@@ -181,8 +191,9 @@ fn arguments_digest(request: &v1::ListRecordsRequest) -> [u8; 16] {
     arguments.page_token.clear();
     arguments.stale_ok = None;
     if let Some(filter) = &mut arguments.filter {
-        // A member that does not know the field must accept the token too.
+        // A member that does not know these fields must accept the token too.
         filter.confidential_only = false;
+        filter.occurred_until_ms = 0;
     }
 
     let digest = Suite::Blake3.hash(&[b"muniment/v1/page\0", &arguments.encode_to_vec()]).0;

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muniment_core::v1::Question;
+use muniment_core::v1::{Period, Question};
 use muniment_core::{LeafIndex, TreeSize};
 use muniment_proto::record_filter::{PageToken, RecordFilter, page_size};
 use muniment_proto::{identifiers, v1};
@@ -137,13 +137,14 @@ impl Scan {
         Ok(Scanned { records, next: candidates.until() })
     }
 
-    /// The filter's submitter, kinds and flags.
+    /// The filter's submitter, kinds, flags and claimed time.
     fn question(&self) -> Question {
-        let RecordFilter { submitter, kinds, flags_any, .. } = &self.filter;
+        let RecordFilter { submitter, kinds, flags_any, occurred_until, .. } = &self.filter;
         Question {
             submitters: submitter.iter().map(|submitter| submitter.0).collect(),
             kinds: kinds.iter().map(|kind| kind.number().into()).collect(),
             flags_any: *flags_any,
+            occurred: occurred_until.map(|until| Period { from_ms: 0, to_ms: until.0 }),
             ..Question::default()
         }
     }

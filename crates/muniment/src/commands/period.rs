@@ -66,10 +66,12 @@ impl Period {
             // A record is accepted after its event, unless the submitter's clock is ahead.
             (since.saturating_sub(FUTURE_MARGIN_MS), 0)
         };
-        if accepted_from_ms == 0 && accepted_until_ms == 0 {
+        if accepted_from_ms == 0 && self.until.is_none() {
             return Ok(vec![filter]);
         }
-        let filter = filter.unwrap_or_default();
+
+        let occurred_until_ms = self.until.filter(|_| !self.accepted).map_or(0, |until| until.0);
+        let filter = RecordFilter { occurred_until_ms, ..filter.unwrap_or_default() };
         // A record that was accepted even earlier is dated in the future, and so is flagged.
         let ahead =
             RecordFilter { flags_any: FUTURE_FLAGS, accepted_until_ms: accepted_from_ms, ..filter.clone() };

@@ -471,8 +471,11 @@ type RecordFilter struct {
 	// Matches only confidential records, which a query by licence, holder or subject omits. Members up to release
 	// 0.4.0 ignore it.
 	ConfidentialOnly bool `protobuf:"varint,6,opt,name=confidential_only,json=confidentialOnly,proto3" json:"confidential_only,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Matches records whose claimed time starts before this time, in milliseconds since 1970 UTC. 0 means no bound.
+	// Members up to release 0.4.0 ignore it.
+	OccurredUntilMs uint64 `protobuf:"varint,7,opt,name=occurred_until_ms,json=occurredUntilMs,proto3" json:"occurred_until_ms,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *RecordFilter) Reset() {
@@ -545,6 +548,13 @@ func (x *RecordFilter) GetConfidentialOnly() bool {
 		return x.ConfidentialOnly
 	}
 	return false
+}
+
+func (x *RecordFilter) GetOccurredUntilMs() uint64 {
+	if x != nil {
+		return x.OccurredUntilMs
+	}
+	return 0
 }
 
 // Requests a page of records, ascending by leaf.
@@ -2114,14 +2124,15 @@ const file_muniment_v1_read_proto_rawDesc = "" +
 	"\x11GetRecordResponse\x123\n" +
 	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x121\n" +
 	"\x06record\x18\x02 \x01(\v2\x19.muniment.v1.StoredRecordR\x06record\x121\n" +
-	"\x05proof\x18\x03 \x01(\v2\x1b.muniment.v1.InclusionProofR\x05proof\"\x88\x02\n" +
+	"\x05proof\x18\x03 \x01(\v2\x1b.muniment.v1.InclusionProofR\x05proof\"\xb4\x02\n" +
 	"\fRecordFilter\x12!\n" +
 	"\tsubmitter\x18\x01 \x01(\rH\x00R\tsubmitter\x88\x01\x01\x12'\n" +
 	"\x05kinds\x18\x02 \x03(\x0e2\x11.muniment.v1.KindR\x05kinds\x12\x1b\n" +
 	"\tflags_any\x18\x03 \x01(\x04R\bflagsAny\x12(\n" +
 	"\x10accepted_from_ms\x18\x04 \x01(\x04R\x0eacceptedFromMs\x12*\n" +
 	"\x11accepted_until_ms\x18\x05 \x01(\x04R\x0facceptedUntilMs\x12+\n" +
-	"\x11confidential_only\x18\x06 \x01(\bR\x10confidentialOnlyB\f\n" +
+	"\x11confidential_only\x18\x06 \x01(\bR\x10confidentialOnly\x12*\n" +
+	"\x11occurred_until_ms\x18\a \x01(\x04R\x0foccurredUntilMsB\f\n" +
 	"\n" +
 	"_submitter\"\x88\x02\n" +
 	"\x12ListRecordsRequest\x12\x1b\n" +
