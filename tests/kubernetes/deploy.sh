@@ -33,6 +33,8 @@ for program in muniment munimentd; do
   printf '#!/bin/sh\nexec %q host %q "$@"\n' "$lab" "$programs/$program" >"$work/bin/$program"
   chmod +x "$work/bin/$program"
 done
+# `munimentd bootstrap` only calls kubectl, which enters the lab itself.
+sed --in-place "1a [ \"\$1\" != bootstrap ] || exec '$programs/munimentd' \"\$@\"" "$work/bin/munimentd"
 unset NAMESPACE CALLERS
 export AWS_ACCESS_KEY_ID=bureaus AWS_SECRET_ACCESS_KEY=secret
 cd "$work"
