@@ -64,7 +64,8 @@ class FilledLedger(Ledger):
         size = self.metric("tree_size")
 
         def is_indexed(member: str) -> bool:
-            return min(self.metric("lookup_size", member), self.metric("indexed_leaves", member)) >= size
+            covered = min(self.metric("lookup_size", member), self.metric("indexed_leaves", member))
+            return covered >= size and self.metric("index_unbuilt_spans", member) == 0
 
         wait_until("every leaf is indexed", lambda: all(map(is_indexed, self.members)), HOURS)
 

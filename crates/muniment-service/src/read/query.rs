@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 use std::sync::Arc;
+use std::time::Duration;
 
 use muniment_core::answer::{PAGE_RECORDS_MAX, Statement};
 use muniment_core::checkpoint::Checkpoint;
@@ -27,6 +28,8 @@ use crate::service::Service;
 
 /// Queries that one node works on at a time.
 pub(crate) const QUERIES_MAX: usize = 4;
+/// How long a query waits for the index to reach the newest leaves, before it scans them instead.
+const INDEX_PATIENCE: Duration = Duration::from_millis(20);
 
 #[instrument(name = "record.query", skip_all, fields(bureau = call.caller.bureau.0))]
 pub(crate) async fn query(
@@ -43,6 +46,7 @@ pub(crate) async fn query(
     if from.0 >= size.0 {
         return Err(FieldError::invalid("from_leaf", format!("is not below the tree size {size}")).into());
     }
+    service.index.catch_up(size, call.deadline.within(INDEX_PATIENCE)).await;
     let permit = timeout_at(call.deadline.soft, Arc::clone(&service.queries).acquire_owned()).await;
     let busy = |_| Refused::new(Reason::Overloaded, "this node is busy with other queries");
     // The blocking tasks share the permit, because they keep running if the caller gives up.

@@ -185,15 +185,7 @@ impl SecondaryIndex {
         view: &Arc<LedgerView>,
         deadline: Deadline,
     ) -> ApiResult<Option<LeafIndex>> {
-        // An index that is nearly current is worth waiting for: most lookups find nothing, and would run twice.
-        let is_worth_waiting = || match &*self.shared.state.lock() {
-            State::Opening => true,
-            State::Open(contents) => {
-                (1..=NEARLY_CURRENT).contains(&view.size.0.saturating_sub(contents.size().0))
-            }
-            State::Absent(_) => false,
-        };
-        self.wait_while(is_worth_waiting, deadline).await;
+        self.catch_up(view.size, deadline).await;
 
         let contents = self.shared.contents()?;
         let covered = contents.size();
@@ -206,6 +198,16 @@ impl SecondaryIndex {
             return Err(behind(covered, view.size));
         }
         Ok(found)
+    }
+
+    /// Waits a short time until the index covers `size` leaves, unless it is too far behind for that.
+    pub(crate) async fn catch_up(&self, size: TreeSize, deadline: Deadline) {
+        let is_worth_waiting = || match &*self.shared.state.lock() {
+            State::Opening => true,
+            State::Open(contents) => (1..=NEARLY_CURRENT).contains(&size.0.saturating_sub(contents.size().0)),
+            State::Absent(_) => false,
+        };
+        self.wait_while(is_worth_waiting, deadline).await;
     }
 
     /// The leaves of a range that may be wanted.

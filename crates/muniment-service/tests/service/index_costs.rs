@@ -96,7 +96,7 @@ async fn most_absent_digests_need_no_row_of_the_newest_spans() {
     let (cluster, written) = ledger(3 * 16 + 5).await;
     assert_found(&cluster, &written).await;
 
-    // These digests are spread evenly, so one in 16 passes each of the eight sieves, whatever the records.
+    // Without sieves, each lookup would read a row of all eight spans.
     let client = cluster.client(1, 1).await;
     let lookups = async {
         for byte in 0..=u8::MAX {

@@ -11,27 +11,27 @@ use super::span::{Layout, Span};
 use super::summary::RowKeys;
 
 const LEVEL_MAX: u8 = 1;
-/// So one in 16 absent digests passes.
-const BITS_PER_LEAF: u64 = 16;
+/// So about one in 60 absent digests passes.
+const LEAVES_PER_WORD: u64 = 4;
 
 #[derive(Default)]
 pub(super) struct Sieves(RwLock<HashMap<Span, Sieve>>);
 
-/// Each bit stands for an equal range of keys.
-pub(super) struct Sieve(Vec<u8>);
+/// Each word stands for an equal range of keys, and each key sets two of its bits.
+pub(super) struct Sieve(Vec<u64>);
 
 impl Sieve {
     /// `read` gives the keys in the span's row for a key. If it fails, so does this.
     pub(super) fn of(span: Span, read: impl Fn(u32) -> Option<RowKeys>) -> Option<Self> {
-        let bytes = usize::try_from((span.end - span.first) * BITS_PER_LEAF / 8).ok()?;
-        let mut sieve = Self(vec![0; bytes]);
+        let words = usize::try_from((span.end - span.first).div_ceil(LEAVES_PER_WORD)).ok()?;
+        let mut sieve = Self(vec![0; words]);
         let mut next_row = Some(0);
 
         while let Some(first) = next_row {
             let row = read(first)?;
             for key in row.keys {
-                let (byte, bit) = sieve.place_of(key);
-                sieve.0[byte] |= bit;
+                let (word, bits) = sieve.place_of(key);
+                sieve.0[word] |= bits;
             }
             next_row = row.last.checked_add(1);
         }
@@ -39,14 +39,13 @@ impl Sieve {
     }
 
     fn lacks(&self, key: u32) -> bool {
-        let (byte, bit) = self.place_of(key);
-        self.0[byte] & bit == 0
+        let (word, bits) = self.place_of(key);
+        self.0[word] & bits != bits
     }
 
-    fn place_of(&self, key: u32) -> (usize, u8) {
-        let bits = self.0.len() as u64 * 8;
-        let number = ((u64::from(key) * bits) >> 32) as usize;
-        (number / 8, 1 << (number % 8))
+    fn place_of(&self, key: u32) -> (usize, u64) {
+        let word = ((u64::from(key) * self.0.len() as u64) >> 32) as usize;
+        (word, 1 << (key % 64) | 1 << (key / 64 % 64))
     }
 }
 
