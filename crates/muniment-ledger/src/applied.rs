@@ -12,6 +12,8 @@ use muniment_core::{
 };
 use thiserror::Error;
 
+use crate::packed_terms::PackedTerms;
+
 /// A batch's position in the Raft log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EntryPosition {
@@ -52,6 +54,8 @@ pub struct Leaf {
     pub record_digest: Hash,
     /// Keys of its index terms, flags included, strictly ascending.
     pub term_keys: Vec<Hash>,
+    /// Its record's index terms. Empty if the ledger wrote it.
+    pub terms: PackedTerms,
     /// The end of its claimed time; 0 if it has none.
     pub occurred_until_ms: u64,
     /// The request ID of its submission, if it is that submission's first leaf.

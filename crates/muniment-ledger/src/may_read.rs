@@ -71,15 +71,27 @@ pub trait Leaves {
     fn is_issued_before(&self, used: &v1::LicenceUsed, leaf: LeafIndex) -> Result<bool, Self::Error>;
 }
 
-/// Whether a bureau may ask a question.
+/// The list of a question that confines its matches to the caller's records. A search that stays within it does
+/// not depend on withheld records. Members send these numbers to each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MayAsk {
-    /// It may.
-    Yes,
-    /// It may not.
-    No,
-    /// It may unless a record hidden from it cited one of the question's authorisations before the grant.
-    IfNotCitedEarly,
+pub enum Scope {
+    /// None is needed: the caller oversees the ledger, or asks only about stubs.
+    Ledger = 0,
+    /// The caller is the only submitter.
+    Submitters = 1,
+    /// The caller owns all providers.
+    Providers = 2,
+    /// The caller owns all consumers.
+    Consumers = 3,
+    /// The caller is a party of all authorisations. It may ask only if no record that is withheld from it cited one
+    /// before the grant.
+    Authorisations = 4,
+}
+
+impl Scope {
+    /// Every scope.
+    pub const ALL: [Self; 5] =
+        [Self::Ledger, Self::Submitters, Self::Providers, Self::Consumers, Self::Authorisations];
 }
 
 /// Whether the bureau `caller` may read the body of `record` at `leaf`, according to `state`. Pure.
@@ -164,24 +176,28 @@ pub fn may_read_authorisation(
     is_overseer(bureau) || Reader::of_state(caller, state).is_party_of(authorisation)
 }
 
-/// Whether the bureau `caller` may ask a question: it may read every match, or matching looks only at stubs.
-/// Verifiers rely on that, and reject any other answer with a withheld record.
+/// The scope in which the bureau `caller` may ask a question, if it may: it may read every match, or matching looks
+/// only at stubs. Verifiers rely on that, and reject any other answer with a withheld record.
 #[must_use]
-pub fn may_ask(question: &v1::Question, caller: BureauNumber, state: &Reading<'_>) -> MayAsk {
+pub fn may_ask(question: &v1::Question, caller: BureauNumber, state: &Reading<'_>) -> Option<Scope> {
     fn only<T>(values: &[T], is_own: impl Fn(&T) -> bool) -> bool {
         !values.is_empty() && values.iter().all(is_own)
     }
     let reader = Reader::of_state(caller, state);
-    if !question.needs_records()
-        || state.get::<Bureau>(&caller).is_some_and(is_overseer)
-        || only(&question.submitters, |bureau| *bureau == caller.0)
-        || only(&question.providers, |name| reader.owns(name))
-        || only(&question.consumers, |name| reader.owns(name))
-    {
-        return MayAsk::Yes;
-    }
     let is_party = |index: &u64| reader.is_party_of_leaf(Some(&v1::Leaf { index: *index }));
-    if only(&question.authorisations, is_party) { MayAsk::IfNotCitedEarly } else { MayAsk::No }
+
+    // The submitter comes first, because even an overseer's reporters may read only their own bureau's reports.
+    if only(&question.submitters, |bureau| *bureau == caller.0) {
+        Some(Scope::Submitters)
+    } else if !question.needs_records() || state.get::<Bureau>(&caller).is_some_and(is_overseer) {
+        Some(Scope::Ledger)
+    } else if only(&question.providers, |name| reader.owns(name)) {
+        Some(Scope::Providers)
+    } else if only(&question.consumers, |name| reader.owns(name)) {
+        Some(Scope::Consumers)
+    } else {
+        only(&question.authorisations, is_party).then_some(Scope::Authorisations)
+    }
 }
 
 /// Whether the bureau has the role of an auditor or a supervisor.

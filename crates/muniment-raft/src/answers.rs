@@ -9,7 +9,8 @@ use futures::stream::FuturesUnordered;
 use muniment_core::answer::Statement;
 use muniment_core::members::Member;
 use muniment_core::reader::Reader;
-use muniment_core::{LeafIndex, NodeId, canonical, v1};
+use muniment_core::{Hash, LeafIndex, NodeId, canonical, v1};
+use muniment_ledger::Scope;
 use openraft::AsyncRuntime as _;
 use thiserror::Error;
 
@@ -43,13 +44,14 @@ pub enum Unsigned {
 pub(crate) async fn collect<R: Environment>(
     core: &Core<R>,
     question: &v1::Question,
+    scope: Scope,
     statement: &Statement,
     timeout: Duration,
 ) -> Result<Vec<v1::AnswerSignature>, Unsigned> {
     let members = core.membership.now();
     let list = members.at(statement.size);
     let mut message = Kind::Question.message();
-    message.extend(statement.encode());
+    message.extend(Statement { leaves: scope_marker(scope), ..statement.clone() }.encode());
     put_block(&mut message, &canonical::encode(question));
     let (message, timeout) = (Bytes::from(message), timeout.min(PEER_TIMEOUT));
     let mut replies = FuturesUnordered::new();
@@ -86,6 +88,12 @@ pub(crate) async fn collect<R: Environment>(
         Some(until) => Err(Unsigned::Shorter(until)),
         None => Err(Unsigned::NoQuorum { needed: list.q, why: failures.join(", and ") }),
     }
+}
+
+/// What a request has in place of the hash of its matches, which no receiver reads. A new field would make members
+/// of release 0.4.0 refuse the request.
+const fn scope_marker(scope: Scope) -> Hash {
+    Hash([scope as u8; 32])
 }
 
 /// Sends the query to a member. Returns the statement that the member signed, if its signature is valid.
@@ -147,6 +155,9 @@ async fn own_statement<R: Environment>(
     if !is_own {
         return None;
     }
-    let matches = evaluator.evaluate(question, view, requested.range.clone(), permit).await?;
+
+    let marked = Scope::ALL.into_iter().find(|scope| scope_marker(*scope) == requested.leaves);
+    let scope = marked.unwrap_or(Scope::Ledger);
+    let matches = evaluator.evaluate(question, scope, view, requested.range.clone(), permit).await?;
     Some(requested.with_matches(suite, matches.until, &matches.leaves))
 }

@@ -12,6 +12,7 @@ use muniment_core::roster::Roster;
 use muniment_core::trust::TrustFile;
 use muniment_core::v1::record::Body;
 use muniment_core::{LeafIndex, LogIndex, NodeId, RaftTerm, TreeSize, v1};
+use muniment_ledger::Scope;
 use muniment_store::fsck::Finding;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::{AsyncRuntime, Instant as _, ServerState};
@@ -184,10 +185,11 @@ impl<R: Environment> Handle<R> {
     pub async fn sign_answer(
         &self,
         question: &v1::Question,
+        scope: Scope,
         statement: &Statement,
         timeout: Duration,
     ) -> Result<Vec<v1::AnswerSignature>, Unsigned> {
-        answers::collect(&self.core, question, statement, timeout).await
+        answers::collect(&self.core, question, scope, statement, timeout).await
     }
 
     /// The members over time, with the nodes that are invited now.

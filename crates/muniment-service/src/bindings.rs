@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Hash, Kind, LeafIndex, UnixMillis, v1};
+use muniment_ledger::Scope;
 use muniment_ledger::state::entities::Certificate;
 use muniment_ledger::state::period::Period;
 use muniment_raft::LedgerView;
@@ -79,7 +80,7 @@ impl Bindings {
         let kinds = vec![Kind::CertificateBound.number().into()];
         let question = v1::Question { kinds, ..Default::default() };
         let range = LeafIndex(self.searched_leaves)..view.size.next_leaf();
-        let found = search(&service.index, view, &question, range, PAGE)?;
+        let found = search(&service.index, view, &question, Scope::Ledger, range, PAGE)?;
 
         let reader = LeafReader::of_node(view, &service.index);
         for leaf in found.leaves {

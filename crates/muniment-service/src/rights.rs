@@ -61,6 +61,34 @@ pub(crate) fn may_use_stream(role: Role, id: &str) -> bool {
     matches!(role, Role::Admin | Role::Client) || role == Role::Reporter && is_import_stream(id)
 }
 
+/// Kinds that each role may read either all or none of. The term index keeps them apart, under these numbers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum KindGroup {
+    Reports = 0,
+    Grants = 1,
+    Governance = 2,
+    Anchors = 3,
+    Others = 4,
+}
+
+impl KindGroup {
+    pub(crate) fn of(kind: Kind) -> Self {
+        match kind {
+            _ if kind.row().nature == Nature::Governance => Self::Governance,
+            Kind::Anchor => Self::Anchors,
+            _ if REPORTS.contains(&kind) => Self::Reports,
+            _ if GRANTS.contains(&kind) => Self::Grants,
+            _ => Self::Others,
+        }
+    }
+}
+
+/// The kinds of submitted records that a question can match.
+pub(crate) fn asked_kinds(question: &Question) -> impl Iterator<Item = Kind> {
+    let is_asked = |kind: &Kind| question.kinds.is_empty() || question.kinds.contains(&kind.number().into());
+    Kind::TABLE.iter().map(|row| row.kind).filter(|kind| kind.is_submitted()).filter(is_asked)
+}
+
 /// Who reads.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Reader {
@@ -71,14 +99,16 @@ pub(crate) struct Reader {
 impl Reader {
     /// Whether the role lets it read a record, if its bureau may.
     pub(crate) fn may_read(self, kind: Kind, submitter: BureauNumber) -> bool {
-        kind.row().nature == Nature::Governance
+        let group = KindGroup::of(kind);
+
+        group == KindGroup::Governance
             || match self.role {
                 Role::Admin | Role::Client | Role::Console | Role::Reader => true,
                 Role::Reporter => {
-                    GRANTS.contains(&kind) || REPORTS.contains(&kind) && submitter == self.bureau
+                    group == KindGroup::Grants || group == KindGroup::Reports && submitter == self.bureau
                 }
-                Role::Checker => GRANTS.contains(&kind),
-                Role::Stamper => kind == Kind::Anchor,
+                Role::Checker => group == KindGroup::Grants,
+                Role::Stamper => group == KindGroup::Anchors,
                 Role::Node => false,
             }
     }
@@ -88,9 +118,6 @@ impl Reader {
     pub(crate) fn may_read_matches(self, question: &Question) -> bool {
         let is_own = question.submitters == [self.bureau.0];
         let submitter = if is_own { self.bureau } else { BureauNumber(0) };
-        let is_asked =
-            |kind: &Kind| question.kinds.is_empty() || question.kinds.contains(&kind.number().into());
-        let kinds = Kind::TABLE.iter().map(|row| row.kind).filter(|kind| kind.is_submitted());
-        kinds.filter(is_asked).all(|kind| self.may_read(kind, submitter))
+        asked_kinds(question).all(|kind| self.may_read(kind, submitter))
     }
 }

@@ -201,6 +201,13 @@ impl RunningServer {
         self.index.set_read_hook(Box::new(hook));
     }
 
+    /// For tests: the runs of leaves that searches have taken from the term index.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn index_runs_decoded(&self) -> u64 {
+        self.index.runs_decoded()
+    }
+
     /// Stops accepting calls and ends streams with HALTED, which sends clients to another member. Waits up to
     /// [`ServiceLimits::drain`] for running calls, then closes both ports. The node keeps running.
     pub async fn stop(self) {

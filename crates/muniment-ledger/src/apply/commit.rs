@@ -2,6 +2,7 @@
 
 use muniment_core::digest::{self, Salt};
 use muniment_core::leaf::CHUNK_LEAVES;
+use muniment_core::terms::terms_of;
 use muniment_core::{
     Blind, BureauNumber, Hash, HashInputs, Kind, LeafIndex, Nature, Stub, TreeSize, UnixMillis, Verdict,
     record,
@@ -10,6 +11,7 @@ use muniment_core::{
 use super::BatchRun;
 use crate::applied::{Leaf, RecordBytes};
 use crate::judge::Effects;
+use crate::packed_terms::PackedTerms;
 use crate::verify::{CheckedRecord, VerifiedRecord};
 
 /// A stub's content until [`BatchRun::hash_contents`] has run.
@@ -53,6 +55,7 @@ impl BatchRun<'_> {
             record: record.bytes.clone(),
             record_digest: record.record_digest,
             term_keys,
+            terms: PackedTerms::of(&terms_of(&checked.record, kind)),
             occurred_until_ms: checked.record.occurred_at.map_or(0, |time| time.end().0),
             first_of: None,
             admission: self.next_admission(),
@@ -86,6 +89,7 @@ impl BatchRun<'_> {
             record: RecordBytes(bytes.to_vec().into()),
             record_digest,
             term_keys,
+            terms: PackedTerms::default(),
             occurred_until_ms: 0,
             first_of: None,
             admission: self.next_admission(),

@@ -3,7 +3,7 @@
 use muniment_core::admission::Submission;
 use muniment_core::v1::{self, Period, Record, Time};
 use muniment_core::{BureauNumber, LeafIndex, RulesVersion, Suite, UnixMillis, record};
-use muniment_ledger::{Count, Holding, Ledger, MayAsk, MayRead, Outcome, may_ask, may_read};
+use muniment_ledger::{Count, Holding, Ledger, MayRead, Outcome, may_ask, may_read};
 
 use crate::fixture::*;
 use crate::misuse::{flags_of, issued, used};
@@ -152,7 +152,7 @@ fn an_owner_alone_acts_in_a_name_takes_over_its_objects_and_reads_its_records() 
         let (state, bureau) = (scene.ledger.view(), BureauNumber(bureau));
         let rights = state.read(|state| {
             let reads = |record| may_read(record, LeafIndex(99), bureau, state) == MayRead::Yes;
-            [reads(&misuse), reads(&granted), may_ask(&question, bureau, state) == MayAsk::Yes]
+            [reads(&misuse), reads(&granted), may_ask(&question, bureau, state).is_some()]
         });
         rights.unwrap()
     };

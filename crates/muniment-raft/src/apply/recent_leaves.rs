@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use muniment_core::{Hash, LeafIndex, RequestId, Stub, TreeSize};
-use muniment_ledger::Leaf;
+use muniment_ledger::{Leaf, PackedTerms};
 use parking_lot::Mutex;
 
 /// The most leaves that wait for the index. Each takes about 200 bytes.
@@ -18,8 +18,8 @@ pub struct RecentLeaf {
     pub stub: Stub,
     /// Its record's digest.
     pub record_digest: Hash,
-    /// The keys of its index terms and flags.
-    pub term_keys: Vec<Hash>,
+    /// Its record's index terms.
+    pub terms: PackedTerms,
     /// The end of its claimed time; 0 if it has none.
     pub occurred_until_ms: u64,
     /// The request ID of its submission, if it is that submission's first leaf.
@@ -40,10 +40,10 @@ struct Queue {
 impl RecentLeaves {
     /// Adds the leaves of an entry, after which the tree has `size`. The oldest make room for them.
     pub(crate) fn push(&self, leaves: Vec<Leaf>, size: TreeSize) {
-        let recent = |Leaf { stub, record_digest, term_keys, occurred_until_ms, first_of, .. }| RecentLeaf {
+        let recent = |Leaf { stub, record_digest, terms, occurred_until_ms, first_of, .. }| RecentLeaf {
             stub,
             record_digest,
-            term_keys,
+            terms,
             occurred_until_ms,
             first_of,
         };
@@ -101,7 +101,7 @@ mod tests {
                 content: Hash([0; 32]),
             },
             record_digest: Hash([0; 32]),
-            term_keys: Vec::new(),
+            terms: PackedTerms::default(),
             occurred_until_ms: 0,
             first_of: None,
         };

@@ -7,6 +7,7 @@ use std::sync::{Arc, Weak};
 use futures::future::BoxFuture;
 use muniment_core::keys::SigningKey;
 use muniment_core::{LeafIndex, NodeId, v1};
+use muniment_ledger::Scope;
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
@@ -27,10 +28,11 @@ pub struct Matches {
 /// Evaluates other members' questions on this node's own copy.
 pub trait Evaluator: Send + Sync {
     /// The matches in a range that `view` has; `None` if any leaf that might match cannot be read. `permit`
-    /// is held until the work ends, even if the future is dropped.
+    /// is held until the work ends, even if the future is dropped. `scope` changes the work, but never the matches.
     fn evaluate(
         &self,
         question: v1::Question,
+        scope: Scope,
         view: Arc<LedgerView>,
         range: Range<LeafIndex>,
         permit: OwnedSemaphorePermit,

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 
 use muniment_core::v1::record::Body;
 use muniment_core::{Hash, Kind, LeafIndex, Suite, v1};
+use muniment_ledger::Scope;
 use muniment_raft::LedgerView;
 use parking_lot::Mutex;
 
@@ -37,8 +38,9 @@ impl LicenceIssues {
         let of_issuer = v1::Question { kinds, providers: vec![issuer.clone()], ..Default::default() };
         let by_number = v1::Question { licences: vec![licence.clone()], ..of_issuer.clone() };
         // A confidential issue has no index term for its licence.
-        let found = match find(index, view, Wanted::of(&by_number), used)? {
-            None => find(index, view, Wanted { question: &of_issuer, confidential_only: true }, used)?,
+        let confidential = Wanted { question: &of_issuer, scope: Scope::Providers, confidential_only: true };
+        let found = match find(index, view, Wanted::of(&by_number, Scope::Providers), used)? {
+            None => find(index, view, confidential, used)?,
             found => found,
         };
         let Some(issued) = found else { return Ok(false) };

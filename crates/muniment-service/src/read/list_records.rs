@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use muniment_core::v1::{Period, Question};
 use muniment_core::{LeafIndex, TreeSize};
+use muniment_ledger::Scope;
 use muniment_proto::record_filter::{PageToken, RecordFilter, page_size};
 use muniment_proto::{identifiers, v1};
 use muniment_raft::LedgerView;
@@ -107,7 +108,11 @@ impl Scan {
         let reader = LeafReader { view, index: &self.index, caller: self.caller, decode: self.decode };
         let from = reader.first_accepted(leaves.clone(), self.filter.accepted_at.start)?;
         let question = self.question();
-        let wanted = Wanted { question: &question, confidential_only: self.filter.confidential_only };
+        let wanted = Wanted {
+            question: &question,
+            scope: Scope::Ledger,
+            confidential_only: self.filter.confidential_only,
+        };
 
         let mut candidates = self.index.candidates(&view.files, wanted, from..leaves.end);
         let mut records = Vec::new();

@@ -8,7 +8,7 @@ use muniment_core::answer::{PAGE_RECORDS_MAX, Statement};
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::tree::TreeAt;
 use muniment_core::{LeafIndex, Reason, Tree, TreeSize, v1 as evidence};
-use muniment_ledger::{MayAsk, may_ask};
+use muniment_ledger::{Scope, may_ask};
 use muniment_proto::bounds::RECORDS_BYTES_MAX;
 use muniment_proto::field_error::FieldError;
 use muniment_proto::v1;
@@ -41,7 +41,7 @@ pub(crate) async fn query(
     let (view, size, checkpoint) = pin(service, call, &request).await?;
     let is_open = request.by_days && question.is_by_days();
     let caller = call.caller.reader();
-    let may_ask = if is_open { MayAsk::Yes } else { permitted(&view, &question, caller).await? };
+    let scope = if is_open { Scope::Ledger } else { permitted(&view, &question, caller).await? };
     let from = LeafIndex(request.from_leaf);
     if from.0 >= size.0 {
         return Err(FieldError::invalid("from_leaf", format!("is not below the tree size {size}")).into());
@@ -61,8 +61,8 @@ pub(crate) async fn query(
     let (root, mut matches) = blocking(move || {
         let (_permit, limits) = (task_permit, ScanLimits { records, bytes: RECORDS_BYTES_MAX });
         let root = tree.root(&own_view.files).map_err(prove_error)?;
-        let matches = search(&index, &own_view, &requested, from..size.next_leaf(), limits)?;
-        if may_ask == MayAsk::IfNotCitedEarly {
+        let matches = search(&index, &own_view, &requested, scope, from..size.next_leaf(), limits)?;
+        if scope == Scope::Authorisations {
             // With the leaf at which the page ends, since that may be the next match.
             let reader = LeafReader { view: &own_view, index: &index, caller, decode: false };
             refuse_early_citations(&reader, &requested, from..LeafIndex(matches.until.0 + 1))?;
@@ -75,7 +75,7 @@ pub(crate) async fn query(
         Statement { ledger_id, size, root, question: digest, range: from..from, count: 0, leaves: root };
     let mut page = evidence::AnswerPage::default();
     if !request.unproven {
-        page.signatures = sign(service, call, (&question, &empty), &mut matches).await?;
+        page.signatures = sign(service, call, (&question, &empty), scope, &mut matches).await?;
     }
     page.statement = empty.with_matches(suite, matches.until, &matches.leaves).encode();
     let (header, index) = (Some(service.header_at(view.size)), service.index.clone());
@@ -98,12 +98,12 @@ pub(crate) async fn query(
     })
 }
 
-/// Fails unless the caller may ask the question, or may under a condition.
+/// Fails unless the caller may ask the question.
 async fn permitted(
     view: &Arc<LedgerView>,
     question: &evidence::Question,
     caller: Reader,
-) -> ApiResult<MayAsk> {
+) -> ApiResult<Scope> {
     if question.needs_records() && !caller.may_read_matches(question) {
         let message = format!(
             "a {}'s certificate may search only records that it may read. Name their kinds, and for reports \
@@ -113,14 +113,12 @@ async fn permitted(
         return Err(Refused::new(Reason::NotPermitted, message));
     }
     let asked = question.clone();
-    let may_ask =
-        read_state(Arc::clone(view), move |state| Ok(may_ask(&asked, caller.bureau, state))).await?;
-    if may_ask == MayAsk::No {
+    let scope = read_state(Arc::clone(view), move |state| Ok(may_ask(&asked, caller.bureau, state))).await?;
+    scope.ok_or_else(|| {
         let message = "only auditors and supervisors may ask this. Restrict the question to your own bureau as \
                        provider, consumer or submitter, or to authorisations that it is a party to";
-        return Err(Refused::new(Reason::NotPermitted, message));
-    }
-    Ok(may_ask)
+        Refused::new(Reason::NotPermitted, message)
+    })
 }
 
 /// Refuses a page with an unreadable record that cites one of the question's authorisations before the grant.
@@ -137,7 +135,8 @@ fn refuse_early_citations(
         citing.authorisations = vec![grant];
         let mut range = page.start..page.end.min(LeafIndex(grant));
         while range.start < range.end {
-            let found = search(reader.index, reader.view, &citing, range.clone(), limits)?;
+            let found =
+                search(reader.index, reader.view, &citing, Scope::Authorisations, range.clone(), limits)?;
             for leaf in found.leaves {
                 if !reader.may_read(leaf, reader.decoded(leaf, &reader.stub(leaf)?)?.2.as_ref())? {
                     let message = format!(
@@ -190,11 +189,12 @@ async fn sign(
     service: &Service,
     call: &Call,
     (question, empty): (&evidence::Question, &Statement),
+    scope: Scope,
     matches: &mut Matches,
 ) -> ApiResult<Vec<evidence::AnswerSignature>> {
     loop {
         let statement = empty.with_matches(service.suite(), matches.until, &matches.leaves);
-        match service.node.member()?.sign_answer(question, &statement, call.deadline.left()).await {
+        match service.node.member()?.sign_answer(question, scope, &statement, call.deadline.left()).await {
             Ok(signatures) => return Ok(signatures),
             Err(Unsigned::Shorter(until)) => {
                 matches.leaves.retain(|leaf| *leaf < until);

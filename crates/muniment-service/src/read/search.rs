@@ -7,6 +7,7 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use muniment_core::answer::PAGE_RECORDS_MAX;
 use muniment_core::{LeafIndex, UnixMillis, v1};
+use muniment_ledger::Scope;
 use muniment_raft::{Evaluator, LedgerView, Matches};
 use tokio::sync::OwnedSemaphorePermit;
 
@@ -20,6 +21,7 @@ pub(crate) fn search(
     index: &SecondaryIndex,
     view: &LedgerView,
     question: &v1::Question,
+    scope: Scope,
     range: Range<LeafIndex>,
     limits: ScanLimits,
 ) -> ApiResult<Matches> {
@@ -29,7 +31,7 @@ pub(crate) fn search(
     let end =
         if to_ms == 0 { range.end } else { reader.first_accepted(start..range.end, UnixMillis(to_ms))? };
 
-    let mut candidates = index.candidates(&view.files, Wanted::of(question), start..end);
+    let mut candidates = index.candidates(&view.files, Wanted::of(question, scope), start..end);
     let mut leaves = Vec::new();
     let mut bytes = 0;
     for leaf in candidates.by_ref() {
@@ -56,6 +58,7 @@ impl Evaluator for SecondaryIndex {
     fn evaluate(
         &self,
         question: v1::Question,
+        scope: Scope,
         view: Arc<LedgerView>,
         range: Range<LeafIndex>,
         permit: OwnedSemaphorePermit,
@@ -64,7 +67,7 @@ impl Evaluator for SecondaryIndex {
         let (index, limits) = (self.clone(), ScanLimits { records: PAGE_RECORDS_MAX + 1, bytes: usize::MAX });
         let searched = tokio::task::spawn_blocking(move || {
             let _permit = permit;
-            search(&index, &view, &question, range, limits)
+            search(&index, &view, &question, scope, range, limits)
         });
         searched.map(|searched| searched.ok()?.ok()).boxed()
     }

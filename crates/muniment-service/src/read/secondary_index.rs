@@ -25,6 +25,7 @@ mod spans;
 mod summary;
 mod tail;
 mod terms;
+mod wanted;
 mod watchdog;
 mod watermark;
 
@@ -47,9 +48,9 @@ use self::candidates::Candidates;
 use self::contents::Contents;
 pub(crate) use self::counts::{Counts, DAY_MS};
 use self::database::{Observers, ReadHook};
-pub(crate) use self::filter::Wanted;
 use self::indexer::Indexer;
 use self::span::Layout;
+pub(crate) use self::wanted::Wanted;
 use super::blocking;
 use super::licence_issues::LicenceIssues;
 use crate::deadline::Deadline;
@@ -248,6 +249,11 @@ impl SecondaryIndex {
             self.shared.give_up("a database operation was stuck");
             node.lifecycle().fail("the secondary index is stuck; the next start rebuilds it".to_owned());
         }
+    }
+
+    /// The runs of leaves that searches have taken from the term index.
+    pub(crate) fn runs_decoded(&self) -> u64 {
+        self.shared.contents().map_or(0, |contents| contents.runs_decoded.load(Ordering::Relaxed))
     }
 
     /// Only the first hook counts.

@@ -11,6 +11,7 @@ mod index_costs;
 mod index_faults;
 mod index_released;
 mod index_sources;
+mod index_withheld;
 mod indexed;
 mod limits_and_probes;
 mod lookups;

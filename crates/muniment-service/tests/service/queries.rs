@@ -217,6 +217,7 @@ impl muniment_raft::Evaluator for FindsNothing {
     fn evaluate(
         &self,
         _: Question,
+        _: muniment_ledger::Scope,
         _: std::sync::Arc<muniment_raft::LedgerView>,
         range: std::ops::Range<muniment_core::LeafIndex>,
         _: tokio::sync::OwnedSemaphorePermit,

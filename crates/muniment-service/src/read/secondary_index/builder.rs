@@ -70,7 +70,7 @@ impl Builder<'_> {
             return self.summarise(&files, span);
         }
 
-        let block = read_block(&self.contents.spans.keys, &files, span).inspect_err(|refused| {
+        let block = read_block(&self.contents.spans, &files, span).inspect_err(|refused| {
             let reason = refused.reason();
             tracing::error!(block = span.first, %reason, "the secondary index cannot read a leaf");
         });
@@ -109,7 +109,11 @@ impl Builder<'_> {
             Family::Requests => spans.rows(span).keys_beside::<[u8; REQUEST_KEY_BYTES]>(key).ok()?,
             Family::Terms => spans.keys_beside(&head, key)?,
         };
-        Some(RowKeys { keys, last: spans.layout.last_in_row(key) })
+        let last = match family {
+            Family::Digests | Family::Requests => spans.layout.last_in_row(key),
+            Family::Terms => spans.layout.last_in_term_row(key),
+        };
+        Some(RowKeys { keys, last })
     }
 
     fn is_running(&self) -> bool {

@@ -10,14 +10,12 @@ use muniment_proto::bounds::SCAN_LEAVES_MAX;
 use muniment_store::ledger::View;
 
 use super::contents::Contents;
-use super::filter::{TermFilter, Wanted};
-use super::keys::released_key;
+use super::filter::TermFilter;
 use super::span::Span;
-use super::spans::Spans;
 use super::summary::Family;
+use super::wanted::Wanted;
 
-/// A page ends once it has read the index for this long. Counting spans instead would make the page's end show
-/// which of them have a term in withheld records.
+/// A page ends once it has read the index for this long.
 const VISITING_MAX: Duration = Duration::from_secs(1);
 /// Examining this many leaves costs less than asking the index. Watches mostly ask for so few.
 const FEW_LEAVES: u64 = 8;
@@ -61,8 +59,7 @@ impl<'a> Candidates<'a> {
     ) -> Self {
         let contents = contents.filter(|_| leaves.end.saturating_sub(leaves.start) > FEW_LEAVES);
         let keys = contents.as_ref().map(|contents| contents.spans.keys);
-        let filter =
-            keys.map(|keys| TermFilter::of(wanted, |feature| Some(keys.of(feature)))).unwrap_or_default();
+        let filter = keys.map(|keys| wanted.filter(&keys)).unwrap_or_default();
 
         Self {
             contents: contents.filter(|_| !filter.admits_all()),
@@ -101,7 +98,8 @@ impl<'a> Candidates<'a> {
         } else if self.rest.start < newest.next() {
             let leaves = self.take_rest(newest.next());
             if self.filter.admits(newest.times) {
-                let runs = self.filter.runs(leaves.clone(), |key| Some(newest.runs_of(key)));
+                let runs =
+                    self.filter.runs(leaves.clone(), &contents.runs_decoded, |key| Some(newest.runs_of(key)));
                 self.found.extend(runs.unwrap_or_else(|| vec![leaves]));
             }
         } else {
@@ -120,13 +118,14 @@ impl<'a> Candidates<'a> {
         leaves
     }
 
-    fn visit(&mut self, spans: &Spans, Visit { span, leaves, mut filter }: Visit) {
+    fn visit(&mut self, contents: &Contents, Visit { span, leaves, mut filter }: Visit) {
+        let spans = &contents.spans;
         let mut head = spans.head(self.files, span);
         if head.is_none()
             && let Some(released) = spans.released_head(self.files, span)
         {
             head = Some(released);
-            filter = TermFilter::of(self.wanted, released_key);
+            filter = self.wanted.released_filter();
         }
 
         if head.is_some_and(|head| !filter.admits(head.times)) {
@@ -134,7 +133,7 @@ impl<'a> Candidates<'a> {
         }
 
         if span.is_block() {
-            let runs = filter.runs(leaves.clone(), |key| spans.runs_of(&head?, key));
+            let runs = filter.runs(leaves.clone(), &contents.runs_decoded, |key| spans.runs_of(&head?, key));
             self.found.extend(runs.unwrap_or_else(|| vec![leaves]));
             return;
         }
@@ -175,7 +174,7 @@ impl Iterator for Candidates<'_> {
             match (self.contents.clone(), self.waiting.pop()) {
                 (Some(contents), Some(visit)) => {
                     let started = Instant::now();
-                    self.visit(&contents.spans, visit);
+                    self.visit(&contents, visit);
                     self.visiting += started.elapsed();
                 }
                 _ if self.rest.is_empty() => break,

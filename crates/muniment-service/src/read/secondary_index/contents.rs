@@ -18,6 +18,8 @@ pub(super) struct Contents {
     /// The digests and submissions that are not yet in the database.
     pub(super) tail: Tail,
     pub(super) terms: NewestTerms,
+    /// The runs of leaves that searches have taken from blocks.
+    pub(super) runs_decoded: AtomicU64,
     size: AtomicU64,
     stored_size: AtomicU64,
 }
@@ -26,10 +28,11 @@ impl Contents {
     /// Digests and submissions continue at the watermark. Terms start at the ledger's newest block.
     pub(super) fn new(spans: Spans, watermark: TreeSize, ledger: TreeSize) -> Self {
         Self {
-            terms: NewestTerms::at(spans.layout.block_of(ledger.0)),
+            terms: NewestTerms::at(spans.layout, spans.layout.block_of(ledger.0)),
             spans,
             sieves: Sieves::default(),
             tail: Tail::default(),
+            runs_decoded: AtomicU64::new(0),
             size: watermark.0.into(),
             stored_size: watermark.0.into(),
         }

@@ -1,20 +1,12 @@
 //! The conditions of a question, as keys of the term index.
 
 use std::ops::Range;
+use std::sync::atomic::{AtomicU64, Ordering};
 
-use muniment_core::terms::Term;
-use muniment_core::{Flag, Kind, Verdict, v1};
+use muniment_core::v1;
 
-use super::keys::Feature;
 use super::postings::Times;
 use super::span::Children;
-
-/// What a search asks the index for.
-#[derive(Clone, Copy)]
-pub(crate) struct Wanted<'a> {
-    pub(crate) question: &'a v1::Question,
-    pub(crate) confidential_only: bool,
-}
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct TermFilter {
@@ -31,41 +23,9 @@ pub(super) struct Located {
     matching: Children,
 }
 
-impl<'a> Wanted<'a> {
-    pub(crate) const fn of(question: &'a v1::Question) -> Self {
-        Self { question, confidential_only: false }
-    }
-
-    /// A matching leaf has at least one feature from each list.
-    fn lists(self) -> Vec<Vec<Feature<'a>>> {
-        let Self { question, confidential_only } = self;
-        let of_terms = question.term_lists().into_iter();
-        let mut lists: Vec<Vec<_>> =
-            of_terms.map(|(_, terms)| terms.into_iter().map(Feature::Term).collect()).collect();
-
-        if question.flags_any != 0 {
-            // Callers ask for any flag with all 64 bits, of which the rules set only some.
-            let flags = Flag::ALL.iter().filter(|flag| Verdict(question.flags_any).has(**flag));
-            lists.push(flags.map(|flag| Feature::Term(Term::flag(flag.bit()))).collect());
-        }
-
-        let kinds = question.kinds.iter().filter_map(|kind| Kind::from_number(u8::try_from(*kind).ok()?));
-        let of_stub: [Vec<_>; 3] = [
-            confidential_only.then_some(Feature::Confidential).into_iter().collect(),
-            kinds.map(Feature::Kind).collect(),
-            question.submitters.iter().copied().map(Feature::Submitter).collect(),
-        ];
-        lists.extend(of_stub.into_iter().filter(|features| !features.is_empty()));
-        lists
-    }
-}
-
 impl TermFilter {
-    /// A list is left out if one of its features has no key.
-    pub(super) fn of(wanted: Wanted<'_>, key_of: impl Fn(Feature<'_>) -> Option<u32>) -> Self {
-        let lists =
-            wanted.lists().into_iter().filter_map(|features| features.into_iter().map(&key_of).collect());
-        Self { lists: lists.collect(), occurred: wanted.question.occurred }
+    pub(super) const fn new(lists: Vec<Vec<u32>>, occurred: Option<v1::Period>) -> Self {
+        Self { lists, occurred }
     }
 
     pub(super) const fn admits_all(&self) -> bool {
@@ -97,10 +57,11 @@ impl TermFilter {
     }
 
     /// The parts of a range that have a key from each list, ascending. `runs_of` gives the leaves that have a
-    /// key. If it returns `None`, so does this.
+    /// key. If it returns `None`, so does this. `decoded` counts what it gives.
     pub(super) fn runs(
         &self,
         within: Range<u64>,
+        decoded: &AtomicU64,
         runs_of: impl Fn(u32) -> Option<Vec<Range<u64>>>,
     ) -> Option<Vec<Range<u64>>> {
         let mut common = vec![within];
@@ -111,6 +72,7 @@ impl TermFilter {
                 runs.extend(runs_of(*key)?);
             }
 
+            decoded.fetch_add(runs.len() as u64, Ordering::Relaxed);
             common = intersection(&common, runs);
             if common.is_empty() {
                 break;
@@ -177,7 +139,7 @@ mod tests {
             let lists: Vec<_> = filter.lists.iter().map(any_of).collect();
             let matches = |leaf: &u64| lists.iter().all(|runs| runs.iter().any(|run| run.contains(leaf)));
 
-            let found = filter.runs(20..240, |key| Some(runs_of(key))).unwrap();
+            let found = filter.runs(20..240, &AtomicU64::new(0), |key| Some(runs_of(key))).unwrap();
             assert!(found.into_iter().flatten().eq((20..240).filter(matches)), "{seed}");
         }
     }

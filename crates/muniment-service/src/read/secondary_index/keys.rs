@@ -1,55 +1,161 @@
 //! The 32-bit keys of the term index.
 //!
+//! Looking a key up takes longer the more leaves have it. So a search must use no key that a withheld record's body
+//! gave it. Each term therefore has a key in each [`Scope`] of its record, such as "data set D, in what Hefei
+//! submitted". Keys also differ by [`KindGroup`], for roles that may read only some kinds.
+//!
 //! A collision only adds a candidate. But checking candidates takes time, so a caller who could make a name of its
 //! own collide with another's term would learn where that term occurs. Keys therefore depend on a secret.
 
-use muniment_core::terms::Term;
+use muniment_core::limits::{IDENTIFIER_BYTES_MAX, TERMS_MAX};
+use muniment_core::terms::{Field, Term};
 use muniment_core::{Hash, Kind, Stub, Suite};
+use muniment_ledger::Scope;
+
+use crate::rights::KindGroup;
+
+const SECRET_BYTES: usize = 16;
 
 /// Something that a leaf can be found by.
 #[derive(Clone, Copy)]
 pub(super) enum Feature<'a> {
-    /// An index term, or a flag.
+    /// An index term, a flag or a kind.
     Term(Term<'a>),
-    Kind(Kind),
     Submitter(u32),
     Confidential,
+    /// The leaf cites an authorisation before its grant, and so may be withheld from the parties. In that
+    /// authorisation's scope, it has this in place of its terms.
+    EarlyCitation,
+}
+
+/// The secret hash of a feature.
+#[derive(Clone, Copy)]
+pub(super) struct Hashed(u64);
+
+impl Hashed {
+    /// Stands for the one value of [`Scope::Ledger`].
+    pub(super) const LEDGER: Self = Self(0);
+
+    /// The key of a feature that the stub shows to everybody.
+    pub(super) const fn public_key(self) -> u32 {
+        (self.0 >> 32) as u32
+    }
+
+    /// The key of a term among the records that have one value of a scope. Term and value may change places.
+    pub(super) const fn key_within(self, value: Self, group: KindGroup) -> u32 {
+        // The finaliser of SplitMix64, so that no pair's row follows from the rows of other pairs.
+        let mut mixed = self.0.wrapping_add(value.0).wrapping_add(group as u64);
+        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        (mixed >> 32) as u32
+    }
+}
+
+/// The scope whose values are the terms of a field.
+pub(super) const fn scope_of(field: Field) -> Option<Scope> {
+    match field {
+        Field::Provider => Some(Scope::Providers),
+        Field::Consumer => Some(Scope::Consumers),
+        Field::Authorisation => Some(Scope::Authorisations),
+        _ => None,
+    }
+}
+
+/// Whether a field's terms have keys in a scope. If not, a search checks them on the scope's records.
+pub(super) fn has_keys(field: Field, scope: Scope) -> bool {
+    match (field, scope) {
+        // No question asks a record's body for these.
+        (Field::Stream | Field::Confidential | Field::Kind | Field::Flag, _) => false,
+        // A grantor or grantee can name itself to search by the others.
+        (_, Scope::Authorisations) => matches!(field, Field::DataSet | Field::Licence),
+        _ => scope_of(field) != Some(scope),
+    }
+}
+
+/// Whether records of a group can have a field that questions ask for. Searches skip the other groups.
+pub(super) const fn occurs_in(field: Field, group: KindGroup) -> bool {
+    use KindGroup::{Grants, Others, Reports};
+
+    match field {
+        Field::Exchange => matches!(group, Reports),
+        Field::Licence | Field::SubjectTag | Field::HolderTag => matches!(group, Reports | Others),
+        Field::Authorisation | Field::Provider | Field::Consumer | Field::DataSet => {
+            matches!(group, Reports | Grants | Others)
+        }
+        _ => true,
+    }
 }
 
 /// The keys of one database.
 #[derive(Clone, Copy)]
 pub(super) struct Keys {
-    pub(super) suite: Suite,
-    pub(super) secret: [u8; 16],
+    pub(super) secret: [u8; SECRET_BYTES],
 }
 
 impl Keys {
-    pub(super) fn of(&self, feature: Feature<'_>) -> u32 {
-        // The inputs differ in length.
+    pub(super) fn hash(&self, feature: Feature<'_>) -> Hashed {
+        // No field has the number 0, and those inputs differ in length.
         match feature {
-            Feature::Term(term) => self.hash(&term.key(self.suite).0),
-            Feature::Kind(kind) => self.hash(&[kind.number()]),
-            Feature::Submitter(bureau) => self.hash(&bureau.to_be_bytes()),
-            Feature::Confidential => self.hash(&[]),
+            Feature::Term(term) => self.hash_value(term.field.number(), term.value()),
+            Feature::Submitter(bureau) => self.hash_value(0, &bureau.to_be_bytes()),
+            Feature::Confidential => self.hash_value(0, &[]),
+            Feature::EarlyCitation => self.hash_value(0, &[0]),
         }
     }
 
-    /// All keys of a leaf. `term_keys` are those that the leaf commits to, with its flags.
-    pub(super) fn of_leaf(&self, stub: &Stub, kind: Kind, term_keys: &[Hash]) -> impl Iterator<Item = u32> {
-        let of_stub = [Feature::Kind(kind), Feature::Submitter(stub.submitter.0)];
-        let of_stub = of_stub.into_iter().chain(stub.confidential.then_some(Feature::Confidential));
+    /// All keys of a leaf, some of them twice. `terms` are those of its record.
+    pub(super) fn of_leaf<'a>(
+        &self,
+        leaf: u64,
+        stub: &Stub,
+        kind: Kind,
+        terms: impl Iterator<Item = Term<'a>>,
+    ) -> Vec<u32> {
+        let submitter = self.hash(Feature::Submitter(stub.submitter.0));
+        let of_stub = stub.verdict.bits().map(Term::flag).chain([Term::kind(kind)]).map(Feature::Term);
+        let of_stub = of_stub.chain(stub.confidential.then_some(Feature::Confidential));
 
-        term_keys.iter().map(|key| self.hash(&key.0)).chain(of_stub.map(|feature| self.of(feature)))
+        let mut keys = Vec::with_capacity(Scope::ALL.len() * TERMS_MAX);
+        keys.push(submitter.public_key());
+        keys.extend(of_stub.map(|feature| self.hash(feature).public_key()));
+
+        let mut hashed = Vec::with_capacity(TERMS_MAX);
+        let searchable = terms.filter(|term| has_keys(term.field, Scope::Ledger));
+        hashed.extend(searchable.map(|term| (term, self.hash(Feature::Term(term)))));
+
+        let group = KindGroup::of(kind);
+        let within = |scope: Scope, value: Hashed| {
+            let keyed = hashed.iter().filter(move |(term, _)| has_keys(term.field, scope));
+            keyed.map(move |(_, hash)| hash.key_within(value, group))
+        };
+        keys.extend(within(Scope::Ledger, Hashed::LEDGER));
+        keys.extend(within(Scope::Submitters, submitter));
+
+        let is_not_granted_yet = |cited: &Term<'_>| cited.value() >= leaf.to_be_bytes().as_slice();
+        for (term, value) in &hashed {
+            match scope_of(term.field) {
+                Some(Scope::Authorisations) if is_not_granted_yet(term) => {
+                    keys.push(self.hash(Feature::EarlyCitation).key_within(*value, group));
+                }
+                Some(scope) => keys.extend(within(scope, *value)),
+                None => {}
+            }
+        }
+        keys
     }
 
-    fn hash(&self, input: &[u8]) -> u32 {
-        // One contiguous input is hashed several times faster than two parts.
-        let mut keyed = [0; 48];
-        keyed[..16].copy_from_slice(&self.secret);
-        keyed[16..][..input.len()].copy_from_slice(input);
+    fn hash_value(&self, field: u8, value: &[u8]) -> Hashed {
+        let value = &value[..value.len().min(IDENTIFIER_BYTES_MAX)];
+        let length = SECRET_BYTES + 1 + value.len();
 
-        let Hash(hash) = Suite::Blake3.hash(&[&keyed[..16 + input.len()]]);
-        u32::from_be_bytes([hash[0], hash[1], hash[2], hash[3]])
+        // One contiguous input is hashed several times faster than three parts.
+        let mut input = [0; SECRET_BYTES + 1 + IDENTIFIER_BYTES_MAX];
+        input[..SECRET_BYTES].copy_from_slice(&self.secret);
+        input[SECRET_BYTES] = field;
+        input[SECRET_BYTES + 1..length].copy_from_slice(value);
+
+        let Hash(hash) = Suite::Blake3.hash(&[&input[..length]]);
+        Hashed(u64::from_be_bytes(hash.as_chunks().0[0]))
     }
 }
 
@@ -57,15 +163,15 @@ impl Keys {
 pub(super) fn released_key(feature: Feature<'_>) -> Option<u32> {
     match feature {
         Feature::Term(term) => Some(crc32c::crc32c_append(term.field.number().into(), term.value())),
-        Feature::Kind(kind) => released_key(Feature::Term(Term::kind(kind))),
         Feature::Submitter(bureau) => Some(crc32c::crc32c(&bureau.to_be_bytes())),
-        Feature::Confidential => None,
+        Feature::Confidential | Feature::EarlyCitation => None,
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use muniment_core::terms::Field;
+    use muniment_core::terms::terms_of;
+    use muniment_synthetic::specimen::Specimens;
 
     use super::*;
 
@@ -75,8 +181,19 @@ mod tests {
         let crafted = Feature::Submitter(714_619_099);
         assert_eq!(released_key(hidden), released_key(crafted));
 
-        let [one, other] = [1, 2].map(|byte| Keys { suite: Suite::Sha256, secret: [byte; 16] });
-        assert_ne!(one.of(hidden), one.of(crafted));
-        assert_ne!(one.of(hidden), other.of(hidden));
+        let [one, other] = [1, 2].map(|byte| Keys { secret: [byte; 16] });
+        let hidden_key = |keys: Keys| keys.hash(hidden).key_within(Hashed::LEDGER, KindGroup::Reports);
+        assert_ne!(hidden_key(one), one.hash(crafted).public_key());
+        assert_ne!(hidden_key(one), hidden_key(other));
+    }
+
+    #[test]
+    fn no_kind_has_a_term_that_searches_skip() {
+        for record in Specimens::new(1).take(1_000) {
+            let kind = muniment_core::record::kind(&record).unwrap();
+            for term in terms_of(&record, kind) {
+                assert!(occurs_in(term.field, KindGroup::of(kind)), "{kind:?} has {:?}", term.field);
+            }
+        }
     }
 }

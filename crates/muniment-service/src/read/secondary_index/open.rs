@@ -79,7 +79,7 @@ fn try_open(dir: &Path, shared: &Shared, view: &LedgerView) -> Result<(Contents,
     let mut secret = [0; 16];
     getrandom::fill(&mut secret)
         .map_err(|error| database.fail(&format!("cannot generate a secret: {error}")))?;
-    let keys = Keys { suite: view.state.suite(), secret: first_value(&database, "secret", secret)? };
+    let keys = Keys { secret: first_value(&database, "secret", secret)? };
 
     let spans = Spans::new(database, shared.layout, keys, complete_from);
     if let Some(watermark) = &watermark {

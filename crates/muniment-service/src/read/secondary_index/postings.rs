@@ -8,13 +8,6 @@ use prost::encoding::{decode_varint, encode_varint};
 
 use super::span::Layout;
 
-/// A block's keys are spread over this many buckets.
-const BUCKETS: usize = 256;
-
-fn bucket_of(key: u32) -> usize {
-    key.to_be_bytes()[0].into()
-}
-
 /// The earliest start and the latest end of the times that some records claim.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Times {
@@ -56,14 +49,15 @@ struct Run {
 pub(super) struct Block {
     pub(super) first: u64,
     leaves: u32,
-    /// The runs of each bucket, in leaf order.
+    layout: Layout,
+    /// The runs of each row, in leaf order.
     buckets: Vec<Vec<Run>>,
     pub(super) times: Times,
 }
 
 impl Block {
-    pub(super) fn at(first: u64) -> Self {
-        Self { first, leaves: 0, buckets: vec![Vec::new(); BUCKETS], times: Times::NONE }
+    pub(super) fn at(layout: Layout, first: u64) -> Self {
+        Self { first, leaves: 0, layout, buckets: vec![Vec::new(); layout.term_rows()], times: Times::NONE }
     }
 
     pub(super) fn next(&self) -> u64 {
@@ -71,10 +65,10 @@ impl Block {
     }
 
     /// Adds the next leaf.
-    pub(super) fn add(&mut self, stub: &Stub, occurred_until_ms: u64, keys: impl Iterator<Item = u32>) {
+    pub(super) fn add(&mut self, stub: &Stub, occurred_until_ms: u64, keys: Vec<u32>) {
         let offset = u16::try_from(self.leaves).expect("a full block is not added to");
         for key in keys {
-            push(&mut self.buckets[bucket_of(key)], key, offset);
+            push(&mut self.buckets[usize::from(self.layout.term_row_of(key))], key, offset);
         }
 
         let from_ms = stub.occurred_at.0;
@@ -85,13 +79,14 @@ impl Block {
 
     /// The leaves that have a key.
     pub(super) fn runs_of(&self, key: u32) -> Vec<Range<u64>> {
-        let runs = self.buckets[bucket_of(key)].iter().filter(|run| run.key == key);
+        let runs =
+            self.buckets[usize::from(self.layout.term_row_of(key))].iter().filter(|run| run.key == key);
         runs.map(|run| self.first + u64::from(run.first)..self.first + u64::from(run.last) + 1).collect()
     }
 
     /// All rows, empty ones too: a row that is missing must mean damage.
-    pub(super) fn rows(&self, layout: Layout) -> impl Iterator<Item = Vec<u8>> {
-        self.buckets.chunks(layout.buckets_per_row()).map(|buckets| encode(buckets.concat()))
+    pub(super) fn rows(&self) -> impl Iterator<Item = Vec<u8>> {
+        self.buckets.iter().cloned().map(encode)
     }
 }
 

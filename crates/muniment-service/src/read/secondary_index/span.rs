@@ -88,6 +88,24 @@ impl Layout {
         self.block_leaves.ilog2() / 2
     }
 
+    /// A standard block has 1,024 rows of terms, because a leaf has several keys that no other leaf has. Longer rows
+    /// would make sled's pages larger, and with them its memory.
+    pub(super) const fn term_rows(self) -> usize {
+        1 << self.term_row_bits()
+    }
+
+    pub(super) const fn term_row_of(self, key: u32) -> u16 {
+        ((key >> (16 - self.term_row_bits())) >> 16) as u16
+    }
+
+    pub(super) const fn last_in_term_row(self, key: u32) -> u32 {
+        key | (u32::MAX >> self.term_row_bits())
+    }
+
+    const fn term_row_bits(self) -> u32 {
+        self.row_bits() + self.row_bits() / 4
+    }
+
     pub(super) fn block_of(self, leaf: u64) -> Span {
         self.span_of(0, leaf)
     }
@@ -140,5 +158,12 @@ mod tests {
         assert_eq!(Layout::STANDARD.buckets_per_row(), 1);
         assert_eq!(Layout::STANDARD.row_of(0xc512_3456), 0xc5);
         assert_eq!(Layout::STANDARD.last_in_row(0xc512_3456), 0xc5ff_ffff);
+    }
+
+    #[test]
+    fn a_standard_block_has_a_row_of_terms_for_each_first_ten_bits() {
+        assert_eq!(Layout::STANDARD.term_rows(), 1_024);
+        assert_eq!(Layout::STANDARD.term_row_of(0xc552_3456), 0x315);
+        assert_eq!(Layout::STANDARD.last_in_term_row(0xc552_3456), 0xc57f_ffff);
     }
 }

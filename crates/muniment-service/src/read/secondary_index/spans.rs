@@ -23,7 +23,10 @@ use super::summary::{Family, Row};
 
 const SUMMARIES: &str = "summaries";
 /// The number of a block's head row.
-const HEAD_ROW: u16 = 256;
+const HEAD_ROW: u16 = u16::MAX;
+const RELEASED_HEAD_ROW: u16 = 256;
+/// Part of each checksum. Change it with the keys that a leaf has, so that all spans are built again.
+const KEYS_VERSION: u32 = 1;
 
 pub(super) struct Spans {
     pub(super) database: Database,
@@ -55,7 +58,7 @@ impl Head {
 
     fn key(&self) -> Vec<u8> {
         if self.span.is_block() {
-            self.term_key(HEAD_ROW)
+            self.term_key(if self.is_released { RELEASED_HEAD_ROW } else { HEAD_ROW })
         } else {
             [&[self.span.level][..], &self.span.first.to_be_bytes()].concat()
         }
@@ -149,14 +152,14 @@ impl Spans {
 
     /// The leaves of a block that have a key.
     pub(super) fn runs_of(&self, head: &Head, key: u32) -> Option<Vec<Range<u64>>> {
-        self.read(head, &head.term_key(self.layout.row_of(key).into()), |row| {
-            runs_in(row, key, head.span.first)
-        })
+        let number =
+            if head.is_released { self.layout.row_of(key).into() } else { self.layout.term_row_of(key) };
+        self.read(head, &head.term_key(number), |row| runs_in(row, key, head.span.first))
     }
 
     /// The keys of a block's terms that are in the same row as `key`.
     pub(super) fn keys_beside(&self, head: &Head, key: u32) -> Option<Vec<u32>> {
-        self.read(head, &head.term_key(self.layout.row_of(key).into()), keys_in)
+        self.read(head, &head.term_key(self.layout.term_row_of(key)), keys_in)
     }
 
     /// The row of a summary that has a key.
@@ -190,7 +193,7 @@ impl Spans {
     pub(super) fn write_block(&self, files: &View, block: &Block) -> Option<()> {
         let head = self.new_head(files, self.layout.block_of(block.first), block.times)?;
 
-        for (row, content) in (0..).zip(block.rows(self.layout)) {
+        for (row, content) in (0..).zip(block.rows()) {
             self.write(&head, &head.term_key(row), content)?;
         }
         self.finish(&head)
@@ -225,7 +228,7 @@ impl Spans {
     }
 
     fn new_head(&self, files: &View, span: Span, times: Times) -> Option<Head> {
-        let seed = crc32c::crc32c_append(self.history_seed(files, span)?, &self.keys.secret);
+        let seed = crc32c::crc32c_append(self.history_seed(files, span)? ^ KEYS_VERSION, &self.keys.secret);
         Some(Head { span, seed, is_released: false, times })
     }
 

@@ -1,6 +1,6 @@
 //! Collects the terms of leaves into blocks.
 
-use muniment_core::terms::{Term, TermMemo, terms_of};
+use muniment_core::terms::terms_of;
 use muniment_core::{Kind, LeafIndex, Stub, canonical, v1};
 use muniment_raft::RecentLeaf;
 use muniment_store::ledger::View;
@@ -8,7 +8,7 @@ use parking_lot::{RwLock, RwLockReadGuard};
 
 use super::keys::Keys;
 use super::postings::Block;
-use super::span::Span;
+use super::span::{Layout, Span};
 use super::spans::Spans;
 use crate::refused::{ApiResult, Refused};
 
@@ -19,8 +19,8 @@ const STEP_LEAVES: u64 = 2_048;
 pub(super) struct NewestTerms(RwLock<Block>);
 
 impl NewestTerms {
-    pub(super) fn at(block: Span) -> Self {
-        Self(RwLock::new(Block::at(block.first)))
+    pub(super) fn at(layout: Layout, block: Span) -> Self {
+        Self(RwLock::new(Block::at(layout, block.first)))
     }
 
     pub(super) fn block(&self) -> RwLockReadGuard<'_, Block> {
@@ -31,9 +31,9 @@ impl NewestTerms {
     pub(super) fn add_recent(&self, spans: &Spans, first: u64, leaves: &[RecentLeaf]) {
         let mut block = self.0.write();
         let end = spans.layout.block_of(block.first).end;
-        for (index, RecentLeaf { stub, term_keys, occurred_until_ms, .. }) in (first..end).zip(leaves) {
+        for (index, RecentLeaf { stub, terms, occurred_until_ms, .. }) in (first..end).zip(leaves) {
             if let Some(kind) = Kind::from_number(stub.kind).filter(|_| index == block.next()) {
-                block.add(stub, *occurred_until_ms, spans.keys.of_leaf(stub, kind, term_keys));
+                block.add(stub, *occurred_until_ms, spans.keys.of_leaf(index, stub, kind, terms.unpack()));
             }
         }
     }
@@ -52,18 +52,18 @@ impl NewestTerms {
                 spans.mark_unbuilt(span);
             }
             spans.layout.completed_by(span).for_each(|larger| spans.mark_unbuilt(larger));
-            *self.0.write() = Block::at(until);
+            *self.0.write() = Block::at(spans.layout, until);
         }
         Ok(until < size)
     }
 }
 
 /// Reads the terms of a whole block from the evidence files.
-pub(super) fn read_block(keys: &Keys, files: &View, span: Span) -> ApiResult<Block> {
-    let mut block = Block::at(span.first);
+pub(super) fn read_block(spans: &Spans, files: &View, span: Span) -> ApiResult<Block> {
+    let mut block = Block::at(spans.layout, span.first);
     while block.next() < span.end {
         let until = span.end.min(block.next() + STEP_LEAVES);
-        read_into(&mut block, keys, files, until)?;
+        read_into(&mut block, &spans.keys, files, until)?;
     }
     Ok(block)
 }
@@ -73,7 +73,6 @@ fn read_into(block: &mut Block, keys: &Keys, files: &View, until: u64) -> ApiRes
     let leaves = LeafIndex(block.next())..LeafIndex(until);
     let (stubs, mut all_decoded) = (files.stubs(leaves.clone())?, true);
     let (mut stubs, mut record) = (stubs.iter(), v1::Record::default());
-    let mut memo = TermMemo::new(keys.suite);
 
     let mut add = |bytes: &[u8]| {
         let stub = Stub::decode(stubs.next()?).ok()?;
@@ -82,11 +81,11 @@ fn read_into(block: &mut Block, keys: &Keys, files: &View, until: u64) -> ApiRes
             canonical::decode_into(&mut record, bytes).ok()?;
             (terms_of(&record, kind), record.occurred_at)
         } else {
-            (vec![Term::kind(kind)], None)
+            (Vec::new(), None)
         };
 
-        let term_keys = memo.keys(&terms, stub.verdict);
-        block.add(&stub, occurred_at.map_or(0, |time| time.end().0), keys.of_leaf(&stub, kind, &term_keys));
+        let leaf_keys = keys.of_leaf(block.next(), &stub, kind, terms.into_iter());
+        block.add(&stub, occurred_at.map_or(0, |time| time.end().0), leaf_keys);
         Some(())
     };
     files.each_record(leaves, |_, bytes| all_decoded = all_decoded && add(bytes).is_some())?;
