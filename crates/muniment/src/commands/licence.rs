@@ -23,9 +23,9 @@ use crate::exit::{Exit, Missing};
 pub(crate) enum LicenceCommand {
     /// Show the records of one licence: issue, changes, suspensions, revocation and uses.
     ///
-    /// Prints the records that the caller may read, in order of occurrence. Auditors, supervisors and the
-    /// issuer's bureau search the index; other bureaus scan all licence records. `muniment query --licence`
-    /// never scans and proves completeness, but omits confidential records.
+    /// Prints the records that the caller may read, in order of occurrence. A bureau whose party list has a prefix
+    /// scans all licence records for that. `muniment query --licence` never scans and proves completeness, but omits
+    /// confidential records.
     Show(ShowArguments),
 }
 
@@ -35,9 +35,6 @@ pub(crate) struct ShowArguments {
     /// Licence, as SCHEME:VALUE.
     #[arg(value_name = "LICENCE", value_parser = Spellings::of_identifier)]
     licence: Spellings,
-    /// Scan all licence records, to find other issuers' licences with the same number as your bureau's.
-    #[arg(long)]
-    all_issuers: bool,
     #[command(flatten)]
     period: Period,
     /// Output format.
@@ -61,9 +58,7 @@ pub(crate) async fn run(client: &Client, command: LicenceCommand) -> anyhow::Res
     let spellings = arguments.licence.searched(true);
     let bureaus = Bureaus::read(client, stale::freshness()).await?;
 
-    let indexed =
-        if arguments.all_issuers { None } else { Box::pin(search::indexed(client, &spellings)).await? };
-    let records = match indexed {
+    let records = match Box::pin(search::indexed(client, &spellings)).await? {
         Some(found) if found.is_empty() => {
             return Err(Missing(format!("no readable record about licence {:?}", spellings[0])).into());
         }

@@ -35,11 +35,14 @@ fn a_licence_is_shown_whole_to_its_issuer_to_a_relying_bureau_and_to_a_superviso
         submit(&bureaus, "hefei", record)
     };
     let digest = "AgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgI=";
-    let terms = json!({
-        "licence": "licence:a", "issuer": "org:hefei/trade", "type": "trade", "valid": {"from_ms": 1000},
-        "digest": digest, "holder_tag": digest,
-    });
-    let issue = submit(&bureaus, "hefei", json!({"licence_issued": terms}));
+    let issued = |code, licence, issuer| {
+        let terms = json!({
+            "licence": licence, "issuer": issuer, "type": "trade", "valid": {"from_ms": 1000},
+            "digest": digest, "holder_tag": digest,
+        });
+        submit(&bureaus, code, json!({"licence_issued": terms}))
+    };
+    let issue = issued("hefei", "licence:a", "org:hefei/trade");
     let own = open("hefei", "licence:a", "org:hefei/trade", "bureau:hefei");
     let foreign = open("bozhou", "licence:a", "org:hefei/trade", "bureau:bozhou");
     let hidden = confidential("licence:a");
@@ -49,14 +52,43 @@ fn a_licence_is_shown_whole_to_its_issuer_to_a_relying_bureau_and_to_a_superviso
     let by_prefix = open("wuhu", "licence:d", "bureau:wuhu", "org:hefei/tax");
     let decoy = open("bozhou", "licence:d", "bureau:hefei", "bureau:bozhou");
 
+    let entry = json!({
+        "data_set": "dataset:licences", "provider": "bureau:wuhu", "title": "Licences", "version": 1,
+        "share_class": "SHARE_CLASS_CONDITIONAL", "condition": "none",
+    });
+    submit(&bureaus, "wuhu", json!({"catalogue_published": entry}));
+
+    // Another issuer has the same number. Hefei reads a use by its prefix, and Bozhou as a party of grants.
+    let of_hefei = issued("hefei", "licence:e", "bureau:hefei");
+    let of_bozhou = issued("bozhou", "licence:e", "bureau:bozhou");
+    let by_office = open("wuhu", "licence:e", "bureau:wuhu", "org:hefei/tax");
+    let [as_grantee, as_processor, _unrelated] =
+        [("bureau:bozhou", ""), ("org:bank", "bureau:bozhou"), ("org:bank", "")].map(
+            |(grantee, processor)| {
+                let terms = json!({
+                    "grantor": "bureau:wuhu", "grantee": grantee, "processor": processor,
+                    "data_sets": ["dataset:licences"], "legal_basis": "law", "valid": {"from_ms": 1000},
+                });
+                let grant = submit(&bureaus, "wuhu", json!({"authorisation_granted": terms}));
+
+                let mut record = use_of("licence:e", "bureau:wuhu", "org:bank");
+                record["licence_used"]["authorisation"] = json!({"index": grant});
+                submit(&bureaus, "wuhu", record)
+            },
+        );
+    let for_unowned = issued("bozhou", "licence:f", "org:unowned");
+    let of_unowned = open("wuhu", "licence:f", "org:unowned", "org:bank");
+
     for (code, arguments, expected, is_indexed) in [
-        ("hefei", "licence:a", vec![&issue, &own, &foreign, &hidden], true),
+        ("hefei", "licence:a", vec![&issue, &own, &foreign, &hidden], false),
         ("wuhu", "licence:a", vec![&issue, &own, &foreign, &hidden], true),
         ("wuhu", "licence:a --accepted --since 2020-01", vec![&issue, &own, &foreign, &hidden], true),
         ("wuhu", "licence:a --accepted --until 2020-01", vec![], true),
         ("wuhu", "licence:b", vec![&only_hidden], true),
-        ("bozhou", "licence:a", vec![&foreign], false),
-        ("hefei", "licence:a --all-issuers", vec![&issue, &own, &foreign, &hidden], false),
+        ("bozhou", "licence:a", vec![&foreign], true),
+        ("bozhou", "licence:e", vec![&of_bozhou, &as_grantee, &as_processor], true),
+        ("bozhou", "licence:f", vec![&for_unowned, &of_unowned], false),
+        ("hefei", "licence:e", vec![&of_hefei, &by_office], false),
         ("hefei", "licence:d", vec![&by_prefix, &decoy], false),
         ("hefei", "licence:b", vec![&only_hidden], false),
         ("hefei", "licence:c", vec![&issued_here, &issued_elsewhere], false),
