@@ -1,5 +1,6 @@
 //! Pairs the two sides' reports of each exchange.
 
+mod both_sides;
 mod claims;
 mod exchange;
 mod lines;

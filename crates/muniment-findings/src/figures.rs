@@ -9,7 +9,7 @@ use serde_json::{Map, Value, json};
 
 use crate::DAY_MS;
 use crate::exchanges::{Exchange, Report, Status, is_due};
-use crate::finding::{Established, Finding, FindingType, Standing};
+use crate::finding::{Counted, Finding, FindingType, State};
 use crate::follow_up::Replied;
 use crate::names::Bureaus;
 use crate::view::{Remark, View, Voice};
@@ -109,11 +109,15 @@ impl Figures {
             pilot[Whole::Findings as usize] += 1;
             pilot[Whole::Answered as usize] += usize::from(!finding.awaits_reply());
         }
-        let fact = match (finding.standing(), finding.kind()) {
-            (Standing::Claim, kind) => {
+        finding.counted().for_each(|counted| self.add_standing(finding, counted));
+    }
+
+    fn add_standing(&mut self, finding: &Finding, counted: Counted) {
+        let fact = match (counted, finding.kind()) {
+            (Counted::Claim, kind) => {
                 let counts = self.claims.entry((finding.claimant, finding.bureau, kind)).or_default();
                 let answer = match finding.reply.as_ref().map(Replied::answer) {
-                    _ if finding.is_confirmed => 1,
+                    _ if finding.is_confirmed() => 1,
                     _ if finding.is_reply_withheld => 4,
                     None | Some(Answer::Accept) => 0,
                     Some(Answer::Explain) => 2,
@@ -121,10 +125,10 @@ impl Figures {
                 };
                 return counts[answer] += 1;
             }
-            (Standing::CorrectedAway, _) => Fact::CorrectedAway,
-            (Standing::Retracted, _) => Fact::Retracted,
-            _ if finding.established() == Established::Acceptance => Fact::Accepted,
-            _ if finding.established() == Established::Case => Fact::Upheld,
+            (Counted::CorrectedAway, _) => Fact::CorrectedAway,
+            (Counted::Retracted, _) => Fact::Retracted,
+            (Counted::Accepted, _) => Fact::Accepted,
+            (Counted::Upheld, _) => Fact::Upheld,
             (_, FindingType::OutsideGrant) => Fact::OutsideGrant,
             (_, FindingType::Attempt) => Fact::Attempt,
             (_, FindingType::OverQuota) => Fact::OverQuota,
@@ -140,7 +144,7 @@ impl Figures {
         }
         // Other records are read only if they have a flag, which another bureau can cause.
         let is_read = report.is_some()
-            || view.findings.iter().any(|it| it.kind() == FindingType::OutsideGrant && !it.is_decided());
+            || view.findings.iter().any(|it| it.kind() == FindingType::OutsideGrant && it.flags != 0);
         if is_read && view.remarks.contains(&Remark::NotRechecked) {
             self.count(view.submitter, Fact::NotRechecked, true);
         }
@@ -184,11 +188,13 @@ impl Figures {
         let pilot = self.on_day_of(at);
         let served = [FindingType::OutsideGrant, FindingType::OverQuota, FindingType::Withdrawn];
         for (whole, types) in [(Whole::Served, &served[..]), (Whole::Refused, &[FindingType::Attempt])] {
-            let standings = findings.iter().filter(|it| types.contains(&it.kind())).map(Finding::standing);
-            match standings.min() {
-                Some(Standing::Fact) => pilot[whole as usize] += 1,
-                Some(Standing::Claim) => pilot[whole as usize + 1] += 1,
-                _ => {}
+            let has = |state| {
+                findings.iter().any(|finding| types.contains(&finding.kind()) && finding.state() == state)
+            };
+            if has(State::Established) {
+                pilot[whole as usize] += 1;
+            } else if has(State::Open) || has(State::Answered) {
+                pilot[whole as usize + 1] += 1;
             }
         }
         pilot

@@ -1,263 +1,266 @@
-//! A finding: a leaf and a type, with whom it concerns and on whose word it rests.
+//! A finding: what the software noticed in a record, whom it concerns, and what people have said about it.
+
+mod json;
+mod standing;
+mod state;
+mod words;
 
 pub use muniment_core::follow_up::FindingType;
-use muniment_core::{BureauNumber, Verdict};
-use serde::Serialize;
-use serde_json::{Value, json};
+use muniment_core::{LeafIndex, UnixMillis};
 
+pub(crate) use self::standing::Counted;
+pub use self::standing::Standing;
+pub use self::state::{Reason, State};
 use crate::follow_up::{CaseMark, Replied};
-use crate::names::Bureaus;
-use crate::words::flags;
+use crate::statement::Statement;
 
-/// On whose word a finding rests.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration)]
-#[repr(i32)]
-pub enum Standing {
-    /// On the concerned bureau's own word, or a supervisor's decision.
-    Fact = 0,
-    /// On another's.
-    Claim = 1,
-    /// It was a fact, and a correction removed or moved it.
-    CorrectedAway = 2,
-    /// It was accepted or upheld, and that was taken back.
-    Retracted = 3,
-}
+/// A record has one finding for each type and bureau.
+pub(crate) type Key = (FindingType, Option<u32>);
 
-impl Standing {
-    /// All standings.
-    pub const ALL: [Self; 4] = [Self::Fact, Self::Claim, Self::CorrectedAway, Self::Retracted];
-
-    /// Its name in JSON.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        ["fact", "claim", "corrected_away", "retracted"][self as usize]
-    }
-}
-
-/// What makes a finding a fact.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration)]
-#[repr(i32)]
-pub enum Established {
-    /// The concerned bureau submitted its record.
-    OwnRecord = 0,
-    /// That bureau accepted the claim.
-    Acceptance = 1,
-    /// A supervisor upheld a case about it.
-    Case = 2,
-}
-
-/// One finding.
+/// One finding. Its [state](Self::state) follows from these fields.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct Finding {
     /// The record that it arises from.
     #[prost(uint64, tag = "1")]
     pub leaf: u64,
+    /// That record's submitter.
+    #[prost(uint32, tag = "2")]
+    pub submitter: u32,
     /// A [`FindingType`].
-    #[prost(enumeration = "FindingType", tag = "2")]
+    #[prost(enumeration = "FindingType", tag = "3")]
     pub kind: i32,
-    /// A [`Standing`].
-    #[prost(enumeration = "Standing", tag = "3")]
-    pub standing: i32,
-    /// The name at fault. Empty for [`FindingType::Form`].
+    /// The name that it concerns. Empty for [`FindingType::Form`].
     #[prost(string, tag = "4")]
     pub name: String,
     /// The bureau that it concerns. `None` if no bureau answers for the name.
     #[prost(uint32, optional, tag = "5")]
     pub bureau: Option<u32>,
-    /// The source of a claim, if that is a known bureau.
+    /// The other bureau whose data or licence was used. `None` unless it is [about a use](Self::is_about_use).
     #[prost(uint32, optional, tag = "6")]
+    pub provider: Option<u32>,
+    /// The bureau on whose word it rests, unless the concerned bureau's own record suffices.
+    #[prost(uint32, optional, tag = "7")]
     pub claimant: Option<u32>,
     /// The issuer or grantor on whose records a withdrawal rests, unless that is the claimant.
-    #[prost(string, optional, tag = "7")]
+    #[prost(string, optional, tag = "8")]
     pub claimed_as: Option<String>,
-    /// The other half, if it differs or confirms the claim.
-    #[prost(uint64, optional, tag = "8")]
-    pub other_leaf: Option<u64>,
-    /// Whether the accused's own report of the exchange is a fact of this type.
-    #[prost(bool, tag = "9")]
-    pub is_confirmed: bool,
     /// The bits of the flags that it arises from.
-    #[prost(uint64, tag = "10")]
+    #[prost(uint64, tag = "9")]
     pub flags: u64,
-    /// Whether it rests on flags from before a correction that could not be rechecked.
+    /// The other side's report, if it differs or has the same finding.
+    #[prost(uint64, optional, tag = "10")]
+    pub other_leaf: Option<u64>,
+    /// Whether both sides' reports show it.
     #[prost(bool, tag = "11")]
-    pub is_not_rechecked: bool,
-    /// The start of the claimed time, as corrected.
-    #[prost(uint64, tag = "12")]
-    pub occurred_ms: u64,
-    /// When the ledger accepted the latest record that it rests on.
+    pub is_shown_by_both: bool,
+    /// Set if the finding in the other side's report counts for both.
+    #[prost(message, optional, tag = "12")]
+    pub duplicate: Option<Duplicate>,
+
+    /// The start of the claimed time, as corrected or as decided.
     #[prost(uint64, tag = "13")]
+    pub occurred_ms: u64,
+    /// When the ledger accepted the first record that showed it. Its age counts from here.
+    #[prost(uint64, tag = "14")]
+    pub noticed_ms: u64,
+    /// When the ledger accepted its latest record, correction or decision.
+    #[prost(uint64, tag = "15")]
     pub accepted_ms: u64,
-    /// An [`Established`], unless it is a claim.
-    #[prost(enumeration = "Established", tag = "14")]
-    pub established: i32,
-    /// The concerned bureau's reply.
-    #[prost(message, optional, tag = "15")]
-    pub reply: Option<Replied>,
-    /// Whether it awaits a reply, and a later record that is withheld may be one.
+
+    /// Whether the reports no longer show it, as they stand today.
     #[prost(bool, tag = "16")]
-    pub is_reply_withheld: bool,
-    /// Whether its record has corrections that the acceptance or closing does not cover.
+    pub is_corrected: bool,
+    /// Whether this only marks a day from which a corrected time has moved the finding.
     #[prost(bool, tag = "17")]
-    pub is_outdated: bool,
-    /// The case that upheld it, or else the latest case about it.
+    pub is_moved: bool,
+    /// The grantor's or issuer's record that covered the use afterwards.
     #[prost(message, optional, tag = "18")]
+    pub late_paperwork: Option<LatePaperwork>,
+    /// Whether it rests on flags from before a correction that could not be rechecked.
+    #[prost(bool, tag = "19")]
+    pub is_not_rechecked: bool,
+
+    /// The concerned bureau's explanation or denial.
+    #[prost(message, optional, tag = "20")]
+    pub reply: Option<Replied>,
+    /// The concerned bureau's acceptance, unless it is retracted.
+    #[prost(message, optional, tag = "21")]
+    pub acceptance: Option<Decided>,
+    /// The latest valid closing of a case about it.
+    #[prost(message, optional, tag = "22")]
+    pub closing: Option<Decided>,
+    /// The case of that closing, or else the latest case about it.
+    #[prost(message, optional, tag = "23")]
     pub case: Option<CaseMark>,
+    /// Whether a case about it was ever upheld, or it was ever accepted on another's word.
+    #[prost(bool, tag = "24")]
+    pub(crate) was_established: bool,
+    /// Its record's values when it was established, if corrections have followed.
+    #[prost(message, optional, tag = "25")]
+    pub(crate) decided_values: Option<Values>,
+
+    /// Whether it awaits a reply, and a later record that is withheld may be one.
+    #[prost(bool, tag = "26")]
+    pub is_reply_withheld: bool,
+    /// Whether a closing or an issuer's record that the caller may not read could give it another state.
+    #[prost(bool, tag = "27")]
+    pub is_state_uncertain: bool,
+}
+
+/// Whose records show a finding.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ShownBy {
+    /// Both sides'.
+    Both,
+    /// The concerned bureau's.
+    Own,
+    /// Another bureau's.
+    Other,
+}
+
+/// What a person has decided.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration)]
+#[repr(i32)]
+pub enum Ruling {
+    /// The concerned bureau accepted the finding.
+    Accepted = 0,
+    /// A supervisor upheld a case about it.
+    Upheld = 1,
+    /// A supervisor partly upheld such a case.
+    PartlyUpheld = 2,
+    /// A supervisor dismissed it.
+    Dismissed = 3,
+}
+
+/// An acceptance or a closing, as it applies to one finding.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub struct Decided {
+    /// Its leaf.
+    #[prost(uint64, tag = "1")]
+    pub leaf: u64,
+    /// The bureau that decided.
+    #[prost(uint32, tag = "2")]
+    pub decider: u32,
+    /// A [`Ruling`].
+    #[prost(enumeration = "Ruling", tag = "3")]
+    pub ruling: i32,
+    /// The decider's own words.
+    #[prost(string, tag = "4")]
+    pub text: String,
+    /// The latest record that has changed what the decider saw.
+    #[prost(uint64, optional, tag = "5")]
+    pub changed_by: Option<u64>,
+}
+
+/// A grant, an amendment, a renewal or a correction that was recorded after a use which it covers.
+#[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
+pub struct LatePaperwork {
+    /// Its leaf.
+    #[prost(uint64, tag = "1")]
+    pub leaf: u64,
+    /// Its submitter.
+    #[prost(uint32, tag = "2")]
+    pub bureau: u32,
+    /// The time from the start of the use until the ledger accepted it.
+    #[prost(uint64, tag = "3")]
+    pub delay_ms: u64,
+}
+
+impl LatePaperwork {
+    pub(crate) const fn new(
+        leaf: LeafIndex,
+        bureau: u32,
+        accepted_at: UnixMillis,
+        used_at: UnixMillis,
+    ) -> Self {
+        Self { leaf: leaf.0, bureau, delay_ms: accepted_at.0.saturating_sub(used_at.0) }
+    }
+}
+
+/// The finding that counts in place of another about the same use.
+#[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
+pub struct Duplicate {
+    /// Its record.
+    #[prost(uint64, tag = "1")]
+    pub of: u64,
+    /// The [`Reason`] for its state. `None` if it is open.
+    #[prost(enumeration = "Reason", optional, tag = "2")]
+    pub(crate) reason: Option<i32>,
+}
+
+/// The values of a record that lists show beside a finding.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub(crate) struct Values {
+    #[prost(string, tag = "1")]
+    exchange: String,
+    #[prost(string, tag = "2")]
+    provider: String,
+    #[prost(string, tag = "3")]
+    consumer: String,
+    #[prost(string, tag = "4")]
+    what: String,
+    #[prost(uint64, tag = "5")]
+    rows: u64,
+}
+
+impl From<Statement<'_>> for Values {
+    fn from(statement: Statement<'_>) -> Self {
+        let Statement { parties, exchange, what, rows, .. } = statement;
+        let [provider, consumer] = parties.map(str::to_owned);
+        Self { exchange: exchange.to_owned(), provider, consumer, what: what.to_owned(), rows }
+    }
 }
 
 impl Finding {
-    /// What stays equal if a correction leaves a finding in place.
-    pub(crate) const fn key(&self) -> (i32, Option<u32>) {
-        (self.kind, self.bureau)
+    pub(crate) fn key(&self) -> Key {
+        (self.kind(), self.bureau)
     }
 
-    /// Whether it comes from an acceptance or a case.
-    pub(crate) fn is_decided(&self) -> bool {
-        self.established() != Established::OwnRecord
+    /// Whether it is about a use of data or of a licence, and not about how that was reported.
+    #[must_use]
+    pub fn is_about_use(&self) -> bool {
+        !self.is_about_pair() && self.kind() != FindingType::Form
     }
 
-    /// Whether it is a fact by the concerned bureau's own record.
-    pub(crate) fn is_own_fact(&self) -> bool {
-        self.standing() == Standing::Fact && !self.is_decided()
+    /// Whether only the other half of an exchange can show it.
+    pub(crate) fn is_about_pair(&self) -> bool {
+        matches!(self.kind(), FindingType::Missing | FindingType::Differs)
     }
 
-    /// Whether it is the fact that a claim has become.
-    pub(crate) fn settles(&self, claim: &Self) -> bool {
-        self.is_decided()
-            && !self.is_outdated
-            && (self.standing(), claim.standing()) == (Standing::Fact, Standing::Claim)
-            && (self.leaf, self.key()) == (claim.leaf, claim.key())
+    /// Whether it arises from the concerned bureau's own record.
+    pub(crate) fn is_in_own_record(&self) -> bool {
+        self.bureau == Some(self.submitter)
+    }
+
+    /// Whether it rests on the word of another than the concerned bureau.
+    pub(crate) const fn is_claim(&self) -> bool {
+        self.claimant.is_some() || self.claimed_as.is_some()
+    }
+
+    /// Whose records show it.
+    #[must_use]
+    pub fn shown_by(&self) -> ShownBy {
+        if self.is_shown_by_both {
+            ShownBy::Both
+        } else if self.is_in_own_record() {
+            ShownBy::Own
+        } else {
+            ShownBy::Other
+        }
+    }
+
+    /// The values that it is about: those that were established, or else the `current` ones.
+    pub(crate) fn values<'a>(&'a self, current: Statement<'a>) -> Statement<'a> {
+        let Some(Values { exchange, provider, consumer, what, rows }) = &self.decided_values else {
+            return current;
+        };
+        Statement { parties: [provider, consumer], exchange, what, rows: *rows, ..Statement::default() }
     }
 
     /// Notes the latest of its record's cases that is about it, unless it has one.
     pub(crate) fn mark_case(&mut self, cases: &[CaseMark]) {
-        self.case =
-            self.case.or_else(|| cases.iter().rfind(|it| (it.kind, it.bureau) == self.key()).copied());
+        let latest = cases.iter().rfind(|case| case.kind == self.kind && case.bureau == self.bureau);
+        self.case = self.case.or(latest.copied());
     }
-
-    /// Whether a bureau is expected to answer it, or has. A confirmed claim is answered with the fact.
-    pub(crate) fn needs_reply(&self) -> bool {
-        self.bureau.is_some()
-            && self.kind() != FindingType::Form
-            && !self.is_confirmed
-            && (!self.is_decided() || self.claimant.is_some())
-            && matches!(self.standing(), Standing::Fact | Standing::Claim)
-    }
-
-    /// Whether it is a claim against a bureau, or a misuse in its own record, which it has not answered.
-    #[must_use]
-    pub fn awaits_reply(&self) -> bool {
-        self.needs_reply() && self.reply.is_none() && !self.is_decided()
-    }
-
-    /// The finding in a few words, such as `outside-grant against bozhou: claimed by hefei; unanswered`.
-    #[must_use]
-    pub fn in_words(&self, bureaus: &Bureaus) -> String {
-        let whom = match (self.bureau, self.standing()) {
-            (None, _) => format!("about {}, for which no bureau answers", self.name),
-            (Some(bureau), Standing::Claim) => format!("against {}", bureaus.label(bureau)),
-            (Some(bureau), _) => format!("by {}", bureaus.label(bureau)),
-        };
-        format!("{} {whom}: {}", self.kind().label(), self.basis(bureaus))
-    }
-
-    /// On whose word it rests.
-    #[must_use]
-    pub fn basis(&self, bureaus: &Bureaus) -> String {
-        let (replied, case) = (self.reply.as_ref(), self.case.map(CaseMark::in_words));
-        let reply = replied.map(|it| format!("{} in leaf {}", it.answer().name(), it.leaf));
-        let source = self.claimant.is_some() || self.claimed_as.is_some();
-        let source = source.then(|| self.source(bureaus));
-        let standing = match self.standing() {
-            Standing::Fact if self.kind() == FindingType::Form => "no misuse".to_owned(),
-            Standing::Fact if self.established() == Established::Case => {
-                "established by a supervisor".to_owned()
-            }
-            Standing::Fact if self.is_decided() => "established".to_owned(),
-            Standing::Fact => "established by its own record".to_owned(),
-            Standing::CorrectedAway => "corrected away".to_owned(),
-            Standing::Retracted => "retracted".to_owned(),
-            Standing::Claim => match self.other_leaf.filter(|_| self.is_confirmed) {
-                Some(leaf) => format!("confirmed by leaf {leaf}"),
-                None if self.is_reply_withheld => "no reply that you may read".to_owned(),
-                None if replied.is_none() => "unanswered".to_owned(),
-                None => String::new(),
-            },
-        };
-        let parts = [source, Some(standing).filter(|it| !it.is_empty()), reply, case];
-        let mut basis = parts.into_iter().flatten().collect::<Vec<_>>().join("; ");
-        basis.extend(self.is_outdated.then_some(" (as stated before a correction)"));
-        basis.extend(self.is_not_rechecked.then_some(" (corrected; not rechecked)"));
-        basis
-    }
-
-    fn source(&self, bureaus: &Bureaus) -> String {
-        match (self.claimant.map(|it| bureaus.label(it)), &self.claimed_as) {
-            (Some(claimant), None) => format!("claimed by {claimant}"),
-            (Some(claimant), Some(name)) => format!("claimed by {claimant}, on the records of {name}"),
-            (None, name) => format!("claimed in the name {}", name.as_deref().unwrap_or_default()),
-        }
-    }
-
-    /// The finding for JSON.
-    pub(crate) fn json<'a>(&'a self, bureaus: &Bureaus) -> impl Serialize + use<'a> {
-        let name = |bureau: Option<u32>| bureau.map(|number| bureaus.name(BureauNumber(number)));
-        let is_claim = self.standing() == Standing::Claim;
-        let answer = match &self.reply {
-            _ if self.is_confirmed => Some("confirmed"),
-            Some(reply) => Some(reply.answer().name()),
-            None if is_claim && self.is_reply_withheld => Some("withheld"),
-            None => is_claim.then_some("unanswered"),
-        };
-        Json {
-            leaf: self.leaf,
-            r#type: self.kind().name(),
-            standing: self.standing().name(),
-            name: &self.name,
-            bureau: self.bureau,
-            bureau_name: name(self.bureau),
-            claimant: self.claimant,
-            claimant_name: name(self.claimant),
-            claimed_as: self.claimed_as.as_deref(),
-            established_by: (!is_claim)
-                .then(|| ["own_record", "acceptance", "case"][self.established() as usize]),
-            answer,
-            awaits_reply: self.awaits_reply(),
-            reply: self.reply.as_ref().map(|it| json!({"leaf": it.leaf, "text": it.text})),
-            reply_withheld: self.is_reply_withheld,
-            outdated: self.is_outdated,
-            case: self.case.map(CaseMark::to_json),
-            other_leaf: self.other_leaf,
-            flags: flags(Verdict(self.flags)),
-            not_rechecked: self.is_not_rechecked,
-            occurred_at_ms: self.occurred_ms,
-            accepted_at_ms: self.accepted_ms,
-        }
-    }
-}
-
-#[derive(Serialize)]
-#[expect(clippy::struct_excessive_bools, reason = "the fields of a JSON object")]
-struct Json<'a> {
-    leaf: u64,
-    r#type: &'static str,
-    standing: &'static str,
-    name: &'a str,
-    bureau: Option<u32>,
-    bureau_name: Option<String>,
-    claimant: Option<u32>,
-    claimant_name: Option<String>,
-    claimed_as: Option<&'a str>,
-    established_by: Option<&'static str>,
-    answer: Option<&'static str>,
-    awaits_reply: bool,
-    reply: Option<Value>,
-    reply_withheld: bool,
-    outdated: bool,
-    case: Option<Value>,
-    other_leaf: Option<u64>,
-    flags: Vec<String>,
-    not_rechecked: bool,
-    occurred_at_ms: u64,
-    accepted_at_ms: u64,
 }

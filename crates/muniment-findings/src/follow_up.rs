@@ -4,6 +4,7 @@
 //! that a finding concerns. Corrections of replies and cases change nothing: a new record replaces them.
 
 mod case;
+mod decision;
 mod reply;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,11 +13,12 @@ use std::sync::Arc;
 use muniment_client::LedgerRecord;
 use muniment_core::follow_up::{Answer, FindingType};
 use muniment_core::v1::record::Body;
-use muniment_core::{Kind, LeafIndex, UnixMillis, v1};
+use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 
 pub use self::case::{Case, CaseMark, CaseState, Closing, Doubt};
+pub(crate) use self::decision::{DecidedBy, Decision};
 pub use self::reply::{Replied, Reply};
-use crate::finding::{Established, Finding, Standing};
+use crate::finding::Finding;
 use crate::names::Supervisors;
 
 /// The kinds that [`FollowUp::add`] needs.
@@ -36,34 +38,25 @@ pub(crate) struct FollowUp {
     cases_about: BTreeMap<LeafIndex, Vec<LeafIndex>>,
     /// Each bureau's last annotation that is withheld.
     last_withheld: BTreeMap<u32, LeafIndex>,
-}
-
-/// An acceptance, or a closing that upholds its case, as far as it concerns one record.
-#[derive(Debug)]
-pub(crate) struct Decision {
-    pub(crate) kind: FindingType,
-    pub(crate) bureau: u32,
-    pub(crate) leaf: LeafIndex,
-    pub(crate) accepted_at: UnixMillis,
-    /// The record's corrections that it covers.
-    pub(crate) covered: Vec<LeafIndex>,
-    pub(crate) source: DecidedBy,
-    /// Whether its author has replaced it.
-    pub(crate) is_retracted: bool,
-}
-
-#[derive(Debug)]
-pub(crate) enum DecidedBy {
-    Acceptance(Arc<Reply>),
-    Case { supervisor: u32, mark: CaseMark },
+    /// The last closing that is withheld, although the accused can read it.
+    last_withheld_closing: Option<LeafIndex>,
+    caller: Option<BureauNumber>,
 }
 
 impl FollowUp {
+    pub(crate) fn of(caller: Option<BureauNumber>) -> Self {
+        Self { caller, ..Self::default() }
+    }
+
     /// Adds a record of [`KINDS`]. Records must come in the order of their leaves.
     pub(crate) fn add(&mut self, found: &LedgerRecord, supervisors: &Supervisors, now: UnixMillis) {
         if found.is_withheld() && found.stub.kind == Kind::Annotated.number() {
             self.last_withheld.insert(found.stub.submitter.0, found.leaf);
         }
+        if found.is_withheld() && found.stub.kind == Kind::CaseClosed.number() && !found.stub.confidential {
+            self.last_withheld_closing = Some(found.leaf);
+        }
+
         match found.record.as_ref().and_then(|record| Some((record, record.body.as_ref()?))) {
             Some((record, Body::CaseOpened(opened))) => {
                 opened
@@ -145,110 +138,45 @@ impl FollowUp {
     pub(crate) fn decided_since(&self, since: UnixMillis) -> impl Iterator<Item = LeafIndex> {
         let is_new = move |it: &Arc<Reply>| it.note.answer == Answer::Accept && it.accepted_at >= since;
         let accepted = self.replies.iter().filter(move |(_, all)| all.iter().any(is_new));
-        accepted.map(|(leaf, _)| *leaf).chain(self.upheld_since(since))
+        accepted.map(|(leaf, _)| *leaf).chain(self.closed_since(since))
     }
 
-    /// The leaves of the cases that were upheld at or after a time.
-    pub(crate) fn upheld_since(&self, since: UnixMillis) -> impl Iterator<Item = LeafIndex> {
-        let is_new = move |it: &Closing| it.outcome == v1::Result::Upheld && it.accepted_at >= since;
-        let upheld = self.cases.values().filter(move |case| case.closing.as_ref().is_some_and(is_new));
-        upheld.flat_map(|case| case.leaves.iter().copied())
+    /// The leaves of the cases that were closed at or after a time.
+    pub(crate) fn closed_since(&self, since: UnixMillis) -> impl Iterator<Item = LeafIndex> {
+        let is_new = move |closing: &Closing| closing.accepted_at >= since;
+        let closed = self.cases.values().filter(move |case| case.closing.as_ref().is_some_and(is_new));
+        closed.flat_map(|case| case.leaves.iter().copied())
     }
 
-    /// Gives a finding its reply. `changed` is its record's last correction that the accused can read, or the
-    /// record itself: a reply says nothing about what another bureau has changed since.
-    pub(crate) fn answer(
-        &self,
-        finding: &mut Finding,
-        submitter: u32,
-        (changed, changed_at): (LeafIndex, UnixMillis),
-    ) {
-        let (Some(bureau), kind, leaf) = (finding.bureau, finding.kind(), LeafIndex(finding.leaf)) else {
-            return;
-        };
-        let (since, is_claim) =
-            (if submitter == bureau { leaf } else { changed }, finding.standing() == Standing::Claim);
-        if is_claim && submitter != bureau {
-            // Also a correction that changes no value asks for a new reply, and must reach the accused.
-            finding.accepted_ms = finding.accepted_ms.max(changed_at.0);
-        }
+    /// Gives a finding its explanation or denial. `changed` is its record's last correction that the bureau can
+    /// read, or the record itself: a reply says nothing about what another bureau has changed since.
+    pub(crate) fn answer(&self, finding: &mut Finding, changed: LeafIndex, changed_at: UnixMillis) {
+        let Some(bureau) = finding.bureau else { return };
+        let leaf = LeafIndex(finding.leaf);
+        let kind = finding.kind();
+
+        let is_changed_by_other = !finding.is_in_own_record() && changed != leaf;
+        let since = if is_changed_by_other { changed } else { leaf };
         // A correction can also arrive between the writing of a reply and its acceptance.
-        let since_at = if since == leaf { UnixMillis(0) } else { changed_at };
-        // An acceptance that covered a claim would have made it a fact.
-        let counts = |it: &&Arc<Reply>| {
-            it.is_about(bureau, kind)
-                && it.leaf > since
-                && it.written_at >= since_at
-                && !(is_claim && it.note.answer == Answer::Accept)
-        };
-        let other_half = finding.other_leaf.filter(|_| kind == FindingType::Differs).map_or(since, LeafIndex);
-        let for_all = || self.for_all((submitter, bureau, kind), leaf, (since.max(other_half), since_at));
-        finding.reply = self.replies_to(leaf).iter().rfind(counts).or_else(for_all).map(|it| it.replied());
-        finding.is_reply_withheld =
-            finding.awaits_reply() && self.last_withheld.get(&bureau).is_some_and(|last| *last > since);
-    }
+        let since_at = if is_changed_by_other { changed_at } else { UnixMillis(0) };
+        // Also a correction that changes no value asks for a new reply, and must reach the bureau.
+        finding.accepted_ms = finding.accepted_ms.max(since_at.0);
 
-    /// The decisions about a record. `corrections` are those that all its readers can read.
-    pub(crate) fn decisions(&self, leaf: LeafIndex, corrections: &[LeafIndex]) -> Vec<Decision> {
-        let among = |references: &[u64]| -> Vec<LeafIndex> {
-            corrections.iter().copied().filter(|it| references.binary_search(&it.0).is_ok()).collect()
-        };
-        // By bureau, type, corrections, and the case that it answers. The latest of each suffices.
-        let mut accepted = BTreeMap::<_, Decision>::new();
-        for reply in self.replies_to(leaf) {
-            let (Reply { bureau, leaf: own, accepted_at, .. }, kind) = (&**reply, reply.note.kind);
-            let (covered, through) = (among(&reply.references), reply.through(leaf));
-            if reply.note.answer == Answer::Accept {
-                let (source, key) =
-                    (DecidedBy::Acceptance(Arc::clone(reply)), (*bureau, kind, covered.clone(), through));
-                let (bureau, leaf, accepted_at) = (*bureau, *own, *accepted_at);
-                accepted.insert(
-                    key,
-                    Decision { kind, bureau, leaf, accepted_at, covered, source, is_retracted: false },
-                );
-            } else {
-                let same = accepted.range_mut((*bureau, kind, Vec::new(), None)..).map(|(_, it)| it);
-                for earlier in same.take_while(|it| reply.is_about(it.bureau, it.kind)) {
-                    earlier.is_retracted |= earlier.is_replaced_by(leaf, &covered, through);
-                }
-            }
-        }
-        let closed: Vec<_> = self.cases_about(leaf).filter_map(Case::decided).collect();
-        let upheld = closed.iter().filter(|(.., closing)| closing.outcome == v1::Result::Upheld);
-        let upheld = upheld.map(|(case, ground, closing)| Decision {
-            kind: ground.kind,
-            bureau: ground.bureau.0,
-            leaf: closing.leaf,
-            accepted_at: closing.accepted_at,
-            covered: among(&closing.references),
-            source: DecidedBy::Case { supervisor: case.supervisor, mark: case.mark() },
-            // There is no appeal, so this is how a supervisor takes back a mistake.
-            is_retracted: closed
-                .iter()
-                .any(|(other, _, later)| other.reviews(case) && later.outcome != v1::Result::Upheld),
+        let naming = self.replies_to(leaf).iter().rfind(|reply| {
+            let is_current = reply.leaf > since && reply.written_at >= since_at;
+            is_current && reply.is_about(bureau, kind) && reply.note.answer != Answer::Accept
         });
-        accepted.into_values().chain(upheld).collect()
-    }
-}
+        let arose = finding.other_leaf.map_or(since, |other_half| since.max(LeafIndex(other_half)));
+        // A reply for all answers only what awaits a reply.
+        let arose =
+            finding.acceptance.as_ref().map_or(Some(arose), |accepted| accepted.changed_by.map(LeafIndex));
+        let for_all = || self.for_all((finding.submitter, bureau, kind), leaf, (arose?.max(since), since_at));
+        finding.reply = naming.or_else(for_all).map(|reply| reply.replied());
 
-impl Decision {
-    /// Whether its bureau retracts it by an explanation or denial that refers to these corrections of `leaf`.
-    /// One that refers to a further correction answers only the new claim, and one `through` a case replaces
-    /// only the acceptance of that case.
-    pub(crate) fn is_replaced_by(
-        &self,
-        leaf: LeafIndex,
-        corrections: &[LeafIndex],
-        through: Option<LeafIndex>,
-    ) -> bool {
-        matches!(&self.source, DecidedBy::Acceptance(it) if through.is_none() || through == it.through(leaf))
-            && corrections.iter().all(|it| self.covered.contains(it))
-    }
+        let may_have_replied = self.last_withheld.get(&bureau).is_some_and(|last| *last > since);
+        finding.is_reply_withheld = finding.awaits_reply() && may_have_replied;
 
-    pub(crate) const fn established(&self) -> Established {
-        match self.source {
-            DecidedBy::Acceptance(_) => Established::Acceptance,
-            DecidedBy::Case { .. } => Established::Case,
-        }
+        let reads_its_cases = self.caller == Some(BureauNumber(bureau));
+        finding.is_state_uncertain |= !reads_its_cases && self.last_withheld_closing > Some(leaf);
     }
 }

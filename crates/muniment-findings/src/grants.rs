@@ -1,20 +1,19 @@
 //! Authorisations over time, built from their decisions.
 
-use std::borrow::Cow;
+mod history;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
-use muniment_core::v1::Record;
+use muniment_core::v1::AuthorisationGranted;
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, UnixMillis, Verdict};
-use muniment_ledger::rules::{Grant, recheck};
+use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 use muniment_ledger::state::entities::{Authorisation, AuthorisationVersion};
-use muniment_ledger::state::names::Names;
 use muniment_ledger::state::period::Period;
 use muniment_proto::v1::AuthorisationState;
 
-use crate::corrections::{Corrections, with_corrections};
+pub(crate) use self::history::History;
 use crate::names::Parties;
 
 /// The kinds that [`Grants::add`] needs.
@@ -28,129 +27,39 @@ pub(crate) const DECISIONS: [Kind; 7] = [
     Kind::OnwardTransferConsented,
 ];
 
-/// A grant that the caller may read, with the decisions that changed it.
-#[derive(Debug)]
-pub(crate) struct History {
-    pub(crate) granted: LedgerRecord,
-    first: Grant,
-    changes: Vec<LedgerRecord>,
-    pub(crate) latest: Grant,
+/// The grants that are to be read.
+#[derive(Debug, Default)]
+pub(crate) struct WantedGrants {
+    pub(crate) leaves: BTreeSet<LeafIndex>,
+    /// Also all grants whose grantee or first processor has one of these names.
+    consumers: BTreeSet<String>,
 }
 
-impl History {
-    /// The grant as the rules saw it at a later leaf.
-    pub(crate) fn before(&self, leaf: LeafIndex) -> Cow<'_, Grant> {
-        if self.changes.last().is_none_or(|last| last.leaf < leaf) {
-            return Cow::Borrowed(&self.latest);
+impl WantedGrants {
+    pub(crate) fn add_consumer(&mut self, name: &str, parties: &Parties) {
+        if !self.consumers.contains(name) {
+            self.consumers.extend(parties.names_of(&name.to_owned()).iter().cloned());
         }
-        let mut grant = self.first.clone();
-        for it in self.changes.iter().take_while(|it| it.leaf < leaf) {
-            it.record.iter().for_each(|record| grant.apply(it.leaf, &it.stub, record));
-        }
-        Cow::Owned(grant)
     }
 
-    /// The grant as its grantor had openly corrected it: when a use began, when it ended, and by a later
-    /// leaf. The rules ignore corrections. Taking one back must not turn an earlier use into a misuse.
-    pub(crate) fn as_corrected(
-        &self,
-        used: &Record,
-        leaf: LeafIndex,
-        corrections: &Corrections,
-    ) -> Vec<Grant> {
-        let Some(latest) = self.corrected_by((leaf, UnixMillis(u64::MAX)), corrections) else {
-            return Vec::new();
-        };
-        let Period { from, until } = Period::claimed(used.occurred_at.as_ref());
-        let earlier = [from, until].into_iter().filter_map(|at| self.corrected_by((leaf, at), corrections));
-        earlier.chain([latest]).collect()
+    pub(crate) fn is_empty(&self) -> bool {
+        self.leaves.is_empty() && self.consumers.is_empty()
     }
 
-    fn corrected_by(&self, (leaf, at): (LeafIndex, UnixMillis), corrections: &Corrections) -> Option<Grant> {
-        let changes = self.changes.iter().take_while(|it| it.leaf < leaf);
-        let known = |found: &LedgerRecord| {
-            corrections.of(found).filter(move |it| it.leaf < leaf && it.accepted_at <= at && !it.is_hidden)
-        };
-        std::iter::once(&self.granted).chain(changes.clone()).find(|it| known(it).next().is_some())?;
-        let (granted, applicant) = (&self.granted, self.first.authorisation().applicant);
-        let mut grant =
-            Grant::new(granted.leaf, &granted.stub, &with_corrections(granted, known(granted))?, applicant)?;
-        for it in changes {
-            grant.apply(it.leaf, &it.stub, &with_corrections(it, known(it))?);
-        }
-        Some(grant)
+    fn has(&self, grant: &LedgerRecord) -> bool {
+        self.leaves.contains(&grant.leaf) || consumers_of(grant).any(|name| self.consumers.contains(name))
     }
+}
 
-    /// The flags of a version of a record that its grantor's earlier records do not clear. A user may rely on
-    /// the terms as the rules know them, or as they were corrected. Migrated terms were recorded late, not
-    /// made late.
-    pub(crate) fn remaining_flags(
-        &self,
-        raised: Verdict,
-        (found, version): (&LedgerRecord, &Record),
-        (names, corrections): (&Names, &Corrections),
-    ) -> Verdict {
-        let flags = |grant: &Grant| recheck(Some(grant), names, found.leaf, &found.stub, version).verdict.0;
-        let fewest = |leaf, stated: u64| {
-            let corrected = self.as_corrected(version, leaf, corrections);
-            corrected
-                .iter()
-                .map(flags)
-                .chain([stated])
-                .filter(|it| it & !raised.0 == 0)
-                .min_by_key(|it| it.count_ones())
-        };
-        let remaining = fewest(found.leaf, raised.0).unwrap_or(raised.0);
-        let is_new = |it: &&LedgerRecord| {
-            it.leaf < found.leaf && it.stub.kind == Kind::AuthorisationAmended.number() && !it.stub.historic
-        };
-        let is_migrated = self.granted.stub.historic
-            && self.changes.iter().find(is_new).is_none_or(|amendment| {
-                let migrated = fewest(amendment.leaf, flags(&self.before(amendment.leaf)));
-                version.occurred_at.is_some_and(|it| it.from_ms < amendment.stub.accepted_at.0)
-                    && migrated.is_some_and(|it| it & !remaining == 0)
-            });
-        Verdict(if is_migrated { remaining & !Verdict::NONE.with(Flag::A04).0 } else { remaining })
-    }
-
-    /// The largest quota on which a use may rely, if its rows are counted at a leaf and its time of
-    /// acceptance.
-    pub(crate) fn quota_rows(
-        &self,
-        used: &Record,
-        (leaf, at): (LeafIndex, UnixMillis),
-        corrections: &Corrections,
-    ) -> Option<u64> {
-        let stated = self.before(leaf).quota_rows(used, at)?;
-        let corrected = self.as_corrected(used, leaf, corrections);
-        corrected.iter().try_fold(stated, |largest, it| Some(largest.max(it.quota_rows(used, at)?)))
-    }
-
-    pub(crate) fn has_quota(&self) -> bool {
-        self.latest.authorisation().versions.iter().any(|it| it.quota_rows > 0)
-    }
-
-    /// The data sets of all its terms before a leaf.
-    pub(crate) fn data_sets(&self, leaf: LeafIndex) -> impl Iterator<Item = &String> {
-        let versions = self.latest.authorisation().versions.iter();
-        versions.take_while(move |it| it.leaf < leaf).flat_map(|it| &it.data_sets)
-    }
-
-    /// Whether a bureau may read the grant, its changes and the records that cite it. A processor that only
-    /// an amendment names may not read the grant.
-    pub(crate) fn is_party(&self, bureau: u32, parties: &Parties) -> bool {
-        let Authorisation { grantor, grantee, versions, submitter, applicant, .. } =
-            self.first.authorisation();
-        let names = [(grantor, Some(*submitter)), (grantee, *applicant), (&versions[0].processor, None)];
-        names
-            .iter()
-            .any(|(name, recorded_by)| parties.owner(name).or(*recorded_by) == Some(BureauNumber(bureau)))
+impl FromIterator<LeafIndex> for WantedGrants {
+    fn from_iter<I: IntoIterator<Item = LeafIndex>>(leaves: I) -> Self {
+        Self { leaves: leaves.into_iter().collect(), consumers: BTreeSet::new() }
     }
 }
 
 /// What a record cites.
 pub(crate) enum Cited<'a> {
-    /// Nothing, or a leaf that was no grant by then.
+    /// Nothing, or a leaf that is no grant.
     NoGrant,
     Withheld,
     Open(&'a History),
@@ -159,12 +68,14 @@ pub(crate) enum Cited<'a> {
 /// Some of a ledger's grants, or all.
 #[derive(Debug, Default)]
 pub(crate) struct Grants {
-    /// The leaves that are asked for. `None` means all.
-    wanted: Option<BTreeSet<LeafIndex>>,
+    /// `None` means all.
+    wanted: Option<WantedGrants>,
     /// `None` is a grant that is withheld.
     pub(crate) known: BTreeMap<LeafIndex, Option<History>>,
     /// All readable grants, ascending, by [`parties_of`].
     by_parties: BTreeMap<(u32, String, String), Vec<LeafIndex>>,
+    /// The known grants, ascending, by [`consumers_of`].
+    by_consumer: BTreeMap<String, Vec<LeafIndex>>,
     /// The submitter of each application.
     applicants: BTreeMap<LeafIndex, BureauNumber>,
     /// The last change of any grant that is withheld.
@@ -172,7 +83,7 @@ pub(crate) struct Grants {
 }
 
 impl Grants {
-    pub(crate) fn of_leaves(wanted: BTreeSet<LeafIndex>) -> Self {
+    pub(crate) fn of(wanted: WantedGrants) -> Self {
         Self { wanted: Some(wanted), ..Self::default() }
     }
 
@@ -192,14 +103,16 @@ impl Grants {
             if let Some(parties) = parties_of(found) {
                 self.by_parties.entry(parties).or_default().push(*leaf);
             }
-            if self.wanted.as_ref().is_none_or(|wanted| wanted.contains(leaf)) {
+            if self.wanted.as_ref().is_none_or(|wanted| wanted.has(found)) {
+                for name in consumers_of(found) {
+                    self.by_consumer.entry(name.clone()).or_default().push(*leaf);
+                }
                 self.known.insert(*leaf, self.history(found));
             }
         } else if let Some(record) = record
             && let Some(Some(history)) = cited(record).and_then(|grant| self.known.get_mut(&grant))
         {
-            history.latest.apply(*leaf, stub, record);
-            history.changes.push(found.clone());
+            history.add(found);
         } else if found.is_withheld() {
             self.last_withheld = Some(*leaf);
         }
@@ -214,11 +127,19 @@ impl Grants {
     }
 
     fn history(&self, found: &LedgerRecord) -> Option<History> {
-        let record = found.record.as_ref()?;
-        let Some(Body::AuthorisationGranted(granted)) = &record.body else { return None };
-        let applicant = granted.application.and_then(|it| self.applicants.get(&LeafIndex(it.index)));
-        let first = Grant::new(found.leaf, &found.stub, record, applicant.copied())?;
-        Some(History { granted: found.clone(), latest: first.clone(), first, changes: Vec::new() })
+        let application = terms_of(found)?.application;
+        let applicant = application.and_then(|leaf| self.applicants.get(&LeafIndex(leaf.index)));
+        History::new(found, applicant.copied())
+    }
+
+    /// The readable grants under which a party may receive data.
+    pub(crate) fn for_consumer<'a, 'n>(
+        &'a self,
+        name: &'n String,
+        parties: &'n Parties,
+    ) -> impl Iterator<Item = &'a History> {
+        let leaves = parties.names_of(name).iter().filter_map(|name| self.by_consumer.get(name)).flatten();
+        leaves.filter_map(|leaf| self.known.get(leaf)?.as_ref())
     }
 
     /// The other grants that one bureau recorded for the same grantor and grantee, ascending.
@@ -231,13 +152,18 @@ impl Grants {
     pub(crate) fn with_parallel(&self) -> Option<Self> {
         let groups =
             self.by_parties.values().filter(|leaves| leaves.iter().any(|it| self.known.contains_key(it)));
-        let wanted: BTreeSet<LeafIndex> = groups.flatten().chain(self.known.keys()).copied().collect();
-        (wanted.len() > self.known.len()).then(|| Self::of_leaves(wanted))
+        let wanted: WantedGrants = groups.flatten().chain(self.known.keys()).copied().collect();
+        (wanted.leaves.len() > self.known.len()).then(|| Self::of(wanted))
     }
 
-    /// What the record at the leaf `by` cites.
+    /// What the record at the leaf `by` cites, as the rules saw it.
     pub(crate) fn cited(&self, cited: Option<LeafIndex>, by: LeafIndex) -> Cited<'_> {
-        match cited.filter(|cited| *cited < by).and_then(|cited| self.known.get(&cited)) {
+        self.at(cited.filter(|cited| *cited < by))
+    }
+
+    /// What is at a leaf today.
+    pub(crate) fn at(&self, leaf: Option<LeafIndex>) -> Cited<'_> {
+        match leaf.and_then(|leaf| self.known.get(&leaf)) {
             None => Cited::NoGrant,
             Some(None) => Cited::Withheld,
             Some(Some(history)) => Cited::Open(history),
@@ -247,8 +173,21 @@ impl Grants {
 
 /// A grant's submitter, grantor and grantee.
 fn parties_of(found: &LedgerRecord) -> Option<(u32, String, String)> {
-    let Some(Body::AuthorisationGranted(it)) = &found.record.as_ref()?.body else { return None };
-    Some((found.stub.submitter.0, it.grantor.clone(), it.grantee.clone()))
+    let terms = terms_of(found)?;
+    Some((found.stub.submitter.0, terms.grantor.clone(), terms.grantee.clone()))
+}
+
+/// A grant's grantee, and its processor if it has one.
+fn consumers_of(found: &LedgerRecord) -> impl Iterator<Item = &String> {
+    let names = terms_of(found).into_iter().flat_map(|terms| [&terms.grantee, &terms.processor]);
+    names.filter(|name| !name.is_empty())
+}
+
+fn terms_of(found: &LedgerRecord) -> Option<&AuthorisationGranted> {
+    match found.record.as_ref()?.body.as_ref()? {
+        Body::AuthorisationGranted(terms) => Some(terms),
+        _ => None,
+    }
 }
 
 /// The terms that apply at a time.

@@ -4,9 +4,9 @@
 //! exchanges; the reports, the access review and a citizen's list. Programs only print these results. A
 //! [`Reader`] feeds the records of a [`Source`] to a core that has no network and no clock.
 //!
-//! Guarantees: a fact about a bureau comes only from its own records or a supervisor's decision. A claim
-//! names its source, and the accused can read it. No later record makes a fact vanish: it becomes "corrected
-//! away" or "retracted". What cannot be read or rechecked is said.
+//! Guarantees: only a bureau's acceptance or a supervisor's decision establishes a misuse. A finding names its
+//! source, and the bureau concerned can read it. No later record makes a finding about a use vanish: it is
+//! cleared, with the reason. What cannot be read or rechecked is said.
 //!
 //! Must never: rank bureaus, sum claims by accused, write to a ledger, or print.
 
@@ -16,6 +16,7 @@ mod cases;
 pub mod citizen;
 mod context;
 mod corrections;
+mod editions;
 mod exchanges;
 mod figures;
 mod finding;
@@ -39,7 +40,9 @@ pub mod words;
 pub use corrections::{Corrected, Corrections, KnownReport, repetition_key};
 pub use exchanges::{By, Line};
 pub use figures::{Figures, Table};
-pub use finding::{Established, Finding, FindingType, Standing};
+pub use finding::{
+    Decided, Duplicate, Finding, FindingType, LatePaperwork, Reason, Ruling, ShownBy, Standing, State,
+};
 pub use follow_up::{Case, CaseMark, CaseState, Closing, Doubt, Replied, Reply};
 pub use grants::{state_at, stated_state_at};
 pub use names::{Bureau, Bureaus, Parties};

@@ -1,15 +1,18 @@
 //! The decisions about licences whose use is flagged. A use does not cite them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
 
 use muniment_client::LedgerRecord;
 use muniment_core::question::VALUES_MAX;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{LicenceUsed, Question, Record};
-use muniment_core::{BureauNumber, Flag, LeafIndex, Verdict};
+use muniment_core::{BureauNumber, Flag, LeafIndex, UnixMillis, Verdict};
 pub use muniment_ledger::rules::LICENCE_DECISIONS;
 use muniment_ledger::rules::{LicenceDecision, cleared_flags};
 
+use crate::corrections::Corrections;
+use crate::editions::{Edition, Editions};
 use crate::names::Parties;
 use crate::read::{Source, is_not_permitted, of_kinds, scan_until};
 
@@ -85,8 +88,8 @@ impl WantedLicences {
                 let mut add = |found: &LedgerRecord| {
                     let key =
                         decided_licence(found).map(|it| key(parties, it)).filter(|it| keys.contains(&it));
-                    if let Some((key, record)) = key.zip(found.record.clone()) {
-                        licences.0.entry(key).or_default().push((found.leaf, found.stub, record));
+                    if let Some(key) = key {
+                        licences.0.entry(key).or_default().decisions.push(found.clone());
                     }
                     Ok(())
                 };
@@ -101,20 +104,57 @@ impl WantedLicences {
     }
 }
 
-/// The decisions that the caller may read, in the order of their leaves.
+/// The licences whose decisions the caller may read.
 #[derive(Debug, Default)]
-pub(crate) struct Licences(BTreeMap<Key, Vec<LicenceDecision>>);
+pub(crate) struct Licences(BTreeMap<Key, Licence>);
 
 impl Licences {
-    /// The flags of a use that its licence's decisions clear. `None` if those were not read.
-    pub(crate) fn cleared(
+    /// The licence that a flagged use names.
+    pub(crate) fn used_by(&self, found: &LedgerRecord, parties: &Parties) -> Option<&Licence> {
+        let used = flagged_use(found)?;
+        self.0.get(&key(parties, (&used.issuer, &used.licence)))
+    }
+
+    /// When the ledger accepted the earliest of their decisions.
+    pub(crate) fn first_accepted(&self) -> Option<UnixMillis> {
+        let first = self.0.values().filter_map(|licence| licence.decisions.first());
+        first.map(|decision| decision.stub.accepted_at).min()
+    }
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Licence {
+    /// In the order of their leaves.
+    decisions: Vec<LedgerRecord>,
+    editions: OnceLock<Editions<Vec<LicenceDecision>>>,
+}
+
+impl Licence {
+    /// The licence as its issuer has stated it over time. Its corrections must have been read.
+    pub(crate) fn editions(&self, corrections: &Corrections) -> &Editions<Vec<LicenceDecision>> {
+        self.editions.get_or_init(|| {
+            Editions::of(&Vec::from_iter(&self.decisions), corrections, |decisions, _| {
+                Some(decisions.to_vec())
+            })
+        })
+    }
+
+    /// The flags of a use that it would not get under an edition, with its `corrected` values.
+    pub(crate) fn cleared_by(
         &self,
+        edition: &Edition<Vec<LicenceDecision>>,
         found: &LedgerRecord,
         corrected: &Record,
-        parties: &Parties,
-    ) -> Option<Verdict> {
-        let used = flagged_use(found)?;
-        let decisions = self.0.get(&key(parties, (&used.issuer, &used.licence)))?;
-        Some(cleared_flags(decisions, found.leaf, &found.stub, [found.record.as_ref()?, corrected]))
+    ) -> Verdict {
+        let Some(stated) = &found.record else { return Verdict::NONE };
+
+        // The decisions before the use must explain its flags. The edition follows as a new issue, which replaces them.
+        let earlier = self.decisions.iter().take_while(|decision| decision.leaf < found.leaf);
+        let earlier =
+            earlier.filter_map(|decision| Some((decision.leaf, decision.stub, decision.record.clone()?)));
+        let issued_again = edition.terms.iter().map(|(_, stub, record)| (found.leaf, *stub, record.clone()));
+
+        let decisions: Vec<_> = earlier.chain(issued_again).collect();
+        cleared_flags(&decisions, found.leaf, &found.stub, [stated, corrected])
     }
 }

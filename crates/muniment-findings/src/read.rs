@@ -96,7 +96,7 @@ impl<'a> Reader<'a> {
             Directory::Roster(roster) => governance::proven(source, &roster, basis.end).await?,
             Directory::Stated(parties, bureaus) => governance::unproven(source, parties, bureaus).await?,
         };
-        let mut follow_up = FollowUp::default();
+        let mut follow_up = FollowUp::of(source.caller());
         let mut add = |found: &LedgerRecord| {
             if submitter.is_none() || !found.stub.confidential {
                 follow_up.add(found, &supervisors, now);
@@ -215,12 +215,13 @@ impl<'a> Reader<'a> {
         }
         self.context.licences =
             licences.read(self.source, &self.context.owners.today, self.basis.end).await?;
-        self.read_corrections_since(copied_since).await?;
+        let corrected_since = copied_since.into_iter().chain(self.context.licences.first_accepted()).min();
+        self.read_corrections_since(corrected_since).await?;
         self.read_forgotten(&late).await?;
         if grants.is_empty() {
             return Ok(());
         }
-        self.context.grants = self.read_grants(Grants::of_leaves(grants), |_| {}).await?;
+        self.context.grants = self.read_grants(Grants::of(grants), |_| {}).await?;
         if let Some(more) = self.context.grants.with_parallel() {
             self.context.grants = self.read_grants(more, |_| {}).await?;
         }

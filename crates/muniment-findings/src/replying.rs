@@ -10,7 +10,7 @@ use muniment_core::v1::Record;
 use muniment_core::{BureauNumber, LeafIndex, RulesVersion, UnixMillis};
 use muniment_proto::header::Freshness;
 
-use crate::finding::Finding;
+use crate::finding::{Finding, State};
 use crate::follow_up::Decision;
 use crate::read::Reader;
 use crate::refusal::Refusal;
@@ -210,7 +210,7 @@ impl Replying {
             let (mut groups, mut others) = (Groups::new(), Groups::new());
             Findings::of_acceptance(reader, period, &own).await?.each(|entry| {
                 let (finding, kind) = (&entry.finding, entry.finding.kind());
-                if finding.awaits_reply() || kind == FindingType::Form && finding.reply.is_none() {
+                if finding.awaits_reply() || kind == FindingType::Form && finding.state() == State::Open {
                     let is_selected = is_selected(finding, selection) && arose_in(finding, accepted);
                     let all = if is_selected { &mut groups } else { &mut others };
                     all.entry((kind, entry.submitter, finding.claimant))

@@ -9,13 +9,22 @@ use muniment_core::v1::{LicenceUse, Outcome, Record, Side};
 pub(crate) const PROVIDER: usize = 0;
 pub(crate) const CONSUMER: usize = 1;
 
+/// The party for which a record speaks.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Speaker {
+    Provider,
+    #[default]
+    Consumer,
+    /// Either party may report the use of a licence.
+    Either,
+}
+
 /// An empty text is not stated.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Statement<'a> {
     /// The provider or issuer, and the consumer or relying party.
     pub(crate) parties: [&'a str; 2],
-    /// The position of the party for which it speaks. Either party may report the use of a licence.
-    pub(crate) side: Option<usize>,
+    pub(crate) speaker: Speaker,
     pub(crate) exchange: &'a str,
     /// The data set or the licence.
     pub(crate) what: &'a str,
@@ -31,21 +40,21 @@ pub(crate) struct Statement<'a> {
 impl<'a> Statement<'a> {
     /// `None` unless the record is a fact that speaks for a party.
     pub(crate) fn of(record: &'a Record) -> Option<Self> {
-        let by_consumer = |parties| Self { parties, side: Some(CONSUMER), ..Self::default() };
-        let used = |parties, side, what| Self { parties, side, what, is_use: true, ..Self::default() };
+        let by_consumer = |parties| Self { parties, speaker: Speaker::Consumer, ..Self::default() };
+        let used = |parties, speaker, what| Self { parties, speaker, what, is_use: true, ..Self::default() };
         let statement = match record.body.as_ref()? {
             Body::AccessExecuted(it) => {
-                let side = Some(usize::from(it.side() == Side::Consumer));
-                let used = used([&it.provider, &it.consumer], side, &it.data_set);
+                let speaker = if it.side() == Side::Consumer { Speaker::Consumer } else { Speaker::Provider };
+                let used = used([&it.provider, &it.consumer], speaker, &it.data_set);
                 Self { exchange: &it.exchange, outcome: it.outcome(), rows: it.rows, ..used }
             }
             Body::DataDelivered(it) => {
-                let used = used([&it.provider, &it.consumer], Some(PROVIDER), &it.data_set);
+                let used = used([&it.provider, &it.consumer], Speaker::Provider, &it.data_set);
                 Self { exchange: &it.exchange, rows: it.rows, ..used }
             }
             Body::LicenceUsed(it) => Self {
                 is_check: it.mode() == LicenceUse::Checked,
-                ..used([&it.issuer, &it.relying], None, &it.licence)
+                ..used([&it.issuer, &it.relying], Speaker::Either, &it.licence)
             },
             Body::DeliveryAcknowledged(it) => {
                 Self { exchange: &it.exchange, ..by_consumer([&it.provider, &it.consumer]) }
@@ -56,6 +65,10 @@ impl<'a> Statement<'a> {
             _ => return None,
         };
         Some(Self { cited: cited(record), ..statement })
+    }
+
+    pub(crate) fn is_of_licence(&self) -> bool {
+        self.speaker == Speaker::Either
     }
 
     /// Whether data was used: it was neither refused, nor did the call fail.

@@ -15,8 +15,8 @@ use crate::follow_up::{Case, Reply};
 use crate::names::{Bureaus, Party};
 use crate::words::flags;
 
-/// Whether a record's submitter may speak for the name of its side.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+/// Whether a record's submitter may speak for the name of its side. The strongest voice comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Voice {
     /// It owns the name, or the record speaks for no party.
@@ -76,7 +76,9 @@ impl Remark {
             Self::ClearedByIssuer => "the issuer's records now clear a flag of the licence",
             Self::CoveredByAnotherGrant => "another grant between these parties covers it",
             Self::NotConfirmedByRecount => "A09 not confirmed by recount",
-            Self::UnseenCorrection => "corrected where the other bureau cannot read it, which makes no claim",
+            Self::UnseenCorrection => {
+                "corrected where the other bureau cannot read it, which makes no finding"
+            }
         }
     }
 }
@@ -95,7 +97,7 @@ pub struct View {
     pub corrections: Vec<Corrected>,
     /// The flags of the corrected values, if they were rechecked.
     pub rechecked: Option<Verdict>,
-    /// Its facts and claims, and the facts that were corrected away.
+    /// Its findings, in every state.
     pub findings: Vec<Finding>,
     /// The replies of the bureaus that it concerns, oldest first.
     pub replies: Vec<Arc<Reply>>,
@@ -105,8 +107,6 @@ pub struct View {
     pub remarks: BTreeSet<Remark>,
     /// The record with its corrections, if any was applied.
     pub(crate) corrected: Option<Record>,
-    /// The versions that were accepted or upheld, by the position of their finding.
-    pub(crate) decided: Vec<(usize, Record)>,
     /// The provider and the consumer, if it speaks for a party; and that party's position.
     pub(crate) parties: Option<([Party; 2], usize)>,
     /// When the ledger accepted the record, or the last correction that was applied.
@@ -114,6 +114,24 @@ pub struct View {
 }
 
 impl View {
+    /// The view of a record of which only the stub is known.
+    pub(crate) const fn unread(found: &LedgerRecord) -> Self {
+        Self {
+            leaf: found.leaf,
+            submitter: found.stub.submitter.0,
+            voice: None,
+            corrections: Vec::new(),
+            rechecked: None,
+            findings: Vec::new(),
+            remarks: BTreeSet::new(),
+            replies: Vec::new(),
+            cases: Vec::new(),
+            corrected: None,
+            parties: None,
+            changed_at: found.stub.accepted_at,
+        }
+    }
+
     /// The record that this is a view of, with its corrections applied.
     #[must_use]
     pub fn current<'a>(&'a self, found: &'a LedgerRecord) -> Option<&'a Record> {

@@ -88,3 +88,16 @@ pub const fn meaning(flag: Flag) -> &'static str {
         // End of the generated lines.
     }
 }
+
+/// A delay in its largest whole unit, such as `2 days`.
+#[must_use]
+pub fn delay(ms: u64) -> String {
+    let minutes = ms / 60_000;
+
+    match minutes / 60 {
+        _ if minutes < 2 => "under 2 minutes".to_owned(),
+        0..2 => format!("{minutes} minutes"),
+        hours @ 2..48 => format!("{hours} hours"),
+        hours => format!("{} days", hours / 24),
+    }
+}

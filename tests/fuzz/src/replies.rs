@@ -9,7 +9,7 @@ use muniment_core::follow_up::{Answer, CaseGround, FindingType, ReplyNote};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, Actor, Annotated, CaseClosed, CaseOpened, Corrected, Leaf, Record, Time};
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis, record};
-use muniment_findings::{Established, Reader, Source as _, Standing, View};
+use muniment_findings::{Reader, Reason, Source as _, State, View};
 use regex::Regex;
 use serde_json::json;
 
@@ -205,37 +205,37 @@ impl Replies {
             let words = view.in_words(&reader.bureaus).concat();
             assert!(!words.contains(char::is_control), "{words:?}");
         }
-        let mut own = views[1].findings.iter().filter(|it| it.standing() != Standing::Claim);
-        assert!(own.any(|it| it.bureau == Some(BOZHOU)), "a fact vanished: {:?}", views[1]);
+        let mut own = views[1].findings.iter().filter(|it| it.claimant.is_none());
+        assert!(own.any(|it| it.bureau == Some(BOZHOU)), "a finding vanished: {:?}", views[1]);
         views.iter().any(|it| !it.replies.is_empty() || it.cases.iter().any(|it| it.ground.is_some()))
     }
 }
 
 impl Said {
-    /// No bureau answers for another, and a fact needs the bureau's own word or an upheld case.
+    /// No bureau answers for another, and only an acceptance or an upheld case establishes.
     fn check(&self, view: &View) {
         for reply in &view.replies {
             assert_eq!(self.replies[&reply.leaf.0], (reply.bureau, reply.note.clone()));
         }
         for finding in &view.findings {
             let is_about = |bureau, kind| (Some(bureau), kind) == (finding.bureau, finding.kind());
-            if let Some(reply) = &finding.reply {
+            if let Some(reply) = finding.last_reply() {
                 let (bureau, note) = &self.replies[&reply.leaf];
                 assert!(is_about(*bureau, note.kind) && note.answer == reply.answer(), "{finding:?}");
             }
-            let is_founded = match finding.established() {
-                Established::OwnRecord => finding.bureau == Some(view.submitter),
-                Established::Acceptance => self
+            let is_founded = match finding.reason() {
+                Some(Reason::Accepted) => self
                     .replies
                     .values()
                     .any(|(bureau, it)| is_about(*bureau, it.kind) && it.answer == Answer::Accept),
-                Established::Case => self.cases.iter().any(|(leaf, it)| {
+                Some(Reason::Upheld) => self.cases.iter().any(|(leaf, it)| {
                     is_about(it.bureau.0, it.kind)
                         && self.upheld.contains(leaf)
                         && self.about[leaf] == finding.leaf
                 }),
+                _ => finding.state() != State::Established,
             };
-            assert!(is_founded || finding.standing() == Standing::Claim, "unfounded: {finding:?}");
+            assert!(is_founded, "unfounded: {finding:?}");
         }
     }
 }

@@ -1,230 +1,186 @@
-//! Adds a record's replies and cases to its view, and the facts that acceptances and upheld cases make.
+//! Gives a record's findings the decisions of people: acceptances, and the closings of cases.
 //!
-//! Such a fact rests on the record and the corrections that its decision covers, and not on the other half of
-//! the exchange. So no later record can make it vanish.
+//! A decision is about the record as the decider saw it, and stands until a person changes it. So it never depends
+//! on a later correction, or on the other half of the exchange.
 
-use std::sync::Arc;
-
-use muniment_client::LedgerRecord;
 use muniment_core::follow_up::FindingType;
-use muniment_core::terms::cited;
-use muniment_core::v1::Record;
-use muniment_core::{LeafIndex, UnixMillis};
 
-use super::Context;
-use crate::corrections::with_corrections;
-use crate::finding::{Established, Finding, Standing};
-use crate::follow_up::{Case, DecidedBy, Decision, Doubt};
-use crate::grants::Cited;
-use crate::names::Party;
+use super::judge::Judge;
+use crate::corrections::Correction;
+use crate::finding::{Decided, Finding, Ruling, State, Values};
+use crate::follow_up::{DecidedBy, Decision};
 use crate::statement::{CONSUMER, PROVIDER, Statement};
 use crate::view::View;
 
-/// The types that only the other half of an exchange can show.
-const OF_PAIRS: [FindingType; 2] = [FindingType::Missing, FindingType::Differs];
+impl Judge<'_> {
+    pub(super) fn add_decisions(&self, view: &mut View) {
+        let corrections = self.context.open_corrections(self.found);
+        let decisions = self.context.follow_up.decisions(self.found.leaf, &corrections);
 
-impl Context {
-    /// The corrections of a record that all its readers can read.
-    pub(crate) fn open_corrections(&self, found: &LedgerRecord) -> Vec<LeafIndex> {
-        self.corrections.of(found).filter(|it| !it.is_hidden).map(|it| it.leaf).collect()
-    }
+        // They come oldest first, so the latest acceptance and the latest closing remain.
+        let mut established = Vec::new();
+        for decision in decisions.iter().filter(|decision| self.is_impartial(decision)) {
+            let subject = self.subject(decision);
+            let Some(finding) = finding_for(decision, subject.as_ref(), &mut view.findings) else { continue };
 
-    /// The last of those and its acceptance, or else the record's.
-    fn last_change(&self, found: &LedgerRecord) -> (LeafIndex, UnixMillis) {
-        let last = self.corrections.of(found).filter(|it| !it.is_hidden).last();
-        last.map_or((found.leaf, found.stub.accepted_at), |it| (it.leaf, it.accepted_at))
-    }
-
-    /// The findings that decisions make, each with its version of the record. Takes the claims that they
-    /// settle out of the view.
-    pub(super) fn decided(&mut self, found: &LedgerRecord, view: &mut View) -> Vec<(Finding, Record)> {
-        if self.follow_up.replies_to(found.leaf).is_empty()
-            && self.follow_up.cases_about(found.leaf).next().is_none()
-        {
-            return Vec::new();
+            self.apply(decision, finding);
+            established.extend(subject.map(|subject| (decision.leaf.0, subject)));
         }
-        let corrections = self.open_corrections(found);
-        let mut decisions = self.follow_up.decisions(found.leaf, &corrections);
-        // Of several, the first that stands is the fact.
-        decisions.sort_by_key(|it| {
-            std::cmp::Reverse((!it.is_retracted, it.covered == corrections, it.established(), it.leaf))
-        });
-        let mut all: Vec<(Finding, Record)> = Vec::new();
-        for decision in decisions {
-            let is_outdated = decision.covered != corrections;
-            let Some((mut finding, record)) = self.decide(found, view, decision, is_outdated) else {
-                continue;
-            };
-            let mut same = all.iter().map(|(it, _)| it).filter(|it| it.key() == finding.key());
-            if same.clone().any(|it| it.occurred_ms == finding.occurred_ms) {
-                continue;
+
+        for finding in view.findings.iter_mut().filter(|finding| finding.state() == State::Established) {
+            let decided_in = finding.decision().map(|decided| decided.leaf);
+            if let Some((_, subject)) = established.iter().find(|(leaf, _)| Some(*leaf) == decided_in) {
+                show_as_decided(finding, subject);
             }
-            if finding.standing() == Standing::Fact && same.any(|it| it.standing() == Standing::Fact) {
-                finding.set_standing(Standing::CorrectedAway);
-            }
-            all.push((finding, record));
         }
-        view.findings.retain(|claim| !all.iter().any(|(it, _)| it.settles(claim)));
-        all
     }
 
-    fn decide(
-        &mut self,
-        found: &LedgerRecord,
-        current: &View,
-        decision: Decision,
-        mut is_outdated: bool,
-    ) -> Option<(Finding, Record)> {
-        let mut version = self.follow(found, None, |it| decision.covered.contains(&it.leaf));
-        // The accused must not escape a case by correcting its own name out of its record.
-        if decision.established() == Established::Case
-            && decision.bureau == version.submitter
-            && claim_in(found, &version, &decision).is_none()
-        {
-            (version, is_outdated) = (self.follow(found, None, |_| false), true);
-        }
-        let (claim, record) = (claim_in(found, &version, &decision)?, version.current(found)?.clone());
-        let is_withdrawn = !OF_PAIRS.contains(&decision.kind)
-            && decision.bureau != version.submitter
-            && (is_outdated || decision.kind == FindingType::OverQuota && self.is_settled_excess(found))
-            && !current.findings.iter().any(|it| it.key() == claim.key());
-        let standing = match (decision.is_retracted, is_withdrawn) {
-            (true, _) => Standing::Retracted,
-            (false, true) => Standing::CorrectedAway,
-            (false, false) => Standing::Fact,
-        };
-        let (standing, established) = (standing.into(), decision.established().into());
-        let mut finding =
-            Finding { standing, established, is_outdated, accepted_ms: decision.accepted_at.0, ..claim };
+    /// No supervisor decides its own dispute.
+    fn is_impartial(&self, decision: &Decision) -> bool {
         match decision.source {
-            DecidedBy::Acceptance(reply) => finding.reply = Some(reply.replied()),
-            DecidedBy::Case { supervisor, .. }
-                if supervisor == decision.bureau || self.is_party(supervisor, found, decision.leaf) =>
-            {
-                return None;
+            DecidedBy::Acceptance(_) => true,
+            DecidedBy::Case(_) => {
+                decision.decider != decision.bureau
+                    && !self.context.is_party(decision.decider, self.found, decision.leaf)
             }
-            DecidedBy::Case { mark, .. } => finding.case = Some(mark),
         }
-        Some((finding, record))
     }
 
-    /// Whether a bureau submitted a record or its grant, or answers for a name in them: as the record was
-    /// stated, or as it was corrected before a leaf.
-    pub(crate) fn is_party(&mut self, bureau: u32, found: &LedgerRecord, before: LeafIndex) -> bool {
-        let earlier = self.corrections.of(found).filter(|it| !it.is_hidden && it.leaf < before);
-        let corrected = with_corrections(found, earlier);
-        let mut is_party_of = |record: &Record| {
-            let grant = match self.grants.cited(cited(record), found.leaf) {
-                Cited::Open(history) => Some(history.latest.authorisation()),
-                _ => None,
-            };
-            let granted = grant.into_iter().flat_map(|it| [it.grantor.as_str(), &it.grantee]);
-            grant.is_some_and(|it| it.submitter.0 == bureau)
-                || Statement::of(record).into_iter().flat_map(|it| it.parties).chain(granted).any(|name| {
-                    let party = self.owners.party(name.to_owned(), found.leaf, found.stub.occurred_at);
-                    [party.owner, party.owner_then].contains(&Some(bureau))
-                })
+    fn apply(&self, decision: &Decision, finding: &mut Finding) {
+        let decided = Decided {
+            leaf: decision.leaf.0,
+            decider: decision.decider,
+            ruling: decision.ruling.into(),
+            text: decision.text.clone(),
+            changed_by: self.changed_by(decision, finding),
         };
-        found.stub.submitter.0 == bureau || found.record.iter().chain(&corrected).any(&mut is_party_of)
-    }
 
-    /// A case as it stands for one of its records.
-    pub(crate) fn judged_case(&mut self, mut case: Case, found: &LedgerRecord) -> Case {
-        let (accused, supervisor) = (case.accused(), case.supervisor);
-        if let Some((closing, accused)) = case.closing.as_mut().zip(accused)
-            && (accused.0 == supervisor || self.is_party(supervisor, found, closing.leaf))
-        {
-            closing.doubt.get_or_insert(Doubt::Party);
-        }
-        case
-    }
+        let accepts_claim = decision.ruling == Ruling::Accepted && finding.is_claim();
+        finding.was_established |= accepts_claim || decision.ruling == Ruling::Upheld;
+        finding.accepted_ms = finding.accepted_ms.max(decision.accepted_at.0);
 
-    /// Completes a view, whose findings are final.
-    pub(super) fn add_follow_up(
-        &mut self,
-        found: &LedgerRecord,
-        view: &mut View,
-        decided: Vec<(Finding, Record)>,
-    ) {
-        for (finding, record) in decided {
-            view.decided.push((view.findings.len(), record));
-            view.findings.push(finding);
-        }
-        let cases: Vec<Case> = self.follow_up.cases_about(found.leaf).cloned().collect();
-        view.cases = cases.into_iter().map(|case| self.judged_case(case, found)).collect();
-        view.cases.extend(self.follow_up.cases.get(&found.leaf).cloned());
-        let (leaf, submitter) = (found.leaf, view.submitter);
-        let changed = self.last_change(found);
-        let marks: Vec<_> = view.cases.iter().map(Case::mark).collect();
-        for finding in &mut view.findings {
-            if finding.established() != Established::Acceptance || finding.standing() == Standing::Retracted {
-                self.follow_up.answer(finding, submitter, changed);
+        match decision.source {
+            DecidedBy::Acceptance(_) if decision.is_retracted => {}
+            DecidedBy::Acceptance(_) => finding.acceptance = Some(decided),
+            DecidedBy::Case(case) => {
+                finding.closing = Some(decided);
+                finding.case = Some(case);
             }
-            finding.mark_case(&marks);
         }
-        let other = view.other_side(found).and_then(Party::accused).filter(|it| *it != submitter);
-        let of_pairs = other.into_iter().flat_map(|bureau| OF_PAIRS.map(|kind| (bureau, kind)));
-        let concerned = view.findings.iter().filter_map(|it| Some((it.bureau?, it.kind()))).chain(of_pairs);
-        let for_all = concerned.clone().filter_map(|(bureau, kind)| {
-            let since = if bureau == submitter { leaf } else { changed.0 };
-            self.follow_up.for_all((submitter, bureau, kind), leaf, (since, UnixMillis(0)))
-        });
-        let named = self
-            .follow_up
-            .replies_to(leaf)
-            .iter()
-            .filter(|reply| concerned.clone().any(|it| it == (reply.bureau, reply.note.kind)));
-        let mut replies: Vec<_> = named
-            .chain(for_all)
-            .chain(view.cases.iter().flat_map(|it| &it.replies))
-            .map(Arc::clone)
-            .collect();
-        replies.sort_unstable_by_key(|it| it.leaf);
-        replies.dedup_by_key(|it| it.leaf);
-        view.replies = replies;
+    }
+
+    /// Whether a decision is about the record with this correction.
+    fn has_seen(&self, decision: &Decision, correction: &Correction) -> bool {
+        let is_own_record = decision.decider == self.found.stub.submitter.0;
+
+        if decision.establishes() && !is_own_record {
+            // Another bureau could slip a correction in, so the decision names those that it includes.
+            decision.covered.contains(&correction.leaf)
+        } else {
+            correction.leaf < decision.leaf
+        }
+    }
+
+    /// The corrections that the bureau concerned can read, and that a decision does not include.
+    fn unseen(&self, decision: &Decision) -> impl Iterator<Item = &Correction> {
+        self.context.corrections.of(self.found).filter(move |correction| {
+            let is_readable = !correction.is_hidden || correction.submitter.0 == decision.bureau;
+            is_readable && !self.has_seen(decision, correction)
+        })
+    }
+
+    /// The latest record that has changed a finding since a decision.
+    fn changed_by(&self, decision: &Decision, finding: &Finding) -> Option<u64> {
+        // No correction changes how a record was submitted.
+        if finding.kind() == FindingType::Form {
+            return None;
+        }
+
+        let corrected = self.unseen(decision).last().map(|correction| correction.leaf.0);
+        let covered = finding.late_paperwork.map(|paperwork| paperwork.leaf);
+        let is_back_within_quota = finding.kind() == FindingType::OverQuota && finding.is_corrected;
+        let recounted = self.excess().filter(|_| is_back_within_quota).map(|excess| excess.last_change.0);
+        let later = corrected.max(covered).max(recounted).filter(|leaf| *leaf > decision.leaf.0);
+
+        // A supervisor may leave out the accused's own corrections, which could otherwise keep a case open.
+        let slipped_in = corrected.filter(|_| !finding.is_in_own_record());
+        later.or(slipped_in)
+    }
+
+    /// The finding as the decider saw it. `None` if there was nothing to decide.
+    fn subject(&self, decision: &Decision) -> Option<Finding> {
+        let (seen, _) = self.versions(|correction| self.has_seen(decision, correction));
+        let noticed = seen.findings.iter().find(|finding| finding.key() == decision.key());
+
+        // The accused does not escape a case by correcting its own name out of its record.
+        let as_stated = || self.unnoticed(decision, &self.versions(|_| false).0);
+        let is_own_record = decision.bureau == seen.submitter;
+        let subject = noticed.cloned().or_else(|| self.unnoticed(decision, &seen));
+        let mut subject = subject.or_else(|| as_stated().filter(|_| is_own_record))?;
+
+        if self.unseen(decision).next().is_some() {
+            subject.decided_values = seen.current(self.found).and_then(Statement::of).map(Values::from);
+        }
+        Some(subject)
+    }
+
+    /// The subject of a decision that one record's flags do not show. Some findings need the other half or a
+    /// recount, and a supervisor may find a misuse that has no flag.
+    fn unnoticed(&self, decision: &Decision, seen: &View) -> Option<Finding> {
+        let record = seen.current(self.found)?;
+        let statement = Statement::of(record)?;
+        let (parties, side) = seen.parties.as_ref()?;
+
+        let mut finding = self.blank(decision.kind);
+        let is_others_report = decision.bureau != seen.submitter && !statement.exchange.is_empty();
+        let sides: &[usize] = match decision.kind {
+            _ if finding.is_about_pair() && is_others_report => &[1 - side],
+            _ if !finding.is_about_use() || !statement.is_use => &[],
+            _ if decision.ruling == Ruling::Upheld => &[CONSUMER, PROVIDER],
+            FindingType::OverQuota if is_others_report && decision.establishes() => &[CONSUMER],
+            _ => &[],
+        };
+
+        let mut concerned = sides.iter().map(|side| &parties[*side]);
+        finding.name.clone_from(&concerned.find(|party| party.accused() == Some(decision.bureau))?.name);
+        finding.bureau = Some(decision.bureau);
+        finding.occurred_ms = record.occurred_at.unwrap_or_default().from_ms;
+
+        if finding.is_about_use() {
+            finding.provider = parties[PROVIDER].accused().filter(|provider| *provider != decision.bureau);
+        }
+        if finding.is_about_pair() || decision.ruling == Ruling::Accepted {
+            finding.claimant = Some(seen.submitter);
+        }
+        Some(finding)
     }
 }
 
-/// The claim that a decision makes a fact. A view lacks those that need the other half or a recount, and a
-/// supervisor may find a misuse that has no flag.
-fn claim_in(found: &LedgerRecord, version: &View, decision: &Decision) -> Option<Finding> {
-    let Decision { kind, bureau, .. } = *decision;
-    let mut same = version.findings.iter().filter(|it| it.key() == (kind.into(), Some(bureau)));
-    if let Some(stated) = same.find(|it| matches!(it.standing(), Standing::Fact | Standing::Claim)) {
-        // Accepting its own fact adds nothing. An upheld one is counted apart, where no correction removes
-        // it.
-        let adds = stated.standing() == Standing::Claim || decision.established() == Established::Case;
-        return Some(stated.clone()).filter(|_| adds && kind != FindingType::Form);
-    }
-    let (record, (parties, _)) = (version.current(found)?, version.parties.as_ref()?);
-    let (statement, is_own) = (Statement::of(record)?, bureau == version.submitter);
-    let is_accused = |party: &&Party| party.accused() == Some(bureau);
-    let party = match (kind, decision.established()) {
-        (FindingType::Form, _) => None,
-        _ if OF_PAIRS.contains(&kind) => version.other_side(found).filter(|_| !is_own).filter(is_accused),
-        _ if !statement.is_use => None,
-        (_, Established::Case) => [&parties[CONSUMER], &parties[PROVIDER]].into_iter().find(is_accused),
-        (FindingType::OverQuota, _) if statement.side.is_some() && !is_own => {
-            Some(&parties[CONSUMER]).filter(is_accused)
+/// The finding that a decision applies to. Its `subject` is added if the record has no such finding yet.
+fn finding_for<'a>(
+    decision: &Decision,
+    subject: Option<&Finding>,
+    findings: &'a mut Vec<Finding>,
+) -> Option<&'a mut Finding> {
+    let known = findings.iter().position(|finding| finding.key() == decision.key());
+
+    match (known, subject) {
+        // Nobody has established what only a later correction shows. A supervisor's finding can be accepted, though.
+        (Some(known), None) if decision.establishes() && findings[known].flags != 0 => None,
+        (Some(known), _) => findings.get_mut(known),
+        (None, Some(subject)) => {
+            findings.push(Finding { decided_values: None, ..subject.clone() });
+            findings.last_mut()
         }
-        _ => None,
-    }?;
-    Some(Finding {
-        leaf: found.leaf.0,
-        kind: kind.into(),
-        name: party.name.clone(),
-        bureau: Some(bureau),
-        claimant: Some(version.submitter)
-            .filter(|_| !is_own && (OF_PAIRS.contains(&kind) || decision.established() != Established::Case)),
-        occurred_ms: record.occurred_at.unwrap_or_default().from_ms,
-        ..Finding::default()
-    })
+        (None, None) => None,
+    }
 }
 
-impl View {
-    /// The party that owes the other half, if the record reports a side of an exchange.
-    fn other_side(&self, found: &LedgerRecord) -> Option<&Party> {
-        let (parties, side) = self.parties.as_ref()?;
-        Statement::of(found.record.as_ref()?).filter(|it| !it.exchange.is_empty()).map(|_| &parties[1 - side])
-    }
+/// No correction enlarges or moves what was established.
+fn show_as_decided(finding: &mut Finding, subject: &Finding) {
+    finding.name.clone_from(&subject.name);
+    finding.provider = subject.provider;
+    finding.flags = subject.flags;
+    finding.occurred_ms = subject.occurred_ms;
+    finding.decided_values.clone_from(&subject.decided_values);
 }

@@ -1,32 +1,35 @@
 //! Grants that run parallel to the one that a use cites.
 //!
 //! A citation is often a program's choice among several grants, and no order of choosing is always right. So
-//! a use is no misuse if another grant between the same parties covers it. Rows beyond a quota also need room
+//! a use has no finding if another grant between the same parties covered it. Rows beyond a quota also need room
 //! there.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, RandomState};
+use std::ops::Range;
 
 use muniment_client::LedgerRecord;
-use muniment_core::v1::record::Body;
-use muniment_core::v1::{Leaf, Record};
-use muniment_core::{LeafIndex, UnixMillis, Verdict};
-use muniment_ledger::rules::recheck;
+use muniment_core::v1::Record;
+use muniment_core::{LeafIndex, UnixMillis};
 
 use super::Context;
-use super::version::readable;
+use super::judge::Judge;
 use crate::corrections::{Corrections, with_corrections};
-use crate::grants::Cited;
-use crate::recount::Account;
+use crate::grants::{Cited, History};
+use crate::recount::{Account, Rows};
 use crate::statement::{Statement, folded_id};
 
 /// The most parallel grants of its data set with which one use is compared. The newest count.
 const COMPARED_MAX: usize = 16;
+const END: LeafIndex = LeafIndex(u64::MAX);
 
-/// The rows that each account has used under one grant, up to each of its reports.
+/// The rows that each account has used under one grant.
 #[derive(Debug, Default)]
 pub(crate) struct RowTotals {
+    /// Up to each report, after all corrections.
     totals: BTreeMap<(Account, LeafIndex), u64>,
+    /// The rows that corrections have freed, each with the leaves during which they were still taken.
+    freed: BTreeMap<Account, Vec<(Range<LeafIndex>, u64)>>,
     /// The most rows that a report of each exchange has, by a hash of its ID.
     exchanges: BTreeMap<(Account, u64), u64>,
     hasher: RandomState,
@@ -37,104 +40,122 @@ impl RowTotals {
     /// adds some is judged by its own grant's recount.
     pub(crate) fn add(&mut self, found: &LedgerRecord, corrections: &Corrections) {
         let corrected = with_corrections(found, corrections.of(found));
-        let versions = [&found.record, &corrected].map(|it| it.as_ref().and_then(Statement::of));
-        let [Some(stated), Some(it)] = versions else { return };
-        if stated.is_served() && it.is_served() && it.cited == stated.cited && !corrections.is_retry(found) {
-            let account = (found.stub.submitter.0, it.side.unwrap_or_default());
-            let exchange = self.hasher.hash_one(folded_id(it.exchange));
-            let counted = self.exchanges.entry((account, exchange)).or_default();
-            let added = it.rows.min(stated.rows).saturating_sub(*counted);
-            *counted += added;
-            self.totals.insert((account, found.leaf), self.before(account, found.leaf).saturating_add(added));
+        let Some(stated) = found.record.as_ref().and_then(Statement::of) else { return };
+        let Some(corrected) = corrected.as_ref().and_then(Statement::of) else { return };
+        if !stated.is_served() || corrections.is_retry(found) {
+            return;
+        }
+
+        let still_counts = corrected.is_served() && corrected.cited == stated.cited;
+        let rows = if still_counts { corrected.rows.min(stated.rows) } else { 0 };
+        let account = (found.stub.submitter.0, corrected.speaker);
+
+        let exchange = self.hasher.hash_one(folded_id(corrected.exchange));
+        let counted = self.exchanges.entry((account, exchange)).or_default();
+        let added = rows.saturating_sub(*counted);
+        *counted += added;
+        self.totals.insert((account, found.leaf), self.total(account, found.leaf).saturating_add(added));
+
+        if let Some(last) = corrections.of(found).last() {
+            let kept = if corrected.speaker == stated.speaker { added } else { 0 };
+            let freed = self.freed.entry((found.stub.submitter.0, stated.speaker)).or_default();
+            freed.push((found.leaf..last.leaf, stated.rows - kept));
         }
     }
 
-    fn before(&self, account: Account, leaf: LeafIndex) -> u64 {
-        self.totals.range((account, LeafIndex(0))..(account, leaf)).next_back().map_or(0, |(_, total)| *total)
+    fn total(&self, account: Account, before: LeafIndex) -> u64 {
+        let mut earlier = self.totals.range((account, LeafIndex(0))..(account, before));
+        earlier.next_back().map_or(0, |(_, total)| *total)
+    }
+
+    /// The rows of an account's reports before a leaf.
+    fn before(&self, account: Account, leaf: LeafIndex) -> Rows {
+        let today = self.total(account, leaf);
+        let freed = self.freed.get(&account).into_iter().flatten();
+        let freed_since = freed.filter(|(taken, _)| taken.contains(&leaf)).map(|(_, rows)| *rows);
+
+        Rows { then: freed_since.fold(today, u64::saturating_add), today }
     }
 }
 
 /// One account's rows under a grant that parallel grants cover too, and those grants' quotas.
 #[derive(Default)]
 pub(super) struct Movable {
-    rows: u64,
+    rows: Rows,
     quotas: BTreeMap<LeafIndex, u64>,
 }
 
 impl Context {
     /// The parallel grants whose rows a recount needs and lacks, with their times of acceptance.
     pub(crate) fn untotalled(&self, grant: LeafIndex) -> Vec<(LeafIndex, UnixMillis)> {
-        let (Some(Some(grant)), end) = (self.grants.known.get(&grant), LeafIndex(u64::MAX)) else {
-            return Vec::new();
-        };
-        let data_sets: BTreeSet<_> = grant.data_sets(end).collect();
-        let sharing =
-            self.grants.parallel_to(grant).filter(|it| it.data_sets(end).any(|it| data_sets.contains(it)));
-        let lacking = sharing.filter(|it| it.has_quota() && !self.row_totals.contains_key(&it.granted.leaf));
-        lacking.map(|it| (it.granted.leaf, it.granted.stub.accepted_at)).collect()
-    }
+        let Cited::Open(grant) = self.grants.at(Some(grant)) else { return Vec::new() };
+        let data_sets: BTreeSet<_> = grant.data_sets(END).collect();
 
-    /// The earlier parallel grants that cover a version of an access or a delivery, with their quotas.
-    pub(super) fn covering(
-        &mut self,
-        found: &LedgerRecord,
-        version: &Record,
-        reader: Option<u32>,
-    ) -> Vec<(LeafIndex, u64)> {
-        let cited = readable(&self.grants, &self.owners.today, (found, version), reader);
-        let (Cited::Open(cited), Some(used)) = (cited, Statement::of(version)) else { return Vec::new() };
-        let names = self.owners.names_at(found.leaf);
-        let others = self
-            .grants
-            .parallel_to(cited)
-            .rev()
-            .filter(|it| it.data_sets(found.leaf).any(|it| it == used.what));
-        let covering = others.take(COMPARED_MAX).filter_map(|other| {
-            let version = citing(version, other.granted.leaf)?;
-            let raised =
-                recheck(Some(&other.before(found.leaf)), names, found.leaf, &found.stub, &version).verdict;
-            (other.remaining_flags(raised, (found, &version), (names, &self.corrections)) == Verdict::NONE)
-                .then(|| {
-                    let quota =
-                        other.quota_rows(&version, (found.leaf, found.stub.accepted_at), &self.corrections);
-                    (other.granted.leaf, quota.unwrap_or(u64::MAX))
-                })
+        let lacking = self.grants.parallel_to(grant).filter(|other| {
+            let shares_data = other.data_sets(END).any(|data_set| data_sets.contains(data_set));
+            shares_data && other.has_quota() && !self.row_totals.contains_key(&other.granted.leaf)
         });
-        covering.collect()
-    }
-
-    /// Adds a report, by the version that parallel grants cover best. Returns how many of the account's rows
-    /// so far would have fitted into them.
-    pub(super) fn room_elsewhere<'a>(
-        &mut self,
-        found: &LedgerRecord,
-        versions: impl Iterator<Item = &'a Record>,
-        account: Account,
-        movable: &mut Movable,
-    ) -> u64 {
-        let mut rows = 0;
-        for version in versions {
-            let covering = self.covering(found, version, None);
-            if !covering.is_empty() && self.grants.is_under_quota(found) {
-                rows =
-                    Statement::of(version).filter(Statement::is_served).map_or(rows, |it| it.rows.max(rows));
-            }
-            movable.quotas.extend(covering);
-        }
-        movable.rows = movable.rows.saturating_add(rows);
-        let unused = movable.quotas.iter().map(|(grant, quota)| {
-            quota.saturating_sub(self.row_totals.get(grant).map_or(0, |it| it.before(account, found.leaf)))
-        });
-        unused.fold(0, u64::saturating_add).min(movable.rows)
+        lacking.map(|other| (other.granted.leaf, other.granted.stub.accepted_at)).collect()
     }
 }
 
-fn citing(record: &Record, grant: LeafIndex) -> Option<Record> {
-    let (mut record, cited) = (record.clone(), Some(Leaf { index: grant.0 }));
-    match record.body.as_mut()? {
-        Body::AccessExecuted(it) => it.authorisation = cited,
-        Body::DataDelivered(it) => it.authorisation = cited,
-        _ => return None,
+impl<'a> Judge<'a> {
+    /// The parallel grants that covered a version in time.
+    pub(super) fn parallel_cover(&self, version: &Record) -> impl Iterator<Item = &'a History> {
+        let report = self.found.leaf;
+        let used = Statement::of(version).unwrap_or_default();
+        let parallel = match self.cited(version) {
+            Cited::Open(cited) if !used.is_of_licence() => Some(self.context.grants.parallel_to(cited).rev()),
+            _ => None,
+        };
+
+        let has_data_set =
+            move |other: &&History| other.data_sets(report).any(|data_set| data_set == used.what);
+        let compared = parallel.into_iter().flatten().filter(has_data_set).take(COMPARED_MAX);
+
+        compared.filter(move |other| {
+            let cover = self.first_cover(other, version, 0);
+            cover.is_some_and(|edition| edition.late_for(report, version).is_none())
+        })
     }
-    Some(record)
+
+    /// Adds a report, by the version that parallel grants cover best. Returns how many of the account's rows
+    /// so far would have fitted into them. The first of `versions` must be the stated one.
+    pub(super) fn room_elsewhere<'v>(
+        &self,
+        versions: impl Iterator<Item = &'v Record>,
+        account: Account,
+        movable: &mut Movable,
+    ) -> Rows {
+        let covered: Vec<u64> =
+            versions.map(|version| self.movable_rows(version, &mut movable.quotas)).collect();
+        let stated = covered.first().copied().unwrap_or(0);
+        let best = covered.into_iter().max().unwrap_or(0);
+        movable.rows = movable.rows.zip(Rows { then: stated, today: best }, u64::saturating_add);
+
+        let mut unused = Rows::default();
+        for (grant, &quota) in &movable.quotas {
+            let totals = self.context.row_totals.get(grant);
+            let taken = totals.map(|totals| totals.before(account, self.found.leaf)).unwrap_or_default();
+            unused = unused.zip(taken, |unused, taken| unused.saturating_add(quota.saturating_sub(taken)));
+        }
+        unused.zip(movable.rows, u64::min)
+    }
+
+    /// A version's rows, if they count against its quota and a parallel grant covers them. Adds such grants to
+    /// `quotas`.
+    fn movable_rows(&self, version: &Record, quotas: &mut BTreeMap<LeafIndex, u64>) -> u64 {
+        let LedgerRecord { leaf, stub, .. } = self.found;
+        let mut is_covered = false;
+
+        for other in self.parallel_cover(version) {
+            let quota = other.quota_rows(version, *leaf, stub.accepted_at, &self.context.corrections);
+            quotas.insert(other.granted.leaf, quota.unwrap_or(u64::MAX));
+            is_covered = true;
+        }
+
+        let used = Statement::of(version).unwrap_or_default();
+        let is_movable = is_covered && used.is_served() && self.context.grants.is_under_quota(self.found);
+        if is_movable { used.rows } else { 0 }
+    }
 }

@@ -1,163 +1,124 @@
-//! The versions that corrections make of a record, and their flags.
+//! The versions that corrections make of a record, and the flags that the ledger's rules would give them.
 
 use std::borrow::Cow;
 
 use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
 use muniment_core::v1::Record;
-use muniment_core::{LeafIndex, RulesVersion, UnixMillis, Verdict};
-use muniment_ledger::rules::{Rechecked, recheck};
+use muniment_core::{Flag, LeafIndex, RulesVersion, UnixMillis, Verdict};
+use muniment_ledger::rules::{Grant, Rechecked, recheck};
 
-use super::Context;
+use super::judge::Judge;
 use crate::corrections::Correction;
-use crate::grants::{Cited, Grants};
-use crate::names::Parties;
+use crate::grants::Cited;
 use crate::statement::Statement;
 
 /// The fields on which A01 to A08 and A11 depend.
 pub(super) const JUDGED: [&str; 7] =
     ["authorisation", "provider", "consumer", "data_set", "items", "purpose", "occurred_at"];
 /// The fields on which A10, L01 and L02 depend. These flags rest on records that a report does not cite, and
-/// so a correction can end their claim, but cannot make one.
+/// so a correction can clear their finding, but cannot make one.
 const UNCITED: [&str; 5] = ["data_set", "licence", "issuer", "consent_digest", "occurred_at"];
 
 /// A record after some of its corrections.
 pub(super) struct Version<'a> {
     pub(super) record: Cow<'a, Record>,
+    /// The record after only those of the corrections that all its readers can read.
+    pub(super) open: Cow<'a, Record>,
     /// The record itself, or the last of those corrections.
     pub(super) since: LeafIndex,
     pub(super) accepted_at: UnixMillis,
-    pub(super) flags: Verdict,
+    /// Its flags among A01 to A08 and A11.
+    pub(super) outside_grant: Verdict,
     pub(super) recheck: Recheck,
     /// Whether a field of [`UNCITED`] was corrected.
     pub(super) has_other_object: bool,
-    /// The flags that are about values which open corrections have replaced.
-    outdated: Verdict,
-    /// The record after only those of the corrections that all its readers can read.
-    open: Cow<'a, Record>,
 }
 
-/// Where a version's flags A01 to A08 and A11 come from.
+/// Where [`Version::outside_grant`] comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Recheck {
-    /// The stub, since nothing that they depend on was corrected.
+    /// The stub, since nothing that those flags depend on was corrected.
     NotNeeded,
     Done,
-    /// It has none, because the cited grant is withheld.
-    Withheld,
-    /// An earlier version. The rules are too new, or the stub's flags also depend on the quota's counter.
-    Unreliable,
+    /// An earlier version.
+    Impossible,
 }
 
 impl<'a> Version<'a> {
     pub(super) const fn stated(found: &LedgerRecord, record: &'a Record) -> Self {
         Self {
             record: Cow::Borrowed(record),
+            open: Cow::Borrowed(record),
             since: found.leaf,
             accepted_at: found.stub.accepted_at,
-            flags: found.stub.verdict,
+            outside_grant: Verdict(found.stub.verdict.0 & Rechecked::FLAGS.0),
             recheck: Recheck::NotNeeded,
             has_other_object: false,
-            outdated: Verdict::NONE,
-            open: Cow::Borrowed(record),
         }
     }
 
-    pub(super) const fn standing_flags(&self) -> Verdict {
-        Verdict(self.flags.0 & !self.outdated.0)
-    }
-
-    pub(super) const fn set_flags(&mut self, rechecked: Verdict, recheck: Recheck) {
-        self.flags = Verdict(self.flags.0 & !Rechecked::FLAGS.0 | rechecked.0);
-        self.recheck = recheck;
+    /// The start of its claimed time.
+    pub(super) fn start(&self) -> UnixMillis {
+        UnixMillis(self.record.occurred_at.unwrap_or_default().from_ms)
     }
 }
 
-impl Context {
-    /// The version after one more correction, rechecked if that changes a field which the rules judge.
-    pub(super) fn corrected<'a>(
-        &mut self,
-        found: &LedgerRecord,
-        previous: &Version<'_>,
-        (correction, record): (&Correction, Record),
-        reader: Option<u32>,
-    ) -> Version<'a> {
+impl<'a> Judge<'a> {
+    /// The version after one more correction. `None` if that cannot be applied.
+    pub(super) fn corrected(&self, previous: &Version<'a>, correction: &Correction) -> Option<Version<'a>> {
+        let record = correction.applied_to(self.found, &previous.record)?;
+        let open = correction.applied_to(self.found, &previous.open).filter(|_| !correction.is_hidden);
+
         let changes = |fields: &[&str]| fields.contains(&correction.name()) && record != *previous.record;
-        let is_judged = changes(&JUDGED) && Statement::of(&record).is_some_and(|it| it.is_use);
-        // A correction that the claimant cannot read does not end its claim.
-        let open = correction.applied_to(found, &previous.open).filter(|_| !correction.is_hidden);
-        let open = open.unwrap_or_else(|| previous.open.clone().into_owned());
+        let is_use = Statement::of(&record).is_some_and(|statement| statement.is_use);
+        let needs_recheck = is_use && changes(&JUDGED);
+
         let mut version = Version {
-            outdated: self.outdated_flags(found, &open),
-            open: Cow::Owned(open),
-            since: correction.leaf,
-            accepted_at: correction.accepted_at,
             has_other_object: previous.has_other_object || changes(&UNCITED),
             record: Cow::Owned(record),
+            open: open.map_or_else(|| previous.open.clone(), Cow::Owned),
+            since: correction.leaf,
+            accepted_at: correction.accepted_at,
             ..*previous
         };
-        if !is_judged {
-            return version;
+
+        if needs_recheck {
+            let flags = self.flags_of(&version.record).filter(|_| self.can_recheck(&version.record));
+            version.recheck = if flags.is_some() { Recheck::Done } else { Recheck::Impossible };
+            version.outside_grant = flags.unwrap_or(previous.outside_grant);
         }
-        let stated = found.record.as_ref().filter(|stated| cited(stated) == cited(&version.record));
-        let reproduced = stated.and_then(|stated| self.flags_of(found, stated, reader));
-        match self.flags_of(found, &version.record, reader) {
-            _ if found.stub.rules > RulesVersion::NEWEST => version.recheck = Recheck::Unreliable,
-            None => version.set_flags(Verdict::NONE, Recheck::Withheld),
-            Some(_) if reproduced.is_some_and(|it| it.0 != found.stub.verdict.0 & Rechecked::FLAGS.0) => {
-                version.recheck = Recheck::Unreliable;
+        Some(version)
+    }
+
+    /// Whether a recheck judges as the ledger did. It does not under newer rules, or where the quota's counter
+    /// decided which of the grant's terms applied.
+    fn can_recheck(&self, version: &Record) -> bool {
+        if self.found.stub.rules > RulesVersion::NEWEST {
+            return false;
+        }
+
+        let recorded = Version::stated(self.found, self.stated).outside_grant;
+        let has_same_grant = cited(version) == cited(self.stated) && !recorded.has(Flag::A02);
+        !has_same_grant || self.flags_of(self.stated) == Some(recorded)
+    }
+
+    /// The flags that a version would have got at the record's leaf. `None` if its grant is withheld.
+    fn flags_of(&self, version: &Record) -> Option<Verdict> {
+        match self.cited(version) {
+            Cited::Withheld => None,
+            Cited::NoGrant => Some(self.recheck(None, version).verdict),
+            Cited::Open(grant) => {
+                let flags = self.recheck(Some(&grant.before(self.found.leaf)), version).verdict;
+                let is_recorded_later = grant.granted.leaf > self.found.leaf;
+                Some(if is_recorded_later { flags.with(Flag::A04) } else { flags })
             }
-            Some(flags) => {
-                let flags = self.by_corrected_terms(found, &version.record, flags, reader).unwrap_or(flags);
-                version.set_flags(flags, Recheck::Done);
-            }
         }
-        version
     }
 
-    /// The flags that the rules give a version. `None` if its grant is withheld.
-    fn flags_of(&mut self, found: &LedgerRecord, version: &Record, reader: Option<u32>) -> Option<Verdict> {
-        let grant = match readable(&self.grants, &self.owners.today, (found, version), reader) {
-            Cited::NoGrant => None,
-            Cited::Withheld => return None,
-            Cited::Open(history) => Some(history.before(found.leaf)),
-        };
-        Some(
-            recheck(grant.as_deref(), self.owners.names_at(found.leaf), found.leaf, &found.stub, version)
-                .verdict,
-        )
-    }
-
-    /// The flags that remain if the grantor's earlier records clear some.
-    pub(super) fn by_corrected_terms(
-        &mut self,
-        found: &LedgerRecord,
-        version: &Record,
-        flags: Verdict,
-        reader: Option<u32>,
-    ) -> Option<Verdict> {
-        let raised = Some(flags.0 & Rechecked::FLAGS.0).filter(|raised| *raised != 0)?;
-        let Cited::Open(history) = readable(&self.grants, &self.owners.today, (found, version), reader)
-        else {
-            return None;
-        };
-        let names = self.owners.names_at(found.leaf);
-        let verdict = history.remaining_flags(Verdict(raised), (found, version), (names, &self.corrections));
-        (verdict.0 != raised).then_some(verdict)
-    }
-}
-
-/// What a version cites, as far as `reader` may read it.
-pub(super) fn readable<'a>(
-    grants: &'a Grants,
-    parties: &Parties,
-    (found, version): (&LedgerRecord, &Record),
-    reader: Option<u32>,
-) -> Cited<'a> {
-    match grants.cited(cited(version), found.leaf) {
-        Cited::Open(history) if reader.is_some_and(|reader| !history.is_party(reader, parties)) => {
-            Cited::Withheld
-        }
-        known => known,
+    /// Applies the ledger's rules to a version, with some terms of the grant that it cites.
+    pub(super) fn recheck(&self, terms: Option<&Grant>, version: &Record) -> Rechecked {
+        let LedgerRecord { leaf, stub, .. } = self.found;
+        recheck(terms, &self.context.owners.names_at(*leaf), *leaf, stub, version)
     }
 }

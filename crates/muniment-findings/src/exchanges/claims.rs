@@ -1,5 +1,4 @@
-//! The findings that only both halves of an exchange can show: `missing`, `differs`, and which claims the
-//! accused has confirmed.
+//! The findings that only both halves of an exchange can show: `missing` and `differs`.
 
 use std::collections::HashSet;
 
@@ -7,10 +6,11 @@ use muniment_client::LedgerRecord;
 use muniment_core::limits::{FUTURE_MS, LATE_REPORT_MS};
 use muniment_core::{LeafIndex, UnixMillis};
 
+use super::both_sides;
 use super::exchange::{Exchange, Status};
 use super::report::Report;
 use crate::context::Context;
-use crate::finding::{Finding, FindingType, Standing};
+use crate::finding::{Finding, FindingType};
 use crate::follow_up::FollowUp;
 use crate::statement::{Statement, folded_id};
 
@@ -40,24 +40,43 @@ impl Claims {
     /// Gives an exchange its findings. No half is missing before it is due at `now`.
     pub(crate) fn judge(&self, exchange: &mut Exchange, follow_up: &FollowUp, now: UnixMillis) {
         if exchange.status() == Status::ThirdParty {
+            exchange.findings = exchange.reports.iter_mut().flat_map(Report::take_lasting_findings).collect();
             return;
         }
+
         let own = exchange.own_reports().len();
-        let mut findings: Vec<Finding> =
-            exchange.reports[..own].iter_mut().flat_map(|it| std::mem::take(&mut it.findings)).collect();
-        for at in 0..findings.len() {
-            let is_same = |it: &&Finding| {
-                it.is_own_fact()
-                    && it.kind == findings[at].kind
-                    && (it.bureau == findings[at].bureau || it.name == findings[at].name)
-            };
-            if let Some(fact) =
-                findings.iter().find(is_same).filter(|_| findings[at].standing() == Standing::Claim)
-            {
-                (findings[at].other_leaf, findings[at].is_confirmed) = (Some(fact.leaf), true);
-                findings[at].is_reply_withheld = false;
-            }
+        let mut findings: Vec<Finding> = exchange.reports[..own]
+            .iter_mut()
+            .flat_map(|report| std::mem::take(&mut report.findings))
+            .collect();
+        both_sides::join(&mut findings, &exchange.reports);
+
+        // A report brings along only those of these findings that a person has decided.
+        let mut claims = self.claims(exchange, now);
+        for decided in findings.iter_mut().filter(|finding| finding.is_about_pair()) {
+            let is_same = |claim: &mut Finding| claim.leaf == decided.leaf && claim.key() == decided.key();
+            let claim = claims.extract_if(.., is_same).next();
+
+            decided.is_corrected = claim.is_none();
+            decided.other_leaf = claim.and_then(|claim| claim.other_leaf);
         }
+
+        for claim in &mut claims {
+            let Some(report) = exchange.reports.iter().find(|report| report.leaf == claim.leaf) else {
+                continue;
+            };
+            let changed = report.corrections.last().map_or(report.leaf, |correction| correction.leaf);
+
+            follow_up.answer(claim, LeafIndex(changed), UnixMillis(report.corrected_ms));
+            claim.mark_case(&report.cases);
+        }
+
+        findings.append(&mut claims);
+        exchange.findings = findings;
+    }
+
+    /// What an exchange's reports claim against each other's sides, as they stand today.
+    fn claims(&self, exchange: &Exchange, now: UnixMillis) -> Vec<Finding> {
         let mut claims = Vec::new();
         let lacks_half = |report: &Report| !report.is_failed && is_due(report, now);
         match (exchange.status(), &exchange.reports[..]) {
@@ -79,15 +98,7 @@ impl Claims {
             }
             _ => {}
         }
-        claims.retain(|claim| !findings.iter().any(|it| it.settles(claim)));
-        for claim in &mut claims {
-            let Some(report) = exchange.reports.iter().find(|it| it.leaf == claim.leaf) else { continue };
-            let changed = report.corrections.last().map_or(report.leaf, |it| it.leaf);
-            follow_up.answer(claim, report.submitter, (LeafIndex(changed), UnixMillis(report.corrected_ms)));
-            claim.mark_case(&report.cases);
-        }
-        findings.append(&mut claims);
-        exchange.findings = findings;
+        claims
     }
 
     /// A report's claim against its other side: that `other` differs, or else that there is no other half.
@@ -104,7 +115,7 @@ impl Claims {
         Some(Finding {
             leaf: report.leaf,
             kind: if other.is_some() { FindingType::Differs } else { FindingType::Missing }.into(),
-            standing: Standing::Claim.into(),
+            submitter: report.submitter,
             name: party.name.clone(),
             bureau: party
                 .accused()
@@ -112,6 +123,7 @@ impl Claims {
             claimant,
             other_leaf: other.map(|it| it.leaf),
             occurred_ms: report.from_ms,
+            noticed_ms: report.accepted_ms.max(other.map_or(0, |other| other.accepted_ms)),
             accepted_ms: report.changed_ms.max(other.map_or(0, |it| it.changed_ms)),
             ..Finding::default()
         })

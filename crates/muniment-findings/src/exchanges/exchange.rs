@@ -99,6 +99,13 @@ impl Exchange {
         if self.is_claim { &self.reports[..1] } else { &self.reports }
     }
 
+    /// The report that a finding arises from, or the one that its record repeats.
+    pub(crate) fn report_of(&self, finding: &Finding) -> &Report {
+        let own = self.reports.iter().find(|report| report.leaf == finding.leaf);
+        let repeated = || self.reports.iter().find(|report| report.submitter == finding.submitter);
+        own.or_else(repeated).unwrap_or_else(|| self.first())
+    }
+
     pub(crate) fn is_corrected(&self) -> bool {
         self.reports.iter().any(|report| !report.corrections.is_empty())
     }

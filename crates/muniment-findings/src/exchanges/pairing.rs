@@ -144,15 +144,18 @@ fn without_superseded(reports: Vec<Report>) -> (Vec<Report>, Vec<Exchange>) {
 /// Keeps the first of equal reports, and notes its other submitters. `reports` must be sorted by time.
 fn without_repeats(reports: Vec<Report>) -> Vec<Report> {
     let mut distinct: Vec<Report> = Vec::with_capacity(reports.len());
-    for report in reports {
+    for mut report in reports {
         let mut same_start = distinct.iter_mut().rev().take_while(|it| it.from_ms == report.from_ms);
         match same_start
             .find(|it| (it.side(), it.last_ms, &it.values) == (report.side(), report.last_ms, &report.values))
         {
             None => distinct.push(report),
-            Some(first)
-                if first.submitter == report.submitter || first.also_by.contains(&report.submitter) => {}
-            Some(first) => first.also_by.push(report.submitter),
+            Some(first) => {
+                first.findings.extend(report.take_lasting_findings());
+                if first.submitter != report.submitter && !first.also_by.contains(&report.submitter) {
+                    first.also_by.push(report.submitter);
+                }
+            }
         }
     }
     distinct

@@ -9,7 +9,7 @@ use muniment_ledger::rules::Rechecked;
 
 use crate::context::Context;
 use crate::corrections::{Correction, digest, items, spelled};
-use crate::finding::{Finding, FindingType, Standing};
+use crate::finding::{Finding, FindingType};
 use crate::follow_up::{Case, CaseMark};
 use crate::names::Party;
 use crate::statement::{Statement, folded_id};
@@ -97,7 +97,7 @@ pub(crate) struct Report {
     /// Whether the bureau that answers for the other side may be unable to read it.
     #[prost(bool, tag = "17")]
     pub(crate) is_unseen: bool,
-    /// The misuses in its view. Its exchange takes them over.
+    /// The findings that it [carries](Self::carries). Its exchange takes them over.
     #[prost(message, repeated, tag = "18")]
     pub(crate) findings: Vec<Finding>,
     /// The cases about it.
@@ -117,9 +117,6 @@ impl Report {
         let record = found.record.as_ref().filter(|_| !context.corrections.is_retry(found))?;
         let (mut names, side, values) = stated(record.body.as_ref()?)?;
         let (current, (parties, _)) = (Statement::of(view.current(found)?)?, view.parties.as_ref()?);
-        let is_misuse = |it: &&Finding| {
-            it.kind() != FindingType::Form && matches!(it.standing(), Standing::Fact | Standing::Claim)
-        };
         let mut report = Self {
             leaf: found.leaf.0,
             submitter: found.stub.submitter.0,
@@ -136,7 +133,7 @@ impl Report {
             is_historic: record.historic,
             is_covered: is_covered(found, view),
             is_failed: current.outcome == Outcome::Failed,
-            findings: view.findings.iter().filter(is_misuse).cloned().collect(),
+            findings: view.findings.iter().filter(|finding| Self::carries(finding)).cloned().collect(),
             cases: view.cases.iter().map(Case::mark).collect(),
             ..Self::default()
         };
@@ -149,6 +146,25 @@ impl Report {
         }
         report.is_unseen = report.other().owner.is_some_and(|bureau| !context.is_named(bureau, found));
         Some(report)
+    }
+
+    /// Whether a finding of its view waits for the other half, which may show the same.
+    pub(crate) fn carries(finding: &Finding) -> bool {
+        finding.kind() != FindingType::Form && !finding.is_moved
+    }
+
+    /// Takes out the findings that stay listed although the report is not paired: it repeats another, or has no
+    /// voice. Only a claim that nobody has touched goes with it.
+    pub(super) fn take_lasting_findings(&mut self) -> Vec<Finding> {
+        let mut findings = std::mem::take(&mut self.findings);
+        let is_corrected = !self.corrections.is_empty();
+
+        findings.retain_mut(|finding| {
+            let is_decided = finding.was_established || finding.closing.is_some();
+            finding.is_corrected |= is_corrected && finding.is_claim();
+            is_corrected || is_decided || !finding.is_claim()
+        });
+        findings
     }
 
     /// Applies a correction, and returns the previous value. `None` if reconciliation cannot use it.
@@ -268,8 +284,10 @@ impl Report {
 
 fn is_covered(found: &LedgerRecord, view: &View) -> bool {
     let has = |remark| view.remarks.contains(&remark);
+    let has_later_quota =
+        |finding: &Finding| finding.kind() == FindingType::OverQuota && finding.late_paperwork.is_some();
     let is_harmless = |flag| match flag {
-        Flag::A09 => has(Remark::NotConfirmedByRecount),
+        Flag::A09 => has(Remark::NotConfirmedByRecount) || view.findings.iter().any(has_later_quota),
         Flag::A10 => false,
         _ => !Rechecked::FLAGS.has(flag) || has(Remark::CoveredByAnotherGrant),
     };

@@ -98,7 +98,7 @@ pub struct Closing {
     pub(super) accepted_at: UnixMillis,
     /// The corrections that it covers. They ascend.
     pub(super) references: Vec<u64>,
-    text: String,
+    pub(super) text: String,
 }
 
 /// A case, as it is shown beside a finding.
@@ -132,7 +132,7 @@ impl CaseMark {
     fn result(self) -> String {
         let result = self.outcome_name().unwrap_or_else(|| self.state().name()).replace('_', " ");
         match self.doubt.map(|_| self.doubt()) {
-            Some(doubt) => format!("{result} (only a claim: {})", doubt.in_words()),
+            Some(doubt) => format!("{result} (decides nothing: {})", doubt.in_words()),
             None => result,
         }
     }
@@ -217,17 +217,17 @@ impl Case {
     }
 
     /// Its ground and closing, unless it is private, open or in doubt.
-    pub(super) fn decided(&self) -> Option<(&Self, &CaseGround, &Closing)> {
-        Some((self, self.ground.as_ref()?, self.closing.as_ref().filter(|it| it.doubt.is_none())?))
+    pub(super) fn decided(&self) -> Option<(&CaseGround, &Closing)> {
+        Some((self.ground.as_ref()?, self.closing.as_ref().filter(|it| it.doubt.is_none())?))
     }
 
-    /// Whether its supervisor opened it about the same accusation, after upholding `earlier`. A case that was
-    /// opened twice by mistake is no such review.
+    /// Whether its closing replaces that of an upheld case, for some record.
     pub(crate) fn reviews(&self, earlier: &Self) -> bool {
-        let about = |case: &Self| (case.supervisor, case.ground.as_ref().map(|it| (it.bureau, it.kind)));
-        earlier.decided().is_some_and(|(.., it)| it.outcome == v1::Result::Upheld && it.leaf < self.leaf)
-            && about(self) == about(earlier)
-            && self.leaves.iter().any(|it| earlier.leaves.contains(it))
+        let about = |case: &Self| case.ground.as_ref().map(|ground| (ground.bureau, ground.kind));
+        let is_upheld = earlier.decided().is_some_and(|(_, closing)| closing.outcome == v1::Result::Upheld);
+        let shares_record = self.leaves.iter().any(|leaf| earlier.leaves.contains(leaf));
+
+        is_upheld && shares_record && self.leaf != earlier.leaf && about(self) == about(earlier)
     }
 
     /// The bureau that it is against.

@@ -41,6 +41,12 @@ pub struct Replied {
     pub text: String,
 }
 
+impl Replied {
+    pub(crate) fn in_words(&self) -> String {
+        format!("{} in leaf {}", self.answer().name(), self.leaf)
+    }
+}
+
 impl Reply {
     pub(super) fn of(found: &LedgerRecord) -> Option<Self> {
         let (LedgerRecord { leaf, stub, .. }, record) = (found, found.record.as_ref()?);
@@ -66,7 +72,7 @@ impl Reply {
         Some(self.target).filter(|_| self.named().all(|it| it != leaf))
     }
 
-    pub(super) fn is_about(&self, bureau: u32, kind: FindingType) -> bool {
+    pub(crate) fn is_about(&self, bureau: u32, kind: FindingType) -> bool {
         (self.bureau, self.note.kind) == (bureau, kind)
     }
 

@@ -2,6 +2,7 @@
 //! after its names go to a successor, a bureau's reports still count, and it can still supply late ones.
 
 use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_ledger::state::names::{Names, PartyList};
@@ -47,6 +48,11 @@ impl Party {
         self.owner.filter(|owner| self.owner_then.is_none_or(|then| then == *owner))
     }
 
+    /// Whether a bureau answers for it, or did at the claimed time.
+    pub(crate) fn is_answered_by(&self, bureau: u32) -> bool {
+        [self.owner, self.owner_then].contains(&Some(bureau))
+    }
+
     /// Whether a bureau's report for this party counts.
     pub(crate) fn accepts(&self, submitter: u32) -> bool {
         self.was_open || self.owners.contains(&submitter)
@@ -66,7 +72,7 @@ pub(crate) struct Owners {
     /// The leaf from which each bureau exists. Founders may be missing.
     joined: BTreeMap<BureauNumber, LeafIndex>,
     /// A cache of the names, keyed by how many of `lists` have been applied.
-    states: BTreeMap<usize, Names>,
+    states: Mutex<BTreeMap<usize, Arc<Names>>>,
 }
 
 impl Owners {
@@ -76,7 +82,7 @@ impl Owners {
         joined: BTreeMap<BureauNumber, LeafIndex>,
     ) -> Self {
         lists.sort_by_key(|(_, list, _)| list.leaf);
-        Self { today, lists, joined, states: BTreeMap::new() }
+        Self { today, lists, joined, states: Mutex::default() }
     }
 
     /// Whether a bureau owns a name today, and so can read every record that has it.
@@ -85,7 +91,7 @@ impl Owners {
     }
 
     /// Resolves a party that the record at `leaf` names for the time `claimed`.
-    pub(crate) fn party(&mut self, name: String, leaf: LeafIndex, claimed: UnixMillis) -> Party {
+    pub(crate) fn party(&self, name: String, leaf: LeafIndex, claimed: UnixMillis) -> Party {
         let recorded = self.lists.partition_point(|(_, list, _)| list.leaf < leaf);
         let occurred = self.lists[..recorded].partition_point(|(.., adopted)| *adopted <= claimed);
         let [at_claimed, at_leaf] =
@@ -100,16 +106,18 @@ impl Owners {
     }
 
     /// The names as the rules saw them at a leaf.
-    pub(crate) fn names_at(&mut self, leaf: LeafIndex) -> &Names {
+    pub(crate) fn names_at(&self, leaf: LeafIndex) -> Arc<Names> {
         self.names_after(self.lists.partition_point(|(_, list, _)| list.leaf < leaf))
     }
 
     /// The names after a number of adoptions.
-    fn names_after(&mut self, adopted: usize) -> &Names {
-        if self.states.len() > STATES_MAX {
-            self.states.clear();
+    fn names_after(&self, adopted: usize) -> Arc<Names> {
+        let mut states = self.states.lock().unwrap_or_else(PoisonError::into_inner);
+        if states.len() > STATES_MAX {
+            states.clear();
         }
-        self.states.entry(adopted).or_insert_with(|| {
+
+        Arc::clone(states.entry(adopted).or_insert_with(|| {
             let mut names = Names::default();
             for it in self.today.bureaus() {
                 let bureau = BureauNumber(it.bureau);
@@ -117,7 +125,7 @@ impl Owners {
                     self.lists[..adopted].iter().rfind(|(of, ..)| *of == bureau).map(|it| it.1.clone());
                 names.add_bureau(bureau, it.own_names.iter().cloned(), it.is_suspended, list);
             }
-            names
-        })
+            Arc::new(names)
+        }))
     }
 }

@@ -12,7 +12,7 @@ use crate::DAY_MS;
 use crate::context::Context;
 use crate::exchanges::{Claims, Exchange, Pairing, Report, Totals, Viewpoint, margin_ms};
 use crate::figures::Figures;
-use crate::finding::{Finding, Standing};
+use crate::finding::Finding;
 use crate::follow_up::FollowUp;
 use crate::statement::Statement;
 use crate::view::View;
@@ -35,8 +35,8 @@ pub(crate) trait Sink: Send {
         Ok(())
     }
 
-    /// A finding, with the kind, the submitter and the corrected values of its record.
-    fn finding(&mut self, _: &Finding, _: (Kind, u32), _: &Statement<'_>) -> anyhow::Result<()> {
+    /// A finding, with the kind and the values of its record.
+    fn finding(&mut self, _: &Finding, _: Kind, _: &Statement<'_>) -> anyhow::Result<()> {
         Ok(())
     }
 }
@@ -80,13 +80,12 @@ impl Collected<'_> {
         };
         let (report, statement) =
             (Report::of(found, view, context), Statement::of(record).unwrap_or_default());
-        // The claims of a report wait for its other half, which may confirm them.
-        for (at, finding) in counted_in(self.period, view)
-            .filter(|(_, it)| report.is_none() || it.standing() != Standing::Claim)
-        {
-            let decided = view.decided.iter().find(|it| it.0 == at).and_then(|it| Statement::of(&it.1));
-            self.figures.add_finding(finding);
-            self.sink.finding(finding, (kind, view.submitter), &decided.unwrap_or(statement))?;
+        for finding in &view.findings {
+            let waits_for_pairing = report.is_some() && Report::carries(finding);
+            if !waits_for_pairing && self.period.contains(&UnixMillis(finding.occurred_ms)) {
+                self.figures.add_finding(finding);
+                self.sink.finding(finding, kind, &finding.values(statement))?;
+            }
         }
         let start = UnixMillis(record.occurred_at.unwrap_or_default().from_ms);
         if self.period.contains(&start) {
@@ -112,40 +111,24 @@ impl Collected<'_> {
     ) -> anyhow::Result<(Totals, Figures)> {
         let Self { period, sink, pairing, claims, mut totals, mut figures, .. } = self;
         pairing.finish(viewpoint, |mut exchange| {
-            let Some(start) = exchange.start_within(period) else { return Ok(()) };
             claims.judge(&mut exchange, follow_up, due_by);
+
+            // A finding counts at its own time, even if its record has been corrected to another since.
+            for finding in
+                exchange.findings.iter().filter(|finding| period.contains(&UnixMillis(finding.occurred_ms)))
+            {
+                let report = exchange.report_of(finding);
+                figures.add_finding(finding);
+                sink.finding(finding, report.kind(), &finding.values(report.statement()))?;
+            }
+
+            let Some(start) = exchange.start_within(period) else { return Ok(()) };
             totals.add_exchange(&exchange, start);
             figures.add_exchange(&exchange, start, due_by);
-            let is_counted = |it: &&Finding| {
-                it.standing() == Standing::Claim && period.contains(&UnixMillis(it.occurred_ms))
-            };
-            for claim in exchange.findings.iter().filter(is_counted) {
-                figures.add_finding(claim);
-                if let Some(report) = exchange.reports.iter().find(|it| it.leaf == claim.leaf) {
-                    sink.finding(claim, (report.kind(), report.submitter), &report.statement())?;
-                }
-            }
             sink.exchange(&exchange)
         })?;
         Ok((totals, figures))
     }
-}
-
-/// The findings of a view that count in a period, with their positions. A fact that a correction has moved
-/// within the period is still a fact there, and one that was corrected away or retracted counts once.
-fn counted_in<'a>(
-    period: &'a Range<UnixMillis>,
-    view: &'a View,
-) -> impl Iterator<Item = (usize, &'a Finding)> {
-    let within =
-        || view.findings.iter().enumerate().filter(|(_, it)| period.contains(&UnixMillis(it.occurred_ms)));
-    let is_past = |it: &Finding| matches!(it.standing(), Standing::CorrectedAway | Standing::Retracted);
-    within().filter(move |(at, finding)| {
-        let mut same =
-            within().filter(|(_, it)| (it.key(), it.is_decided()) == (finding.key(), finding.is_decided()));
-        !is_past(finding)
-            || !same.any(|(other, it)| it.standing() == Standing::Fact || is_past(it) && other < *at)
-    })
 }
 
 impl<'a> Reader<'a> {
@@ -191,7 +174,7 @@ impl<'a> Reader<'a> {
             latest: UnixMillis(0),
             unread: self.moved_into(far, &OF_LICENCE_USE),
         };
-        collected.unread.extend(self.context.follow_up.upheld_since(UnixMillis(0)));
+        collected.unread.extend(self.context.follow_up.closed_since(UnixMillis(0)));
         let submitted = Kind::TABLE
             .iter()
             .map(|row| row.kind)

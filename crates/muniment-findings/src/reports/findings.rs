@@ -47,7 +47,8 @@ impl Selection {
         self.bureau.is_none_or(|it| finding.bureau == Some(it.0))
             && self.claimant.is_none_or(|it| finding.claimant.unwrap_or(0) == it.0)
             && (self.types.is_empty() || self.types.contains(&finding.kind()))
-            && (self.standings.is_empty() || self.standings.contains(&finding.standing()))
+            && (self.standings.is_empty()
+                || self.standings.iter().any(|standing| finding.has_standing(*standing)))
             && (!self.unanswered || finding.awaits_reply())
             && (self.leaves.is_empty() || self.leaves.contains(&finding.leaf))
     }
@@ -103,14 +104,14 @@ impl Entry {
             time(UnixMillis(finding.occurred_ms)),
             finding.kind().label(),
             finding.bureau.map_or_else(|| "(no bureau)".to_owned(), |it| bureaus.name(BureauNumber(it))),
-            finding.basis(bureaus),
+            finding.standing_in_words(bureaus),
             flags(Verdict(finding.flags)).join(" "),
             finding.name.clone(),
             if self.what.is_empty() { self.kind.clone() } else { self.what.clone() },
             self.exchange.clone(),
             finding.other_leaf.map(|leaf| leaf.to_string()).unwrap_or_default(),
             Some(self.rows).filter(|rows| *rows > 0).map(|rows| rows.to_string()).unwrap_or_default(),
-            finding.reply.as_ref().map(|it| it.text.clone()).unwrap_or_default(),
+            finding.last_reply().map(|reply| reply.text).unwrap_or_default(),
         ]
     }
 }
@@ -183,12 +184,7 @@ impl Sink for Lister<'_> {
         }
         Ok(())
     }
-    fn finding(
-        &mut self,
-        finding: &Finding,
-        (kind, submitter): (Kind, u32),
-        about: &Statement<'_>,
-    ) -> anyhow::Result<()> {
+    fn finding(&mut self, finding: &Finding, kind: Kind, about: &Statement<'_>) -> anyhow::Result<()> {
         if !self.selection.has(finding) || self.accepted.is_some_and(|it| !arose_in(finding, it)) {
             return Ok(());
         }
@@ -203,7 +199,7 @@ impl Sink for Lister<'_> {
         let entry = Entry {
             finding: finding.clone(),
             kind,
-            submitter,
+            submitter: finding.submitter,
             exchange,
             provider,
             consumer,
@@ -216,7 +212,7 @@ impl Sink for Lister<'_> {
 
 /// A half goes missing a day after its report, and must still reach those who ask since their last look.
 pub(crate) fn arose_in(finding: &Finding, period: &Range<UnixMillis>) -> bool {
-    let is_missing = finding.kind() == FindingType::Missing && !finding.is_decided();
+    let is_missing = finding.kind() == FindingType::Missing && finding.decision().is_none();
     let arose_ms = finding.accepted_ms + if is_missing { LATE_REPORT_MS } else { 0 };
     period.start.0 <= arose_ms && finding.accepted_ms < period.end.0
 }
@@ -284,7 +280,7 @@ impl Findings {
 
     /// Keeps the latest `count` of each standing and type, and as many of those that await a reply.
     fn latest(self, count: usize, time_ms: fn(&Finding) -> u64) -> anyhow::Result<Self> {
-        let group = |Entry { finding, .. }: &Entry| (finding.standing, finding.kind, finding.awaits_reply());
+        let group = |Entry { finding, .. }: &Entry| (finding.state(), finding.kind, finding.awaits_reply());
         let key = |Entry { finding, .. }: &Entry| (time_ms(finding), finding.leaf, finding.kind);
         Ok(Self { listed: self.listed.into_inner().latest(count, group, key)?.into(), ..self })
     }

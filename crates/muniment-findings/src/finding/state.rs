@@ -1,0 +1,186 @@
+//! The state of a finding. The software notices; only a person's recorded decision establishes a misuse.
+
+use muniment_core::follow_up::{Answer, FindingType};
+
+use super::{Decided, Finding, Ruling};
+use crate::follow_up::Replied;
+
+/// How far a finding has come.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub enum State {
+    /// The software has noticed it, and nobody has answered.
+    Open,
+    /// The bureau has explained or denied it, or a case was partly upheld.
+    Answered,
+    /// The bureau has accepted it, or a supervisor has upheld it.
+    Established,
+    /// The records now show nothing wrong, or a supervisor has dismissed it.
+    Cleared,
+}
+
+impl State {
+    /// All states.
+    pub const ALL: [Self; 4] = [Self::Open, Self::Answered, Self::Established, Self::Cleared];
+
+    /// Its name in JSON and tables.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Open => "open",
+            Self::Answered => "answered",
+            Self::Established => "established",
+            Self::Cleared => "cleared",
+        }
+    }
+}
+
+/// Why a finding is not open.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration)]
+#[repr(i32)]
+pub enum Reason {
+    /// A supervisor upheld a case about it.
+    Upheld = 0,
+    /// A supervisor dismissed such a case.
+    Dismissed = 1,
+    /// The bureau accepted it.
+    Accepted = 2,
+    /// The reports no longer show it.
+    Corrected = 3,
+    /// A later record of the grantor or issuer covers the use.
+    CoveredAfterwards = 4,
+    /// A supervisor partly upheld a case about it.
+    PartlyUpheld = 5,
+    /// The bureau explained it.
+    Explained = 6,
+    /// The bureau denied it.
+    Denied = 7,
+}
+
+impl Reason {
+    /// The state that it gives a finding.
+    #[must_use]
+    pub const fn state(self) -> State {
+        match self {
+            Self::Upheld | Self::Accepted => State::Established,
+            Self::Dismissed | Self::Corrected | Self::CoveredAfterwards => State::Cleared,
+            Self::PartlyUpheld | Self::Explained | Self::Denied => State::Answered,
+        }
+    }
+
+    /// Its name in JSON.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Upheld => "upheld",
+            Self::Dismissed => "dismissed",
+            Self::Accepted => "accepted",
+            Self::Corrected => "corrected",
+            Self::CoveredAfterwards => "covered_afterwards",
+            Self::PartlyUpheld => "partly_upheld",
+            Self::Explained => "explained",
+            Self::Denied => "denied",
+        }
+    }
+}
+
+impl Finding {
+    /// Its state.
+    #[must_use]
+    pub fn state(&self) -> State {
+        self.reason().map_or(State::Open, Reason::state)
+    }
+
+    /// Why it is not open. This is the table in `docs/reference/findings.md`: the first row that applies counts.
+    #[must_use]
+    pub fn reason(&self) -> Option<Reason> {
+        if let Some(duplicate) = self.duplicate {
+            return duplicate.reason.map(|_| duplicate.reason());
+        }
+
+        let closing = self.closing.as_ref().map(Decided::ruling);
+        let answer = self.reply.as_ref().map(Replied::answer);
+
+        match closing {
+            Some(Ruling::Upheld) => Some(Reason::Upheld),
+            Some(Ruling::Dismissed) => Some(Reason::Dismissed),
+            _ if self.acceptance.is_some() => Some(Reason::Accepted),
+            _ if self.is_corrected => Some(Reason::Corrected),
+            _ if self.late_paperwork.is_some() => Some(Reason::CoveredAfterwards),
+            Some(Ruling::PartlyUpheld) => Some(Reason::PartlyUpheld),
+            _ if answer == Some(Answer::Explain) => Some(Reason::Explained),
+            _ if answer == Some(Answer::Deny) => Some(Reason::Denied),
+            _ => None,
+        }
+    }
+
+    /// Whether the records still show it as they stand today, whatever people have said.
+    pub(crate) const fn is_in_the_records(&self) -> bool {
+        !self.is_corrected && self.late_paperwork.is_none()
+    }
+
+    /// The decision that gives it its state.
+    #[must_use]
+    pub fn decision(&self) -> Option<&Decided> {
+        match self.reason()? {
+            _ if self.duplicate.is_some() => None,
+            Reason::Upheld | Reason::Dismissed | Reason::PartlyUpheld => self.closing.as_ref(),
+            Reason::Accepted => self.acceptance.as_ref(),
+            Reason::Corrected | Reason::CoveredAfterwards | Reason::Explained | Reason::Denied => None,
+        }
+    }
+
+    /// Whether its records have changed since that decision.
+    #[must_use]
+    pub fn is_changed(&self) -> bool {
+        self.decision().is_some_and(|decision| decision.changed_by.is_some())
+    }
+
+    /// The decider in whose inbox it is because of such a change.
+    #[must_use]
+    pub fn returns_to(&self) -> Option<u32> {
+        let decision = self.decision()?;
+        let since = decision.changed_by?.max(decision.leaf);
+
+        // A bureau can dispute the change, and leave its acceptance standing.
+        let has_replied = self.reply.as_ref().is_some_and(|reply| reply.leaf > since);
+        let is_disputed = decision.ruling() == Ruling::Accepted && has_replied;
+        (!is_disputed).then_some(decision.decider)
+    }
+
+    /// Whether another bureau now claims it with other values than those that were established.
+    pub(super) fn is_claimed_again(&self) -> bool {
+        self.decided_values.is_some()
+            && self.is_claim()
+            && !self.is_in_own_record()
+            && self.is_in_the_records()
+    }
+
+    /// Whether a bureau is expected to answer it, or has.
+    pub(crate) fn needs_reply(&self) -> bool {
+        let can_be_answered = self.bureau.is_some() && self.duplicate.is_none();
+        let matters = self.is_in_the_records() || self.state() == State::Established;
+        can_be_answered && matters && self.kind() != FindingType::Form
+    }
+
+    /// Whether the concerned bureau has yet to answer it.
+    #[must_use]
+    pub fn awaits_reply(&self) -> bool {
+        let is_unanswered = match self.state() {
+            State::Open => true,
+            State::Established => self.is_claimed_again() && self.reply.is_none(),
+            State::Answered | State::Cleared => false,
+        };
+        is_unanswered && self.needs_reply()
+    }
+
+    /// The bureau's last word: its explanation, denial or acceptance.
+    #[must_use]
+    pub fn last_reply(&self) -> Option<Replied> {
+        let accepted = self.acceptance.as_ref().map(|acceptance| Replied {
+            leaf: acceptance.leaf,
+            answer: Answer::Accept.into(),
+            text: acceptance.text.clone(),
+        });
+        accepted.into_iter().chain(self.reply.clone()).max_by_key(|reply| reply.leaf)
+    }
+}
