@@ -95,6 +95,9 @@ pub struct Finding {
     /// Whether a case about it was ever upheld, or it was ever accepted on another's word.
     #[prost(bool, tag = "24")]
     pub(crate) was_established: bool,
+    /// Whether a case about it was ever upheld.
+    #[prost(bool, tag = "28")]
+    pub(crate) was_upheld: bool,
     /// Its record's values when it was established, if corrections have followed.
     #[prost(message, optional, tag = "25")]
     pub(crate) decided_values: Option<Values>,

@@ -56,7 +56,8 @@ impl Judge<'_> {
         };
 
         let accepts_claim = decision.ruling == Ruling::Accepted && finding.is_claim();
-        finding.was_established |= accepts_claim || decision.ruling == Ruling::Upheld;
+        finding.was_upheld |= decision.ruling == Ruling::Upheld;
+        finding.was_established |= accepts_claim || finding.was_upheld;
         finding.accepted_ms = finding.accepted_ms.max(decision.accepted_at.0);
 
         match decision.source {

@@ -110,7 +110,7 @@ impl Finding {
     pub(super) fn rests_on(&self) -> Option<&'static str> {
         match self.counted().next()? {
             Counted::Upheld => Some("case"),
-            Counted::Retracted if self.closing.is_some() => Some("case"),
+            Counted::Retracted if self.was_upheld => Some("case"),
             Counted::Accepted | Counted::Retracted => Some("acceptance"),
             Counted::OwnRecord | Counted::CorrectedAway => Some("own_record"),
             Counted::Claim => None,
