@@ -1,8 +1,9 @@
 //! Whether the grantor's records cover a use that the ledger has flagged. They can only clear it, never accuse.
 
+use muniment_core::terms::cited;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Leaf, Record};
-use muniment_core::{LeafIndex, Verdict};
+use muniment_core::{LeafIndex, UnixMillis, Verdict};
 use muniment_ledger::rules::Grant;
 
 use super::judge::Judge;
@@ -32,8 +33,9 @@ impl<'a> Judge<'a> {
 
         let covering = self.candidates(used).into_iter().filter_map(|grant| {
             let is_cited = used.statement.cited == Some(grant.granted.leaf);
-            // Only the cited grant's recount sees these rows.
-            let rows = if is_cited { 0 } else { used.statement.rows };
+            // Only the recount of the grant that was cited at first sees these rows.
+            let is_recounted = cited(self.stated) == Some(grant.granted.leaf);
+            let rows = if is_recounted { 0 } else { used.statement.rows };
             Some((self.first_cover(grant, record, rows)?, is_cited))
         });
 
@@ -90,7 +92,8 @@ impl<'a> Judge<'a> {
         let editions = grant.editions(&self.context.corrections).since(self.found.leaf, used);
 
         editions.iter().find(|edition| {
-            let quota = || edition.terms.quota_rows(used, self.found.stub.accepted_at);
+            // A quota that takes effect after the use does not count.
+            let quota = || edition.terms.quota_rows(used, UnixMillis(0));
             let is_within_terms = self.recheck(Some(&edition.terms), &citing).verdict == Verdict::NONE;
             is_within_terms && quota().is_none_or(|quota| rows <= quota)
         })

@@ -173,7 +173,7 @@ impl Finding {
         is_unanswered && self.needs_reply()
     }
 
-    /// The bureau's last word: its explanation, denial or acceptance.
+    /// The bureau's acceptance if that stands, or else its last explanation or denial.
     #[must_use]
     pub fn last_reply(&self) -> Option<Replied> {
         let accepted = self.acceptance.as_ref().map(|acceptance| Replied {
@@ -181,6 +181,6 @@ impl Finding {
             answer: Answer::Accept.into(),
             text: acceptance.text.clone(),
         });
-        accepted.into_iter().chain(self.reply.clone()).max_by_key(|reply| reply.leaf)
+        accepted.or_else(|| self.reply.clone())
     }
 }

@@ -1,4 +1,4 @@
-//! Who reads a case, and when its closing makes a fact.
+//! Who reads a case, and when its closing decides a finding.
 
 use futures::executor::block_on;
 use muniment_core::follow_up::Answer;
@@ -26,7 +26,7 @@ impl Model {
         all.map(|it| format!("{} {}", it["state"], it["closing"]["only_a_claim"]).replace('"', "")).collect()
     }
 
-    fn decide(&mut self, supervisor: u32, leaf: u64, result: &str) {
+    pub(crate) fn decide(&mut self, supervisor: u32, leaf: u64, result: &str) {
         let case = self.add(supervisor, &case(NOW, BOZHOU, "outside-grant", &[leaf]));
         self.add(supervisor, &closing(NOW, case, result, &[]));
     }
@@ -90,12 +90,17 @@ fn a_supervisor_that_upholds_its_own_claim_or_has_lost_its_role_makes_no_fact() 
 fn a_closing_covers_no_later_correction_and_its_supervisor_can_take_it_back() {
     let (mut model, claim) = Model::claimed();
     model.decide(AUDITOR, claim, "partly_upheld");
-    assert!(model.meaning(BOZHOU, claim).contains(&format!("unanswered; case {} partly upheld", claim + 1)));
+    assert!(
+        model
+            .meaning(BOZHOU, claim)
+            .contains(&format!("answered; this use cites no grant; case {} partly upheld", claim + 1))
+    );
     model.decide(AUDITOR, claim, "upheld");
     model.add(HEFEI, &correction(NOW, claim, "rows", 50_000));
-    assert_eq!(model.inbox(BOZHOU), [UPHELD, "outside_grant claim unanswered 50000"]);
+    assert_eq!(model.inbox(BOZHOU), [UPHELD]);
+    assert_eq!(model.state(BOZHOU, claim), "established upheld, changed, returns to 4");
     model.decide(AUDITOR, claim, "dismissed");
-    assert_eq!(model.inbox(BOZHOU)[0], "outside_grant retracted null 4");
+    assert_eq!(model.inbox(BOZHOU), ["outside_grant retracted null 50000"]);
 }
 
 #[test]
@@ -118,7 +123,7 @@ fn explaining_a_case_leaves_an_acceptance_standing() {
     model.say(&saying(Answer::Explain), &[case], &Selection::default()).unwrap();
     assert_eq!(model.inbox(AUDITOR), ["outside_grant fact accepted 4"]);
     model.say(&Replying { retract: true, ..saying(Answer::Deny) }, &[case], &Selection::default()).unwrap();
-    assert_eq!(model.inbox(HEFEI), ["outside_grant claim denied 4", "outside_grant retracted denied 4"]);
+    assert_eq!(model.inbox(HEFEI), ["outside_grant retracted denied 4"]);
 }
 
 #[test]
@@ -132,11 +137,7 @@ fn a_reply_to_a_case_is_about_that_case_alone_and_as_a_whole() {
     assert_eq!(model.inbox(AUDITOR), ["outside_grant fact accepted 4"]);
     model.add(AUDITOR, &closing(NOW, first, "upheld", &[]));
     model.add(AUDITOR, &closing(NOW, second, "dismissed", &[]));
-    assert_eq!(
-        model.summary(),
-        ["bozhou, by its replies and by cases: 1 upheld"],
-        "a duplicate retracts nothing"
-    );
+    assert_eq!(model.state(AUDITOR, claim), "cleared dismissed", "the latest closing counts");
 }
 
 #[test]
@@ -209,8 +210,8 @@ fn a_case_about_an_unflagged_report_follows_the_corrections_of_either_copy() {
         assert_eq!(upholding(&model, case, Some(seen)), Ok((vec![seen], vec![])), "copy {which}");
         model.add(AUDITOR, &closing(NOW, case, "upheld", &[seen]));
         assert_eq!(model.inbox(BOZHOU), [UPHELD], "copy {which}");
-        // No rule can tell whether the changed record still shows what the supervisor found.
         model.add(HEFEI, &correction(NOW, copies[which], "rows", 50_000));
-        assert_eq!(model.inbox(BOZHOU), ["outside_grant corrected_away null 4"], "copy {which}");
+        assert_eq!(model.inbox(BOZHOU), [UPHELD], "copy {which}");
+        assert_eq!(model.state(BOZHOU, copies[0]), "established upheld, changed, returns to 4");
     }
 }

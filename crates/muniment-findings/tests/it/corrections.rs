@@ -9,20 +9,21 @@ use crate::model::Model;
 use crate::samples::*;
 use crate::situations::{DECEMBER, THEN, granted, granted_in};
 
-const FACT: &str = "outside-grant by bozhou: established by its own record";
-const AWAY: &str = "outside-grant by bozhou: corrected away";
+const OPEN: &str = "outside-grant concerning bozhou, in its own record: open; no grant covers this use";
+const AWAY: &str = "outside-grant concerning bozhou, in its own record: cleared; corrected";
 
 #[test]
 fn an_access_that_is_corrected_to_another_purpose_is_rechecked() {
     let (mut model, grant) = granted(json!({}));
     let leaf = model.exchange("a", &cites(grant));
-    // An amendment after the record excuses nothing.
-    let amended = with(cites(grant), json!({"terms": terms(json!({"purposes": ["care", "marketing"]}))}));
+    // An amendment covers nothing before it takes effect.
+    let widened = terms(json!({"purposes": ["care", "marketing"]}));
+    let amended = with(cites(grant), json!({"effective_ms": NOW, "terms": widened}));
     model.add(HEFEI, &record("authorisation_amended", NOW, amended));
     let corrected = model.add(BOZHOU, &correction(NOW, leaf, "purpose", "marketing"));
-    assert_eq!(model.meaning(HEFEI, leaf), format!("rechecked: A08 | {FACT}"));
+    assert_eq!(model.meaning(HEFEI, leaf), format!("rechecked: A08 | {OPEN}"));
     model.add(WUHU, &correction(NOW, corrected, "value", "care"));
-    assert_eq!(model.meaning(AUDITOR, leaf), format!("rechecked: A08 | {FACT}"));
+    assert_eq!(model.meaning(AUDITOR, leaf), format!("rechecked: A08 | {OPEN}"));
     model.add(BOZHOU, &correction(NOW, corrected, "value", "care"));
     assert_eq!(model.meaning(HEFEI, leaf), format!("rechecked: no flag | {AWAY}"));
     assert_eq!(model.summary(), ["bozhou, by its own records: 1 corrected-away"]);
@@ -34,9 +35,9 @@ fn a_misuse_that_is_corrected_to_2020_is_corrected_away_in_december() {
     model.later = 0;
     let leaf = model.add(BOZHOU, &access("consumer", "a", THEN, json!({})));
     model.add(BOZHOU, &correction(NOW, leaf, "occurred_at", THEN + DAY));
-    assert_eq!(model.summary(), ["bozhou, by its own records: 1 outside-grant"]);
+    assert_eq!(model.summary(), ["bozhou, by its own records: 1 outside-grant, 1 corrected-away"]);
     model.add(BOZHOU, &correction(NOW, leaf, "occurred_at", "2020-03-01T08:00:00+08:00"));
-    assert_eq!(model.summary(), ["bozhou, by its own records: 1 corrected-away"]);
+    assert_eq!(model.summary(), ["bozhou, by its own records: 2 corrected-away"]);
     let facts = &model.reconcile(AUDITOR, &(1_577_836_800_000..1_609_459_200_000))["facts"][0];
     assert_eq!([&facts["outside_grant"], &facts["corrected_away"], &facts["corrected_times"]], [1, 0, 1]);
 }
@@ -47,13 +48,13 @@ fn what_cannot_be_rechecked_keeps_its_finding_and_is_counted() {
     model.later = 0;
     let leaf = model.add(BOZHOU, &access("consumer", "a", THEN, json!({"provider": DEPARTMENTS[2]})));
     model.add(BOZHOU, &correction(NOW, leaf, "authorisation", "see our letter"));
-    let unchecked = format!("{FACT} (corrected; not rechecked) | corrected; not rechecked");
-    assert!(model.meaning(AUDITOR, leaf).starts_with(&unchecked));
+    let unchecked =
+        "open; this use cites no grant; a correction was not rechecked | corrected; not rechecked";
+    assert!(model.meaning(AUDITOR, leaf).contains(unchecked));
     assert_eq!(model.summary(), ["bozhou, by its own records: 1 outside-grant, 1 not-rechecked"]);
     model.add(BOZHOU, &correction(NOW, leaf, "access_executed.authorisation.index", grant));
     assert_eq!(model.meaning(AUDITOR, leaf), format!("rechecked: no flag | {AWAY}"));
-    let unknown = format!("{AWAY} (corrected; not rechecked) | corrected; not rechecked");
-    assert_eq!(model.meaning(WUHU, leaf), unknown, "Wuhu may not read the grant");
+    assert!(model.meaning(WUHU, leaf).ends_with(unchecked), "Wuhu may not read the grant");
 }
 
 #[test]
@@ -66,7 +67,7 @@ fn a_correction_that_the_accused_cannot_read_makes_no_claim() {
     model.add(HEFEI, &confidential(correction(NOW, hidden, "purpose", "marketing")));
     for leaf in [renamed, hidden] {
         assert!(
-            model.meaning(AUDITOR, leaf).ends_with("which makes no claim"),
+            model.meaning(AUDITOR, leaf).ends_with("which makes no finding"),
             "{}",
             model.meaning(AUDITOR, leaf)
         );
@@ -102,14 +103,14 @@ fn a_correction_of_a_retry_applies_to_the_first_report() {
 }
 
 #[test]
-fn a_grantor_s_correction_covers_later_uses_and_no_earlier_ones() {
+fn a_grantor_s_correction_covers_later_uses_and_clears_earlier_ones() {
     let (mut model, grant) = granted(json!({"purposes": ["caer"], "quota_rows": 1}));
     let earlier = model.exchange("a", &cites(grant));
     model.add(HEFEI, &correction(NOW, grant, "purposes", "care"));
     model.add(HEFEI, &correction(NOW, grant, "quota_rows", 100));
     model.now += 100 * DAY;
     let later = model.add(BOZHOU, &access("consumer", "b", model.now, cites(grant)));
-    assert_eq!(model.meaning(AUDITOR, earlier), FACT);
+    assert_eq!(model.state(AUDITOR, earlier), "cleared covered_afterwards");
     assert_eq!(model.meaning(AUDITOR, later), "rechecked: A09 | A09 not confirmed by recount");
     assert_eq!(model.reconcile(AUDITOR, &(model.now - DAY..model.now + DAY))["facts"][0]["outside_grant"], 0);
     assert!(model.meaning(BOZHOU, grant).ends_with("record a new decision"));
@@ -171,7 +172,7 @@ fn flags_that_depend_on_the_quota_are_not_rechecked() {
         &access("consumer", "b", THEN, with(cites(grant), json!({"rows": 5, "purpose": "audit"}))),
     );
     model.add(BOZHOU, &correction(NOW, leaf, "items", "name"));
-    assert!(model.meaning(AUDITOR, leaf).starts_with(&format!("{FACT} (corrected; not rechecked)")));
+    assert!(model.meaning(AUDITOR, leaf).starts_with(&format!("{OPEN}; a correction was not rechecked")));
 }
 
 #[test]
@@ -194,9 +195,9 @@ fn the_flags_of_a_mistyped_licence_make_no_claim_after_its_correction() {
         model.add(HEFEI, &licence("licence_issued", NOW, HEALTH, issued.clone()));
         let leaf = model.add(BOZHOU, &licence("licence_used", NOW, HEALTH, json!({})));
         model.add(BOZHOU, &confidential(correction(NOW, leaf, field, value)));
-        assert!(model.meaning(AUDITOR, leaf).contains("withdrawn against"), "the claimant cannot read it");
+        assert!(model.state(AUDITOR, leaf) == "open", "the claimant cannot read it");
         model.add(BOZHOU, &correction(NOW, leaf, field, value));
-        let found = [AUDITOR, BOZHOU].map(|reader| model.meaning(reader, leaf).matches("withdrawn").count());
+        let found = [AUDITOR, BOZHOU].map(|reader| model.state(reader, leaf).matches("open").count());
         assert_eq!(found, claims, "{field} is {value}");
     }
 }
@@ -237,25 +238,25 @@ fn a_grantor_cannot_take_back_the_correction_on_which_a_use_relied() {
         let is_misuse = [("a", 1_000), ("b", 3_000)].map(|(id, after_ms)| {
             let report = access("consumer", id, NOW + after_ms, with(cites(grant), json!({"rows": 5})));
             let leaf = model.add(BOZHOU, &report);
-            model.meaning(AUDITOR, leaf).contains("established")
+            model.state(AUDITOR, leaf) == "open"
         });
         assert_eq!(is_misuse, [false, true], "{field}");
     }
 }
 
 #[test]
-fn an_amendment_neither_ends_nor_widens_what_a_migrated_grant_covered() {
+fn a_backdated_amendment_leaves_what_a_migrated_grant_covered() {
     let (mut model, grant) = granted(json!({}));
     let live = |record| with(record, json!({"historic": false}));
     let widened = json!({"effective_ms": THEN, "terms": terms(json!({"purposes": ["care", "tax"]}))});
     model.add(HEFEI, &live(record("authorisation_amended", NOW, with(cites(grant), widened))));
-    let is_misuse = ["care", "tax"].map(|purpose| {
+    let covered_by = ["care", "tax"].map(|purpose| {
         let report =
             access("consumer", purpose, NOW - DAY / 2, with(cites(grant), json!({"purpose": purpose})));
         let leaf = model.add(BOZHOU, &live(report));
-        model.meaning(AUDITOR, leaf).contains(FACT)
+        model.finding(AUDITOR, leaf)["late_paperwork"]["leaf"].clone()
     });
-    assert_eq!(is_misuse, [false, true]);
+    assert_eq!(covered_by, [grant, grant + 1]);
 }
 
 #[test]
@@ -273,7 +274,7 @@ fn a_time_that_is_corrected_to_before_a_withdrawal_ends_its_claim_for_every_read
         let closed_at = model.now;
         let leaf = model.add(BOZHOU, &access("consumer", "a", NOW + 60_000, cites(grant)));
         let claims = |model: &Model| {
-            [AUDITOR, HEFEI, BOZHOU].map(|reader| model.meaning(reader, leaf).matches("withdrawn").count())
+            [AUDITOR, HEFEI, BOZHOU].map(|reader| model.state(reader, leaf).matches("open").count())
         };
         model.add(BOZHOU, &confidential(correction(NOW, leaf, "occurred_at", THEN)));
         assert_eq!(claims(&model), [1; 3], "the claimant cannot read it");
@@ -316,5 +317,8 @@ fn a_retry_that_is_read_alone_follows_the_correction_of_a_copy_from_an_earlier_d
     model.add(BOZHOU, &correction(NOW, copy, "authorisation", grant));
     model.now += 3 * DAY;
     let retry = model.add(BOZHOU, &uncited);
-    assert_eq!(model.meaning(AUDITOR, retry), "form by bozhou: no misuse");
+    assert_eq!(
+        model.meaning(AUDITOR, retry),
+        "form concerning bozhou, in its own record: open; a flag about how it was recorded"
+    );
 }

@@ -94,7 +94,11 @@ fn a_correction_of_either_retry_ends_the_first_report_s_misuse() {
         assert_eq!(standings(&model), [json!([first, "fact"])], "only its submitter corrects a report");
         model.add(BOZHOU, &correction(NOW, retries[which], "purpose", "care"));
         assert_eq!(standings(&model), [json!([first, "corrected_away"])]);
-        assert!(model.meaning(HEFEI, first).contains("corrected away"), "{}", model.meaning(HEFEI, first));
+        assert!(
+            model.meaning(HEFEI, first).contains("cleared; corrected"),
+            "{}",
+            model.meaning(HEFEI, first)
+        );
         assert!(!model.summary().concat().contains("claimed"), "{:?}", model.summary());
     }
 }

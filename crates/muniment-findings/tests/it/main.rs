@@ -8,6 +8,7 @@ mod corrections;
 mod forgotten;
 mod invariants;
 mod model;
+mod paperwork;
 mod parallel;
 mod quotas;
 mod replies;
@@ -15,6 +16,8 @@ mod review;
 mod samples;
 mod search;
 mod situations;
+mod standings;
+mod states;
 mod traffic;
 
 /// 2026-12-20T00:00:00Z.

@@ -22,12 +22,12 @@ fn a_use_that_an_earlier_parallel_grant_covers_is_no_misuse() {
     model.add(HEFEI, &access("provider", "b", THEN, cites(care)));
     let after = model.add(BOZHOU, &access("consumer", "b", THEN, cites(tax)));
     grant(&mut model, json!({}));
-    assert!(model.meaning(BOZHOU, before).starts_with("outside-grant by bozhou"));
+    assert_eq!(model.state(BOZHOU, before), "cleared covered_afterwards");
     assert_eq!(model.meaning(BOZHOU, after), "another grant between these parties covers it");
-    assert_eq!(model.summary(), ["bozhou, by its own records: 1 outside-grant"]);
+    assert_eq!(model.summary(), ["bozhou, by its own records: 1 corrected-away"]);
     model.add(HEFEI, &record("catalogue_withdrawn", NOW, json!({"data_set": DATA_SET})));
     let withdrawn = model.add(BOZHOU, &access("consumer", "c", NOW + 1_000, cites(tax)));
-    assert!(model.meaning(BOZHOU, withdrawn).starts_with("withdrawn against bozhou"));
+    assert!(model.meaning(BOZHOU, withdrawn).starts_with("withdrawn concerning bozhou"));
 }
 
 #[test]
@@ -64,7 +64,7 @@ fn a_parallel_grant_has_room_by_its_corrected_rows_and_counts_an_exchange_once()
     let [within, beyond] = [("b", 16), ("c", 1)]
         .map(|(id, count)| model.add(HEFEI, &access("provider", id, THEN, rows(newer, count))));
     assert_eq!(model.meaning(AUDITOR, within), "A09 not confirmed by recount");
-    assert!(model.meaning(AUDITOR, beyond).starts_with("over-quota against bozhou"));
+    assert!(model.meaning(AUDITOR, beyond).starts_with("over-quota concerning bozhou"));
 }
 
 #[test]

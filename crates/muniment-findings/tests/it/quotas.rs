@@ -7,18 +7,19 @@ use crate::parallel::grant;
 use crate::samples::*;
 use crate::situations::{THEN, granted};
 
-const FACT: &str = "over-quota by bozhou: established by its own record";
+const OPEN: &str =
+    "over-quota concerning bozhou, in its own record: open; the reported rows exceed the quota";
 
 fn rows(grant: u64, rows: u64) -> Value {
     with(cites(grant), json!({"rows": rows}))
 }
 
 #[test]
-fn the_report_that_passes_the_quota_is_a_fact_or_a_claim() {
+fn the_report_that_passes_the_quota_has_a_finding() {
     let (mut model, grant) = granted(json!({"quota_rows": 100}));
     let [within, beyond] = ["a", "b"].map(|id| model.exchange(id, &rows(grant, 60)));
-    assert_eq!([model.meaning(HEFEI, within), model.meaning(HEFEI, beyond)], ["", FACT]);
-    assert_eq!(model.meaning(BOZHOU, beyond - 1), "over-quota against bozhou: claimed by hefei; unanswered");
+    assert_eq!([model.meaning(HEFEI, within), model.meaning(HEFEI, beyond)], ["", OPEN]);
+    assert_eq!(model.meaning(BOZHOU, beyond - 1), OPEN.replace("its own", "hefei's"));
     assert_eq!(model.summary(), ["bozhou, by its own records: 1 over-quota"]);
 }
 
@@ -39,11 +40,12 @@ fn a_correction_of_rows_changes_the_recount() {
     let before = model.add(BOZHOU, &report("b"));
     model.add(BOZHOU, &correction(NOW, mistyped, "rows", 4));
     let after = model.add(BOZHOU, &report("c"));
-    let away = "over-quota by bozhou: corrected away | A09 not confirmed by recount";
+    let away =
+        "over-quota concerning bozhou, in its own record: cleared; corrected | A09 not confirmed by recount";
     assert_eq!([mistyped, before, after].map(|leaf| model.meaning(AUDITOR, leaf)), [away, away, ""]);
     model.add(BOZHOU, &correction(NOW, before, "rows", 50_000));
     let next = model.add(BOZHOU, &report("d"));
-    assert_eq!([before, next].map(|leaf| model.meaning(AUDITOR, leaf)), [FACT; 2]);
+    assert_eq!([before, next].map(|leaf| model.meaning(AUDITOR, leaf)), [OPEN; 2]);
 }
 
 #[test]
@@ -65,7 +67,7 @@ fn a_correction_of_an_earlier_retry_hides_no_excess() {
     let leaf = model.add(BOZHOU, &access("consumer", "a", THEN, rows(grant, 49)));
     for (field, value) in [("matter", "m"), ("exchange", "A"), ("exchange", "a")] {
         model.add(BOZHOU, &correction(NOW, retry, field, value));
-        assert!(model.meaning(AUDITOR, leaf).starts_with(FACT), "{field}");
+        assert!(model.meaning(AUDITOR, leaf).starts_with(OPEN), "{field}");
     }
 }
 
@@ -89,16 +91,16 @@ fn uses_under_a_raised_quota_do_not_count_against_the_earlier_one() {
     for (leaf, count) in [(within, 4), (beyond, 19), (late, 2)] {
         model.add(BOZHOU, &correction(NOW, leaf, "rows", count));
     }
-    assert_eq!([within, beyond, late].map(|leaf| model.meaning(AUDITOR, leaf)), ["", FACT, ""]);
+    assert_eq!([within, beyond, late].map(|leaf| model.meaning(AUDITOR, leaf)), ["", OPEN, ""]);
     model.add(BOZHOU, &correction(NOW, late, "rows", 28));
-    assert_eq!(model.meaning(AUDITOR, late), FACT);
+    assert_eq!(model.meaning(AUDITOR, late), OPEN);
 }
 
 #[test]
 fn rows_that_a_correction_brings_under_a_quota_are_counted_or_remarked() {
     for (wrong, field, expected) in [
-        (json!({"provider": CLINIC}), "provider", FACT),
-        (json!({"outcome": "OUTCOME_FAILED"}), "outcome", FACT),
+        (json!({"provider": CLINIC}), "provider", OPEN),
+        (json!({"outcome": "OUTCOME_FAILED"}), "outcome", OPEN),
         (json!({"authorisation": null}), "authorisation", "quota not recounted"),
     ] {
         let (mut model, grant) = granted(json!({"quota_rows": 10}));
@@ -119,7 +121,7 @@ fn uses_before_the_first_quota_count_in_no_recount() {
         let (cited, room) =
             if has_parallel { (grant(&mut model, json!({"quota_rows": 5})), 15) } else { (amended, 10) };
         let leaf = model.add(BOZHOU, &access("consumer", "b", NOW + 1_000, rows(cited, 1)));
-        for (count, meaning) in [(room, ""), (room + 1, FACT)] {
+        for (count, meaning) in [(room, ""), (room + 1, OPEN)] {
             model.add(BOZHOU, &correction(NOW, leaf, "rows", count));
             assert_eq!(model.meaning(AUDITOR, leaf), meaning, "{count} rows");
         }

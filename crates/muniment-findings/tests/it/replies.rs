@@ -77,13 +77,16 @@ fn only_the_concerned_bureau_s_latest_reply_counts() {
         .into_iter()
         .for_each(|other| _ = model.add(other, &reply(NOW, "accept outside-grant", claim, &[])));
     model.add(BOZHOU, &reply(NOW, "deny attempt", claim, &[]));
-    assert_eq!(model.meaning(AUDITOR, claim), "outside-grant against bozhou: claimed by hefei; unanswered");
+    assert_eq!(
+        model.meaning(AUDITOR, claim),
+        "outside-grant concerning bozhou, in hefei's record: open; this use cites no grant"
+    );
     model.add(BOZHOU, &reply(NOW, "deny outside-grant", claim, &[]));
     let last = model.add(BOZHOU, &reply(NOW, "explain outside-grant", claim, &[]));
     let meaning = model.meaning(HEFEI, claim);
     assert!(
         meaning.starts_with(&format!(
-            "outside-grant against bozhou: claimed by hefei; explained in leaf {last} |"
+            "outside-grant concerning bozhou, in hefei's record: answered; this use cites no grant; explained in leaf {last} |"
         )),
         "{meaning}"
     );
@@ -100,7 +103,7 @@ fn a_reply_that_the_claimant_cannot_read_is_not_called_missing() {
     model.add(BOZHOU, &confidential(reply(NOW, "deny outside-grant", claim, &[])));
     assert_eq!(
         model.meaning(HEFEI, claim),
-        "outside-grant against bozhou: claimed by hefei; no reply that you may read"
+        "outside-grant concerning bozhou, in hefei's record: open; this use cites no grant; as far as you may read"
     );
     assert_eq!(model.inbox(AUDITOR), ["outside_grant claim denied 4"]);
     let claims = &model.reconcile(HEFEI, &(0..u64::MAX))["claims"][0];
@@ -114,14 +117,15 @@ fn an_acceptance_covers_no_later_correction_and_is_retracted_only_on_purpose() {
     assert_eq!(model.inbox(HEFEI), ["outside_grant fact accepted 4"]);
     assert!(model.say(&saying(Answer::Explain), &[claim], &all).unwrap_err().contains("add --retract"));
     let corrected = model.add(HEFEI, &correction(NOW, claim, "rows", 50_000));
-    assert_eq!(
-        model.inbox(BOZHOU),
-        ["outside_grant fact accepted 4", "outside_grant claim unanswered 50000"]
-    );
+    assert_eq!(model.inbox(BOZHOU), ["outside_grant fact accepted 4"]);
+    assert_eq!(model.state(BOZHOU, claim), "established accepted, changed, returns to 2");
+    assert_eq!(model.summary()[1], "outside-grant against bozhou: 1 claimed by hefei; unanswered");
     let unseen = model.say(&saying(Answer::Accept), &[claim], &all).unwrap_err();
     assert!(unseen.ends_with(&format!("--corrections-until {corrected} to include that")), "{unseen}");
     model.say(&saying(Answer::Deny), &[], &all).unwrap();
-    assert_eq!(model.inbox(AUDITOR), ["outside_grant fact accepted 4", "outside_grant claim denied 50000"]);
+    assert_eq!(model.inbox(AUDITOR), ["outside_grant fact accepted 4"]);
+    assert_eq!(model.summary()[1], "outside-grant against bozhou: 1 claimed by hefei; denied");
+    assert_eq!(model.state(AUDITOR, claim), "established accepted, changed");
     model.say(&Replying { retract: true, ..saying(Answer::Deny) }, &[claim], &all).unwrap();
     assert_eq!(model.summary()[0], "bozhou, by its replies and by cases: 1 retracted");
     model
@@ -131,11 +135,11 @@ fn an_acceptance_covers_no_later_correction_and_is_retracted_only_on_purpose() {
 }
 
 #[test]
-fn an_accepted_claim_is_corrected_away_if_its_claimant_withdraws_it() {
+fn an_accepted_claim_returns_to_its_bureau_if_its_claimant_withdraws_it() {
     let (mut model, claim) = Model::claimed();
     model.add(BOZHOU, &reply(NOW, "accept outside-grant", claim, &[]));
     model.add(HEFEI, &correction(NOW, claim, "authorisation", claim - 1));
-    assert_eq!(model.inbox(AUDITOR), ["outside_grant corrected_away accepted 4"]);
+    assert_eq!(model.state(AUDITOR, claim), "established accepted, changed, returns to 2");
 }
 
 #[test]
@@ -253,5 +257,5 @@ fn a_reply_to_the_shown_findings_leaves_out_an_older_record_that_has_become_one(
     let shown = model.add(HEFEI, &access("provider", "b", THEN, json!({"rows": 5})));
     let selection = Selection { leaves: [shown].into(), ..Selection::default() };
     assert_eq!(model.say(&saying(Answer::Accept), &[], &selection), Ok(vec![1]));
-    assert!(model.meaning(AUDITOR, older).ends_with("unanswered"));
+    assert_eq!(model.state(AUDITOR, older), "open");
 }

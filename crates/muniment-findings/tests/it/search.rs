@@ -61,7 +61,7 @@ proptest! {
         let (mut model, _) = granted(json!({}));
         let leaf = model.add(BOZHOU, &access("consumer", "a", THEN, json!({})));
         model.add(BOZHOU, &correction(NOW, leaf, &field, value));
-        prop_assert!(model.meaning(AUDITOR, leaf).contains("outside-grant by bozhou"));
+        prop_assert!(model.meaning(AUDITOR, leaf).contains("outside-grant concerning bozhou"));
         prop_assert!(model.summary()[0].starts_with("bozhou, by its own records: 1 "));
     }
 }

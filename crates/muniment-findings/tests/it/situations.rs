@@ -2,7 +2,7 @@
 
 use futures::executor::block_on;
 use muniment_core::{LeafIndex, UnixMillis};
-use muniment_findings::reports::{Effectiveness, Listed, Reconciliation};
+use muniment_findings::reports::Effectiveness;
 use muniment_findings::{Reader, Source as _};
 use serde_json::{Value, json};
 
@@ -38,14 +38,6 @@ impl Model {
         let record = block_on(source.get(LeafIndex(leaf))).unwrap();
         let mut reader = block_on(Reader::open(&source, record.stub.accepted_at)).unwrap();
         block_on(reader.views(&[record])).unwrap()[0].in_words(&reader.bureaus).join(" | ")
-    }
-
-    /// The facts and claims that an auditor is told about December.
-    pub(crate) fn summary(&self) -> Vec<String> {
-        let period = UnixMillis(DECEMBER.start)..UnixMillis(DECEMBER.end);
-        let listed = Listed { matched: false, involving: None, count: 0 };
-        let lines = block_on(Reconciliation::read(&self.caller(AUDITOR), &period, listed)).unwrap().summary();
-        lines.into_iter().filter(|line| line.contains("by its") || line.contains("claimed")).collect()
     }
 
     /// Both sides' reports of an access. Returns the consumer's leaf.
@@ -114,7 +106,10 @@ fn a_provider_s_report_of_a_misuse_is_its_claim_until_the_consumer_reports_it_to
     let (mut model, _) = granted(json!({}));
     model.later = 0;
     let leaf = model.add(HEFEI, &access("provider", "a", THEN, json!({})));
-    assert_eq!(model.meaning(BOZHOU, leaf), "outside-grant against bozhou: claimed by hefei; unanswered");
+    assert_eq!(
+        model.meaning(BOZHOU, leaf),
+        "outside-grant concerning bozhou, in hefei's record: open; this use cites no grant"
+    );
     assert_eq!(model.summary(), ["outside-grant against bozhou: 1 claimed by hefei; unanswered"]);
     assert!(model.findings(HEFEI, Some(HEFEI)).is_empty());
     let served = |model: &Model| {
@@ -127,7 +122,7 @@ fn a_provider_s_report_of_a_misuse_is_its_claim_until_the_consumer_reports_it_to
         model.add(BOZHOU, &access("consumer", "a", THEN, json!({})));
     }
     assert_eq!(model.summary(), ["bozhou, by its own records: 1 outside-grant, 1 form"]);
-    assert_eq!(served(&model), [1, 0]);
+    assert_eq!(served(&model), [0, 1], "nobody has decided");
 }
 
 #[test]
@@ -151,7 +146,9 @@ fn a_withdrawal_is_never_a_fact() {
         &access("provider", "a", NOW + 1_000, json!({"data_set": "dataset:new", "consumer": "org:shop"})),
     );
     assert!(
-        model.meaning(HEFEI, leaf).starts_with("outside-grant about org:shop, for which no bureau answers")
+        model
+            .meaning(HEFEI, leaf)
+            .starts_with("outside-grant concerning org:shop, for which no bureau answers")
     );
     assert!(
         model.findings(AUDITOR, None).iter().all(|it| it["bureau"].is_null() && it["type"] != "withdrawn")
@@ -159,36 +156,34 @@ fn a_withdrawal_is_never_a_fact() {
 
     model.add(HEFEI, &record("catalogue_withdrawn", NOW, json!({"data_set": DATA_SET})));
     let leaf = model.add(BOZHOU, &access("consumer", "b", NOW + 1_000, cites(grant)));
-    assert_eq!(model.meaning(BOZHOU, leaf), "withdrawn against bozhou: claimed by hefei; unanswered");
-    let unowned =
-        "withdrawn about org:nobody, for which no bureau answers: claimed in the name org:nobody; unanswered";
-    let reported =
-        "withdrawn against bozhou: claimed by wuhu, on the records of org:hefei-health; unanswered";
+    assert_eq!(model.standing(BOZHOU, leaf), "withdrawn, bozhou: claimed by hefei; unanswered");
+    let unowned = "withdrawn, no bureau: claimed in the name org:nobody; unanswered";
+    let reported = "withdrawn, bozhou: claimed by wuhu, on the records of org:hefei-health; unanswered";
     for (issuer, bureau, reporter, expected) in [
-        (HEALTH, HEFEI, BOZHOU, "withdrawn against bozhou: claimed by hefei; unanswered"),
+        (HEALTH, HEFEI, BOZHOU, "withdrawn, bozhou: claimed by hefei; unanswered"),
         ("org:nobody", WUHU, BOZHOU, unowned),
         ("org:nobody", WUHU, HEFEI, unowned),
     ] {
         model.submit(bureau, &licence("licence_issued", NOW, issuer, json!({})));
         model.submit(bureau, &licence("licence_revoked", NOW, issuer, json!({})));
         let leaf = model.add(reporter, &licence("licence_used", NOW + 1_000, issuer, json!({})));
-        assert!(model.meaning(AUDITOR, leaf).ends_with(expected), "{}", model.meaning(AUDITOR, leaf));
+        assert!(model.standing(AUDITOR, leaf).ends_with(expected), "{}", model.standing(AUDITOR, leaf));
     }
     let checked = licence("licence_used", NOW + 1_000, HEALTH, json!({"mode": "LICENCE_USE_CHECKED"}));
     let leaf = model.add(BOZHOU, &checked);
-    assert_eq!(model.meaning(BOZHOU, leaf), "");
+    assert_eq!(model.standing(BOZHOU, leaf), "");
     let leaf = model.add(
         WUHU,
         &access("provider", "c", NOW + 1_000, with(cites(grant), json!({"provider": DEPARTMENTS[2]}))),
     );
-    assert_eq!(model.meaning(BOZHOU, leaf), reported);
+    assert_eq!(model.standing(BOZHOU, leaf), reported);
 }
 
 #[test]
 fn a_claim_ends_when_the_issuer_records_that_the_licence_was_in_force() {
     let (mut model, _) = granted(json!({}));
-    let claim = "withdrawn against bozhou: claimed by hefei; unanswered";
-    let cleared = "the issuer's records now clear a flag of the licence";
+    let claim = "open";
+    let cleared = "cleared covered_afterwards";
     let valid =
         |from: u64, to: u64| json!({"valid": {"from_ms": from, "to_ms": to}, "digest": "A".repeat(43) + "="});
     let suspension = |to: u64| json!({"period": {"from_ms": NOW, "to_ms": to}});
@@ -207,19 +202,19 @@ fn a_claim_ends_when_the_issuer_records_that_the_licence_was_in_force() {
         };
         before.into_iter().for_each(|it| _ = model.add(HEFEI, &record(it)));
         let leaf = model.add(BOZHOU, &record(("licence_used", json!({}))));
-        assert_eq!(model.meaning(AUDITOR, leaf), claim, "{number}");
+        assert_eq!(model.state(AUDITOR, leaf), claim, "{number}");
         model.add(HEFEI, &record(after));
-        assert_eq!([HEFEI, AUDITOR].map(|reader| model.meaning(reader, leaf)), [expected; 2], "{number}");
+        assert_eq!([HEFEI, AUDITOR].map(|reader| model.state(reader, leaf)), [expected; 2], "{number}");
         assert!(model.meaning(BOZHOU, leaf).ends_with("not compared with the issuer's later records"));
     }
-    assert_eq!(model.findings(AUDITOR, Some(BOZHOU)).len(), 3);
+    assert_eq!(model.findings(AUDITOR, Some(BOZHOU)).len(), 5);
 
     // A search by licence does not find the confidential suspension on which this flag rests.
     model.add(HEFEI, &licence("licence_issued", NOW, HEALTH, json!({})));
     model.add(HEFEI, &confidential(licence("licence_suspended", NOW, HEALTH, suspension(0))));
     let leaf = model.add(BOZHOU, &licence("licence_used", NOW + 1_000, HEALTH, json!({})));
     model.add(HEFEI, &licence(renewal.0, NOW, HEALTH, renewal.1));
-    assert_eq!(model.meaning(AUDITOR, leaf), claim);
+    assert_eq!(model.state(AUDITOR, leaf), claim);
 }
 
 #[test]
@@ -228,7 +223,10 @@ fn a_lawful_access_that_is_reported_late_is_no_misuse() {
     model.now += 3 * DAY;
     let late = |side, at_ms| with(access(side, "a", at_ms, cites(grant)), json!({"historic": false}));
     let leaf = model.add(BOZHOU, &late("consumer", NOW + 1_000));
-    assert_eq!(model.meaning(BOZHOU, leaf), "form by bozhou: no misuse");
+    assert_eq!(
+        model.meaning(BOZHOU, leaf),
+        "form concerning bozhou, in its own record: open; a flag about how it was recorded"
+    );
     // Hefei avoids the flag by claiming a later time, which its partner's contradicts.
     model.add(HEFEI, &late("provider", NOW + 3 * DAY));
     let expected = [
@@ -245,10 +243,13 @@ fn an_onward_transfer_concerns_its_provider() {
     let onward = with(cites(grant), json!({"provider": CLINIC, "consumer": DEPARTMENTS[2]}));
     let leaves = [(BOZHOU, "provider"), (WUHU, "consumer")]
         .map(|(bureau, side)| model.add(bureau, &access(side, "a", THEN, onward.clone())));
-    assert_eq!(model.meaning(AUDITOR, leaves[0]), "outside-grant by bozhou: established by its own record");
+    assert_eq!(
+        model.meaning(AUDITOR, leaves[0]),
+        "outside-grant concerning bozhou, in its own record: open; no grant covers this use"
+    );
     assert_eq!(
         model.meaning(AUDITOR, leaves[1]),
-        "outside-grant against bozhou: claimed by wuhu; unanswered"
+        "outside-grant concerning bozhou, in wuhu's record: open; no grant covers this use"
     );
 }
 
@@ -281,7 +282,7 @@ fn a_new_owner_does_not_answer_for_a_late_report_of_its_predecessor_s_time() {
 }
 
 #[test]
-fn a_migrated_grant_covers_earlier_uses_and_a_backdated_one_does_not() {
+fn a_migrated_and_a_backdated_grant_both_cover_earlier_uses_afterwards() {
     let (mut model, migrated) = granted(json!({}));
     let current = |record| with(record, json!({"historic": false}));
     let for_tax = terms(json!({"purposes": ["tax"]}));
@@ -289,9 +290,9 @@ fn a_migrated_grant_covers_earlier_uses_and_a_backdated_one_does_not() {
     let meanings = [(migrated, "care"), (backdated, "tax")].map(|(grant, purpose)| {
         let used = with(cites(grant), json!({"purpose": purpose}));
         let leaf = model.add(BOZHOU, &current(access("consumer", purpose, NOW - DAY / 2, used)));
-        model.meaning(AUDITOR, leaf)
+        model.state(AUDITOR, leaf)
     });
-    assert_eq!(meanings, ["rechecked: no flag", "outside-grant by bozhou: established by its own record"]);
+    assert_eq!(meanings, ["cleared covered_afterwards"; 2]);
 }
 
 #[test]
