@@ -40,6 +40,7 @@ struct Request {
     after: [u64; 2],
     bureau: Option<u32>,
     claimant: Option<u32>,
+    data_of: Option<u32>,
     side: String,
     listed: Option<usize>,
     leaves: Vec<u64>,
@@ -81,19 +82,33 @@ pub(crate) async fn effectiveness(State(api): Shared, body: Bytes) -> Result<Res
     respond(&Box::pin(Effectiveness::read(&ledger, periods, TERMINALS)).await?.to_json())
 }
 
-/// A period's facts and claims, with the latest findings of each standing and type.
+/// A period's totals, with some findings of each sort.
 pub(crate) async fn findings(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, ledger) = Request::parse(&api, &body)?;
-    let [bureau, claimant] = [request.bureau, request.claimant].map(|number| number.map(BureauNumber));
-    let selection = Selection { bureau, claimant, ..Selection::default() };
+    let selection = Selection {
+        bureau: request.bureau.map(BureauNumber),
+        claimant: request.claimant.map(BureauNumber),
+        data_of: request.data_of.map(BureauNumber),
+        ..Selection::default()
+    };
+
     respond(&Box::pin(Findings::of_period(&ledger, &request.period()?, &selection, request.count())).await?)
 }
 
-/// What concerns a bureau, by the time of acceptance.
+/// What concerns a bureau or has returned to it, or the findings about its data, by the time of acceptance.
 pub(crate) async fn inbox(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, ledger) = Request::parse(&api, &body)?;
-    let bureau = request.bureau.map(BureauNumber).ok_or_else(|| invalid("it needs a bureau"))?;
-    let (period, selection) = (request.period()?, Selection { bureau: Some(bureau), ..Selection::default() });
+    if request.bureau.is_none() && request.data_of.is_none() {
+        return Err(invalid("it needs a bureau").into());
+    }
+
+    let period = request.period()?;
+    let selection = Selection {
+        inbox_of: request.bureau.map(BureauNumber),
+        data_of: request.data_of.map(BureauNumber),
+        ..Selection::default()
+    };
+
     let mut reader = Reader::open(&ledger, UnixMillis(0)).await?;
     respond(
         &Box::pin(Findings::of_acceptance(&mut reader, &period, &selection)).await?.inbox(request.count())?,
@@ -150,7 +165,7 @@ pub(crate) async fn bureau_names(State(api): Shared, body: Bytes) -> Result<Resp
 pub(crate) async fn corrected_matches(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, ledger) = Request::parse(&api, &body)?;
     let questions = request.questions.iter().map(|text| question(text)).collect::<Result<Vec<_>, _>>()?;
-    let reader =
+    let mut reader =
         Reader::open(&ledger, questions.iter().map(corrected_since).min().unwrap_or_else(now)).await?;
     let found = reader.corrected_matches(&questions, EXAMINED_MAX).await?;
     respond(

@@ -7,6 +7,7 @@ import {
   BureauUpdatedSchema,
   VocabularyAdoptedSchema,
 } from "../gen/muniment/v1/record_pb";
+import type { VocabularyAdopted } from "../gen/muniment/v1/record_pb";
 import { toBase64 } from "../verifier";
 import type { Leaf, MemberList } from "../verifier";
 
@@ -34,8 +35,31 @@ export class OfficialNames {
   readonly approvals: bigint[] = [];
   /** By body: the last leaf in which each bureau submitted it. */
   private readonly proposals = new Map<string, Map<number, Proposal>>();
+  /** By bureau: the entries of its last agreed party list. The latest list is last. */
+  private readonly parties = new Map<number, string[]>();
 
   constructor(private readonly lists: readonly MemberList[]) {}
+
+  /** The bureau that has a name as its own code. */
+  bureauOf(name: string): number | undefined {
+    const founder = this.lists[0]?.members.find(({ code }) => name === `bureau:${code}`);
+    return founder?.bureau ?? [...this.codes].find(([, code]) => code === name)?.[0];
+  }
+
+  /** The bureau whose party list has a name, or a prefix of it. */
+  listedFor(name: string): number | undefined {
+    const covers = (entry: string): boolean =>
+      entry.endsWith("*") ? name.startsWith(entry.slice(0, -1)) : entry === name;
+    return [...this.parties].findLast(([, entries]) => entries.some(covers))?.[0];
+  }
+
+  private adopt({ name, words }: VocabularyAdopted): void {
+    const bureau = Number(name.slice("parties/".length));
+    const entries = words.map(({ code }) => code);
+
+    this.parties.delete(bureau);
+    this.parties.set(bureau, entries);
+  }
 
   /** Takes verified leaves in their order. */
   add({ index, stub, record }: Pick<Leaf, "index" | "stub" | "record">): void {
@@ -57,6 +81,7 @@ export class OfficialNames {
       if (body.case === "bureauRegistered" || body.case === "bureauUpdated")
         this.names.set(body.value.number, body.value.name);
       if (body.case === "bureauRegistered") this.codes.set(body.value.number, body.value.code);
+      if (body.case === "vocabularyAdopted") this.adopt(body.value);
     }
   }
 }

@@ -3,11 +3,14 @@
 import type { Outcome } from "../gen/muniment/v1/record_pb";
 import { accessOutcome } from "../verifier";
 import type { Leaf, Stub } from "../verifier";
+import { speaksFor } from "./third-party";
 
 export interface Row extends Pick<Leaf, "index" | "form"> {
   readonly stub: Stub;
   /** How an access ended. */
   readonly outcome: Outcome | undefined;
+  /** The names for which a report speaks. */
+  readonly speaksFor: readonly string[];
   /** Whether the package has an answer, and this record is in it. */
   readonly isMatch: boolean;
   /** The size of its checkpoint. */
@@ -26,6 +29,7 @@ export function rowOf(leaf: Leaf, size: bigint, isMatch: boolean): Row {
     form,
     stub: copy,
     outcome: accessOutcome(leaf),
+    speaksFor: speaksFor(leaf),
     isMatch,
     size,
     correctedBy: [],

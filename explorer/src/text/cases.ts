@@ -30,9 +30,9 @@ export const CASES_TEXT = table(
     outcomes: { upheld: "upheld", partly_upheld: "partly upheld", dismissed: "dismissed" },
     closed: (outcome: string) => `Closed as ${outcome}`,
     claimed: (outcome: string, doubt: string) =>
-      `Closed; “${outcome}” is only the supervisor’s claim: ${doubt}`,
+      `Closed; “${outcome}” is only the supervisor’s opinion: ${doubt}`,
     stated: (outcome: string) => `The supervisor states “${outcome}”`,
-    onlyClaim: "Only the supervisor’s claim",
+    onlyClaim: "Only the supervisor’s opinion",
     decidesNothing: (doubt: string) => `This closing decides nothing, because ${doubt}.`,
     doubts: {
       party: "the supervisor is a party to the records",
@@ -42,7 +42,7 @@ export const CASES_TEXT = table(
     line: (leaf: number, state: string) => `Case ${leaf}: ${state}.`,
     verbs: { accepted: "accepts", explained: "explains", denied: "denies" },
     reply: (bureau: string, verb: string, type: string) => `${bureau} ${verb} “${type}”`,
-    forAll: ", in one reply to all such claims",
+    forAll: ", in one reply to all such findings",
     wholeReply: (reply: string, leaf: number, text: string) =>
       `${reply} (record ${leaf})${text ? `: “${text}”` : ""}.`,
     replyTo: "Reply",
@@ -50,7 +50,7 @@ export const CASES_TEXT = table(
     inRecordAt: " (record {record}, {time})",
     whichCounts: "Oldest first. Only the concerned bureau’s latest reply to a finding counts.",
     forAllMeans:
-      "A reply to all claims in a submitter’s records does not mean that this record has such a claim.",
+      "A reply to all findings in a submitter’s records does not mean that this record has such a finding.",
   },
   {
     lead: "监督单位就有关记录立案，所涉单位作出答复，再由监督单位认定。",
@@ -78,9 +78,9 @@ export const CASES_TEXT = table(
     closing: "结案意见",
     outcomes: { upheld: "成立", partly_upheld: "部分成立", dismissed: "不成立" },
     closed: (outcome) => `已结案，认定${outcome}`,
-    claimed: (outcome, doubt) => `已结案；“${outcome}”仅为监督单位的主张：${doubt}`,
+    claimed: (outcome, doubt) => `已结案；“${outcome}”仅为监督单位的意见：${doubt}`,
     stated: (outcome) => `监督单位称“${outcome}”`,
-    onlyClaim: "仅为监督单位的主张",
+    onlyClaim: "仅为监督单位的意见",
     decidesNothing: (doubt) => `${doubt}，因此该结案意见不具认定效力。`,
     doubts: {
       party: "监督单位是有关记录的当事方",
@@ -90,12 +90,12 @@ export const CASES_TEXT = table(
     line: (leaf, state) => `案件 ${leaf}：${state}。`,
     verbs: { accepted: "承认", explained: "说明了", denied: "否认" },
     reply: (bureau, verb, type) => `${bureau}${verb}“${type}”`,
-    forAll: "，系对全部同类主张的一并答复",
+    forAll: "，系对全部同类问题的一并答复",
     wholeReply: (reply, leaf, text) => `${reply}（记录 ${leaf}）${text ? `：“${text}”` : ""}。`,
     replyTo: "答复",
     inRecord: "（记录 {record}）",
     inRecordAt: "（记录 {record}，{time}）",
     whichCounts: "按时间先后排列。每个问题仅以所涉单位的最新答复为准。",
-    forAllMeans: "一并答复针对的是某单位所提交记录中的全部同类主张，并不表示本记录存在此类主张。",
+    forAllMeans: "一并答复针对的是某单位所提交记录中的全部同类问题，并不表示本记录存在此类问题。",
   },
 );

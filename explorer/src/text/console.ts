@@ -29,6 +29,7 @@ export const CONSOLE_TEXT = table(
     awaitingCases: (count: number) => `Cases that need an answer: ${grouped(count)}`,
     awaitingRow: (type: string, source: string, count: number) =>
       `${type}. ${source}: ${counted(count, "finding")}`,
+    awaitingChanged: "Records have changed since a decision of your bureau.",
     noneAwaiting: "No case and no recent finding awaits a reply.",
     awaitingPeriod: (days: number) => `These are the findings of the last ${days} days. The inbox has all.`,
     toInbox: "Go to the inbox",
@@ -58,6 +59,7 @@ export const CONSOLE_TEXT = table(
     awaiting: "待本单位答复",
     awaitingCases: (count) => `需要答复的案件：${grouped(count)} 件`,
     awaitingRow: (type, source, count) => `${type}。${source}：${grouped(count)} 个问题`,
+    awaitingChanged: "本单位作出决定后，有关记录发生了变化。",
     noneAwaiting: "没有待答复的案件或近期问题。",
     awaitingPeriod: (days) => `此处仅含最近 ${days} 天的问题，全部问题见“待办”页。`,
     toInbox: "前往待办",

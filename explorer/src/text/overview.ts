@@ -2,8 +2,9 @@ import { counted, grouped, table } from "./table";
 
 export const OVERVIEW_TEXT = table(
   {
-    findings: (days: number) => `Misuse in the last ${days} days`,
+    findings: (days: number) => `Findings in the last ${days} days`,
     allFindings: "All findings, since the ledger began",
+    openByAge: "Open findings by age",
     inbox: "What awaits your reply",
     overdue: "Overdue cases",
     members: "Members",
@@ -36,8 +37,9 @@ export const OVERVIEW_TEXT = table(
     otherFlags: (count: number) => counted(count, "more flag"),
   },
   {
-    findings: (days) => `最近 ${days} 天的违规情况`,
+    findings: (days) => `最近 ${days} 天发现的问题`,
     allFindings: "查看账本启用以来的全部问题",
+    openByAge: "按时长查看待处理问题",
     inbox: "待本单位答复的事项",
     overdue: "逾期未答复的案件",
     members: "成员",

@@ -78,6 +78,9 @@ export const PACKAGE_TEXT = table(
       corrected: (by: string) => `corrected by ${by}`,
       followedUp: (by: string) => `replies or cases in ${by}`,
     },
+    thirdParty: (owners: string) => `Third party: it reports for ${owners}`,
+    byLists: " (by the party lists in this package; the owner may have been another at the time)",
+    beforeCorrections: " (as stated before its corrections)",
     noReply: "No reply in this package.",
   },
   {
@@ -149,6 +152,9 @@ export const PACKAGE_TEXT = table(
       corrected: (by) => `已由记录 ${by} 更正`,
       followedUp: (by) => `答复或案件见记录 ${by}`,
     },
+    thirdParty: (owners) => `第三方，所报一方属于${owners}`,
+    byLists: "（依据证据包中的名单；当时的归属可能不同）",
+    beforeCorrections: "（按更正前的内容）",
     noReply: "本证据包中没有答复。",
   },
 );

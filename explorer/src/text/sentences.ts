@@ -76,14 +76,14 @@ export const FOLLOW_UP_SENTENCES = table(
     records: (count: number): string => (count === 1 ? "record" : "records"),
     reply: "It {verb} “{type}”, concerning {noun} {leaves}. {text}",
     replyToAll:
-      "It {verb} all remaining claims of “{type}” that the submitter of record {upTo} made up to that record. {text}",
+      "It {verb} all remaining findings of “{type}” that the submitter of record {upTo} reported up to that record. {text}",
     case: "It opens a case of “{type}” against {bureau}, concerning {noun} {leaves}, to be answered by {time}. {text}",
   },
   {
     verbs: { accept: "承认", explain: "说明", deny: "否认" },
     records: () => "记录",
     reply: "就{noun} {leaves}，{verb}“{type}”。{text}",
-    replyToAll: "就记录 {upTo} 的提交单位截至该记录提出的其余全部主张，{verb}“{type}”。{text}",
+    replyToAll: "就记录 {upTo} 的提交单位截至该记录提出的其余全部问题，{verb}“{type}”。{text}",
     case: "就{noun} {leaves} 对{bureau}立案，事项为“{type}”，答复期限为 {time}。{text}",
   },
 );

@@ -59,7 +59,10 @@ export const WRITE_TEXT = table(
     },
     answer: "Your bureau’s answer",
     answers: {
-      accept: ["Accept", "It happened as stated. This makes a claim a fact."],
+      accept: [
+        "Accept",
+        "It happened as stated, and your bureau was at fault. This establishes the finding.",
+      ],
       explain: ["Explain", "Give the circumstances, without accepting or denying."],
       deny: ["Deny", "It did not happen as stated."],
     },
@@ -67,7 +70,7 @@ export const WRITE_TEXT = table(
     outcomes: {
       upheld: ["Upheld", "This makes each of the case’s records an established finding."],
       partly_upheld: ["Partly upheld", "This is shown beside the findings, and establishes none."],
-      dismissed: ["Dismissed", "This is shown beside the findings."],
+      dismissed: ["Dismissed", "This clears the findings, even accepted ones. They stay listed."],
     },
     deadline: (zone: string) => `Answer by the end of this day (${zone})`,
     text: "Reasons",
@@ -81,7 +84,8 @@ export const WRITE_TEXT = table(
     notYet: "Nothing is recorded yet. This will be recorded in your bureau’s name:",
     submitted: "This was sent to be recorded:",
     part: (part: number, parts: number) => `Part ${part} of ${parts}`,
-    allUpTo: "All remaining claims of this type that the submitter of record {upTo} made up to that record",
+    allUpTo:
+      "All remaining findings of this type that the submitter of record {upTo} reported up to that record",
     allFields: "All fields of the record",
     covers: "Covers",
     findings: (count: number) => counted(count, "finding"),
@@ -101,7 +105,7 @@ export const WRITE_TEXT = table(
       case_closed: "The case was closed in record {leaves}. The supervisor decided without this reply.",
       case_answered: "The accused has answered, in records {leaves}. Read them before you decide.",
       left_out: "Records {leaves} were answered or corrected since they were shown, and are left out.",
-      own_party: "Your bureau is a party to these records, so its closing will be only a claim.",
+      own_party: "Your bureau is a party to these records, so its closing will decide nothing.",
       retracts: "This closing retracts the earlier upheld cases {leaves}.",
       corrected:
         "The other bureau has corrected records {leaves}. Your reply answers the corrected values: read them first.",
@@ -159,7 +163,7 @@ export const WRITE_TEXT = table(
     },
     answer: "本单位的答复",
     answers: {
-      accept: ["承认", "情况属实。主张一经承认即成为事实。"],
+      accept: ["承认", "情况属实，责任在本单位。问题一经承认即为已认定。"],
       explain: ["说明", "说明有关情况，既不承认也不否认。"],
       deny: ["否认", "情况不属实。"],
     },
@@ -167,7 +171,7 @@ export const WRITE_TEXT = table(
     outcomes: {
       upheld: ["成立", "案件所涉的每条记录均成为已证实的问题。"],
       partly_upheld: ["部分成立", "结论显示在问题旁，但不证实任何问题。"],
-      dismissed: ["不成立", "结论显示在问题旁。"],
+      dismissed: ["不成立", "有关问题即被排除（含已承认的），但仍会列出。"],
     },
     deadline: (zone) => `答复期限（至当日结束，${zone}）`,
     text: "理由",
@@ -180,7 +184,7 @@ export const WRITE_TEXT = table(
     notYet: "目前尚未写入。以下内容将以本单位名义写入账本：",
     submitted: "已提交写入的内容：",
     part: (part, parts) => `第 ${part} 部分，共 ${parts} 部分`,
-    allUpTo: "记录 {upTo} 的提交单位截至该记录提出的其余全部同类主张",
+    allUpTo: "记录 {upTo} 的提交单位截至该记录提出的其余全部同类问题",
     allFields: "记录的全部字段",
     covers: "涵盖",
     findings: (count) => `${grouped(count)} 个问题`,
@@ -198,7 +202,7 @@ export const WRITE_TEXT = table(
       case_closed: "该案件已在记录 {leaves} 中结案，监督单位作出结论时未见到本次答复。",
       case_answered: "被调查单位已在记录 {leaves} 中作出答复，请先阅读再作结论。",
       left_out: "记录 {leaves} 在页面显示之后已被答复或更正，本次不予处理。",
-      own_party: "本单位是有关记录的当事方，因此结案意见仅为主张。",
+      own_party: "本单位是有关记录的当事方，因此结案意见不具认定效力。",
       retracts: "本次结案将撤回此前认定成立的案件 {leaves}。",
       corrected: "对方单位已更正记录 {leaves}。本次答复针对更正后的内容，请先阅读。",
       uncovered: "对记录 {leaves} 的认定不包含被调查单位的部分更正，因为这些更正提交较晚或数量过多。",

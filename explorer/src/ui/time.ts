@@ -32,3 +32,15 @@ export function utcDate(ms: number): string {
 export function formatTime(ms: number): string {
   return ms < YEAR_10000_MS ? `${localTime(ms).replace("T", " ")} ${zoneAt(ms)}` : `${ms} ms`;
 }
+
+const UNITS_MS = [86_400_000, 3_600_000, 60_000, 1000] as const;
+
+/** In its two largest units. `units` are those of `UNITS_MS`, and then milliseconds. */
+export function duration(ms: number, units: readonly string[]): string {
+  const parts = UNITS_MS.map((unit, at) => Math.floor((ms % (UNITS_MS[at - 1] ?? Infinity)) / unit));
+  const first = parts.findIndex((part) => part > 0);
+  if (first < 0) return `${ms} ${units[UNITS_MS.length] ?? ""}`;
+  return parts
+    .flatMap((part, at) => (part > 0 && at <= first + 1 ? `${part} ${units[at] ?? ""}` : []))
+    .join(" ");
+}

@@ -64,7 +64,9 @@ test("staff deny 100 findings, decide a case, end a grant and export a package",
   await button(page, "Try again").click();
 
   await test.step("deny, from the first page", async () => {
-    await expect(card(page, "Awaiting your bureau’s reply")).toContainText("Claimed by hefei: 100 findings");
+    await expect(card(page, "Awaiting your bureau’s reply")).toContainText(
+      "In the records of hefei: 100 findings",
+    );
     await page.getByRole("link", { name: "Go to the inbox" }).click();
     await button(page, /^Reply to all 100/).click();
     await dialog.getByLabel("Deny It did not").check();
@@ -164,7 +166,7 @@ test("the login decides who acts, and an ended session keeps the draft", async (
     await button(page, "Try again").click();
     await expect(page.getByText(`Signed in as ${subject}`)).toBeVisible();
     await page.getByRole("link", { name: "Inbox", exact: true }).click();
-    await expect(card(page, "Findings that await a reply")).toContainText("Claimed by hefei");
+    await expect(card(page, "Findings that await a reply")).toContainText("In the records of hefei");
     await expect(page.locator(".write-actions, .commands")).toHaveCount(0);
   });
 

@@ -138,7 +138,7 @@ test("a refusal says why in the page's language, and keeps what was typed", asyn
     await dialog.getByLabel("I have read").check();
     await button(dialog, "Review").click();
     await record(page);
-    await expect(page.getByText("accepted by the bureau, and so established")).toBeVisible();
+    await expect(page.getByText("Established: accepted by the bureau")).toBeVisible();
   });
 });
 

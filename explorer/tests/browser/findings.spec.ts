@@ -1,80 +1,79 @@
-// A supervisor's questions: what is established, what is only claimed and by whom, and the trend.
+// A supervisor's questions: what is established, what is open or cleared, and the trend.
 
+import { isAboutUse } from "../../src/app/findings/finding";
+import type { ListedFinding, State } from "../../src/app/findings/finding";
 import type { Reconciliation } from "../../src/app/reports/report";
 import { BUREAUS, card, downloadCsv, expect, fact, listed, test } from "./fixtures";
 
-test("the overview and the findings page tell facts from claims, and each count leads to its records", async ({
+test("the overview and the findings page count each state, and each count leads to its records", async ({
   page,
   open,
   sample: { ledger },
 }) => {
-  const { facts, claims, pilot } = await ledger.json<Reconciliation>("auditor", "report", "reconcile");
+  const { states } = await ledger.json<Reconciliation>("auditor", "report", "reconcile");
+  const uses = states.filter(isAboutUse);
+  const total = (name: State | "corrected"): number => uses.reduce((sum, row) => sum + row[name], 0);
+
   await open("");
-  await expect(card(page, "Misuse in the last 28 days").locator(".statement")).toHaveText([
-    /^\d+ misuses are established\.$/,
-    /^\d+ misuses are only claimed\.$/,
+  await expect(card(page, "Findings in the last 28 days").locator(".statement")).toHaveText([
+    /^\d+ misuses? (is|are) established\.$/,
     "The pilot is improving.",
   ]);
+
   await page.getByRole("link", { name: "All findings" }).click();
   const summary = card(page, "In short");
-  await expect(summary.locator(".statement")).toContainText([
-    `${pilot.served_established + pilot.refused_established} misuses are established.`,
-    `${pilot.served_claimed + pilot.refused_claimed} misuses are only claimed.`,
-  ]);
-  await expect(summary).toContainText("A bureau that reports nothing has no facts");
-  const name = (bureau: number | null): string => BUREAUS[Number(bureau) - 1];
-  const factsFile = await downloadCsv(page, "Download the facts as CSV");
-  expect(
-    factsFile.rows.map((row) => [row.Bureau, row["Use outside an authorisation"], row["Corrected away"]]),
-  ).toEqual(facts.map((row) => [name(row.bureau), String(row.outside_grant), String(row.corrected_away)]));
+  await expect(summary).toContainText(`${total("established")} misuse`);
+  await expect(summary).toContainText(`Open: ${total("open")}`);
+  await expect(page.getByRole("main")).not.toContainText(/\bfacts?\b|claimed/i);
+  await expect(card(page, "Open findings")).not.toContainText(/misuse|established/i);
 
-  const [claim] = claims.filter((row) => row.type === "outside_grant" && row.denied > 0);
-  const [claimant, accused] = [name(claim.claimant), name(claim.bureau)];
-  await summary
-    .getByRole("listitem")
-    .filter({ hasText: `Use outside an authorisation, concerning ${accused}: ${claim.denied} record` })
-    .filter({ hasText: `claimed by ${claimant}; denied` })
-    .getByRole("link")
-    .click();
-  const claimed = `Claimed by ${claimant}; denied`;
-  await expect(card(page, "Claims").locator("tbody .status:first-child")).toHaveText(
-    Array(claim.denied).fill(claimed),
-  );
-  const { rows } = await downloadCsv(page, "Download this list as CSV");
-  expect(rows).toMatchObject(Array(claim.denied).fill({ Status: claimed, Concerns: accused }));
-  await listed(card(page, "Claims")).getByRole("link").first().click();
-  await expect(card(page, "Statement")).toContainText(`${claimant} states: `);
-  await expect(card(page, "Findings and corrections")).toContainText(`concerning ${accused}. ${claimed}.`);
-
-  const [corrector] = facts.filter((row) => row.corrected_away > 0);
-  await open("findings");
-  await card(page, "Facts: what is established about each bureau")
-    .getByRole("row", { name: name(corrector.bureau) })
-    .locator("[data-name='Corrected away'] a")
-    .click();
-  await expect(fact(page, "Concerns")).toHaveText(name(corrector.bureau));
-  await expect(listed(card(page, "Corrected away"))).toHaveCount(corrector.corrected_away);
-  await listed(card(page, "Corrected away")).getByRole("link").first().click();
+  await summary.getByText("Cleared by a correction").getByRole("link").click();
+  await expect(fact(page, "Reason")).toHaveText("Cleared by a correction");
+  await expect(listed(card(page, "Cleared findings"))).toHaveCount(total("corrected"));
+  await listed(card(page, "Cleared findings")).getByRole("link").first().click();
   await expect(card(page, "Findings and corrections")).toContainText(
-    /Corrected away.*Flags after the correction/,
+    /Cleared: corrected.*Flags after the correction/,
   );
+
+  const [pair] = uses.filter(({ answered }) => answered > 0);
+  await open("findings");
+  await page.locator("[data-name='Answered'] a").first().click();
+  await expect(fact(page, "Concerns")).toHaveText(BUREAUS[Number(pair.bureau) - 1]);
+  await expect(listed(card(page, "Answered findings"))).toHaveCount(pair.answered);
 });
 
-test("no page or CSV file ranks bureaus, or sums the claims against one", async ({ page, open }) => {
+test("missing reports take one line for each pair of bureaus, which leads to all of them", async ({
+  page,
+  open,
+}) => {
+  await open("inbox?bureau=2");
+  const line = page
+    .getByRole("row", { name: /Report missing.*In the records of Hefei/ })
+    .filter({ hasNotText: /Established|Cleared/ });
+  await expect(line).toContainText(/\d{4}-\d\d-\d\d – \d{4}-\d\d-\d\d/);
+  await expect(card(page, "Findings that await a reply")).not.toContainText("Report missing");
+
+  const count = Number(await line.getByRole("link").innerText());
+  await line.getByRole("link").click();
+  await expect(card(page, "Selected findings")).toBeVisible();
+  const { rows } = await downloadCsv(page, "Download this list as CSV");
+  expect(rows.filter((row) => row.State === "Open")).toHaveLength(count);
+});
+
+test("no page or CSV file ranks bureaus, or sums the findings against one", async ({ page, open }) => {
   const ranking =
     /better|worse|owes|fails to report|share missing|missing reports|missing from|漏报率|漏报最多/i;
   const downloaded = new Set<string>();
   for (const route of ["findings", "reconciliation?status=one_sided", "effectiveness"]) {
     await open(route);
-    const facts = card(page, "Facts: what is established about each bureau");
-    await expect(listed(facts.locator("> table"))).toHaveText(BUREAUS);
+    await expect(listed(card(page, "Late paperwork").locator("details"))).toHaveText(BUREAUS);
     await expect(page.getByRole("main")).not.toContainText(ranking);
     await expect(page.locator("figcaption", { hasText: "Data Bureau" })).toHaveCount(0);
-    await expect(page.locator("th", { hasText: /^Bureau\s*$/ })).toHaveCount(
-      await facts.locator("table").count(),
-    );
-    const claims = card(page, "Claims: what one bureau states about another");
-    await expect(claims.locator("th:first-child")).toHaveText(["Claimed by", "Claimed by"]);
+    await expect(page.locator("th", { hasText: /^Bureau\s*$/ })).toHaveCount(1);
+    await expect(card(page, "Findings by state").locator("th:nth-child(2)")).toHaveText([
+      "Data of",
+      "Reported by",
+    ]);
     for (const name of await page
       .getByRole("button", { name: /^Download the(se)? .* CSV$/ })
       .allInnerTexts()) {
@@ -90,24 +89,20 @@ test("no page or CSV file ranks bureaus, or sums the claims against one", async 
   }
 });
 
-test("a list says when earlier findings are left out, and its CSV file has them", async ({ page, open }) => {
-  const finding = { type: "missing", standing: "claim", bureau: 2, claimant: 1, answer: "unanswered" };
-  const rest = {
-    name: "",
-    flags: [],
-    other_leaf: null,
-    occurred_at_ms: 0,
-    accepted_at_ms: 0,
-    submitter: 1,
-    what: "",
-  };
+test("a list says when earlier findings are left out, and its CSV file has them", async ({
+  page,
+  open,
+  sample,
+}) => {
+  const filter = ["--bureau", "2", "--claimant", "1", "--type", "missing", "--standing", "claim"];
+  const [finding] = await sample.ledger.json<ListedFinding[]>("auditor", "finding", "list", ...filter);
   await page.route("**/api/findings", (route) => {
     const length = Math.min(route.request().postDataJSON().listed, 250);
-    const findings = Array.from({ length }, (_, leaf) => ({ ...finding, ...rest, leaf }));
+    const findings = Array.from({ length }, (_, leaf) => ({ ...finding, leaf }));
     return route.fulfill({ json: { basis: { records: 250, withheld: 0, complete: true }, findings } });
   });
   await open("findings?standing=claim&type=missing&claimant=1&bureau=2");
-  await expect(page.getByText("Only the latest 200 of each type")).toBeVisible();
+  await expect(page.getByText("over 200 findings is shortened")).toBeVisible();
   const { name, rows } = await downloadCsv(page, "Download this list as CSV");
   expect([name, rows.length]).toEqual(["findings.csv", 250]);
 });

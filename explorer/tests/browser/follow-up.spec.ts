@@ -46,17 +46,18 @@ test("the sample's cases can be filtered, and its answers are counted", async ({
   await expect(card(page, "Awaiting a reply")).toContainText("Only Bozhou Data Bureau can reply");
   await expect(page.getByText("How to reply")).toHaveCount(0);
 
-  const { claims } = await ledger.json<Reconciliation>("auditor", "report", "reconcile");
+  const { states } = await ledger.json<Reconciliation>("auditor", "report", "reconcile");
   await open("findings");
-  const { rows } = await downloadCsv(page, "Download the claims as CSV");
-  expect(rows.map((row) => [row.Explained, row.Denied].map(Number))).toEqual(
-    claims.map(({ explained, denied }) => [explained, denied]),
+  const { rows } = await downloadCsv(page, "Download the states as CSV");
+  expect(rows.map((row) => [row.Open, row.Answered, row.Established].map(Number))).toEqual(
+    states.map((row) => [row.open, row.answered, row.established]),
   );
-  await page.locator("[data-name='Claims upheld in a case'] a").click();
-  await expect(card(page, "Facts").locator("tbody tr").first()).toContainText(
-    "upheld by a supervisor, and so established",
+
+  await open("findings?standing=fact&established_by=case");
+  await expect(card(page, "Selected findings").locator("tbody tr").first()).toContainText(
+    "Established: upheld by a supervisor",
   );
-  await expect(card(page, "Facts")).not.toContainText("own record");
+  await expect(card(page, "Selected findings")).not.toContainText("own record");
 });
 
 /** Five claims against Bozhou. Wuhu, the supervisor, makes the last one itself. */
@@ -73,7 +74,7 @@ async function claim(ledger: DevLedger): Promise<string[]> {
   return findings.map(({ leaf }) => String(leaf));
 }
 
-test("replies and closings stand beside their records as text, and only a valid one makes a fact", async ({
+test("replies and closings stand beside their records as text, and only a valid one establishes", async ({
   page,
   open,
   newLedger,
@@ -99,21 +100,21 @@ test("replies and closings stand beside their records as text, and only a valid 
   const bozhou = await ledger.explore("bozhou");
   const row = (leaf: string) =>
     page.getByRole("row").filter({ has: page.getByRole("link", { name: `Record ${leaf}`, exact: true }) });
-  const onlyClaim = "“upheld” is only the supervisor’s claim: the supervisor is a party to the records";
+  const onlyClaim = "“upheld” is only the supervisor’s opinion: the supervisor is a party to the records";
 
   await open("inbox?since=2020-01-01", bozhou);
   await expect(card(page, "Awaiting a reply").locator("tbody td:not(:first-child)")).toContainText([
-    "Claimed by hefei",
+    "In the records of hefei",
     /^\d$/,
-    "Claimed by wuhu",
+    "In the records of wuhu",
     "1",
   ]);
   await expect(listed(card(page, "Findings that await a reply")).last()).toContainText(`Record ${waiting}`);
-  await expect(row(denied)).toContainText("Claimed by hefei; denied");
+  await expect(row(denied)).toContainText(/Answered: denied by the bureau.*In the records of hefei/);
   await expect(row(denied)).toContainText(MARKUP);
-  await expect(row(accepted)).toContainText("accepted by the bureau, and so established");
-  await expect(row(upheld)).toContainText("upheld by a supervisor, and so established");
-  await expect(row(own)).toContainText("Claimed by wuhu; unanswered");
+  await expect(row(accepted)).toContainText("Established: accepted by the bureau");
+  await expect(row(upheld)).toContainText("Established: upheld by a supervisor");
+  await expect(row(own)).toContainText(/Open.*In the records of wuhu/);
   await expect(row(own)).toContainText(onlyClaim);
   await expect(page.getByRole("table").filter({ hasText: "own record" })).toHaveCount(0);
 
@@ -133,13 +134,13 @@ test("replies and closings stand beside their records as text, and only a valid 
     ]);
   }
   await page.reload();
-  await expect(row(waiting)).toContainText("Claimed by hefei; explained");
+  await expect(row(waiting)).toContainText(/Answered: explained by the bureau.*In the records of hefei/);
 
   await open(`record/${own}`, bozhou);
-  await expect(card(page, "Cases").getByRole("status")).toContainText("Only the supervisor’s claim");
+  await expect(card(page, "Cases").getByRole("status")).toContainText("Only the supervisor’s opinion");
   await expect(fact(card(page, "Cases"), "Records")).toHaveText(own);
   await expect(card(page, "Cases").getByText(MARKUP)).toHaveCount(2);
-  await expect(page.getByRole("main")).not.toContainText(/established|Closed as upheld/);
+  await expect(page.getByRole("main")).not.toContainText(/established|Closed as upheld/i);
   await open(`record/${denied}`, bozhou);
   await expect(card(page, "Replies")).toContainText("bozhou denies “Use outside an authorisation”");
   await expect(card(page, "Replies")).toContainText(MARKUP);

@@ -50,7 +50,7 @@ test("the overview does not wait for its findings", async ({ page, open }) => {
   await page.route("**/api/findings", () => undefined);
   await open("");
   await overviewShown(page);
-  await expect(card(page, "Misuse in the last 28 days")).toContainText("Loading");
+  await expect(card(page, "Findings in the last 28 days")).toContainText("Loading");
 });
 
 test("a record is told in plain words, with its flags and every step", async ({ page, open, sample }) => {

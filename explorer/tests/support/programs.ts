@@ -91,12 +91,13 @@ export class DevLedger {
     return JSON.parse(await this.run(context, ...args, "-o", "json"));
   }
 
-  /** Submits a record with this body, dated now. */
-  async submit(context: string, body: object): Promise<void> {
+  /** Submits a record with this body, dated now, and returns its leaf. */
+  async submit(context: string, body: object): Promise<number> {
     const file = join(this.dir, "record.json");
     const envelope = { actor: { system: "system:test" }, occurred_at: { from_ms: Date.now() } };
     await writeFile(file, JSON.stringify({ ...envelope, ...body }));
-    await this.run(context, "record", "submit", file);
+    const { leaf } = await this.json<{ leaf: number }>(context, "record", "submit", file);
+    return leaf;
   }
 
   query(...conditions: string[]): Promise<Listed[]> {

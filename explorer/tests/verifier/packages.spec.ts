@@ -2,13 +2,16 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { create } from "@bufbuild/protobuf";
 import { expect, test } from "@playwright/test";
 
+import { VocabularyAdoptedSchema } from "../../src/gen/muniment/v1/record_pb";
 import { Fault, Package, readLedgerId } from "../../src/package";
 import type { Trusted } from "../../src/package";
 import { entryAt } from "../../src/package/entry";
 import { Manifest } from "../../src/package/manifest";
 import { OfficialNames } from "../../src/package/official-names";
+import { thirdParty } from "../../src/package/third-party";
 import { EXIT_CODES, parseTrust, toHex } from "../../src/verifier";
 import type { Leaf, Trust } from "../../src/verifier";
 import { withLineFeeds } from "../../src/verifier/mailed";
@@ -214,4 +217,26 @@ test("a name needs a majority of the members within 30 days", () => {
   expect(nameAfter([1, 0, "A"], [2, 30, "A"])).toBeUndefined();
   expect(nameAfter([1, 0, "A"], [1, 0, "A"], [2, 0, "B"], [100, 0, "A"])).toBeUndefined();
   expect(nameAfter([1, 0, "A"], [2, 0, "A"], [1, 1, "B"], [2, 1, "B"], [3, 2, "A"])).toBe("B");
+});
+
+test("a submitter is a third party only if the package shows that others own all the names", () => {
+  const official = new OfficialNames(trust.epochs);
+  const founder = `bureau:${trust.epochs[0].members[0].code}`;
+  const value = create(VocabularyAdoptedSchema, { name: "parties/2", words: [{ code: "org:b-*" }] });
+  const approve = (submitter: number): void => {
+    const stub = { submitter, acceptedAtMs: 0n };
+    official.add({ index: 0n, stub, record: { body: { case: "vocabularyAdopted", value } } } as Leaf);
+  };
+
+  expect(thirdParty(3, [founder], official)).toEqual({ owners: [1], restsOnLists: false });
+  expect(thirdParty(1, [founder], official)).toBeUndefined();
+  expect(thirdParty(3, [], official)).toBeUndefined();
+
+  const names = [founder, "org:b-clinic"];
+  approve(1);
+  expect(thirdParty(3, names, official)).toBeUndefined();
+
+  approve(2);
+  expect(thirdParty(3, names, official)).toEqual({ owners: [1, 2], restsOnLists: true });
+  expect(thirdParty(2, names, official)).toBeUndefined();
 });

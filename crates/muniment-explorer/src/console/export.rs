@@ -111,7 +111,7 @@ async fn write(console: &Console, request: &Request) -> anyhow::Result<Exported>
             let options =
                 QueryOptions { question: question.clone(), freshness, unproven: false, page_size: None };
             let (answer, ledger) = (client.query(options).await.map_err(failure)?, console.api.ledger(false));
-            let reader = Reader::open(&ledger, corrected_since(&question)).await?;
+            let mut reader = Reader::open(&ledger, corrected_since(&question)).await?;
             corrected = reader.corrected_matches(&[question], EXAMINED_MAX).await?;
             warnings.extend(corrected.warning());
             Wanted::Answer(Box::new(answer), &corrected.records)

@@ -17,27 +17,29 @@ import { pageHref } from "../route";
 
 /** Leads a responder from the overview to the inbox. Like the overview's findings, it reads only recent days. */
 export function AwaitingSummary({ bureau }: { bureau: number }): JSX.Element {
-  const [text, { types }, source] = [useText(CONSOLE_TEXT), useText(FINDING_TEXT), useSource()];
+  const [text, { topics }, source] = [useText(CONSOLE_TEXT), useText(FINDING_TEXT), useSource()];
   const { stale } = useLedger().context;
   const how: Record<string, string> = stale ? { unproven: "on" } : {};
   const load = useLoad(async (signal) => {
     const [first] = readPeriods(new URLSearchParams());
-    const [{ awaiting }, { cases }] = await Promise.all([
-      readInbox(bureau, { since: new Date(first.ms[0]).toJSON(), ...how }, 0, signal),
+    const [{ awaiting, findings }, { cases }] = await Promise.all([
+      readInbox(bureau, { since: new Date(first.ms[0]).toJSON(), ...how }, 1, signal),
       readCases(bureau, stale, signal),
     ]);
-    return { awaiting, cases: cases.filter(needsAnswer).length };
+    const hasChanged = findings.some(({ returns_to }) => returns_to === bureau);
+    return { awaiting, hasChanged, cases: cases.filter(needsAnswer).length };
   });
   return (
     <Card title={text.awaiting} aside={<Computed />}>
       <Loaded load={load}>
-        {({ awaiting, cases }) => (
+        {({ awaiting, hasChanged, cases }) => (
           <div class="lines">
             {cases > 0 && <Status tone="warning">{text.awaitingCases(cases)}</Status>}
+            {hasChanged && <Status tone="warning">{text.awaitingChanged}</Status>}
             {awaiting.map((row) => (
-              <Status tone="warning">{text.awaitingRow(types[row.type], source(row), row.count)}</Status>
+              <Status tone="warning">{text.awaitingRow(topics[row.type], source(row), row.count)}</Status>
             ))}
-            {cases + awaiting.length === 0 && <p>{text.noneAwaiting}</p>}
+            {cases + awaiting.length === 0 && !hasChanged && <p>{text.noneAwaiting}</p>}
           </div>
         )}
       </Loaded>

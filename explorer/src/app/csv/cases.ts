@@ -16,11 +16,11 @@ import type { SheetColumn } from "./file";
 
 export function useCaseColumns(): SheetColumn<Case>[] {
   const [text, common, csv] = [useText(CASES_TEXT), useText(COMMON_TEXT), useText(CSV_TEXT)];
-  const [{ types }, { finding, standing }] = [useText(FINDING_TEXT), useText(FINDINGS_TEXT)];
+  const [{ types }, { finding, status }] = [useText(FINDING_TEXT), useText(FINDINGS_TEXT)];
   const [words, bureauName, zone] = [useCaseWords(), useBureauName(), zoneName()];
   return [
     [text.case, ({ leaf }) => leaf],
-    [standing, (each) => words.state(summaryOf(each))],
+    [status, (each) => words.state(summaryOf(each))],
     [text.against, ({ bureau }) => (bureau === null ? text.private : bureauName(bureau))],
     [finding, ({ type }) => type && types[type]],
     [text.records, ({ leaves }) => leaves.join(SEPARATOR)],

@@ -8,7 +8,6 @@ import { CSV_TEXT } from "../../text/csv";
 import { FINDING_TEXT } from "../../text/finding";
 import { FINDINGS_TEXT } from "../../text/findings";
 import { SCHEMA_TEXT } from "../../text/schema";
-import { useFlagMeaning } from "../../ui/flags";
 import { SurroundingsContext, useBureauName } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { zoneName } from "../../ui/time";
@@ -19,37 +18,40 @@ import { SEPARATOR, timeCell } from "./file";
 import type { SheetColumn } from "./file";
 
 export function useFindingColumns(): SheetColumn<ListedFinding>[] {
-  const [text, { types }, common] = [useText(FINDINGS_TEXT), useText(FINDING_TEXT), useText(COMMON_TEXT)];
+  const [text, { types, topics, states }, common] = [
+    useText(FINDINGS_TEXT),
+    useText(FINDING_TEXT),
+    useText(COMMON_TEXT),
+  ];
   const [csv, schema, { titles }] = [
     useText(CSV_TEXT),
     useText(SCHEMA_TEXT),
     useContext(SurroundingsContext),
   ];
-  const [words, meaning, bureauName, zone] = [
-    useFindingWords(),
-    useFlagMeaning(),
-    useBureauName(),
-    zoneName(),
-  ];
+  const [words, bureauName, zone] = [useFindingWords(), useBureauName(), zoneName()];
   const [cases, caseWords] = [useText(CASES_TEXT), useCaseWords()];
   return [
     [common.record, ({ leaf }) => leaf],
     [common.occurred, ({ occurred_at_ms }) => timeCell(occurred_at_ms)],
     [common.accepted, ({ accepted_at_ms }) => timeCell(accepted_at_ms)],
     [csv.zone, () => zone],
-    [text.finding, ({ type }) => types[type]],
-    [text.standing, words.standing],
+    [text.finding, ({ type, state }) => (state === "established" ? types : topics)[type]],
+    [text.status, words.state],
     [text.concerns, ({ bureau }) => words.concerned(bureau)],
     [text.party, ({ name }) => name],
     [csv.titleOf(text.party), ({ name }) => titles?.party(name)],
     [text.subject, ({ what }) => what],
     [schema.field("exchange"), ({ exchange }) => exchange],
     [common.flags, ({ flags }) => flags.join(" ")],
-    [csv.meanings, ({ flags }) => flags.map(meaning).join(SEPARATOR)],
+    [csv.meanings, (finding) => words.flags(finding).join(SEPARATOR)],
     [common.submitter, ({ submitter }) => bureauName(submitter)],
     [text.otherRecord, ({ other_leaf }) => other_leaf],
     [cases.replyTo, ({ reply }) => reply?.text],
     [text.replyRecord, ({ reply }) => reply?.leaf],
     [cases.case, (finding) => finding.case && caseWords.line(finding.case)],
+    [text.state, ({ state }) => states[state]],
+    [text.source, words.source],
+    [text.provider, ({ data_of }) => data_of && bureauName(data_of)],
+    [text.notes, (finding) => words.notes(finding).join(SEPARATOR)],
   ];
 }

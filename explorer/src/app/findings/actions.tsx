@@ -11,16 +11,16 @@ import { Fact, Facts } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { useActingBureau } from "../console/staff";
 import { WriteButton } from "../write/host";
+import { isCounted, isUndecided } from "./finding";
 import type { Finding } from "./finding";
 import { FindingLine, useFindingWords } from "./words";
 
 const CASE_RECORDS_MAX = 64;
 
-function canOpenCase({ standing, bureau, case: latest }: Finding, supervisor: number | undefined): boolean {
-  const stands = standing === "fact" || standing === "claim";
-  return (
-    supervisor !== undefined && bureau !== supervisor && stands && (latest?.state ?? "closed") === "closed"
-  );
+/** A supervisor can decide a finding in any state, and so also uphold one that was cleared. */
+function canOpenCase({ bureau, moved, case: latest }: Finding, supervisor: number | undefined): boolean {
+  const isPending = latest !== null && latest.state !== "closed";
+  return supervisor !== undefined && bureau !== supervisor && !moved && !isPending;
 }
 
 function RecordsFact({ leaves }: { leaves: readonly number[] }): JSX.Element {
@@ -36,8 +36,11 @@ function RecordsFact({ leaves }: { leaves: readonly number[] }): JSX.Element {
 export function FindingActions({ finding }: { finding: Finding }): JSX.Element | null {
   const [text, common, { types }] = [useText(ACTION_TEXT), useText(COMMON_TEXT), useText(FINDING_TEXT)];
   const [responder, supervisor] = [useActingBureau("responder"), useActingBureau("supervisor")];
-  const { leaf, type, bureau, awaits_reply, reply } = finding;
-  const canReply = bureau === responder && (awaits_reply || reply !== null);
+
+  const { leaf, type, bureau, state, reply } = finding;
+  // A reply about either side's report counts for both.
+  const isUnanswered = finding.awaits_reply || (state === "open" && !isCounted(finding));
+  const canReply = bureau === responder && (isUnanswered || reply !== null);
   const canOpen = canOpenCase(finding, supervisor);
   if (!canReply && !canOpen) return null;
   const about = common.recordNumber(BigInt(leaf)) + common.separator + types[type];
@@ -51,7 +54,7 @@ export function FindingActions({ finding }: { finding: Finding }): JSX.Element |
     <div class="actions write-actions">
       {canReply && (
         <WriteButton
-          label={awaits_reply ? text.reply : text.replyAgain}
+          label={isUnanswered ? text.reply : text.replyAgain}
           about={about}
           target={{ route: "reply", leaf, type }}
           subject={subject}
@@ -70,11 +73,11 @@ export function FindingActions({ finding }: { finding: Finding }): JSX.Element |
   );
 }
 
-/** A button for each accused and type that has several of the findings. */
+/** A button for each accused and type that has several undecided findings. */
 export function JointCaseActions({ findings }: { findings: readonly Finding[] }): JSX.Element {
   const [text, { types }, words] = [useText(ACTION_TEXT), useText(FINDING_TEXT), useFindingWords()];
   const supervisor = useActingBureau("supervisor");
-  const eligible = findings.filter((finding) => canOpenCase(finding, supervisor));
+  const eligible = findings.filter((finding) => isUndecided(finding) && canOpenCase(finding, supervisor));
   const button = (first: Finding): JSX.Element | false => {
     const { bureau, type } = first;
     const group = eligible.filter((it) => it.bureau === bureau && it.type === type);

@@ -2,52 +2,70 @@
 
 import type { CaseSummary } from "../cases/case";
 
-export const MISUSE_TYPES = ["outside_grant", "attempt", "over_quota", "withdrawn"] as const;
-export const FINDING_TYPES = [...MISUSE_TYPES, "missing", "differs", "form"] as const;
+const USE_TYPES = ["outside_grant", "attempt", "over_quota", "withdrawn"] as const;
+export const FINDING_TYPES = [...USE_TYPES, "missing", "differs", "form"] as const;
 export type FindingType = (typeof FINDING_TYPES)[number];
 
-export const STANDINGS = ["fact", "claim", "corrected_away", "retracted"] as const;
-export type Standing = (typeof STANDINGS)[number];
+export const STATES = ["open", "answered", "established", "cleared"] as const;
+export type State = (typeof STATES)[number];
 
-/** What makes a fact: the bureau's own record, its acceptance of a claim, or an upheld case. */
-export const GROUNDS = ["own_record", "acceptance", "case"] as const;
-export type Ground = (typeof GROUNDS)[number];
+export const CLEARING_REASONS = ["corrected", "covered_afterwards", "dismissed"] as const;
+export type ClearingReason = (typeof CLEARING_REASONS)[number];
+type Reason = ClearingReason | "upheld" | "accepted" | "partly_upheld" | "explained" | "denied";
 
-/** The answers that leave a claim on its claimant's word alone. */
-export const UNCONFIRMED = ["unanswered", "explained", "denied", "withheld"] as const;
-export const ANSWERS = [...UNCONFIRMED, "confirmed"] as const;
-export type ClaimAnswer = (typeof ANSWERS)[number];
+/** The grantor's or issuer's record that covered a use afterwards. */
+interface LatePaperwork {
+  readonly leaf: number;
+  readonly bureau: number;
+  readonly delay_ms: number;
+}
 
 export interface Finding {
   readonly leaf: number;
   readonly type: FindingType;
-  readonly standing: Standing;
-  /** `null` for a claim. For what is corrected away or retracted, what had established it. */
-  readonly established_by: Ground | null;
-  /** The party's name that is at fault. Empty for `form`. */
+  readonly state: State;
+  /** `null` while it is open. */
+  readonly reason: Reason | null;
+  /** Whose records show it: the concerned bureau's, another's, or both sides'. */
+  readonly source: "own" | "other" | "both";
+  /** The party's name that it concerns. Empty for `form`. */
   readonly name: string;
   /** Whom it concerns. `null` if the name has no owner. */
   readonly bureau: number | null;
   /** `null` if no known bureau made it. A withdrawal may rest on the records of another name, `claimed_as`. */
   readonly claimant: number | null;
   readonly claimed_as: string | null;
-  /** `null` for a fact without a reply. */
-  readonly answer: ClaimAnswer | "accepted" | null;
+  /** The other bureau whose data or licence was used. */
+  readonly data_of: number | null;
+  readonly late_paperwork: LatePaperwork | null;
   readonly awaits_reply: boolean;
   /** The reply that counts. */
   readonly reply: { readonly leaf: number; readonly text: string } | null;
   /** Whether a record that is withheld from the reader may be a reply. */
   readonly reply_withheld: boolean;
-  /** Whether it was accepted or upheld as the record stood before a later correction. */
-  readonly outdated: boolean;
-  /** The case that upheld it, or else the latest case about it. */
+  /** Whether such a record could give it another state. */
+  readonly state_uncertain: boolean;
+  /** The record that changed it after it was decided, and the decider who has yet to look again. */
+  readonly changed_by: number | null;
+  readonly returns_to: number | null;
+  /** The other side's report, if the finding in that one counts for both. */
+  readonly duplicate_of: number | null;
+  /** Whether this only marks a day from which a corrected time has moved it. */
+  readonly moved: boolean;
+  /** The case that decided it, or else the latest case about it. */
   readonly case: CaseSummary | null;
   /** The other side's report of the same exchange. */
   readonly other_leaf: number | null;
   readonly flags: readonly string[];
   readonly not_rechecked: boolean;
   readonly occurred_at_ms: number;
+  readonly noticed_at_ms: number;
   readonly accepted_at_ms: number;
+
+  /** No page shows these three. Links from release 0.4.0 select by them. */
+  readonly standing: string;
+  readonly established_by: string | null;
+  readonly answer: string | null;
 }
 
 export interface ListedFinding extends Finding {
@@ -58,17 +76,6 @@ export interface ListedFinding extends Finding {
   readonly what: string;
 }
 
-/** The counts of a bureau's facts that have a list of findings. Those of a type count only its own records. */
-export const FACT_COUNTS = [
-  "outside_grant",
-  "attempt",
-  "over_quota",
-  "form",
-  "accepted",
-  "upheld",
-  "corrected_away",
-  "retracted",
-] as const;
 /** The counts that say how a bureau reports. */
 export const REPORT_COUNTS = [
   "reports",
@@ -79,20 +86,28 @@ export const REPORT_COUNTS = [
   "with_itself",
 ] as const;
 
-export interface BureauFacts extends Readonly<
-  Record<(typeof FACT_COUNTS | typeof REPORT_COUNTS)[number], number>
-> {
+export interface BureauReporting extends Readonly<Record<(typeof REPORT_COUNTS)[number] | "form", number>> {
   readonly bureau: number;
 }
 
-/** One claimant's claims of one type about one bureau. They must never be summed by that bureau. */
-export interface PairClaims extends Readonly<Record<ClaimAnswer, number>> {
+/** The findings of one type between two bureaus. */
+export interface PairStates extends Readonly<Record<State | ClearingReason, number>> {
   readonly type: FindingType;
-  readonly claimant: number | null;
   readonly bureau: number | null;
+  /** Whose data was used, or whose report lacks a matching one. */
+  readonly other: number | null;
+  readonly first_ms: number;
+  readonly last_ms: number;
+  readonly state_uncertain: boolean;
 }
 
-export const MISUSE_COUNTS = [
+export interface LateBureau {
+  readonly bureau: number;
+  readonly findings: number;
+  readonly delay_max_ms: number;
+}
+
+export const USE_COUNTS = [
   "served_established",
   "served_claimed",
   "refused_established",
@@ -101,7 +116,7 @@ export const MISUSE_COUNTS = [
 export const PILOT_MEASURES = [
   "exchanges",
   "both_reported",
-  ...MISUSE_COUNTS,
+  ...USE_COUNTS,
   "findings",
   "findings_answered",
 ] as const;
@@ -119,14 +134,25 @@ export interface PilotDay {
 /** What each report has for a period. */
 export interface FindingTotals {
   /** Ascending by bureau. */
-  readonly facts: readonly BureauFacts[];
-  /** Ascending by claimant, bureau and type. */
-  readonly claims: readonly PairClaims[];
+  readonly facts: readonly BureauReporting[];
+  readonly states: readonly PairStates[];
+  readonly late_paperwork: readonly LateBureau[];
+  readonly reader: { readonly bureau: number | null; readonly reads_all: boolean };
+  /** It covers the whole pilot only for a reader of all records, and is shown to no other. */
   readonly pilot: Pilot;
 }
 
-export function isMisuse({ type }: { type: FindingType }): boolean {
-  return MISUSE_TYPES.some((each) => each === type);
+export function isAboutUse({ type }: { type: FindingType }): boolean {
+  return USE_TYPES.some((each) => each === type);
+}
+
+export function isUndecided({ state }: Finding): boolean {
+  return state === "open" || state === "answered";
+}
+
+/** A use that both sides' reports show is counted and shown once. */
+export function isCounted({ duplicate_of }: Finding): boolean {
+  return duplicate_of === null;
 }
 
 export function sumOf(days: readonly PilotDay[]): Pilot {

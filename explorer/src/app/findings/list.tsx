@@ -15,12 +15,12 @@ import type { SavedFile } from "../download";
 import { useGaps } from "../reports/basis";
 import { LISTED_MAX } from "../reports/report";
 import type { Basis } from "../reports/report";
-import { FINDING_TYPES, STANDINGS } from "./finding";
 import type { ListedFinding } from "./finding";
+import { groupOf, ORDERS } from "./order";
 import { FindingTable } from "./table";
 import type { TableOptions } from "./table";
 
-/** A page gets so many findings of each standing and type. */
+/** A page gets so many findings of each group. */
 export const LISTED = 200;
 
 interface Listing {
@@ -30,6 +30,8 @@ interface Listing {
 
 interface Props extends TableOptions {
   title: string;
+  lead?: string;
+  order?: keyof typeof ORDERS;
   report: Listing;
   isSelected: (finding: ListedFinding) => boolean;
   /** Whether a finding counts towards the same limits of the local program as the selected ones. */
@@ -39,8 +41,17 @@ interface Props extends TableOptions {
   pageSize: number;
 }
 
+/** Leaves out a finding if the one that counts in its place is there. */
+function withoutDuplicates(findings: readonly ListedFinding[]): ListedFinding[] {
+  const present = new Set(findings.map(({ leaf, type }) => [leaf, type].join()));
+
+  return findings.filter(({ duplicate_of, type }) => !present.has([duplicate_of, type].join()));
+}
+
 export function FindingList({
   title,
+  lead,
+  order = "inTurn",
   report,
   isSelected,
   isOfGroup,
@@ -50,16 +61,17 @@ export function FindingList({
 }: Props): JSX.Element {
   const [text, csv] = [useText(FINDINGS_TEXT), useText(CSV_TEXT)];
   const [columns, gaps] = [useFindingColumns(), useGaps()];
-  // Whether the local program may have left out earlier findings of the list.
+
+  // Whether the local program may have left out findings of the list.
   const isCut = ({ findings }: Listing, listed: number): boolean => {
-    const group = findings.filter(isOfGroup);
-    return STANDINGS.some((standing) =>
-      FINDING_TYPES.some(
-        (type) => group.filter((it) => it.standing === standing && it.type === type).length >= listed,
-      ),
-    );
+    const counts = new Map<string, number>();
+    for (const group of findings.filter(isOfGroup).map(groupOf))
+      counts.set(group, (counts.get(group) ?? 0) + 1);
+    return [...counts.values()].some((count) => count >= listed);
   };
-  const [shown, isShort] = [report.findings.filter(isSelected).reverse(), isCut(report, LISTED)];
+  const isShort = isCut(report, LISTED);
+  const shown = ORDERS[order](withoutDuplicates(report.findings.filter(isSelected)));
+
   const file = async (): Promise<SavedFile> => {
     const whole = isShort ? await read(LISTED_MAX, new AbortController().signal) : report;
     const cut = isCut(whole, LISTED_MAX) ? [csv.incomplete + text.cutFile(LISTED_MAX)] : [];
@@ -68,6 +80,7 @@ export function FindingList({
       ...cut,
     ]);
   };
+
   if (shown.length === 0 && !isShort) {
     return (
       <Card title={title} aside={<Computed />}>
@@ -77,9 +90,10 @@ export function FindingList({
   }
   return (
     <Card title={title} aside={<Computed />}>
+      {lead && <p>{lead}</p>}
       <div class="card-head">
         <p class="muted">
-          {text.perRecord} {isShort && text.cut(LISTED)}
+          {text.orders[order]} {isShort && text.cut(LISTED)}
         </p>
         <Download label={text.downloadList} file={file} />
       </div>

@@ -12,13 +12,14 @@ import { Loaded } from "../loaded";
 import { BasisNotice, PeriodFact, WithheldNotice } from "../reports/basis";
 import { pageHref } from "../route";
 import { PeriodForm } from "../search/inputs";
-import { ClaimsCard } from "./claims";
-import { FactsCard } from "./facts";
+import { STATES } from "./finding";
 import { FindingList, LISTED } from "./list";
+import { PaperworkCard } from "./paperwork";
 import { readFindings, scopeOf } from "./read";
 import type { FindingsReport, Scope } from "./read";
-import { ESTABLISHED, isOfGroup, isSelected, ONLY_CLAIMED, readSelection } from "./selection";
+import { hasSelection, isOfGroup, isSelected, readSelection } from "./selection";
 import type { Selection } from "./selection";
+import { StatesCard } from "./states";
 import { Summary } from "./summary";
 import { useFindingWords } from "./words";
 
@@ -33,8 +34,11 @@ function readListed(
   listed: number,
   signal: AbortSignal,
 ): Promise<FindingsReport> {
-  const [bureau, claimant] = [selection?.bureau ?? undefined, selection?.claimant ?? undefined];
-  return readFindings(scope, { listed, bureau, claimant }, signal);
+  const bureau = selection?.bureau ?? undefined;
+  const claimant = selection?.claimant ?? undefined;
+  const data_of = selection?.data_of ?? undefined;
+
+  return readFindings(scope, { listed, bureau, claimant, data_of }, signal);
 }
 
 function SelectionList({
@@ -45,6 +49,7 @@ function SelectionList({
   return (
     <FindingList
       {...list}
+      order={selection.state === "open" ? "byAge" : "inTurn"}
       isOfGroup={(finding) => isOfGroup(selection, finding)}
       isSelected={(finding) => isSelected(selection, finding)}
       read={(listed, signal) => readListed(scope, selection, listed, signal)}
@@ -54,8 +59,15 @@ function SelectionList({
 
 function Whole({ report, scope }: Props): JSX.Element {
   const text = useText(FINDINGS_TEXT);
-  const totals = { totals: report, basis: report.basis, scope };
-  const list = { report, scope, pageSize: 5 };
+  const { bureau, reads_all } = report.reader;
+
+  const lists: [string, Selection][] = reads_all
+    ? STATES.map((state) => [text.lists[state], { state }])
+    : [
+        [text.byUs, { bureau }],
+        [text.ofOurData, { data_of: bureau }],
+      ];
+
   return (
     <>
       <Card title={text.inShort} aside={<Computed />}>
@@ -64,34 +76,48 @@ function Whole({ report, scope }: Props): JSX.Element {
         </Facts>
         <Summary report={report} scope={scope} />
       </Card>
-      <FactsCard {...totals} />
-      <ClaimsCard {...totals} />
-      <SelectionList title={text.establishedList} selection={ESTABLISHED} {...list} />
-      <SelectionList title={text.claimedList} selection={ONLY_CLAIMED} {...list} />
+      <StatesCard totals={report} basis={report.basis} scope={scope} />
+      <PaperworkCard totals={report} scope={scope} />
+      {lists.map(([title, selection]) => (
+        <SelectionList
+          title={title}
+          selection={{ ...selection, type: "use" }}
+          report={report}
+          scope={scope}
+          pageSize={5}
+        />
+      ))}
     </>
   );
 }
 
 /** The findings behind one count. */
 function Selected({ report, scope, selection }: Props & { selection: Selection }): JSX.Element {
-  const [text, { types }, words] = [useText(FINDINGS_TEXT), useText(FINDING_TEXT), useFindingWords()];
+  const text = useText(FINDINGS_TEXT);
+  const { topics } = useText(FINDING_TEXT);
   const { fields } = useText(SEARCH_TEXT);
-  const { standing, type, established_by: ground, answer, bureau, claimant } = selection;
+  const words = useFindingWords();
+
+  const { state, reason, type, bureau, claimant, data_of, late_by, standing } = selection;
   return (
     <>
       <p>
         <a href={pageHref("findings", scope)}>{text.showAll}</a>
       </p>
       <Facts>
-        {type && <Fact name={text.finding}>{type === "misuse" ? text.anyMisuse : types[type]}</Fact>}
+        {type && <Fact name={text.finding}>{type === "use" ? text.uses : topics[type]}</Fact>}
         {claimant !== undefined && <Fact name={text.claimant}>{words.claimant(claimant)}</Fact>}
         {bureau !== undefined && <Fact name={text.concerns}>{words.concerned(bureau)}</Fact>}
-        {ground && <Fact name={fields.established_by}>{text.grounds[ground]}</Fact>}
-        {answer && <Fact name={text.standing}>{text.answers[answer]}</Fact>}
+        {data_of !== undefined && (
+          <Fact name={fields.data_of}>{data_of === null ? "–" : words.concerned(data_of)}</Fact>
+        )}
+        {late_by !== undefined && <Fact name={fields.late_by}>{words.concerned(late_by)}</Fact>}
+        {reason && <Fact name={fields.reason}>{text.counts[reason]}</Fact>}
+        {standing && <Fact name={text.source}>{text.olderLink}</Fact>}
         <PeriodFact scope={scope} />
       </Facts>
       <SelectionList
-        title={text.lists[standing]}
+        title={state ? text.lists[state] : text.selected}
         report={report}
         selection={selection}
         scope={scope}
@@ -110,7 +136,7 @@ export function FindingsPage({ params }: { params: URLSearchParams }): JSX.Eleme
   return (
     <>
       <Title text={useText(SHELL_TEXT).findings}>{text.lead}</Title>
-      {!params.has("standing") && (
+      {!hasSelection(params) && (
         <details open={params.toString() !== ""}>
           <summary>{text.choosePeriod}</summary>
           <PeriodForm page="findings" params={params} action={text.show} />

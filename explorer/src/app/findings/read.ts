@@ -8,15 +8,16 @@ import type { FindingTotals, ListedFinding, PilotDay } from "./finding";
 export interface FindingsReport extends FindingTotals {
   readonly basis: Basis;
   readonly days: readonly PilotDay[];
-  /** The latest of each standing and type, ascending by time. */
+  /** The latest of each group (see `groupOf`), ascending by time. */
   readonly findings: readonly ListedFinding[];
 }
 
 interface Listing {
-  /** How many findings of each standing and type are listed. */
+  /** How many findings of each group (see `groupOf`) are listed. */
   readonly listed: number;
   readonly bureau?: number | undefined;
   readonly claimant?: number | undefined;
+  readonly data_of?: number | undefined;
 }
 
 /** The parameters that say which records a report reads. Links from the report keep them. */

@@ -4,29 +4,29 @@ import { pageHref } from "../route";
 import { parseBureau } from "../search/bureau-choice";
 import { readValues } from "../search/values";
 import type { FieldName } from "../search/values";
-import { ANSWERS, FINDING_TYPES, GROUNDS, isMisuse, STANDINGS } from "./finding";
-import type { ClaimAnswer, FACT_COUNTS, Finding, FindingType, Ground, Standing } from "./finding";
+import { CLEARING_REASONS, FINDING_TYPES, isAboutUse, STATES } from "./finding";
+import type { ClearingReason, Finding, FindingType, State } from "./finding";
 import type { Scope } from "./read";
+
+/** The values in links from release 0.4.0, which also say `misuse` for `use`. */
+const STANDINGS = ["fact", "claim", "corrected_away", "retracted"];
+const GROUNDS = ["own_record", "acceptance", "case"];
+const ANSWERS = ["unanswered", "explained", "denied", "withheld", "confirmed", "unconfirmed"];
 
 /** An absent condition selects all. A bureau that is `null` selects the findings without one. */
 export interface Selection {
-  readonly standing: Standing;
-  readonly type?: FindingType | "misuse" | undefined;
-  readonly established_by?: Ground | undefined;
-  readonly answer?: ClaimAnswer | "unconfirmed" | undefined;
+  readonly state?: State | undefined;
+  readonly reason?: ClearingReason | undefined;
+  readonly type?: FindingType | "use" | undefined;
   readonly bureau?: number | null | undefined;
   readonly claimant?: number | null | undefined;
-}
+  readonly data_of?: number | null | undefined;
+  /** The bureau whose late paperwork covered the use. */
+  readonly late_by?: number | null | undefined;
 
-export const ESTABLISHED: Selection = { standing: "fact", type: "misuse" };
-export const ONLY_CLAIMED: Selection = { standing: "claim", type: "misuse", answer: "unconfirmed" };
-
-/** The findings behind one count of facts. */
-export function factSelection(name: (typeof FACT_COUNTS)[number]): Selection {
-  if (name === "corrected_away" || name === "retracted") return { standing: name };
-  if (name === "accepted") return { standing: "fact", established_by: "acceptance" };
-  if (name === "upheld") return { standing: "fact", established_by: "case" };
-  return { standing: "fact", established_by: "own_record", type: name };
+  readonly standing?: string | undefined;
+  readonly established_by?: string | undefined;
+  readonly answer?: string | undefined;
 }
 
 export function selectionHref(selection: Selection, scope: Scope): string {
@@ -34,37 +34,49 @@ export function selectionHref(selection: Selection, scope: Scope): string {
   return pageHref("findings", new URLSearchParams([...Object.entries(scope), ...conditions]));
 }
 
+export function hasSelection(params: URLSearchParams): boolean {
+  return ["state", "type", "standing"].some((name) => params.has(name));
+}
+
 export function readSelection(params: URLSearchParams): Selection | undefined {
+  if (!hasSelection(params)) return undefined;
+
   const choice = <T>(field: FieldName, choices: readonly T[]): T | undefined =>
     readValues(params, field, "choice", (text) => choices.find((each) => each === text))[0];
   const bureau = (field: FieldName): number | null | undefined =>
     readValues(params, field, "choice", (text) => (text === "none" ? null : parseBureau(text)))[0];
-  const standing = choice("standing", STANDINGS);
-  return (
-    standing && {
-      standing,
-      type: choice("type", [...FINDING_TYPES, "misuse"] as const),
-      established_by: choice("established_by", GROUNDS),
-      answer: choice("answer", [...ANSWERS, "unconfirmed"] as const),
-      bureau: bureau("bureau"),
-      claimant: bureau("claimant"),
-    }
-  );
+
+  const type = choice("type", [...FINDING_TYPES, "use", "misuse"] as const);
+  return {
+    state: choice("state", STATES),
+    reason: choice("reason", CLEARING_REASONS),
+    type: type === "misuse" ? "use" : type,
+    bureau: bureau("bureau"),
+    claimant: bureau("claimant"),
+    data_of: bureau("data_of"),
+    late_by: bureau("late_by"),
+    standing: choice("standing", STANDINGS),
+    established_by: choice("established_by", GROUNDS),
+    answer: choice("answer", ANSWERS),
+  };
 }
 
-/** Whether a finding has the selection's standing and type. The local program limits its list by these two. */
-export function isOfGroup({ standing, type }: Selection, finding: Finding): boolean {
-  const isOfType = type === "misuse" ? isMisuse(finding) : (type ?? finding.type) === finding.type;
-  return finding.standing === standing && isOfType;
+/** Whether a finding has the selection's state and type. A state alone selects no flaws in reports. */
+export function isOfGroup({ state, type }: Selection, finding: Finding): boolean {
+  if (state !== undefined && state !== finding.state) return false;
+
+  if (type === undefined) return state === undefined || finding.type !== "form";
+  return type === "use" ? isAboutUse(finding) : type === finding.type;
 }
 
 export function isSelected(selection: Selection, finding: Finding): boolean {
-  const { answer = finding.answer } = selection;
-  return (
-    isOfGroup(selection, finding) &&
-    (answer === "unconfirmed" ? finding.answer !== "confirmed" : answer === finding.answer) &&
-    (["established_by", "bureau", "claimant"] as const).every(
-      (name) => selection[name] === undefined || selection[name] === finding[name],
-    )
-  );
+  const { answer = finding.answer, late_by } = selection;
+
+  const hasAnswer = answer === "unconfirmed" ? finding.answer !== "confirmed" : answer === finding.answer;
+  const hasPaperwork = late_by === undefined || late_by === finding.late_paperwork?.bureau;
+  const hasValues = (
+    ["reason", "bureau", "claimant", "data_of", "standing", "established_by"] as const
+  ).every((name) => selection[name] === undefined || selection[name] === finding[name]);
+
+  return isOfGroup(selection, finding) && hasAnswer && hasPaperwork && hasValues;
 }

@@ -1,100 +1,64 @@
-// A supervisor's three questions, answered in sentences.
+// The findings about uses in a few sentences, each of which says whose uses it counts.
 
 import type { JSX } from "preact";
 
-import { COMMON_TEXT } from "../../text/common";
-import { FINDING_TEXT } from "../../text/finding";
 import { FINDINGS_TEXT } from "../../text/findings";
-import { grouped } from "../../text/table";
 import { Fill } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { readPeriods } from "../reports/periods";
 import { PilotTrend } from "../reports/pilot";
 import { pageHref } from "../route";
 import { readPeriod } from "../search/values";
-import { isMisuse, sumOf, UNCONFIRMED } from "./finding";
-import type { PairClaims, Pilot } from "./finding";
+import { Count } from "./count";
+import { CLEARING_REASONS, isAboutUse, sumOf } from "./finding";
+import type { ClearingReason, PairStates, Pilot, State } from "./finding";
 import type { FindingsReport, Scope } from "./read";
-import { ESTABLISHED, factSelection, ONLY_CLAIMED, selectionHref } from "./selection";
+import { selectionHref } from "./selection";
 import type { Selection } from "./selection";
-import { useFindingWords } from "./words";
-
-/** With more pairs than this, sentences are harder to read than the table. */
-const PAIRS_MAX = 6;
 
 interface Props {
   report: FindingsReport;
   scope: Scope;
 }
 
-function Misuses(props: { served: number; refused: number; of: Selection; scope: Scope }): JSX.Element {
-  const [text, { served, refused, of, scope }] = [useText(FINDINGS_TEXT), props];
-  const sentence = of.standing === "fact" ? text.established : text.onlyClaimed;
-  if (served + refused === 0) return <p class="statement">{sentence(0)}</p>;
-  return (
-    <>
-      <p class="statement">
-        <a href={selectionHref(of, scope)}>{sentence(served + refused)}</a>
-      </p>
-      <p>{text.outcomes(grouped(served), grouped(refused))}</p>
-    </>
-  );
+interface UsesProps {
+  title: string;
+  meaning: string;
+  rows: readonly PairStates[];
+  /** Selects the findings that the rows count. */
+  whose: Selection;
+  scope: Scope;
 }
 
-function Records({ count, of, scope }: { count: number; of: Selection; scope: Scope }): JSX.Element {
-  return <a href={selectionHref(of, scope)}>{useText(COMMON_TEXT).records(count)}</a>;
-}
+function Uses({ title, meaning, rows, whose, scope }: UsesProps): JSX.Element {
+  const text = useText(FINDINGS_TEXT);
+  const total = (name: State | ClearingReason): number => rows.reduce((sum, row) => sum + row[name], 0);
 
-/** The facts of all bureaus together. */
-function Types({ report: { facts }, scope }: Props): JSX.Element {
-  const [text, { types }] = [useText(FINDINGS_TEXT), useText(FINDING_TEXT)];
-  const names = { ...types, ...text.ofAnyType };
-  const items = (["outside_grant", "attempt", "over_quota", "accepted", "upheld"] as const).flatMap(
-    (name) => {
-      const count = facts.reduce((sum, ofBureau) => sum + ofBureau[name], 0);
-      const records = <Records count={count} of={factSelection(name)} scope={scope} />;
-      return count > 0 ? (
-        <li>
-          <Fill text={text.ofType} values={{ type: names[name], records }} />
-        </li>
-      ) : (
-        []
-      );
-    },
-  );
-  return <>{items.length > 0 && <ul class="kinds established">{items}</ul>}</>;
-}
-
-function Claimants({ report: { claims }, scope }: Props): JSX.Element {
-  const [text, { types, answers }, words] = [
-    useText(FINDINGS_TEXT),
-    useText(FINDING_TEXT),
-    useFindingWords(),
-  ];
-  const { separator } = useText(COMMON_TEXT);
-  const countOf = (pair: PairClaims): number => UNCONFIRMED.reduce((sum, answer) => sum + pair[answer], 0);
-  const pairs = claims.filter((pair) => isMisuse(pair) && countOf(pair) > 0);
-  if (pairs.length > PAIRS_MAX) return <p>{text.manyPairs}</p>;
-  const item = (pair: PairClaims): JSX.Element => {
-    const [{ type, claimant, bureau }, given] = [pair, UNCONFIRMED.filter((answer) => pair[answer] > 0)];
-    const values = {
-      records: (
-        <Records count={countOf(pair)} of={{ ...ONLY_CLAIMED, type, claimant, bureau }} scope={scope} />
-      ),
-      claimant: <b>{words.claimant(claimant)}</b>,
-      bureau: bureau !== null && bureau === claimant ? text.ownDepartments : words.concerned(bureau),
-      type: types[type],
-      answers: given
-        .map((answer) => (given.length > 1 ? text.soMany(pair[answer], answers[answer]) : answers[answer]))
-        .join(separator),
-    };
+  const item = (name: "open" | "answered" | ClearingReason, selection: Selection): JSX.Element => {
+    const count = <Count value={total(name)} of={{ ...selection, type: "use", ...whose }} scope={scope} />;
     return (
       <li>
-        <Fill text={text.pair} values={values} />
+        <Fill text={text.soMany} values={{ name: text.counts[name], count }} />
       </li>
     );
   };
-  return <>{pairs.length > 0 && <ul class="kinds">{pairs.map(item)}</ul>}</>;
+
+  const established = text.established(total("established"));
+  const href = selectionHref({ state: "established", type: "use", ...whose }, scope);
+
+  return (
+    <div role="group" aria-label={title}>
+      <h3>{title}</h3>
+      <p class="statement">{total("established") > 0 ? <a href={href}>{established}</a> : established}</p>
+      <ul class="kinds">
+        {item("open", { state: "open" })}
+        {item("answered", { state: "answered" })}
+        {CLEARING_REASONS.map((reason) => total(reason) > 0 && item(reason, { state: "cleared", reason }))}
+      </ul>
+      {rows.some((row) => row.state_uncertain) && <p>{text.uncertain}</p>}
+      <p class="muted">{meaning}</p>
+    </div>
+  );
 }
 
 /** The default periods of the effectiveness page, if the report covers both. */
@@ -117,37 +81,34 @@ function Trend({ report: { days }, scope }: Props): JSX.Element {
 }
 
 export function Summary({ report, scope }: Props): JSX.Element {
-  const [text, { pilot }] = [useText(FINDINGS_TEXT), report];
+  const text = useText(FINDINGS_TEXT);
+  const uses = report.states.filter(isAboutUse);
+  const us = report.reader.bureau;
+
+  if (report.reader.reads_all) {
+    return (
+      <div class="questions">
+        <Uses title={text.wholePilot} meaning={text.statesMean} rows={uses} whose={{}} scope={scope} />
+        <div>
+          <h3>{text.isImproving}</h3>
+          <Trend report={report} scope={scope} />
+        </div>
+      </div>
+    );
+  }
+
+  const byUs = uses.filter(({ bureau }) => bureau === us);
+  const ofOurData = uses.filter(({ other }) => other === us);
   return (
     <div class="questions">
-      <div>
-        <h3>{text.whichEstablished}</h3>
-        <Misuses
-          served={pilot.served_established}
-          refused={pilot.refused_established}
-          of={ESTABLISHED}
-          scope={scope}
-        />
-        <Types report={report} scope={scope} />
-        <p class="muted">
-          {text.establishedMeans} {text.severalRecords} {text.noComparison}
-        </p>
-      </div>
-      <div>
-        <h3>{text.whichClaimed}</h3>
-        <Misuses
-          served={pilot.served_claimed}
-          refused={pilot.refused_claimed}
-          of={ONLY_CLAIMED}
-          scope={scope}
-        />
-        <Claimants report={report} scope={scope} />
-        <p class="muted">{text.claimedMeans}</p>
-      </div>
-      <div>
-        <h3>{text.isImproving}</h3>
-        <Trend report={report} scope={scope} />
-      </div>
+      <Uses title={text.byUs} meaning={text.statesMean} rows={byUs} whose={{ bureau: us }} scope={scope} />
+      <Uses
+        title={text.ofOurData}
+        meaning={text.ofOurDataMeans}
+        rows={ofOurData}
+        whose={{ data_of: us }}
+        scope={scope}
+      />
     </div>
   );
 }

@@ -4,10 +4,8 @@ import type { ComponentChildren, JSX } from "preact";
 
 import { CASES_TEXT } from "../../text/cases";
 import { COMMON_TEXT } from "../../text/common";
-import { FINDING_TEXT } from "../../text/finding";
 import { FINDINGS_TEXT } from "../../text/findings";
-import { useFlagMeaning } from "../../ui/flags";
-import { Named, Time } from "../../ui/inline";
+import { Fill, Named, Time } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { Status } from "../../ui/status";
 import { Table } from "../../ui/table";
@@ -31,8 +29,11 @@ export function FindingTable({
   byAcceptance,
   action,
 }: TableOptions & { findings: readonly ListedFinding[] }): JSX.Element {
-  const [text, { types }, common] = [useText(FINDINGS_TEXT), useText(FINDING_TEXT), useText(COMMON_TEXT)];
-  const [{ replyTo }, words, meaning] = [useText(CASES_TEXT), useFindingWords(), useFlagMeaning()];
+  const text = useText(FINDINGS_TEXT);
+  const common = useText(COMMON_TEXT);
+  const { replyTo } = useText(CASES_TEXT);
+  const words = useFindingWords();
+
   const link = (leaf: number): JSX.Element => (
     <a href={targetHref("record", String(leaf))}>{common.recordNumber(BigInt(leaf))}</a>
   );
@@ -48,13 +49,16 @@ export function FindingTable({
     },
     {
       name: text.finding,
-      cell: ({ type, flags, what }) => (
+      cell: (finding) => (
         <div class="lines">
-          <b>{types[type]}</b>
-          {flags.map((code) => (
-            <span class="muted">{meaning(code)}</span>
+          <b>{words.heading(finding)}</b>
+          {words.flags(finding).map((meaning) => (
+            <span class="muted">{meaning}</span>
           ))}
-          {what && <Named kind="dataSet" name={what} />}
+          {finding.what && <Named kind="dataSet" name={finding.what} />}
+          {finding.data_of !== null && (
+            <span class="muted">{text.dataOf(words.concerned(finding.data_of))}</span>
+          )}
         </div>
       ),
     },
@@ -68,10 +72,19 @@ export function FindingTable({
       ),
     },
     {
-      name: text.standing,
+      name: text.status,
       cell: (finding) => (
         <div class="lines">
-          <Status tone={toneOf(finding)}>{words.standing(finding)}</Status>
+          <Status tone={toneOf(finding)}>{words.state(finding)}</Status>
+          <span>{words.source(finding)}</span>
+          {finding.state === "open" && (
+            <span class="muted">
+              <Fill text={text.noticed} values={{ time: <Time ms={finding.noticed_at_ms} /> }} />
+            </span>
+          )}
+          {words.notes(finding).map((note) => (
+            <span>{note}</span>
+          ))}
           {finding.other_leaf !== null && <span>{[text.otherReport, link(finding.other_leaf)]}</span>}
           {finding.case && <CaseLine summary={finding.case} />}
           {finding.reply && <Remark heading={replyTo} of={finding.reply} />}
@@ -81,9 +94,9 @@ export function FindingTable({
       ),
     },
   ];
-  // One record can have a claim beside what was accepted before a correction.
-  const rowKey = ({ leaf, type, standing, outdated, bureau, claimant, name }: ListedFinding): string =>
-    [leaf, type, standing, outdated, bureau, claimant, name].join();
+  const rowKey = ({ leaf, type, bureau, occurred_at_ms }: ListedFinding): string =>
+    [leaf, type, bureau, occurred_at_ms].join();
+
   return (
     <div class="findings">
       <Table columns={columns} rows={findings} rowKey={rowKey} />

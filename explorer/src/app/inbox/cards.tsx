@@ -5,7 +5,6 @@ import type { JSX } from "preact";
 import { FINDING_TEXT } from "../../text/finding";
 import { FINDINGS_TEXT } from "../../text/findings";
 import { INBOX_TEXT } from "../../text/inbox";
-import { grouped } from "../../text/table";
 import { Card } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Table } from "../../ui/table";
@@ -14,18 +13,17 @@ import { byUrgency, needsAnswer } from "../cases/case";
 import type { Case } from "../cases/case";
 import { CaseList } from "../cases/list";
 import { Computed } from "../computed";
-import type { ListedFinding } from "../findings/finding";
-import { FindingList } from "../findings/list";
+import { Count } from "../findings/count";
+import { Dates } from "../findings/dates";
 import type { Scope } from "../findings/read";
 import { useFindingWords } from "../findings/words";
 import { pageHref } from "../route";
 import { periodOptions, ReplyCommands, typeOption } from "./commands";
-import { readInbox } from "./inbox";
 import { ReplyToAll } from "./reply-all";
 import { useSource } from "./source";
 import type { Awaiting, Inbox } from "./inbox";
 
-interface Props {
+export interface Props {
   bureau: number;
   scope: Scope;
   /** Whether the reader may be that bureau, whose replies alone count. */
@@ -63,7 +61,11 @@ export function AwaitingCard({
   scope,
   canReply,
 }: Props & { inbox: Inbox }): JSX.Element {
-  const [text, { types }, { finding }] = [useText(INBOX_TEXT), useText(FINDING_TEXT), useText(FINDINGS_TEXT)];
+  const [text, { topics }, { finding }] = [
+    useText(INBOX_TEXT),
+    useText(FINDING_TEXT),
+    useText(FINDINGS_TEXT),
+  ];
   const [words, source] = [useFindingWords(), useSource()];
   // Without a claimant, the options would also select the other lines of that type.
   const commands = ({ type, claimant }: Awaiting): JSX.Element | false =>
@@ -74,14 +76,28 @@ export function AwaitingCard({
         selectors={[typeOption(type), `--claimant ${claimant}`, ...periodOptions(scope)]}
       />
     );
+
+  const count = ({ type, claimant, count: value, first_ms, last_ms }: Awaiting): JSX.Element => {
+    const period = { since: new Date(first_ms).toJSON(), until: new Date(last_ms + 1).toJSON() };
+    return <Count value={value} of={{ type, bureau, claimant }} scope={{ ...scope, ...period }} />;
+  };
+
   const columns: Column<Awaiting>[] = [
-    { name: finding, cell: ({ type }) => types[type] },
+    {
+      name: finding,
+      cell: (row) => (
+        <div class="lines">
+          <span>{topics[row.type]}</span>
+          <Dates of={row} />
+        </div>
+      ),
+    },
     {
       name: text.source,
       cell: (row) => [source(row), commands(row), <ReplyToAll row={row} bureau={bureau} scope={scope} />],
       isWide: true,
     },
-    { name: text.count, cell: ({ count }) => grouped(count), isNumber: true },
+    { name: text.count, cell: count, isNumber: true },
   ];
   return (
     <Card title={text.awaiting} aside={<Computed />}>
@@ -96,32 +112,5 @@ export function AwaitingCard({
         <p>{text.noneAwaiting}</p>
       )}
     </Card>
-  );
-}
-
-/** The findings that await a reply, or the others. */
-export function InboxList({
-  inbox,
-  awaits,
-  bureau,
-  scope,
-  canReply,
-}: Props & { inbox: Inbox; awaits: boolean }): JSX.Element {
-  const text = useText(INBOX_TEXT);
-  const isOfList = ({ awaits_reply }: ListedFinding): boolean => awaits_reply === awaits;
-  const action = ({ leaf, type }: ListedFinding): JSX.Element => (
-    <ReplyCommands title={text.reply} selectors={[leaf, typeOption(type)]} />
-  );
-  return (
-    <FindingList
-      title={awaits ? text.awaitingList : text.otherList}
-      report={inbox}
-      isOfGroup={isOfList}
-      isSelected={isOfList}
-      read={(listed, signal) => readInbox(bureau, scope, listed, signal)}
-      pageSize={10}
-      byAcceptance
-      action={awaits && canReply ? action : undefined}
-    />
   );
 }

@@ -6,7 +6,7 @@ import { INBOX_TEXT } from "../../text/inbox";
 import { useText } from "../../ui/preferences";
 import { useIsConsole } from "../console/staff";
 import type { Scope } from "../findings/read";
-import type { FindingType } from "../findings/finding";
+import type { Finding, FindingType } from "../findings/finding";
 import { readPeriod } from "../search/values";
 
 export function typeOption(type: FindingType): string {
@@ -39,6 +39,20 @@ export function ReplyCommands({
           key={command}
         >{`muniment finding ${command} ${selectors.join(" ")} --text "${text.text}"`}</code>
       ))}
+    </details>
+  );
+}
+
+/** A supervisor decides again in a new case. */
+export function CaseCommands({ finding: { leaf, bureau, type } }: { finding: Finding }): JSX.Element | null {
+  const text = useText(INBOX_TEXT);
+  if (useIsConsole() || bureau === null) return null;
+
+  return (
+    <details class="commands">
+      <summary>{text.decideAgain}</summary>
+      <code>{`muniment case open ${leaf} --against ${bureau} ${typeOption(type)} --answer-by DATE --ground "${text.text}"`}</code>
+      <code>{`muniment case close CASE --outcome OUTCOME --text "${text.text}"`}</code>
     </details>
   );
 }

@@ -14,6 +14,9 @@ export interface Awaiting {
   /** Their records. `null` if they are very many. */
   readonly leaves: readonly number[] | null;
   readonly count: number;
+  /** The stated times of the first and the last. */
+  readonly first_ms: number;
+  readonly last_ms: number;
   /** Limits a reply to the findings that are counted here. */
   readonly until_ms: number;
 }
@@ -21,7 +24,7 @@ export interface Awaiting {
 export interface Inbox {
   readonly basis: Basis;
   readonly awaiting: readonly Awaiting[];
-  /** The latest of each standing, type and `awaits_reply`, ascending by acceptance. */
+  /** The latest of each group that concern the bureau or return to it, ascending by acceptance. */
   readonly findings: readonly ListedFinding[];
 }
 
@@ -33,4 +36,16 @@ export async function readInbox(
   signal: AbortSignal,
 ): Promise<Inbox> {
   return callLocal<Inbox>("inbox", { ...scopeRequest(scope), bureau, listed }, signal).catch(notFoundIsEmpty);
+}
+
+/** The findings about other bureaus' uses of a bureau's data, by acceptance too. */
+export async function readServed(
+  data_of: number,
+  scope: Scope,
+  listed: number,
+  signal: AbortSignal,
+): Promise<Inbox> {
+  return callLocal<Inbox>("inbox", { ...scopeRequest(scope), data_of, listed }, signal).catch(
+    notFoundIsEmpty,
+  );
 }

@@ -15,8 +15,9 @@ import { Loaded } from "../loaded";
 import { BasisNotice, WithheldNotice } from "../reports/basis";
 import { BureauChoice, readBureau } from "../search/bureau-choice";
 import { Option, PeriodInputs, RouteForm } from "../search/inputs";
-import { AwaitingCard, CasesCard, InboxList } from "./cards";
+import { AwaitingCard, CasesCard } from "./cards";
 import { readInbox } from "./inbox";
+import { InboxList, ReopenedCases, ServedList } from "./lists";
 
 export function InboxPage({ params }: { params: URLSearchParams }): JSX.Element {
   const [text, findings] = [useText(INBOX_TEXT), useText(FINDINGS_TEXT)];
@@ -51,8 +52,11 @@ export function InboxPage({ params }: { params: URLSearchParams }): JSX.Element 
               <WithheldNotice basis={loaded.inbox.basis} />
               <AwaitingCard {...loaded} />
               <CasesCard {...loaded} />
-              {loaded.inbox.awaiting.length > 0 && <InboxList {...loaded} awaits />}
-              <InboxList {...loaded} awaits={false} />
+              <InboxList {...loaded} list="changed" />
+              <ReopenedCases {...loaded} />
+              <InboxList {...loaded} list="awaiting" />
+              <ServedList {...loaded} />
+              <InboxList {...loaded} list="other" />
               <BasisNotice basis={loaded.inbox.basis} />
             </>
           ) : (

@@ -23,7 +23,7 @@ interface Props {
 
 /** The console's reply to exactly the findings that a row counts. */
 export function ReplyToAll({ row, bureau, scope }: Props): JSX.Element | null {
-  const [text, inbox, { types }] = [useText(ACTION_TEXT), useText(INBOX_TEXT), useText(FINDING_TEXT)];
+  const [text, inbox, { types, topics }] = [useText(ACTION_TEXT), useText(INBOX_TEXT), useText(FINDING_TEXT)];
   const [{ finding }, { separator }, source] = [useText(FINDINGS_TEXT), useText(COMMON_TEXT), useSource()];
   if (useActingBureau("responder") !== bureau) return null;
   const { type, claimant, count, leaves, until_ms } = row;
@@ -37,7 +37,7 @@ export function ReplyToAll({ row, bureau, scope }: Props): JSX.Element | null {
         subject={
           <div class="draft-record">
             <Facts>
-              <Fact name={finding}>{types[type]}</Fact>
+              <Fact name={finding}>{topics[type]}</Fact>
               <Fact name={inbox.source}>{source(row)}</Fact>
               <Fact name={inbox.count}>{grouped(count)}</Fact>
             </Facts>

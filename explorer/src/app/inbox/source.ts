@@ -6,12 +6,11 @@ import type { Awaiting } from "./inbox";
 
 /** Where the findings of a row come from, in words. */
 export function useSource(): (row: Awaiting) => string {
-  const [{ ownRecords }, { claimed }, words] = [
-    useText(INBOX_TEXT),
-    useText(FINDING_TEXT),
-    useFindingWords(),
-  ];
+  const { ownRecords } = useText(INBOX_TEXT);
+  const { inRecordOf } = useText(FINDING_TEXT);
+  const words = useFindingWords();
+
   // Only a withdrawal can be claimed in a name without an owner, and it never rests on the bureau's own record.
   return ({ type, claimant }) =>
-    claimant === null && type !== "withdrawn" ? ownRecords : claimed(words.claimant(claimant));
+    claimant === null && type !== "withdrawn" ? ownRecords : inRecordOf(words.claimant(claimant));
 }

@@ -7,6 +7,7 @@ import { useLoad } from "../../ui/use-load";
 import { Computed } from "../computed";
 import { useLedger } from "../data/ledger";
 import { readFindings } from "../findings/read";
+import { selectionHref } from "../findings/selection";
 import { Summary } from "../findings/summary";
 import { Loaded } from "../loaded";
 import { BasisNotice, WithheldNotice } from "../reports/basis";
@@ -35,6 +36,11 @@ export function FindingsCard(): JSX.Element {
         <a class="button" href={pageHref("findings", how)}>
           {text.allFindings}
         </a>
+        {load.state === "ready" && load.value.reader.reads_all && (
+          <a class="button" href={selectionHref({ state: "open", type: "use" }, how)}>
+            {text.openByAge}
+          </a>
+        )}
         <a class="button" href={pageHref("inbox", how)}>
           {text.inbox}
         </a>

@@ -24,8 +24,9 @@ import { Download } from "../download";
 import { FindingActions } from "../findings/actions";
 import { Loaded } from "../loaded";
 import { pageHref, targetHref } from "../route";
-import { FindingNotes, useClaimCaveat } from "../views/notes";
+import { FindingNotes } from "../views/notes";
 import { Viewed, ViewsContext } from "../views/viewed";
+import { OtherReports } from "./other-reports";
 
 function Related({ leaf: { index, record } }: { leaf: Leaf }): JSX.Element | null {
   const text = useText(RECORD_TEXT);
@@ -59,7 +60,6 @@ function VoiceNotice({ leaf }: { leaf: Leaf }): JSX.Element | null {
 
 function MeaningCard({ leaf }: { leaf: Leaf }): JSX.Element | null {
   const [text, view] = [useText(FINDING_TEXT), useContext(ViewsContext)?.get(leaf.index)];
-  const caveat = useClaimCaveat();
   if (!view || leaf.form === "ledger") return null;
   const hasNone = view.findings.length === 0 && view.voice !== "third_party";
   return (
@@ -67,7 +67,6 @@ function MeaningCard({ leaf }: { leaf: Leaf }): JSX.Element | null {
       {hasNone && <p>{leaf.record ? text.noFinding : text.unread}</p>}
       <FindingNotes leaf={leaf} action={(finding) => <FindingActions finding={finding} />} />
       <CorrectionNotes leaf={leaf} />
-      {caveat && <p class="muted">{caveat}</p>}
     </Card>
   );
 }
@@ -150,6 +149,7 @@ export function RecordPage({ index }: { index: bigint }): JSX.Element {
         {(receipt) => (
           <Viewed leaves={[receipt.leaf]}>
             <ReceiptView receipt={receipt} />
+            <OtherReports leaf={receipt.leaf} />
           </Viewed>
         )}
       </Loaded>

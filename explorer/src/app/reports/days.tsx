@@ -11,7 +11,7 @@ import { csvFile, sheetOf } from "../csv/file";
 import type { SheetColumn } from "../csv/file";
 import { Download } from "../download";
 import type { SavedFile } from "../download";
-import { MISUSE_COUNTS, PILOT_COUNTS, sumOf } from "../findings/finding";
+import { USE_COUNTS, PILOT_COUNTS, sumOf } from "../findings/finding";
 import type { Pilot, PilotDay } from "../findings/finding";
 import { Plot } from "../plot";
 import { useGaps } from "./basis";
@@ -39,10 +39,7 @@ export function DaysCard({ report, periods }: ComparedPeriods): JSX.Element | nu
     const values = days.map(({ pilot }) => count(pilot));
     return <Plot key={title} title={title} series="traffic" values={values} scale={scale} {...shared} />;
   };
-  const peak = days.reduce(
-    (most, { pilot }) => Math.max(most, ...MISUSE_COUNTS.map((name) => pilot[name])),
-    0,
-  );
+  const peak = days.reduce((most, { pilot }) => Math.max(most, ...USE_COUNTS.map((name) => pilot[name])), 0);
   const findingsPeak = days.reduce((most, { pilot }) => Math.max(most, pilot.findings), 0);
   const file = (): SavedFile => {
     const columns: SheetColumn<PilotDay>[] = [
@@ -63,7 +60,7 @@ export function DaysCard({ report, periods }: ComparedPeriods): JSX.Element | nu
       <div class="columns">
         {plot(text.measures.both_reported, (pilot) => pilot.both_reported)}
         {plot(text.notBoth, (pilot) => pilot.exchanges - pilot.both_reported)}
-        {MISUSE_COUNTS.map((name) => plot(text.measures[name], (pilot) => pilot[name], peak))}
+        {USE_COUNTS.map((name) => plot(text.measures[name], (pilot) => pilot[name], peak))}
         {plot(text.measures.findings_answered, (pilot) => pilot.findings_answered, findingsPeak)}
         {plot(text.notAnswered, (pilot) => pilot.findings - pilot.findings_answered, findingsPeak)}
       </div>

@@ -4,10 +4,11 @@ import { EFFECTIVENESS_TEXT } from "../../text/effectiveness";
 import { SHELL_TEXT } from "../../text/shell";
 import { Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
+import { Notice } from "../../ui/status";
 import { useLoad } from "../../ui/use-load";
 import { callLocal, notFoundIsEmpty } from "../data/api";
-import { ClaimsCard } from "../findings/claims";
-import { FactsCard } from "../findings/facts";
+import { PaperworkCard } from "../findings/paperwork";
+import { StatesCard } from "../findings/states";
 import { Loaded } from "../loaded";
 import { Option, RouteForm } from "../search/inputs";
 import { BasisNotice, WithheldNotice } from "./basis";
@@ -25,12 +26,18 @@ function ReportView({ report, periods }: ComparedPeriods): JSX.Element {
   return (
     <>
       <WithheldNotice basis={basis} cannotTell={cannotTell} />
-      <PilotCard pilots={[before.pilot, after.pilot]} />
-      <DaysCard report={report} periods={periods} />
+      {after.reader.reads_all ? (
+        <>
+          <PilotCard pilots={[before.pilot, after.pilot]} />
+          <DaysCard report={report} periods={periods} />
+        </>
+      ) : (
+        <Notice tone="plain" title={text.notWhole} />
+      )}
       <FigureCards report={report} periods={periods} />
       <h2>{text.secondOnly(...periods[1].dates)}</h2>
-      <FactsCard totals={after} basis={basis} scope={scope} />
-      <ClaimsCard totals={after} basis={basis} scope={scope} />
+      <StatesCard totals={after} basis={basis} scope={scope} />
+      <PaperworkCard totals={after} scope={scope} />
       <BasisNotice basis={basis} />
     </>
   );

@@ -14,6 +14,7 @@ import type { Column } from "../../ui/table";
 import { useDirectory, useIsLimited } from "../data/directory";
 import { useLedger } from "../data/ledger";
 import { CaseLine } from "../cases/words";
+import { isCounted } from "../findings/finding";
 import { FindingLine } from "../findings/words";
 import { pageHref } from "../route";
 import { useDifferenceValue, useOnlyReporter, useRemarks } from "./remarks";
@@ -103,7 +104,7 @@ function Findings({ row }: { row: Exchange }): JSX.Element {
   return (
     <div class="lines">
       {row.differences.map(difference)}
-      {row.findings.map((finding) => (
+      {row.findings.filter(isCounted).map((finding) => (
         <>
           <FindingLine finding={finding} />
           {finding.case && <CaseLine summary={finding.case} />}

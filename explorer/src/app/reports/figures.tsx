@@ -10,6 +10,7 @@ import { Card } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
+import { duration } from "../../ui/time";
 import { FLAGS } from "../../verifier";
 import { Computed } from "../computed";
 import { csvFile } from "../csv/file";
@@ -20,18 +21,6 @@ import { periodParams } from "./periods";
 import type { ComparedPeriods } from "./periods";
 import type { PeriodReport } from "./report";
 import { SearchLink } from "./search-link";
-
-const UNITS_MS = [86_400_000, 3_600_000, 60_000, 1000] as const;
-
-/** In its two largest units. `units` are those of `UNITS_MS`, and then milliseconds. */
-function duration(ms: number, units: readonly string[]): string {
-  const parts = UNITS_MS.map((unit, at) => Math.floor((ms % (UNITS_MS[at - 1] ?? Infinity)) / unit));
-  const first = parts.findIndex((part) => part > 0);
-  if (first < 0) return `${ms} ${units[UNITS_MS.length] ?? ""}`;
-  return parts
-    .flatMap((part, at) => (part > 0 && at <= first + 1 ? `${part} ${units[at] ?? ""}` : []))
-    .join(" ");
-}
 
 function useFigure(): (period: PeriodReport, name: string) => string {
   const { units } = useText(EFFECTIVENESS_TEXT);

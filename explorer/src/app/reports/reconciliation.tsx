@@ -6,8 +6,8 @@ import { Facts, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { useLoad } from "../../ui/use-load";
 import { callLocal, notFoundIsEmpty } from "../data/api";
-import { ClaimsCard } from "../findings/claims";
-import { FactsCard } from "../findings/facts";
+import { PaperworkCard } from "../findings/paperwork";
+import { StatesCard } from "../findings/states";
 import { scopeOf } from "../findings/read";
 import { Loaded } from "../loaded";
 import { PeriodForm } from "../search/inputs";
@@ -38,8 +38,8 @@ function ReportView({ report, params }: { report: Reconciliation; params: URLSea
       </Facts>
       <WithheldNotice basis={basis} cannotTell={report.counts.cannot_tell} />
       <StatusesCard report={report} params={params} fetch={fetch} />
-      <FactsCard totals={report} basis={basis} scope={scope} />
-      <ClaimsCard totals={report} basis={basis} scope={scope} />
+      <StatesCard totals={report} basis={basis} scope={scope} />
+      <PaperworkCard totals={report} scope={scope} />
       <DataSetsCard report={report} scope={scope} />
       <BasisNotice basis={basis} dependent={report.not_independent} />
     </>

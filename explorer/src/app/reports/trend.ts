@@ -29,7 +29,7 @@ function trendOf([before, after]: Pilots, events: (pilot: Pilot) => number): Tre
   return excess < 0 ? "improving" : "declining";
 }
 
-/** Claimed misuse is left out, because anyone can add it. So are refusals, which stricter checks cause too. */
+/** Undecided findings are left out: anyone can add them. So are refusals, which stricter checks cause too. */
 export function trendsOf(pilots: Pilots): { reporting: Trend; misuse: Trend; whole: Trend | "mixed" } {
   const reporting = trendOf(pilots, ({ exchanges, both_reported }) => exchanges - both_reported);
   const misuse = trendOf(pilots, ({ served_established }) => served_established);

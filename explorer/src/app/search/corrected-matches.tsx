@@ -32,12 +32,19 @@ function Records({ indices, unproven }: { indices: readonly number[]; unproven: 
   return <Loaded load={load}>{(leaves) => <ViewedTable leaves={leaves} unproven={unproven} />}</Loaded>;
 }
 
-export function CorrectedMatches({ answer: { parts } }: { answer: MergedAnswer }): JSX.Element | null {
+interface Props {
+  answer: MergedAnswer;
+  /** A record that the page shows already. */
+  except?: bigint;
+}
+
+export function CorrectedMatches({ answer: { parts }, except }: Props): JSX.Element | null {
   const [text, { context }] = [useText(SEARCH_TEXT), useLedger()];
   const unproven = parts[0].verifier.unproven || context.stale;
-  const load = useLoad((signal) => {
+  const load = useLoad(async (signal) => {
     const questions = parts.map(({ verifier }) => toBase64(toBinary(QuestionSchema, verifier.question)));
-    return callLocal<Matches>("corrected-matches", { questions, unproven }, signal);
+    const found = await callLocal<Matches>("corrected-matches", { questions, unproven }, signal);
+    return { ...found, leaves: found.leaves.filter((leaf) => BigInt(leaf) !== except) };
   });
   if (load.state === "loading") return <Loading text={text.correctedLoading} />;
   if (load.state === "ready" && load.value.leaves.length + load.value.unexamined === 0) return null;

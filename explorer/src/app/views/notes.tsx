@@ -79,19 +79,11 @@ export function ViewNotes({ leaf }: { leaf: Leaf }): JSX.Element {
   );
 }
 
-/** A view rests on one record, and so cannot know whether the other side confirms a claim. */
-export function useClaimCaveat(): string | undefined {
-  const [{ alone }, views] = [useText(FINDING_TEXT), [...(useContext(ViewsContext)?.values() ?? [])]];
-  return views.some(({ findings }) => findings.some(({ standing }) => standing === "claim"))
-    ? alone
-    : undefined;
-}
-
 /** Below verified records that are shown with their views. */
 export function ViewSource(): JSX.Element {
   return (
     <p class="muted view-source">
-      <Computed /> {useText(FINDING_TEXT).local} {useClaimCaveat()}
+      <Computed /> {useText(FINDING_TEXT).local}
     </p>
   );
 }

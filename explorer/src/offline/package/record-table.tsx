@@ -10,6 +10,7 @@ import { useText } from "../../ui/preferences";
 import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { flagCodes } from "../../verifier";
+import { ThirdPartyNote } from "./third-party-note";
 
 export function RecordTable({ of, rows }: { of: Package; rows: readonly Row[] }): JSX.Element {
   const [text, common] = [useText(PACKAGE_TEXT), useText(COMMON_TEXT)];
@@ -28,7 +29,15 @@ export function RecordTable({ of, rows }: { of: Package; rows: readonly Row[] })
     { name: common.occurred, cell: ({ stub }) => <Time ms={stub.occurredAtMs} /> },
     { name: common.accepted, cell: ({ stub }) => <Time ms={stub.acceptedAtMs} /> },
     { name: common.flags, cell: ({ stub }) => <FlagCodes codes={flagCodes(stub.verdict)} isRaised /> },
-    { name: text.remarks, cell: (row) => <Joined items={remarks(row, of.followUps.of(row))} /> },
+    {
+      name: text.remarks,
+      cell: (row) => (
+        <>
+          <ThirdPartyNote index={row.index} from={of} />
+          <Joined items={remarks(row, of.followUps.of(row))} />
+        </>
+      ),
+    },
   ];
   return <Table columns={columns} rows={rows} rowKey={({ index }) => index} />;
 }

@@ -24,6 +24,7 @@ import { PackageCertificate } from "./certificate";
 import { checkPackage } from "./check";
 import { PackageFailure } from "./failure";
 import { FollowUpNotes } from "./follow-up-notes";
+import { ThirdPartyNote } from "./third-party-note";
 
 function surroundings({ roster, official }: Package): Surroundings {
   return {
@@ -67,7 +68,12 @@ function RecordPage({ from, rows }: { from: Package; rows: readonly Row[] }): JS
     <CorrectionsContext.Provider value={correctionsAmong(load.value)}>
       <LeafTable
         leaves={load.value.slice(0, rows.length)}
-        notes={(leaf) => <FollowUpNotes of={leaf} from={from} among={load.value} />}
+        notes={(leaf) => (
+          <>
+            <ThirdPartyNote index={leaf.index} from={from} />
+            <FollowUpNotes of={leaf} from={from} among={load.value} />
+          </>
+        )}
       />
     </CorrectionsContext.Provider>
   );

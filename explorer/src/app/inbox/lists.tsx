@@ -1,0 +1,120 @@
+// An inbox's lists of findings.
+
+import type { JSX } from "preact";
+
+import { INBOX_TEXT } from "../../text/inbox";
+import { Card } from "../../ui/layout";
+import { useText } from "../../ui/preferences";
+import { useLoad } from "../../ui/use-load";
+import { readCases } from "../cases/case";
+import type { Case } from "../cases/case";
+import { CaseList } from "../cases/list";
+import { Computed } from "../computed";
+import { isCounted, isUndecided } from "../findings/finding";
+import type { ListedFinding } from "../findings/finding";
+import { FindingList, LISTED } from "../findings/list";
+import { Loaded } from "../loaded";
+import type { Props } from "./cards";
+import { CaseCommands, ReplyCommands, typeOption } from "./commands";
+import { readInbox, readServed } from "./inbox";
+import type { Inbox } from "./inbox";
+
+type List = "changed" | "awaiting" | "other";
+
+/** Undecided missing reports are in no list: each pair of bureaus has one line for them. */
+function listOf(finding: ListedFinding, bureau: number): List | undefined {
+  if (finding.returns_to === bureau) return "changed";
+  if (!isCounted(finding) || (finding.type === "missing" && isUndecided(finding))) return undefined;
+  return finding.awaits_reply ? "awaiting" : "other";
+}
+
+export function InboxList({
+  inbox,
+  list,
+  bureau,
+  scope,
+  canReply,
+}: Props & { inbox: Inbox; list: List }): JSX.Element | null {
+  const text = useText(INBOX_TEXT);
+  const isOfList = (finding: ListedFinding): boolean => listOf(finding, bureau) === list;
+  if (list !== "other" && !inbox.findings.some(isOfList)) return null;
+
+  const action = (finding: ListedFinding): JSX.Element =>
+    finding.bureau === bureau ? (
+      <ReplyCommands title={text.reply} selectors={[finding.leaf, typeOption(finding.type)]} />
+    ) : (
+      <CaseCommands finding={finding} />
+    );
+
+  return (
+    <FindingList
+      title={text.lists[list]}
+      {...(list === "changed" && { lead: text.changedLead })}
+      report={inbox}
+      isOfGroup={isOfList}
+      isSelected={isOfList}
+      read={(listed, signal) => readInbox(bureau, scope, listed, signal)}
+      pageSize={10}
+      byAcceptance
+      action={list !== "other" && canReply ? action : undefined}
+    />
+  );
+}
+
+/** The new cases in which a supervisor decides changed findings again. */
+export function ReopenedCases({ inbox, bureau, scope }: Props & { inbox: Inbox }): JSX.Element {
+  const text = useText(INBOX_TEXT);
+
+  const returned = inbox.findings.filter(
+    (finding) => finding.returns_to === bureau && finding.bureau !== bureau,
+  );
+  const isReopened = ({ state, supervisor, leaves }: Case): boolean =>
+    state !== "closed" && supervisor === bureau && returned.some(({ leaf }) => leaves.includes(leaf));
+
+  const load = useLoad(async (signal) => {
+    if (returned.length === 0) return [];
+    const { cases } = await readCases(undefined, "unproven" in scope, signal);
+    return cases.filter(isReopened);
+  });
+
+  return (
+    <Loaded load={load}>
+      {(cases) =>
+        cases.length > 0 && (
+          <Card title={text.reopened} aside={<Computed />}>
+            <CaseList cases={cases} />
+          </Card>
+        )
+      }
+    </Loaded>
+  );
+}
+
+/** Serving is the provider's act, so it sees these too. A refused attempt served nothing. */
+export function ServedList({ bureau, scope }: Props): JSX.Element {
+  const text = useText(INBOX_TEXT);
+  const read = (listed: number, signal: AbortSignal): Promise<Inbox> =>
+    readServed(bureau, scope, listed, signal);
+  const load = useLoad((signal) => read(LISTED, signal));
+
+  const isServed = ({ type, state }: ListedFinding): boolean => type !== "attempt" && state !== "cleared";
+
+  return (
+    <Loaded load={load}>
+      {(served) =>
+        served.findings.some(isServed) && (
+          <FindingList
+            title={text.served}
+            lead={text.servedLead}
+            report={served}
+            isOfGroup={isServed}
+            isSelected={isServed}
+            read={read}
+            pageSize={10}
+            byAcceptance
+          />
+        )
+      }
+    </Loaded>
+  );
+}
