@@ -1,5 +1,6 @@
 //! Exports a package from a running ledger.
 
+mod background;
 mod follow_up;
 mod licences;
 mod names;
@@ -91,6 +92,7 @@ pub async fn export(
 ) -> anyhow::Result<(Package, Vec<String>)> {
     let mut writer = Writer::create(options.target, client.trust().suite)?;
     let mut selection = Box::pin(select(client, wanted, &mut writer, options)).await?;
+    let lacking = Box::pin(selection.add_background(client, options)).await?;
     let left_out = Box::pin(selection.add_related(client, options)).await?;
     let (names, mut warnings) = Box::pin(names::collect(client, options, &selection)).await?;
     let leaves = selection.leaves();
@@ -125,7 +127,7 @@ pub async fn export(
     let package = Package::verify(&writer.close()?, Basis::Trust(&trust), authorities, options.progress)
         .context("the exported package does not verify")?;
     writer.finish()?;
-    warnings.extend(left_out.into_iter().chain(stamps.warnings()));
+    warnings.extend(lacking.into_iter().chain(left_out).chain(stamps.warnings()));
     Ok((package, warnings))
 }
 

@@ -8,6 +8,7 @@ mod html;
 mod names;
 mod record;
 mod summary;
+mod third_party;
 
 use std::io::{self, Write};
 

@@ -1,9 +1,12 @@
 //! Feeds the core with a ledger's records.
 
+mod collected;
 mod corrections;
 mod governance;
 mod ledger;
+mod paired;
 mod period;
+mod same_id;
 mod source;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,11 +17,13 @@ use muniment_core::terms::cited;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{BureauNumber, Kind, LeafIndex, RulesVersion, UnixMillis};
 
+pub(crate) use self::collected::Sink;
 use self::governance::Governed;
 pub use self::governance::NewerRules;
 pub(crate) use self::ledger::earliest_acceptance;
 pub use self::ledger::{Ledger, Proof, failure, is_not_permitted};
-pub(crate) use self::period::{Sink, days};
+use self::paired::Paired;
+pub(crate) use self::period::days;
 pub use self::source::{Basis, Directory, Source, Visit};
 use crate::DAY_MS;
 use crate::context::{Context, Counting, Needs};
@@ -46,6 +51,7 @@ pub struct Reader<'a> {
     corrections: Question,
     /// The time before the first record was read.
     pub(crate) now: UnixMillis,
+    paired: Paired,
 }
 
 /// Records whose views need more than names and corrections.
@@ -119,6 +125,7 @@ impl<'a> Reader<'a> {
             context: Context { upgraded_at, ..Context::new(owners, corrections, follow_up) },
             corrections: question,
             now,
+            paired: Paired::default(),
         })
     }
 
@@ -155,9 +162,9 @@ impl<'a> Reader<'a> {
         self.supply(Needs { grants, ..Needs::default() }).await
     }
 
-    /// The view of a record for which the last call of [`Self::prepare`] was made.
+    /// The view of a record for which the last call of [`Self::prepare_paired`] was made.
     pub fn view(&mut self, found: &LedgerRecord) -> View {
-        self.context.view(found)
+        self.paired.apply(self.context.view(found))
     }
 
     /// The views of some records.
@@ -165,7 +172,7 @@ impl<'a> Reader<'a> {
     /// # Errors
     /// If a call fails.
     pub async fn views(&mut self, records: &[LedgerRecord]) -> anyhow::Result<Vec<View>> {
-        self.prepare(|visit| records.iter().try_for_each(visit)).await?;
+        Box::pin(self.prepare_paired(|visit| records.iter().try_for_each(visit))).await?;
         Ok(records.iter().map(|found| self.view(found)).collect())
     }
 

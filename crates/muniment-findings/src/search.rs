@@ -8,16 +8,33 @@ use muniment_core::question::VALUES_MAX;
 use muniment_core::terms::{Field, terms_of};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Question, Record, Side};
-use muniment_core::{BureauNumber, Kind, LeafIndex, Stub, UnixMillis, record};
+use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, Stub, UnixMillis, Verdict, record};
 use muniment_io::UsageError;
+use muniment_ledger::rules::Rechecked;
 use serde::Serialize;
 
 use crate::corrections::{Correction, digest, items, spelled};
 use crate::names::Parties;
 use crate::read::{Reader, Source, days, earliest_acceptance, of_kinds};
+use crate::view::View;
 
 /// The most corrected records of one submitter that a search fetches.
 pub const EXAMINED_MAX: usize = 1_000;
+
+/// The flags that a record can gain by a correction.
+const GAINED_FLAGS: Verdict = Rechecked::FLAGS.with(Flag::A09);
+/// The fields on which they depend.
+const FLAGGED_FIELDS: [&str; 9] = [
+    "authorisation",
+    "provider",
+    "consumer",
+    "data_set",
+    "items",
+    "purpose",
+    "occurred_at",
+    "rows",
+    "outcome",
+];
 
 /// The exact names that stand for a bureau as provider or consumer.
 #[derive(Debug, Default, Serialize)]
@@ -145,47 +162,92 @@ impl CorrectedMatches {
 }
 
 impl Reader<'_> {
-    /// Finds the records that match one of some questions only after correction. Corrected values have no
-    /// index, so it fetches the targets of the corrections that mention a value of a question: the latest
-    /// `examined_max` of each submitter.
+    /// Finds the records that match one of some questions only after correction, by their values or by the flags
+    /// that those would get. Neither has an index, so it fetches the targets of the corrections that may matter:
+    /// the latest `examined_max` of each submitter.
     ///
     /// # Errors
     /// If a call fails.
     pub async fn corrected_matches(
-        &self,
+        &mut self,
         questions: &[Question],
         examined_max: usize,
     ) -> anyhow::Result<CorrectedMatches> {
+        let (targets, unexamined) = self.corrected_targets(questions, examined_max);
+
+        let mut records = Vec::new();
+        let mut visit = |found: &LedgerRecord| {
+            let is_stated =
+                questions.iter().any(|question| question.matches(&found.stub, found.record.as_ref()));
+            if !is_stated && self.matches_corrected(questions, found, GAINED_FLAGS) {
+                records.push(found.clone());
+            }
+            Ok(())
+        };
+        Self::get_each(self.source, targets, &mut visit).await?;
+
+        if questions.iter().any(asks_for_gained_flag) {
+            Box::pin(self.prepare(|visit| records.iter().try_for_each(visit))).await?;
+            records.retain(|found| {
+                self.matches_corrected(questions, found, current_flags(&self.context.view(found)))
+            });
+        }
+        Ok(CorrectedMatches { records, unexamined })
+    }
+
+    /// The records to examine, and the number of those that are left out.
+    fn corrected_targets(&self, questions: &[Question], examined_max: usize) -> (BTreeSet<LeafIndex>, usize) {
         let lists: Vec<_> = questions.iter().flat_map(Question::term_lists).collect();
         let values: BTreeSet<&[u8]> =
             lists.iter().flat_map(|(_, terms)| terms).map(|term| term.value()).collect();
-        let has_time = questions.iter().any(|it| it.occurred.is_some());
+        let has_time = questions.iter().any(|question| question.occurred.is_some());
+        let has_flag = questions.iter().any(asks_for_gained_flag);
+
         let mut targets: BTreeMap<BureauNumber, BTreeSet<LeafIndex>> = BTreeMap::new();
         let mut unexamined = BTreeSet::new();
-        for (target, it) in self.context.corrections.all().rev() {
-            if has_time && it.new_start().is_some() || mentions(it, &values, questions) {
-                let examined = targets.entry(it.submitter).or_default();
-                if examined.len() < examined_max || examined.contains(&target) {
-                    examined.insert(target)
-                } else {
-                    unexamined.insert(target)
-                };
+        for (target, correction) in self.context.corrections.all().rev() {
+            let may_move = has_time && correction.new_start().is_some();
+            let may_flag = has_flag && FLAGGED_FIELDS.contains(&correction.name());
+            if !(may_move || may_flag || mentions(correction, &values, questions)) {
+                continue;
+            }
+
+            let examined = targets.entry(correction.submitter).or_default();
+            if examined.len() < examined_max || examined.contains(&target) {
+                examined.insert(target);
+            } else {
+                unexamined.insert(target);
             }
         }
-        let mut records = Vec::new();
-        let mut visit = |found: &LedgerRecord| {
-            let is_stated = questions.iter().any(|it| it.matches(&found.stub, found.record.as_ref()));
-            let corrected = self.context.corrected_record(found).filter(|_| !is_stated);
-            records.extend(
-                corrected
-                    .filter(|record| questions.iter().any(|it| matches(it, found, record)))
-                    .map(|_| found.clone()),
-            );
-            Ok(())
-        };
-        Self::get_each(self.source, targets.into_values().flatten().collect(), &mut visit).await?;
-        Ok(CorrectedMatches { records, unexamined: unexamined.len() })
+
+        (targets.into_values().flatten().collect(), unexamined.len())
     }
+
+    /// Whether a record has corrections, and matches with them if it has `gained` some flags.
+    fn matches_corrected(&self, questions: &[Question], found: &LedgerRecord, gained: Verdict) -> bool {
+        let is_corrected = self.context.corrections.of(found).next().is_some();
+        let Some(record) = self.context.corrected_record(found).filter(|_| is_corrected) else {
+            return false;
+        };
+
+        let stub = Stub {
+            occurred_at: UnixMillis(record.occurred_at.unwrap_or_default().from_ms),
+            verdict: Verdict(found.stub.verdict.0 | gained.0),
+            ..found.stub
+        };
+        questions.iter().any(|question| question.matches(&stub, Some(&record)))
+    }
+}
+
+const fn asks_for_gained_flag(question: &Question) -> bool {
+    question.flags_any & GAINED_FLAGS.0 != 0
+}
+
+/// The flags of a record's corrected values.
+fn current_flags(view: &View) -> Verdict {
+    let rechecked = view.rechecked.unwrap_or(Verdict::NONE);
+    let findings = view.findings.iter().filter(|finding| !finding.is_corrected);
+    Verdict(findings.fold(rechecked.0, |flags, finding| flags | finding.flags))
 }
 
 /// Whether a correction's value, in any reading, is one that is searched for.

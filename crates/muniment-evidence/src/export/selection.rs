@@ -10,12 +10,12 @@ use muniment_core::{BureauNumber, Hash, Kind, LeafIndex, UnixMillis};
 use muniment_findings::{Corrections, Ledger, Proof, repetition_key};
 use muniment_io::UsageError;
 
-use super::Options;
 use super::follow_up::FollowUp;
 use super::licences::Licences;
 use super::related::Related;
+use super::{Options, background};
 use crate::package::manifest::{RECEIPTS_MAX, RECORDS_MAX};
-use crate::package::parties::parties;
+use crate::package::parties::{parties, speaks_for};
 
 /// The receipts that a full package keeps free for names.
 const NAMES_ROOM: usize = 2_000;
@@ -34,6 +34,8 @@ pub(super) struct Selection {
     cited: BTreeSet<LeafIndex>,
     /// The first selected report with each content, which a retry may repeat.
     by_content: BTreeMap<Hash, LeafIndex>,
+    /// The selected reports, until their background is added.
+    reports: Vec<LedgerRecord>,
     licences: Licences,
     corrected_left_out: usize,
     /// The leaves whose bodies are left out.
@@ -51,6 +53,9 @@ impl Selection {
         if let Some(content) = found.record.as_ref().and_then(repetition_key) {
             self.by_content.entry(content).or_insert(found.leaf);
         }
+        if !speaks_for(found.record.as_ref()).is_empty() {
+            self.reports.push(found.clone());
+        }
         self.licences.add(found);
         self.add(found);
         if self.leaves.len() > RECORDS_MAX {
@@ -67,6 +72,31 @@ impl Selection {
         let room = RECORDS_MAX - self.leaves.len();
         self.corrected_left_out = records.iter().skip(room).count();
         records.iter().take(room).for_each(|found| drop(self.select(found)));
+    }
+
+    /// Adds the [`background`] of the selected reports, as far as there is room. Returns a warning if some is lacking.
+    pub(super) async fn add_background(
+        &mut self,
+        client: &Client,
+        options: &Options<'_>,
+    ) -> anyhow::Result<Option<String>> {
+        const LACKING: &str =
+            "the package may lack applications, late paperwork and the other sides' reports";
+
+        let reports = std::mem::take(&mut self.reports);
+        let records = match background::read(client, options, &reports).await {
+            // The last surviving copy may be damaged elsewhere. What it still proves must be exportable.
+            Err(error) if options.is_stale() => return Ok(Some(format!("{LACKING}: {error:#}"))),
+            records => records?,
+        };
+
+        for found in &records {
+            if self.leaves.len() == RECORDS_MAX && !self.leaves.contains_key(&found.leaf) {
+                return Ok(Some(format!("{LACKING}, because it is full: export fewer records at a time")));
+            }
+            self.select(found)?;
+        }
+        Ok(None)
     }
 
     /// Adds the decisions about licences whose use is flagged, the cited grants, the changes of all grants in

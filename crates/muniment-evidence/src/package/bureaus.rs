@@ -31,6 +31,8 @@ pub struct Agreement {
 pub struct Title {
     /// Its label there.
     pub text: String,
+    /// The bureau whose list it is.
+    pub bureau: BureauNumber,
     /// The list's approvals, ascending.
     pub leaves: Vec<LeafIndex>,
 }
@@ -72,11 +74,12 @@ impl Bureaus {
         let (number, name, code) = match body {
             Body::BureauRegistered(it) => (it.number, &it.name, Some(it.code.clone())),
             Body::BureauUpdated(it) => (it.number, &it.name, None),
-            Body::VocabularyAdopted(list) if parties::bureau_of(&list.name).is_some() => {
+            Body::VocabularyAdopted(list) => {
+                let Some(bureau) = parties::bureau_of(&list.name) else { return };
                 self.approvals.extend(&leaves);
                 let words =
                     list.words.iter().filter(|word| wanted.contains(&word.code) && !word.label.is_empty());
-                let title = |text: &String| Title { text: text.clone(), leaves: leaves.clone() };
+                let title = |text: &String| Title { text: text.clone(), bureau, leaves: leaves.clone() };
                 return self.titles.extend(words.map(|word| (word.code.clone(), title(&word.label))));
             }
             _ => return,

@@ -27,9 +27,14 @@ impl<'a> Directory<'a> {
         }
     }
 
-    /// A record's submitter. A package cannot show whose names these were, or that the record is true.
+    /// A record's submitter. A package cannot show that the record is true.
     pub(super) fn states(&self, bureau: BureauNumber) -> Html {
         self.full(bureau).then(&Html::both("称", "states").within("small", ""))
+    }
+
+    /// The bureau that has a name as one of its codes.
+    pub(super) fn bureau_of(&self, name: &str) -> Option<BureauNumber> {
+        self.codes.get(name).copied()
     }
 
     /// A provider or a consumer by its name or title, or else as it is recorded.

@@ -222,6 +222,7 @@ pub(super) fn table_row(
     });
     let is_added = package.answer.is_some() && !row.is_match;
     let remarks = ((verdict != Verdict::NONE).then(|| Html::text(verdict).warning()).into_iter())
+        .chain(super::third_party::remark(package, directory, proven))
         .chain(corrected)
         .chain(super::follow_up::remarks(package, proven))
         .chain(record::doubt_of_correction(package, row, proven))

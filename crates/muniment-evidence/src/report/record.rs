@@ -7,7 +7,7 @@ use muniment_core::{Judged, LeafIndex, UnixMillis, Verdict};
 
 use super::bureaus::Directory;
 use super::html::{Html, Table};
-use super::{fields, follow_up, names};
+use super::{fields, follow_up, names, third_party};
 use crate::{Package, Row, Stamping};
 
 pub(super) fn section(
@@ -23,6 +23,9 @@ pub(super) fn section(
     }
     let mut table = Table::default();
     table.row("提交单位", "Submitter", directory.states(row.submitter));
+    if let Some(remark) = third_party::remark(package, directory, proven) {
+        table.row("提交单位的身份", "Its role", remark);
+    }
     table.row("所报发生时间", "Claimed time", claimed_time(proven, Html::time));
     table.row("入账时间", "Accepted", Html::time(proven.stub.accepted_at));
     let signers = proven.cosigned.times.iter().filter_map(|(bureau, _)| proven.members.by_number(*bureau));

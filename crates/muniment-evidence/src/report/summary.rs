@@ -18,9 +18,9 @@ pub(super) const NOT_PROVEN: [(&str, &str); 7] = [
         "That all events were reported. The ledger lacks any that were not.",
     ),
     (
-        "授权、授权变更、更正、答复和案件已全部附上。账本中可能还有其他或更晚的相关记录。",
-        "That the added grants, changes, corrections, replies and cases are complete. The ledger may have others, \
-         and later ones.",
+        "对方的报告、申请、授权、授权变更、更正、答复和案件已全部附上。账本中可能还有其他或更晚的相关记录。",
+        "That the added reports, applications, grants, changes, corrections, replies and cases are complete. The \
+         ledger may have others, and later ones.",
     ),
     (
         "答复或结案具有效力。只有当事单位的最新答复有效，且仅针对其所见的记录内容；监督单位若是当事方或已无监督职责，其结论只是主张。",

@@ -15,7 +15,7 @@ use crate::situations::{THEN, granted};
 
 fn corrected_matches(model: &Model, question: Question, examined_max: usize) -> (Vec<u64>, usize) {
     let source = model.caller(AUDITOR);
-    let reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+    let mut reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
     let found = block_on(reader.corrected_matches(&[question], examined_max)).unwrap();
     (found.records.iter().map(|it| it.leaf.0).collect(), found.unexamined)
 }

@@ -6,7 +6,7 @@ use muniment_core::follow_up::{Answer, CaseGround, FindingType, ReplyNote};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, BureauUpdated, CaseClosed, Leaf, Record, Role, Time};
 use muniment_core::{LeafIndex, UnixMillis};
-use muniment_findings::{CaseState, Ledger, Proof, Reader, Source as _, View};
+use muniment_findings::{CaseState, Ledger, Proof, Reader, Reason, Source as _, View};
 use muniment_io::now;
 use muniment_proto::header::Freshness;
 use muniment_proto::submission::Level;
@@ -22,18 +22,21 @@ const EXPLANATION: &str = "The court's counter had cached the grant";
 const REMEDY: &str = "The counter now asks the ledger each time";
 
 /// Fails unless Hefei reads the case and its outcome, and Bozhou only the reply to the record.
-pub(super) async fn follow(stage: &mut Stage, misuse: LeafIndex) -> anyhow::Result<()> {
+pub(super) async fn follow(stage: &mut Stage, used: LeafIndex) -> anyhow::Result<()> {
+    ensure_reason(stage, used, None).await?;
+
     let kind = FindingType::OutsideGrant;
     let reply = |answer, text: &str| ReplyNote { answer, is_for_all: false, kind, text: text.to_owned() };
-    let explanation = reply(Answer::Explain, EXPLANATION).about(misuse);
+    let explanation = reply(Answer::Explain, EXPLANATION).about(used);
     let leaf = write(stage, HEFEI, explanation).await.context("explain the use")?;
     stage.narrator.say(format_args!("leaf {leaf}: Hefei explains the use"))?;
+    ensure_reason(stage, used, Some(Reason::Explained)).await?;
 
     appoint(stage).await.context("make Wuhu a supervisor")?;
     let (bureau, answer_by) = (stage.processes.bureau(HEFEI), UnixMillis(now().0 + ANSWER_WITHIN_MS));
     let ground =
         CaseGround { bureau, kind, answer_by, text: "A licence was checked after the revocation".to_owned() };
-    let case = write(stage, WUHU, ground.about(vec![misuse.0])).await.context("open the case")?;
+    let case = write(stage, WUHU, ground.about(vec![used.0])).await.context("open the case")?;
     stage.narrator.say(format_args!(
         "leaf {case}: Wuhu, which a majority has made a supervisor, opens a case; the reply is due by {}",
         format_time(answer_by.0)
@@ -47,13 +50,12 @@ pub(super) async fn follow(stage: &mut Stage, misuse: LeafIndex) -> anyhow::Resu
     let closed =
         CaseClosed { case: Some(Leaf { index: case.0 }), result: v1::Result::Upheld.into(), finding };
     let leaf = write(stage, WUHU, Body::CaseClosed(closed)).await.context("close the case")?;
-    stage
-        .narrator
-        .say(format_args!("leaf {leaf}: Wuhu upholds it. Beside leaf {misuse}, Hefei now reads:"))?;
+    ensure_reason(stage, used, Some(Reason::Upheld)).await?;
+    stage.narrator.say(format_args!("leaf {leaf}: Wuhu upholds it. Beside leaf {used}, Hefei now reads:"))?;
 
-    let (accused, lines) = Box::pin(view(&stage.client(HEFEI)?, misuse)).await?;
+    let (accused, lines) = Box::pin(view(&stage.client(HEFEI)?, used)).await?;
     lines.iter().try_for_each(|line| stage.narrator.say(format_args!("  {line}")))?;
-    let (grantor, _) = Box::pin(view(&stage.client(BOZHOU)?, misuse)).await?;
+    let (grantor, _) = Box::pin(view(&stage.client(BOZHOU)?, used)).await?;
     let seen = [accused, grantor].map(|it| (it.replies.len(), it.cases.first().map(|case| case.state)));
     ensure!(
         seen == [(2, Some(CaseState::Closed)), (1, None)],
@@ -63,7 +65,20 @@ pub(super) async fn follow(stage: &mut Stage, misuse: LeafIndex) -> anyhow::Resu
     stage.narrator.tell(format_args!("Hefei explains: \"{EXPLANATION}.\""))?;
     stage.narrator.tell("Wuhu, the supervisor, opens a case.")?;
     stage.narrator.tell(format_args!("Hefei admits the fault: \"{REMEDY}.\""))?;
-    stage.narrator.tell("Wuhu decides that it was a misuse. Replies and decision are on record too.")
+    stage.narrator.tell("Wuhu decides that it was a misuse. Only people can establish that.")
+}
+
+/// Fails unless Hefei reads one finding about a use, with this reason for its state. An open one has none.
+pub(super) async fn ensure_reason(
+    stage: &Stage,
+    used: LeafIndex,
+    reason: Option<Reason>,
+) -> anyhow::Result<()> {
+    let (view, lines) = Box::pin(view(&stage.client(HEFEI)?, used)).await?;
+
+    let is_expected = matches!(&view.findings[..], [finding] if finding.reason() == reason);
+    ensure!(is_expected, "leaf {used} has unexpected findings: {lines:?}");
+    Ok(())
 }
 
 async fn write(stage: &Stage, bureau: usize, body: Body) -> anyhow::Result<LeafIndex> {

@@ -7,16 +7,18 @@ use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{
-    AuthorisationGranted, AuthorisationRevoked, CataloguePublished, Leaf, LicenceIssued, LicenceUse,
-    LicenceUsed, Period, ShareClass, SharingApplied, SharingMode,
+    AuthorisationGranted, AuthorisationRevoked, CataloguePublished, Corrected, Leaf, LicenceIssued,
+    LicenceUse, LicenceUsed, Period, ShareClass, SharingApplied, SharingMode,
 };
 use muniment_core::{Flag, Kind, LeafIndex, UnixMillis, Verdict};
+use muniment_findings::Reason;
 use muniment_io::{UsageError, now};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::submission::Level;
 use muniment_proto::v1::RecordFilter;
 
+use super::follow_up::{ensure_reason, follow};
 use super::format_time;
 use super::scenario::LicenceLeaves;
 use super::stage::{POLL_INTERVAL, Stage};
@@ -135,9 +137,43 @@ pub(super) async fn use_after_revocation(stage: &mut Stage) -> anyhow::Result<()
     if !is_revoked || explanation.version != Some(grant) {
         bail!("unexpected explanation of the flag: {explanation:?}");
     }
-    stage.narrator.tell("The ledger flags this use: its grant had ended. People must now judge it.")?;
+    stage.narrator.tell("The ledger flags this use: its grant had ended. The finding is open.")?;
 
-    Box::pin(super::follow_up::follow(stage, place.leaf)).await
+    Box::pin(follow(stage, place.leaf)).await?;
+    Box::pin(use_before_paperwork(stage, grant)).await
+}
+
+/// The end of scene 3: Bozhou enters a new grant only after the court has relied on it, which must clear that use.
+async fn use_before_paperwork(stage: &mut Stage, revoked: LeafIndex) -> anyhow::Result<()> {
+    let agreed = now();
+    let valid = Period { from_ms: agreed.0, to_ms: agreed.0 + 365 * DAY_MS };
+    let applied = stage.record(HEFEI, COUNTER, agreed, applied(valid));
+    let applied = stage.decide(HEFEI, applied).await.context("apply again")?;
+
+    let used = stage.record(HEFEI, COUNTER, now(), used(revoked));
+    let (place, _) = stage.submit(HEFEI, used, Level::Cosigned).await.context("use the licence early")?;
+    ensure_reason(stage, place.leaf, None).await?;
+    stage
+        .narrator
+        .say(format_args!("leaf {}: a use under a new agreement has an open finding", place.leaf))?;
+    stage.narrator.tell("Bozhou approves a new grant, but enters it late. Another use is flagged.")?;
+
+    let granted = stage.record(BOZHOU, REGISTRY, agreed, granted(applied, valid));
+    let grant = stage.decide(BOZHOU, granted).await.context("enter the new grant")?;
+    let correction = Corrected {
+        target: Some(Leaf { index: place.leaf.0 }),
+        field: "authorisation".to_owned(),
+        value: grant.to_string(),
+        reason: "the grant was entered late".to_owned(),
+    };
+    let correction = stage.record(HEFEI, COUNTER, now(), Body::Corrected(correction));
+    stage.submit(HEFEI, correction, Level::Cosigned).await.context("cite the new grant")?;
+
+    ensure_reason(stage, place.leaf, Some(Reason::CoveredAfterwards)).await?;
+    stage
+        .narrator
+        .say(format_args!("leaf {grant}: Bozhou enters the grant; Hefei cites it, and is cleared"))?;
+    stage.narrator.tell("The grant arrives. That finding is cleared, as Bozhou's late paperwork.")
 }
 
 /// Why a record is flagged, according to the ledger.

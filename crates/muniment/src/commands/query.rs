@@ -154,7 +154,7 @@ pub(super) async fn run(client: &Client, arguments: &QueryArguments) -> anyhow::
     let mut reader = Box::pin(open_reader([&ledger, &unproven], since)).await?;
     let corrected = reader.corrected_matches(&plan.parts, EXAMINED_MAX).await?;
     reader
-        .prepare(|visit| {
+        .prepare_paired(|visit| {
             listing.each(&mut *visit).and_then(|()| corrected.records.iter().try_for_each(visit))
         })
         .await?;
@@ -253,7 +253,7 @@ pub(super) async fn start(
     let start = async |plan: &Plan| answers::start(ledger, plan.only_question()?).await;
     let (plan, answer) = Box::pin(Plan::ask(ledger, conditions, &Names::read(client).await?, start)).await?;
     let unproven = Ledger { proof: Proof::FirstEndpoint, ..ledger };
-    let reader = Box::pin(open_reader([&ledger, &unproven], corrected_since(&plan.whole))).await?;
+    let mut reader = Box::pin(open_reader([&ledger, &unproven], corrected_since(&plan.whole))).await?;
     let corrected = reader.corrected_matches(&plan.parts, EXAMINED_MAX).await?;
     let warnings = plan.warnings.into_iter().chain(corrected.warning()).collect();
     Ok((answer, corrected.records, warnings))

@@ -1,6 +1,7 @@
 //! Reads what records mean, for commands that show the records even if that fails.
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use muniment_client::{Client, LedgerRecord};
@@ -14,6 +15,8 @@ use crate::exit::Exit;
 
 /// How long a command about one record waits for a quorum's answer, before it takes one node's word.
 const QUERY_WAIT: Duration = Duration::from_secs(2);
+/// How many other reports of an exchange ID are shown. A gateway may reuse one ID for all its calls.
+const OTHER_REPORTS_MAX: usize = 20;
 
 /// One record's view, and the names that it refers to. `None` if it cannot be read, as on a damaged copy.
 pub(super) async fn of_record(
@@ -40,6 +43,31 @@ pub(super) async fn of_record(
     Ok(or_warn(Box::pin(read(Proof::List, Duration::MAX)).await)?.flatten())
 }
 
+/// The latest few of the other reports that have a record's exchange ID, and the number of all. They are one node's
+/// word.
+pub(super) async fn other_reports(
+    client: &Client,
+    record: &LedgerRecord,
+) -> anyhow::Result<(Vec<LedgerRecord>, usize)> {
+    let mut latest = BTreeMap::new();
+    let mut count = 0;
+    let mut add = |other: &LedgerRecord| {
+        count += 1;
+        latest.insert(other.leaf, other.clone());
+        if latest.len() > OTHER_REPORTS_MAX {
+            latest.pop_first();
+        }
+        Ok(())
+    };
+
+    let ledger = stale::ledger(client, Proof::List);
+    let read =
+        async { Reader::open(&ledger, record.stub.accepted_at).await?.other_reports(record, &mut add).await };
+    or_warn(Box::pin(read).await)?;
+
+    Ok((latest.into_values().collect(), count))
+}
+
 /// Prints records that one node has listed, each with its view by that node's records.
 pub(super) async fn print(
     client: &Client,
@@ -50,7 +78,7 @@ pub(super) async fn print(
     let ledger = stale::ledger(client, Proof::List);
     let read = async |since| {
         let mut reader = Reader::open(&ledger, since).await?;
-        reader.prepare(|visit| records.each(visit)).await?;
+        reader.prepare_paired(|visit| records.each(visit)).await?;
         Ok(RefCell::new(reader))
     };
     let reader = match records.since()? {

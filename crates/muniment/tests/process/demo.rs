@@ -41,6 +41,7 @@ fn the_default_output_tells_the_story() {
         "The ledger flags this use",
         "Hefei explains",
         "Wuhu decides",
+        "cleared, as Bozhou's late paperwork",
         "3070 reports",
         "planted 90",
         "forgery is rejected",

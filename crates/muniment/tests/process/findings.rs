@@ -1,6 +1,7 @@
-//! Facts and claims on a running ledger: the invariants, searches by bureau, and the access review.
+//! Findings on a running ledger: the invariants, searches by bureau, and the access review.
 
 mod follow_up;
+mod records;
 mod review;
 pub(crate) mod search;
 

@@ -6,7 +6,7 @@ mod versions;
 use muniment_client::{Client, Error, LedgerRecord};
 use muniment_core::v1::Question;
 use muniment_core::{Flag, Kind, LeafIndex, Reason, UnixMillis};
-use muniment_findings::{Proof, Source as _};
+use muniment_findings::{Bureaus, Proof, Source as _};
 use muniment_io::utc;
 use muniment_proto::record_filter::RecordName;
 use serde_json::{Value, json};
@@ -38,22 +38,39 @@ pub(super) async fn explain(client: &Client, arguments: &ExplainArguments) -> an
         ("accepted at", utc(stub.accepted_at)),
         ("judged", view::judged(stub, record.record.as_ref())),
     ];
+
+    let read = Box::pin(views::of_record(client, &record)).await?;
+    let current = read.as_ref().and_then(|(view, _)| view.current(&record));
+    let first_cited = record.record.as_ref().and_then(cited);
+    let recited = current.and_then(cited).filter(|leaf| Some(*leaf) != first_cited);
+
+    let is_rechecked = read.as_ref().is_some_and(|(view, _)| view.rechecked.is_some());
+    let when = if is_rechecked { " (when it was reported)" } else { "" };
     for flag in &known {
-        lines.push(("rule", format!("{}: {}", flag.code(), meaning(*flag))));
+        lines.push(("rule", format!("{}: {}{when}", flag.code(), meaning(*flag))));
     }
     if view::flags(stub.verdict).is_empty() {
-        lines.push(("rule", "no checked rule was violated".to_owned()));
+        lines.push(("rule", format!("no checked rule was violated{when}")));
     }
-    let cited = record.record.as_ref().and_then(cited);
-    let authorisation = match cited {
+
+    let authorisation = match first_cited {
         Some(leaf) => explain_authorisation(client, leaf, &claim, &mut lines).await?,
         None => {
             let why = if record.is_withheld() { "the body is withheld" } else { "none is cited" };
-            lines.push(("authorisation", why.to_owned()));
+            lines.push(("authorisation", format!("{why}{when}")));
             Value::Null
         }
     };
-    let read = Box::pin(views::of_record(client, &record)).await?;
+    if let Some(leaf) = recited {
+        let order = if leaf > record.leaf { ", which is later than this report" } else { "" };
+        lines.push(("now cites", format!("leaf {leaf}{order}: see `muniment authorisation show {leaf}`")));
+    }
+
+    let other_reports = match &read {
+        Some((_, bureaus)) => Box::pin(explain_other_reports(client, &record, bureaus, &mut lines)).await?,
+        None => Value::Null,
+    };
+
     let mut later = disclosures::of(client, &record).await?;
     lines.extend(later.iter().filter_map(disclosures::in_words).map(|it| ("disclosed", it)));
     for correction in read.iter().flat_map(|(view, _)| &view.corrections) {
@@ -72,13 +89,40 @@ pub(super) async fn explain(client: &Client, arguments: &ExplainArguments) -> an
         "flags": flags,
         "verdict_bits": stub.verdict.0,
         "withheld": record.is_withheld(),
-        "cited": cited.map(|leaf| leaf.0),
+        "cited": first_cited.map(|leaf| leaf.0),
         "authorisation": authorisation,
         "later": later,
+        "other_reports": other_reports,
     });
     views::add(read.as_ref(), &mut lines, &mut json);
     print_one(arguments.output, &lines, &json)?;
     Ok(Exit::Ok)
+}
+
+/// Lists the other reports of the record's exchange ID, also those that are too far away in time to be paired.
+async fn explain_other_reports(
+    client: &Client,
+    record: &LedgerRecord,
+    bureaus: &Bureaus,
+    lines: &mut Vec<(&'static str, String)>,
+) -> anyhow::Result<Value> {
+    let (latest, count) = views::other_reports(client, record).await?;
+
+    if count > latest.len() {
+        lines.push((
+            "same ID",
+            format!("{} earlier reports: see `muniment query --exchange`", count - latest.len()),
+        ));
+    }
+    for LedgerRecord { leaf, stub, .. } in &latest {
+        let submitter = bureaus.label(stub.submitter.0);
+        lines.push((
+            "same ID",
+            format!("leaf {leaf}, which {submitter} reported for {}", view::occurred_at(stub)),
+        ));
+    }
+
+    Ok(json!({"count": count, "leaves": Vec::from_iter(latest.iter().map(|other| other.leaf.0))}))
 }
 
 /// Describes the authorisation's state at the time of the record's action.

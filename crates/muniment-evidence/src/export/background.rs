@@ -1,0 +1,102 @@
+//! The records that a court needs beside a report that has a finding, a reply or a case: the other side's report, the
+//! paperwork that covered the use afterwards, and the grants with their applications.
+
+use std::collections::BTreeSet;
+
+use futures::{StreamExt as _, stream};
+use muniment_client::{Client, LedgerRecord};
+use muniment_core::terms::cited;
+use muniment_core::v1::record::Body;
+use muniment_core::{Kind, LeafIndex, Reason};
+use muniment_findings::{Ledger, Proof, Reader, View};
+use muniment_proto::record_filter::RecordName;
+
+use super::{CONCURRENCY, Options};
+
+/// A record to add.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Link {
+    Record(LeafIndex),
+    /// It is added only if it is a grant, because a report can cite any leaf.
+    Cited(LeafIndex),
+}
+
+/// Reads the background of some reports. None of it is confidential, since a package is made to be passed on.
+pub(super) async fn read(
+    client: &Client,
+    options: &Options<'_>,
+    reports: &[LedgerRecord],
+) -> anyhow::Result<Vec<LedgerRecord>> {
+    let Some(since) = reports.iter().map(|report| report.stub.accepted_at).min() else {
+        return Ok(Vec::new());
+    };
+    let proof = if options.is_stale() { Proof::List } else { Proof::Quorum };
+    let ledger = Ledger { client, freshness: options.freshness, proof };
+    let mut reader = Reader::open(&ledger, since).await?;
+
+    let views = reader.views(reports).await?;
+    let mut links = BTreeSet::new();
+    for (report, view) in reports.iter().zip(&views).filter(|(_, view)| view.is_in_question()) {
+        links.extend(reader.other_half(report.leaf).map(Link::Record));
+        links.extend(paperwork(report, view));
+    }
+
+    let mut followed: BTreeSet<Link> = reports.iter().map(|report| Link::Record(report.leaf)).collect();
+    let mut records = Vec::new();
+    while !links.is_empty() {
+        links.retain(|link| followed.insert(*link));
+        let fetched = fetch(client, options, links).await?;
+
+        links = fetched.iter().filter_map(rests_on).collect();
+        records.extend(fetched);
+    }
+    Ok(records)
+}
+
+/// What a report cites before and after its corrections, and what covered it afterwards.
+fn paperwork(report: &LedgerRecord, view: &View) -> Vec<Link> {
+    let versions = report.record.iter().chain(view.current(report));
+    let late = view.findings.iter().filter_map(|finding| finding.late_paperwork);
+
+    let grants = versions.filter_map(cited).map(Link::Cited);
+    grants.chain(late.map(|paperwork| Link::Record(LeafIndex(paperwork.leaf)))).collect()
+}
+
+/// The record without which another cannot be understood.
+fn rests_on(found: &LedgerRecord) -> Option<Link> {
+    let record = found.record.as_ref()?;
+
+    match record.body.as_ref()? {
+        Body::AuthorisationGranted(grant) => Some(Link::Record(LeafIndex(grant.application?.index))),
+        Body::Corrected(correction) => Some(Link::Record(LeafIndex(correction.target?.index))),
+        _ => cited(record).map(Link::Cited),
+    }
+}
+
+async fn fetch(
+    client: &Client,
+    options: &Options<'_>,
+    links: BTreeSet<Link>,
+) -> anyhow::Result<Vec<LedgerRecord>> {
+    let freshness = options.freshness;
+    let get = |link: Link| async move {
+        let (Link::Record(leaf) | Link::Cited(leaf)) = link;
+        (link, Box::pin(client.get(RecordName::Leaf(leaf), freshness)).await)
+    };
+
+    let mut responses = stream::iter(links).map(get).buffered(CONCURRENCY);
+    let mut records = Vec::new();
+    while let Some((link, response)) = responses.next().await {
+        let found = match response {
+            Err(error) if error.reason() == Some(Reason::NotFound) => continue,
+            response => response?,
+        };
+
+        let is_meant =
+            matches!(link, Link::Record(_)) || found.stub.kind == Kind::AuthorisationGranted.number();
+        if is_meant && !found.stub.confidential {
+            records.push(found);
+        }
+    }
+    Ok(records)
+}

@@ -1,0 +1,164 @@
+//! Pairs single records as a period does, so that a record's view and a list of findings show the same state.
+//!
+//! A reply or a decision about either side's report applies to both. Only the reports that are in question are
+//! paired, so the view of an ordinary record costs no further call.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, PoisonError};
+
+use muniment_client::LedgerRecord;
+use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
+use prost::Message as _;
+
+use super::same_id::WantedIds;
+use super::{Reader, Visit};
+use crate::exchanges::{Claims, Exchange, Pairing, Report, Status, Viewpoint};
+use crate::finding::{Finding, Key, Reason};
+use crate::spool::Spool;
+use crate::spooled::Spooled;
+use crate::view::View;
+
+/// What pairing has found out about some reports.
+#[derive(Default)]
+pub(super) struct Paired {
+    /// Their findings about a use. They are encoded, which takes a fraction of the memory.
+    findings: BTreeMap<(u64, Key), Vec<u8>>,
+    other_halves: BTreeMap<LeafIndex, LeafIndex>,
+}
+
+impl Paired {
+    /// Replaces a view's findings with their paired forms.
+    pub(super) fn apply(&self, mut view: View) -> View {
+        for finding in view.findings.iter_mut().filter(|finding| !finding.is_moved) {
+            if let Some(encoded) = self.findings.get(&(finding.leaf, finding.key()))
+                && let Ok(paired) = Finding::decode(&encoded[..])
+            {
+                *finding = paired;
+            }
+        }
+        view
+    }
+
+    fn add(&mut self, exchange: &Exchange, wanted: &BTreeSet<LeafIndex>) {
+        for finding in &exchange.findings {
+            if finding.is_about_use() && wanted.contains(&LeafIndex(finding.leaf)) {
+                self.findings.insert((finding.leaf, finding.key()), finding.encode_to_vec());
+            }
+        }
+
+        if let (Status::Matched | Status::Mismatched, [one, other]) =
+            (exchange.status(), exchange.own_reports())
+        {
+            self.other_halves.insert(LeafIndex(one.leaf), LeafIndex(other.leaf));
+            self.other_halves.insert(LeafIndex(other.leaf), LeafIndex(one.leaf));
+        }
+    }
+}
+
+impl View {
+    /// Whether its record has a finding about a use, a reply or a case.
+    #[must_use]
+    pub fn is_in_question(&self) -> bool {
+        self.findings.iter().any(Finding::is_about_use) || !self.replies.is_empty() || !self.cases.is_empty()
+    }
+}
+
+impl Reader<'_> {
+    /// As [`Self::prepare`], and pairs the reports that are [in question](View::is_in_question). Members see their
+    /// exchange IDs.
+    ///
+    /// # Errors
+    /// If a call fails.
+    pub async fn prepare_paired(
+        &mut self,
+        records: impl Fn(Visit<'_>) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        self.paired = Paired::default();
+        self.prepare(&records).await?;
+
+        let mut reports = Reports::new();
+        let mut ids = WantedIds::default();
+        let mut wanted = BTreeSet::new();
+        records(&mut |found| {
+            let is_wanted = self.context.view(found).is_in_question() && self.want_id_of(found, &mut ids);
+            if is_wanted && wanted.insert(found.leaf) { reports.add(found) } else { Ok(()) }
+        })?;
+
+        let citizens_bureau = self.corrections.submitters.first().copied().map(BureauNumber);
+        let mut add = |found: &LedgerRecord| {
+            let is_secret = citizens_bureau.is_some() && found.stub.confidential;
+            if is_secret { Ok(()) } else { reports.add(found) }
+        };
+        Box::pin(self.reports_with(ids, wanted.clone(), &mut add)).await?;
+        if reports.count < 2 {
+            return Ok(());
+        }
+
+        // The other side may have reported, and been answered, before the first day that this reader knows.
+        let mut reader = Box::pin(Reader::of_submitter(self.source, reports.since, citizens_bureau)).await?;
+        self.paired = Box::pin(reader.pair(reports, &wanted)).await?;
+        Ok(())
+    }
+
+    /// The other side's report of a record that the last call of [`Self::prepare_paired`] has paired.
+    #[must_use]
+    pub fn other_half(&self, leaf: LeafIndex) -> Option<LeafIndex> {
+        self.paired.other_halves.get(&leaf).copied()
+    }
+
+    async fn pair(&mut self, reports: Reports, wanted: &BTreeSet<LeafIndex>) -> anyhow::Result<Paired> {
+        let spool = Mutex::new(reports.spool);
+        let each = |visit: Visit<'_>| {
+            let mut spool = spool.lock().unwrap_or_else(PoisonError::into_inner);
+            spool.each(|spooled| visit(&spooled.try_into()?))
+        };
+        self.prepare(&each).await?;
+
+        let context = &self.context;
+        let mut pairing = Pairing::new();
+        each(&mut |found| {
+            let report = Report::of(found, &context.view(found), context);
+            report.map_or(Ok(()), |report| pairing.add(&report))
+        })?;
+
+        // The viewpoint and the claims only decide about `missing` and `differs`, which a view lacks.
+        let viewpoint = Viewpoint { now: self.now, owns: &|_| true, corrected_at: &BTreeMap::new() };
+        let claims = Claims::default();
+        let is_for_citizen = !self.corrections.submitters.is_empty();
+
+        let mut paired = Paired::default();
+        pairing.finish(&viewpoint, |mut exchange| {
+            claims.judge(&mut exchange, &context.follow_up, self.now);
+            if is_for_citizen {
+                // That list lacks the other side's corrections, so it takes over only what a person has decided.
+                exchange.findings.retain(|finding| {
+                    matches!(finding.reason(), Some(Reason::Upheld | Reason::Dismissed | Reason::Accepted))
+                });
+            }
+
+            paired.add(&exchange, wanted);
+            Ok(())
+        })?;
+        Ok(paired)
+    }
+}
+
+/// The reports to pair.
+struct Reports {
+    spool: Spool<LeafIndex, Spooled>,
+    count: usize,
+    /// When the ledger accepted the first.
+    since: UnixMillis,
+}
+
+impl Reports {
+    fn new() -> Self {
+        Self { spool: Spool::new(), count: 0, since: UnixMillis(u64::MAX) }
+    }
+
+    fn add(&mut self, found: &LedgerRecord) -> anyhow::Result<()> {
+        self.count += 1;
+        self.since = self.since.min(found.stub.accepted_at);
+        self.spool.push(found.leaf, &found.into())
+    }
+}

@@ -1,0 +1,136 @@
+//! Finds the reports that have some exchange IDs, by the index.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use muniment_client::LedgerRecord;
+use muniment_core::question::VALUES_MAX;
+use muniment_core::v1::Question;
+use muniment_core::{Kind, LeafIndex};
+
+use super::{Reader, Visit, is_permitted, of_kinds, scan_until};
+use crate::corrections::spelled;
+use crate::grants::Cited;
+use crate::statement::{Statement, folded_id};
+
+const REPORTS: [Kind; 3] = [Kind::AccessExecuted, Kind::DataDelivered, Kind::DeliveryAcknowledged];
+
+/// The condition that gives the caller the right to ask for an ID.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Scope {
+    Ledger,
+    Provider(Vec<String>),
+    Consumer(Vec<String>),
+    Grant(LeafIndex),
+    Submitter(u32),
+}
+
+impl Scope {
+    fn question(&self, ids: &[String]) -> Question {
+        let question = Question { exchanges: ids.to_vec(), ..of_kinds(&REPORTS) };
+
+        match self {
+            Self::Ledger => question,
+            Self::Provider(names) => Question { providers: names.clone(), ..question },
+            Self::Consumer(names) => Question { consumers: names.clone(), ..question },
+            Self::Grant(leaf) => Question { authorisations: vec![leaf.0], ..question },
+            Self::Submitter(bureau) => Question { submitters: vec![*bureau], ..question },
+        }
+    }
+}
+
+/// The IDs to look up, in the spellings that the other side may have used.
+#[derive(Default)]
+pub(super) struct WantedIds(BTreeMap<Scope, BTreeSet<String>>);
+
+impl Reader<'_> {
+    /// Visits the other reports that have a report's exchange ID, as far as the caller may search for them. They
+    /// need not belong to the same exchange.
+    ///
+    /// # Errors
+    /// If a call fails.
+    pub async fn other_reports(&self, found: &LedgerRecord, visit: Visit<'_>) -> anyhow::Result<()> {
+        let mut ids = WantedIds::default();
+        self.want_id_of(found, &mut ids);
+
+        self.reports_with(ids, BTreeSet::from([found.leaf]), visit).await
+    }
+
+    /// Returns whether the record has an ID.
+    pub(super) fn want_id_of(&self, found: &LedgerRecord, ids: &mut WantedIds) -> bool {
+        let current = self.context.corrected_record(found);
+        let Some(statement) = current.as_ref().and_then(Statement::of) else { return false };
+
+        // A correction can state an ID that no question may have.
+        let id = statement.exchange.to_owned();
+        if Scope::Ledger.question(std::slice::from_ref(&id)).check().is_err() {
+            return false;
+        }
+
+        let spellings = [folded_id(&id), in_capitals(&id), id];
+        ids.0.entry(self.scope(&statement)).or_default().extend(spellings);
+        true
+    }
+
+    fn scope(&self, statement: &Statement<'_>) -> Scope {
+        let Some(caller) = self.source.caller().filter(|_| !self.audience().reads_all) else {
+            return Scope::Ledger;
+        };
+        let parties = &self.context.owners.today;
+        let [provider, consumer] = statement.parties.map(str::to_owned);
+
+        if parties.owner(&provider) == Some(caller) {
+            Scope::Provider(parties.names_of(&provider).to_vec())
+        } else if parties.owner(&consumer) == Some(caller) {
+            Scope::Consumer(parties.names_of(&consumer).to_vec())
+        } else if let Cited::Open(grant) = self.context.grants.at(statement.cited)
+            && grant.is_party(caller.0, parties)
+        {
+            Scope::Grant(grant.granted.leaf)
+        } else {
+            Scope::Submitter(caller.0)
+        }
+    }
+
+    /// Visits each readable report that has one of the IDs after its corrections, unless it is `known`.
+    pub(super) async fn reports_with(
+        &self,
+        ids: WantedIds,
+        mut known: BTreeSet<LeafIndex>,
+        visit: Visit<'_>,
+    ) -> anyhow::Result<()> {
+        let folded: BTreeSet<String> = ids.0.values().flatten().map(|id| folded_id(id)).collect();
+        let is_wanted = |id: &str| folded.contains(&folded_id(id));
+
+        let mut visit_new = |found: &LedgerRecord| {
+            let current = self.context.corrected_record(found);
+            let statement = current.as_ref().and_then(Statement::of);
+            let has_id = statement.is_some_and(|statement| is_wanted(statement.exchange));
+            if has_id && known.insert(found.leaf) { visit(found) } else { Ok(()) }
+        };
+
+        for (scope, ids) in ids.0 {
+            for batch in Vec::from_iter(ids).chunks(VALUES_MAX) {
+                let question = scope.question(batch);
+                is_permitted(scan_until(self.source, question, self.basis.end, &mut visit_new).await)?;
+            }
+        }
+
+        // Corrected values have no index.
+        let mut corrected = BTreeSet::new();
+        for (target, correction) in self.context.corrections.all() {
+            if correction.name() == "exchange" && is_wanted(&spelled("exchange", &correction.value)) {
+                corrected.insert(target);
+            }
+        }
+        Self::get_each(self.source, corrected, &mut visit_new).await
+    }
+}
+
+/// An ID with its hexadecimal parts in upper case.
+fn in_capitals(id: &str) -> String {
+    let capitalise = |part: &str| {
+        let capitals = part.to_ascii_uppercase();
+        if folded_id(&capitals) == folded_id(part) { capitals } else { part.to_owned() }
+    };
+    id.split_inclusive(['/', ':', '#']).map(capitalise).collect()
+}
