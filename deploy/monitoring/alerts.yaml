@@ -514,7 +514,7 @@ spec:
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentBridgeSourceSilent.md
 
         # One alert for each type and claimant. Never sum them by `concerns`: any bureau can make any number of claims.
-        # This and the next two have no `for`, because they count cosigned records, which do not go away by themselves.
+        # This and the next three have no `for`, because they count cosigned records, which do not go away by themselves.
         - alert: MunimentFindingUnanswered
           expr: muniment_findings_unanswered > 0
           labels:
@@ -522,10 +522,20 @@ spec:
           annotations:
             summary: >-
               Unanswered findings of type {{ $labels.type }}:
-              {{ if $labels.claimant }}{{ $value }} claimed by {{ $labels.claimant }} against {{ $labels.concerns }}.
-              A claim is not an established fact.
+              {{ if $labels.claimant }}{{ $value }} on the word of {{ $labels.claimant }}, concerning {{ $labels.concerns }}.
+              That alone establishes nothing.
               {{- else }}{{ $value }} in the records of {{ $labels.concerns }} itself.{{ end }}
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentFindingUnanswered.md
+
+        - alert: MunimentFindingReturned
+          expr: muniment_findings_returned > 0
+          labels:
+            severity: ticket
+          annotations:
+            summary: >-
+              Findings of type {{ $labels.type }} that have changed since your decision:
+              {{ $value }} concerning {{ $labels.concerns }}.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentFindingReturned.md
 
         - alert: MunimentCaseOpen
           expr: muniment_cases_open > 0

@@ -419,7 +419,7 @@ tests:
         eval_time: 200m
         exp_samples: []
 
-  - name: findings and cases are reported at once, claims by claimant and as claims, until they are answered
+  - name: findings and cases are reported at once, by claimant, until they are answered
     interval: 1m
     input_series:
       - series: up{job="muniment", instance="member"}
@@ -430,21 +430,30 @@ tests:
         values: _ 1x4 stale
       - series: muniment_findings_unanswered{concerns="bozhou", type="over_quota", claimant=""}
         values: _ 2x4 stale
+      - series: muniment_findings_returned{concerns="bozhou", type="outside_grant"}
+        values: _ 3x4 stale
       - series: muniment_cases_open{concerns="bozhou"}
         values: 0 1 0x8
       - series: muniment_cases_overdue{concerns="bozhou"}
         values: 0 0 1x3 0x4
     alert_rule_test:
+      - alertname: MunimentFindingReturned
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: ticket, concerns: bozhou, type: outside_grant}
+            exp_annotations:
+              summary: "Findings of type outside_grant that have changed since your decision: 3 concerning bozhou."
+              runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentFindingReturned.md
       - alertname: MunimentFindingUnanswered
         eval_time: 1m
         exp_alerts:
           - exp_labels: {severity: ticket, concerns: bozhou, type: missing, claimant: hefei}
             exp_annotations:
-              summary: "Unanswered findings of type missing: 12 claimed by hefei against bozhou. A claim is not an established fact."
+              summary: "Unanswered findings of type missing: 12 on the word of hefei, concerning bozhou. That alone establishes nothing."
               runbook_url: &findings file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentFindingUnanswered.md
           - exp_labels: {severity: ticket, concerns: bozhou, type: missing, claimant: wuhu}
             exp_annotations:
-              summary: "Unanswered findings of type missing: 1 claimed by wuhu against bozhou. A claim is not an established fact."
+              summary: "Unanswered findings of type missing: 1 on the word of wuhu, concerning bozhou. That alone establishes nothing."
               runbook_url: *findings
           - exp_labels: {severity: ticket, concerns: bozhou, type: over_quota}
             exp_annotations:

@@ -42,8 +42,9 @@ print(json.dumps({"groups": [{"name": "dashboard", "rules": rules}]}, indent=1))
 PYTHON
 }
 
-# These are not there before the first refusal, the first alarm, the first bound key, and a source that tags persons.
-there_later='^muniment_(rate_limited_total|listed_alarms|binding_expiry_timestamp_seconds|bridge_next_tag_key_present)$'
+# These are not there before the first refusal, the first alarm, the first bound key, a source that tags persons,
+# and a finding of each sort.
+there_later='^muniment_(rate_limited_total|listed_alarms|binding_expiry_timestamp_seconds|bridge_next_tag_key_present|findings_(returned|recent_.*))$'
 metrics_exist() {
     grep -ohE '\b(muniment|grpc_server)_[a-z_]+' "$work"/*.yaml | sort -u >"$work/used"
     grep -oE '^[a-z_]+' "$metrics" | sort -u >"$work/there"

@@ -23,6 +23,7 @@ WATCHED = ("hefei", "bozhou")
 # An alert's name, the bureau whose watcher raised it, and its labels `concerns`, `type` and `claimant`.
 Alert = tuple[str, ...]
 CLAIM = ("MunimentFindingUnanswered", "bozhou", "bozhou", "outside_grant", "hefei")
+RETURNED = ("MunimentFindingReturned", "bozhou", "bozhou", "outside_grant")
 OPEN = ("MunimentCaseOpen", "bozhou", "bozhou")
 OVERDUE = ("MunimentCaseOverdue", "bozhou", "bozhou")
 
@@ -134,6 +135,16 @@ class Alerts(unittest.TestCase):
         self.expect(OPEN, OVERDUE)
         cluster.muniment("bozhou", "finding", "explain", distant, missed, "--text=The call was not ours")
         self.expect(after_new_polls=True)
+
+        # An acceptance returns when its record changes, until it is confirmed.
+        cluster.muniment("bozhou", "finding", "accept", str(leaf))
+        more_rows = {"target": {"index": leaf}, "field": "rows", "value": "9"}
+        correction = cluster.submit("hefei", event("corrected", more_rows))["leaf"]
+        self.expect(CLAIM, RETURNED)
+        cluster.muniment("bozhou", "finding", "accept", str(leaf), f"--corrections-until={correction}")
+        self.expect()
+        self.prometheus.wait_for('muniment_findings_recent_by_us{concerns="bozhou", state="established"} == 1')
+        self.prometheus.wait_for('muniment_findings_recent_of_our_data{concerns="hefei", other="bozhou"} == 1')
 
         # alerts_test.yaml covers the 30 minutes until it fires.
         cluster.stop("hefei-watcher")

@@ -32,7 +32,7 @@ impl Reader<'_> {
         self.context.follow_up.cases.get(&leaf).ok_or_else(|| Refusal::new("no_case", &[leaf], what()))
     }
 
-    /// The upheld cases that a case retracts, as far as their records are the same, unless it is upheld too.
+    /// The upheld cases whose closings a case's closing replaces, as far as their records are the same.
     pub fn reviewed_by(&self, leaf: LeafIndex) -> impl Iterator<Item = LeafIndex> {
         let review = self.case(leaf).ok();
         self.cases().filter(move |it| review.is_some_and(|review| review.reviews(it))).map(|it| it.leaf)
@@ -81,7 +81,7 @@ impl Reader<'_> {
         Ok(found.into_iter().map(|it| it.finding).collect())
     }
 
-    /// The record that opens a case, and whether its closing could only be the caller's claim.
+    /// The record that opens a case, and whether its closing would decide nothing, because the caller is a party.
     ///
     /// # Errors
     /// If there are too many leaves, one does not concern the accused, the deadline is too far, or a call

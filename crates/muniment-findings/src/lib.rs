@@ -39,7 +39,7 @@ pub mod words;
 
 pub use corrections::{Corrected, Corrections, KnownReport, repetition_key};
 pub use exchanges::{By, Line};
-pub use figures::{Figures, Table};
+pub use figures::{Audience, Figures, Section, Table};
 pub use finding::{
     Decided, Duplicate, Finding, FindingType, LatePaperwork, Reason, Ruling, ShownBy, Standing, State,
 };
@@ -52,7 +52,7 @@ pub use read::{
 pub use refusal::Refusal;
 pub use replying::{Draft, Replying, check_rules};
 pub use view::{Remark, View, Voice};
-pub use waiting::Waiting;
+pub use waiting::{RECENT_DAYS, Waiting};
 
 /// A day, in milliseconds.
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;

@@ -87,28 +87,55 @@ impl Replying {
             leaves.iter().partition(|it| reader.case(**it).is_ok());
         let (mut drafts, records) = (Vec::new(), reader.get_all(leaves).await?);
         for case in cases {
-            drafts.extend(self.to_case(reader, case, selection).await?);
+            drafts.extend(Box::pin(self.to_case(reader, case, selection)).await?);
         }
+
         let selection = Selection { bureau: Some(self.bureau), ..selection.clone() };
-        let mut types: BTreeMap<LeafIndex, BTreeMap<FindingType, Group>> =
-            records.iter().map(|it| (it.leaf, BTreeMap::new())).collect();
-        for Entry { finding, submitter, .. } in Findings::of_records(reader, &records, &selection).await? {
-            let kind = finding.kind();
-            types
-                .entry(LeafIndex(finding.leaf))
-                .or_default()
-                .insert(kind, (kind, submitter, finding.claimant));
+        let mut types: BTreeMap<LeafIndex, BTreeMap<FindingType, Finding>> =
+            records.iter().map(|found| (found.leaf, BTreeMap::new())).collect();
+        for Entry { finding, .. } in Findings::of_records(reader, &records, &selection).await? {
+            types.entry(LeafIndex(finding.leaf)).or_default().insert(finding.kind(), finding);
         }
-        let mut groups = Groups::new();
-        for (leaf, mut found) in types {
+
+        for (leaf, found) in &mut types {
             if found.len() > 1 && selection.types.is_empty() {
                 found.remove(&FindingType::Form);
             }
-            self.check_types(reader, leaf, &found, &selection)?;
-            found.into_values().for_each(|group| groups.entry(group).or_default().extend([leaf]));
+            self.check_types(reader, *leaf, found, &selection)?;
         }
+
+        let mut groups = Groups::new();
+        for finding in types.values().flat_map(BTreeMap::values) {
+            groups.entry(group_of(finding)).or_default().insert(LeafIndex(finding.leaf));
+
+            let other_half = self.accepted_other_half(reader, finding).await?;
+            if let Some(half) = other_half.filter(|half| !types.contains_key(&half.leaf)) {
+                groups.entry((finding.kind(), half.stub.submitter.0, None)).or_default().insert(half.leaf);
+            }
+        }
+
         drafts.extend(self.drafts(reader, groups).await?);
         self.if_seen(drafts)
+    }
+
+    /// The other report of the same use, if this reply contradicts an acceptance of it. The two have one
+    /// finding, but only a reply to the accepted report takes the acceptance back.
+    async fn accepted_other_half(
+        &self,
+        reader: &Reader<'_>,
+        finding: &Finding,
+    ) -> anyhow::Result<Option<LedgerRecord>> {
+        let may_contradict = self.answer != Answer::Accept && finding.is_about_use();
+        let Some(leaf) = finding.other_leaf.filter(|_| may_contradict) else { return Ok(None) };
+
+        let half = reader.source.get(LeafIndex(leaf)).await?;
+        let acceptances = self.acceptances(reader, &half, finding.kind(), None);
+        let Some(acceptance) = acceptances.last() else { return Ok(None) };
+
+        let named = reader.source.get(LeafIndex(finding.leaf)).await?;
+        let is_corrected_since = reader.context.open_corrections(&named).last() > Some(&acceptance.leaf);
+        let only_disputes_change = is_corrected_since && !self.retract;
+        Ok((!only_disputes_change).then_some(half))
     }
 
     /// Another bureau could correct its record just before it is accepted.
@@ -123,7 +150,7 @@ impl Replying {
         &self,
         reader: &Reader<'_>,
         leaf: LeafIndex,
-        found: &BTreeMap<FindingType, Group>,
+        found: &BTreeMap<FindingType, Finding>,
         selection: &Selection,
     ) -> Result<(), Refusal> {
         let (name, types) =
@@ -135,7 +162,7 @@ impl Replying {
                 &[leaf],
                 format!(
                     "leaf {leaf} has no {such}finding that concerns {name}, and is no case against it: see `muniment \
-                 finding list` and `muniment case list`. A claim is in its claimant's leaf"
+                 finding list` and `muniment case list`. A finding is in the leaf that shows it, which may be another bureau's"
                 ),
             )),
             2.. if self.answer == Answer::Accept && selection.types.is_empty() => Err(Refusal::new(
@@ -153,11 +180,11 @@ impl Replying {
     /// The reply to a case. A retraction of its records gets replies of its own, which the claimant can read.
     async fn to_case(
         &self,
-        reader: &Reader<'_>,
+        reader: &mut Reader<'_>,
         leaf: LeafIndex,
         selection: &Selection,
     ) -> anyhow::Result<Vec<Draft>> {
-        let case = reader.case(leaf)?;
+        let case = reader.case(leaf)?.clone();
         let Some(kind) = case.ground.as_ref().filter(|it| it.bureau == self.bureau).map(|it| it.kind) else {
             let name = reader.bureaus.label(self.bureau.0);
             let what = format!(
@@ -184,6 +211,17 @@ impl Replying {
             let is_other = standing.iter().any(|it| !it.is_replaced_by(found.leaf, &[], Some(leaf)));
             accepted.extend(Some(found.leaf).filter(|_| is_other && self.answer != Answer::Accept));
         }
+
+        if self.answer != Answer::Accept {
+            for finding in reader.findings_of_case(&case).await? {
+                let is_outside_case =
+                    finding.other_leaf.is_some_and(|half| !case.leaves.contains(&LeafIndex(half)));
+                if finding.kind() == kind && is_outside_case {
+                    accepted.extend(self.accepted_other_half(reader, &finding).await?.map(|half| half.leaf));
+                }
+            }
+        }
+
         let draft = Draft { corrected, ..self.draft(kind, vec![leaf], checked(leaf, references)?) };
         if !self.retract {
             return Ok(vec![Draft { still_accepted: accepted, ..draft }]);
@@ -208,14 +246,14 @@ impl Replying {
         let mut period = accepted;
         let (mut groups, others) = loop {
             let (mut groups, mut others) = (Groups::new(), Groups::new());
-            Findings::of_acceptance(reader, period, &own).await?.each(|entry| {
-                let (finding, kind) = (&entry.finding, entry.finding.kind());
-                if finding.awaits_reply() || kind == FindingType::Form && finding.state() == State::Open {
-                    let is_selected = is_selected(finding, selection) && arose_in(finding, accepted);
-                    let all = if is_selected { &mut groups } else { &mut others };
-                    all.entry((kind, entry.submitter, finding.claimant))
-                        .or_default()
-                        .insert(LeafIndex(finding.leaf));
+            Findings::of_acceptance(reader, period, &own).await?.each(|Entry { finding, .. }| {
+                let is_open_form = finding.kind() == FindingType::Form && finding.state() == State::Open;
+                let is_unanswered = finding.awaits_reply() || is_open_form;
+
+                if is_unanswered && is_selected(&finding, selection) && arose_in(&finding, accepted) {
+                    groups.entry(group_of(&finding)).or_default().insert(LeafIndex(finding.leaf));
+                } else if is_unanswered || passes_reply_on(&finding) {
+                    others.entry(group_of(&finding)).or_default().insert(LeafIndex(finding.leaf));
                 }
                 Ok(())
             })?;
@@ -342,6 +380,16 @@ impl Replying {
             record: Record { references, body, ..Record::default() },
         }
     }
+}
+
+fn group_of(finding: &Finding) -> Group {
+    (finding.kind(), finding.submitter, finding.claimant)
+}
+
+/// Whether a reply for all would reach, through this duplicate, the finding in the other side's report.
+fn passes_reply_on(finding: &Finding) -> bool {
+    let is_undecided = matches!(finding.state(), State::Open | State::Answered);
+    finding.duplicate.is_some() && finding.reply.is_none() && is_undecided
 }
 
 /// A finding about a record's form needs no reply, and gets one only if its type is named.

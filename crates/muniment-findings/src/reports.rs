@@ -1,5 +1,6 @@
 //! What is computed from the records of a period.
 
+mod delays;
 mod effectiveness;
 mod findings;
 mod reconciliation;
@@ -7,13 +8,14 @@ mod review;
 
 use std::cell::RefCell;
 
+use muniment_core::BureauNumber;
 use prost::Message;
 use serde::ser::{Error as _, SerializeSeq as _};
 use serde::{Serialize, Serializer};
 
 pub use self::effectiveness::{Effectiveness, TERMINALS};
-pub(crate) use self::findings::arose_in;
-pub use self::findings::{Entry, Findings, Selection};
+pub use self::findings::{Attention, Entry, Findings, Selection};
+pub(crate) use self::findings::{arose_in, earliest_claimed};
 pub use self::reconciliation::{Listed, Reconciliation};
 pub use self::review::{Review, ReviewOptions, Terms, grants};
 use crate::exchanges::{By, COUNTS, Status, Totals};
@@ -32,14 +34,16 @@ impl Totals {
             let counts = COUNTS.into_iter().zip(total.counts()).filter(|(column, _)| is_shown(column));
             std::iter::once(name).chain(counts.map(|(_, count)| count.to_string())).collect()
         });
-        let columns = std::iter::once(by.column()).chain(COUNTS.into_iter().filter(|it| is_shown(it)));
+        let columns =
+            std::iter::once(by.column()).chain(COUNTS.into_iter().filter(|column| is_shown(column)));
         let mut table = Table { columns: columns.collect(), rows: rows.collect() };
+
         if by == By::Bureau {
-            let facts = figures.facts(bureaus);
-            table.columns.extend(&facts.columns[1..]);
+            table.columns.extend(figures.csv_cells(None).into_iter().map(|(column, _)| column));
             for row in &mut table.rows {
-                let own = facts.rows.iter().find(|it| it[0] == row[0]).map(|it| it[1..].to_vec());
-                row.extend(own.unwrap_or_else(|| vec!["0".to_owned(); facts.columns.len() - 1]));
+                let bureau =
+                    bureaus.0.keys().copied().find(|number| bureaus.name(BureauNumber(*number)) == row[0]);
+                row.extend(figures.csv_cells(bureau).into_iter().map(|(_, cell)| cell));
             }
         }
         table

@@ -7,7 +7,8 @@ use serde::Serialize;
 use super::exchange::{Exchange, Status};
 use super::report::{Corrected, Report, SIDES};
 use super::totals::name;
-use crate::finding::{Finding, FindingType};
+use crate::figures::is_counted;
+use crate::finding::{Finding, FindingType, State};
 use crate::names::Bureaus;
 use crate::view::Voice;
 use crate::words::{local, time};
@@ -37,6 +38,7 @@ impl<'a> Line<'a> {
         "missing_from",
         "notes",
         "findings",
+        "states",
     ];
 
     /// The headings of [`Self::table_cells`].
@@ -70,6 +72,7 @@ impl<'a> Line<'a> {
             &[independent, self.differences().join("; "), self.exchange.data_set().to_owned()],
             &self.of_sides(" ", |it| self.submitter(it)),
             &[self.missing_from().unwrap_or_default(), self.notes().join("; "), self.findings().join("; ")],
+            &[self.states().join("; ")],
         ]
         .concat()
     }
@@ -117,23 +120,31 @@ impl<'a> Line<'a> {
         }
     }
 
-    /// The findings in words. Two unanswered claims that halves differ are one.
+    /// The findings in words. If the halves differ and nobody has answered, that is said once for both sides.
     fn findings(&self) -> Vec<String> {
+        let shown = self.exchange.findings.iter().filter(|finding| finding.duplicate.is_none());
         let (differing, others): (Vec<&Finding>, _) =
-            self.exchange.findings.iter().partition(|it| it.kind() == FindingType::Differs);
-        let mut all: Vec<String> = others.iter().map(|it| it.in_words(self.bureaus)).collect();
+            shown.partition(|finding| finding.kind() == FindingType::Differs);
+
+        let mut all: Vec<String> = others.iter().map(|finding| finding.in_words(self.bureaus)).collect();
         all.dedup();
-        match differing[..] {
-            [one, other]
-                if [one, other]
-                    .iter()
-                    .all(|it| it.awaits_reply() && !it.is_reply_withheld && it.case.is_none()) =>
-            {
-                all.push("differs: each side's claim; unanswered".to_owned());
-            }
-            _ => all.extend(differing.iter().map(|it| it.in_words(self.bureaus))),
+
+        let is_untouched = |finding: &&Finding| {
+            let is_open = finding.state() == State::Open && finding.awaits_reply();
+            is_open && !finding.is_reply_withheld && finding.case.is_none()
+        };
+        if differing.len() == 2 && differing.iter().all(is_untouched) {
+            all.push("differs concerning both sides: open".to_owned());
+        } else {
+            all.extend(differing.iter().map(|finding| finding.in_words(self.bureaus)));
         }
         all
+    }
+
+    /// Each finding's type and state, such as `missing open`.
+    fn states(&self) -> Vec<String> {
+        let counted = self.exchange.findings.iter().filter(|finding| is_counted(finding));
+        counted.map(|finding| format!("{} {}", finding.kind().label(), finding.state().name())).collect()
     }
 
     fn head(&self, at: Option<String>) -> [String; 5] {

@@ -82,7 +82,8 @@ pub(super) async fn proven(
     for number in today.bureaus().map(|it| BureauNumber(it.bureau)) {
         if let Some(bureau) = state.get::<Bureau>(&number) {
             let (code, name) = (bureau.code.clone(), bureau.name.clone());
-            bureaus.add(number.0, GetBureauResponse { code, name, ..GetBureauResponse::default() });
+            let roles = bureau.roles.iter().map(|role| role.cast_signed()).collect();
+            bureaus.add(number.0, GetBureauResponse { code, name, roles, ..GetBureauResponse::default() });
         }
     }
     Ok(Governed { owners: Owners::new(today, lists, joined), bureaus, supervisors, upgraded_at })

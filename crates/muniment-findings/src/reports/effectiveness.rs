@@ -10,8 +10,10 @@ use muniment_io::utc;
 use serde_json::{Map, Value, json};
 
 use super::cannot_tell;
+use super::delays::Delays;
 use crate::exchanges::{By, Status, Totals, hex};
-use crate::figures::{Figures, PILOT, Table};
+use crate::figures::{Audience, Figures, Section, States, Table, Whose};
+use crate::finding::State;
 use crate::names::Bureaus;
 use crate::read::{Basis, Reader, Sink, Source};
 use crate::view::{View, Voice};
@@ -19,7 +21,7 @@ use crate::words::meaning;
 
 /// The default number of terminals from which a certificate counts as shared.
 pub const TERMINALS: u16 = 3;
-/// The released figures that count claims like facts, or a bureau's exchanges with itself. Tables have the
+/// The released figures that count flags as misuses, or a bureau's exchanges with itself. Tables have the
 /// pilot's figures instead.
 const SUPERSEDED: [&str; 3] = ["two_sided_percent", "flagged_refused", "flagged_served"];
 
@@ -30,8 +32,8 @@ struct Tally {
     flagged: usize,
     /// How often each flag was raised, and in how many records it was judged.
     flags: BTreeMap<Flag, [usize; 2]>,
-    /// Each fact's delay from the end of its stated time to its acceptance. Sorted once the period is read.
-    delays_ms: Vec<u64>,
+    /// The facts' delays from the end of their stated times to their acceptance.
+    delays: Delays,
     cases: BTreeMap<v1::Result, usize>,
     /// For each certificate, its terminals with the first leaf from each.
     terminals: BTreeMap<String, BTreeMap<String, LeafIndex>>,
@@ -55,7 +57,7 @@ impl Sink for Tally {
         let Some(record) = record else { return };
         if nature == Some(Nature::Fact) && !record.historic {
             let last = record.occurred_at.unwrap_or_default().end().0.saturating_sub(1);
-            self.delays_ms.push(stub.accepted_at.0.saturating_sub(last));
+            self.delays.add(stub.accepted_at.0.saturating_sub(last));
         }
         if let Some(Body::CaseClosed(closed)) = &record.body {
             *self.cases.entry(closed.result()).or_default() += 1;
@@ -80,9 +82,7 @@ impl Tally {
         let all = &self.totals.all;
         let two_sided = self.totals.independent + self.totals.dependent;
         let decided = all.exchanges() - all.of(Status::Pending) - all.of(Status::CannotTell);
-        let delay = |percent: usize| {
-            json!(self.delays_ms.get((self.delays_ms.len() * percent).div_ceil(100).max(1) - 1))
-        };
+        let delay = |percent| json!(self.delays.percentile(percent));
         let cases = |result| json!(self.cases.get(&result).unwrap_or(&0));
         let status = |status: Status, meaning| (status.name(), json!(all.of(status)), meaning);
         let fixed = [
@@ -162,6 +162,7 @@ pub struct Effectiveness {
     /// The least number of terminals of a shared certificate.
     terminals: u16,
     bureaus: Bureaus,
+    audience: Audience,
     basis: Basis,
 }
 
@@ -175,14 +176,15 @@ impl Effectiveness {
         periods: [Range<UnixMillis>; 2],
         terminals: u16,
     ) -> anyhow::Result<Self> {
-        let mut reader = Reader::for_periods(source, periods[0].start.min(periods[1].start)).await?;
+        let mut reader = Reader::for_periods(source).await?;
         let kinds: Vec<Kind> = Kind::TABLE.iter().map(|row| row.kind).collect();
         let mut tallies = [Tally::default(), Tally::default()];
         for (tally, period) in tallies.iter_mut().zip(&periods) {
             (tally.totals, tally.figures) = Box::pin(reader.period(period, &kinds, tally)).await?;
-            tally.delays_ms.sort_unstable();
         }
-        Ok(Self { periods, tallies, terminals, bureaus: reader.bureaus, basis: reader.basis })
+
+        let audience = reader.audience();
+        Ok(Self { periods, tallies, terminals, bureaus: reader.bureaus, audience, basis: reader.basis })
     }
 
     /// Returns each period's figures. A flag that was raised in either period appears in both.
@@ -209,7 +211,7 @@ impl Effectiveness {
                 "shared_certificates": shared.collect::<Vec<_>>(), "totals": tally.totals.to_json(&self.bureaus),
                 "days": tally.totals.days_to_json(&tally.figures, &self.bureaus),
             });
-            tally.figures.to_json(&self.bureaus).into_iter().for_each(|(key, value)| json[key] = value);
+            tally.figures.to_json(self.audience, &self.bureaus).into_iter().for_each(|(key, value)| json[key] = value);
             json
         });
         json!({"basis": self.basis, "before": before, "after": after})
@@ -245,37 +247,79 @@ impl Effectiveness {
             .zip(after)
             .filter(|((name, ..), _)| is_for_programs || !SUPERSEDED.contains(&name.as_str()));
         let released: Vec<Vec<String>> = released.map(row).chain(shared).collect();
-        let pilots = self.tallies.each_ref().map(|tally| tally.figures.pilot());
-        let pilot = PILOT.iter().enumerate().map(|(at, (name, meaning))| {
-            vec![
-                format!("pilot_{name}"),
-                pilots[0][at].to_string(),
-                pilots[1][at].to_string(),
-                (*meaning).to_owned(),
-            ]
-        });
-        let parts = if is_for_programs { [released, pilot.collect()] } else { [pilot.collect(), released] };
+
+        let pilot = self.pilot_rows(is_for_programs);
+        let parts = if is_for_programs {
+            [released, pilot, self.state_rows()]
+        } else {
+            [pilot, self.state_rows(), released]
+        };
         Table { columns: vec!["figure", "before", "after", "meaning"], rows: parts.concat() }
+    }
+
+    /// A person who reads only some records would take their counts for the whole pilot's, and so gets none.
+    fn pilot_rows(&self, is_for_programs: bool) -> Vec<Vec<String>> {
+        if !is_for_programs && !self.audience.reads_all {
+            return Vec::new();
+        }
+
+        let [before, after] = self.tallies.each_ref().map(|tally| tally.figures.pilot().figures());
+        let rows = before.zip(after).map(|((name, before, meaning), (_, after, _))| {
+            let name = if is_for_programs { name.to_owned() } else { name.replace("claimed", "undecided") };
+            vec![format!("pilot_{name}"), before.to_string(), after.to_string(), meaning.to_owned()]
+        });
+        rows.collect()
+    }
+
+    fn state_rows(&self) -> Vec<Vec<String>> {
+        let mut rows = Vec::new();
+
+        for (whose, prefix, meaning) in [
+            (Whose::ByUs, "by_us", "findings that concern our bureau"),
+            (Whose::OfOurData, "of_our_data", "findings about other bureaus' uses of our data"),
+        ] {
+            for state in State::ALL {
+                let [before, after] = self.tallies.each_ref().map(|tally| {
+                    tally
+                        .figures
+                        .states
+                        .total(state, |subject| self.audience.whose(subject) == whose)
+                        .to_string()
+                });
+                rows.push(vec![format!("{prefix}_{}", state.name()), before, after, meaning.to_owned()]);
+            }
+        }
+        rows
     }
 
     /// The totals of each group. `is_for_programs` adds the released columns that tables leave out.
     #[must_use]
     pub fn totals(&self, by: By, is_for_programs: bool) -> Table {
-        self.side_by_side(1, |tally| tally.totals.table(by, is_for_programs, &tally.figures, &self.bureaus))
+        let table = |tally: &Tally| tally.totals.table(by, is_for_programs, &tally.figures, &self.bureaus);
+        self.side_by_side(1, self.tallies.each_ref().map(table))
     }
 
-    /// The facts by bureau, and the claims by pair.
+    /// The tables by bureau, for people.
     #[must_use]
-    pub fn facts_and_claims(&self) -> [Table; 2] {
-        [
-            self.side_by_side(1, |it| it.figures.facts(&self.bureaus)),
-            self.side_by_side(3, |it| it.figures.claims(&self.bureaus)),
-        ]
+    pub fn sections(&self) -> Vec<Section> {
+        let [before, after] =
+            self.tallies.each_ref().map(|tally| tally.figures.sections(self.audience, &self.bureaus));
+        let merged = before.into_iter().zip(after).map(|(before, after)| Section {
+            table: self.side_by_side(before.keys, [before.table, after.table]),
+            ..before
+        });
+        merged.collect()
+    }
+
+    /// The states of the findings, for each pair of bureaus and type.
+    #[must_use]
+    pub fn states(&self) -> Table {
+        let table = |tally: &Tally| tally.figures.states.table(&self.bureaus, |_| true);
+        self.side_by_side(States::KEYS, self.tallies.each_ref().map(table))
     }
 
     /// Merges both periods' tables, so that rows with the same first `keys` cells are adjacent.
-    fn side_by_side(&self, keys: usize, table: impl Fn(&Tally) -> Table) -> Table {
-        let [mut before, mut after] = self.tallies.each_ref().map(table);
+    fn side_by_side(&self, keys: usize, [mut before, mut after]: [Table; 2]) -> Table {
         before.columns.insert(keys, "period");
         before.rows.iter_mut().for_each(|row| row.insert(keys, "before".to_owned()));
         after.rows.iter_mut().for_each(|row| row.insert(keys, "after".to_owned()));

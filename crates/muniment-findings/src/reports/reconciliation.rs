@@ -9,7 +9,7 @@ use serde::{Serialize, Serializer};
 
 use super::{Array, Element, cannot_tell};
 use crate::exchanges::{By, Exchange, Line, Status, Totals};
-use crate::figures::{Figures, Table};
+use crate::figures::{Audience, Figures, Section, Table};
 use crate::names::Bureaus;
 use crate::read::{Basis, Reader, Sink, Source};
 use crate::spool::Spool;
@@ -30,8 +30,8 @@ pub struct Reconciliation {
     basis: Basis,
     /// The bureaus' names.
     pub bureaus: Bureaus,
-    /// Its facts and claims.
-    pub figures: Figures,
+    audience: Audience,
+    figures: Figures,
     totals: Totals,
     /// Sorted by start and first leaf.
     listed: RefCell<Spool<(u64, u64), Exchange>>,
@@ -66,12 +66,14 @@ impl Reconciliation {
         period: &Range<UnixMillis>,
         wanted: Listed<'_>,
     ) -> anyhow::Result<Self> {
-        let mut reader = Reader::for_periods(source, period.start).await?;
+        let mut reader = Reader::for_periods(source).await?;
         let bureau = wanted.involving.map(|name| reader.bureaus.find(name)).transpose()?.map(|it| it.0);
         let mut lister = Lister { wanted, bureau, spool: Spool::new() };
         let (totals, figures) = Box::pin(reader.period(period, &[], &mut lister)).await?;
         let listed = lister.spool.latest(wanted.count, Exchange::status, sort_key)?.into();
-        Ok(Self { basis: reader.basis, bureaus: reader.bureaus, figures, totals, listed })
+
+        let audience = reader.audience();
+        Ok(Self { basis: reader.basis, bureaus: reader.bureaus, audience, figures, totals, listed })
     }
 
     /// The number of matched exchanges.
@@ -95,7 +97,19 @@ impl Reconciliation {
         self.totals.table(by, is_for_programs, &self.figures, &self.bureaus)
     }
 
-    /// The counts, the facts and claims, and what the report covers.
+    /// The tables by bureau, for people.
+    #[must_use]
+    pub fn sections(&self) -> Vec<Section> {
+        self.figures.sections(self.audience, &self.bureaus)
+    }
+
+    /// The states of the findings, for each pair of bureaus and type.
+    #[must_use]
+    pub fn states(&self) -> Table {
+        self.figures.states.table(&self.bureaus, |_| true)
+    }
+
+    /// The counts, the states of the findings, and what the report covers.
     #[must_use]
     pub fn summary(&self) -> Vec<String> {
         let Totals { all, dependent, .. } = &self.totals;
@@ -103,7 +117,7 @@ impl Reconciliation {
         let counts =
             Status::ALL.into_iter().filter(is_shown).map(|it| format!("{} {}", all.of(it), it.label()));
         let mut lines = vec![counts.collect::<Vec<_>>().join(", ")];
-        lines.extend(self.figures.in_words(&self.bureaus));
+        lines.extend(self.figures.in_words(self.audience, &self.bureaus));
         lines.extend(cannot_tell([&self.totals]));
         if *dependent > 0 {
             lines.push(format!("{dependent} pairs are not independent: one bureau submitted both sides"));
@@ -126,7 +140,7 @@ impl Serialize for Reconciliation {
         map.serialize_entry("counts", &self.totals.counts_to_json())?;
         map.serialize_entry("not_independent", &self.totals.dependent)?;
         self.figures
-            .to_json(&self.bureaus)
+            .to_json(self.audience, &self.bureaus)
             .iter()
             .try_for_each(|(key, value)| map.serialize_entry(key, value))?;
         map.serialize_entry("totals", &self.totals.to_json(&self.bureaus))?;

@@ -140,7 +140,7 @@ impl Review {
     /// If a call fails.
     pub async fn read(source: &dyn Source, options: ReviewOptions) -> anyhow::Result<Self> {
         let since = UnixMillis(options.at_ms.saturating_sub(u64::from(options.unused_days) * DAY_MS));
-        let mut reader = Reader::for_periods(source, since).await?;
+        let mut reader = Reader::for_periods(source).await?;
         let grants = reader.read_grants(Grants::default(), |_| {}).await?;
         let window = Period { from: since, until: UnixMillis(options.at_ms.saturating_add(1)) };
         let uses = Box::pin(last_uses(&mut reader, &grants, &window)).await?;
@@ -315,7 +315,7 @@ async fn last_uses(reader: &mut Reader<'_>, grants: &Grants, window: &Period) ->
         Ok(())
     };
     let occurred = days(window.from.0, window.until.0);
-    let (moved, context) = (reader.moved_into(occurred, &[]), &mut reader.context);
+    let (moved, context) = (reader.moved_into(occurred), &mut reader.context);
     let mut visit = |found: &LedgerRecord| {
         deferred.view(found, context)?.map_or(Ok(()), |view| add(found, view, context))
     };

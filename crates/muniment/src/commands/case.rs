@@ -32,7 +32,9 @@ pub(crate) enum CaseCommand {
     Show(ShowArguments),
     /// Open a case against a bureau, which can read it. Requires the supervisor's role.
     Open(OpenArguments),
-    /// Close a case that your bureau opened. If it is upheld, its findings become facts.
+    /// Close a case that your bureau opened. Upholding establishes its findings, and dismissing clears them.
+    ///
+    /// If it is partly upheld, they count as answered. Of several cases about a finding, the latest closing counts.
     Close(CloseArguments),
 }
 
@@ -85,7 +87,7 @@ pub(crate) struct OpenArguments {
     /// The reasons. They are permanent: name no person.
     #[arg(long, value_name = "TEXT", value_parser = follow_up::one_line)]
     ground: String,
-    /// Keep it from the accused. It is then never overdue, and its closing makes no fact.
+    /// Keep it from the accused. It is then never overdue, and its closing changes no finding.
     #[arg(long)]
     confidential: bool,
     /// Output format.
@@ -135,8 +137,10 @@ pub(crate) async fn run(client: &Client, command: CaseCommand) -> anyhow::Result
                 ))?;
             }
             let mut reviewed = reader.reviewed_by(LeafIndex(case)).filter(|_| outcome != v1::Result::Upheld);
-            Ok(reviewed.try_for_each(|it| {
-                console::note(format_args!("this retracts case {it} for the same records"))
+            Ok(reviewed.try_for_each(|earlier| {
+                console::note(format_args!(
+                    "the latest closing counts: case {earlier} no longer establishes the same findings"
+                ))
             })?)
         }
     }
@@ -196,7 +200,7 @@ async fn open(client: &Client, reader: &mut Reader<'_>, arguments: OpenArguments
     }
     write(client, record, output).await?;
     if is_party {
-        console::note("your bureau is a party to these records, so its closing will only be a claim")?;
+        console::note("your bureau is a party to these records, so its closing will change no finding")?;
     }
     Ok(())
 }

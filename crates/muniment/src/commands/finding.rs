@@ -1,5 +1,6 @@
-//! `muniment finding`: what is established or claimed about a bureau, and its replies.
+//! `muniment finding`: what the records show about a bureau, and its replies.
 
+mod list;
 mod reply;
 mod watch;
 
@@ -11,17 +12,14 @@ use clap::{Args, Subcommand};
 use muniment_client::Client;
 use muniment_core::follow_up::Answer;
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
-use muniment_findings::reports::{Entry, Findings, Selection};
+use muniment_findings::reports::Selection;
 use muniment_findings::{Bureaus, FindingType, Reader, Standing};
 use muniment_io::{UsageError, console};
 
+use self::list::ListArguments;
 use self::reply::ReplyArguments;
 use self::watch::WatchArguments;
-use super::listing::print_json;
 use super::period::between;
-use super::report::period_in_words;
-use super::{sheet, stale};
-use crate::cli::RowsFormat;
 use crate::exit::Exit;
 use crate::time_input::{first_time, last_time};
 
@@ -30,16 +28,17 @@ use crate::time_input::{first_time, last_time};
 pub(crate) enum FindingCommand {
     /// List the findings that concern your bureau, in the order in which the ledger accepted their records.
     ///
-    /// A fact comes from the bureau's own word or a supervisor's decision. A claim rests on another bureau's
-    /// word, and names it. A fact that a correction removed or moved is listed as corrected away.
+    /// A finding is open until the bureau explains or denies it, which makes it answered. Only the bureau's
+    /// acceptance or a supervisor's decision makes it established. It is cleared if the records now show nothing
+    /// wrong, or a supervisor has dismissed it.
     List(ListArguments),
-    /// Accept findings or a case. A claim then becomes a fact about your bureau.
+    /// Accept findings or a case. That establishes them, or confirms an acceptance after a change.
     Accept(ReplyArguments),
     /// Explain findings or a case. Your text is shown beside their records.
     Explain(ReplyArguments),
-    /// Deny findings or a case. One record can deny a flood of claims.
+    /// Deny findings or a case. One record can deny a flood of findings.
     Deny(ReplyArguments),
-    /// Serve your bureau's unanswered findings and cases as Prometheus metrics, until it is stopped.
+    /// Serve your bureau's findings and cases as Prometheus metrics, until it is stopped.
     Watch(WatchArguments),
 }
 
@@ -53,13 +52,13 @@ pub(crate) struct Filters {
     /// Select findings whose record, correction or decision was accepted before TIME.
     #[arg(long, value_name = "TIME", value_parser = last_time)]
     until: Option<UnixMillis>,
-    /// Select this bureau's claims.
+    /// Select the findings that rest on this other bureau's word.
     #[arg(long, value_name = "BUREAU")]
     claimant: Option<String>,
     /// Select this type. May be repeated.
     #[arg(long = "type", value_name = "TYPE", value_parser = one_of(&FindingType::ALL, FindingType::name))]
     types: Vec<FindingType>,
-    /// Select this standing. May be repeated.
+    /// For older scripts: select by whose word a finding rests on, which is not its state. May be repeated.
     #[arg(long = "standing", value_name = "STANDING", value_parser = one_of(&Standing::ALL, Standing::name))]
     standings: Vec<Standing>,
 }
@@ -69,32 +68,15 @@ impl Filters {
         Ok(between(self.since, self.until)?)
     }
 
-    fn selection(self, bureaus: &Bureaus) -> Result<Selection, UsageError> {
-        let claimant = self.claimant.map(|name| bureaus.find(&name)).transpose()?;
-        Ok(Selection { claimant, types: self.types, standings: self.standings, ..Selection::default() })
+    fn selection(&self, bureaus: &Bureaus) -> Result<Selection, UsageError> {
+        let claimant = self.claimant.as_ref().map(|name| bureaus.find(name)).transpose()?;
+        Ok(Selection {
+            claimant,
+            types: self.types.clone(),
+            standings: self.standings.clone(),
+            ..Selection::default()
+        })
     }
-}
-
-/// Arguments of `muniment finding list`.
-#[derive(Debug, Args)]
-pub(crate) struct ListArguments {
-    #[command(flatten)]
-    filters: Filters,
-    /// Select the claims and misuses that await a reply.
-    #[arg(long)]
-    unanswered: bool,
-    /// List what concerns this bureau instead, as far as you may read it.
-    #[arg(long, value_name = "BUREAU")]
-    bureau: Option<String>,
-    /// List all findings that you may read, also those about names without an owner.
-    #[arg(long, conflicts_with = "bureau")]
-    all: bool,
-    /// Read from one node, without proof that no record is missing.
-    #[arg(long)]
-    unproven: bool,
-    /// Output format. The summary goes to stderr.
-    #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
-    output: RowsFormat,
 }
 
 /// Parses one of some values by its name, with hyphens.
@@ -111,39 +93,12 @@ pub(super) fn one_of<T: Copy + Send + Sync + 'static>(
 /// `import_key` is a file of the context, beside which others may be kept.
 pub(crate) async fn run(client: &Client, import_key: &Path, command: FindingCommand) -> anyhow::Result<Exit> {
     match command {
-        FindingCommand::List(arguments) => Box::pin(list(client, arguments)).await,
+        FindingCommand::List(arguments) => Box::pin(list::run(client, arguments)).await,
         FindingCommand::Accept(arguments) => Box::pin(reply::run(client, Answer::Accept, arguments)).await,
         FindingCommand::Explain(arguments) => Box::pin(reply::run(client, Answer::Explain, arguments)).await,
         FindingCommand::Deny(arguments) => Box::pin(reply::run(client, Answer::Deny, arguments)).await,
         FindingCommand::Watch(arguments) => Box::pin(watch::run(client, import_key, arguments)).await,
     }
-}
-
-async fn list(client: &Client, arguments: ListArguments) -> anyhow::Result<Exit> {
-    let ListArguments { filters, unanswered, bureau, all, unproven, output } = arguments;
-    let (period, ledger) = (filters.period()?, stale::reported(client, unproven));
-    let mut reader = Reader::open(&ledger, UnixMillis(0)).await?;
-    let bureau =
-        bureau.map(|name| reader.bureaus.find(&name)).transpose()?.or(client.bureau().filter(|_| !all));
-    if bureau.is_none() && !all {
-        return Err(UsageError("the context has no bureau: add --bureau or --all".to_owned()).into());
-    }
-    let selection = Selection { bureau, unanswered, ..filters.selection(&reader.bureaus)? };
-    let found = Findings::of_acceptance(&mut reader, &period, &selection).await?;
-    let bureaus = &found.bureaus;
-    if output == RowsFormat::Json {
-        print_json(&found.list())?;
-    } else {
-        sheet::print_each(Entry::COLUMNS, |visit| found.each(|entry| visit(entry.cells(bureaus))), output)?;
-    }
-    let whom = bureau.map_or_else(|| "anybody".to_owned(), |it| bureaus.label(it.0));
-    console::note(format_args!(
-        "question: findings that concern {whom}, accepted {}",
-        period_in_words(&period)
-    ))?;
-    console::note(format_args!("from {}", found.basis))?;
-    bureau.into_iter().try_for_each(|bureau| note_cases(&reader, bureau, &[]))?;
-    Ok(Exit::Ok)
 }
 
 /// Says which cases against a bureau await a reply, other than those that it has just `answered`.

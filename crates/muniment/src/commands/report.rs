@@ -9,7 +9,7 @@ use clap::{Subcommand, ValueEnum};
 use muniment_client::Client;
 use muniment_core::UnixMillis;
 use muniment_core::v1::Period;
-use muniment_findings::Table;
+use muniment_findings::{Section, Table};
 use muniment_io::console;
 
 use super::{period, query, sheet};
@@ -24,7 +24,7 @@ pub(crate) enum ReportCommand {
     /// An exchange is matched, mismatched, one-sided, pending (one-sided, but less than 24 hours old),
     /// ambiguous (its ID was used several times) or cannot-tell (the other half may be withheld from you). A
     /// report in a name that another bureau owns is listed as third-party, and counts for nothing. The
-    /// summary has each bureau's facts, which come from its own records, and the claims that bureaus make.
+    /// summary counts the findings by state, for each pair of bureaus.
     Reconcile(reconcile::Arguments),
     /// Compare two periods: coverage, flags, reporting delay, and certificates used from many terminals.
     Effectiveness(effectiveness::Arguments),
@@ -49,33 +49,40 @@ pub(super) fn period_in_words(period: &Range<UnixMillis>) -> String {
 /// What totals are grouped by.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum By {
-    /// Each bureau's facts, and the claims by pair. CSV has counts of exchanges, which include others'
-    /// claims.
+    /// Findings by state, late paperwork and reports. CSV has one row for each bureau, whose counts include what
+    /// only others report.
     Bureau,
+    /// The pair of bureaus and the type of finding, with a count for each state.
+    Pair,
     /// The data set.
     DataSet,
     /// The consumer.
     Consumer,
 }
 
-/// Prints totals. In a table, those by bureau are the facts and the claims.
+/// Prints one of a report's sorts of totals.
 fn print_totals(
     (by, output): (By, RowsFormat),
     totals: impl FnOnce(muniment_findings::By, bool) -> Table,
-    [facts, claims]: [Table; 2],
+    sections: &[Section],
+    states: &Table,
 ) -> anyhow::Result<()> {
     let by = match by {
-        By::Bureau if output == RowsFormat::Table => {
-            console::result(
-                "Facts, from each bureau's own records. A bureau that reports nothing has none.",
-            )?;
-            sheet::print(&facts, output)?;
-            console::result("\nClaims, on the claimant's word unless the other's own record confirms them.")?;
-            return sheet::print(&claims, output);
-        }
+        By::Bureau if output == RowsFormat::Table => return print_sections(sections),
+        By::Pair => return sheet::print(states, output),
         By::Bureau => muniment_findings::By::Bureau,
         By::DataSet => muniment_findings::By::DataSet,
         By::Consumer => muniment_findings::By::Consumer,
     };
     sheet::print(&totals(by, output == RowsFormat::Csv), output)
+}
+
+fn print_sections(sections: &[Section]) -> anyhow::Result<()> {
+    console::result("Only a bureau's acceptance or a supervisor's decision establishes a finding.")?;
+
+    for section in sections.iter().filter(|section| !section.table.rows.is_empty()) {
+        console::result(format_args!("\n{}", section.title))?;
+        sheet::print(&section.table, RowsFormat::Table)?;
+    }
+    Ok(())
 }

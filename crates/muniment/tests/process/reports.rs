@@ -111,8 +111,8 @@ fn check_x_road(rows: Vec<Value>) {
             assert_eq!(missing.sum::<u64>(), 46, "{group}");
         }
         let stderr = run(&ledger, context, "report reconcile").expect_code(0).stderr;
-        assert!(stderr.contains("\n46 single reports make no claim yet"), "{stderr}");
-        assert!(!stderr.contains("differs against"), "a served call can fail for its client: {stderr}");
+        assert!(stderr.contains("\n46 single reports lack no half yet"), "{stderr}");
+        assert!(!stderr.contains("differs concerning"), "a served call can fail for its client: {stderr}");
     };
     check("auditor", true);
     assert_eq!(counts(&reconcile(&ledger, "hefei", "")), json!({"cannot_tell": all}));
@@ -155,7 +155,7 @@ fn a_third_bureau_neither_frames_nor_confirms_a_side_and_a_correction_settles_a_
     let table = ended(command.args(["report", "reconcile"]).env("TZ", "CST-8")).expect_code(0).stdout;
     for expected in [
         "one-sided    2026-03-10 08:00:00 +08:00",
-        "outside-grant against bozhou: claimed by hefei; unanswered",
+        "outside-grant concerning bozhou, in hefei's record: open",
         " by wuhu",
         "bureau:bozhou belongs to bozhou",
         &format!("leaf {leaf} corrects rows of leaf {wrong} from 50 to 5"),

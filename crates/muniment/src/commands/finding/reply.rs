@@ -41,7 +41,7 @@ pub(crate) struct ReplyArguments {
     /// To accept a corrected record: the last correction that you have read.
     #[arg(long, value_name = "LEAF")]
     corrections_until: Option<u64>,
-    /// Let an explanation or a denial take back your acceptance. That is counted as retracted.
+    /// Let an explanation or a denial take back your acceptance, of either side's report of the use.
     #[arg(long)]
     retract: bool,
     /// Print what would be answered, and write nothing.

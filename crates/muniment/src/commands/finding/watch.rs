@@ -1,4 +1,4 @@
-//! `muniment finding watch`: what awaits a reply, as metrics.
+//! `muniment finding watch`: a bureau's findings and cases, as metrics.
 
 use std::fmt::Write as _;
 use std::net::SocketAddr;
@@ -13,7 +13,7 @@ use axum::routing::get;
 use clap::Args;
 use muniment_client::Client;
 use muniment_core::{BureauNumber, UnixMillis};
-use muniment_findings::{Bureaus, Waiting};
+use muniment_findings::{Bureaus, RECENT_DAYS, Waiting};
 use muniment_io::{console, now};
 use parking_lot::Mutex;
 use tokio::net::TcpListener;
@@ -27,7 +27,7 @@ const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
 /// Arguments of `muniment finding watch`.
 #[derive(Debug, Args)]
 pub(crate) struct WatchArguments {
-    /// The address for /metrics, such as 127.0.0.1:9466. It needs no certificate, and shows who claims what.
+    /// The address for /metrics, such as 127.0.0.1:9466. It needs no certificate, and shows bureaus' findings.
     #[arg(long, value_name = "ADDRESS")]
     metrics: SocketAddr,
     /// The pause between two reads, such as 30s, 5m or 1h.
@@ -125,8 +125,36 @@ fn exposition(waiting: &Waiting, at: UnixMillis) -> String {
     let cases = |at: usize| {
         waiting.cases.iter().map(move |(name, counts)| (vec![("concerns", name.as_str())], counts[at] as u64))
     };
+    let returned = waiting.returned.iter().map(|((kind, concerned), count)| {
+        (vec![("concerns", concerned.as_str()), ("type", kind.name())], *count as u64)
+    });
+
+    let [by_us, of_our_data] = [&waiting.by_us, &waiting.of_our_data].map(|counts| {
+        counts.iter().map(|((kind, other, state), count)| {
+            let labels = vec![
+                ("concerns", &*waiting.bureau),
+                ("type", kind.name()),
+                ("other", other),
+                ("state", state.name()),
+            ];
+            (labels, *count as u64)
+        })
+    });
+    let recent = |whose: &str| format!("Findings about {whose} in the last {RECENT_DAYS} days.");
+
     [
-        gauge("muniment_findings_unanswered", "Claims and misuses that await the bureau's reply.", findings),
+        gauge("muniment_findings_unanswered", "Findings that await the bureau's reply.", findings),
+        gauge(
+            "muniment_findings_returned",
+            "Findings that have changed since the bureau decided them.",
+            returned,
+        ),
+        gauge("muniment_findings_recent_by_us", &recent("the bureau's uses and reports"), by_us),
+        gauge(
+            "muniment_findings_recent_of_our_data",
+            &recent("others' uses of the bureau's data"),
+            of_our_data,
+        ),
         gauge("muniment_cases_open", "Cases without a reply, before their deadline.", cases(0)),
         gauge("muniment_cases_overdue", "Cases without a reply, after their deadline.", cases(1)),
         last_success(&waiting.bureau, at),

@@ -55,9 +55,12 @@ pub(super) async fn run(client: &Client, arguments: &Arguments) -> anyhow::Resul
     let report = Box::pin(Effectiveness::read(&ledger, periods, arguments.terminals)).await?;
     match (arguments.output, arguments.by) {
         (RowsFormat::Json, _) => return Ok(print_json(&report.to_json()).map(|()| Exit::Ok)?),
-        (output, Some(by)) => {
-            print_totals((by, output), |by, is_csv| report.totals(by, is_csv), report.facts_and_claims())?
-        }
+        (output, Some(by)) => print_totals(
+            (by, output),
+            |by, is_csv| report.totals(by, is_csv),
+            &report.sections(),
+            &report.states(),
+        )?,
         (output, None) => sheet::print(&report.table(output == RowsFormat::Csv), output)?,
     }
     console::note(format_args!("question: records {before}, against those {after}"))?;

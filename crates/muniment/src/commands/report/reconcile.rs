@@ -50,8 +50,12 @@ pub(super) async fn run(client: &Client, arguments: &Arguments) -> anyhow::Resul
     match (arguments.output, arguments.by) {
         (RowsFormat::Json, _) => return Ok(print_json(&report).map(|()| Exit::Ok)?),
         (output, Some(by)) => {
-            let tables = [report.figures.facts(&report.bureaus), report.figures.claims(&report.bureaus)];
-            print_totals((by, output), |by, is_csv| report.totals(by, is_csv), tables)?;
+            print_totals(
+                (by, output),
+                |by, is_csv| report.totals(by, is_csv),
+                &report.sections(),
+                &report.states(),
+            )?;
         }
         (output @ RowsFormat::Csv, None) => {
             sheet::print_each(Line::CSV_COLUMNS, |visit| report.each(|it| visit(it.csv_cells())), output)?

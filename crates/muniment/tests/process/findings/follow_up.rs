@@ -128,7 +128,7 @@ fn the_accused_reads_and_answers_its_case_but_no_other() {
     }
     let shown = run(&ledger, "bozhou", &format!("case show {case}")).expect_code(0).stdout;
     assert!(
-        shown.contains("outside-grant by bozhou: claimed by hefei; established by a supervisor; explained"),
+        shown.contains("outside-grant concerning bozhou, in hefei's record: established; explained"),
         "{shown}"
     );
     let corrected = ledger.submit("hefei", &correction(now_ms(), leaf.as_u64().unwrap(), "rows", 50_000));
@@ -140,6 +140,43 @@ fn the_accused_reads_and_answers_its_case_but_no_other() {
         assert!(page.contains(words), "{words}: {page}");
     }
     assert!(!page.contains("Secret"), "{page}");
+    ledger.stop();
+}
+
+#[test]
+fn a_plain_list_points_the_provider_and_the_decider_to_their_findings() {
+    let ledger = supervised();
+    let leaf = ledger.submit("hefei", &claim("a"))["leaf"].as_u64().unwrap();
+    let follow_note = |context: &str, options: &str| {
+        let plain = run(&ledger, context, "finding list -o json").expect_code(0);
+        assert_eq!(json(&plain), json!([]), "a script gets only what concerns its bureau");
+        assert!(
+            plain.stderr.contains(&format!(": 1; see `muniment finding list {options}`")),
+            "{}",
+            plain.stderr
+        );
+        assert_eq!(printed(&ledger, context, &format!("finding list {options}"))[0]["leaf"], leaf);
+    };
+    follow_note("hefei", "--of-our-data");
+    follow_note("auditor", "--all --by-age");
+
+    let open =
+        format!("case open {leaf} --type outside-grant --against bozhou --answer-by 2999-01-01 --ground Why");
+    let case = &printed(&ledger, "auditor", &open)["leaf"];
+    printed(&ledger, "auditor", &format!("case close {case} --outcome dismissed --text Lawful"));
+    ledger.submit("hefei", &correction(now_ms(), leaf, "rows", 50_000));
+    follow_note("auditor", "--changed");
+
+    assert_eq!(printed(&ledger, "bozhou", "finding list --state open"), json!([]));
+    for (command, expected) in [
+        ("finding list --state cleared", "changed since the decision"),
+        ("finding list -o csv", ",cleared,dismissed,other,hefei,"),
+        ("report reconcile --by pair -o csv", "bozhou,hefei,outside-grant,0,0,0,1,0,0,1,1,"),
+        ("report reconcile --by bureau", "By us:"),
+    ] {
+        let shown = run(&ledger, "bozhou", command).expect_code(0).stdout;
+        assert!(shown.contains(expected), "{command}: {shown}");
+    }
     ledger.stop();
 }
 

@@ -1,0 +1,58 @@
+//! Whom figures are for. Totals say whose findings they count, as seen by that bureau.
+
+use muniment_core::v1::Role;
+use serde::Serialize;
+
+use super::states::Subject;
+use crate::read::Reader;
+
+/// The bureau that reads.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct Audience {
+    /// Its number.
+    pub bureau: Option<u32>,
+    /// Whether it is an auditor or a supervisor. Only then do its figures cover the whole pilot.
+    pub reads_all: bool,
+}
+
+/// What a finding has to do with the bureau that reads. Counts of different sorts are never added.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Whose {
+    ByUs,
+    OfOurData,
+    Others,
+}
+
+impl Whose {
+    pub(crate) const ALL: [Self; 3] = [Self::ByUs, Self::OfOurData, Self::Others];
+}
+
+impl Audience {
+    pub(crate) fn whose(self, subject: &Subject) -> Whose {
+        match self.bureau {
+            Some(us) if subject.bureau == Some(us) => Whose::ByUs,
+            Some(us) if subject.is_about_use && subject.other == Some(us) => Whose::OfOurData,
+            _ => Whose::Others,
+        }
+    }
+
+    pub(super) const fn title(self, whose: Whose) -> &'static str {
+        match whose {
+            Whose::ByUs => "By us: findings that concern our bureau.",
+            Whose::OfOurData => "Of our data: findings about other bureaus' uses of it.",
+            Whose::Others if self.reads_all => "Findings that concern other bureaus.",
+            Whose::Others => "Further findings that concern other bureaus, as far as we may read them.",
+        }
+    }
+}
+
+impl Reader<'_> {
+    pub(crate) fn audience(&self) -> Audience {
+        let bureau = self.source.caller().map(|caller| caller.0);
+        let known = bureau.and_then(|number| self.bureaus.0.get(&number));
+        let mut roles = known.into_iter().flat_map(|known| &known.state.roles);
+
+        let overseeing = [Role::Supervisor as i64, Role::Auditor as i64];
+        Audience { bureau, reads_all: roles.any(|role| overseeing.contains(&i64::from(*role))) }
+    }
+}

@@ -1,0 +1,67 @@
+//! Counts the uses that each grantor or issuer covered afterwards, so that no misuse is legalised unseen.
+
+use std::collections::BTreeMap;
+
+use muniment_core::BureauNumber;
+use serde_json::{Value, json};
+
+use super::{Section, Table, is_counted};
+use crate::finding::Finding;
+use crate::names::Bureaus;
+use crate::words::delay;
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Late {
+    pub(super) findings: usize,
+    pub(super) delay_max_ms: u64,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Paperwork(BTreeMap<u32, Late>);
+
+impl Paperwork {
+    /// The paperwork was late whatever people have decided about the use.
+    pub(super) fn add(&mut self, finding: &Finding) {
+        let Some(paperwork) = finding.late_paperwork.filter(|_| is_counted(finding)) else { return };
+
+        let late = self.0.entry(paperwork.bureau).or_default();
+        late.findings += 1;
+        late.delay_max_ms = late.delay_max_ms.max(paperwork.delay_ms);
+    }
+
+    pub(super) fn of(&self, bureau: Option<u32>) -> Late {
+        bureau.and_then(|bureau| self.0.get(&bureau)).copied().unwrap_or_default()
+    }
+
+    pub(super) fn to_json(&self, bureaus: &Bureaus) -> Value {
+        let rows = self.0.iter().map(|(bureau, late)| {
+            json!({
+                "bureau": bureau,
+                "bureau_name": bureaus.name(BureauNumber(*bureau)),
+                "findings": late.findings,
+                "delay_max_ms": late.delay_max_ms,
+            })
+        });
+        rows.collect()
+    }
+
+    pub(super) fn section(&self, bureaus: &Bureaus) -> Section {
+        let rows = self.0.iter().map(|(bureau, late)| {
+            vec![bureaus.name(BureauNumber(*bureau)), late.findings.to_string(), delay(late.delay_max_ms)]
+        });
+
+        Section {
+            title: "Late paperwork: uses that a grantor or issuer covered afterwards.",
+            table: Table { columns: vec!["bureau", "findings", "longest_delay"], rows: rows.collect() },
+            keys: 1,
+        }
+    }
+
+    pub(super) fn in_words(&self, bureaus: &Bureaus) -> impl Iterator<Item = String> {
+        self.0.iter().map(|(bureau, late)| {
+            let name = bureaus.label(*bureau);
+            let longest = delay(late.delay_max_ms);
+            format!("late paperwork by {name}: {} covered afterwards; longest delay {longest}", late.findings)
+        })
+    }
+}

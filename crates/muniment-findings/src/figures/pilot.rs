@@ -1,0 +1,99 @@
+//! The counts of the pilot as a whole. They are complete only for a bureau that reads all records.
+
+use muniment_core::UnixMillis;
+use serde_json::{Value, json};
+
+use crate::exchanges::{Exchange, Status, is_due};
+use crate::finding::{Finding, FindingType, State};
+
+const SERVED: &[FindingType] = &[FindingType::OutsideGrant, FindingType::OverQuota, FindingType::Withdrawn];
+const REFUSED: &[FindingType] = &[FindingType::Attempt];
+
+#[derive(Clone, Copy)]
+enum Figure {
+    Exchanges,
+    BothReported,
+    ServedEstablished,
+    ServedUndecided,
+    RefusedEstablished,
+    RefusedUndecided,
+    NotDue,
+    Findings,
+    Answered,
+}
+
+/// The name and the meaning of each [`Figure`], in its order.
+const FIGURES: [(&str, &str); 9] = [
+    ("exchanges", "exchanges between bureaus that both sides should have reported"),
+    ("both_reported", "of those, reported by two bureaus"),
+    ("served_established", "served uses that the bureau accepted or a supervisor upheld as a misuse"),
+    ("served_claimed", "served uses with a finding that is open or answered"),
+    ("refused_established", "refused requests that the bureau accepted or a supervisor upheld as a misuse"),
+    ("refused_claimed", "refused requests with a finding that is open or answered"),
+    ("not_due", "single reports whose other half is not due yet"),
+    ("findings", "findings that a bureau is expected to answer"),
+    ("findings_answered", "of those, answered or decided"),
+];
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Pilot([usize; FIGURES.len()]);
+
+impl Pilot {
+    fn count(&mut self, figure: Figure, applies: bool) {
+        self.0[figure as usize] += usize::from(applies);
+    }
+
+    pub(super) fn add_finding(&mut self, finding: &Finding) {
+        self.count(Figure::Findings, true);
+        self.count(Figure::Answered, !finding.awaits_reply());
+    }
+
+    pub(super) fn add_exchange(&mut self, exchange: &Exchange, now: UnixMillis) {
+        self.add_use(&exchange.findings);
+        if exchange.only_bureau().is_some() || exchange.is_lone_failure() {
+            return;
+        }
+
+        let status = exchange.status();
+        let lacks_half = status == Status::OneSided || exchange.is_claim;
+        let has_both = matches!(status, Status::Matched | Status::Mismatched) && exchange.is_independent();
+        let is_early = status == Status::OneSided && !is_due(exchange.first(), now);
+
+        self.count(Figure::Exchanges, lacks_half || has_both);
+        self.count(Figure::BothReported, has_both);
+        self.count(Figure::NotDue, status == Status::Pending || is_early);
+    }
+
+    /// Counts one exchange or one use of a licence, however many reports and findings it has.
+    pub(super) fn add_use(&mut self, findings: &[Finding]) {
+        for (types, established, undecided) in [
+            (SERVED, Figure::ServedEstablished, Figure::ServedUndecided),
+            (REFUSED, Figure::RefusedEstablished, Figure::RefusedUndecided),
+        ] {
+            let has = |state| {
+                findings.iter().any(|finding| types.contains(&finding.kind()) && finding.state() == state)
+            };
+            let is_established = has(State::Established);
+
+            self.count(established, is_established);
+            self.count(undecided, !is_established && (has(State::Open) || has(State::Answered)));
+        }
+    }
+
+    pub(super) fn plus(self, other: &Self) -> Self {
+        Self(std::array::from_fn(|figure| self.0[figure] + other.0[figure]))
+    }
+
+    pub(super) const fn not_due(self) -> usize {
+        self.0[Figure::NotDue as usize]
+    }
+
+    /// Each figure's name, count and meaning.
+    pub(crate) fn figures(self) -> impl Iterator<Item = (&'static str, usize, &'static str)> {
+        FIGURES.into_iter().zip(self.0).map(|((name, meaning), count)| (name, count, meaning))
+    }
+
+    pub(super) fn to_json(self) -> Value {
+        self.figures().map(|(name, count, _)| (name.to_owned(), json!(count))).collect()
+    }
+}

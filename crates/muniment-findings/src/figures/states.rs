@@ -1,0 +1,203 @@
+//! Counts findings by state, for each pair of bureaus and type.
+
+use std::collections::BTreeMap;
+
+use muniment_core::{BureauNumber, UnixMillis};
+use serde_json::{Value, json};
+
+use super::{Audience, Table, Whose};
+use crate::finding::{Finding, FindingType, Reason, State};
+use crate::names::Bureaus;
+use crate::words::time;
+
+const CLEARING: [Reason; 3] = [Reason::Corrected, Reason::CoveredAfterwards, Reason::Dismissed];
+
+/// Whether totals of states include a finding. A flaw of form is no misuse, and one use counts once.
+pub(crate) fn is_counted(finding: &Finding) -> bool {
+    finding.kind() != FindingType::Form && finding.duplicate.is_none()
+}
+
+/// What the findings of one row have in common.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Subject {
+    /// The bureau concerned.
+    pub(crate) bureau: Option<u32>,
+    /// The bureau whose data was used, or else the one whose report lacks a matching half.
+    pub(crate) other: Option<u32>,
+    pub(crate) kind: FindingType,
+    pub(super) is_about_use: bool,
+}
+
+impl Subject {
+    pub(crate) fn of(finding: &Finding) -> Self {
+        let is_about_use = finding.is_about_use();
+        let other = if is_about_use { finding.provider } else { finding.claimant };
+        Self { bureau: finding.bureau, other, kind: finding.kind(), is_about_use }
+    }
+
+    fn in_words(&self, bureaus: &Bureaus) -> String {
+        let kind = self.kind.label();
+        let whom = self.bureau.map_or_else(|| "no bureau".to_owned(), |bureau| bureaus.label(bureau));
+
+        match self.other.map(|other| bureaus.label(other)) {
+            Some(other) if self.is_about_use => format!("{kind} concerning {whom}, of {other}'s data"),
+            Some(other) => format!("{kind} concerning {whom}, in {other}'s records"),
+            None => format!("{kind} concerning {whom}"),
+        }
+    }
+}
+
+/// How many findings there are, with the first and the last of their claimed times.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Span {
+    pub(crate) count: usize,
+    pub(crate) first_ms: u64,
+    pub(crate) last_ms: u64,
+}
+
+impl Span {
+    pub(crate) fn add(&mut self, finding: &Finding) {
+        if self.count == 0 || finding.occurred_ms < self.first_ms {
+            self.first_ms = finding.occurred_ms;
+        }
+        self.last_ms = self.last_ms.max(finding.occurred_ms);
+        self.count += 1;
+    }
+
+    pub(crate) fn period_in_words(&self) -> String {
+        format!("from {} to {}", time(UnixMillis(self.first_ms)), time(UnixMillis(self.last_ms)))
+    }
+}
+
+#[derive(Debug, Default)]
+struct Row {
+    by_state: [usize; State::ALL.len()],
+    by_reason: BTreeMap<Reason, usize>,
+    changed: usize,
+    /// Whether a record that is withheld could give one of them another state.
+    is_uncertain: bool,
+    span: Span,
+}
+
+impl Row {
+    fn states(&self) -> [(&'static str, usize); 4] {
+        State::ALL.map(|state| (state.name(), self.by_state[state as usize]))
+    }
+
+    fn cleared(&self) -> [(&'static str, usize); 3] {
+        CLEARING.map(|reason| (reason.name(), self.by_reason.get(&reason).copied().unwrap_or(0)))
+    }
+
+    fn counts(&self) -> impl Iterator<Item = (&'static str, usize)> {
+        self.states().into_iter().chain(self.cleared()).chain([("changed", self.changed)])
+    }
+
+    fn in_words(&self, kind: FindingType) -> String {
+        let states = counts_in_words(&self.states());
+        let reasons = counts_in_words(&self.cleared());
+        let mut parts = vec![if reasons.is_empty() { states } else { format!("{states} ({reasons})") }];
+
+        if self.changed > 0 {
+            parts.push(format!("{} changed since the decision", self.changed));
+        }
+        if kind == FindingType::Missing && self.span.count > 1 {
+            parts.push(self.span.period_in_words());
+        }
+        if self.is_uncertain {
+            parts.push("as far as you may read".to_owned());
+        }
+        parts.join("; ")
+    }
+}
+
+/// The counts that are not 0, such as `2 open, 1 cleared`.
+fn counts_in_words(counts: &[(&str, usize)]) -> String {
+    let present = counts.iter().filter(|(_, count)| *count > 0);
+    let words: Vec<_> = present.map(|(name, count)| format!("{count} {}", name.replace('_', " "))).collect();
+    words.join(", ")
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct States(BTreeMap<Subject, Row>);
+
+impl States {
+    /// How many of a table's first columns identify a row.
+    pub(crate) const KEYS: usize = 3;
+
+    pub(crate) fn add(&mut self, finding: &Finding) {
+        if !is_counted(finding) {
+            return;
+        }
+
+        let row = self.0.entry(Subject::of(finding)).or_default();
+        row.by_state[finding.state() as usize] += 1;
+        if let Some(reason) = finding.reason() {
+            *row.by_reason.entry(reason).or_default() += 1;
+        }
+
+        row.changed += usize::from(finding.is_changed());
+        row.is_uncertain |= finding.is_state_uncertain || finding.is_reply_withheld;
+        row.span.add(finding);
+    }
+
+    pub(crate) fn total(&self, state: State, is_wanted: impl Fn(&Subject) -> bool) -> usize {
+        let wanted = self.0.iter().filter(|(subject, _)| is_wanted(subject));
+        wanted.map(|(_, row)| row.by_state[state as usize]).sum()
+    }
+
+    pub(super) fn to_json(&self, bureaus: &Bureaus) -> Value {
+        let name = |bureau: Option<u32>| bureau.map(|number| bureaus.name(BureauNumber(number)));
+
+        let rows = self.0.iter().map(|(subject, row)| {
+            let mut json = json!({
+                "bureau": subject.bureau,
+                "bureau_name": name(subject.bureau),
+                "other": subject.other,
+                "other_name": name(subject.other),
+                "type": subject.kind.name(),
+                "first_ms": row.span.first_ms,
+                "last_ms": row.span.last_ms,
+                "state_uncertain": row.is_uncertain,
+            });
+            row.counts().for_each(|(column, count)| json[column] = json!(count));
+            json
+        });
+        rows.collect()
+    }
+
+    pub(crate) fn table(&self, bureaus: &Bureaus, is_wanted: impl Fn(&Subject) -> bool) -> Table {
+        let mut columns = vec!["concerns", "other_side", "type"];
+        columns.extend(Row::default().counts().map(|(column, _)| column));
+        columns.extend(["first", "last"]);
+
+        let name = |number: u32| bureaus.name(BureauNumber(number));
+        let rows = self.0.iter().filter(|(subject, _)| is_wanted(subject)).map(|(subject, row)| {
+            let mut cells = vec![
+                subject.bureau.map_or_else(|| "(no bureau)".to_owned(), name),
+                subject.other.map(name).unwrap_or_default(),
+                subject.kind.label(),
+            ];
+            cells.extend(row.counts().map(|(_, count)| count.to_string()));
+            cells.extend([row.span.first_ms, row.span.last_ms].map(|ms| time(UnixMillis(ms))));
+            cells
+        });
+        Table { columns, rows: rows.collect() }
+    }
+
+    /// A line for each row, with the reader's own first.
+    pub(crate) fn in_words(&self, audience: Audience, bureaus: &Bureaus) -> Vec<String> {
+        let mut lines = Vec::new();
+
+        for whose in Whose::ALL {
+            let prefix = match whose {
+                Whose::ByUs => "by us: ",
+                Whose::OfOurData => "of our data: ",
+                Whose::Others => "",
+            };
+            for (subject, row) in self.0.iter().filter(|(subject, _)| audience.whose(subject) == whose) {
+                lines.push(format!("{prefix}{}: {}", subject.in_words(bureaus), row.in_words(subject.kind)));
+            }
+        }
+        lines
+    }
+}

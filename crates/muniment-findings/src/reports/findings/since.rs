@@ -1,0 +1,96 @@
+//! Finds how far back in claimed time a list must read to have all that happened since a time of the ledger.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use muniment_client::LedgerRecord;
+use muniment_core::limits::LATE_REPORT_MS;
+use muniment_core::v1::{Period, Question};
+use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
+
+use crate::exchanges::margin_ms;
+use crate::finding::{Finding, FindingType};
+use crate::follow_up::Decision;
+use crate::read::{Reader, of_kinds, scan_until};
+
+/// A half goes missing a day after its report, and must still reach those who ask since their last look.
+pub(crate) fn arose_in(finding: &Finding, period: &Range<UnixMillis>) -> bool {
+    let is_missing = finding.kind() == FindingType::Missing && finding.decision().is_none();
+    let arose_ms = finding.accepted_ms + if is_missing { LATE_REPORT_MS } else { 0 };
+    period.start.0 <= arose_ms && finding.accepted_ms < period.end.0
+}
+
+/// The earliest claimed time that a finding can have if it arose at or after `since`, or has returned to
+/// `decider`.
+pub(crate) async fn earliest_claimed(
+    reader: &mut Reader<'_>,
+    since: UnixMillis,
+    decider: Option<BureauNumber>,
+) -> anyhow::Result<UnixMillis> {
+    if since.0 <= LATE_REPORT_MS {
+        return Ok(UnixMillis(0));
+    }
+
+    let touched = earliest_touched(reader, since).await?;
+    let Some(decider) = decider else { return Ok(touched) };
+    let returned = Box::pin(earliest_returned(reader, decider)).await?;
+    Ok(returned.map_or(touched, |returned| returned.min(touched)))
+}
+
+/// Looks at the records that were accepted, corrected or decided since a time.
+async fn earliest_touched(reader: &Reader<'_>, since: UnixMillis) -> anyhow::Result<UnixMillis> {
+    let from_ms = since.0.saturating_sub(LATE_REPORT_MS);
+    let corrections = reader.corrections();
+    let deliveries = [Kind::DataDelivered, Kind::DeliveryAcknowledged].map(Kind::number);
+
+    let mut earliest_ms = from_ms;
+    let mut visit = |found: &LedgerRecord| {
+        if found.record.is_some() {
+            let corrected = corrections.of(found).filter_map(|correction| correction.new_start());
+            let start = corrected.fold(found.stub.occurred_at, UnixMillis::min);
+            // The other half may be that much older, and differs only now.
+            let margin = margin_ms(deliveries.contains(&found.stub.kind));
+            earliest_ms = earliest_ms.min(start.0.saturating_sub(margin));
+        }
+        Ok(())
+    };
+
+    let kinds: Vec<Kind> =
+        Kind::TABLE.iter().map(|row| row.kind).filter(|kind| kind.is_submitted()).collect();
+    let question = Question { accepted: Some(Period { from_ms, to_ms: 0 }), ..of_kinds(&kinds) };
+    scan_until(reader.source, question, reader.basis.end, &mut visit).await?;
+
+    let older: BTreeSet<_> = corrections
+        .all()
+        .filter(|(_, correction)| correction.accepted_at.0 >= from_ms)
+        .map(|(leaf, _)| leaf)
+        .chain(reader.context.follow_up.decided_since(since))
+        .collect();
+    Reader::get_each(reader.source, older, &mut visit).await?;
+
+    Ok(UnixMillis(earliest_ms))
+}
+
+/// Looks at the uses that a bureau has decided. Late paperwork changes one without naming its record.
+async fn earliest_returned(
+    reader: &mut Reader<'_>,
+    decider: BureauNumber,
+) -> anyhow::Result<Option<UnixMillis>> {
+    let follow_up = &reader.context.follow_up;
+    let decides_use = |decision: &Decision| {
+        let is_about_report =
+            matches!(decision.kind, FindingType::Missing | FindingType::Differs | FindingType::Form);
+        decision.decider == decider.0 && !is_about_report
+    };
+    let leaves: Vec<LeafIndex> = follow_up
+        .decided_since(UnixMillis(0))
+        .filter(|leaf| follow_up.decisions(*leaf, &[]).iter().any(decides_use))
+        .collect();
+
+    let records = reader.get_all(leaves).await?;
+    let views = reader.views(&records).await?;
+
+    let findings = views.iter().flat_map(|view| &view.findings);
+    let returned = findings.filter(|finding| finding.returns_to() == Some(decider.0));
+    Ok(returned.map(|finding| UnixMillis(finding.occurred_ms)).min())
+}
