@@ -2,6 +2,7 @@
 
 mod both_sides;
 mod claims;
+mod days;
 mod exchange;
 mod lines;
 mod other_ids;
@@ -12,7 +13,8 @@ mod totals;
 pub(crate) use claims::{Claims, is_due};
 pub(crate) use exchange::{Exchange, Status};
 pub use lines::Line;
-pub(crate) use pairing::{Pairing, Viewpoint, margin_ms};
+pub(crate) use pairing::{Pairing, Viewpoint, Withheld};
+pub(crate) use days::{DaySet, Days, SPAN_DAYS_MAX, margin_ms};
 pub(crate) use report::{Report, hex};
 pub use totals::By;
 pub(crate) use totals::{COUNTS, Totals};

@@ -57,6 +57,12 @@ impl<K: Ord + Sync, M: Message + Default> Spool<K, M> {
         Ok(latest)
     }
 
+    /// The keys alone, in order.
+    pub(crate) fn sorted_keys(&mut self) -> impl Iterator<Item = &K> {
+        self.index.sort_unstable();
+        self.index.iter().map(|(key, ..)| key)
+    }
+
     /// Visits the messages in key order. Another thread reads and decodes the next ones meanwhile.
     pub(crate) fn each(&mut self, mut visit: impl FnMut(M) -> anyhow::Result<()>) -> anyhow::Result<()> {
         if self.index.len() <= BATCH {

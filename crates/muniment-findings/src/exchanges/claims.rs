@@ -1,12 +1,13 @@
 //! The findings that only both halves of an exchange can show: `missing` and `differs`.
 
-use std::collections::HashSet;
+use std::collections::HashMap;
 
 use muniment_client::LedgerRecord;
 use muniment_core::limits::{FUTURE_MS, LATE_REPORT_MS};
 use muniment_core::{LeafIndex, UnixMillis};
 
 use super::both_sides;
+use super::days::{DaySet, Days};
 use super::exchange::{Exchange, Status};
 use super::report::Report;
 use crate::context::Context;
@@ -17,30 +18,39 @@ use crate::statement::{Statement, folded_id};
 #[derive(Default)]
 pub(crate) struct Claims {
     /// The IDs under which a submitter has corrections that the other side cannot read. That side would pair
-    /// the reports differently, so the submitter makes no claim under these.
-    obscured: HashSet<(u32, String)>,
+    /// the reports differently, so the submitter makes no claim under these, around those days.
+    obscured: HashMap<(u32, (bool, String)), DaySet>,
 }
 
 impl Claims {
     pub(crate) fn add(&mut self, found: &LedgerRecord, report: &Report, context: &Context) {
-        if !report.corrections.is_empty()
-            && (report.is_unseen || context.corrections.of(found).any(|it| it.is_hidden))
-        {
-            let seen = context.as_others_see(found);
-            let ids = seen
-                .as_ref()
-                .and_then(Statement::of)
-                .map(|it| it.exchange)
-                .into_iter()
-                .chain([&*report.exchange]);
-            self.obscured.extend(ids.map(|id| (report.submitter, folded_id(id))));
+        let has_hidden = || context.corrections.of(found).any(|correction| correction.is_hidden);
+        let is_obscure = !report.corrections.is_empty() && (report.is_unseen || has_hidden());
+        if !is_obscure {
+            return;
         }
+
+        let Some(seen) = context.as_others_see(found) else { return };
+        let seen_id =
+            Statement::of(&seen).map(|statement| (report.is_delivery, folded_id(statement.exchange)));
+
+        for id in seen_id.into_iter().chain([report.id()]) {
+            let days = self.obscured.entry((report.submitter, id)).or_default();
+            days.insert(report.days());
+            days.insert(Days::of_record(&seen));
+        }
+    }
+
+    fn is_obscured(&self, report: &Report) -> bool {
+        let window = report.days().window(report.is_delivery);
+        self.obscured.get(&(report.submitter, report.id())).is_some_and(|days| days.touches(window))
     }
 
     /// Gives an exchange its findings. No half is missing before it is due at `now`.
     pub(crate) fn judge(&self, exchange: &mut Exchange, follow_up: &FollowUp, now: UnixMillis) {
         if exchange.status() == Status::ThirdParty {
-            exchange.findings = exchange.reports.iter_mut().flat_map(Report::take_lasting_findings).collect();
+            exchange.findings =
+                exchange.reports.iter_mut().flat_map(|report| report.take_lasting_findings(None)).collect();
             return;
         }
 
@@ -93,7 +103,7 @@ impl Claims {
                 // may not see. So each makes a claim only if it would also make one alone.
                 let is_pair = one.party_keys() == other.party_keys();
                 let halves =
-                    [(one, other), (other, one)].into_iter().filter(|(it, _)| is_pair || lacks_half(it));
+                    [(one, other), (other, one)].into_iter().filter(|(half, _)| is_pair || lacks_half(half));
                 claims.extend(halves.filter_map(|(report, other)| self.claim(report, Some(other))));
             }
             _ => {}
@@ -103,15 +113,14 @@ impl Claims {
 
     /// A report's claim against its other side: that `other` differs, or else that there is no other half.
     fn claim(&self, report: &Report, other: Option<&Report>) -> Option<Finding> {
-        let (party, claimant) = (report.other(), Some(report.submitter));
-        let is_own =
-            [party.owner, party.owner_then].contains(&claimant) || other.map(|it| it.submitter) == claimant;
-        if is_own
-            || !self.obscured.is_empty()
-                && self.obscured.contains(&(report.submitter, folded_id(&report.exchange)))
-        {
+        let party = report.other();
+        let claimant = Some(report.submitter);
+
+        let is_own = [party.owner, party.owner_then, other.map(|other| other.submitter)].contains(&claimant);
+        if is_own || self.is_obscured(report) {
             return None;
         }
+
         Some(Finding {
             leaf: report.leaf,
             kind: if other.is_some() { FindingType::Differs } else { FindingType::Missing }.into(),
@@ -119,12 +128,12 @@ impl Claims {
             name: party.name.clone(),
             bureau: party
                 .accused()
-                .filter(|owner| !report.is_unseen && other.is_none_or(|it| it.submitter == *owner)),
+                .filter(|owner| !report.is_unseen && other.is_none_or(|other| other.submitter == *owner)),
             claimant,
-            other_leaf: other.map(|it| it.leaf),
+            other_leaf: other.map(|other| other.leaf),
             occurred_ms: report.from_ms,
             noticed_ms: report.accepted_ms.max(other.map_or(0, |other| other.accepted_ms)),
-            accepted_ms: report.changed_ms.max(other.map_or(0, |it| it.changed_ms)),
+            accepted_ms: report.changed_ms.max(other.map_or(0, |other| other.changed_ms)),
             ..Finding::default()
         })
     }

@@ -1,7 +1,6 @@
 //! One line of a reconciliation: the reports of an exchange, and how they relate.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 
 use muniment_core::UnixMillis;
 
@@ -114,13 +113,9 @@ impl Exchange {
         self.reports.iter().filter(move |report| report.side() == side)
     }
 
-    /// The earliest start of its reports within a period. `None` if the exchange is not in that period.
-    pub(crate) fn start_within(&self, period: &Range<UnixMillis>) -> Option<UnixMillis> {
-        self.own_reports()
-            .iter()
-            .map(|report| UnixMillis(report.from_ms))
-            .filter(|from| period.contains(from))
-            .min()
+    /// The time at which it counts: the start of the earliest of its own reports.
+    pub(crate) fn counted_at(&self) -> UnixMillis {
+        UnixMillis(self.own_reports().iter().map(|report| report.from_ms).min().unwrap_or_default())
     }
 
     pub(crate) fn start(&self) -> UnixMillis {

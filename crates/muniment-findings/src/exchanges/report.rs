@@ -7,6 +7,7 @@ use muniment_core::{Flag, Hash, Kind, UnixMillis, Verdict};
 use muniment_io::utc;
 use muniment_ledger::rules::Rechecked;
 
+use super::days::Days;
 use crate::context::Context;
 use crate::corrections::{Correction, digest, items, spelled};
 use crate::finding::{Finding, FindingType};
@@ -154,10 +155,11 @@ impl Report {
     }
 
     /// Takes out the findings that stay listed although the report is not paired: it repeats another, or has no
-    /// voice. Only a claim that nobody has touched goes with it.
-    pub(super) fn take_lasting_findings(&mut self) -> Vec<Finding> {
+    /// voice. Only a claim that nobody has touched goes with it, and not if a correction of the `repeated` report
+    /// may have made the two equal.
+    pub(super) fn take_lasting_findings(&mut self, repeated: Option<&Self>) -> Vec<Finding> {
         let mut findings = std::mem::take(&mut self.findings);
-        let is_corrected = !self.corrections.is_empty();
+        let is_corrected = repeated.into_iter().chain([&*self]).any(|report| !report.corrections.is_empty());
 
         findings.retain_mut(|finding| {
             let is_decided = finding.was_established || finding.closing.is_some();
@@ -212,6 +214,21 @@ impl Report {
     /// The party whose report would confirm it.
     pub(crate) fn other(&self) -> &Party {
         &self.parties[1 - self.side()]
+    }
+
+    /// The UTC days of its claimed time.
+    pub(crate) fn days(&self) -> Days {
+        Days::between(self.from_ms, self.last_ms)
+    }
+
+    /// The UTC day with which it is judged.
+    pub(crate) fn day(&self) -> u64 {
+        self.days().first
+    }
+
+    /// Whether the name on whose behalf it reports is another bureau's.
+    pub(crate) fn is_third_party(&self) -> bool {
+        !self.own().accepts(self.submitter)
     }
 
     /// Whether the submitter does not own the name on whose behalf it reports.

@@ -1,15 +1,21 @@
 //! Tests of each way in which reports can relate, starting from ledger records.
 
+use std::collections::BTreeMap;
+
 use muniment_core::leaf::Content;
+use muniment_core::limits::FUTURE_MS;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, AccessExecuted, Side, Time, Word};
-use muniment_core::{BureauNumber, Hash, LeafIndex, RetentionClass, RulesVersion, Stub, Verdict};
+use muniment_core::{
+    BureauNumber, Hash, Kind, LeafIndex, RetentionClass, RulesVersion, Stub, UnixMillis, Verdict,
+};
 use muniment_ledger::state::names::PartyList;
 use muniment_proto::v1::BureauParties;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
 use super::*;
+use crate::DAY_MS;
 use crate::context::Context;
 use crate::corrections::Corrections;
 use crate::names::{Owners, Parties};
@@ -342,7 +348,8 @@ fn exchanges_under_one_id_are_paired_by_time_where_that_is_unique() {
     let shifted = [1, 2, 3].map(|rows| exchange(rows * HOUR, HOUR, [rows, rows])).concat();
     assert!(reconcile(1, &shifted, None).iter().all(|it| it.status() == Status::Ambiguous));
     check(&exchange(0, 3 * DAY_MS, [1, 2]), &["one-sided 1, awaits 2", "one-sided 2, awaits 1"]);
-    check(&exchange(0, 3 * DAY_MS, [1, 1]), &["matched 1 2"]);
+    check(&exchange(0, 3 * DAY_MS, [1, 1]), &["one-sided 1, awaits 2", "one-sided 2, awaits 1"]);
+    check(&exchange(0, DAY_MS + HOUR, [1, 1]), &["matched 1 2"]);
 
     let many: Vec<Draft> = (0..1_200).flat_map(|hour| exchange(hour * HOUR, 0, [1, 1])).collect();
     let found = reconcile(1, &many[1..], None);
