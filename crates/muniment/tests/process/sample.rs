@@ -129,34 +129,33 @@ fn check_stories(ledger: &Ledger) {
     assert_eq!(accesses, "[]".repeat(10) + &r#"["A03"]"#.repeat(2));
 }
 
-/// Tables tell facts from claims, and list bureaus by number although Bozhou omits the most.
+/// Tables show the states of findings, and list bureaus by number although Bozhou omits the most.
 fn check_findings(ledger: &Ledger) {
     let text = |command: &str| run(ledger, "auditor", command).expect_code(0).stdout;
     let records = text("query --data-set dataset:insurance-claims");
     for (words, count) in [
-        ("[attempt against bozhou: claimed by hefei; unanswered]", 1),
-        ("[outside-grant against bozhou: claimed by hefei; denied in leaf", 1),
-        ("[outside-grant by bozhou: claimed by hefei; established; accepted in leaf", 1),
-        ("[outside-grant by bozhou: claimed by hefei; established by a supervisor; explained in leaf", 1),
-        ("[attempt by bozhou: established by its own record; explained in leaf", 1),
+        ("[attempt concerning bozhou, in both sides' records: answered;", 2),
+        ("[outside-grant concerning bozhou, in hefei's record: answered; this use cites no grant; denied", 1),
+        ("[outside-grant concerning bozhou, in hefei's record: established; accepted in leaf", 1),
+        ("[outside-grant concerning bozhou, in hefei's record: established; explained in leaf", 1),
         ("[wuhu states; the name org:social-assistance is bozhou's; no finding]", 1),
-        ("[rechecked: no flag; outside-grant by bozhou: corrected away]", 1),
+        ("[rechecked: no flag; outside-grant concerning bozhou, in its own record: cleared; corrected]", 1),
     ] {
         assert_eq!(records.matches(words).count(), count, "{words}: {records}");
     }
     let periods = "effectiveness --before 2001-01..2001-02 --after 2001-02..2999-01";
     for command in ["reconcile --by bureau", &format!("{periods} --by bureau")] {
         let table = text(&format!("report {command}"));
-        let (facts, claims) = table.split_once("\n\n").unwrap();
-        let order: Vec<_> = facts.lines().skip(2).map(|line| line.split(' ').next().unwrap()).collect();
+        let (states, reports) = table.rsplit_once("\n\n").unwrap();
+        let order: Vec<_> = reports.lines().skip(2).map(|line| line.split(' ').next().unwrap()).collect();
         assert_eq!(order, ["hefei", "bozhou", "wuhu"], "{table}");
-        assert!(!facts.contains("MISSING") && claims.contains("CLAIMED BY  AGAINST"), "{table}");
+        assert!(!reports.contains("MISSING") && states.contains("CONCERNS  OTHER SIDE"), "{table}");
     }
     assert!(!text("report reconcile --by consumer").contains("MISSING"));
     check_manual(ledger);
 }
 
-/// Runs the manual's commands. `$LEAF` is Bozhou's last unanswered misuse, and `$CASE` the last case.
+/// Runs the manual's commands. `$LEAF` is Bozhou's last unanswered finding, and `$CASE` the last case.
 fn check_manual(ledger: &Ledger) {
     let states = || Vec::from_iter(list(&audit(ledger, "case list")).iter().map(|it| it["state"].clone()));
     assert_eq!(states(), ["closed", "answered", "open", "overdue"]);
