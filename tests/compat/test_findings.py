@@ -1,5 +1,6 @@
 """Reports and packages of this release, beside those of 0.3.0. MUNIMENT_RELEASED has that release's programs."""
 
+import decimal
 import json
 import subprocess
 import sys
@@ -19,6 +20,11 @@ def changes(old, new, path=()):
     if isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
         return {it for pair in zip(old, new, strict=True) for it in changes(*pair, path)}
     return set() if old == new else {".".join(path)}
+
+
+def rounded(delay_ms):
+    """To three significant digits, with halves rounded up."""
+    return delay_ms and int(decimal.Context(3, decimal.ROUND_HALF_UP).create_decimal(delay_ms))
 
 
 class Released(unittest.TestCase):
@@ -41,11 +47,17 @@ class Released(unittest.TestCase):
 
     def changes(self, context, *arguments):
         old, new = (self.muniment(programs, context, "report", *arguments) for programs in (RELEASED, PROGRAMS))
+
+        # Delays are rounded to three digits, so that histograms add up.
+        for period in old.keys() & {"before", "after"}:
+            figures = old[period]["figures"]
+            figures |= {name: rounded(figures[name]) for name in ("delay_median_ms", "delay_p95_ms")}
+
         # Which quorum signs differs from call to call.
         return changes(old, new) - {"basis.extent"}
 
     def check_reports(self, *options):
-        """They differ by two fixes."""
+        """Apart from rounding, they differ by two fixes."""
         periods = ["effectiveness", "--before=2001-01..2001-02", "--after=2001-02..2999-01"]
         for context in ("auditor", "bozhou"):
             self.assertEqual(self.changes(context, "reconcile", "--all", *options), set())

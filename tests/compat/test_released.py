@@ -11,6 +11,12 @@ from cluster import BUREAUS, directory, event, run, scratch, wait_until
 from licences import store_bytes
 
 PROGRAMS = directory("MUNIMENT_PROGRAMS")
+# A release's package lacked the other side's report of a record with a finding. These leaves are Bozhou's reports of
+# the exchanges "matched", "mismatched" and "corrected", and its correction of the last.
+ADDED_TO_PACKAGE = {
+    ("cbd94cdc", "opaque"): [32, 33, 36, 37],
+    ("62ff261a", "opaque"): [32, 33, 36, 37],
+}
 
 
 class Unchanged(fixture.SharedLedger):
@@ -201,7 +207,12 @@ class Since03(fixture.SharedLedger):
             # Since 0.4.0, a package also has the receipts that prove its bureaus' names.
             if self.release not in fixture.SINCE_0_4:
                 current["records"] = [record for record in current["records"] if not record["proves_name"]]
-            self.assertEqual(current["records"], released["records"], stored)
+
+            added = ADDED_TO_PACKAGE.get((self.release.name, stored), [])
+            kept = [record for record in current["records"] if record["leaf"] not in added]
+            self.assertEqual(kept, released["records"], stored)
+            gained = {record["leaf"]: record["matches"] for record in current["records"] if record not in kept}
+            self.assertEqual(gained, dict.fromkeys(added, False), stored)
 
     def test_the_outside_auditor_works_renews_its_certificate_and_loses_the_old_one(self):
         cluster = self.cluster

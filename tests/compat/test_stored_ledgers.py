@@ -10,16 +10,37 @@ import interface
 from cluster import BUREAUS, directory, event, run
 
 PROGRAMS = directory("MUNIMENT_PROGRAMS")
+EFFECTIVENESS = "wuhu report effectiveness --before 2024-01..2025-01 --after 2025-01..2026-01"
 # Wrong answers of a release, with all that has changed in them.
 CORRECTED = {
-    # It counted the flags of a third party's report.
-    ("cbd94cdc", "wuhu report effectiveness --before 2024-01..2025-01 --after 2025-01..2026-01"): [
+    ("cbd94cdc", EFFECTIVENESS): [
+        # It counted the flags of a third party's report.
         ".output.after.figures.A01: 12 became 11",
         ".output.after.figures.A01_percent_of_judged: 92.31 became 91.67",
         ".output.after.figures.T01: 10 became 9",
         ".output.after.figures.flagged: 13 became 12",
         ".output.after.figures.flagged_percent: 100.0 became 92.31",
+        # Delays are rounded to three digits, so that histograms add up.
+        ".output.after.figures.delay_median_ms: 48904301190 became 48900000000",
+        ".output.after.figures.delay_p95_ms: 48904307853 became 48900000000",
     ],
+    ("62ff261a", EFFECTIVENESS): [
+        # Delays are rounded to three digits, so that histograms add up.
+        ".output.after.figures.delay_median_ms: 49213938056 became 49200000000",
+        ".output.after.figures.delay_p95_ms: 49213938761 became 49200000000",
+    ],
+}
+# The state and its reason for each claim that `record_findings.py` stored against Bozhou.
+STATES = {
+    "accepted": ("established", "accepted"),
+    "explained": ("answered", "explained"),
+    "denied": ("answered", "denied"),
+    "retracted": ("answered", "denied"),
+    "unanswered": ("open", None),
+    "upheld": ("established", "upheld"),
+    "partly-upheld": ("answered", "partly_upheld"),
+    "dismissed": ("cleared", "dismissed"),
+    "undecided": ("open", None),
 }
 
 
@@ -31,6 +52,8 @@ class Stored:
         self.cluster.start_all()
         self.check_members()
         self.check_answers()
+        if self.release in fixture.SINCE_0_4:
+            self.check_states()
         self.check_write()
 
     def check_files(self):
@@ -49,7 +72,7 @@ class Stored:
         for question, released in self.answers["values"].items():
             current = fixture.answer(self.cluster, question)
             corrected = CORRECTED.get((self.release.name, question), [])
-            self.assertEqual(list(interface.differences(released, current)), corrected, question)
+            self.assertCountEqual(interface.differences(released, current), corrected, question)
 
         # A member that could not read a file would have replaced it, and raised an alarm.
         for member in self.cluster.json("hefei-admin", "cluster", "status"):
@@ -57,6 +80,19 @@ class Stored:
                 self.assertNotRegex(
                     alarm, r"^\w*(DAMAGED|REPAIRED|RECOVERED|RESTORED|LOG_LOST|ROLLED_BACK|STATE_STORE)"
                 )
+
+    def check_states(self):
+        leaves = self.answers["leaves"]
+        expected = sorted((leaves[name], *state) for name, state in STATES.items())
+
+        # The bureau concerned, and the supervisor.
+        for context in ("bozhou", "wuhu"):
+            listed = self.cluster.json(context, "finding", "list", "--bureau=bozhou", "--type=outside-grant")
+            states = [(row["leaf"], row["state"], row["reason"]) for row in listed if row["exchange"] in STATES]
+            self.assertEqual(sorted(states), expected, context)
+
+        established = self.cluster.json("wuhu", "finding", "list", "--all", "--state=established")
+        self.assertCountEqual([row["leaf"] for row in established], [leaves["accepted"], leaves["upheld"]])
 
     def check_write(self):
         note = event("annotated", {"target": {"index": self.answers["leaves"]["used"]}, "note": "opened"})

@@ -88,6 +88,7 @@ pub(crate) fn upgrade(root: &Path) -> Outcome {
             let mut modules = vec!["test_upgrade"];
             modules.extend((commit == "023e893e").then_some("test_evidence"));
             modules.extend((commit == "cbd94cdc").then_some("test_findings"));
+            modules.extend((commit == "62ff261a").then_some("test_standings"));
             modules
                 .extend(["test_mixed_stores", "test_mixed_rights"].iter().filter(|_| commit == "cbd94cdc"));
             outcome = outcome.and(unittest(root, "python3", &modules, &tools::long_programs()?, &paths));
