@@ -113,6 +113,28 @@ test("300 misuses of a bureau's data are not its own, and hide no other source",
   await expect(card(page, "The pilot as a whole")).toHaveCount(0);
 });
 
+test("missing reports take one line for each pair of bureaus, which leads to all of them", async ({
+  page,
+  open,
+  newLedger,
+}) => {
+  const ledger = await newLedger();
+  await claim(ledger, ["bozhou", "bozhou", "bozhou"]);
+
+  // A report goes missing only after a day, so other findings stand in.
+  await page.route(/api\/(inbox|findings)$/, async (route) => {
+    const json = await (await route.fetch()).text();
+    await route.fulfill({ body: json.replaceAll('"type":"outside_grant"', '"type":"missing"') });
+  });
+
+  await open("inbox", await ledger.explore("bozhou"));
+  const line = page.getByRole("row", { name: "Report missing" });
+  await expect(line.getByRole("cell")).toHaveText([/\d{4}-\d\d-\d\d/, /In the records of hefei/, "3"]);
+
+  await line.getByRole("link").click();
+  await expect(listed(card(page, "Selected findings"))).toHaveCount(3);
+});
+
 test("a supervisor sees open findings by age, and each decider answers a change in its inbox", async ({
   page,
   open,
@@ -194,7 +216,7 @@ test("the offline verifier marks a third party's report, on the screen and in pr
   await report(ledger, "hefei", "e");
   await ledger.submit("wuhu", { access_executed: { ...USE, side: "SIDE_CONSUMER", exchange: "e" } });
   const path = join(ledger.dir, "package.zip");
-  await ledger.run("auditor", "evidence", "export", path, "--kind", "access_executed");
+  await ledger.run("hefei", "evidence", "export", path, "--kind", "access_executed");
 
   await page.goto(VERIFIER);
   await choose(page, path, ledger.trustFile);

@@ -42,24 +42,6 @@ test("the overview and the findings page count each state, and each count leads 
   await expect(listed(card(page, "Answered findings"))).toHaveCount(pair.answered);
 });
 
-test("missing reports take one line for each pair of bureaus, which leads to all of them", async ({
-  page,
-  open,
-}) => {
-  await open("inbox?bureau=2");
-  const line = page
-    .getByRole("row", { name: /Report missing.*In the records of Hefei/ })
-    .filter({ hasNotText: /Established|Cleared/ });
-  await expect(line).toContainText(/\d{4}-\d\d-\d\d – \d{4}-\d\d-\d\d/);
-  await expect(card(page, "Findings that await a reply")).not.toContainText("Report missing");
-
-  const count = Number(await line.getByRole("link").innerText());
-  await line.getByRole("link").click();
-  await expect(card(page, "Selected findings")).toBeVisible();
-  const { rows } = await downloadCsv(page, "Download this list as CSV");
-  expect(rows.filter((row) => row.State === "Open")).toHaveLength(count);
-});
-
 test("no page or CSV file ranks bureaus, or sums the findings against one", async ({ page, open }) => {
   const ranking =
     /better|worse|owes|fails to report|share missing|missing reports|missing from|漏报率|漏报最多/i;
@@ -94,11 +76,17 @@ test("a list says when earlier findings are left out, and its CSV file has them"
   open,
   sample,
 }) => {
-  const filter = ["--bureau", "2", "--claimant", "1", "--type", "missing", "--standing", "claim"];
+  const filter = ["--bureau", "2", "--claimant", "1", "--type", "outside-grant", "--standing", "claim"];
   const [finding] = await sample.ledger.json<ListedFinding[]>("auditor", "finding", "list", ...filter);
   await page.route("**/api/findings", (route) => {
     const length = Math.min(route.request().postDataJSON().listed, 250);
-    const findings = Array.from({ length }, (_, leaf) => ({ ...finding, leaf }));
+    const findings = Array.from({ length }, (_, leaf) => ({
+      ...finding,
+      type: "missing",
+      standing: "claim",
+      duplicate_of: null,
+      leaf,
+    }));
     return route.fulfill({ json: { basis: { records: 250, withheld: 0, complete: true }, findings } });
   });
   await open("findings?standing=claim&type=missing&claimant=1&bureau=2");

@@ -7,5 +7,5 @@ export function Dates({ of }: { of: { first_ms: number; last_ms: number } }): JS
   const first = localDate(of.first_ms);
   const last = localDate(of.last_ms);
 
-  return <span class="muted">{first === last ? first : `${first} – ${last}`}</span>;
+  return <span class="muted time">{first === last ? first : `${first} – ${last}`}</span>;
 }
