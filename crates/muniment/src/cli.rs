@@ -156,7 +156,7 @@ pub(crate) enum Command {
     /// Without a command, it reads identifiers (SCHEME:VALUE) from stdin, a line each, and prints their tags
     /// in base64. That needs no context.
     Tag(TagArguments),
-    /// List what is established or claimed about a bureau, reply to it, and be told of it.
+    /// List the findings about a bureau, reply to them, and be alerted to new ones.
     #[command(subcommand)]
     Finding(FindingCommand),
     /// Open, close and list supervisors' cases against bureaus.

@@ -52,7 +52,10 @@ const EXAMPLES: [(&str, &str); 27] = [
         "muniment evidence export case.zip --authorisation 3 --tsa-ca tsa.pem\n\
          muniment evidence export case --leaf 17 --leaf 18 --stamps-by hefei",
     ),
-    ("finding list", "muniment finding list --since 2026-12 --standing claim"),
+    (
+        "finding list",
+        "muniment finding list --since 2026-12 --state open\nmuniment finding list --all --by-age",
+    ),
     ("finding explain", "muniment finding explain 17 --text 'The grant was renewed a day late'"),
     ("finding deny", "muniment finding deny --claimant wuhu --type missing --text 'We never called'"),
     ("finding watch", "muniment finding watch --metrics 127.0.0.1:9466"),
