@@ -101,6 +101,9 @@ pub struct Finding {
     /// Its record's values when it was established, if corrections have followed.
     #[prost(message, optional, tag = "25")]
     pub(crate) decided_values: Option<Values>,
+    /// Whether the bureau concerned can read one of those corrections.
+    #[prost(bool, tag = "29")]
+    pub(crate) is_outdated: bool,
 
     /// Whether it awaits a reply, and a later record that is withheld may be one.
     #[prost(bool, tag = "26")]

@@ -119,7 +119,9 @@ impl Judge<'_> {
         let subject = noticed.cloned().or_else(|| self.unnoticed(decision, &seen));
         let mut subject = subject.or_else(|| as_stated().filter(|_| is_own_record))?;
 
-        if self.unseen(decision).next().is_some() {
+        // Even a correction that is hidden from the bureau must not change the values that others are shown.
+        subject.is_outdated = self.unseen(decision).next().is_some();
+        if self.context.corrections.of(self.found).any(|correction| !self.has_seen(decision, correction)) {
             subject.decided_values = seen.current(self.found).and_then(Statement::of).map(Values::from);
         }
         Some(subject)
@@ -170,7 +172,7 @@ fn finding_for<'a>(
         (Some(known), None) if decision.establishes() && findings[known].flags != 0 => None,
         (Some(known), _) => findings.get_mut(known),
         (None, Some(subject)) => {
-            findings.push(Finding { decided_values: None, ..subject.clone() });
+            findings.push(Finding { decided_values: None, is_outdated: false, ..subject.clone() });
             findings.last_mut()
         }
         (None, None) => None,
@@ -184,4 +186,5 @@ fn show_as_decided(finding: &mut Finding, subject: &Finding) {
     finding.flags = subject.flags;
     finding.occurred_ms = subject.occurred_ms;
     finding.decided_values.clone_from(&subject.decided_values);
+    finding.is_outdated = subject.is_outdated;
 }

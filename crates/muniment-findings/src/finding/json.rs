@@ -89,7 +89,7 @@ impl Finding {
             standing: self.standing().name(),
             established_by: self.rests_on(),
             answer: self.answer_name(),
-            outdated: self.decided_values.is_some(),
+            outdated: self.is_outdated,
         }
     }
 

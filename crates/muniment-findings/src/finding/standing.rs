@@ -143,7 +143,7 @@ impl Finding {
         parts.extend(self.case.map(CaseMark::in_words));
 
         let mut words = parts.join("; ");
-        words.extend(self.decided_values.is_some().then_some(" (as stated before a correction)"));
+        words.extend(self.is_outdated.then_some(" (as stated before a correction)"));
         words.extend(self.is_not_rechecked.then_some(" (corrected; not rechecked)"));
         words
     }
