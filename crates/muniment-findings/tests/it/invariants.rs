@@ -10,7 +10,7 @@ use crate::samples::{AUDITOR, BOZHOU, DAY, HEFEI, WUHU};
 use crate::traffic::{DAYS, set_up};
 
 const STEPS: u64 = 12;
-const ALWAYS: Range<u64> = 0..u64::MAX;
+pub(crate) const ALWAYS: Range<u64> = 0..u64::MAX;
 
 /// A ledger of four bureaus, and the JSON of its outputs.
 pub(crate) trait Run {
@@ -34,6 +34,10 @@ pub(crate) fn list(value: &Value) -> &[Value] {
     value.as_array().unwrap_or_else(|| panic!("{value}"))
 }
 
+pub(crate) fn is_about_use(finding: &Value) -> bool {
+    !matches!(finding["type"].as_str(), Some("missing" | "differs" | "form"))
+}
+
 /// Runs one seed's traffic with the rival, and compares it with a run in memory without.
 pub(crate) fn check<R: Run>(seed: u64, now: u64, run: &mut R) {
     let mut calm = Model::new(now);
@@ -53,13 +57,19 @@ pub(crate) fn check<R: Run>(seed: u64, now: u64, run: &mut R) {
             earlier = later;
         }
     }
+
     let all = run.reconcile(AUDITOR, &ALWAYS);
     for (report, period) in [(&earlier, &period), (&all, &ALWAYS)] {
         assert_eq!(honest_figures(report), honest_figures(&calm.reconcile(AUDITOR, period)), "seed {seed}");
     }
+
     let findings = run.findings(AUDITOR, None);
+    assert_eq!(honest_states(&findings), honest_states(&calm.findings(AUDITOR, None)), "seed {seed}");
+    check_only_people_establish(&findings, seed);
     check_inboxes(run, &findings, seed);
     check_agreement(&all, &findings, &run.views(AUDITOR), seed);
+    check_claims(&all, &findings, seed);
+    check_facts(&all, &findings, seed);
 }
 
 /// The honest bureaus' facts, and their claims about each other.
@@ -68,6 +78,28 @@ fn honest_figures(report: &Value) -> Vec<&Value> {
     let is_counted = |it: &&Value| it["type"] != "withdrawn";
     let claims = list(&report["claims"]).iter().filter(|it| is_honest(&it["claimant"])).filter(is_counted);
     list(&report["facts"]).iter().chain(claims).filter(|it| is_honest(&it["bureau"])).collect()
+}
+
+/// The states of the findings about the honest bureaus in their records. The rival's records shift all leaves.
+fn honest_states(findings: &[Value]) -> Vec<String> {
+    let is_honest = |bureau: &Value| *bureau == HEFEI || *bureau == BOZHOU;
+    let honest =
+        findings.iter().filter(|finding| is_honest(&finding["bureau"]) && is_honest(&finding["submitter"]));
+
+    let fields = ["exchange", "submitter", "type", "bureau", "state", "reason", "source"];
+    let mut states: Vec<_> =
+        honest.map(|finding| json!(fields.map(|field| &finding[field])).to_string()).collect();
+    states.sort_unstable();
+    states
+}
+
+fn check_only_people_establish(findings: &[Value], seed: u64) {
+    let counted = findings.iter().filter(|finding| finding["duplicate_of"].is_null());
+
+    for finding in counted.filter(|finding| finding["state"] == "established") {
+        let decision = if finding["reason"] == "upheld" { &finding["case"] } else { &finding["reply"] };
+        assert!(decision.is_object(), "seed {seed}: {finding}");
+    }
 }
 
 fn check_no_fact_vanishes(earlier: &Value, later: &Value, seed: u64) {
@@ -129,20 +161,23 @@ fn check_inboxes(run: &impl Run, findings: &[Value], seed: u64) {
 }
 
 fn check_agreement(report: &Value, findings: &[Value], views: &[Value], seed: u64) {
-    let keys = |all: &mut dyn Iterator<Item = &Value>, standing: &str| -> BTreeSet<String> {
-        all.filter(|it| {
-            it["standing"] == standing
-                && (standing != "claim" || it["type"] != "missing" && it["type"] != "differs")
-        })
-        .map(key)
-        .collect()
+    // A view lacks the other half. It has a dismissed `missing` or `differs`, but cannot tell if that has ended.
+    let needs_other_half = |finding: &Value| {
+        let is_about_pair = finding["type"] == "missing" || finding["type"] == "differs";
+        is_about_pair && finding["established_by"].is_null()
     };
+    let keys = |all: &mut dyn Iterator<Item = &Value>, standing: &str| -> BTreeSet<String> {
+        all.filter(|finding| finding["standing"] == standing && !needs_other_half(finding)).map(key).collect()
+    };
+
     let of_views = |standing| keys(&mut views.iter().flat_map(|view| list(&view["findings"])), standing);
     assert_eq!(keys(&mut findings.iter(), "fact"), of_views("fact"), "seed {seed}");
     // A list has a repeated claim once, and a fact that was only moved as a fact.
     for standing in ["claim", "corrected_away", "retracted"] {
-        assert!(keys(&mut findings.iter(), standing).is_subset(&of_views(standing)), "seed {seed}");
+        let only_listed = &keys(&mut findings.iter(), standing) - &of_views(standing);
+        assert_eq!(only_listed, BTreeSet::new(), "seed {seed}");
     }
+
     let listed: BTreeSet<String> = findings.iter().map(key).collect();
     for line in list(&report["exchanges"]) {
         assert!(list(&line["findings"]).iter().all(|it| listed.contains(&key(it))), "seed {seed}: {line}");
@@ -160,26 +195,51 @@ fn check_agreement(report: &Value, findings: &[Value], views: &[Value], seed: u6
             );
         }
     }
-    let count =
-        |is_counted: &dyn Fn(&Value) -> bool| json!(findings.iter().filter(|it| is_counted(it)).count());
+}
+
+pub(crate) fn is_in_claims_row(finding: &Value, row: &Value) -> bool {
+    ["type", "claimant", "bureau"].iter().all(|field| finding[field] == row[field])
+}
+
+/// A decided finding is listed once, with its decision's standing. The totals also count what its record shows.
+fn check_claims(report: &Value, findings: &[Value], seed: u64) {
     for row in list(&report["claims"]) {
-        let is_same = |it: &Value| {
-            it["standing"] == "claim"
-                && ["type", "claimant", "bureau"].iter().all(|field| it[field] == row[field])
-        };
-        assert_eq!(row["count"], count(&is_same), "seed {seed}: {row}");
+        let listed = findings.iter().filter(|finding| is_in_claims_row(finding, row));
+        let undecided = listed.clone().filter(|finding| finding["standing"] == "claim").count();
+        let reopened = listed
+            .filter(|finding| finding["standing"] == "retracted" || finding["outdated"] == true)
+            .count();
+
+        assert!((undecided..=undecided + reopened).any(|count| row["count"] == count), "seed {seed}: {row}");
     }
-    for (row, fact) in list(&report["facts"]).iter().flat_map(|row| {
-        ["outside_grant", "attempt", "over_quota", "form", "accepted", "upheld"].map(|it| (row, it))
-    }) {
-        let is_same = |it: &Value| {
-            let column = match it["established_by"].as_str() {
-                Some("acceptance") => json!("accepted"),
-                Some("case") => json!("upheld"),
-                _ => it["type"].clone(),
-            };
-            it["standing"] == "fact" && column == fact && it["bureau"] == row["bureau"]
+}
+
+fn check_facts(report: &Value, findings: &[Value], seed: u64) {
+    for row in list(&report["facts"]) {
+        let listed = || findings.iter().filter(|finding| finding["bureau"] == row["bureau"]);
+        let facts = |by: &'static str| {
+            listed().filter(move |finding| finding["standing"] == "fact" && finding["established_by"] == by)
         };
-        assert_eq!(row[fact], count(&is_same), "seed {seed}: {row}");
+        assert_eq!(row["accepted"], facts("acceptance").count(), "seed {seed}: {row}");
+        assert_eq!(row["upheld"], facts("case").count(), "seed {seed}: {row}");
+
+        // Each finding on the bureau's own word counts once: by its type, or as corrected away.
+        let own = listed().filter(|finding| {
+            finding["claimant"].is_null() && finding["claimed_as"].is_null() && finding["flags"] != json!([])
+        });
+        let mut counted = row["corrected_away"].as_u64().unwrap();
+
+        for kind in ["outside_grant", "attempt", "over_quota", "form"] {
+            let undecided = facts("own_record").filter(|finding| finding["type"] == kind).count();
+            let decided =
+                own.clone().filter(|finding| finding["type"] == kind && finding["established_by"] == "case");
+
+            assert!(
+                (undecided..=undecided + decided.count()).any(|count| row[kind] == count),
+                "seed {seed}: {row}"
+            );
+            counted += row[kind].as_u64().unwrap();
+        }
+        assert_eq!(counted, own.count() as u64, "seed {seed}: {row}");
     }
 }

@@ -6,10 +6,13 @@
 mod cases;
 mod corrections;
 mod forgotten;
+mod histories;
 mod invariants;
+mod lists;
 mod model;
 mod paperwork;
 mod parallel;
+mod periods;
 mod quotas;
 mod replies;
 mod review;
@@ -20,20 +23,41 @@ mod standings;
 mod states;
 mod traffic;
 
+use std::ops::Range;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
 /// 2026-12-20T00:00:00Z.
 const NOW: u64 = 1_797_724_800_000;
 
-#[test]
-fn the_invariants_hold_with_a_rival() {
+/// Runs `check` with each seed, and names the first few that fail.
+fn check_seeds(seeds: Range<u64>, check: impl Fn(u64)) {
+    let failing = seeds.filter(|seed| catch_unwind(AssertUnwindSafe(|| check(*seed))).is_err());
+    let failing: Vec<u64> = failing.take(8).collect();
+
+    assert!(failing.is_empty(), "these seeds fail: {failing:?}");
+}
+
+/// Runs `check` with the `usual` number of seeds, or with more or fewer.
+fn for_each_seed(usual: u64, check: impl Fn(u64)) {
     // The part `soak` sets the first variable, and the quick tests set the second.
     let is_set = |variable| std::env::var_os(variable).is_some();
     let seeds = match (is_set("ALL_SEEDS"), is_set("FEW_SEEDS")) {
-        (true, _) => 1_000,
+        (true, _) => 4 * usual,
         (false, true) => 10,
-        (false, false) => 250,
+        (false, false) => usual,
     };
 
-    for seed in 0..seeds {
-        invariants::check(seed, NOW, &mut model::Model::new(NOW));
-    }
+    check_seeds(0..seeds, check);
+}
+
+#[test]
+fn the_invariants_hold_with_a_rival() {
+    for_each_seed(250, |seed| {
+        let mut model = model::Model::new(NOW);
+        invariants::check(seed, NOW, &mut model);
+
+        let cut = NOW - samples::DAY * (1 + seed % traffic::DAYS) - 1_000;
+        model.check_split(samples::AUDITOR, &[0, cut, u64::MAX]);
+        model.check_claims_are_listed();
+    });
 }

@@ -72,6 +72,8 @@ pub(crate) struct Model {
     pub(crate) now: u64,
     /// How far the readers' clocks are past it.
     pub(crate) later: u64,
+    /// Whether readers take it for a copy that may be behind.
+    pub(crate) may_be_stale: bool,
 }
 
 impl Model {
@@ -89,6 +91,7 @@ impl Model {
             records: Vec::new(),
             now,
             later: Self::LATER_MS,
+            may_be_stale: false,
         };
         model.adopt(&roles(now, AUDITOR, &["ROLE_SUPERVISOR"]));
         model
@@ -265,6 +268,6 @@ impl Source for Caller<'_> {
     }
 
     fn may_be_stale(&self) -> bool {
-        false
+        self.model.may_be_stale
     }
 }

@@ -220,7 +220,7 @@ fn a_claim_ends_when_the_issuer_records_that_the_licence_was_in_force() {
 #[test]
 fn a_lawful_access_that_is_reported_late_is_no_misuse() {
     let (mut model, grant) = granted(json!({}));
-    model.now += 3 * DAY;
+    model.now += 3 * DAY / 2;
     let late = |side, at_ms| with(access(side, "a", at_ms, cites(grant)), json!({"historic": false}));
     let leaf = model.add(BOZHOU, &late("consumer", NOW + 1_000));
     assert_eq!(
@@ -228,7 +228,7 @@ fn a_lawful_access_that_is_reported_late_is_no_misuse() {
         "form concerning bozhou, in its own record: open; a flag about how it was recorded"
     );
     // Hefei avoids the flag by claiming a later time, which its partner's contradicts.
-    model.add(HEFEI, &late("provider", NOW + 3 * DAY));
+    model.add(HEFEI, &late("provider", NOW + 3 * DAY / 2));
     let expected = [
         "bozhou, by its own records: 1 form",
         "differs against bozhou: 1 claimed by hefei; unanswered",

@@ -18,17 +18,21 @@ const OUTCOMES: [&str; 4] = ["OUTCOME_SUCCEEDED", "OUTCOME_SUCCEEDED", "OUTCOME_
 pub(crate) const DAYS: u64 = 6;
 
 /// SplitMix64.
-struct Random(u64);
+pub(crate) struct Random(pub(crate) u64);
 
 impl Random {
-    fn below(&mut self, bound: u64) -> u64 {
+    pub(crate) fn below(&mut self, bound: u64) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.0 ^ self.0 >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         let mixed = (mixed ^ mixed >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
         (mixed ^ mixed >> 31) % bound
     }
 
-    fn pick<T: Clone>(&mut self, all: &[T]) -> T {
+    pub(crate) fn one_in(&mut self, count: u64) -> bool {
+        self.below(count) == 0
+    }
+
+    pub(crate) fn pick<T: Clone>(&mut self, all: &[T]) -> T {
         all[usize::try_from(self.below(all.len() as u64)).unwrap()].clone()
     }
 }
@@ -82,7 +86,7 @@ impl Traffic {
 
     /// A reply by one of some bureaus, or a case against it, about one of this side's records or `other`.
     fn follow_up(&mut self, run: &mut impl Run, bureaus: &[u32], other: Option<u64>) {
-        let leaves: Vec<u64> = self.leaves.iter().map(|it| it.1).chain(other).collect();
+        let leaves: Vec<u64> = self.leaves.iter().map(|(_, leaf)| *leaf).chain(other).collect();
         if leaves.is_empty() {
             return;
         }
@@ -95,18 +99,19 @@ impl Traffic {
             "over-quota",
             "attempt",
         ]);
-        let case = (self.random.below(3) == 0)
+        let case = self
+            .random
+            .one_in(3)
             .then(|| run.submit(AUDITOR, &case(self.now, bureau, kind, &[target])).unwrap());
         target = case.unwrap_or(target);
         for _ in 0..self.random.pick(&[1, 1, 2]) {
             let word = self.random.pick(&["accept", "accept", "accept", "deny", "explain", "deny-all"]);
             let seen = self.random.pick(&[&self.corrections[..], &[]]);
             let record = reply(self.now, &format!("{word} {kind}"), target, seen);
-            run.submit(bureau, &if self.random.below(9) == 0 { confidential(record) } else { record })
-                .unwrap();
+            run.submit(bureau, &if self.random.one_in(9) { confidential(record) } else { record }).unwrap();
         }
         if let Some(case) = case {
-            let result = self.random.pick(&["upheld", "upheld", "dismissed"]);
+            let result = self.random.pick(&["upheld", "upheld", "partly_upheld", "dismissed"]);
             run.submit(
                 AUDITOR,
                 &closing(self.now, case, result, self.random.pick(&[&self.corrections[..], &[]])),
@@ -177,7 +182,7 @@ impl Traffic {
         let stated = with(parties.clone(), json!({"exchange": id, "rows": self.random.pick(&[4, 40, 400])}));
         let cited = self.random.pick(&[json!({}), cites(cited), cites(cited)]);
         let latest = self.leaves.last().map_or(0, |(_, leaf)| *leaf);
-        if self.random.below(4) == 0 {
+        if self.random.one_in(4) {
             let any = self.random.below(latest + 1);
             self.follow_up(run, &[WUHU], Some(any));
         }
@@ -240,7 +245,7 @@ impl Traffic {
             ("value", "40".to_owned()),
         ]);
         let corrected = correction(self.now, target, field, value);
-        if self.random.below(5) == 0 { confidential(corrected) } else { corrected }
+        if self.random.one_in(5) { confidential(corrected) } else { corrected }
     }
 
     /// Over all seeds, every kind is drawn.
