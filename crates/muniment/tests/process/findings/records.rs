@@ -55,7 +55,7 @@ fn export(ledger: &Ledger, leaf: u64) -> (Vec<u64>, String) {
 #[test]
 fn a_search_by_flag_lists_a_record_that_is_flagged_only_after_correction() {
     let ledger = prepared();
-    let grant = grant(&ledger, json!({"purposes": ["care", "aid"]}));
+    let grant = grant(&ledger, json!({"purposes": ["aid", "care"]}));
     let [uncovered, _] = ["marketing", "aid"].map(|purpose| {
         let leaf = submit(&ledger, "bozhou", &access("consumer", purpose, now_ms(), cites(grant)));
         submit(&ledger, "bozhou", &correction(now_ms(), leaf, "purpose", purpose));
