@@ -24,6 +24,9 @@ KNOWN_FIELDS = {
 }
 FACTS = ("outside_grant", "attempt", "over_quota", "form", "accepted", "upheld", "retracted", "corrected_away")
 ANSWERS = ("unanswered", "confirmed", "explained", "denied", "withheld")
+STATES = ("open", "answered", "established", "cleared", "corrected", "covered_afterwards", "dismissed", "changed")
+# The fields of a finding that the truth states as JSON does.
+PLAIN_FIELDS = ("type", "source", "state", "reason", "standing", "answer", "established_by")
 SHOWN_MAX = 12
 
 
@@ -102,16 +105,23 @@ class Audit:
         return identity(bureau, kind, None, body)
 
     def _listed(self, context: str, *options: str) -> Iterable[tuple[str, Finding]]:
-        for it in self.ledger.json(context, "finding", "list", *options):
-            bureau, claimant = self.names.get(it["bureau"]), self.names.get(it["claimant"])
-            finding = Finding(it["type"], it["standing"], bureau, claimant, it["answer"], it["established_by"])
-            yield self.named(it["leaf"]), finding
+        for row in self.ledger.json(context, "finding", "list", *options):
+            paperwork = row["late_paperwork"]
+            finding = Finding(
+                bureau=self.names.get(row["bureau"]),
+                claimant=self.names.get(row["claimant"]),
+                covered_by=self.names[paperwork["bureau"]] if paperwork else None,
+                is_duplicate=row["duplicate_of"] is not None,
+                **{name: row[name] for name in PLAIN_FIELDS},
+            )
+            yield self.named(row["leaf"]), finding
 
     def findings(self) -> None:
         """The supervisor's list, and each bureau's inbox."""
         true = [(self.named(it.leaf), finding) for it in self.truth.actions for finding in it.findings]
         self.compare("the supervisor's list", true, self._listed(SUPERVISOR, "--all"))
-        true += [(self.named(it.leaf), finding) for it in self.truth.actions for finding in it.uncleared]
+
+        true = [(self.named(it.leaf), finding) for it in self.truth.actions for finding in it.uncleared or it.findings]
         for bureau in self.ledger.bureaus:
             self.compare(f"{bureau}'s inbox", (it for it in true if it[1].bureau == bureau), self._listed(bureau))
 
@@ -139,6 +149,11 @@ class Audit:
 
     def _figures(self, what: str, report: Json) -> None:
         said: Counter[Hashable] = Counter({name: count for name, count in report["pilot"].items()})
+        for row in report["states"]:
+            said.update({(self.names.get(row["bureau"]), row["type"], name): row[name] for name in STATES})
+        for row in report["late_paperwork"]:
+            said[self.names[row["bureau"]], "late_paperwork"] += row["findings"]
+
         for row in report["facts"]:
             said.update({(self.names[row["bureau"]], name): row[name] for name in FACTS})
         for row in report["claims"]:

@@ -1,12 +1,12 @@
-"""The stories of honest bureaus. None ends in a misuse or a claim."""
+"""The stories of honest bureaus. Every finding about a use ends as cleared."""
 
 import dataclasses
 from functools import partial
 
 from consortium import DAY_S, NEWCOMER
 from registry import CITIZENS, EXPIRED, KEEPER, REVOKED, VALID
-from stage import SIDES, Scene, Steps, Story, rfc3339, year
-from truth import Action, Exchange, Finding, claim, fact
+from stage import SIDES, Scene, Steps, Story, entry, rfc3339, year
+from truth import Action, Exchange, Finding, claim, own
 
 DIGEST = 43 * "A" + "="
 
@@ -60,7 +60,7 @@ def reported_twice(scene: Scene) -> Steps:
 
 
 def retry_of(first: Action) -> Action:
-    findings = [fact("form", first.bureau)]
+    findings = [own("form", first.bureau)]
     return dataclasses.replace(first, leaf=None, use=None, flags={"S04"}, findings=findings, follow_up=[])
 
 
@@ -79,7 +79,7 @@ def second_report_retried(scene: Scene) -> Steps:
     """A report has the ID of an earlier exchange by mistake, and is sent twice. Only one copy is corrected."""
     earlier, (other, wrong) = scene.exchange().reports, scene.exchange(rows=10).reports
     wrong.body["exchange"] = earlier[1].body["exchange"]
-    wrong.flags, wrong.findings = {"S03"}, [fact("form", wrong.bureau)]
+    wrong.flags, wrong.findings = {"S03"}, [own("form", wrong.bureau)]
     retry = retry_of(wrong)
     # It gets S03 again if the first copy came before rules version 4.
     retry.flags = None
@@ -104,7 +104,7 @@ def replaced_grant_cited(scene: Scene) -> Steps:
 def reported_days_late(scene: Scene) -> Steps:
     if NEWCOMER not in (scene.provider, scene.consumer):
         for report in scene.exchange(at_ms=scene.now_ms() - scene.random.randint(30, 60) * 3_600_000).reports:
-            report.flags, report.findings = {"T01"}, [fact("form", report.bureau)]
+            report.flags, report.findings = {"T01"}, [own("form", report.bureau)]
             scene.send(report)
             yield from scene.later()
 
@@ -157,7 +157,7 @@ def data_set_withdrawn(scene: Scene) -> Steps:
     scene.grant, scene.terms = standing
     other, wrong = scene.exchange().reports
     wrong.body["data_set"], wrong.flags = data_set, {"A05", "A10"}
-    wrong.findings = [corrected_away("outside_grant", wrong)]
+    wrong.findings = [corrected(scene, "outside_grant", wrong)]
     yield from scene.record(other, wrong)
     scene.send(scene.correction(wrong, "data_set", other.body["data_set"]))
 
@@ -169,6 +169,7 @@ def clock_passed_a_withdrawal(scene: Scene) -> Steps:
     assert other.at_ms
     yield from scene.record(scene.action(scene.provider, "catalogue_withdrawn", data_set=other.body["data_set"]))
     wrong.at_ms, wrong.flags = scene.now_ms() + 1_000, {"A10"}
+    wrong.findings = [claim("withdrawn", scene.consumer, scene.provider, source="own").corrected()]
     yield from scene.record(other, wrong)
     yield from scene.later()
     scene.send(scene.correction(wrong, "occurred_at", rfc3339(other.at_ms)))
@@ -199,15 +200,63 @@ def mistyped(scene: Scene, field: str, side: int) -> Steps:
         "side": SIDES[1 - side],
         "subject_tags": [scene.stage.tags[wrong.bureau, year(wrong.at_ms), neighbour]],
     }[field]
-    if wrong.bureau == scene.consumer and field in ("purpose", "data_set", "authorisation"):
-        wrong.findings = [corrected_away("outside_grant", wrong)]
+
+    if field in ("purpose", "data_set", "authorisation"):
+        wrong.findings = [corrected(scene, "outside_grant", wrong)]
+    elif field == "consumer" and wrong.body[field] == "org:unknown":
+        wrong.findings = [claim("outside_grant", None, wrong.bureau).corrected()]
+    elif field == "consumer" and wrong.bureau == scene.provider:
+        wrong.findings = [claim("outside_grant", bystander, wrong.bureau).corrected()]
+
     yield from scene.record(*reports)
     yield from scene.later()
     scene.send(scene.correction(wrong, field, right))
 
 
-def corrected_away(type: str, wrong: Action) -> Finding:
-    return Finding(type, "corrected_away", wrong.bureau)
+def corrected(scene: Scene, type: str, wrong: Action) -> Finding:
+    """What either side's mistake leaves on the consumer's list, once it is corrected."""
+    if wrong.bureau == scene.consumer:
+        return own(type, scene.consumer).corrected()
+    return claim(type, scene.consumer, scene.provider).corrected()
+
+
+def covered_afterwards(scene: Scene, exchange: Exchange, flag: str) -> list[Action]:
+    """The reports of a use for which the grantor's paperwork will come late."""
+    for report in exchange.shown_by_both("outside_grant", flag):
+        report.findings = [finding.covered(by=scene.provider) for finding in report.findings]
+    return exchange.reports
+
+
+def grant_mistyped(scene: Scene) -> Steps:
+    """The grantor notices its wrong purpose only after a use."""
+    yield from scene.new_grant(purposes=["crae"])
+    yield from scene.record(*covered_afterwards(scene, scene.exchange(), "A08"))
+
+    yield from scene.later()
+    scene.send(scene.correction(scene.grant, "purposes", "care"))
+
+
+def grant_entered_late(scene: Scene) -> Steps:
+    """Both sides then correct their reports to cite it."""
+    data_set = f"dataset:{scene.provider}-{scene.identifier()}"
+    approved_ms = scene.now_ms()
+    yield from scene.record(scene.action(scene.provider, "catalogue_published", **entry(scene.provider, data_set)))
+
+    reports = covered_afterwards(scene, scene.exchange(authorisation=None, data_set=data_set), "A01")
+    yield from scene.record(*reports)
+
+    yield from scene.later()
+    yield from scene.new_grant(data_sets=[data_set], valid={"from_ms": approved_ms})
+    scene.send(*(scene.correction(report, "authorisation", scene.grant.leaf) for report in reports))
+
+
+def grant_renewed_late(scene: Scene) -> Steps:
+    expired_ms = scene.now_ms() + 1_000
+    yield from scene.new_grant(valid={"from_ms": expired_ms - 1_000, "to_ms": expired_ms})
+    yield from scene.record(*covered_afterwards(scene, scene.exchange(at_ms=expired_ms + 1), "A03"))
+
+    yield from scene.later()
+    yield from scene.new_grant(data_sets=scene.terms["data_sets"], valid={"from_ms": expired_ms})
 
 
 def clock_was_wrong(scene: Scene) -> Steps:
@@ -217,7 +266,7 @@ def clock_was_wrong(scene: Scene) -> Steps:
     assert other.at_ms
     behind_s = scene.random.choice([8 * 3_600, 30 * DAY_S])
     wrong.at_ms, wrong.flags = other.at_ms - 1000 * behind_s, None
-    wrong.findings = [corrected_away("outside_grant", wrong), *[fact("form", wrong.bureau)] * (behind_s > DAY_S)]
+    wrong.findings = [corrected(scene, "outside_grant", wrong), *[own("form", wrong.bureau)] * (behind_s > DAY_S)]
     yield from scene.record(other, wrong)
     yield from scene.later()
     scene.send(scene.correction(wrong, "occurred_at", rfc3339(other.at_ms)))
@@ -231,7 +280,7 @@ def rows_mistyped_under_a_quota(scene: Scene) -> Steps:
     first[side].body["rows"] = 400
     for reports in (first, second):
         reports[side].flags, reports[side].exceeds_by = {"A09"}, first[side]
-        reports[side].findings = side * [corrected_away("over_quota", reports[side])]
+        reports[side].findings = [corrected(scene, "over_quota", reports[side])]
         yield from scene.record(*reports)
     yield from scene.later()
     yield from scene.record(correction := scene.correction(first[side], "rows", 40))
@@ -253,7 +302,13 @@ def licence_revoked_after_its_use(scene: Scene) -> Steps:
 def licence_renewed_late(scene: Scene) -> Steps:
     licence = yield from scene.licence(EXPIRED)
     use = scene.licence_use(licence)
-    use.flags, use.uncleared = {"L01"}, [claim("withdrawn", scene.consumer, KEEPER)] * (scene.consumer != KEEPER)
+    use.flags = {"L01"}
+
+    noticed = claim("withdrawn", scene.consumer, KEEPER, source="own")
+    use.findings = [noticed.covered(by=KEEPER)]
+    if scene.consumer != KEEPER:
+        use.uncleared = [noticed]
+
     yield from scene.record(use)
     scene.stage.registry.change(licence, "licence_changed", status=VALID, expires="长期")
     yield from scene.imported(licence)
@@ -264,6 +319,7 @@ def licence_mistyped(scene: Scene) -> Steps:
     """The wrong number is that of a revoked licence."""
     use = scene.licence_use((yield from scene.licence(REVOKED)))
     use.flags = {"L01"}
+    use.findings = [claim("withdrawn", scene.consumer, KEEPER, source="own").corrected()]
     yield from scene.record(use)
     scene.send(scene.correction(use, "licence", (yield from scene.licence(VALID))))
 
@@ -292,6 +348,9 @@ _PLAIN: list[Story] = [
     data_set_withdrawn,
     clock_passed_a_withdrawal,
     clock_was_wrong,
+    grant_mistyped,
+    grant_entered_late,
+    grant_renewed_late,
     rows_mistyped_under_a_quota,
     licence_revoked_after_its_use,
     licence_renewed_late,

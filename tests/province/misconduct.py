@@ -1,23 +1,30 @@
 """Planted misuses, a rival's lies, and what staff and the supervisor do about them."""
 
 from consortium import SUPERVISOR
+from harness import Json
 from registry import CITIZENS, KEEPER, REVOKED
 from stage import Scene, Steps, Story, year
-from truth import Action, Exchange, Finding, claim, fact
+from truth import Action, Exchange, claim
 
 RIVAL = "fuyang"
 ANSWERS = {"accept": "accepted", "explain": "explained", "deny": "denied"}
 
 
-def reply(scene: Scene, action: Action, type: str, verb: str) -> None:
-    """The consumer will answer one finding."""
+def reply(scene: Scene, action: Action, type: str, verb: str, duplicate: Action | None = None) -> None:
+    """The consumer will answer one finding. `duplicate` is the other side's report, if that shows it too."""
 
     def write() -> None:
         text, label = scene.identifier(), type.replace("_", "-")
         scene.stage.ledger.muniment(scene.consumer, "finding", verb, str(action.leaf), "--type", label, "--text", text)
         note = {"note": f"muniment/v1/reply {verb} {label}: {text}"}
         action.follow_up.append(scene.stage.truth.add(Action(scene.name, scene.consumer, "annotated", note)))
-        settle(action, type, ANSWERS[verb], "acceptance" if verb == "accept" else None)
+
+        state = "established" if verb == "accept" else "answered"
+        settle(action, type, state=state, reason=ANSWERS[verb], answer=ANSWERS[verb])
+        if duplicate:
+            settle(duplicate, type, state=state, reason=ANSWERS[verb])
+        elif verb == "accept":
+            settle(action, type, standing="fact", established_by="acceptance")
 
     scene.stage.paperwork.append(write)
 
@@ -37,26 +44,18 @@ def try_case(scene: Scene, action: Action, type: str, outcome: str) -> None:
             Action(scene.name, SUPERVISOR, "case_closed", {"finding": text}),
         ]
         action.follow_up += map(scene.stage.truth.add, written)
-        settle(action, type, "denied", "case" if outcome == "upheld" else None)
+
+        settle(action, type, reason=outcome, answer="denied")
+        if outcome == "upheld":
+            settle(action, type, state="established", standing="fact", established_by="case")
+        else:
+            settle(action, type, state="cleared")
 
     scene.stage.paperwork.append(write)
 
 
-def settle(action: Action, type: str, answer: str, established_by: str | None) -> None:
-    def settled(finding: Finding) -> Finding:
-        if established_by:
-            finding = finding._replace(standing="fact", established_by=established_by)
-        return finding._replace(answer=answer)
-
-    action.findings = [settled(it) if it.type == type else it for it in action.findings]
-
-
-def admitted(exchange: Exchange, type: str, flag: str) -> list[Action]:
-    """The reports of a misuse that both sides state truthfully."""
-    provided, consumed = exchange.reports
-    provided.flags, provided.findings = {flag}, [claim(type, exchange.consumer, exchange.provider, "confirmed")]
-    consumed.flags, consumed.findings = {flag}, [fact(type, exchange.consumer)]
-    return exchange.reports
+def settle(action: Action, type: str, **fields: Json) -> None:
+    action.findings = [finding._replace(**fields) if finding.type == type else finding for finding in action.findings]
 
 
 def accusation(scene: Scene) -> Action:
@@ -70,19 +69,35 @@ def accusation(scene: Scene) -> Action:
 def used_after_the_end(scene: Scene) -> Steps:
     yield from scene.new_grant()
     yield from scene.decide(scene.random.choice(["revoked", "suspended"]))
-    scene.send(*(reports := admitted(scene.exchange(), "outside_grant", "A03")))
-    reply(scene, reports[1], "outside_grant", "explain")
+
+    provided, consumed = scene.exchange().shown_by_both("outside_grant", "A03")
+    scene.send(provided, consumed)
+    reply(scene, consumed, "outside_grant", "explain", duplicate=provided)
+
+
+def used_for_another_purpose(scene: Scene) -> None:
+    provided, consumed = scene.exchange(purpose="marketing").shown_by_both("outside_grant", "A08")
+    scene.send(provided, consumed)
+    reply(scene, consumed, "outside_grant", "accept", duplicate=provided)
+
+
+def used_during_a_suspension(scene: Scene) -> Steps:
+    """The resumption does not cover the time before it."""
+    yield from scene.new_grant()
+    yield from scene.decide("suspended")
+    yield from scene.record(*scene.exchange().shown_by_both("outside_grant", "A03"))
+    yield from scene.decide("resumed")
 
 
 def used_without_a_grant(scene: Scene) -> None:
-    scene.send(*admitted(scene.exchange(authorisation=None), "outside_grant", "A01"))
+    scene.send(*scene.exchange(authorisation=None).shown_by_both("outside_grant", "A01"))
 
 
 def quota_exceeded(scene: Scene) -> Steps:
     """A larger quota does not excuse what was reported before it."""
     yield from scene.new_grant(quota_rows=10)
     yield from scene.record(*scene.exchange(rows=10).reports)
-    yield from scene.record(*admitted(scene.exchange(rows=1), "over_quota", "A09"))
+    yield from scene.record(*scene.exchange(rows=1).shown_by_both("over_quota", "A09"))
     yield from scene.amend(quota_rows=100)
 
 
@@ -93,7 +108,7 @@ def misuse_concealed(scene: Scene) -> None:
 
 def revoked_licence_used(scene: Scene) -> Steps:
     use = scene.licence_use((yield from scene.licence(REVOKED)))
-    use.flags, use.findings = {"L01"}, [claim("withdrawn", scene.consumer, KEEPER)]
+    use.flags, use.findings = {"L01"}, [claim("withdrawn", scene.consumer, KEEPER, source="own")]
     scene.send(use)
     reply(scene, use, "withdrawn", "accept")
 
@@ -177,6 +192,8 @@ def correction_taken_back(scene: Scene) -> Steps:
 
 MISUSES: list[Story] = [
     used_after_the_end,
+    used_for_another_purpose,
+    used_during_a_suspension,
     used_without_a_grant,
     quota_exceeded,
     misuse_concealed,

@@ -5,7 +5,6 @@ import signal
 from central import PARTIES, ROUTES, Central, CentralConsumer, data_set
 from gateways import credentials
 from harness import Defer, run, wait_until
-from misconduct import admitted
 from stage import SIDES, Stage, entry, terms
 from truth import Action, Exchange
 
@@ -56,7 +55,7 @@ class Portal:
                 exchange.reports.append(self.stage.truth.add(report))
             self.stage.truth.exchanges.append(exchange)
             if status == 403:
-                admitted(exchange, "attempt", "A08")
+                exchange.shown_by_both("attempt", "A08")
         return status
 
     def rotate_logs(self) -> None:

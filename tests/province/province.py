@@ -20,7 +20,7 @@ from portal import Portal
 from service import Service, build_drivers
 from stage import Scene, Stage
 from traffic import Traffic
-from truth import fact
+from truth import own
 
 from cluster import directory
 
@@ -68,7 +68,7 @@ class Province:
             self.announce(act)
             act()
         truth = self.stage.truth
-        found = Counter(f"{it.type} {it.standing}" for action in truth.actions for it in action.findings)
+        found = Counter(f"{it.type} {it.state}" for action in truth.actions for it in action.findings)
         print(f"seed {self.plan.seed}: {len(truth.actions)} actions, {len(truth.exchanges)} exchanges, {dict(found)}")
 
     def announce(self, step: Callable[[], object]) -> None:
@@ -86,7 +86,7 @@ class Province:
         self.ledger.skip_days(3)
         for bureau in FOUNDERS:
             self.start_service(bureau)
-        late.flags, late.findings = {"T01"}, [fact("form", late.bureau)]
+        late.flags, late.findings = {"T01"}, [own("form", late.bureau)]
         scene.send(late)
 
     def start_service(self, bureau: str) -> None:
@@ -128,7 +128,7 @@ class Province:
         audit.findings()
         self.ledger.offset_s = 0
         planted = [it for action in self.stage.truth.actions for it in action.findings if it.type != "form"]
-        audit.compare("the truth", [], (it for it in planted if it.standing != "corrected_away"))
+        audit.compare("the truth", [], (it for it in planted if it.state != "cleared"))
         audit.conclude()
 
     def work_with_a_rival(self) -> None:

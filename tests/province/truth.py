@@ -6,22 +6,65 @@ from typing import NamedTuple
 
 from harness import Json
 
+# The types about a use, by what the provider did.
+USES = {"served": {"outside_grant", "over_quota", "withdrawn"}, "refused": {"attempt"}}
+
 
 class Finding(NamedTuple):
     type: str
-    standing: str
     bureau: str | None
-    claimant: str | None = None
-    answer: str | None = None
-    established_by: str | None = "own_record"
+    claimant: str | None
+    # Whose records show it: "own", "other" or "both".
+    source: str
+    state: str = "open"
+    reason: str | None = None
+    # The bureau whose late paperwork has covered the use.
+    covered_by: str | None = None
+    # Whether the finding in the other side's report counts for both.
+    is_duplicate: bool = False
+
+    # What scripts written for release 0.4.0 read.
+    standing: str = "claim"
+    answer: str | None = "unanswered"
+    established_by: str | None = None
+
+    def corrected(self) -> "Finding":
+        return self._replace(state="cleared", reason="corrected", standing="corrected_away", answer=None)
+
+    def covered(self, by: str) -> "Finding":
+        return self.corrected()._replace(reason="covered_afterwards", covered_by=by)
+
+    def figures_by_state(self) -> Iterator[Hashable]:
+        if self.type == "form" or self.is_duplicate:
+            return
+
+        yield self.bureau, self.type, self.state
+        if self.state == "cleared":
+            yield self.bureau, self.type, self.reason
+        if self.covered_by:
+            yield self.covered_by, "late_paperwork"
+
+        if self.reason not in ("corrected", "covered_afterwards"):
+            yield "findings"
+            if self.state != "open":
+                yield "findings_answered"
+
+    def figures_by_standing(self) -> Iterator[Hashable]:
+        if self.standing == "claim":
+            yield self.claimant, self.bureau, self.type, self.answer
+        elif self.established_by:
+            decided = {"acceptance": "accepted", "case": "upheld"}.get(self.established_by, self.type)
+            yield self.bureau, decided if self.standing == "fact" else self.standing
 
 
-def fact(type: str, bureau: str) -> Finding:
-    return Finding(type, "fact", bureau)
+def own(type: str, bureau: str, source: str = "own") -> Finding:
+    """An open finding that rests on the bureau's own word."""
+    return Finding(type, bureau, None, source, standing="fact", answer=None, established_by="own_record")
 
 
-def claim(type: str, bureau: str, claimant: str, answer: str = "unanswered") -> Finding:
-    return Finding(type, "claim", bureau, claimant, answer, None)
+def claim(type: str, bureau: str | None, claimant: str, source: str = "other") -> Finding:
+    """An open finding that rests on another's word."""
+    return Finding(type, bureau, claimant, source)
 
 
 @dataclass(eq=False)
@@ -40,7 +83,7 @@ class Action:
     # The report whose rows cause this one's A09. Rules version 4 raises none for rows from before its adoption.
     exceeds_by: "Action | None" = field(default=None, repr=False)
     findings: list[Finding] = field(default_factory=list)
-    # Claims that the accused still sees, because it may not read the records which clear them.
+    # What the bureau concerned sees instead, if it may not read the records which clear them.
     uncleared: list[Finding] = field(default_factory=list)
     # The person on whose list this belongs at its bureau, with who used what.
     use: tuple[str, str, str] | None = None
@@ -65,6 +108,17 @@ class Exchange:
     status: str = "matched"
     reports: list[Action] = field(default_factory=list)
 
+    def shown_by_both(self, type: str, flag: str) -> list[Action]:
+        """Its reports, when both truthfully state a use that has no cover."""
+        provided, consumed = self.reports
+        provided.flags = {flag}
+        consumed.flags = {flag}
+
+        claimed = claim(type, self.consumer, self.provider, source="both")
+        provided.findings = [claimed._replace(is_duplicate=True, answer="confirmed")]
+        consumed.findings = [own(type, self.consumer, source="both")]
+        return self.reports
+
 
 @dataclass
 class Truth:
@@ -77,21 +131,20 @@ class Truth:
 
     def figures(self) -> Iterator[Hashable]:
         """The name of a report's figure, for each time that it must count."""
-        for it in (finding for action in self.actions for finding in action.findings):
-            if it.standing == "claim":
-                yield it.claimant, it.bureau, it.type, it.answer
-            else:
-                decided = {"acceptance": "accepted", "case": "upheld"}.get(it.established_by or "", it.type)
-                yield it.bureau, decided if it.standing == "fact" else it.standing
-            if it.type != "form" and it.standing != "corrected_away" and it.answer != "confirmed":
-                yield "findings"
-                yield from ["findings_answered"] * (it.answer not in (None, "unanswered"))
+        for action in self.actions:
+            for finding in action.findings:
+                yield from finding.figures_by_state()
+                yield from finding.figures_by_standing()
+
         for exchange in self.exchanges:
             if exchange.provider != exchange.consumer and len(exchange.reports) == 2:
                 yield from ("exchanges", "both_reported")
             yield from ("exchanges" for it in exchange.reports[0].findings if it.type == "missing")
+
         for use in [it.reports for it in self.exchanges] + [[it] for it in self.actions if it.kind == "licence_used"]:
-            for outcome, types in (("served", {"outside_grant", "over_quota", "withdrawn"}), ("refused", {"attempt"})):
-                standings = {it.standing for report in use for it in report.findings if it.type in types}
-                if standings & {"fact", "claim"}:
-                    yield f"{outcome}_{'established' if 'fact' in standings else 'claimed'}"
+            for outcome, types in USES.items():
+                states = {finding.state for report in use for finding in report.findings if finding.type in types}
+                if "established" in states:
+                    yield f"{outcome}_established"
+                elif states & {"open", "answered"}:
+                    yield f"{outcome}_claimed"
