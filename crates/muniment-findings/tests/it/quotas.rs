@@ -9,6 +9,8 @@ use crate::situations::{THEN, granted};
 
 const OPEN: &str =
     "over-quota concerning bozhou, in its own record: open; the reported rows exceed the quota";
+const OPEN_IN_BOTH: &str =
+    "over-quota concerning bozhou, in both sides' records: open; the reported rows exceed the quota";
 
 fn rows(grant: u64, rows: u64) -> Value {
     with(cites(grant), json!({"rows": rows}))
@@ -18,8 +20,8 @@ fn rows(grant: u64, rows: u64) -> Value {
 fn the_report_that_passes_the_quota_has_a_finding() {
     let (mut model, grant) = granted(json!({"quota_rows": 100}));
     let [within, beyond] = ["a", "b"].map(|id| model.exchange(id, &rows(grant, 60)));
-    assert_eq!([model.meaning(HEFEI, within), model.meaning(HEFEI, beyond)], ["", OPEN]);
-    assert_eq!(model.meaning(BOZHOU, beyond - 1), OPEN.replace("its own", "hefei's"));
+    assert_eq!([model.meaning(HEFEI, within), model.meaning(HEFEI, beyond)], ["", OPEN_IN_BOTH]);
+    assert_eq!(model.meaning(BOZHOU, beyond - 1), format!("{OPEN_IN_BOTH}; counted with leaf {beyond}"));
     assert_eq!(model.summary(), ["bozhou, by its own records: 1 over-quota"]);
 }
 
@@ -91,7 +93,7 @@ fn uses_under_a_raised_quota_do_not_count_against_the_earlier_one() {
     for (leaf, count) in [(within, 4), (beyond, 19), (late, 2)] {
         model.add(BOZHOU, &correction(NOW, leaf, "rows", count));
     }
-    assert_eq!([within, beyond, late].map(|leaf| model.meaning(AUDITOR, leaf)), ["", OPEN, ""]);
+    assert_eq!([within, beyond, late].map(|leaf| model.meaning(AUDITOR, leaf)), ["", OPEN_IN_BOTH, ""]);
     model.add(BOZHOU, &correction(NOW, late, "rows", 28));
     assert_eq!(model.meaning(AUDITOR, late), OPEN);
 }

@@ -243,14 +243,9 @@ fn an_onward_transfer_concerns_its_provider() {
     let onward = with(cites(grant), json!({"provider": CLINIC, "consumer": DEPARTMENTS[2]}));
     let leaves = [(BOZHOU, "provider"), (WUHU, "consumer")]
         .map(|(bureau, side)| model.add(bureau, &access(side, "a", THEN, onward.clone())));
-    assert_eq!(
-        model.meaning(AUDITOR, leaves[0]),
-        "outside-grant concerning bozhou, in its own record: open; no grant covers this use"
-    );
-    assert_eq!(
-        model.meaning(AUDITOR, leaves[1]),
-        "outside-grant concerning bozhou, in wuhu's record: open; no grant covers this use"
-    );
+    let open = "outside-grant concerning bozhou, in both sides' records: open; no grant covers this use";
+    assert_eq!(model.meaning(AUDITOR, leaves[0]), open);
+    assert_eq!(model.meaning(AUDITOR, leaves[1]), format!("{open}; counted with leaf {}", leaves[0]));
 }
 
 #[test]
