@@ -16,7 +16,7 @@ use crate::figures::Figures;
 use crate::statement::Statement;
 
 /// A correction of one of these can give the use of a licence a finding that it had no flag for.
-const OF_LICENCE_USE: [&str; 3] = ["authorisation", "issuer", "relying"];
+const OF_LICENCE_USE: [&str; 4] = ["authorisation", "issuer", "relying", "occurred_at"];
 
 /// What has been read for a period so far.
 struct Progress<'a> {
