@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use self::story::{Plot, Said, Story, live};
 use crate::NOW;
-use crate::invariants::{Run as _, is_about_use};
+use crate::invariants::Run as _;
 use crate::model::Model;
 use crate::periods::HOUR;
 use crate::replies::saying;
@@ -213,6 +213,10 @@ fn interfere(story: &Story, model: &mut Model, random: &mut Random) {
         }
     };
     model.submit(WUHU, &record);
+}
+
+fn is_about_use(finding: &Value) -> bool {
+    !matches!(finding["type"].as_str(), Some("missing" | "differs" | "form"))
 }
 
 fn has_type_of(story: &Story, finding: &Value) -> bool {

@@ -34,10 +34,6 @@ pub(crate) fn list(value: &Value) -> &[Value] {
     value.as_array().unwrap_or_else(|| panic!("{value}"))
 }
 
-pub(crate) fn is_about_use(finding: &Value) -> bool {
-    !matches!(finding["type"].as_str(), Some("missing" | "differs" | "form"))
-}
-
 /// Runs one seed's traffic with the rival, and compares it with a run in memory without.
 pub(crate) fn check<R: Run>(seed: u64, now: u64, run: &mut R) {
     let mut calm = Model::new(now);
