@@ -11,10 +11,10 @@ mod report;
 mod totals;
 
 pub(crate) use claims::{Claims, is_due};
+pub(crate) use days::{DaySet, Days, SPAN_DAYS_MAX, margin_ms};
 pub(crate) use exchange::{Exchange, Status};
 pub use lines::Line;
 pub(crate) use pairing::{Pairing, Viewpoint, Withheld};
-pub(crate) use days::{DaySet, Days, SPAN_DAYS_MAX, margin_ms};
 pub(crate) use report::{Report, hex};
 pub use totals::By;
 pub(crate) use totals::{COUNTS, Totals};

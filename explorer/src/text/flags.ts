@@ -7,7 +7,7 @@ export const FLAG_TEXT = table<Record<FlagCode, string>>(
   {
     // Generated from xtask/flags.txt.
     A01: "No authorisation is cited",
-    A02: "The cited authorisation does not exist",
+    A02: "The cited authorisation was not on record",
     A03: "The authorisation was not in force at the time",
     A04: "The authorisation was recorded over 5 minutes after the action",
     A05: "The authorisation does not cover the data set",
@@ -36,7 +36,7 @@ export const FLAG_TEXT = table<Record<FlagCode, string>>(
   {
     // Generated from xtask/flags.txt.
     A01: "未引用任何授权",
-    A02: "引用的授权不存在",
+    A02: "引用的授权当时未入账",
     A03: "行为发生时授权不在有效状态",
     A04: "授权在行为发生 5 分钟之后才入账",
     A05: "数据集超出授权范围",

@@ -81,7 +81,8 @@ impl Judge<'_> {
         let is_passed_on = flags.has(Flag::A11);
         let mut finding = self.finding(kind, used, if is_passed_on { PROVIDER } else { CONSUMER }, flags);
         if is_passed_on && let Cited::Open(grant) = self.cited(&used.version.record) {
-            finding.provider = Some(grant.grantor(&self.context.owners.today).0);
+            let grantor = Some(grant.grantor(&self.context.owners.today).0);
+            finding.provider = grantor.filter(|_| grantor != finding.bureau);
         }
 
         match self.cover(used) {

@@ -155,16 +155,16 @@ impl Report {
     }
 
     /// Takes out the findings that stay listed although the report is not paired: it repeats another, or has no
-    /// voice. Only a claim that nobody has touched goes with it, and not if a correction of the `repeated` report
-    /// may have made the two equal.
+    /// voice. Its claims are cleared. Only the undecided claims of a plain repetition go with it.
     pub(super) fn take_lasting_findings(&mut self, repeated: Option<&Self>) -> Vec<Finding> {
         let mut findings = std::mem::take(&mut self.findings);
-        let is_corrected = repeated.into_iter().chain([&*self]).any(|report| !report.corrections.is_empty());
+        let is_plain_repetition =
+            self.corrections.is_empty() && repeated.is_some_and(|first| first.corrections.is_empty());
 
         findings.retain_mut(|finding| {
             let is_decided = finding.was_established || finding.closing.is_some();
-            finding.is_corrected |= is_corrected && finding.is_claim();
-            is_corrected || is_decided || !finding.is_claim()
+            finding.is_corrected |= !is_plain_repetition && finding.is_claim();
+            !is_plain_repetition || is_decided || !finding.is_claim()
         });
         findings
     }

@@ -175,3 +175,15 @@ fn an_excess_stays_listed_after_a_confidential_correction_and_after_room_is_free
     model.add(HEFEI, &correction(NOW, full, "rows", 1));
     assert_eq!(model.state(AUDITOR, beyond), "cleared corrected");
 }
+
+#[test]
+fn a_claim_for_an_unowned_name_stays_listed_when_the_later_owner_reports_that_side() {
+    let (mut model, grant) = granted(json!({}));
+    let shop = json!({"provider": "org:shop"});
+    let claim = model.add(WUHU, &access("provider", "a", THEN, shop.clone()));
+    assert_eq!(model.state(AUDITOR, claim), "open");
+
+    model.adopt(&party_list(NOW, HEFEI, 2, &[HEALTH, "org:shop"]));
+    model.add(HEFEI, &access("provider", "a", THEN, with(shop, cites(grant))));
+    assert_eq!(model.state(AUDITOR, claim), "cleared corrected");
+}
