@@ -162,27 +162,31 @@ class Standings(fixture.SharedLedger, unittest.TestCase):
             "pilot.findings_answered +1",
         )
 
-    def test_a_retracted_acceptance_and_its_claim_are_one_row(self):
+    def test_a_retracted_acceptance_and_its_claim_each_have_a_row(self):
         claim = self.story.report("hefei")
         self.story.reply(claim, "accept")
         self.story.reply(claim, "deny --retract")
 
-        # Every finding has one state.
-        merged = "hefei outside_grant: loses the row claim/None"
-        self.assert_differences(merged)
+        # Both rows are one finding, which rests on the acceptance too.
+        later = "hefei outside_grant: accepted_at_ms is later"
+        self.assert_differences(later)
         for standing in ("claim", "retracted"):
             selected = self.cluster.json("bozhou", "finding", "list", "--standing", standing)
-            self.assertIn(claim, [row["leaf"] for row in selected])
+            self.assertEqual([row["standing"] for row in selected if row["leaf"] == claim], [standing])
 
         # A finding is answered if a case was partly upheld. So it rests on that closing.
         self.story.decide(claim, "partly-upheld")
-        self.assert_differences(merged, "hefei outside_grant: accepted_at_ms is later")
+        self.assert_differences(later, later)
 
-    def test_an_upheld_case_and_the_bureaus_own_record_are_one_row(self):
+    def test_an_upheld_case_and_the_bureaus_own_record_each_have_a_row(self):
         self.story.decide(self.story.report("bozhou"), "upheld")
 
-        # Every finding has one state.
-        self.assert_differences("bozhou outside_grant: loses the row fact/own_record")
+        row = self.listed(PROGRAMS)[1]["bozhou outside_grant"][0]
+
+        # Both rows are one finding, which rests on the closing.
+        rest = f"; explained in leaf {row['reply']['leaf']}"
+        rest += f"; case {row['case']['leaf']} upheld"
+        self.assert_differences("bozhou outside_grant: accepted_at_ms is later", reworded(rest))
 
     def test_halves_that_are_days_apart_do_not_pair(self):
         self.story.report("hefei", "care", historic_ms=MIDNIGHT_MS + 10 * DAY_MS)

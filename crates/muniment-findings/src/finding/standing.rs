@@ -4,7 +4,7 @@
 
 use muniment_core::follow_up::FindingType;
 
-use super::{Finding, Ruling};
+use super::{Duplicate, Finding, Reason, Ruling};
 use crate::follow_up::CaseMark;
 use crate::names::Bureaus;
 
@@ -98,6 +98,23 @@ impl Finding {
     /// Whether its decision or its record has a standing.
     pub(crate) fn has_standing(&self, standing: Standing) -> bool {
         self.standing() == standing || self.counted().any(|counted| counted.standing() == standing)
+    }
+
+    /// A duplicate with the standing of its record alone, if its decision has a standing too.
+    pub(crate) fn without_decision(&self) -> Option<Self> {
+        self.counted_decision().and(self.counted_record())?;
+        let of_itself = Duplicate { of: self.leaf, reason: self.reason().map(Reason::into) };
+
+        Some(Self {
+            duplicate: Some(self.duplicate.unwrap_or(of_itself)),
+            acceptance: self.acceptance.clone().filter(|_| !self.is_claim()),
+            closing: None,
+            was_established: false,
+            was_upheld: false,
+            decided_values: None,
+            is_outdated: false,
+            ..self.clone()
+        })
     }
 
     /// Whether it is a claim that the concerned bureau's own report confirms.

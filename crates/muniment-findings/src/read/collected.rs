@@ -106,7 +106,7 @@ impl<'a> Collected<'a> {
                 self.judged.insert(Days::one(report.day()));
             } else {
                 self.figures.add_finding(finding);
-                self.sink.finding(finding, kind, &finding.values(statement))?;
+                self.sink.finding(finding, kind, &statement)?;
             }
         }
 
@@ -152,7 +152,7 @@ impl<'a> Collected<'a> {
             for finding in within(period, &exchange.findings) {
                 let report = exchange.report_of(finding);
                 figures.add_finding(finding);
-                sink.finding(finding, report.kind(), &finding.values(report.statement()))?;
+                sink.finding(finding, report.kind(), &report.statement())?;
             }
 
             let start = exchange.counted_at();

@@ -100,7 +100,11 @@ impl Sink for Lister<'_> {
 
         self.selected.add(finding);
         let at_ms = if self.accepted.is_some() { finding.accepted_ms } else { finding.occurred_ms };
-        self.listed.push([at_ms, finding.leaf, finding.kind() as u64], &Entry::new(finding, kind, about))
+        let key = [at_ms, finding.leaf, finding.kind() as u64];
+        self.selection
+            .rows(finding)
+            .iter()
+            .try_for_each(|row| self.listed.push(key, &Entry::new(row, kind, about)))
     }
 }
 

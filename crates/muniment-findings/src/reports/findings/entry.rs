@@ -59,7 +59,8 @@ impl Entry {
         "details",
     ];
 
-    pub(super) fn new(finding: &Finding, kind: Kind, about: &Statement<'_>) -> Self {
+    pub(super) fn new(finding: &Finding, kind: Kind, current: &Statement<'_>) -> Self {
+        let about = finding.values(*current);
         let [provider, consumer] = about.parties.map(str::to_owned);
         Self {
             finding: finding.clone(),

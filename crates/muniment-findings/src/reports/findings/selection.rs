@@ -24,6 +24,8 @@ pub struct Selection {
     pub states: Vec<State>,
     /// Their standings.
     pub standings: Vec<Standing>,
+    /// Whether a finding that has two standings is listed once for each, as programs for release 0.4.0 expect.
+    pub row_per_standing: bool,
     /// Whether only those that await a reply are selected.
     pub unanswered: bool,
     /// Whether only those that have changed since their decision are selected.
@@ -38,6 +40,17 @@ impl Selection {
         let has_leaf = self.leaves.is_empty() || self.leaves.contains(&finding.leaf);
 
         has_type && has_leaf && self.has_bureaus(finding) && self.has_progress(finding)
+    }
+
+    /// The rows of a selected finding.
+    pub(super) fn rows(&self, finding: &Finding) -> Vec<Finding> {
+        let mut rows = vec![finding.clone()];
+
+        if self.row_per_standing {
+            rows.extend(finding.without_decision());
+            rows.retain(|row| self.standings.is_empty() || self.standings.contains(&row.standing()));
+        }
+        rows
     }
 
     /// Whether a finding has returned to the selected inbox.
