@@ -36,8 +36,15 @@ impl<'a> Wanted<'a> {
 
     pub(super) fn filter(self, keys: &Keys) -> TermFilter {
         let mut lists = self.term_keys(keys);
+        let term_lists = lists.len();
         for features in self.stub_lists() {
             lists.push(features.into_iter().map(|feature| keys.hash(feature).public_key()).collect());
+        }
+
+        // Most leaves are accesses, so other kinds exclude many spans. Their rows are also shared by many searches,
+        // and so are cached.
+        if asked_kinds(self.question).all(|kind| kind != Kind::AccessExecuted) {
+            lists.rotate_left(term_lists);
         }
 
         TermFilter::new(lists, self.question.occurred)
@@ -203,6 +210,23 @@ mod tests {
                 }
             }
         }
+    }
+
+    #[test]
+    fn a_span_without_a_rare_kind_is_not_asked_for_terms() {
+        let kind = Kind::LicenceUsed;
+        let question = v1::Question {
+            kinds: vec![kind.number().into()],
+            licences: vec!["licence:1".to_owned()],
+            ..Default::default()
+        };
+        let asked = std::cell::RefCell::new(Vec::new());
+
+        Wanted::of(&question, Scope::Ledger).filter(&KEYS).locate(|key| {
+            asked.borrow_mut().push(key);
+            super::super::span::Children::NONE
+        });
+        assert_eq!(asked.into_inner(), [KEYS.hash(Feature::Term(Term::kind(kind))).public_key()]);
     }
 
     #[test]
