@@ -183,7 +183,7 @@ fn a_third_bureau_neither_frames_nor_confirms_a_side_and_a_correction_settles_a_
 }
 
 #[test]
-fn a_period_has_each_exchange_with_a_report_in_it_and_finds_the_other_half_outside() {
+fn a_period_has_each_exchange_that_begins_in_it_and_finds_the_other_half_outside() {
     let ledger = audited();
     let submit = |bureau: &str, kind: &str, time: Value, more: Value| {
         let mut body = json!({"provider": "bureau:hefei", "consumer": "bureau:bozhou"});
@@ -220,10 +220,15 @@ fn a_period_has_each_exchange_with_a_report_in_it_and_finds_the_other_half_outsi
         let found = reconcile(&ledger, context, &format!(" --since 2026-03-10 --until 2026-03-11{options}"));
         assert_eq!(
             (&found["counts"]["matched"], &found["counts"]["one_sided"]),
-            (&json!(4), &json!(1 - withheld))
+            (&json!(3), &json!(1 - withheld))
         );
         assert_eq!((&found["basis"]["records"], &found["basis"]["withheld"]), (&json!(6), &json!(withheld)));
     }
+
+    // The exchange across midnight counts on the day of its earlier report.
+    let day_before = reconcile(&ledger, "bozhou", " --since 2026-03-09 --until 2026-03-10");
+    assert_eq!(day_before["counts"]["matched"], 2);
+
     // A correction moves a report into the period from a day that is not read.
     let moved =
         json!({"target": {"index": misdated}, "field": "occurred_at", "value": "2026-03-10T08:00:00+08:00"});
