@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.DataInputStream;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -154,14 +155,24 @@ final class NetworkTest extends OneLedger {
             ledger.client("hefei").endpoints(List.of(host + ":" + server.getLocalPort())).build()) {
       server.setSoTimeout((int) PATIENCE.toMillis());
       client.getAsync(0);
+
+      String hello = firstHello(server);
+      if (name == null) {
+        assertFalse(hello.contains(host));
+      } else {
+        assertTrue(hello.contains("\0\0" + (char) name.length() + name));
+      }
+    }
+  }
+
+  /** On a busy machine, a dial can time out before it sends a byte. The client then dials again. */
+  private static String firstHello(ServerSocket server) throws IOException {
+    while (true) {
       try (Socket socket = server.accept()) {
         DataInputStream input = new DataInputStream(socket.getInputStream());
-        input.skipNBytes(3);
-        String hello = new String(input.readNBytes(input.readUnsignedShort()), ISO_8859_1);
-        if (name == null) {
-          assertFalse(hello.contains(host));
-        } else {
-          assertTrue(hello.contains("\0\0" + (char) name.length() + name));
+        byte[] typeAndVersion = input.readNBytes(3);
+        if (typeAndVersion.length > 0) {
+          return new String(input.readNBytes(input.readUnsignedShort()), ISO_8859_1);
         }
       }
     }
