@@ -34,11 +34,15 @@ impl LicenceIssues {
         if let Some(issued) = cached {
             return Ok(issued < leaf);
         }
-        let kinds = vec![Kind::LicenceIssued.number().into()];
-        let of_issuer = v1::Question { kinds, providers: vec![issuer.clone()], ..Default::default() };
-        let by_number = v1::Question { licences: vec![licence.clone()], ..of_issuer.clone() };
-        // A confidential issue has no index term for its licence.
-        let confidential = Wanted { question: &of_issuer, scope: Scope::Providers, confidential_only: true };
+
+        let by_number = v1::Question {
+            kinds: vec![Kind::LicenceIssued.number().into()],
+            providers: vec![issuer.clone()],
+            licences: vec![licence.clone()],
+            ..Default::default()
+        };
+        // In blocks of release 0.4.0, only this search finds a confidential issue.
+        let confidential = Wanted { question: &by_number, scope: Scope::Providers, confidential_only: true };
         let found = match find(index, view, Wanted::of(&by_number, Scope::Providers), used)? {
             None => find(index, view, confidential, used)?,
             found => found,

@@ -49,6 +49,16 @@ async fn readable(client: &mut Ledger) -> Vec<u64> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn issuing_a_licence_opens_only_its_later_uses_that_are_not_confidential() {
+    only_later_uses_open(|issue| issue).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_confidential_issue_is_found_by_its_number_and_opens_the_same_uses() {
+    only_later_uses_open(|issue| Record { visibility: Visibility::Hidden.into(), supervisor: 1, ..issue })
+        .await;
+}
+
+async fn only_later_uses_open(as_submitted: fn(Record) -> Record) {
     let mut cluster = Cluster::with(ServiceLimits { index_block_leaves: 2, ..Default::default() }).await;
     let (id, issuer, licence) = (cluster.ledger_id(), "org:justice".to_owned(), "licence:1".to_owned());
     let used = records::LicenceUsed {
@@ -71,7 +81,7 @@ async fn issuing_a_licence_opens_only_its_later_uses_that_are_not_confidential()
         valid: Some(records::Period { from_ms: 1, to_ms: 0 }),
         ..Default::default()
     };
-    for record in [&hidden, &open, &of(&id, WUHU, Body::LicenceIssued(issued)), &hidden] {
+    for record in [&hidden, &open, &as_submitted(of(&id, WUHU, Body::LicenceIssued(issued))), &hidden] {
         write(&cluster, record).await;
     }
     let later = write(&cluster, &open).await;

@@ -36,8 +36,7 @@ impl Hashed {
     /// Stands for the one value of [`Scope::Ledger`].
     pub(super) const LEDGER: Self = Self(0);
 
-    /// The key of a feature that the stub shows to everybody.
-    pub(super) const fn public_key(self) -> u32 {
+    const fn unscoped_key(self) -> u32 {
         (self.0 >> 32) as u32
     }
 
@@ -103,6 +102,16 @@ impl Keys {
         }
     }
 
+    /// The key of a feature that the stub shows to everybody. Questions ask for many flags or kinds at once, so
+    /// the flags share the first row, and the kinds the last.
+    pub(super) fn public_key(&self, feature: Feature<'_>) -> u32 {
+        match feature {
+            Feature::Term(term) if term.field == Field::Flag => term.value()[0].into(),
+            Feature::Term(term) if term.field == Field::Kind => u32::MAX - u32::from(term.value()[0]),
+            _ => self.hash(feature).unscoped_key(),
+        }
+    }
+
     /// All keys of a leaf, some of them twice. `terms` are those of its record.
     pub(super) fn of_leaf<'a>(
         &self,
@@ -116,8 +125,8 @@ impl Keys {
         let of_stub = of_stub.chain(stub.confidential.then_some(Feature::Confidential));
 
         let mut keys = Vec::with_capacity(Scope::ALL.len() * TERMS_MAX);
-        keys.push(submitter.public_key());
-        keys.extend(of_stub.map(|feature| self.hash(feature).public_key()));
+        keys.push(submitter.unscoped_key());
+        keys.extend(of_stub.map(|feature| self.public_key(feature)));
 
         let mut hashed = Vec::with_capacity(TERMS_MAX);
         let searchable = terms.filter(|term| has_keys(term.field, Scope::Ledger));
@@ -183,8 +192,17 @@ mod tests {
 
         let [one, other] = [1, 2].map(|byte| Keys { secret: [byte; 16] });
         let hidden_key = |keys: Keys| keys.hash(hidden).key_within(Hashed::LEDGER, KindGroup::Reports);
-        assert_ne!(hidden_key(one), one.hash(crafted).public_key());
+        assert_ne!(hidden_key(one), one.public_key(crafted));
         assert_ne!(hidden_key(one), hidden_key(other));
+    }
+
+    #[test]
+    fn all_flags_share_a_row_and_so_do_all_kinds() {
+        let keys = Keys { secret: [1; 16] };
+        let row = |term| keys.public_key(Feature::Term(term)) >> 22;
+
+        assert!((0..64).all(|bit| row(Term::flag(bit)) == 0));
+        assert!(Kind::TABLE.iter().all(|known| row(Term::kind(known.kind)) == 1_023));
     }
 
     #[test]

@@ -26,7 +26,7 @@ const SUMMARIES: &str = "summaries";
 const HEAD_ROW: u16 = u16::MAX;
 const RELEASED_HEAD_ROW: u16 = 256;
 /// Part of each checksum. Change it with the keys that a leaf has, so that all spans are built again.
-const KEYS_VERSION: u32 = 1;
+const KEYS_VERSION: u32 = 2;
 
 pub(super) struct Spans {
     pub(super) database: Database,

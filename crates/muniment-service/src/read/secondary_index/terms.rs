@@ -1,6 +1,7 @@
 //! Collects the terms of leaves into blocks.
 
-use muniment_core::terms::terms_of;
+use muniment_core::terms::{Field, Term, terms_of};
+use muniment_core::v1::record::Body;
 use muniment_core::{Kind, LeafIndex, Stub, canonical, v1};
 use muniment_raft::RecentLeaf;
 use muniment_store::ledger::View;
@@ -32,6 +33,9 @@ impl NewestTerms {
         let mut block = self.0.write();
         let end = spans.layout.block_of(block.first).end;
         for (index, RecentLeaf { stub, terms, occurred_until_ms, .. }) in (first..end).zip(leaves) {
+            if is_confidential_issue(stub) {
+                return;
+            }
             if let Some(kind) = Kind::from_number(stub.kind).filter(|_| index == block.next()) {
                 block.add(stub, *occurred_until_ms, spans.keys.of_leaf(index, stub, kind, terms.unpack()));
             }
@@ -58,6 +62,22 @@ impl NewestTerms {
     }
 }
 
+/// Such a leaf has no index term for its licence, but read rights must find it by that. So it gets one more here.
+const fn is_confidential_issue(stub: &Stub) -> bool {
+    stub.confidential && stub.kind == Kind::LicenceIssued.number()
+}
+
+fn indexed_terms<'a>(stub: &Stub, record: &'a v1::Record, kind: Kind) -> Vec<Term<'a>> {
+    let mut terms = terms_of(record, kind);
+
+    if is_confidential_issue(stub)
+        && let Some(Body::LicenceIssued(issued)) = &record.body
+    {
+        terms.push(Term::bytes(Field::Licence, issued.licence.as_bytes()));
+    }
+    terms
+}
+
 /// Reads the terms of a whole block from the evidence files.
 pub(super) fn read_block(spans: &Spans, files: &View, span: Span) -> ApiResult<Block> {
     let mut block = Block::at(spans.layout, span.first);
@@ -79,7 +99,7 @@ fn read_into(block: &mut Block, keys: &Keys, files: &View, until: u64) -> ApiRes
         let kind = Kind::from_number(stub.kind)?;
         let (terms, occurred_at) = if kind.is_submitted() {
             canonical::decode_into(&mut record, bytes).ok()?;
-            (terms_of(&record, kind), record.occurred_at)
+            (indexed_terms(&stub, &record, kind), record.occurred_at)
         } else {
             (Vec::new(), None)
         };

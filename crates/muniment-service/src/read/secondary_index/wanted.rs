@@ -38,7 +38,7 @@ impl<'a> Wanted<'a> {
         let mut lists = self.term_keys(keys);
         let term_lists = lists.len();
         for features in self.stub_lists() {
-            lists.push(features.into_iter().map(|feature| keys.hash(feature).public_key()).collect());
+            lists.push(features.into_iter().map(|feature| keys.public_key(feature)).collect());
         }
 
         // Most leaves are accesses, so other kinds exclude many spans. Their rows are also shared by many searches,
@@ -53,7 +53,9 @@ impl<'a> Wanted<'a> {
     /// The filter for a block of release 0.4.0 or earlier, which has no scopes. A list is left out if one of its
     /// features has no key there.
     pub(super) fn released_filter(self) -> TermFilter {
-        let term_lists = self.question.term_lists().into_iter();
+        let lacks_keys = |field: Field| self.confidential_only && field == Field::Licence;
+        let term_lists =
+            self.question.term_lists().into_iter().filter(|(_, terms)| !lacks_keys(terms[0].field));
         let of_terms = term_lists.map(|(_, terms)| terms.into_iter().map(Feature::Term).collect());
         let keys_of = |features: Vec<Feature<'_>>| features.into_iter().map(released_key).collect();
 
@@ -226,7 +228,7 @@ mod tests {
             asked.borrow_mut().push(key);
             super::super::span::Children::NONE
         });
-        assert_eq!(asked.into_inner(), [KEYS.hash(Feature::Term(Term::kind(kind))).public_key()]);
+        assert_eq!(asked.into_inner(), [KEYS.public_key(Feature::Term(Term::kind(kind)))]);
     }
 
     #[test]
