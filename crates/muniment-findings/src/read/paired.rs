@@ -10,9 +10,11 @@ use muniment_client::LedgerRecord;
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use prost::Message as _;
 
+use super::period::start_of;
 use super::same_id::WantedIds;
 use super::{Reader, Visit};
-use crate::exchanges::{Claims, Exchange, Pairing, Report, Status, Viewpoint};
+use crate::DAY_MS;
+use crate::exchanges::{Claims, Days, Exchange, Pairing, Report, Status, Viewpoint};
 use crate::finding::{Finding, Key, Reason};
 use crate::spool::Spool;
 use crate::spooled::Spooled;
@@ -76,28 +78,60 @@ impl Reader<'_> {
         self.paired = Paired::default();
         self.prepare(&records).await?;
 
-        let mut reports = Reports::new();
-        let mut ids = WantedIds::default();
-        let mut wanted = BTreeSet::new();
+        let mut wanted = Wanted::default();
         records(&mut |found| {
-            let is_wanted = self.context.view(found).is_in_question() && self.want_id_of(found, &mut ids);
-            if is_wanted && wanted.insert(found.leaf) { reports.add(found) } else { Ok(()) }
+            if self.context.view(found).is_in_question() && self.want_id_of(found, &mut wanted.ids) {
+                wanted.leaves.insert(found.leaf, found.stub.occurred_at.min(found.stub.accepted_at));
+            }
+            Ok(())
+        })?;
+        self.paired = Box::pin(self.pair_wanted(&records, &wanted, BTreeSet::new())).await?;
+
+        let unpaired = wanted.leaves.iter().filter(|(leaf, _)| self.other_half(**leaf).is_none());
+        let Some(earliest) = unpaired.map(|(_, time)| *time).min() else { return Ok(()) };
+
+        // The index lacks corrected IDs and unusual spellings. A decision about such a report must still count.
+        let since = start_of(Days::one(earliest.0 / DAY_MS).window(true));
+        let wider = Box::pin(Reader::of_submitter(self.source, since, self.citizens_bureau())).await?;
+        let decided: BTreeSet<_> = wider.context.follow_up.decided_since(since).collect();
+
+        if !decided.is_empty() || wider.corrected_to(&wanted.ids).next().is_some() {
+            self.paired = Box::pin(wider.pair_wanted(&records, &wanted, decided)).await?;
+        }
+        Ok(())
+    }
+
+    /// Pairs the wanted records with the reports that the index finds, and with those among some further leaves.
+    async fn pair_wanted(
+        &self,
+        records: &impl Fn(Visit<'_>) -> anyhow::Result<()>,
+        wanted: &Wanted,
+        further: BTreeSet<LeafIndex>,
+    ) -> anyhow::Result<Paired> {
+        let mut reports = Reports::new();
+        let mut leaves = BTreeSet::new();
+        records(&mut |found| {
+            let is_new = wanted.leaves.contains_key(&found.leaf) && leaves.insert(found.leaf);
+            if is_new { reports.add(found) } else { Ok(()) }
         })?;
 
-        let citizens_bureau = self.corrections.submitters.first().copied().map(BureauNumber);
+        let citizens_bureau = self.citizens_bureau();
         let mut add = |found: &LedgerRecord| {
             let is_secret = citizens_bureau.is_some() && found.stub.confidential;
             if is_secret { Ok(()) } else { reports.add(found) }
         };
-        Box::pin(self.reports_with(ids, wanted.clone(), &mut add)).await?;
+        Box::pin(self.reports_with(&wanted.ids, further, leaves.clone(), &mut add)).await?;
         if reports.count < 2 {
-            return Ok(());
+            return Ok(Paired::default());
         }
 
         // The other side may have reported, and been answered, before the first day that this reader knows.
         let mut reader = Box::pin(Reader::of_submitter(self.source, reports.since, citizens_bureau)).await?;
-        self.paired = Box::pin(reader.pair(reports, &wanted)).await?;
-        Ok(())
+        Box::pin(reader.pair(reports, &leaves)).await
+    }
+
+    fn citizens_bureau(&self) -> Option<BureauNumber> {
+        self.corrections.submitters.first().copied().map(BureauNumber)
     }
 
     /// The other side's report of a record that the last call of [`Self::prepare_paired`] has paired.
@@ -124,7 +158,7 @@ impl Reader<'_> {
         // The viewpoint and the claims only decide about `missing` and `differs`, which a view lacks.
         let viewpoint = Viewpoint { now: self.now, owns: &|_| true, corrected_at: &BTreeMap::new() };
         let claims = Claims::default();
-        let is_for_citizen = !self.corrections.submitters.is_empty();
+        let is_for_citizen = self.citizens_bureau().is_some();
 
         let mut paired = Paired::default();
         pairing.finish(&viewpoint, |mut exchange| {
@@ -141,6 +175,14 @@ impl Reader<'_> {
         })?;
         Ok(paired)
     }
+}
+
+/// The reports that are in question.
+#[derive(Default)]
+struct Wanted {
+    /// Each with its claimed time, or its acceptance if that is earlier.
+    leaves: BTreeMap<LeafIndex, UnixMillis>,
+    ids: WantedIds,
 }
 
 /// The reports to pair.

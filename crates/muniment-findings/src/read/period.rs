@@ -270,7 +270,7 @@ fn on_days(days: Days, kinds: &[Kind]) -> Question {
     Question { occurred: as_period(days), ..of_kinds(kinds) }
 }
 
-const fn start_of(days: Days) -> UnixMillis {
+pub(super) const fn start_of(days: Days) -> UnixMillis {
     UnixMillis(days.first.saturating_mul(DAY_MS))
 }
 

@@ -42,6 +42,13 @@ impl Scope {
 #[derive(Default)]
 pub(super) struct WantedIds(BTreeMap<Scope, BTreeSet<String>>);
 
+impl WantedIds {
+    fn has(&self, id: &str) -> bool {
+        let folded = folded_id(id);
+        self.0.values().any(|spellings| spellings.contains(&folded))
+    }
+}
+
 impl Reader<'_> {
     /// Visits the other reports that have a report's exchange ID, as far as the caller may search for them. They
     /// need not belong to the same exchange.
@@ -52,7 +59,7 @@ impl Reader<'_> {
         let mut ids = WantedIds::default();
         self.want_id_of(found, &mut ids);
 
-        self.reports_with(ids, BTreeSet::from([found.leaf]), visit).await
+        self.reports_with(&ids, BTreeSet::new(), BTreeSet::from([found.leaf]), visit).await
     }
 
     /// Returns whether the record has an ID.
@@ -91,38 +98,40 @@ impl Reader<'_> {
         }
     }
 
-    /// Visits each readable report that has one of the IDs after its corrections, unless it is `known`.
+    /// Visits each readable report that has one of the IDs after its corrections, unless it is `known`. It looks in
+    /// the index, and at the `further` leaves.
     pub(super) async fn reports_with(
         &self,
-        ids: WantedIds,
+        ids: &WantedIds,
+        mut further: BTreeSet<LeafIndex>,
         mut known: BTreeSet<LeafIndex>,
         visit: Visit<'_>,
     ) -> anyhow::Result<()> {
-        let folded: BTreeSet<String> = ids.0.values().flatten().map(|id| folded_id(id)).collect();
-        let is_wanted = |id: &str| folded.contains(&folded_id(id));
-
         let mut visit_new = |found: &LedgerRecord| {
             let current = self.context.corrected_record(found);
             let statement = current.as_ref().and_then(Statement::of);
-            let has_id = statement.is_some_and(|statement| is_wanted(statement.exchange));
+            let has_id = statement.is_some_and(|statement| ids.has(statement.exchange));
             if has_id && known.insert(found.leaf) { visit(found) } else { Ok(()) }
         };
 
-        for (scope, ids) in ids.0 {
-            for batch in Vec::from_iter(ids).chunks(VALUES_MAX) {
+        for (scope, spellings) in &ids.0 {
+            for batch in Vec::from_iter(spellings.clone()).chunks(VALUES_MAX) {
                 let question = scope.question(batch);
                 is_permitted(scan_until(self.source, question, self.basis.end, &mut visit_new).await)?;
             }
         }
 
-        // Corrected values have no index.
-        let mut corrected = BTreeSet::new();
-        for (target, correction) in self.context.corrections.all() {
-            if correction.name() == "exchange" && is_wanted(&spelled("exchange", &correction.value)) {
-                corrected.insert(target);
-            }
-        }
-        Self::get_each(self.source, corrected, &mut visit_new).await
+        further.extend(self.corrected_to(ids));
+        Self::get_each(self.source, further, &mut visit_new).await
+    }
+
+    /// The leaves that a correction gives one of the IDs. Corrected values have no index.
+    pub(super) fn corrected_to(&self, ids: &WantedIds) -> impl Iterator<Item = LeafIndex> {
+        let of_ids = self.context.corrections.all().filter(|(_, correction)| correction.name() == "exchange");
+
+        of_ids
+            .filter(|(_, correction)| ids.has(&spelled("exchange", &correction.value)))
+            .map(|(target, _)| target)
     }
 }
 

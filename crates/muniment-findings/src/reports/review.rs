@@ -315,7 +315,8 @@ async fn last_uses(reader: &mut Reader<'_>, grants: &Grants, window: &Period) ->
         Ok(())
     };
     let occurred = days(window.from.0, window.until.0);
-    let (moved, context) = (reader.moved_into(occurred), &mut reader.context);
+    let moved = reader.moved_into(occurred);
+    let context = &mut reader.context;
     let mut visit = |found: &LedgerRecord| {
         deferred.view(found, context)?.map_or(Ok(()), |view| add(found, view, context))
     };

@@ -86,6 +86,28 @@ fn the_first_row_that_applies_counts_through_either_side_s_report() {
 }
 
 #[test]
+fn a_view_has_the_dismissal_of_another_half_that_the_index_cannot_find() {
+    for (stated_id, corrected_id) in [("aB-cD", None), ("typo", Some("ab-cd"))] {
+        let (mut model, grant) = granted(json!({}));
+        let uncovered = with(cites(grant), json!({"purpose": "tax"}));
+
+        let served = model.add(HEFEI, &access("provider", stated_id, THEN, uncovered));
+        if let Some(id) = corrected_id {
+            model.add(HEFEI, &correction(NOW, served, "exchange", id));
+        }
+        model.decide(AUDITOR, served, "dismissed");
+
+        model.now += 3 * DAY;
+        let own = model.add(BOZHOU, &access("consumer", "ab-cd", THEN, json!({"purpose": "tax"})));
+        model.add(BOZHOU, &reply(model.now, "accept outside-grant", own, &[]));
+
+        assert!(model.state(BOZHOU, own).starts_with("cleared dismissed"), "{stated_id}");
+        let meaning = model.meaning(BOZHOU, own);
+        assert!(meaning.contains("cleared") && !meaning.contains("established"), "{meaning}");
+    }
+}
+
+#[test]
 fn one_side_s_correction_does_not_clear_what_the_other_reports() {
     let (mut model, [served, own]) = uncovered();
     model.add(BOZHOU, &correction(NOW, own, "purpose", "care"));
