@@ -20,6 +20,8 @@ pub(crate) struct Edition<T> {
     pub(crate) leaf: LeafIndex,
     submitter: u32,
     accepted_at: UnixMillis,
+    /// Whether its record is a decision from before the ledger, which cannot have been entered at once.
+    is_historic: bool,
     /// Whether it includes any correction, and so differs from what the rules know.
     pub(crate) is_corrected: bool,
     pub(crate) terms: T,
@@ -68,7 +70,15 @@ impl<T> Editions<T> {
             let submitter = decision.stub.submitter.0;
             let accepted_at =
                 correction.map_or(decision.stub.accepted_at, |correction| correction.accepted_at);
-            editions.extend(terms.map(|terms| Edition { leaf, submitter, accepted_at, is_corrected, terms }));
+            let is_historic = decision.stub.historic && correction.is_none();
+            editions.extend(terms.map(|terms| Edition {
+                leaf,
+                submitter,
+                accepted_at,
+                is_historic,
+                is_corrected,
+                terms,
+            }));
         }
         Self(editions)
     }
@@ -84,13 +94,39 @@ impl<T> Editions<T> {
 }
 
 impl<T> Edition<T> {
-    /// `None` if it was recorded in time for a use. As for flag A04, clocks may differ, and a historic use is
-    /// expected to be older than its grant's record.
-    pub(crate) fn late_for(&self, report: LeafIndex, used: &Record) -> Option<LatePaperwork> {
-        let Period { from, until } = Period::claimed(used.occurred_at.as_ref());
-        let is_after_use = !used.historic && self.accepted_at.0 >= until.0.saturating_add(FUTURE_MS);
-
-        let is_late = is_after_use || self.leaf > report;
-        is_late.then(|| LatePaperwork::new(self.leaf, self.submitter, self.accepted_at, from))
+    /// Whether it was recorded in time for a use. As for flag A04, a historic use is expected to be older than its
+    /// grant's record.
+    pub(crate) fn is_in_time(&self, report: LeafIndex, used: &Record) -> bool {
+        self.leaf < report && (used.historic || !self.is_after(used))
     }
+
+    /// `None` if it was recorded in time. `is_restated` says whether the use's time or object was corrected.
+    ///
+    /// A reporter chooses the time that it claims, and can fit it to an edition that it has read. So the delay is 0,
+    /// unless the report was there first, or the edition itself reaches back without being historic.
+    pub(crate) fn late_for(
+        &self,
+        report: LeafIndex,
+        used: &Record,
+        is_restated: bool,
+    ) -> Option<LatePaperwork> {
+        if self.is_in_time(report, used) {
+            return None;
+        }
+
+        let was_awaited = report < self.leaf && !is_restated;
+        let is_backdated = self.is_after(used) && !self.is_historic;
+
+        let due_at = if was_awaited || is_backdated { last_instant(used) } else { self.accepted_at };
+        Some(LatePaperwork::new(self.leaf, self.submitter, self.accepted_at, due_at))
+    }
+
+    /// Whether it was recorded after a use, by more than clocks may differ.
+    fn is_after(&self, used: &Record) -> bool {
+        self.accepted_at.0 > last_instant(used).0.saturating_add(FUTURE_MS)
+    }
+}
+
+fn last_instant(used: &Record) -> UnixMillis {
+    UnixMillis(Period::claimed(used.occurred_at.as_ref()).until.0.saturating_sub(1))
 }

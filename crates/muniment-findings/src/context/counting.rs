@@ -4,35 +4,69 @@ use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
 
 use muniment_client::LedgerRecord;
-use muniment_core::terms::cited;
 use muniment_core::v1::Record;
 use muniment_core::{Flag, LeafIndex, UnixMillis};
 
 use super::Context;
 use super::judge::Judge;
-use super::parallel::Movable;
-use crate::grants::Cited;
-use crate::recount::{Account, Counted, Recount};
+use super::parallel::RowTotals;
+use crate::corrections::Corrections;
+use crate::grants::{Cited, History};
+use crate::recount::{Counted, Entry, Parallel, Quota, Recount, Room, Sums};
 use crate::statement::{CONSUMER, Statement, folded_id};
 
 /// The reports of one grant that have been read so far.
 #[derive(Default)]
 pub(crate) struct Counting {
     versions: Vec<Counted>,
-    movable: BTreeMap<Account, Movable>,
+    /// The same, with only the rows that a parallel grant covers too.
+    movable: Vec<Entry>,
+    parallel: BTreeMap<LeafIndex, Parallel>,
     hasher: RandomState,
 }
 
 /// A report, or what a correction made of it.
-struct Recorded {
-    record: Record,
+pub(super) struct Recorded {
+    pub(super) record: Record,
     leaf: LeafIndex,
     accepted_at: UnixMillis,
 }
 
+impl Recorded {
+    /// The versions of a report that its consumer can read, and so can recount.
+    pub(super) fn all(found: &LedgerRecord, corrections: &Corrections, is_by_consumer: bool) -> Vec<Self> {
+        let Some(record) = found.record.clone() else { return Vec::new() };
+        let mut versions = vec![Self { record, leaf: found.leaf, accepted_at: found.stub.accepted_at }];
+
+        for correction in corrections.of(found).filter(|correction| is_by_consumer || !correction.is_hidden) {
+            let previous = &versions[versions.len() - 1].record;
+            if let Some(record) = correction.applied_to(found, previous) {
+                versions.push(Self { record, leaf: correction.leaf, accepted_at: correction.accepted_at });
+            }
+        }
+        versions
+    }
+
+    pub(super) fn entry(
+        &self,
+        found: &LedgerRecord,
+        statement: &Statement<'_>,
+        hasher: &RandomState,
+    ) -> Entry {
+        Entry {
+            account: (found.stub.submitter.0, statement.speaker),
+            exchange: hasher.hash_one(folded_id(statement.exchange)),
+            rows: statement.rows,
+            report: found.leaf,
+            since: self.leaf,
+        }
+    }
+}
+
 impl Counting {
     pub(crate) fn finish(self) -> Recount {
-        Recount::of(self.versions)
+        let room = Room { movable: Sums::of(self.movable), grants: self.parallel.into_values().collect() };
+        Recount::of(&self.versions, room)
     }
 }
 
@@ -57,55 +91,47 @@ impl Judge<'_> {
         let Cited::Open(grant) = self.context.grants.cited(stated.cited, report) else { return };
         let terms = grant.before(report);
 
-        let versions = self.counted_versions(&stated);
-        let citing =
-            versions.iter().map(|version| &version.record).filter(|record| cited(record) == stated.cited);
-        let account = (stub.submitter.0, stated.speaker);
-        let room = self.room_elsewhere(citing, account, counting.movable.entry(account).or_default());
-
-        for Recorded { record, leaf, accepted_at } in &versions {
-            let Some(statement) = Statement::of(record) else { continue };
-            let rules = self.recheck(Some(&terms), record);
+        let is_by_consumer = self.context.owners.is_owner(stub.submitter, stated.parties[CONSUMER]);
+        for version in Recorded::all(self.found, &self.context.corrections, is_by_consumer) {
+            let Some(statement) = Statement::of(&version.record) else { continue };
+            let rules = self.recheck(Some(&terms), &version.record);
             let is_under_grant = statement.cited == stated.cited && !rules.verdict.has(Flag::A07);
             let counts = is_under_grant && statement.is_served() && rules.takes_rows;
 
-            let quota_at =
-                |leaf, accepted_at| grant.quota_rows(record, leaf, accepted_at, &self.context.corrections);
-            let first_quota = quota_at(report, stub.accepted_at);
-            let later_quota = if *leaf == report { first_quota } else { quota_at(*leaf, *accepted_at) };
+            let rows = if counts { statement.rows } else { 0 };
+            let entry = Entry { rows, ..version.entry(self.found, &statement, &counting.hasher) };
+            counting.versions.push(Counted { entry, quota: self.quota(grant, &version) });
 
-            counting.versions.push(Counted {
-                account: (stub.submitter.0, statement.speaker),
-                exchange: counting.hasher.hash_one(folded_id(statement.exchange)),
-                rows: if counts { statement.rows } else { 0 },
-                report,
-                since: *leaf,
-                first_quota_rows: first_quota,
-                quota_rows: first_quota.zip(later_quota).map(|(first, later)| first.max(later)),
-                room,
-            });
+            if counts && self.add_parallel(&version, &entry, counting) {
+                counting.movable.push(entry);
+            } else if version.leaf != report {
+                counting.movable.push(Entry { rows: 0, ..entry });
+            }
         }
     }
 
-    /// The versions of a report that its consumer can read, and so can recount.
-    fn counted_versions(&self, stated: &Statement<'_>) -> Vec<Recorded> {
-        let LedgerRecord { leaf, stub, .. } = *self.found;
-        let is_consumer = self.context.owners.is_owner(stub.submitter, stated.parties[CONSUMER]);
+    /// Notes the parallel grants that cover a version, and returns whether there are any.
+    fn add_parallel(&self, version: &Recorded, entry: &Entry, counting: &mut Counting) -> bool {
+        let mut is_covered = false;
 
-        let corrections = self.context.corrections.of(self.found);
-        let mut versions =
-            vec![Recorded { record: self.stated.clone(), leaf, accepted_at: stub.accepted_at }];
+        for other in self.parallel_cover(&version.record) {
+            let leaf = other.granted.leaf;
+            let new = || Parallel::new(self.context.row_totals.get(&leaf).map(RowTotals::sums));
 
-        for correction in corrections.filter(|correction| is_consumer || !correction.is_hidden) {
-            let previous = &versions[versions.len() - 1].record;
-            if let Some(record) = correction.applied_to(self.found, previous) {
-                versions.push(Recorded {
-                    record,
-                    leaf: correction.leaf,
-                    accepted_at: correction.accepted_at,
-                });
-            }
+            counting.parallel.entry(leaf).or_insert_with(new).add(entry, self.quota(other, version));
+            is_covered = true;
         }
-        versions
+        is_covered
+    }
+
+    fn quota(&self, grant: &History, version: &Recorded) -> Quota {
+        let LedgerRecord { leaf: report, stub, .. } = *self.found;
+        let quota_at = |leaf, accepted_at| {
+            grant.quota_rows(&version.record, leaf, accepted_at, &self.context.corrections)
+        };
+
+        let first = quota_at(report, stub.accepted_at);
+        let later = if version.leaf == report { first } else { quota_at(version.leaf, version.accepted_at) };
+        Quota { first, latest: first.zip(later).map(|(first, later)| first.max(later)) }
     }
 }

@@ -11,7 +11,7 @@ use super::notice::Use;
 use crate::editions::Edition;
 use crate::finding::LatePaperwork;
 use crate::grants::{Cited, History};
-use crate::statement::{CONSUMER, PROVIDER};
+use crate::statement::{CONSUMER, Statement};
 
 /// What covers a flagged use.
 pub(super) enum Cover {
@@ -42,7 +42,7 @@ impl<'a> Judge<'a> {
         let mut first_late: Option<LatePaperwork> = None;
         let mut could_have_cited = false;
         for (edition, is_cited) in covering {
-            match edition.late_for(self.found.leaf, record) {
+            match edition.late_for(self.found.leaf, record, used.version.has_other_object) {
                 None if is_cited && edition.is_corrected => return Cover::ByCorrectedGrant,
                 None => could_have_cited = true,
                 Some(late) if is_cited => return Cover::Afterwards(late),
@@ -54,7 +54,7 @@ impl<'a> Judge<'a> {
         first_late.filter(|_| !could_have_cited).map_or(Cover::None, Cover::Afterwards)
     }
 
-    /// The grant that a use cites, and the others for its consumer; as far as their grantors may decide about it.
+    /// The grant that a use cites, and the others for its consumer.
     pub(super) fn candidates(&self, used: &Use<'_>) -> Vec<&'a History> {
         let cited = match self.cited(&used.version.record) {
             Cited::Open(grant) => Some(grant),
@@ -69,16 +69,7 @@ impl<'a> Judge<'a> {
             !is_cited && !used.statement.is_of_licence() && self.may_use(grant)
         });
 
-        cited.into_iter().chain(others).filter(|grant| self.is_grantor_of(grant, used)).collect()
-    }
-
-    /// The ledger checks no correction, so any bureau could correct a grant of its own to name another's data.
-    fn is_grantor_of(&self, grant: &History, used: &Use<'_>) -> bool {
-        let provider = &used.parties[PROVIDER];
-        let is_named = grant.latest.authorisation().grantor == provider.name;
-        let is_provider = is_named || provider.is_answered_by(grant.granted.stub.submitter.0);
-
-        is_provider || grant.data_sets(LeafIndex(u64::MAX)).any(|data_set| data_set == used.statement.what)
+        cited.into_iter().chain(others).collect()
     }
 
     /// The first edition of a grant whose stated terms include a use, with a quota of at least `rows`.
@@ -88,10 +79,15 @@ impl<'a> Judge<'a> {
         used: &Record,
         rows: u64,
     ) -> Option<&'a Edition<Grant>> {
+        // The ledger checks no correction, so any bureau could correct a grant of its own to name another's data.
+        let statement = Statement::of(used)?;
+        let checked_in =
+            if statement.is_of_licence() { grant.granted.leaf } else { grant.first_with(statement.what)? };
+
         let citing = as_if_citing(used, grant.granted.leaf);
         let editions = grant.editions(&self.context.corrections).since(self.found.leaf, used);
 
-        editions.iter().find(|edition| {
+        editions.iter().filter(|edition| edition.leaf >= checked_in).find(|edition| {
             // A quota that takes effect after the use does not count.
             let quota = || edition.terms.quota_rows(used, UnixMillis(0));
             let is_within_terms = self.recheck(Some(&edition.terms), &citing).verdict == Verdict::NONE;

@@ -85,8 +85,16 @@ impl Judge<'_> {
             finding.provider = grantor.filter(|_| grantor != finding.bureau);
         }
 
-        match self.cover(used) {
-            Cover::None => Some(finding),
+        // Only the grants that the name's owner can read count, so that it sees the same state as a supervisor.
+        let owner = self.context.owners.today.owner(&finding.name).map(|owner| owner.0);
+        let concerned = Judge { reader: owner, ..*self };
+
+        match concerned.cover(used) {
+            Cover::None => {
+                let has_lost_name = finding.bureau.is_some() && finding.bureau != owner;
+                let is_withheld = matches!(self.cited(&used.version.record), Cited::Withheld);
+                Some(Finding { is_state_uncertain: has_lost_name && is_withheld, ..finding })
+            }
             Cover::ByParallelGrant => {
                 view.remarks.insert(Remark::CoveredByAnotherGrant);
                 None

@@ -97,6 +97,13 @@ impl History {
         versions.take_while(move |version| version.leaf < leaf).flat_map(|version| &version.data_sets)
     }
 
+    /// The grant or amendment that first named one of those data sets.
+    pub(crate) fn first_with(&self, data_set: &str) -> Option<LeafIndex> {
+        let mut versions = self.latest.authorisation().versions.iter();
+        let first = versions.find(|version| version.data_sets.iter().any(|named| named == data_set))?;
+        Some(first.leaf)
+    }
+
     /// The bureau that answers for its grantor.
     pub(crate) fn grantor(&self, parties: &Parties) -> BureauNumber {
         let Authorisation { grantor, submitter, .. } = self.first.authorisation();

@@ -7,7 +7,7 @@ use crate::invariants::Run as _;
 use crate::model::Model;
 use crate::parallel::grant;
 use crate::samples::*;
-use crate::situations::granted;
+use crate::situations::{THEN, granted};
 
 const HOUR: u64 = DAY / 24;
 
@@ -27,6 +27,16 @@ impl Model {
     fn amend(&mut self, grant: u64, effective_ms: u64, more: Value) -> u64 {
         let amended = with(cites(grant), json!({"effective_ms": effective_ms, "terms": terms(more)}));
         self.add(HEFEI, &record("authorisation_amended", self.now, amended))
+    }
+
+    /// These uses are covered afterwards, but not through any delay of Hefei's.
+    #[track_caller]
+    fn assert_not_late(&self, uses: &[u64]) {
+        for leaf in uses {
+            let finding = self.finding(AUDITOR, *leaf);
+            assert_eq!(finding["reason"], "covered_afterwards", "{finding}");
+            assert_eq!(finding["late_paperwork"]["delay_ms"], 0, "{finding}");
+        }
     }
 
     /// Every reader has only these findings, all covered by one record of Hefei's that is two days late.
@@ -176,4 +186,104 @@ fn no_bureau_covers_another_s_data_by_correcting_a_grant_of_its_own() {
 
     let citing = model.uses(&cites(forged));
     assert_eq!([uncited, citing].map(|leaf| model.state(AUDITOR, leaf)), ["open"; 2]);
+}
+
+#[test]
+fn only_the_grantor_covers_an_onward_transfer() {
+    let (mut model, grant) = granted(json!({}));
+    let onward = |id, cited| {
+        let parties = json!({"provider": CLINIC, "consumer": DEPARTMENTS[2]});
+        access("provider", id, THEN, with(cites(cited), parties))
+    };
+    let before = model.add(BOZHOU, &onward("a", grant));
+
+    model.add(BOZHOU, &published(NOW, "dataset:beds", CLINIC));
+    let beds = terms(json!({"grantor": CLINIC, "grantee": DEPARTMENTS[2], "data_sets": ["dataset:beds"]}));
+    let own = model.add(BOZHOU, &record("authorisation_granted", NOW, beds));
+    model.add(BOZHOU, &correction(NOW, own, "data_sets", DATA_SET));
+
+    let after = model.add(BOZHOU, &onward("b", own));
+    assert_eq!([before, after].map(|leaf| model.state(AUDITOR, leaf)), ["open"; 2]);
+
+    model.amend(grant, THEN, json!({"onward_allowed": true}));
+    for reader in [HEFEI, BOZHOU, AUDITOR] {
+        assert_eq!(model.state(reader, before), "cleared covered_afterwards");
+    }
+}
+
+#[test]
+fn a_wrong_data_set_in_a_grant_needs_an_amendment() {
+    let (mut model, grant) = granted(json!({}));
+    model.add(HEFEI, &published(NOW, "dataset:births", HEALTH));
+    model.add(HEFEI, &correction(NOW, grant, "data_sets", "dataset:births"));
+
+    let used = model.uses(&with(cites(grant), json!({"data_set": "dataset:births"})));
+    assert_eq!(model.state(AUDITOR, used), "open");
+
+    model.now += 2 * DAY;
+    let amended = model.amend(grant, NOW, json!({"data_sets": ["dataset:births"]}));
+    model.assert_covered(&[used], amended);
+}
+
+#[test]
+fn a_grant_that_the_bureau_concerned_cannot_read_covers_nothing_for_any_reader() {
+    for field in ["grantee", "processor"] {
+        let (mut model, mistyped) = granted(json!({"grantee": DEPARTMENTS[2]}));
+        let before = model.uses(&cites(mistyped));
+        model.add(HEFEI, &correction(model.now, mistyped, field, CLINIC));
+        let after = model.uses(&cites(mistyped));
+
+        for reader in [HEFEI, BOZHOU, AUDITOR] {
+            assert_eq!([before, after].map(|leaf| model.state(reader, leaf)), ["open"; 2], "{field}");
+        }
+
+        model.now += 2 * DAY;
+        let right = grant(&mut model, json!({}));
+        model.assert_covered(&[before, after], right);
+    }
+}
+
+#[test]
+fn a_use_stays_covered_when_its_consumer_moves_to_another_bureau() {
+    let (mut model, grant) = granted(json!({"purposes": ["tax"]}));
+    let used = model.uses(&cites(grant));
+    model.amend(grant, NOW, json!({}));
+
+    model.adopt(&party_list(model.now, BOZHOU, 2, &["org:bozhou-school"]));
+    model.adopt(&party_list(model.now, WUHU, 2, &[CLINIC]));
+
+    assert_eq!(model.state(AUDITOR, used), "cleared covered_afterwards");
+    assert_eq!(model.finding(BOZHOU, used)["state_uncertain"], true, "it can no longer read the grant");
+}
+
+#[test]
+fn no_claimed_time_makes_a_punctual_grant_late() {
+    let (mut model, _) = granted(json!({"purposes": ["tax"]}));
+    let report = |id, at_ms| access("consumer", id, at_ms, json!({}));
+    let long_time = json!({"occurred_at": {"from_ms": THEN, "until_ms": NOW + DAY}});
+
+    let ahead = model.add(BOZHOU, &report("a", NOW + DAY));
+    let imprecise = model.add(BOZHOU, &with(report("b", THEN), long_time));
+    let moved = model.add(BOZHOU, &report("c", NOW));
+
+    model.now = NOW + HOUR + 1_000;
+    let punctual =
+        record("authorisation_granted", model.now, terms(json!({"valid": {"from_ms": NOW + HOUR}})));
+    model.add(HEFEI, &with(punctual, json!({"historic": false})));
+    model.add(BOZHOU, &correction(model.now, moved, "occurred_at", "2026-12-20T01:00:00Z"));
+
+    model.assert_not_late(&[ahead, imprecise, moved]);
+}
+
+#[test]
+fn no_later_claim_makes_a_historic_grant_late() {
+    let (mut model, tax) = granted(json!({"purposes": ["tax"]}));
+    let moved = model.add(BOZHOU, &access("consumer", "a", NOW, cites(tax)));
+    let historic = grant(&mut model, json!({"valid": {"from_ms": THEN, "to_ms": THEN + DAY}}));
+
+    model.add(BOZHOU, &correction(NOW, moved, "occurred_at", THEN));
+    let report = with(access("consumer", "b", THEN, cites(historic)), json!({"historic": false}));
+    let backdated = model.add(BOZHOU, &report);
+
+    model.assert_not_late(&[moved, backdated]);
 }

@@ -129,3 +129,56 @@ fn uses_before_the_first_quota_count_in_no_recount() {
         }
     }
 }
+
+#[test]
+fn a_correction_under_a_parallel_grant_removes_no_finding() {
+    let changes = [("exchange", "b"), ("rows", "1"), ("outcome", "failed")];
+
+    for ((field, value), stated_rows) in changes.into_iter().flat_map(|change| [(change, 100), (change, 1)]) {
+        let (mut model, parallel) = granted(json!({"quota_rows": 200}));
+        let small = grant(&mut model, json!({"quota_rows": 10}));
+        let [first, _] =
+            ["a", "b"].map(|id| model.add(BOZHOU, &access("consumer", id, THEN, rows(parallel, 100))));
+
+        let beyond = model.add(BOZHOU, &access("consumer", "c", THEN, rows(small, stated_rows)));
+        model.add(BOZHOU, &correction(NOW, beyond, "rows", 100));
+        assert_eq!(model.state(AUDITOR, beyond), "open");
+
+        let mut accepted = model.clone();
+        accepted.add(BOZHOU, &reply(NOW, "accept over-quota", beyond, &[]));
+
+        let states = [model, accepted].map(|mut model| {
+            model.add(BOZHOU, &correction(NOW, first, field, value));
+            model.state(AUDITOR, beyond)
+        });
+        let expected = ["cleared corrected", "established accepted, changed, returns to 2"];
+        assert_eq!(states, expected, "{field}, with {stated_rows} rows at first");
+    }
+}
+
+#[test]
+fn a_correction_into_a_parallel_grant_s_terms_removes_no_finding() {
+    let (mut model, _) = granted(json!({}));
+    let small = grant(&mut model, json!({"quota_rows": 10, "purposes": ["care", "tax"]}));
+    let for_tax = with(rows(small, 1), json!({"purpose": "tax"}));
+
+    let leaf = model.add(BOZHOU, &access("consumer", "a", THEN, for_tax));
+    model.add(BOZHOU, &correction(NOW, leaf, "rows", 100));
+    assert_eq!(model.state(AUDITOR, leaf), "open");
+
+    model.add(BOZHOU, &correction(NOW, leaf, "purpose", "care"));
+    assert_eq!(model.state(AUDITOR, leaf), "cleared corrected");
+}
+
+#[test]
+fn corrected_rows_that_fit_into_a_parallel_grant_have_no_finding() {
+    let (mut model, _) = granted(json!({"quota_rows": 10}));
+    let cited = grant(&mut model, json!({"quota_rows": 10}));
+    let first = model.add(BOZHOU, &access("consumer", "a", THEN, rows(cited, 1)));
+    model.add(BOZHOU, &access("consumer", "b", THEN, rows(cited, 15)));
+
+    for (count, state) in [(5, ""), (6, "open")] {
+        model.add(BOZHOU, &correction(NOW, first, "rows", count));
+        assert_eq!(model.state(AUDITOR, first), state, "{count} rows");
+    }
+}
