@@ -256,6 +256,8 @@ def grant_renewed_late(scene: Scene) -> Steps:
     yield from scene.record(*covered_afterwards(scene, scene.exchange(at_ms=expired_ms + 1), "A03"))
 
     yield from scene.later()
+    while scene.now_ms() <= expired_ms + 1:
+        yield
     yield from scene.new_grant(data_sets=scene.terms["data_sets"], valid={"from_ms": expired_ms})
 
 

@@ -23,6 +23,12 @@ impl Reader<'_> {
         self.context.follow_up.cases.values()
     }
 
+    /// Whether there are cases that the caller may not read, besides confidential ones.
+    #[must_use]
+    pub const fn has_withheld_cases(&self) -> bool {
+        self.context.follow_up.last_withheld_case.is_some()
+    }
+
     /// The case at a leaf.
     ///
     /// # Errors
@@ -71,7 +77,7 @@ impl Reader<'_> {
     /// # Errors
     /// If a call fails.
     pub async fn findings_of_case(&mut self, case: &Case) -> anyhow::Result<Vec<Finding>> {
-        let records = self.get_all(case.leaves.clone()).await?;
+        let records = self.records_of_case(case.leaf).await?;
         let found = Findings::of_records(
             self,
             &records,
@@ -112,8 +118,7 @@ impl Reader<'_> {
             return Err(Refusal::new("not_concerned", &[leaf], what).into());
         }
         let caller = self.source.caller().map_or(0, |it| it.0);
-        let is_party = caller == accused
-            || records.iter().any(|it| self.context.is_party(caller, it, LeafIndex(u64::MAX)));
+        let is_party = caller == accused || records.iter().any(|it| self.context.is_party(caller, it));
         let body = Some(ground.about(records.iter().map(|it| it.leaf.0).collect()));
         Ok((Record { body, ..Record::default() }, is_party))
     }
@@ -136,9 +141,10 @@ impl Reader<'_> {
         }
         let (references, uncovered) = match case.accused().filter(|_| outcome == v1::Result::Upheld) {
             Some(accused) => {
-                let records = self.get_all(case.leaves.clone()).await?;
+                let records = self.records_of_case(leaf).await?;
                 if let Some(first) = records.first() {
-                    self.fetch_targets(first.stub.accepted_at).await?;
+                    Box::pin(self.context.corrections.fetch_targets(self.source, first.stub.accepted_at))
+                        .await?;
                 }
                 self.upheld_corrections(&records, accused, seen)?
             }

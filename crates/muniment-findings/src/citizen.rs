@@ -13,6 +13,7 @@ use serde::Serialize;
 
 use self::search::{Search, body};
 use crate::corrections::copies::content;
+use crate::finding::Finding;
 use crate::names::Bureaus;
 use crate::read::{Reader, Source, of_kinds};
 use crate::statement::Statement;
@@ -28,6 +29,10 @@ const NEVER_COVERED: [(&str, &str); 4] = [
     ("deliveries", "bulk deliveries, and accesses to many persons who were not listed"),
     ("confidential", "confidential records that have not been disclosed"),
 ];
+
+/// The gap of a bureau that may not read all cases. A supervisor can also find a misuse where the list shows none.
+const DECISIONS: &str = "cases and replies that this bureau may not read: a supervisor may have decided about these \
+    uses, so ask the bureau that used the data, or a supervisor";
 
 /// One person's list.
 #[derive(Debug)]
@@ -84,7 +89,7 @@ impl Usage {
         let mut search = Search::new(&mut reader, keys.bureau());
         let destroyed = destroyed_keys(source, keys.bureau()).await?;
         let corrected = Box::pin(search.uses(tags)).await?;
-        let not_covered = gaps(keys, &destroyed, &search.unresolved);
+        let mut not_covered = gaps(keys, &destroyed, &search.unresolved);
         // A retry still has the values that were corrected in the first report, and so must not count.
         let reported = search
             .stated
@@ -103,6 +108,14 @@ impl Usage {
         });
         let mut uses: Vec<Use> = uses.collect();
         uses.sort_by_key(|it| it.current.from_ms);
+
+        let may_be_decided = |used: &Use| {
+            reader.context.follow_up.last_withheld_closing > Some(used.record.leaf)
+                || used.view.findings.iter().any(Finding::is_uncertain)
+        };
+        if uses.iter().any(may_be_decided) {
+            not_covered.push(("decisions", DECISIONS.to_owned()));
+        }
         Ok(Self { uses, not_covered, extent: reader.basis.extent, bureaus: reader.bureaus })
     }
 }

@@ -3,11 +3,13 @@
 mod both_sides;
 mod claims;
 mod days;
+mod decided_uses;
 mod exchange;
 mod lines;
 mod other_ids;
 mod pairing;
 mod report;
+mod said;
 mod totals;
 
 pub(crate) use claims::{Claims, is_due};

@@ -27,15 +27,17 @@ use crate::view::View;
 use crate::words::local;
 
 /// The columns of a CSV file by bureau that follow those of release 0.4.0.
-const STATE_COLUMNS: [&str; 10] = [
+const STATE_COLUMNS: [&str; 12] = [
     "by_it_open",
     "by_it_answered",
     "by_it_established",
     "by_it_cleared",
+    "by_it_uncertain",
     "of_its_data_open",
     "of_its_data_answered",
     "of_its_data_established",
     "of_its_data_cleared",
+    "of_its_data_uncertain",
     "late_paperwork",
     "late_paperwork_delay_max_ms",
 ];
@@ -151,8 +153,9 @@ impl Figures {
         let its_view = Audience { bureau, reads_all: false };
         let mut counts = Vec::new();
         for whose in [Whose::ByUs, Whose::OfOurData] {
-            let total = |state| self.states.total(state, |subject| its_view.whose(subject) == whose);
-            counts.extend(State::ALL.map(|state| total(state).to_string()));
+            let is_wanted = |subject: &Subject| its_view.whose(subject) == whose;
+            counts.extend(State::ALL.map(|state| self.states.total(state, is_wanted).to_string()));
+            counts.push(self.states.uncertain(is_wanted).to_string());
         }
 
         let late = self.paperwork.of(bureau);

@@ -92,6 +92,9 @@ pub struct Finding {
     /// The case of that closing, or else the latest case about it.
     #[prost(message, optional, tag = "23")]
     pub case: Option<CaseMark>,
+    /// The leaf of the first decision about it.
+    #[prost(uint64, optional, tag = "30")]
+    pub(crate) first_decided_in: Option<u64>,
     /// Whether a case about it was ever upheld, or it was ever accepted on another's word.
     #[prost(bool, tag = "24")]
     pub(crate) was_established: bool,
@@ -168,7 +171,7 @@ pub struct LatePaperwork {
     /// Its submitter.
     #[prost(uint32, tag = "2")]
     pub bureau: u32,
-    /// The time from the start of the use until the ledger accepted it.
+    /// The time from the use until the ledger accepted it. 0 if its submitter was not late.
     #[prost(uint64, tag = "3")]
     pub delay_ms: u64,
 }
@@ -193,6 +196,19 @@ pub struct Duplicate {
     /// The [`Reason`] for its state. `None` if it is open.
     #[prost(enumeration = "Reason", optional, tag = "2")]
     pub(crate) reason: Option<i32>,
+    /// The latest record that has changed it since its decision.
+    #[prost(uint64, optional, tag = "3")]
+    changed_by: Option<u64>,
+}
+
+impl Duplicate {
+    pub(crate) fn of(counted: &Finding) -> Self {
+        Self {
+            of: counted.leaf,
+            reason: counted.reason().map(Reason::into),
+            changed_by: counted.changed_by(),
+        }
+    }
 }
 
 /// The values of a record that lists show beside a finding.

@@ -6,6 +6,7 @@
 mod case;
 mod decision;
 mod reply;
+mod retries;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -36,10 +37,14 @@ pub(crate) struct FollowUp {
     pub(crate) cases: BTreeMap<LeafIndex, Case>,
     /// The cases by each leaf that they are about.
     cases_about: BTreeMap<LeafIndex, Vec<LeafIndex>>,
+    /// The first report of each retry that is known to be named.
+    first_reports: BTreeMap<LeafIndex, LeafIndex>,
     /// Each bureau's last annotation that is withheld.
     last_withheld: BTreeMap<u32, LeafIndex>,
+    /// The last case that is withheld, although it is not confidential.
+    pub(crate) last_withheld_case: Option<LeafIndex>,
     /// The last closing that is withheld, although the accused can read it.
-    last_withheld_closing: Option<LeafIndex>,
+    pub(crate) last_withheld_closing: Option<LeafIndex>,
     caller: Option<BureauNumber>,
 }
 
@@ -52,6 +57,9 @@ impl FollowUp {
     pub(crate) fn add(&mut self, found: &LedgerRecord, supervisors: &Supervisors, now: UnixMillis) {
         if found.is_withheld() && found.stub.kind == Kind::Annotated.number() {
             self.last_withheld.insert(found.stub.submitter.0, found.leaf);
+        }
+        if found.is_withheld() && found.stub.kind == Kind::CaseOpened.number() && !found.stub.confidential {
+            self.last_withheld_case = Some(found.leaf);
         }
         if found.is_withheld() && found.stub.kind == Kind::CaseClosed.number() && !found.stub.confidential {
             self.last_withheld_closing = Some(found.leaf);
@@ -123,10 +131,7 @@ impl FollowUp {
     /// Whether any reply or case may be about a leaf.
     pub(crate) fn may_be_about(&self, leaf: LeafIndex, submitter: u32) -> bool {
         let mut for_all = self.for_all.iter().filter(|(key, _)| key.0 == submitter).flat_map(|(_, all)| all);
-        self.replies.contains_key(&leaf)
-            || self.cases_about.contains_key(&leaf)
-            || self.cases.contains_key(&leaf)
-            || for_all.any(|it| leaf <= it.target)
+        self.names(leaf) || self.cases.contains_key(&leaf) || for_all.any(|it| leaf <= it.target)
     }
 
     /// The cases about a leaf, oldest first.
@@ -145,7 +150,7 @@ impl FollowUp {
     pub(crate) fn closed_since(&self, since: UnixMillis) -> impl Iterator<Item = LeafIndex> {
         let is_new = move |closing: &Closing| closing.accepted_at >= since;
         let closed = self.cases.values().filter(move |case| case.closing.as_ref().is_some_and(is_new));
-        closed.flat_map(|case| case.leaves.iter().copied())
+        closed.flat_map(|case| case.about.iter().copied())
     }
 
     /// Gives a finding its explanation or denial. `changed` is its record's last correction that the bureau can
@@ -177,6 +182,8 @@ impl FollowUp {
         finding.is_reply_withheld = finding.awaits_reply() && may_have_replied;
 
         let reads_its_cases = self.caller == Some(BureauNumber(bureau));
-        finding.is_state_uncertain |= !reads_its_cases && self.last_withheld_closing > Some(leaf);
+        let may_be_closed = self.last_withheld_closing > Some(leaf);
+        let may_have_answered_case = may_have_replied && self.last_withheld_case > Some(leaf);
+        finding.is_state_uncertain |= !reads_its_cases && (may_be_closed || may_have_answered_case);
     }
 }

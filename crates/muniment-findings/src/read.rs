@@ -6,6 +6,7 @@ mod governance;
 mod ledger;
 mod paired;
 mod period;
+mod retries;
 mod same_id;
 mod source;
 
@@ -24,6 +25,7 @@ pub(crate) use self::ledger::earliest_acceptance;
 pub use self::ledger::{Ledger, Proof, failure, is_not_permitted};
 use self::paired::Paired;
 pub(crate) use self::period::days;
+use self::same_id::WantedIds;
 pub use self::source::{Basis, Directory, Source, Visit};
 use crate::DAY_MS;
 use crate::context::{Context, Counting, Needs};
@@ -52,6 +54,8 @@ pub struct Reader<'a> {
     /// The time before the first record was read.
     pub(crate) now: UnixMillis,
     paired: Paired,
+    /// The leaves of cases whose copies have been looked up.
+    compared: BTreeSet<LeafIndex>,
 }
 
 /// Records whose views need more than names and corrections.
@@ -118,7 +122,8 @@ impl<'a> Reader<'a> {
         };
         Self::get_each(source, follow_up.targets(), &mut add).await?;
         follow_up.place(&submitters);
-        Ok(Self {
+
+        let mut reader = Self {
             source,
             bureaus,
             basis,
@@ -126,7 +131,10 @@ impl<'a> Reader<'a> {
             corrections: question,
             now,
             paired: Paired::default(),
-        })
+            compared: BTreeSet::new(),
+        };
+        Box::pin(reader.link_flagged_retries()).await?;
+        Ok(reader)
     }
 
     /// Reads what the views of some records need. `records` must call its argument with each of them, each
@@ -135,25 +143,46 @@ impl<'a> Reader<'a> {
     /// # Errors
     /// If a call fails.
     pub async fn prepare(&mut self, records: impl Fn(Visit<'_>) -> anyhow::Result<()>) -> anyhow::Result<()> {
-        // A citizen's search has found the retries itself.
-        if self.corrections.submitters.is_empty() && self.context.corrections.all().next().is_some() {
-            let mut since = UnixMillis(u64::MAX);
-            records(&mut |found| {
-                if is_forgotten_misuse(found)
-                    || self.context.follow_up.cases_about(found.leaf).next().is_some()
-                {
-                    since = since.min(found.stub.accepted_at);
-                }
-                Ok(())
-            })?;
-            self.fetch_targets(since).await?;
-        }
+        Box::pin(self.read_unflagged_retries(&records)).await?;
+
         let (mut needs, context) = (Needs::default(), &mut self.context);
         records(&mut |found| {
             context.needs(found, &mut needs);
             Ok(())
         })?;
         self.supply(needs).await
+    }
+
+    /// Finds the retries without flag S04 whose cases or corrections could change the records' findings.
+    async fn read_unflagged_retries(
+        &mut self,
+        records: &impl Fn(Visit<'_>) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let has_cases = !self.context.follow_up.cases.is_empty();
+        // A citizen's search has found the corrected retries itself.
+        let has_corrections =
+            self.corrections.submitters.is_empty() && self.context.corrections.all().next().is_some();
+        if !has_cases && !has_corrections {
+            return Ok(());
+        }
+
+        let mut since = UnixMillis(u64::MAX);
+        let mut ids = WantedIds::default();
+        records(&mut |found| {
+            if is_forgotten_misuse(found) || self.context.follow_up.cases_about(found.leaf).next().is_some() {
+                since = since.min(found.stub.accepted_at);
+                self.want_id_of(found, &mut ids);
+            }
+            Ok(())
+        })?;
+
+        if has_cases {
+            self.link_retries(&ids).await?;
+        }
+        if has_corrections {
+            self.context.corrections.fetch_targets(self.source, since).await?;
+        }
+        Ok(())
     }
 
     /// Reads the grants that some records cite.
@@ -246,7 +275,7 @@ impl<'a> Reader<'a> {
         self.read_corrections_since(granted.min()).await?;
         for (grant, stub) in recounts {
             if stub.rules < RulesVersion::FOLLOW_UP {
-                self.fetch_targets(stub.accepted_at).await?;
+                Box::pin(self.context.corrections.fetch_targets(self.source, stub.accepted_at)).await?;
             }
             self.recount(grant, stub.accepted_at).await?;
         }

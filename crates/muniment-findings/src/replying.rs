@@ -108,7 +108,12 @@ impl Replying {
         for finding in types.values().flat_map(BTreeMap::values) {
             groups.entry(group_of(finding)).or_default().insert(LeafIndex(finding.leaf));
 
-            let other_half = self.accepted_other_half(reader, finding).await?;
+            // Without their acceptance, changed reports may be two findings. So a retraction answers both.
+            let may_part = self.retract && finding.is_about_use() && finding.changed_by().is_some();
+            let other_half = match finding.other_leaf.filter(|_| may_part && self.answer != Answer::Accept) {
+                Some(leaf) => Some(reader.source.get(LeafIndex(leaf)).await?),
+                None => self.accepted_other_half(reader, finding).await?,
+            };
             if let Some(half) = other_half.filter(|half| !types.contains_key(&half.leaf)) {
                 groups.entry((finding.kind(), half.stub.submitter.0, None)).or_default().insert(half.leaf);
             }
@@ -204,7 +209,7 @@ impl Replying {
         }
         let (mut references, mut accepted) = (BTreeSet::new(), Vec::new());
         let mut corrected = BTreeMap::new();
-        for found in reader.get_all(case.leaves.clone()).await? {
+        for found in reader.records_of_case(leaf).await? {
             corrected.extend(reader.corrected_by_other(&found));
             references.extend(self.references(reader, &found, kind, Some(leaf))?);
             let standing = self.acceptances(reader, &found, kind, None);
@@ -215,7 +220,7 @@ impl Replying {
         if self.answer != Answer::Accept {
             for finding in reader.findings_of_case(&case).await? {
                 let is_outside_case =
-                    finding.other_leaf.is_some_and(|half| !case.leaves.contains(&LeafIndex(half)));
+                    finding.other_leaf.is_some_and(|half| !case.about.contains(&LeafIndex(half)));
                 if finding.kind() == kind && is_outside_case {
                     accepted.extend(self.accepted_other_half(reader, &finding).await?.map(|half| half.leaf));
                 }

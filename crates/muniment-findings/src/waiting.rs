@@ -29,10 +29,11 @@ pub struct Waiting {
     pub findings: BTreeMap<(FindingType, String), usize>,
     /// The findings that have changed since it decided them, by type and the bureau concerned.
     pub returned: BTreeMap<(FindingType, String), usize>,
-    /// The findings of the last [`RECENT_DAYS`] that concern it, by type, the other side and state.
-    pub by_us: BTreeMap<(FindingType, String, State), usize>,
+    /// The findings of the last [`RECENT_DAYS`] that concern it, by type, the other side, state, and whether
+    /// that is uncertain.
+    pub by_us: BTreeMap<(FindingType, String, State, bool), usize>,
     /// The same for other bureaus' uses of its data.
-    pub of_our_data: BTreeMap<(FindingType, String, State), usize>,
+    pub of_our_data: BTreeMap<(FindingType, String, State, bool), usize>,
     /// The open and the overdue cases against it, and those that it opened, by the accused.
     pub cases: BTreeMap<String, [usize; 2]>,
     /// No finding from before this time awaits a reply or has returned, unless a later record changes it. The
@@ -119,7 +120,7 @@ impl Counter {
             Whose::OfOurData => (self.name(subject.bureau), &mut self.waiting.of_our_data),
             Whose::Others => return,
         };
-        *counts.entry((subject.kind, other, finding.state())).or_default() += 1;
+        *counts.entry((subject.kind, other, finding.state(), finding.is_uncertain())).or_default() += 1;
     }
 }
 

@@ -4,6 +4,10 @@ use chrono::{DateTime, Local};
 use muniment_core::answer::AnswerVerifier;
 use muniment_core::{Flag, Kind, UnixMillis, Verdict};
 
+/// Why a state is uncertain, and whom to ask. An output with such states says this once.
+pub const MAY_BE_DECIDED: &str = "a supervisor may have decided, or another record may have changed the state, where \
+    your bureau cannot read it: ask the bureau concerned, an auditor or a supervisor";
+
 /// A kind's name in the schema.
 #[must_use]
 pub fn kind_name(kind: u8) -> &'static str {

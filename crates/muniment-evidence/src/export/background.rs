@@ -1,5 +1,6 @@
 //! The records that a court needs beside a report that has a finding, a reply or a case: the other side's report, the
-//! paperwork that covered the use afterwards, and the grants with their applications.
+//! paperwork that covered the use afterwards, and the grants with their applications. Beside a case, it needs the
+//! records that the case is about.
 
 use std::collections::BTreeSet;
 
@@ -8,10 +9,11 @@ use muniment_client::{Client, LedgerRecord};
 use muniment_core::terms::cited;
 use muniment_core::v1::record::Body;
 use muniment_core::{Kind, LeafIndex, Reason};
-use muniment_findings::{Ledger, Proof, Reader, View};
+use muniment_findings::{Finding, Ledger, Proof, Reader, View};
 use muniment_proto::record_filter::RecordName;
 
 use super::{CONCURRENCY, Options};
+use crate::package::parties::speaks_for;
 
 /// A record to add.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -21,27 +23,41 @@ enum Link {
     Cited(LeafIndex),
 }
 
-/// Reads the background of some reports. None of it is confidential, since a package is made to be passed on.
+#[derive(Default)]
+pub(super) struct Background {
+    /// They may have a background of their own.
+    pub(super) records: Vec<LedgerRecord>,
+    /// Whether a record that the exporter may not read could give a finding another state.
+    pub(super) is_uncertain: bool,
+}
+
+/// Whether a record can have a background.
+pub(super) fn is_subject(found: &LedgerRecord) -> bool {
+    !speaks_for(found.record.as_ref()).is_empty() || !named_in_case(found).is_empty()
+}
+
+/// Reads the background of some reports and cases. None of it is confidential, since a package is made to be passed on.
 pub(super) async fn read(
     client: &Client,
     options: &Options<'_>,
-    reports: &[LedgerRecord],
-) -> anyhow::Result<Vec<LedgerRecord>> {
-    let Some(since) = reports.iter().map(|report| report.stub.accepted_at).min() else {
-        return Ok(Vec::new());
+    subjects: &[LedgerRecord],
+) -> anyhow::Result<Background> {
+    let Some(since) = subjects.iter().map(|subject| subject.stub.accepted_at).min() else {
+        return Ok(Background::default());
     };
     let proof = if options.is_stale() { Proof::List } else { Proof::Quorum };
     let ledger = Ledger { client, freshness: options.freshness, proof };
     let mut reader = Reader::open(&ledger, since).await?;
 
-    let views = reader.views(reports).await?;
-    let mut links = BTreeSet::new();
-    for (report, view) in reports.iter().zip(&views).filter(|(_, view)| view.is_in_question()) {
+    let views = reader.views(subjects).await?;
+    let mut links: BTreeSet<Link> = subjects.iter().flat_map(named_in_case).collect();
+    for (report, view) in subjects.iter().zip(&views).filter(|(_, view)| view.is_in_question()) {
         links.extend(reader.other_half(report.leaf).map(Link::Record));
+        links.extend(reader.linked_copies(report.leaf).map(Link::Record));
         links.extend(paperwork(report, view));
     }
 
-    let mut followed: BTreeSet<Link> = reports.iter().map(|report| Link::Record(report.leaf)).collect();
+    let mut followed: BTreeSet<Link> = subjects.iter().map(|subject| Link::Record(subject.leaf)).collect();
     let mut records = Vec::new();
     while !links.is_empty() {
         links.retain(|link| followed.insert(*link));
@@ -50,7 +66,20 @@ pub(super) async fn read(
         links = fetched.iter().filter_map(rests_on).collect();
         records.extend(fetched);
     }
-    Ok(records)
+
+    let is_uncertain = views.iter().flat_map(|view| &view.findings).any(Finding::is_uncertain);
+    Ok(Background { records, is_uncertain })
+}
+
+/// The records of a case, or the case of a closing.
+fn named_in_case(found: &LedgerRecord) -> Vec<Link> {
+    let link = |index: u64| Link::Record(LeafIndex(index));
+
+    match found.record.as_ref().and_then(|record| record.body.as_ref()) {
+        Some(Body::CaseOpened(case)) => case.leaves.iter().copied().map(link).collect(),
+        Some(Body::CaseClosed(closing)) => closing.case.iter().map(|case| link(case.index)).collect(),
+        _ => Vec::new(),
+    }
 }
 
 /// What a report cites before and after its corrections, and what covered it afterwards.

@@ -7,6 +7,7 @@ use muniment_core::terms::cited;
 use muniment_core::v1::Question;
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Hash, Kind, LeafIndex, UnixMillis};
+use muniment_findings::words::MAY_BE_DECIDED;
 use muniment_findings::{Corrections, Ledger, Proof, repetition_key};
 use muniment_io::UsageError;
 
@@ -15,7 +16,7 @@ use super::licences::Licences;
 use super::related::Related;
 use super::{Options, background};
 use crate::package::manifest::{RECEIPTS_MAX, RECORDS_MAX};
-use crate::package::parties::{parties, speaks_for};
+use crate::package::parties::parties;
 
 /// The receipts that a full package keeps free for names.
 const NAMES_ROOM: usize = 2_000;
@@ -34,8 +35,10 @@ pub(super) struct Selection {
     cited: BTreeSet<LeafIndex>,
     /// The first selected report with each content, which a retry may repeat.
     by_content: BTreeMap<Hash, LeafIndex>,
-    /// The selected reports, until their background is added.
-    reports: Vec<LedgerRecord>,
+    /// The selected reports and cases, until their background is added.
+    subjects: Vec<LedgerRecord>,
+    /// Whether the exporter may be unable to read a decision about one of them.
+    is_uncertain: bool,
     licences: Licences,
     corrected_left_out: usize,
     /// The leaves whose bodies are left out.
@@ -53,8 +56,8 @@ impl Selection {
         if let Some(content) = found.record.as_ref().and_then(repetition_key) {
             self.by_content.entry(content).or_insert(found.leaf);
         }
-        if !speaks_for(found.record.as_ref()).is_empty() {
-            self.reports.push(found.clone());
+        if background::is_subject(found) && !self.leaves.contains_key(&found.leaf) {
+            self.subjects.push(found.clone());
         }
         self.licences.add(found);
         self.add(found);
@@ -74,27 +77,31 @@ impl Selection {
         records.iter().take(room).for_each(|found| drop(self.select(found)));
     }
 
-    /// Adds the [`background`] of the selected reports, as far as there is room. Returns a warning if some is lacking.
+    /// Adds the [`background`] of the selected records, as far as there is room. Returns a warning if some is lacking.
     pub(super) async fn add_background(
         &mut self,
         client: &Client,
         options: &Options<'_>,
     ) -> anyhow::Result<Option<String>> {
-        const LACKING: &str =
-            "the package may lack applications, late paperwork and the other sides' reports";
+        const LACKING: &str = "the package may lack the records of cases, applications, late paperwork and the other sides' reports";
 
-        let reports = std::mem::take(&mut self.reports);
-        let records = match background::read(client, options, &reports).await {
-            // The last surviving copy may be damaged elsewhere. What it still proves must be exportable.
-            Err(error) if options.is_stale() => return Ok(Some(format!("{LACKING}: {error:#}"))),
-            records => records?,
-        };
+        while !self.subjects.is_empty() {
+            let subjects = std::mem::take(&mut self.subjects);
+            let background = match background::read(client, options, &subjects).await {
+                // The last surviving copy may be damaged elsewhere. What it still proves must be exportable.
+                Err(error) if options.is_stale() => return Ok(Some(format!("{LACKING}: {error:#}"))),
+                background => background?,
+            };
+            self.is_uncertain |= background.is_uncertain;
 
-        for found in &records {
-            if self.leaves.len() == RECORDS_MAX && !self.leaves.contains_key(&found.leaf) {
-                return Ok(Some(format!("{LACKING}, because it is full: export fewer records at a time")));
+            for found in &background.records {
+                if self.leaves.len() == RECORDS_MAX && !self.leaves.contains_key(&found.leaf) {
+                    return Ok(Some(format!(
+                        "{LACKING}, because it is full: export fewer records at a time"
+                    )));
+                }
+                self.select(found)?;
             }
-            self.select(found)?;
         }
         Ok(None)
     }
@@ -163,7 +170,10 @@ impl Selection {
         let corrected = Some(self.corrected_left_out).filter(|count| *count > 0).map(|count| {
             format!("{count} records that match only after correction were left out: export a shorter period")
         });
-        Ok([lacking, cut, corrected].into_iter().flatten().collect())
+        let uncertain = self
+            .is_uncertain
+            .then(|| format!("the package may lack decisions about its findings: {MAY_BE_DECIDED}"));
+        Ok([lacking, cut, corrected, uncertain].into_iter().flatten().collect())
     }
 
     /// The corrected copies of selected reports that are not selected themselves, by leaf and submitter, each

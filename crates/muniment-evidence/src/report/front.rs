@@ -59,8 +59,9 @@ pub(super) fn facts(
     table.row("记录", "Records", record_counts(package));
     table.row("时间戳", "Time stamps", stamp_counts(package));
     let limit = Html::both(
-        "每条记录只是其提交单位的陈述；标记是账本按规则自动作出的提示，不是认定。",
-        "Each record is only its submitter's statement. A flag is an automatic check, not a finding.",
+        "每条记录只是其提交单位的陈述；标记是账本按规则自动作出的提示，不是认定。监督单位可能已有本证据包未收录的结论，请向当事单位、审计或监督单位查询。",
+        "Each record is only its submitter's statement. A flag is an automatic check, not a finding. A supervisor \
+         may have decided in a case that this package lacks: ask the bureau concerned, an auditor or a supervisor.",
     );
     table.row("证明范围", "Limits", limit.within("div", "stacked"));
     remarks(&mut table, package);

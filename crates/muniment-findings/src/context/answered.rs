@@ -34,7 +34,7 @@ impl Context {
     pub(crate) fn judged_case(&self, mut case: Case, found: &LedgerRecord) -> Case {
         if let Some(accused) = case.accused()
             && let Some(closing) = &mut case.closing
-            && (accused.0 == case.supervisor || self.is_party(case.supervisor, found, closing.leaf))
+            && (accused.0 == case.supervisor || self.is_party(case.supervisor, found))
         {
             closing.doubt.get_or_insert(Doubt::Party);
         }

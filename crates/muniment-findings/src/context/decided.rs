@@ -40,8 +40,7 @@ impl Judge<'_> {
         match decision.source {
             DecidedBy::Acceptance(_) => true,
             DecidedBy::Case(_) => {
-                decision.decider != decision.bureau
-                    && !self.context.is_party(decision.decider, self.found, decision.leaf)
+                decision.decider != decision.bureau && !self.context.is_party(decision.decider, self.found)
             }
         }
     }
@@ -58,6 +57,7 @@ impl Judge<'_> {
         let accepts_claim = decision.ruling == Ruling::Accepted && finding.is_claim();
         finding.was_upheld |= decision.ruling == Ruling::Upheld;
         finding.was_established |= accepts_claim || finding.was_upheld;
+        finding.first_decided_in.get_or_insert(decision.leaf.0);
         finding.accepted_ms = finding.accepted_ms.max(decision.accepted_at.0);
 
         match decision.source {

@@ -1,9 +1,9 @@
 //! Who is a party to a record. A finding concerns only a bureau that can read it, and so can answer it.
 
 use muniment_client::LedgerRecord;
+use muniment_core::BureauNumber;
 use muniment_core::terms::cited;
 use muniment_core::v1::Record;
-use muniment_core::{BureauNumber, LeafIndex};
 
 use super::Context;
 use super::judge::Judge;
@@ -73,10 +73,14 @@ impl Context {
         found.stub.submitter.0 == bureau || names.any(|name| self.owners.is_owner(BureauNumber(bureau), name))
     }
 
-    /// Whether a bureau submitted a record or its grant, or answers for a name in them: as the record was
-    /// stated, or as it was corrected before a leaf.
-    pub(crate) fn is_party(&self, bureau: u32, found: &LedgerRecord, before: LeafIndex) -> bool {
-        let earlier = self.open(found).filter(|correction| correction.leaf < before);
+    /// Whether a supervisor submitted a record or its grant, or answers for a name in them. Corrections count only
+    /// until its first case about the record, or either side could disqualify it by naming it.
+    pub(crate) fn is_party(&self, bureau: u32, found: &LedgerRecord) -> bool {
+        let mut cases = self.follow_up.cases_about(found.leaf);
+        let first_case = cases.find(|case| case.supervisor == bureau && case.accused().is_some());
+
+        let earlier =
+            self.open(found).filter(|correction| first_case.is_none_or(|case| correction.leaf < case.leaf));
         let corrected = with_corrections(found, earlier);
         let mut versions = found.record.iter().chain(&corrected);
 

@@ -68,7 +68,12 @@ pub(crate) struct Copies(BTreeSet<KnownReport>);
 
 impl Copies {
     pub(crate) fn add(&mut self, found: &LedgerRecord) {
-        let (Stub { submitter, occurred_at, .. }, leaf) = (found.stub, found.leaf);
+        self.add_copy_of(found, found.leaf);
+    }
+
+    /// Notes that the report at `leaf` has a record's content.
+    pub(crate) fn add_copy_of(&mut self, found: &LedgerRecord, leaf: LeafIndex) {
+        let Stub { submitter, occurred_at, .. } = found.stub;
         self.0.extend(content(found).map(|content| KnownReport { submitter, occurred_at, content, leaf }));
     }
 

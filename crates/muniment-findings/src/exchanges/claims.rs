@@ -1,4 +1,5 @@
-//! The findings that only both halves of an exchange can show: `missing` and `differs`.
+//! The findings that only both halves of an exchange can show: `missing`, `differs`, and that two
+//! findings are about one use.
 
 use std::collections::HashMap;
 
@@ -8,6 +9,7 @@ use muniment_core::{LeafIndex, UnixMillis};
 
 use super::both_sides;
 use super::days::{DaySet, Days};
+use super::decided_uses::{DecidedUses, Joined, place};
 use super::exchange::{Exchange, Status};
 use super::report::Report;
 use crate::context::Context;
@@ -20,10 +22,28 @@ pub(crate) struct Claims {
     /// The IDs under which a submitter has corrections that the other side cannot read. That side would pair
     /// the reports differently, so the submitter makes no claim under these, around those days.
     obscured: HashMap<(u32, (bool, String)), DaySet>,
+    decided: DecidedUses,
+    joined: Joined,
 }
 
 impl Claims {
-    pub(crate) fn add(&mut self, found: &LedgerRecord, report: &Report, context: &Context) {
+    pub(crate) fn add(
+        &mut self,
+        found: &LedgerRecord,
+        report: &Report,
+        context: &Context,
+    ) -> anyhow::Result<()> {
+        self.note_obscured(found, report, context);
+        self.decided.add(report)
+    }
+
+    /// Call this after the last report, and before the first exchange is judged.
+    pub(crate) fn complete(&mut self, context: &Context) -> anyhow::Result<()> {
+        self.joined = std::mem::take(&mut self.decided).join(&context.owners.today)?;
+        Ok(())
+    }
+
+    fn note_obscured(&mut self, found: &LedgerRecord, report: &Report, context: &Context) {
         let has_hidden = || context.corrections.of(found).any(|correction| correction.is_hidden);
         let is_obscure = !report.corrections.is_empty() && (report.is_unseen || has_hidden());
         if !is_obscure {
@@ -48,6 +68,12 @@ impl Claims {
 
     /// Gives an exchange its findings. No half is missing before it is due at `now`.
     pub(crate) fn judge(&self, exchange: &mut Exchange, follow_up: &FollowUp, now: UnixMillis) {
+        for finding in exchange.reports.iter_mut().flat_map(|report| &mut report.findings) {
+            if let Some(joined) = self.joined.get(&place(finding)) {
+                finding.clone_from(joined);
+            }
+        }
+
         if exchange.status() == Status::ThirdParty {
             exchange.findings =
                 exchange.reports.iter_mut().flat_map(|report| report.take_lasting_findings(None)).collect();
@@ -59,7 +85,7 @@ impl Claims {
             .iter_mut()
             .flat_map(|report| std::mem::take(&mut report.findings))
             .collect();
-        both_sides::join(&mut findings, &exchange.reports);
+        both_sides::join(&mut findings, |finding| exchange.report_of(finding));
 
         // A report brings along only those of these findings that a person has decided.
         let mut claims = self.claims(exchange, now);

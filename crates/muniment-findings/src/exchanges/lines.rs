@@ -131,7 +131,7 @@ impl<'a> Line<'a> {
 
         let is_untouched = |finding: &&Finding| {
             let is_open = finding.state() == State::Open && finding.awaits_reply();
-            is_open && !finding.is_reply_withheld && finding.case.is_none()
+            is_open && !finding.is_uncertain() && finding.case.is_none()
         };
         if differing.len() == 2 && differing.iter().all(is_untouched) {
             all.push("differs concerning both sides: open".to_owned());
@@ -144,7 +144,11 @@ impl<'a> Line<'a> {
     /// Each finding's type and state, such as `missing open`.
     fn states(&self) -> Vec<String> {
         let counted = self.exchange.findings.iter().filter(|finding| is_counted(finding));
-        counted.map(|finding| format!("{} {}", finding.kind().label(), finding.state().name())).collect()
+        let in_words = |finding: &Finding| {
+            let doubt = if finding.is_uncertain() { " (uncertain)" } else { "" };
+            format!("{} {}{doubt}", finding.kind().label(), finding.state().name())
+        };
+        counted.map(in_words).collect()
     }
 
     fn head(&self, at: Option<String>) -> [String; 5] {

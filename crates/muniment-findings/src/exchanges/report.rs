@@ -8,6 +8,7 @@ use muniment_io::utc;
 use muniment_ledger::rules::Rechecked;
 
 use super::days::Days;
+use super::said::Said;
 use crate::context::Context;
 use crate::corrections::{Correction, digest, items, spelled};
 use crate::finding::{Finding, FindingType};
@@ -110,6 +111,9 @@ pub(crate) struct Report {
     /// Whether it is known that a grant covers it.
     #[prost(bool, tag = "21")]
     is_covered: bool,
+    /// Its version before each correction.
+    #[prost(message, repeated, tag = "22")]
+    pub(crate) earlier: Vec<Said>,
 }
 
 impl Report {
@@ -139,6 +143,8 @@ impl Report {
             ..Self::default()
         };
         for it in context.corrections.of(found) {
+            report.earlier.push(Said::until(it.leaf.0, &report, names.clone()));
+
             let field = it.field_in(found).trim_end_matches(".index");
             let was = report.correct(&mut names, field, it).unwrap_or_default();
             report.corrected_ms = it.accepted_at.0;

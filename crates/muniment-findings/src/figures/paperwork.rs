@@ -22,7 +22,7 @@ pub(super) struct Paperwork(BTreeMap<u32, Late>);
 impl Paperwork {
     /// The paperwork was late whatever people have decided about the use.
     pub(super) fn add(&mut self, finding: &Finding) {
-        let Some(paperwork) = finding.late_paperwork.filter(|_| is_counted(finding)) else { return };
+        let Some(paperwork) = finding.delayed_paperwork().filter(|_| is_counted(finding)) else { return };
 
         let late = self.0.entry(paperwork.bureau).or_default();
         late.findings += 1;

@@ -71,7 +71,8 @@ impl Pilot {
             (REFUSED, Figure::RefusedEstablished, Figure::RefusedUndecided),
         ] {
             let has = |state| {
-                findings.iter().any(|finding| types.contains(&finding.kind()) && finding.state() == state)
+                let mut counted = findings.iter().filter(|finding| finding.duplicate.is_none());
+                counted.any(|finding| types.contains(&finding.kind()) && finding.state() == state)
             };
             let is_established = has(State::Established);
 

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::{Audience, Table, Whose};
 use crate::finding::{Finding, FindingType, Reason, State};
 use crate::names::Bureaus;
-use crate::words::time;
+use crate::words::{MAY_BE_DECIDED, time};
 
 const CLEARING: [Reason; 3] = [Reason::Corrected, Reason::CoveredAfterwards, Reason::Dismissed];
 
@@ -74,8 +74,8 @@ struct Row {
     by_state: [usize; State::ALL.len()],
     by_reason: BTreeMap<Reason, usize>,
     changed: usize,
-    /// Whether a record that is withheld could give one of them another state.
-    is_uncertain: bool,
+    /// To how many a record that is withheld could give another state.
+    uncertain: usize,
     span: Span,
 }
 
@@ -89,7 +89,10 @@ impl Row {
     }
 
     fn counts(&self) -> impl Iterator<Item = (&'static str, usize)> {
-        self.states().into_iter().chain(self.cleared()).chain([("changed", self.changed)])
+        self.states()
+            .into_iter()
+            .chain(self.cleared())
+            .chain([("changed", self.changed), ("uncertain", self.uncertain)])
     }
 
     fn in_words(&self, kind: FindingType) -> String {
@@ -103,8 +106,8 @@ impl Row {
         if kind == FindingType::Missing && self.span.count > 1 {
             parts.push(self.span.period_in_words());
         }
-        if self.is_uncertain {
-            parts.push("as far as you may read".to_owned());
+        if self.uncertain > 0 {
+            parts.push(format!("{} uncertain", self.uncertain));
         }
         parts.join("; ")
     }
@@ -136,13 +139,22 @@ impl States {
         }
 
         row.changed += usize::from(finding.is_changed());
-        row.is_uncertain |= finding.is_state_uncertain || finding.is_reply_withheld;
+        row.uncertain += usize::from(finding.is_uncertain());
         row.span.add(finding);
     }
 
     pub(crate) fn total(&self, state: State, is_wanted: impl Fn(&Subject) -> bool) -> usize {
         let wanted = self.0.iter().filter(|(subject, _)| is_wanted(subject));
         wanted.map(|(_, row)| row.by_state[state as usize]).sum()
+    }
+
+    pub(crate) fn uncertain(&self, is_wanted: impl Fn(&Subject) -> bool) -> usize {
+        self.0.iter().filter(|(subject, _)| is_wanted(subject)).map(|(_, row)| row.uncertain).sum()
+    }
+
+    /// The warning for all these counts, if any state is uncertain.
+    pub(crate) fn caveat(&self) -> Option<String> {
+        (self.uncertain(|_| true) > 0).then(|| format!("some states are uncertain: {MAY_BE_DECIDED}"))
     }
 
     pub(super) fn to_json(&self, bureaus: &Bureaus) -> Value {
@@ -157,7 +169,7 @@ impl States {
                 "type": subject.kind.name(),
                 "first_ms": row.span.first_ms,
                 "last_ms": row.span.last_ms,
-                "state_uncertain": row.is_uncertain,
+                "state_uncertain": row.uncertain > 0,
             });
             row.counts().for_each(|(column, count)| json[column] = json!(count));
             json
@@ -198,6 +210,8 @@ impl States {
                 lines.push(format!("{prefix}{}: {}", subject.in_words(bureaus), row.in_words(subject.kind)));
             }
         }
+
+        lines.extend(self.caveat());
         lines
     }
 }

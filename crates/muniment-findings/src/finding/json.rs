@@ -74,7 +74,7 @@ impl Finding {
             reply: self.last_reply().map(|reply| json!({"leaf": reply.leaf, "text": reply.text})),
             reply_withheld: self.is_reply_withheld,
             case: self.case.map(CaseMark::to_json),
-            changed_by: self.decision().and_then(|decision| decision.changed_by),
+            changed_by: self.changed_by(),
             returns_to: self.returns_to(),
             state_uncertain: self.is_state_uncertain,
             other_leaf: self.other_leaf,

@@ -4,7 +4,7 @@
 
 use muniment_core::follow_up::FindingType;
 
-use super::{Duplicate, Finding, Reason, Ruling};
+use super::{Duplicate, Finding, Ruling};
 use crate::follow_up::CaseMark;
 use crate::names::Bureaus;
 
@@ -103,7 +103,7 @@ impl Finding {
     /// A duplicate with the standing of its record alone, if its decision has a standing too.
     pub(crate) fn without_decision(&self) -> Option<Self> {
         self.counted_decision().and(self.counted_record())?;
-        let of_itself = Duplicate { of: self.leaf, reason: self.reason().map(Reason::into) };
+        let of_itself = Duplicate::of(self);
 
         Some(Self {
             duplicate: Some(self.duplicate.unwrap_or(of_itself)),

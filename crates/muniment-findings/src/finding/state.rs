@@ -2,7 +2,7 @@
 
 use muniment_core::follow_up::{Answer, FindingType};
 
-use super::{Decided, Finding, Ruling};
+use super::{Decided, Finding, LatePaperwork, Ruling};
 use crate::follow_up::Replied;
 
 /// How far a finding has come.
@@ -118,6 +118,11 @@ impl Finding {
         !self.is_corrected && self.late_paperwork.is_none()
     }
 
+    /// The record that covered it afterwards, if its submitter was late with it.
+    pub(crate) fn delayed_paperwork(&self) -> Option<LatePaperwork> {
+        self.late_paperwork.filter(|paperwork| paperwork.delay_ms > 0)
+    }
+
     /// The decision that gives it its state.
     #[must_use]
     pub fn decision(&self) -> Option<&Decided> {
@@ -133,6 +138,14 @@ impl Finding {
     #[must_use]
     pub fn is_changed(&self) -> bool {
         self.decision().is_some_and(|decision| decision.changed_by.is_some())
+    }
+
+    /// The latest record that has changed it, or the finding that it duplicates, since the decision.
+    pub(crate) fn changed_by(&self) -> Option<u64> {
+        match self.duplicate {
+            Some(duplicate) => duplicate.changed_by,
+            None => self.decision()?.changed_by,
+        }
     }
 
     /// The decider in whose inbox it is because of such a change.

@@ -23,6 +23,12 @@ impl Finding {
         format!("{kind} concerning {whom}, in {source}: {}; {}", self.state().name(), self.details(bureaus))
     }
 
+    /// Whether a record that the caller may not read could give it another state. Every output must say so.
+    #[must_use]
+    pub const fn is_uncertain(&self) -> bool {
+        self.is_reply_withheld || self.is_state_uncertain
+    }
+
     /// Whose records show it.
     #[must_use]
     pub fn source_in_words(&self, bureaus: &Bureaus) -> String {
@@ -72,14 +78,13 @@ impl Finding {
         parts.extend(self.last_reply().map(|reply| reply.in_words()));
         parts.extend(self.case.map(CaseMark::in_words));
 
-        let changed_by = self.decision().and_then(|decision| decision.changed_by);
-        parts.extend(changed_by.map(|leaf| format!("changed since the decision, by leaf {leaf}")));
+        parts.extend(self.changed_by().map(|leaf| format!("changed since the decision, by leaf {leaf}")));
         parts.extend(self.duplicate.map(|duplicate| format!("counted with leaf {}", duplicate.of)));
 
         if self.is_not_rechecked {
             parts.push("a correction was not rechecked".to_owned());
         }
-        if self.is_reply_withheld || self.is_state_uncertain {
+        if self.is_uncertain() {
             parts.push("as far as you may read".to_owned());
         }
         parts.join("; ")
@@ -88,6 +93,10 @@ impl Finding {
 
 impl LatePaperwork {
     fn in_words(self, bureaus: &Bureaus) -> String {
+        if self.delay_ms == 0 {
+            return format!("covered afterwards by leaf {}", self.leaf);
+        }
+
         let bureau = bureaus.label(self.bureau);
         format!(
             "covered afterwards by leaf {}, which {bureau} recorded {} late",

@@ -1,5 +1,6 @@
 //! A supervisor's case, with its replies and its closing.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use muniment_client::LedgerRecord;
@@ -69,8 +70,10 @@ pub struct Case {
     pub supervisor: u32,
     /// `None` for a private case, which counts against nobody.
     pub ground: Option<CaseGround>,
-    /// The records that it is about.
+    /// The records that it names.
     pub leaves: Vec<LeafIndex>,
+    /// Those, and the first reports of the known retries among them.
+    pub(crate) about: BTreeSet<LeafIndex>,
     /// Whether only auditors and supervisors may read it.
     pub is_confidential: bool,
     /// How far it has come.
@@ -80,7 +83,7 @@ pub struct Case {
     /// The supervisor's decision.
     pub closing: Option<Closing>,
     text: String,
-    opened_at: UnixMillis,
+    pub(super) opened_at: UnixMillis,
     /// The supervisor's own deadline, or 0.
     due_ms: u64,
 }
@@ -176,6 +179,7 @@ impl Case {
             text: ground.as_ref().map_or(&opened.ground, |it| &it.text).clone(),
             ground,
             leaves: opened.leaves.iter().copied().map(LeafIndex).collect(),
+            about: opened.leaves.iter().copied().map(LeafIndex).collect(),
             is_confidential: stub.confidential,
             state: if is_overdue { CaseState::Overdue } else { CaseState::Open },
             replies: Vec::new(),
@@ -225,7 +229,7 @@ impl Case {
     pub(crate) fn reviews(&self, earlier: &Self) -> bool {
         let about = |case: &Self| case.ground.as_ref().map(|ground| (ground.bureau, ground.kind));
         let is_upheld = earlier.decided().is_some_and(|(_, closing)| closing.outcome == v1::Result::Upheld);
-        let shares_record = self.leaves.iter().any(|leaf| earlier.leaves.contains(leaf));
+        let shares_record = !self.about.is_disjoint(&earlier.about);
 
         is_upheld && shares_record && self.leaf != earlier.leaf && about(self) == about(earlier)
     }

@@ -39,6 +39,11 @@ impl FollowUp {
         let mut decisions = self.acceptances(leaf, corrections);
         decisions.extend(self.cases_about(leaf).filter_map(|case| Decision::closing(case, corrections)));
         decisions.sort_unstable_by_key(|decision| decision.leaf);
+
+        // The first report has all other decisions that name its retry.
+        if self.first_reports.contains_key(&leaf) {
+            decisions.retain(|decision| decision.kind == FindingType::Form);
+        }
         decisions
     }
 

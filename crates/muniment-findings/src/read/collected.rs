@@ -12,7 +12,6 @@ use crate::context::Context;
 use crate::exchanges::{Claims, DaySet, Days, Exchange, Pairing, Report, Totals, Viewpoint};
 use crate::figures::Figures;
 use crate::finding::Finding;
-use crate::follow_up::FollowUp;
 use crate::statement::Statement;
 use crate::view::View;
 
@@ -52,7 +51,7 @@ pub(super) struct Collected<'a> {
     /// The kinds that the sink wants, besides the reports of exchanges.
     kinds: &'a [Kind],
     sink: &'a mut dyn Sink,
-    /// The period's days, and those to which a report was moved from a finding that stays in the period.
+    /// The period's days, and all that a report has claimed whose finding is in the period.
     judged: DaySet,
     pub(super) pairing: Pairing,
     claims: Claims,
@@ -104,6 +103,7 @@ impl<'a> Collected<'a> {
         for finding in within(self.period, &view.findings) {
             if let Some(report) = report.as_ref().filter(|_| Report::carries(finding)) {
                 self.judged.insert(Days::one(report.day()));
+                report.earlier.iter().for_each(|said| self.judged.insert(said.days()));
             } else {
                 self.figures.add_finding(finding);
                 self.sink.finding(finding, kind, &statement)?;
@@ -121,7 +121,7 @@ impl<'a> Collected<'a> {
         }
 
         let Some(report) = report else { return Ok(()) };
-        self.claims.add(found, &report, context);
+        self.claims.add(found, &report, context)?;
         self.pairing.add(&report)
     }
 
@@ -141,13 +141,14 @@ impl<'a> Collected<'a> {
     pub(super) fn finish(
         self,
         viewpoint: &Viewpoint<'_>,
-        follow_up: &FollowUp,
+        context: &Context,
         due_by: UnixMillis,
     ) -> anyhow::Result<(Totals, Figures)> {
-        let Self { period, sink, pairing, claims, mut totals, mut figures, .. } = self;
+        let Self { period, sink, pairing, mut claims, mut totals, mut figures, .. } = self;
+        claims.complete(context)?;
 
         pairing.finish(viewpoint, |mut exchange| {
-            claims.judge(&mut exchange, follow_up, due_by);
+            claims.judge(&mut exchange, &context.follow_up, due_by);
 
             for finding in within(period, &exchange.findings) {
                 let report = exchange.report_of(finding);

@@ -8,15 +8,16 @@ use muniment_core::v1::Question;
 use muniment_core::{Flag, Kind, LeafIndex, UnixMillis, Verdict};
 
 use super::ledger::is_not_found;
-use super::{Basis, CONCURRENCY, Reader, Source, of_kinds, scan_until};
+use super::{Basis, CONCURRENCY, Reader, Source, Visit, of_kinds, scan_until};
 use crate::corrections::Corrections;
 
 /// The flags of a retry whose first report the ledger remembers.
 const REPEATED: Verdict = Verdict::NONE.with(Flag::S03).with(Flag::S04);
 
 impl Reader<'_> {
-    /// Makes sure that the records accepted at or after `since` have the corrections of all their retries.
+    /// Makes sure that the records accepted at or after `since` have the corrections and cases of all their retries.
     pub(crate) async fn fetch_targets(&mut self, since: UnixMillis) -> anyhow::Result<()> {
+        Box::pin(self.link_cases(since)).await?;
         Box::pin(self.context.corrections.fetch_targets(self.source, since)).await
     }
 }
@@ -59,18 +60,35 @@ impl Corrections {
 
     /// Fetches the targets of the corrections that were accepted at or after `since`, which finds the retries
     /// that have no flag. It takes a call for each, so it is left to the reads in which they can matter.
-    async fn fetch_targets(&mut self, source: &dyn Source, since: UnixMillis) -> anyhow::Result<()> {
+    pub(crate) async fn fetch_targets(
+        &mut self,
+        source: &dyn Source,
+        since: UnixMillis,
+    ) -> anyhow::Result<()> {
         let recent = self.all().filter(|(_, it)| it.accepted_at >= since).map(|(target, _)| target);
         let targets: BTreeSet<LeafIndex> = recent.filter(|it| !self.fetched.contains(it)).collect();
         self.fetched.extend(&targets);
-        let mut records = stream::iter(targets).map(|leaf| source.get(leaf)).buffered(CONCURRENCY).boxed();
-        while let Some(found) = records.next().await {
-            match found {
-                // A recovered archive may lack the leaf.
-                Err(error) if is_not_found(&error) => {}
-                found => self.add_target(&found?),
-            }
-        }
-        Ok(())
+
+        let mut add = |found: &LedgerRecord| {
+            self.add_target(found);
+            Ok(())
+        };
+        get_present(source, targets, &mut add).await
     }
+}
+
+/// Visits single records. It skips those that a recovered archive lacks.
+pub(super) async fn get_present(
+    source: &dyn Source,
+    leaves: BTreeSet<LeafIndex>,
+    visit: Visit<'_>,
+) -> anyhow::Result<()> {
+    let mut records = stream::iter(leaves).map(|leaf| source.get(leaf)).buffered(CONCURRENCY).boxed();
+    while let Some(found) = records.next().await {
+        match found {
+            Err(error) if is_not_found(&error) => {}
+            found => visit(&found?)?,
+        }
+    }
+    Ok(())
 }

@@ -42,17 +42,19 @@ impl Paired {
     }
 
     fn add(&mut self, exchange: &Exchange, wanted: &BTreeSet<LeafIndex>) {
-        for finding in &exchange.findings {
-            if finding.is_about_use() && wanted.contains(&LeafIndex(finding.leaf)) {
-                self.findings.insert((finding.leaf, finding.key()), finding.encode_to_vec());
-            }
-        }
-
         if let (Status::Matched | Status::Mismatched, [one, other]) =
             (exchange.status(), exchange.own_reports())
         {
             self.other_halves.insert(LeafIndex(one.leaf), LeafIndex(other.leaf));
             self.other_halves.insert(LeafIndex(other.leaf), LeafIndex(one.leaf));
+        }
+
+        for finding in &exchange.findings {
+            let leaf = LeafIndex(finding.leaf);
+            if finding.is_about_use() && wanted.contains(&leaf) {
+                self.findings.insert((finding.leaf, finding.key()), finding.encode_to_vec());
+                self.other_halves.extend(finding.other_leaf.map(|other| (leaf, LeafIndex(other))));
+            }
         }
     }
 }
@@ -150,14 +152,16 @@ impl Reader<'_> {
 
         let context = &self.context;
         let mut pairing = Pairing::new();
+        let mut claims = Claims::default();
         each(&mut |found| {
-            let report = Report::of(found, &context.view(found), context);
-            report.map_or(Ok(()), |report| pairing.add(&report))
+            let Some(report) = Report::of(found, &context.view(found), context) else { return Ok(()) };
+            claims.add(found, &report, context)?;
+            pairing.add(&report)
         })?;
+        claims.complete(context)?;
 
-        // The viewpoint and the claims only decide about `missing` and `differs`, which a view lacks.
+        // The viewpoint only decides about `missing` and `differs`, which a view lacks.
         let viewpoint = Viewpoint { now: self.now, owns: &|_| true, corrected_at: &BTreeMap::new() };
-        let claims = Claims::default();
         let is_for_citizen = self.citizens_bureau().is_some();
 
         let mut paired = Paired::default();

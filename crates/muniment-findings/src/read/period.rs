@@ -92,10 +92,10 @@ impl<'a> Reader<'a> {
         self.basis.records += collected.records;
         self.basis.withheld += collected.withheld;
 
-        let Context { owners, corrections, follow_up, .. } = &self.context;
+        let Context { owners, corrections, .. } = &self.context;
         let owns = |name: &str| self.source.caller().is_some_and(|caller| owners.is_owner(caller, name));
         let viewpoint = Viewpoint { now: self.now, owns: &owns, corrected_at: &corrections.last_withheld };
-        collected.finish(&viewpoint, follow_up, due_by)
+        collected.finish(&viewpoint, &self.context, due_by)
     }
 
     /// Adds the records that report no exchange: all of the `wanted` kinds, and the flagged ones of the others.

@@ -8,7 +8,7 @@ use muniment_core::v1::Question;
 use muniment_core::{Kind, LeafIndex};
 
 use super::{Reader, Visit, is_permitted, of_kinds, scan_until};
-use crate::corrections::spelled;
+use crate::corrections::{Correction, spelled};
 use crate::grants::Cited;
 use crate::statement::{Statement, folded_id};
 
@@ -50,7 +50,7 @@ impl WantedIds {
 }
 
 impl Reader<'_> {
-    /// Visits the other reports that have a report's exchange ID, as far as the caller may search for them. They
+    /// Visits the other reports that have shared a report's exchange ID, as far as the caller may search for them. They
     /// need not belong to the same exchange.
     ///
     /// # Errors
@@ -68,14 +68,22 @@ impl Reader<'_> {
         let Some(statement) = current.as_ref().and_then(Statement::of) else { return false };
 
         // A correction can state an ID that no question may have.
-        let id = statement.exchange.to_owned();
-        if Scope::Ledger.question(std::slice::from_ref(&id)).check().is_err() {
-            return false;
-        }
+        let mut had = self.ids_of(found);
+        had.retain(|id| Scope::Ledger.question(std::slice::from_ref(id)).check().is_ok());
 
-        let spellings = [folded_id(&id), in_capitals(&id), id];
-        ids.0.entry(self.scope(&statement)).or_default().extend(spellings);
-        true
+        for id in &had {
+            let spellings = [folded_id(id), in_capitals(id), id.clone()];
+            ids.0.entry(self.scope(&statement)).or_default().extend(spellings);
+        }
+        !had.is_empty()
+    }
+
+    /// Each ID that a report has had. A decision may be from before a correction.
+    fn ids_of(&self, found: &LedgerRecord) -> Vec<String> {
+        let Some(stated) = found.record.as_ref().and_then(Statement::of) else { return Vec::new() };
+        let corrected = self.context.corrections.of(found).filter_map(new_id);
+
+        corrected.chain([stated.exchange.to_owned()]).collect()
     }
 
     fn scope(&self, statement: &Statement<'_>) -> Scope {
@@ -98,7 +106,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Visits each readable report that has one of the IDs after its corrections, unless it is `known`. It looks in
+    /// Visits each readable report that has had one of the IDs, unless it is `known`. It looks in
     /// the index, and at the `further` leaves.
     pub(super) async fn reports_with(
         &self,
@@ -108,9 +116,7 @@ impl Reader<'_> {
         visit: Visit<'_>,
     ) -> anyhow::Result<()> {
         let mut visit_new = |found: &LedgerRecord| {
-            let current = self.context.corrected_record(found);
-            let statement = current.as_ref().and_then(Statement::of);
-            let has_id = statement.is_some_and(|statement| ids.has(statement.exchange));
+            let has_id = self.ids_of(found).iter().any(|id| ids.has(id));
             if has_id && known.insert(found.leaf) { visit(found) } else { Ok(()) }
         };
 
@@ -127,12 +133,13 @@ impl Reader<'_> {
 
     /// The leaves that a correction gives one of the IDs. Corrected values have no index.
     pub(super) fn corrected_to(&self, ids: &WantedIds) -> impl Iterator<Item = LeafIndex> {
-        let of_ids = self.context.corrections.all().filter(|(_, correction)| correction.name() == "exchange");
-
-        of_ids
-            .filter(|(_, correction)| ids.has(&spelled("exchange", &correction.value)))
-            .map(|(target, _)| target)
+        let all = self.context.corrections.all();
+        all.filter_map(|(target, correction)| ids.has(&new_id(correction)?).then_some(target))
     }
+}
+
+fn new_id(correction: &Correction) -> Option<String> {
+    (correction.name() == "exchange").then(|| spelled("exchange", &correction.value))
 }
 
 /// An ID with its hexadecimal parts in upper case.

@@ -12,7 +12,7 @@ use serde_json::{Map, Value, json};
 use super::cannot_tell;
 use super::delays::Delays;
 use crate::exchanges::{By, Status, Totals, hex};
-use crate::figures::{Audience, Figures, Section, States, Table, Whose};
+use crate::figures::{Audience, Figures, Section, States, Subject, Table, Whose};
 use crate::finding::State;
 use crate::names::Bureaus;
 use crate::read::{Basis, Reader, Sink, Source};
@@ -272,22 +272,30 @@ impl Effectiveness {
     }
 
     fn state_rows(&self) -> Vec<Vec<String>> {
+        let periods = self.tallies.each_ref().map(|tally| &tally.figures.states);
         let mut rows = Vec::new();
 
         for (whose, prefix, meaning) in [
             (Whose::ByUs, "by_us", "findings that concern our bureau"),
             (Whose::OfOurData, "of_our_data", "findings about other bureaus' uses of our data"),
         ] {
+            let is_wanted = |subject: &Subject| self.audience.whose(subject) == whose;
+            let uncertain = periods.map(|states| states.uncertain(is_wanted));
+            let caveat = if uncertain == [0, 0] { "" } else { ", as far as you may read" };
+
             for state in State::ALL {
-                let [before, after] = self.tallies.each_ref().map(|tally| {
-                    tally
-                        .figures
-                        .states
-                        .total(state, |subject| self.audience.whose(subject) == whose)
-                        .to_string()
-                });
-                rows.push(vec![format!("{prefix}_{}", state.name()), before, after, meaning.to_owned()]);
+                let [before, after] = periods.map(|states| states.total(state, is_wanted).to_string());
+                rows.push(vec![
+                    format!("{prefix}_{}", state.name()),
+                    before,
+                    after,
+                    format!("{meaning}{caveat}"),
+                ]);
             }
+
+            let [before, after] = uncertain.map(|count| count.to_string());
+            let meaning = "of those, findings whose state a withheld record may have changed";
+            rows.push(vec![format!("{prefix}_uncertain"), before, after, meaning.to_owned()]);
         }
         rows
     }
@@ -335,7 +343,8 @@ impl Effectiveness {
     #[must_use]
     pub fn summary(&self) -> Vec<String> {
         let unseen = cannot_tell(self.tallies.iter().map(|tally| &tally.totals));
-        unseen.into_iter().chain([format!("from {}", self.basis)]).collect()
+        let caveat = self.tallies.iter().find_map(|tally| tally.figures.states.caveat());
+        unseen.into_iter().chain(caveat).chain([format!("from {}", self.basis)]).collect()
     }
 }
 

@@ -29,6 +29,9 @@ const VALUES: [&str; 9] =
 #[test]
 fn a_few_histories_end_as_they_were_planted() {
     crate::check_seeds(0..10, check);
+
+    // In these, a retraction parts two reports.
+    [145, 560, 935].into_iter().for_each(check);
 }
 
 #[test]

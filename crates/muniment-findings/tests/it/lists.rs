@@ -183,7 +183,8 @@ fn the_watcher_counts_the_last_week_by_state_wherever_its_cursor_is() {
     model.now += 5 * DAY;
     model.add(HEFEI, &published(model.now, "dataset:other", HEALTH));
 
-    let one_with = |other: &str| [((FindingType::OutsideGrant, other.to_owned(), State::Answered), 1)].into();
+    let one_with =
+        |other: &str| [((FindingType::OutsideGrant, other.to_owned(), State::Answered, false), 1)].into();
     for cursor in [0, model.now].map(UnixMillis) {
         assert_eq!(watch(&model, BOZHOU, cursor).by_us, one_with("hefei"));
         assert_eq!(watch(&model, HEFEI, cursor).of_our_data, one_with("bozhou"));

@@ -3,6 +3,7 @@
 // Lets clippy treat the helpers as test code, which may unwrap.
 #![cfg(test)]
 
+mod both_sides;
 mod cases;
 mod corrections;
 mod forgotten;
@@ -15,6 +16,7 @@ mod parallel;
 mod periods;
 mod quotas;
 mod replies;
+mod retries;
 mod review;
 mod samples;
 mod search;
@@ -22,6 +24,7 @@ mod situations;
 mod standings;
 mod states;
 mod traffic;
+mod uncertain;
 
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -37,6 +37,8 @@ impl Model {
             assert_eq!(finding["reason"], "covered_afterwards", "{finding}");
             assert_eq!(finding["late_paperwork"]["delay_ms"], 0, "{finding}");
         }
+
+        assert_eq!(self.reconcile(AUDITOR, &(0..u64::MAX))["late_paperwork"], json!([]));
     }
 
     /// Every reader has only these findings, all covered by one record of Hefei's that is two days late.

@@ -163,7 +163,18 @@ async fn list(reader: &mut Reader<'_>, arguments: &ListArguments) -> anyhow::Res
             arguments.output,
         )?;
     }
-    Ok(console::note(&reader.basis.extent)?)
+
+    let extent = &reader.basis.extent;
+    if reader.has_withheld_cases() {
+        console::note(format_args!("only the cases that you may read, {extent}"))?;
+        console::note(
+            "other cases are withheld, and a supervisor may have decided about uses of your data: ask the bureau \
+             concerned, an auditor or a supervisor",
+        )?;
+    } else {
+        console::note(extent)?;
+    }
+    Ok(())
 }
 
 async fn show(reader: &mut Reader<'_>, arguments: &ShowArguments) -> anyhow::Result<()> {

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use muniment_client::{Client, LedgerRecord};
-use muniment_findings::{Bureaus, Proof, Reader, View};
+use muniment_findings::words::MAY_BE_DECIDED;
+use muniment_findings::{Bureaus, Finding, Proof, Reader, View};
 use muniment_io::console;
 
 use super::listing::{Beside, Listing};
@@ -112,5 +113,8 @@ pub(super) fn add(
     if let Some((view, bureaus)) = view {
         lines.extend(view.corrections.iter().map(|it| ("corrected", it.to_string())));
         lines.extend(view.in_words(bureaus).into_iter().map(|it| ("meaning", it)));
+        if view.findings.iter().any(Finding::is_uncertain) {
+            lines.push(("uncertain", MAY_BE_DECIDED.to_owned()));
+        }
     }
 }

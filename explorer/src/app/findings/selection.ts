@@ -73,7 +73,8 @@ export function isSelected(selection: Selection, finding: Finding): boolean {
   const { answer = finding.answer, late_by } = selection;
 
   const hasAnswer = answer === "unconfirmed" ? finding.answer !== "confirmed" : answer === finding.answer;
-  const hasPaperwork = late_by === undefined || late_by === finding.late_paperwork?.bureau;
+  const late = finding.late_paperwork;
+  const hasPaperwork = late_by === undefined || (late?.bureau === late_by && late.delay_ms > 0);
   const hasValues = (
     ["reason", "bureau", "claimant", "data_of", "standing", "established_by"] as const
   ).every((name) => selection[name] === undefined || selection[name] === finding[name]);

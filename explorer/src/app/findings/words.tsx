@@ -71,7 +71,9 @@ export function useFindingWords(): Words {
   const notes = ({ late_paperwork: late, ...finding }: Finding): string[] =>
     [
       finding.claimed_as !== null && text.restsOn(finding.claimed_as),
-      late !== null && text.latePaperwork(bureauName(late.bureau), late.leaf, delay(late.delay_ms)),
+      late !== null &&
+        late.delay_ms > 0 &&
+        text.latePaperwork(bureauName(late.bureau), late.leaf, delay(late.delay_ms)),
       finding.changed_by !== null && text.changed(finding.changed_by),
       finding.duplicate_of !== null && text.countedWith(finding.duplicate_of),
       finding.moved && text.moved,

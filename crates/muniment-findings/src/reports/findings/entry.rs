@@ -105,8 +105,8 @@ impl Entry {
             time(UnixMillis(finding.noticed_ms)),
             cell(finding.decision().and_then(|decision| decision.changed_by)),
             cell(finding.duplicate.map(|duplicate| duplicate.of)),
-            cell(finding.late_paperwork.map(|paperwork| name(paperwork.bureau))),
-            cell(finding.late_paperwork.map(|paperwork| paperwork.delay_ms)),
+            cell(finding.delayed_paperwork().map(|paperwork| name(paperwork.bureau))),
+            cell(finding.delayed_paperwork().map(|paperwork| paperwork.delay_ms)),
             finding.details(bureaus),
         ]);
         cells

@@ -87,7 +87,7 @@ impl Entry {
         let finding = &self.finding;
         let mut details = vec![format!("no report of {} exchanges {}", span.count, span.period_in_words())];
         details.extend(finding.reason().map(|reason| reason.name().to_owned()));
-        if finding.is_reply_withheld || finding.is_state_uncertain {
+        if finding.is_uncertain() {
             details.push("as far as you may read".to_owned());
         }
 

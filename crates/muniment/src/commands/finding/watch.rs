@@ -13,6 +13,7 @@ use axum::routing::get;
 use clap::Args;
 use muniment_client::Client;
 use muniment_core::{BureauNumber, UnixMillis};
+use muniment_findings::words::MAY_BE_DECIDED;
 use muniment_findings::{Bureaus, RECENT_DAYS, Waiting};
 use muniment_io::{console, now};
 use parking_lot::Mutex;
@@ -130,17 +131,20 @@ fn exposition(waiting: &Waiting, at: UnixMillis) -> String {
     });
 
     let [by_us, of_our_data] = [&waiting.by_us, &waiting.of_our_data].map(|counts| {
-        counts.iter().map(|((kind, other, state), count)| {
+        counts.iter().map(|((kind, other, state, is_uncertain), count)| {
             let labels = vec![
                 ("concerns", &*waiting.bureau),
                 ("type", kind.name()),
                 ("other", other),
                 ("state", state.name()),
+                ("uncertain", if *is_uncertain { "true" } else { "false" }),
             ];
             (labels, *count as u64)
         })
     });
-    let recent = |whose: &str| format!("Findings about {whose} in the last {RECENT_DAYS} days.");
+    let recent = |whose: &str| {
+        format!("Findings about {whose} in the last {RECENT_DAYS} days. If uncertain, {MAY_BE_DECIDED}.")
+    };
 
     [
         gauge("muniment_findings_unanswered", "Findings that await the bureau's reply.", findings),

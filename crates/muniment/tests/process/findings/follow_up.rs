@@ -180,6 +180,72 @@ fn a_plain_list_points_the_provider_and_the_decider_to_their_findings() {
     ledger.stop();
 }
 
+/// Opens a case against Bozhou, and closes it. Returns both leaves.
+fn decide(ledger: &Ledger, leaf: u64, outcome: &str) -> [u64; 2] {
+    let write = |command: String| printed(ledger, "auditor", &command)["leaf"].as_u64().unwrap();
+
+    let case = write(format!(
+        "case open {leaf} --type outside-grant --against bozhou --answer-by 2999-01-01 --ground Why"
+    ));
+    [case, write(format!("case close {case} --outcome {outcome} --text Decided"))]
+}
+
+#[test]
+fn a_case_s_package_has_its_records_with_their_background_and_later_cases() {
+    let ledger = supervised();
+    let submit = |context: &str, record: &Value| ledger.submit(context, record)["leaf"].as_u64().unwrap();
+    let served = claim("a");
+    let mut used = served.clone();
+    used["access_executed"]["side"] = json!("SIDE_CONSUMER");
+
+    let reports = [submit("hefei", &served), submit("bozhou", &used), submit("bozhou", &used)];
+    submit("hefei", &claim("unrelated"));
+    let upheld = decide(&ledger, reports[0], "upheld");
+    let dismissed = decide(&ledger, reports[2], "dismissed");
+
+    let view = &printed(&ledger, "bozhou", &format!("record get {}", reports[0]))["view"];
+    assert_eq!(view["findings"][0]["state"], "cleared", "the second case names a retry");
+
+    for selected in [upheld[0], dismissed[1]] {
+        let package = ledger.config().with_file_name(format!("package-{selected}"));
+        run(&ledger, "bozhou", &format!("evidence export {} --leaf {selected}", package.display()))
+            .expect_code(0);
+
+        let has_receipt = |leaf: &u64| package.join(format!("receipts/{leaf}.txt")).exists();
+        let leaves: Vec<u64> = (reports[0]..=dismissed[1]).filter(has_receipt).collect();
+        assert_eq!(leaves, [&reports[..], &upheld, &dismissed].concat());
+    }
+    ledger.stop();
+}
+
+#[test]
+fn the_provider_is_told_once_that_a_supervisor_may_have_decided() {
+    let ledger = supervised();
+    let leaf = ledger.submit("hefei", &claim("a"))["leaf"].as_u64().unwrap();
+    decide(&ledger, leaf, "dismissed");
+
+    for (context, expected) in [("hefei", 1), ("bozhou", 0)] {
+        let package = ledger.config().with_file_name(format!("{context}.zip"));
+        for command in [
+            "case list",
+            "finding list --all",
+            "report reconcile --by bureau",
+            &format!("record get {leaf}"),
+            &format!("evidence export {} --leaf {leaf}", package.display()),
+        ] {
+            let output = run(&ledger, context, command).expect_code(0);
+            let shown = output.stdout + &output.stderr;
+            assert_eq!(
+                shown.matches("a supervisor may have decided").count(),
+                expected,
+                "{command}: {shown}"
+            );
+        }
+    }
+    assert!(report(&ledger, "court", &json!(leaf)).contains("A supervisor may have decided"));
+    ledger.stop();
+}
+
 #[test]
 fn a_quota_is_shown_with_its_rows_and_follows_a_correction() {
     let (ledger, now) = (Ledger::of_members("1"), now_ms());
