@@ -30,10 +30,6 @@ const NEVER_COVERED: [(&str, &str); 4] = [
     ("confidential", "confidential records that have not been disclosed"),
 ];
 
-/// The gap of a bureau that may not read all cases. A supervisor can also find a misuse where the list shows none.
-const DECISIONS: &str = "cases and replies that this bureau may not read: a supervisor may have decided about these \
-    uses, so ask the bureau that used the data, or a supervisor";
-
 /// One person's list.
 #[derive(Debug)]
 pub struct Usage {
@@ -41,6 +37,8 @@ pub struct Usage {
     pub uses: Vec<Use>,
     /// What the list does not cover, each with its code.
     pub not_covered: Vec<(&'static str, String)>,
+    /// Whether a case or a reply that the bureau may not read could have cleared or established a misuse.
+    pub may_lack_decisions: bool,
     /// The tree size that it covers, in words.
     pub extent: String,
     /// The bureaus' names.
@@ -89,7 +87,7 @@ impl Usage {
         let mut search = Search::new(&mut reader, keys.bureau());
         let destroyed = destroyed_keys(source, keys.bureau()).await?;
         let corrected = Box::pin(search.uses(tags)).await?;
-        let mut not_covered = gaps(keys, &destroyed, &search.unresolved);
+        let not_covered = gaps(keys, &destroyed, &search.unresolved);
         // A retry still has the values that were corrected in the first report, and so must not count.
         let reported = search
             .stated
@@ -113,10 +111,15 @@ impl Usage {
             reader.context.follow_up.last_withheld_closing > Some(used.record.leaf)
                 || used.view.findings.iter().any(Finding::is_uncertain)
         };
-        if uses.iter().any(may_be_decided) {
-            not_covered.push(("decisions", DECISIONS.to_owned()));
-        }
-        Ok(Self { uses, not_covered, extent: reader.basis.extent, bureaus: reader.bureaus })
+        let may_lack_decisions = uses.iter().any(may_be_decided);
+
+        Ok(Self {
+            uses,
+            not_covered,
+            may_lack_decisions,
+            extent: reader.basis.extent,
+            bureaus: reader.bureaus,
+        })
     }
 }
 

@@ -74,14 +74,13 @@ fn a_citizen_s_list_says_that_it_lacks_decisions() {
     let model = dismissed();
     let keys = TagKeys::new("example.org/ledger", Suite::Blake3, BureauNumber(HEFEI));
     let usage = |tag| block_on(Usage::read(&model.caller(HEFEI), &keys, &[vec![tag; 32]])).unwrap();
-    let lacks_decisions = |usage: &Usage| usage.not_covered.iter().any(|(code, _)| *code == "decisions");
 
     let listed = usage(1);
     let view = &listed.uses[0].view;
     assert_eq!(view.to_json(&listed.bureaus)["findings"][0]["state_uncertain"], true);
     assert!(view.in_words(&listed.bureaus)[0].ends_with("as far as you may read"));
-    assert!(lacks_decisions(&listed));
-    assert!(!lacks_decisions(&usage(2)));
+    assert!(listed.may_lack_decisions);
+    assert!(!usage(2).may_lack_decisions);
 }
 
 #[test]

@@ -6,7 +6,7 @@ use clap::Args;
 use muniment_client::Client;
 use muniment_core::UnixMillis;
 use muniment_findings::citizen::{Usage, Use};
-use muniment_findings::words::{flags, kind_name, time};
+use muniment_findings::words::{MAY_BE_DECIDED, flags, kind_name, time};
 use muniment_findings::{Bureaus, Proof};
 use muniment_io::console;
 use serde_json::{Value, json};
@@ -47,13 +47,14 @@ pub(super) async fn run(client: &Client, arguments: &UsageArguments) -> anyhow::
         client.keep_search_private();
     }
     let ledger = stale::ledger(client, if arguments.proven { Proof::Quorum } else { Proof::FirstEndpoint });
-    let Usage { uses, not_covered: gaps, extent, bureaus } =
+    let Usage { uses, not_covered: gaps, may_lack_decisions, extent, bureaus } =
         Box::pin(Usage::read(&ledger, &keys, &tags)).await?;
     if arguments.output == OutputFormat::Json {
         let gaps: Vec<Value> = gaps.iter().map(|(code, text)| json!({"code": code, "text": text})).collect();
         let all = json!({
             "bureau": keys.bureau().0, "years": years, "complete": arguments.proven, "extent": extent,
             "uses": uses.iter().map(|it| to_json(it, &bureaus)).collect::<Value>(), "not_covered": gaps,
+            "may_lack_decisions": may_lack_decisions,
         });
         console::result(serde_json::to_string_pretty(&all)?)?;
         return Ok(Exit::Ok);
@@ -68,6 +69,9 @@ pub(super) async fn run(client: &Client, arguments: &UsageArguments) -> anyhow::
     ))?;
     console::result("Not covered:")?;
     gaps.iter().try_for_each(|(_, text)| console::result(format_args!("- {text}")))?;
+    if may_lack_decisions {
+        console::result(format_args!("- {MAY_BE_DECIDED}"))?;
+    }
     Ok(Exit::Ok)
 }
 
