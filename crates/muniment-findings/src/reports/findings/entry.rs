@@ -103,7 +103,7 @@ impl Entry {
             source.to_owned(),
             cell(finding.provider.map(name)),
             time(UnixMillis(finding.noticed_ms)),
-            cell(finding.decision().and_then(|decision| decision.changed_by)),
+            cell(finding.changed_by()),
             cell(finding.duplicate.map(|duplicate| duplicate.of)),
             cell(finding.delayed_paperwork().map(|paperwork| name(paperwork.bureau))),
             cell(finding.delayed_paperwork().map(|paperwork| paperwork.delay_ms)),
