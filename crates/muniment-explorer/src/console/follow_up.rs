@@ -120,6 +120,11 @@ pub(super) struct ReplyAll {
     since_ms: Option<u64>,
     until_ms: u64,
     corrections_until: Option<u64>,
+    /// Callers send the row back whole. Its claimed times select nothing.
+    #[serde(rename = "first_ms")]
+    _first_ms: Option<u64>,
+    #[serde(rename = "last_ms")]
+    _last_ms: Option<u64>,
 }
 
 impl Action for ReplyAll {

@@ -215,8 +215,10 @@ fn a_renewal_is_recorded_and_an_older_row_does_not_undo_it() {
         assert_eq!(expect(&ended, [0, 0, 1, 0, 0]), written);
     }
     assert_eq!(expect(&import(&new), [2, 0, 0, 0, 0]), 2);
-    assert_eq!(findings(), json!([]));
-    for text in ["licence:kept, valid from 2024-02-29", "now clear a flag"] {
+    let listed = findings();
+    assert_eq!(listed.as_array().unwrap().len(), 1);
+    assert_eq!([&listed[0]["state"], &listed[0]["reason"]], ["cleared", "covered_afterwards"]);
+    for text in ["licence:kept, valid from 2024-02-29", "covered afterwards by leaf"] {
         assert!(shown().contains(text), "{}", shown());
     }
     assert_eq!(expect(&import(&new), [0, 2, 0, 0, 0]), 0);
