@@ -176,7 +176,7 @@ fn reports_classify_each_exchange_and_compare_two_periods() {
     let both = |name: &str| json!([found["before"]["figures"][name], found["after"]["figures"][name]]);
     assert_eq!((both("exchanges"), both("two_sided_percent")), (json!([2, 3]), json!([50.0, 100.0])));
     assert_eq!((both("T01"), both("T01_percent_of_judged")), (json!([3, 0]), json!([100.0, 0.0])));
-    assert!(both("delay_median_ms")[0].as_u64() >= Some(3 * DAY_MS - 2));
+    assert_eq!(both("delay_median_ms")[0], 259_000_000, "three days, to three digits");
     assert!(both("delay_p95_ms")[1].as_u64().unwrap() < DAY_MS);
     assert_eq!(
         found["before"]["shared_certificates"][0]["first_leaf_by_terminal"],
