@@ -11,10 +11,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import muniment.client.ClientBuilder;
 import muniment.client.MunimentClient;
+import muniment.client.Query;
 
 /** A ledger whose members are separate processes that a test can kill. */
 class Ledger implements AutoCloseable {
@@ -111,6 +113,11 @@ class Ledger implements AutoCloseable {
 
   /** Creates and binds an admission key, and adds it to Hefei's context. */
   void bindKey() throws IOException, InterruptedException {
+    // Unlike the command, a read waits for a member that is still starting.
+    try (MunimentClient client = client("hefei").endpoints(List.of(address("hefei"))).build()) {
+      client.list(Query.all()).forEach(entry -> {});
+    }
+
     String contexts = file("contexts.toml").toString();
     run(
         "muniment",
