@@ -94,6 +94,8 @@ final class FailoverTest {
         RecordWriter probe = client.writer()) {
       // The watch goes first: on a busy machine, a JVM's first handshake can cause a failover.
       assertEquals(0, watch.poll(PATIENCE).orElseThrow().leaf().index());
+      // So can this client's own.
+      await("a connection to the own member", () -> !isSignedByClient(client.submit(access())));
       assertFalse(isSignedByClient(client.submit(access("before").build())));
       writers.add(threads.submit(() -> writeSingles(client)));
       writers.add(threads.submit(() -> writeBatches(client)));
