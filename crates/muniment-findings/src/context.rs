@@ -30,12 +30,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Record;
-use muniment_core::{LeafIndex, UnixMillis};
+use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 
 pub(crate) use self::counting::Counting;
 use self::judge::Judge;
 pub(crate) use self::needs::Needs;
 use self::parallel::RowTotals;
+use crate::corrections::reused_ids::ReusedIds;
 use crate::corrections::{Correction, Corrections, with_corrections};
 use crate::follow_up::FollowUp;
 use crate::grants::Grants;
@@ -55,6 +56,8 @@ pub(crate) struct Context {
     pub(crate) recounts: BTreeMap<LeafIndex, Recount>,
     /// The rows under the grants that run parallel to those.
     pub(crate) row_totals: BTreeMap<LeafIndex, RowTotals>,
+    /// For each bureau that has a report with flag S03.
+    pub(crate) reused_ids: BTreeMap<BureauNumber, ReusedIds>,
     /// When any data set was updated or withdrawn. Stubs show that, so all readers agree on it.
     pub(crate) catalogue_changes: BTreeSet<UnixMillis>,
     /// When rules version 4 was last approved. `None` if the ledger was founded with it.
@@ -71,6 +74,7 @@ impl Context {
             licences: Licences::default(),
             recounts: BTreeMap::new(),
             row_totals: BTreeMap::new(),
+            reused_ids: BTreeMap::new(),
             catalogue_changes: BTreeSet::new(),
             upgraded_at: None,
         }

@@ -7,6 +7,7 @@
 pub(crate) mod copies;
 mod corrected;
 mod field;
+pub(crate) mod reused_ids;
 mod values;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -7,6 +7,7 @@ mod ledger;
 mod paired;
 mod period;
 mod retries;
+mod reused_ids;
 mod same_id;
 mod source;
 
@@ -241,7 +242,8 @@ impl<'a> Reader<'a> {
     }
 
     async fn supply(&mut self, needs: Needs) -> anyhow::Result<()> {
-        let Needs { grants, recounts, licences, catalogue, copied_since, late } = needs;
+        let Needs { grants, recounts, licences, catalogue, copied_since, late, reused_ids } = needs;
+        Box::pin(self.read_reused_ids(reused_ids)).await?;
         if catalogue && self.context.catalogue_changes.is_empty() {
             let mut add = |found: &LedgerRecord| {
                 self.context.catalogue_changes.insert(found.stub.accepted_at);

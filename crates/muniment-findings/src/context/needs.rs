@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use muniment_client::LedgerRecord;
 use muniment_core::limits::CLAIMED_TIME_MS;
-use muniment_core::{Flag, LeafIndex, RulesVersion, UnixMillis, Verdict};
+use muniment_core::{BureauNumber, Flag, LeafIndex, RulesVersion, UnixMillis, Verdict};
 use muniment_ledger::rules::Rechecked;
 
 use super::Context;
@@ -30,6 +30,8 @@ pub(crate) struct Needs {
     pub(crate) copied_since: Option<UnixMillis>,
     /// The claimed times of the records that may repeat a forgotten report.
     pub(crate) late: BTreeSet<UnixMillis>,
+    /// The bureaus whose corrections of exchange IDs may clear a flag S03.
+    pub(crate) reused_ids: BTreeSet<BureauNumber>,
 }
 
 impl Context {
@@ -38,11 +40,17 @@ impl Context {
         self.corrections.note_first(found);
         let needs_licence = needs.licences.add(found, &self.owners.today, &self.corrections);
 
+        let is_reused = found.stub.verdict.has(Flag::S03) && !found.is_withheld();
+        let needs_ids = is_reused && !self.reused_ids.contains_key(&found.stub.submitter);
+        if needs_ids {
+            needs.reused_ids.insert(found.stub.submitter);
+        }
+
         let is_flagged = found.stub.verdict.0 & OF_GRANTS.0 != 0;
         let is_corrected = self.corrections.of(found).next().is_some();
         let has_case = self.follow_up.cases_about(found.leaf).next().is_some();
         let in_question = found.record.as_ref().filter(|_| is_flagged || is_corrected || has_case);
-        let Some(stated) = in_question.and_then(Statement::of) else { return needs_licence };
+        let Some(stated) = in_question.and_then(Statement::of) else { return needs_licence || needs_ids };
 
         self.needs_grants(found, &stated, needs);
         self.needs_copies(found, needs);

@@ -142,7 +142,16 @@ impl Judge<'_> {
             return None;
         }
 
-        Some(Finding { bureau: Some(stated.submitter), flags: flags.0, ..self.blank(FindingType::Form) })
+        let reused_ids = self.context.reused_ids.get(&self.found.stub.submitter);
+        let is_corrected = flags == Verdict::NONE.with(Flag::S03)
+            && reused_ids.is_some_and(|ids| ids.is_resolved(self.found, &self.context.corrections));
+
+        Some(Finding {
+            bureau: Some(stated.submitter),
+            flags: flags.0,
+            is_corrected,
+            ..self.blank(FindingType::Form)
+        })
     }
 
     /// A finding that has only its type, and what the record's stub says.

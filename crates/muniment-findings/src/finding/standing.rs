@@ -84,7 +84,9 @@ impl Finding {
             return is_claimed.then_some(Counted::Claim);
         }
 
-        let counted = if self.is_in_the_records() { Counted::OwnRecord } else { Counted::CorrectedAway };
+        // Only findings about a use count as corrected away.
+        let stands = self.is_in_the_records() || self.kind() == FindingType::Form;
+        let counted = if stands { Counted::OwnRecord } else { Counted::CorrectedAway };
         // Without a flag, only a supervisor has found it.
         (self.flags != 0).then_some(counted)
     }

@@ -19,6 +19,7 @@ mod quotas;
 mod renewals;
 mod replies;
 mod retries;
+mod reused_ids;
 mod review;
 mod samples;
 mod search;
