@@ -1,5 +1,6 @@
 //! The shipped mappings, built in so that an installation needs no other files.
 
+use std::borrow::Cow;
 use std::path::Path;
 
 use crate::mapping::{Mapping, MappingError};
@@ -28,6 +29,12 @@ pub const BUILT_IN: &[(&str, &str)] = built_in!(
     "xroad-opmon"
 );
 
+/// The variants of `cn-permits`, with their meanings of the status codes 0, 1 and 2.
+const PERMIT_CODINGS: [(&str, [&str; 3]); 2] = [
+    ("cn-permits-0-valid", ["valid", "revoked", "valid"]),
+    ("cn-permits-1-valid", ["ambiguous", "valid", "revoked"]),
+];
+
 /// Whether a value of `--mapping` is a name and not a file. A file of that name wins; a directory, such as
 /// `nginx` in `/var/log`, does not.
 pub fn is_name(given: &Path) -> bool {
@@ -48,16 +55,24 @@ pub fn file_or_named(given: &Path) -> Result<Mapping, MappingError> {
 /// # Errors
 /// If there is none of that name.
 pub fn parse(name: &Path) -> Result<Mapping, MappingError> {
-    Mapping::parse(&format!("{} (built in)", name.display()), text_of(name)?)
+    Mapping::parse(&format!("{} (built in)", name.display()), &text_of(name)?)
 }
 
 /// The text of a built-in mapping.
 ///
 /// # Errors
 /// If there is none of that name.
-pub fn text_of(given: &Path) -> Result<&'static str, MappingError> {
+pub fn text_of(given: &Path) -> Result<Cow<'static, str>, MappingError> {
+    if let Some((_, statuses)) = PERMIT_CODINGS.iter().find(|(name, _)| given == Path::new(name)) {
+        let mut text = text_of(Path::new("cn-permits"))?.into_owned();
+        for (code, status) in statuses.iter().enumerate() {
+            text = text.replace(&format!(r#""{code}" = "ambiguous""#), &format!(r#""{code}" = "{status}""#));
+        }
+        return Ok(text.into());
+    }
+
     let found = BUILT_IN.iter().find(|(name, _)| given == Path::new(name));
-    found.map(|(_, text)| *text).ok_or_else(|| {
+    found.map(|(_, text)| Cow::Borrowed(*text)).ok_or_else(|| {
         let names: Vec<&str> = BUILT_IN.iter().map(|(name, _)| *name).collect();
         MappingError::Unknown { given: given.display().to_string(), names: names.join(", ") }
     })

@@ -447,6 +447,13 @@ pub enum RowFault {
     /// The mapping does not know a licence's status.
     #[error("an unknown status; add it to `values` in the mapping as valid, expired, suspended or revoked")]
     UnknownStatus,
+    /// A licence's status is a code that registries use in different ways. No row of its export may be imported.
+    #[error(
+        "the mapping does not say what this status code means, so nothing was written; ask the registry's keeper. \
+         Use `--mapping cn-permits-1-valid` for 1 有效 and 2 无效, or `--mapping cn-permits-0-valid` for 0 正常, \
+         1 撤销 and 2 异议. In a mapping file, replace `ambiguous`"
+    )]
+    AmbiguousStatus,
     /// A licence's status contradicts its validity.
     #[error(
         "the licence has expired, but `valid.to` is empty or in the future; correct the date, or map this \

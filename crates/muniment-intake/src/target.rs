@@ -238,8 +238,14 @@ pub(crate) const VALID: i32 = 0;
 pub(crate) const EXPIRED: i32 = 1;
 pub(crate) const SUSPENDED: i32 = 2;
 pub(crate) const REVOKED: i32 = 3;
-pub(crate) const STATUSES: &[(&str, i32)] =
-    &[("valid", VALID), ("expired", EXPIRED), ("suspended", SUSPENDED), ("revoked", REVOKED)];
+pub(crate) const AMBIGUOUS: i32 = 4;
+pub(crate) const STATUSES: &[(&str, i32)] = &[
+    ("valid", VALID),
+    ("expired", EXPIRED),
+    ("suspended", SUSPENDED),
+    ("revoked", REVOKED),
+    ("ambiguous", AMBIGUOUS),
+];
 
 const LICENCE_ISSUED: &[Target] = &[
     target("licence", Slot::Text(body!(LicenceIssued licence))),

@@ -21,6 +21,7 @@ use super::fact::{halves, joined};
 use super::known::Registry;
 use super::nameless::NamelessRows;
 use super::row::{LicenceRow, Origin, outline_of};
+use crate::Unusable;
 use crate::key::Name;
 use crate::problems::RowText;
 use crate::reader::Source;
@@ -126,13 +127,17 @@ impl Export {
         self.append(name, stored, text.as_deref().unwrap_or_default()).with_context(|| self.registry.using())
     }
 
-    /// Notes that the current row of `rows` is bad.
+    /// Notes that the current row of `rows` is bad. Fails if that puts the meaning of the other rows in doubt.
     pub(super) fn add_bad(
         &mut self,
         error: Option<&RowError>,
         rows: &Rows,
         source: &Arc<Source>,
     ) -> anyhow::Result<()> {
+        if let Some(error) = error.filter(|error| error.fault == RowFault::AmbiguousStatus) {
+            return Err(Unusable(error.to_string()).into());
+        }
+
         let issue = outline_of(rows, error);
         if issue.licence.is_empty() || issue.issuer.is_empty() {
             Arc::make_mut(&mut self.nameless).add(issue, &rows.for_rejects());

@@ -14,7 +14,7 @@ use crate::error::RowFault;
 use crate::event::{SPREADSHEET_ERRORS, is_rounded, means_absent};
 use crate::fields::{Fields, scalar_text, whole_part};
 use crate::rows::Import;
-use crate::target::{EXPIRED, REVOKED, SUSPENDED, Target};
+use crate::target::{AMBIGUOUS, EXPIRED, REVOKED, SUSPENDED, Target};
 
 /// The fields that a mapping may leave out.
 const OPTIONAL: [&str; 3] = ["consent_required", "effective", "reason"];
@@ -83,6 +83,7 @@ impl Mapping {
         let (valid, now) = (checked("valid", issue.valid)?, (import.now)().0);
         let in_status = |fault| (Some("status".to_owned()), fault);
         let kind = match notes.status.ok_or_else(|| in_status(RowFault::Required))? {
+            AMBIGUOUS => return Err(in_status(RowFault::AmbiguousStatus)),
             SUSPENDED => Kind::LicenceSuspended,
             REVOKED => Kind::LicenceRevoked,
             EXPIRED if valid.to_ms == 0 || valid.to_ms > now + LAST_DAY_MS => {

@@ -206,7 +206,7 @@ fn a_number_that_may_be_formatted_gets_a_warning() {
 fn permit(changes: &[(&str, &str)]) -> Outcome {
     let mut lines = include_str!("../../../../tests/synthetic/cn-permits.csv").lines();
     let header = lines.next().unwrap();
-    let usual = [("许可决定日期", "2024/03/05"), ("当前状态", "1")];
+    let usual = [("许可决定日期", "2024/03/05"), ("当前状态", "有效")];
 
     let cells = header.split(',').zip(lines.next().unwrap().split(',')).map(|(column, cell)| {
         let changed = changes.iter().chain(&usual).find(|(name, _)| *name == column);

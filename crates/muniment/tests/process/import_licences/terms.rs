@@ -246,7 +246,7 @@ fn the_national_layout_of_permits_is_built_in() {
     let import = |text: &str| {
         fs::write(ledger.dir.join("permits.csv"), text).unwrap();
         let words = format!(
-            "record import permits.csv --mapping=cn-permits --tag-keys=keys -o json --exported={}",
+            "record import permits.csv --mapping=cn-permits-1-valid --tag-keys=keys -o json --exported={}",
             now_ms()
         );
         ended(ledger.command("hefei").args(words.split(' ')).current_dir(&ledger.dir))
@@ -268,6 +268,40 @@ fn the_national_layout_of_permits_is_built_in() {
         assert_eq!(expect(&import(text), [1, 4, 0, 0, 0]), 1);
         assert_eq!(status("YS-19"), expected);
     }
+    ledger.stop();
+}
+
+#[test]
+fn permits_with_status_codes_are_refused_until_the_coding_is_chosen() {
+    let ledger = start("1");
+    let current = include_str!("../../../../../tests/synthetic/cn-permits.csv");
+    let older = current.replace(",1,", ",0,").replace(",注销,", ",1,").replace(",暂扣,", ",2,");
+    let run = |words: String| ended(ledger.command("hefei").args(words.split(' ')).current_dir(&ledger.dir));
+    let import = |text: &str, mapping: &str| {
+        fs::write(ledger.dir.join("permits.csv"), text).unwrap();
+        run(format!("record import permits.csv --tag-keys=keys -o json --mapping={mapping}"))
+    };
+    let statuses = || {
+        ["JY-17", "JY-18", "YS-19", "340104202612150101"].map(|number| {
+            let words =
+                format!("licence check permit-serial:{number} --issuer=uscc:11349999000000001Y -o json");
+            json(&run(words))["status"].clone()
+        })
+    };
+
+    for (text, mapping) in [
+        (current, "cn-permits"),
+        (current, "cn-permits --dry-run"),
+        (&older, "cn-permits"),
+        (&older, "cn-permits-1-valid"),
+    ] {
+        let refusal = import(text, mapping).expect_code(2).stderr;
+        assert!(refusal.contains("permits.csv: line") && refusal.contains("cn-permits-0-valid"), "{refusal}");
+    }
+    assert_eq!(statuses(), ["unknown"; 4]);
+
+    expect(&import(&older, "cn-permits-0-valid"), [5, 0, 0, 0, 0]);
+    assert_eq!(statuses(), ["valid", "revoked", "valid", "valid"]);
     ledger.stop();
 }
 
