@@ -9,7 +9,7 @@ use std::sync::OnceLock;
 use muniment_client::LedgerRecord;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{LicenceUsed, Record};
-use muniment_core::{Flag, LeafIndex, UnixMillis, Verdict};
+use muniment_core::{Flag, LeafIndex, RulesVersion, UnixMillis, Verdict};
 pub use muniment_ledger::rules::LICENCE_DECISIONS;
 use muniment_ledger::rules::{LicenceDecision, cleared_flags};
 
@@ -106,8 +106,24 @@ impl Licence {
         self.editions.get_or_init(|| {
             let issuer = self.decisions.first().and_then(decided_licence).map_or("", |(issuer, _)| issuer);
             Editions::of(&Vec::from_iter(&self.decisions), issuer, context, |decisions, _| {
-                Some(decisions.to_vec())
+                let (last, ..) = decisions.last()?;
+                Some(decisions.iter().cloned().chain(self.rest_of_batch(*last)).collect())
             })
+        })
+    }
+
+    /// The decisions that directly follow one, at the same instant. The licence was never in a state between them, so
+    /// a renewal must not clear a use without the revocation that came with it.
+    fn rest_of_batch(&self, leaf: LeafIndex) -> impl Iterator<Item = LicenceDecision> {
+        let from = self.decisions.partition_point(|decision| decision.leaf < leaf);
+
+        self.decisions[from..].windows(2).map_while(|pair| {
+            let [previous, next] = pair else { return None };
+            let is_in_batch =
+                next.leaf.0 == previous.leaf.0 + 1 && next.stub.accepted_at == previous.stub.accepted_at;
+            let counts = is_in_batch && next.stub.rules >= RulesVersion::LICENCE_TERMS;
+
+            Some((next.leaf, next.stub, next.record.as_ref().filter(|_| counts)?.clone()))
         })
     }
 

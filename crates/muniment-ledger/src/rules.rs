@@ -23,4 +23,7 @@ pub(crate) use v4::repeats::{is_copy, is_imported};
 pub use v5::V5;
 pub use v5::licence::LICENCE_HOLDERS_MAX;
 pub(crate) use v5::licence::status as licence_status;
+pub use v5::past_terms::is_past_term;
+pub use v5::sole_report::for_sole_report;
+pub(crate) use v5::sole_report::{is_exchange_taken, is_for_sole_report};
 pub use v5::status::LicenceStatus;

@@ -159,10 +159,14 @@ impl Comparison<'_> {
             self.conflict = Some(Conflict::Overtaken);
         }
 
+        let mut outcomes = self.outcomes(listing, rows);
         if self.conflict.is_none() {
+            if !is_overtaken {
+                self.add_late_terms(listing, &mut outcomes);
+            }
             self.unrecorded = self.unrecorded_rows(listing);
         }
-        self.outcomes(listing, rows)
+        outcomes
     }
 
     /// The live rows share a conflict, so that a rejects file has them all.

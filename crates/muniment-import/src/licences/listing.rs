@@ -170,6 +170,12 @@ impl<'a> ListedTerm<'a> {
         self.is_revoked_at(UnixMillis(0))
     }
 
+    /// A mapping lets a suspension start with its term if the registry has no date for it.
+    pub(super) fn has_undated_end(&self) -> bool {
+        let starts_with_term = |end: &End| !end.is_revocation() && end.period.from <= self.head.valid.from;
+        self.has_undated_revocation() || self.end.as_ref().is_some_and(starts_with_term)
+    }
+
     pub(super) fn persons(&self) -> impl Iterator<Item = &Person> {
         self.holders.iter().map(|(person, _)| *person)
     }

@@ -50,9 +50,9 @@ impl Plan {
 pub(super) fn unrecorded_summary(terms: usize) -> Option<String> {
     (terms > 0).then(|| {
         format!(
-            "warning: terms that are not wholly recorded: {terms}. Nothing can be added before a term that has \
-             begun, so uses of their time may be flagged, or shown to another holder. To clear such findings, \
-             submit a `corrected` record for `valid.from_ms` or `valid.to_ms` of a recorded issue"
+            "warning: terms that are not wholly recorded: {terms}. Uses of their time may be flagged, or shown to \
+             another holder. Before rules version 5, run `muniment cluster upgrade` and import again. Otherwise \
+             submit a `corrected` record for the recorded issue that differs"
         )
     })
 }

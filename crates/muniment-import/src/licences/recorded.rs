@@ -1,6 +1,7 @@
 //! One licence as the ledger has it, replayed from its facts.
 
 use muniment_core::{Kind, UnixMillis};
+use muniment_ledger::rules::is_past_term;
 use muniment_ledger::state::period::Period;
 
 use super::fact::Fact;
@@ -9,6 +10,8 @@ use super::fact::Fact;
 pub(super) struct Recorded {
     /// Oldest first. Empty if this bureau has not issued the licence.
     pub(super) terms: Vec<Term>,
+    /// The terms that were recorded after a later one had begun.
+    pub(super) past: Vec<Term>,
     /// How this bureau has ended a licence that another bureau recorded.
     foreign: Ends,
 }
@@ -43,7 +46,25 @@ impl Recorded {
         }
     }
 
+    pub(super) fn add_past(&mut self, issue: Fact) {
+        match self.past.iter_mut().find(|term| term.issue.period == issue.period) {
+            Some(term) => term.joint_issues.push(issue),
+            None => self.past.push(Term::new(issue, None)),
+        }
+    }
+
+    pub(super) fn terms_with_past(&self) -> impl Iterator<Item = &Term> {
+        self.terms.iter().chain(&self.past)
+    }
+
     fn add_issue(&mut self, issue: Fact) {
+        let starts: Vec<_> =
+            self.terms.iter().flat_map(Term::conditions).map(|fact| fact.period.from).collect();
+        if issue.rules.has_terms && is_past_term(&issue.period, issue.accepted_at, &starts) {
+            self.add_past(issue);
+            return;
+        }
+
         // It drops the later terms that have not begun.
         let is_joint = self.terms.last().is_some_and(|newest| newest.current().period == issue.period);
         if !is_joint {

@@ -4,7 +4,6 @@ use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, RulesVersion, Stub, UnixMillis, Verdict, v1};
 
 use super::grant::candidate;
-use super::v1::authorisation::not_before_acceptance;
 use super::v5::status::LicenceStatus;
 use super::v5::timeline::Timeline;
 use crate::judge::Candidate;
@@ -24,7 +23,7 @@ pub type LicenceDecision = (LeafIndex, Stub, v1::Record);
 pub struct ReplayedLicence {
     /// The bureau that recorded its newest term.
     pub submitter: BureauNumber,
-    /// Oldest first, and never empty.
+    /// Oldest first, and never empty. Past terms that were recorded late count only for the status.
     pub terms: Vec<ReplayedTerm>,
     timeline: Timeline,
 }
@@ -66,6 +65,12 @@ impl ReplayedLicence {
     #[must_use]
     pub fn term_at(&self, at: UnixMillis) -> &ReplayedTerm {
         self.terms.iter().rfind(|term| term.start <= at).unwrap_or(&self.terms[0])
+    }
+
+    /// Whether a leaf issued a past term, after a later one had begun.
+    #[must_use]
+    pub fn is_past_issue(&self, leaf: LeafIndex) -> bool {
+        self.timeline.past.iter().any(|issue| issue.leaf == leaf)
     }
 
     /// The status at a time, by the newest rules. It does not consider who owns the issuer's name.
@@ -153,10 +158,12 @@ impl Replay {
                 }
                 (Body::LicenceChanged(body), Some(replay)) => replay.timeline.change(&candidate, body),
                 (Body::LicenceSuspended(body), Some(replay)) => {
-                    replay.timeline.suspend(stub.rules.max(oldest), &candidate, body);
+                    // A suspension reaches back only if its own version let it.
+                    let rules = stub.rules.max(oldest.min(RulesVersion::FOLLOW_UP));
+                    replay.timeline.suspend(rules, &candidate, body);
                 }
                 (Body::LicenceRevoked(body), Some(replay)) => {
-                    replay.timeline.revoke(not_before_acceptance(&candidate, body.effective_ms));
+                    replay.timeline.revoke(stub.rules, &candidate, body);
                 }
                 _ => {}
             }
@@ -165,6 +172,11 @@ impl Replay {
     }
 
     fn issue_again(&mut self, candidate: &Candidate<'_>, body: &v1::LicenceIssued) {
+        if let Some(issue) = self.timeline.past_issue(candidate, body) {
+            self.timeline.past.push(issue);
+            return;
+        }
+
         let newest = &self.timeline.newest;
         // Joint holders' issues can differ in their end, if only one of them was corrected.
         let has_same_start = Period::of(body.valid.as_ref()).from == newest.start();

@@ -1,8 +1,11 @@
-//! Rules version 5: version 4, with licences that have several terms and joint holders.
+//! Rules version 5: version 4, with licences that have several terms and joint holders, and with
+//! accesses that are appended only if their exchange ID is free.
 //!
 //! From this version on, the code of versions 1 and 2 leaves licences to [`licence`].
 
 pub(super) mod licence;
+pub(super) mod past_terms;
+pub(super) mod sole_report;
 pub(super) mod status;
 pub(super) mod timeline;
 
@@ -31,6 +34,8 @@ impl Rules for V5 {
     }
 
     fn judge(&self, state: &LedgerState, candidate: &Candidate<'_>) -> Judgement {
-        self.0.judge(state, candidate)
+        let mut accepted = self.0.judge(state, candidate)?;
+        sole_report::note_correction(state, candidate, &mut accepted.effects);
+        Ok(accepted)
     }
 }

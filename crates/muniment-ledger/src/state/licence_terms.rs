@@ -5,6 +5,7 @@ use muniment_core::{LeafIndex, UnixMillis};
 use super::entities::Licence;
 use super::history::Conditions;
 use super::layout::layout;
+use super::period::Period;
 
 layout! {
     /// A licence from one issue until the next with a later start.
@@ -18,6 +19,20 @@ layout! {
         /// From when it no longer counts: the next term's start or acceptance, whichever is later. It is 0
         /// for a term that was dropped before it began.
         pub superseded_from: UnixMillis,
+    }
+}
+
+layout! {
+    /// One holder's issue of a past term: one that had ended, and was recorded after a later term had begun.
+    pub struct PastIssue {
+        /// Its leaf.
+        pub leaf: LeafIndex,
+        /// Its validity.
+        pub valid: Period,
+        /// Whether each use needed the holder's consent.
+        pub consent_required: bool,
+        /// The holder's tag.
+        pub holder: [u8; 32],
     }
 }
 
@@ -36,6 +51,8 @@ layout! {
         pub is_confirmed_by_owner: bool,
         /// When the first issue was accepted, or 0 if that was before rules version 5.
         pub known_since: UnixMillis,
+        /// In the order of their leaves.
+        pub past: Vec<PastIssue>,
     }
 }
 

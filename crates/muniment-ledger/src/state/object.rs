@@ -423,6 +423,12 @@ mod tests {
             holders: vec![[4; 32]],
             is_confirmed_by_owner: true,
             known_since: UnixMillis(5),
+            past: vec![crate::state::licence_terms::PastIssue {
+                leaf: LeafIndex(6),
+                valid: Period::ALWAYS,
+                consent_required: true,
+                holder: [7; 32],
+            }],
         });
         check(&Objection {
             submitter: BureauNumber(1),

@@ -427,7 +427,7 @@ fn an_issue_drops_the_later_terms_that_have_not_begun() {
 
     // It has begun, so postponing it does not let an issue drop it.
     registry.decide(110, change(150, 200));
-    assert_eq!(registry.outcome(HEFEI, issue(4, 90, 95)), REFUSED);
+    assert_eq!(registry.outcome(HEFEI, issue(4, 90, 105)), REFUSED);
     registry.expect(&[(105, Valid)]);
 }
 
@@ -459,5 +459,61 @@ fn a_check_from_before_the_first_issue_needs_no_consent() {
         let (_, stub, _) =
             registry.append(registry.use_at(at, v1::LicenceUsed { mode: mode.into(), ..used() }));
         assert_eq!(stub.verdict.to_string(), flags, "{mode:?} at {at}");
+    }
+}
+
+#[test]
+fn a_past_term_adds_its_own_time_and_changes_no_other_term() {
+    let mut registry = Registry::under(5);
+    registry.decide(60, issue(1, 50, 100));
+    registry.decide(60, issue(1, 200, 300));
+    registry.decide(70, issue(2, 10, 20));
+    registry.decide(70, issue(3, 10, 20));
+
+    for refused in [issue(2, 10, 20), issue(4, 5, 15), issue(4, 30, 51), issue(4, 30, 90)] {
+        assert_eq!(registry.outcome(HEFEI, refused), REFUSED);
+    }
+    assert_eq!(registry.outcome(WUHU, issue(4, 30, 40)), REFUSED);
+
+    registry.decide(80, change(200, 400));
+    registry.expect(&[
+        (9, NotYetValid),
+        (10, Valid),
+        (20, Expired),
+        (99, Valid),
+        (100, Expired),
+        (399, Valid),
+    ]);
+    assert_eq!(registry.holders(80), [1]);
+}
+
+#[test]
+fn a_past_term_keeps_the_suspensions_and_the_revocation_of_its_time() {
+    let mut registry = Registry::under(5);
+    registry.decide(0, issue(1, 0, 10));
+    registry.decide(20, suspension(20, 30));
+    registry.decide(40, revocation(40));
+    registry.decide(90, issue(1, 80, 100));
+
+    registry.decide(95, issue(1, 10, 50));
+    registry.decide(95, issue(1, 60, 70));
+    registry.expect(&[(19, Valid), (20, Expired), (30, Valid), (40, Revoked), (60, Valid), (70, Revoked)]);
+}
+
+#[test]
+fn a_suspension_reaches_back_only_into_a_renewal_of_the_same_instant() {
+    for (accepted, expected) in [(50, Suspended), (51, Valid)] {
+        let mut registry = Registry::under(5);
+        registry.decide(0, issue(1, 0, 100));
+        registry.decide(30, suspension(10, 90));
+        registry.decide(50, issue(2, 20, 100));
+
+        registry.scene.now = START + accepted;
+        let occurred_at = Some(Time::at(UnixMillis(START + 10)));
+        let decision =
+            registry.append(Record { occurred_at, ..registry.scene.record(HEFEI, suspension(10, 90)) });
+        registry.decisions.push(decision);
+
+        registry.expect(&[(29, Valid), (30, expected), (49, expected), (51, Suspended)]);
     }
 }

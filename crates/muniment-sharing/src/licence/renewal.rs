@@ -108,7 +108,7 @@ impl Licence {
     /// The change that would leave it as it is.
     fn conditions(&self) -> LicenceChanged {
         let digest = self.decisions.iter().rev().find_map(|found| match body(found)? {
-            Body::LicenceIssued(issue) => Some(&issue.digest),
+            Body::LicenceIssued(issue) if !self.replayed.is_past_issue(found.leaf) => Some(&issue.digest),
             Body::LicenceChanged(change) => Some(&change.digest),
             _ => None,
         });

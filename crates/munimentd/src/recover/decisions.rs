@@ -268,11 +268,14 @@ struct Term<'a> {
 }
 
 impl<'a> Term<'a> {
-    /// `None` if the issue precedes the first term, which has replaced it.
+    /// `None` if the issue precedes the first term, which has replaced it, or is that of a past term.
     fn of_issue(leaf: LeafIndex, newest: &'a Licence, terms: Option<&'a LicenceTerms>) -> Option<Self> {
         let mut term =
             Self { licence: newest, next_issue: LeafIndex(u64::MAX), superseded_from: UnixMillis(u64::MAX) };
         let Some(terms) = terms else { return Some(term) };
+        if terms.past.iter().any(|issue| issue.leaf == leaf) {
+            return None;
+        }
 
         let mut began_at = terms.issue;
         let mut earlier = terms.earlier.iter().rev();

@@ -1,7 +1,7 @@
 //! Plans suspensions and revocations, and lifts the suspensions that the registry no longer lists.
 
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{LicenceSuspended, Record};
+use muniment_core::v1::{LicenceSuspended, Record, Time};
 use muniment_core::{Kind, UnixMillis};
 use muniment_ledger::state::period::Period;
 
@@ -28,10 +28,18 @@ impl Comparison<'_> {
             return Ok(());
         }
 
-        match (&listed.head.row.end, &listed.end) {
-            (Some(record), Some(end)) => self.add_end(record, end, index).map(drop),
-            _ => Ok(()),
+        let Some((mut record, end)) = listed.head.row.end.clone().zip(listed.end.as_ref()) else {
+            return Ok(());
+        };
+
+        // It limits a renewal in its batch from its claimed time. Without a date, it is certain only from the export.
+        let was_known = self.licence.terms.first().is_some_and(|first| !first.issue().is_planned());
+        let follows_renewal = was_known && !self.records.is_empty();
+        if follows_renewal && self.rules.has_terms && listed.has_undated_end() {
+            record.occurred_at = Some(Time::at(self.export_time().min(self.now)));
         }
+
+        self.add_end(&record, end, index).map(drop)
     }
 
     /// Whether a revoked row may only have expired. Some registries have one status for both, and extend such a
@@ -44,7 +52,7 @@ impl Comparison<'_> {
     }
 
     /// Whether the row and the term agree on a suspension between `from` and the present. A new term from then
-    /// would excuse the uses of that time, because its own suspension counts only once it is accepted.
+    /// would excuse the uses of that time, because its own suspension may count only from the export.
     pub(super) fn stays_suspended(&self, listed: &ListedTerm<'_>, term: &Term, from: UnixMillis) -> bool {
         let suspension = listed.end.as_ref().filter(|end| !end.is_revocation());
         let elapsed = suspension.and_then(|end| end.period.overlap(&Period { from, until: self.now }));

@@ -12,7 +12,7 @@ use crate::rules::v1::refuse;
 use crate::rules::v2::licence::{CONDITIONS_MAX, history};
 use crate::state::LedgerState;
 use crate::state::entities::Licence;
-use crate::state::licence_terms::{LicenceTerm, LicenceTerms};
+use crate::state::licence_terms::{LicenceTerm, LicenceTerms, PastIssue};
 use crate::state::period::Period;
 use crate::state::read_state::ReadState;
 
@@ -40,8 +40,13 @@ pub(in crate::rules) fn issued(
 
     let known = known.map(|known| StoredLicence::read(state, candidate, key.clone(), known));
     let mut stored = match known.filter(|known| !known.is_void(state)) {
-        None => StoredLicence::new(key, Timeline::issued(candidate, body), candidate.accepted_at),
+        None => StoredLicence::new(key, Timeline::issued(candidate, body)),
         Some(mut stored) => {
+            if let Some(issue) = stored.timeline.past_issue(candidate, body) {
+                stored.add_past(candidate, issue)?;
+                return Ok(stored.into_effects());
+            }
+
             stored.issue_again(candidate, body)?;
             stored
         }
@@ -90,9 +95,9 @@ pub(in crate::rules) fn revoked(
     body: &v1::LicenceRevoked,
 ) -> Result<Effects, Rejection> {
     let mut stored = StoredLicence::controlled(state, candidate, (&body.issuer, &body.licence))?;
-    let from = revocation_start(&stored.timeline.newest.licence, candidate, body)?;
+    revocation_start(&stored.timeline.newest.licence, candidate, body)?;
 
-    stored.timeline.revoke(from);
+    stored.timeline.revoke(state.rules(), candidate, body);
     Ok(stored.into_effects())
 }
 
@@ -106,7 +111,7 @@ pub(in crate::rules) fn used(
     let verdict = stored.timeline.judge(state.rules(), &candidate.occurred, body);
 
     // Whoever checked a licence that was still unknown could not learn that it needs consent.
-    let was_unknown = candidate.occurred.from < stored.known_since;
+    let was_unknown = candidate.occurred.from < stored.timeline.known_since;
     if was_unknown && body.mode() == v1::LicenceUse::Checked {
         return Verdict(verdict.0 & !Verdict::NONE.with(Flag::L02).0);
     }
@@ -143,12 +148,11 @@ struct StoredLicence {
     timeline: Timeline,
     holders: Vec<[u8; 32]>,
     is_confirmed_by_owner: bool,
-    known_since: UnixMillis,
 }
 
 impl StoredLicence {
-    const fn new(key: Key, timeline: Timeline, known_since: UnixMillis) -> Self {
-        Self { key, timeline, holders: Vec::new(), is_confirmed_by_owner: false, known_since }
+    const fn new(key: Key, timeline: Timeline) -> Self {
+        Self { key, timeline, holders: Vec::new(), is_confirmed_by_owner: false }
     }
 
     /// A licence that only earlier versions have written has one term.
@@ -162,17 +166,16 @@ impl StoredLicence {
 
         let Some(terms) = state.object::<LicenceTerms>(&key).cloned() else {
             let newest = newest(None, history(state, candidate, &key));
-            return Self::new(key, Timeline { earlier: Vec::new(), newest }, UnixMillis(0));
+            return Self::new(key, Timeline::of_one(newest, UnixMillis(0)));
         };
 
-        let timeline = Timeline { earlier: terms.earlier, newest: newest(terms.issue, terms.history) };
-        Self {
-            key,
-            timeline,
-            holders: terms.holders,
-            is_confirmed_by_owner: terms.is_confirmed_by_owner,
+        let timeline = Timeline {
+            earlier: terms.earlier,
+            newest: newest(terms.issue, terms.history),
+            past: terms.past,
             known_since: terms.known_since,
-        }
+        };
+        Self { key, timeline, holders: terms.holders, is_confirmed_by_owner: terms.is_confirmed_by_owner }
     }
 
     fn used(state: &impl ReadState, candidate: &Candidate<'_>, body: &v1::LicenceUsed) -> Option<Self> {
@@ -195,7 +198,7 @@ impl StoredLicence {
     }
 
     fn into_effects(self) -> Effects {
-        let Self { key, timeline, holders, is_confirmed_by_owner, known_since } = self;
+        let Self { key, timeline, holders, is_confirmed_by_owner } = self;
         let LicenceTerm { issue, licence, history, .. } = timeline.newest;
         let terms = LicenceTerms {
             earlier: timeline.earlier,
@@ -203,12 +206,27 @@ impl StoredLicence {
             history,
             holders,
             is_confirmed_by_owner,
-            known_since,
+            known_since: timeline.known_since,
+            past: timeline.past,
         };
 
         let mut effects = Effects::of(&key, licence);
         effects.put(&key, terms);
         effects
+    }
+
+    fn add_past(&mut self, candidate: &Candidate<'_>, issue: PastIssue) -> Result<(), Rejection> {
+        if !self.timeline.has_room_for(candidate, &issue) {
+            return Err(refuse_issue(
+                "was issued before for that time: a past term must end by the start of the next",
+            ));
+        }
+        if self.timeline.past.len() >= LICENCE_HOLDERS_MAX {
+            return Err(refuse_issue("has too many past terms: correct a recorded one"));
+        }
+
+        self.timeline.past.push(issue);
+        Ok(())
     }
 
     /// Begins a new term, unless the issue is that of a joint holder.
@@ -272,7 +290,7 @@ impl StoredLicence {
 
     /// Whether it is certain not to be the issuer's. Earlier versions kept too little to tell.
     fn is_void(&self, state: &impl ReadState) -> bool {
-        self.known_since != UnixMillis(0) && !self.is_from_issuer(state)
+        self.timeline.known_since != UnixMillis(0) && !self.is_from_issuer(state)
     }
 
     /// Any bureau can record a licence in a name without an owner. Once the name has one, such a licence must

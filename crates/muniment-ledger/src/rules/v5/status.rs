@@ -64,14 +64,21 @@ impl Timeline {
     /// Valid if any term is in force at any instant of the claimed time.
     pub(in crate::rules) fn status(&self, occurred: &Period) -> LicenceStatus {
         let mut statuses = self.terms().flat_map(|term| term.statuses(occurred));
-        let is_valid = statuses.any(|(status, _)| status == LicenceStatus::Valid);
+        let is_valid = statuses.any(|(status, _)| status == LicenceStatus::Valid)
+            || self.past_in_force(occurred).next().is_some();
 
         if is_valid { LicenceStatus::Valid } else { self.why_not_valid(occurred) }
     }
 
     /// The reason that the term of that time gives.
     pub(in crate::rules) fn why_not_valid(&self, occurred: &Period) -> LicenceStatus {
-        let statuses = self.term_at(occurred.from).statuses(occurred).map(|(status, _)| status);
+        let term = self.term_at(occurred.from);
+        let follows_past_term = self.past.iter().any(|issue| issue.valid.until <= occurred.from);
+        if follows_past_term && occurred.until <= term.start() {
+            return LicenceStatus::Expired;
+        }
+
+        let statuses = term.statuses(occurred).map(|(status, _)| status);
         statuses.filter(|status| *status != LicenceStatus::Valid).min().unwrap_or(LicenceStatus::Expired)
     }
 
@@ -88,7 +95,9 @@ impl Timeline {
 
         let first = self.earlier.first().unwrap_or(&self.newest);
         let before_history = first.status_before_history(occurred).map(|status| (status, false));
-        let statuses = self.terms().flat_map(|term| term.statuses(occurred)).chain(before_history);
+        let past = self.past_in_force(occurred).map(|issue| (LicenceStatus::Valid, issue.consent_required));
+        let statuses =
+            self.terms().flat_map(|term| term.statuses(occurred)).chain(before_history).chain(past);
         let best =
             statuses.map(|(status, needs_consent)| (status != LicenceStatus::Valid, needs_consent)).min();
         let (is_invalid, needs_consent) = best.unwrap_or_default();

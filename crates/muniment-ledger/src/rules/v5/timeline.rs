@@ -7,7 +7,7 @@ use muniment_core::{RulesVersion, UnixMillis, v1};
 use crate::judge::Candidate;
 use crate::rules::v1::licence::{as_issued, suspend};
 use crate::rules::v2::licence::conditions_from;
-use crate::state::licence_terms::LicenceTerm;
+use crate::state::licence_terms::{LicenceTerm, PastIssue};
 use crate::state::period::Period;
 
 /// The [`LicenceTerm::superseded_from`] of a dropped term. It is kept so that its leaves belong to no other term.
@@ -19,6 +19,9 @@ pub(in crate::rules) struct Timeline {
     /// Oldest first.
     pub(in crate::rules) earlier: Vec<LicenceTerm>,
     pub(in crate::rules) newest: LicenceTerm,
+    pub(in crate::rules) past: Vec<PastIssue>,
+    /// When the first issue was accepted, or 0 if that is unknown.
+    pub(in crate::rules) known_since: UnixMillis,
 }
 
 impl LicenceTerm {
@@ -45,6 +48,14 @@ impl LicenceTerm {
         if is_revoked { self.start() } else { self.start().max(self.licence.valid.from) }
     }
 
+    /// The present, or the end of its former validity if it was changed at this instant.
+    fn relied_on_until(&self, now: UnixMillis) -> UnixMillis {
+        let is_just_changed = self.history.last().is_some_and(|conditions| conditions.from == now);
+        let former = self.history.iter().filter(|conditions| conditions.from < now);
+
+        former.map(|conditions| conditions.valid.until).max().filter(|_| is_just_changed).unwrap_or(now)
+    }
+
     pub(in crate::rules) fn is_dropped(&self) -> bool {
         self.superseded_from == DROPPED
     }
@@ -58,7 +69,11 @@ impl LicenceTerm {
 
 impl Timeline {
     pub(in crate::rules) fn issued(candidate: &Candidate<'_>, body: &v1::LicenceIssued) -> Self {
-        Self { earlier: Vec::new(), newest: LicenceTerm::issued(candidate, body) }
+        Self::of_one(LicenceTerm::issued(candidate, body), candidate.accepted_at)
+    }
+
+    pub(in crate::rules) const fn of_one(newest: LicenceTerm, known_since: UnixMillis) -> Self {
+        Self { earlier: Vec::new(), newest, past: Vec::new(), known_since }
     }
 
     /// Oldest first, without the dropped ones.
@@ -127,21 +142,53 @@ impl Timeline {
         body: &v1::LicenceSuspended,
     ) {
         let start = Period::of(body.period.as_ref()).from;
+        let earliest_ends = self.earliest_ends(rules, candidate);
 
-        for term in self.terms_mut() {
-            let still_counts = candidate.accepted_at < term.superseded_from;
+        for (term, earliest) in self.terms_mut().zip(earliest_ends) {
+            let still_counts = earliest < term.superseded_from;
             let has_same_start = term.licence.suspensions.iter().any(|known| known.period.from == start);
             if still_counts || has_same_start {
-                suspend(&mut term.licence, rules, candidate, body);
+                let as_if_accepted = Candidate { accepted_at: earliest, ..candidate.clone() };
+                suspend(&mut term.licence, rules, &as_if_accepted, body);
             }
         }
     }
 
     /// Revokes every term that is not revoked by then.
-    pub(in crate::rules) fn revoke(&mut self, from: UnixMillis) {
-        for term in self.terms_mut() {
-            let earliest = term.licence.revoked_from.map_or(from, |known| known.min(from));
-            term.licence.revoked_from = Some(earliest);
+    pub(in crate::rules) fn revoke(
+        &mut self,
+        rules: RulesVersion,
+        candidate: &Candidate<'_>,
+        body: &v1::LicenceRevoked,
+    ) {
+        let earliest_ends = self.earliest_ends(rules, candidate);
+
+        for (term, earliest) in self.terms_mut().zip(earliest_ends) {
+            let from = earliest.max(UnixMillis(body.effective_ms));
+            term.licence.revoked_from = Some(term.licence.revoked_from.map_or(from, |known| known.min(from)));
         }
+    }
+
+    /// For each recorded term, the earliest time from which this suspension or revocation can count.
+    ///
+    /// That is normally its acceptance. But nobody has relied on a renewal that is accepted at the same instant, so
+    /// there it counts from its claimed time. Otherwise the pair would excuse the uses since then.
+    fn earliest_ends(&self, rules: RulesVersion, candidate: &Candidate<'_>) -> Vec<UnixMillis> {
+        let now = candidate.accepted_at;
+        // The uses of an unknown licence had no flag, and must not get one.
+        let may_reach_back = rules >= RulesVersion::LICENCE_TERMS && self.known_since < now;
+        let claimed = if may_reach_back { candidate.occurred.from } else { now };
+
+        let mut earliest_ends = Vec::new();
+        let mut is_new = false;
+        for term in self.recorded_terms() {
+            let relied_on_until = if is_new { UnixMillis(0) } else { term.relied_on_until(now) };
+            earliest_ends.push(claimed.max(relied_on_until).min(now));
+
+            if !term.is_dropped() {
+                is_new = term.superseded_from == now;
+            }
+        }
+        earliest_ends
     }
 }

@@ -9,6 +9,8 @@ use super::{expect, expect_line, mapping, report_use, resident, run, start, stat
 use crate::ledger::{Ledger, json, now_ms};
 use crate::muniment::Ended;
 
+const APRIL_2024: u64 = 1_713_000_000_000;
+const AUGUST_2024: u64 = 1_723_000_000_000;
 const IN_2081: u64 = 3_520_000_000_000;
 const IN_2093: u64 = 3_900_000_000_000;
 
@@ -189,19 +191,75 @@ fn a_future_term_from_another_system_is_a_conflict_until_it_is_ended() {
     ledger.stop();
 }
 
-#[test]
-fn a_past_term_that_comes_too_late_gets_a_warning() {
-    let ledger = start("1");
-    let old = Row { to: "2024-05-31", ..FIRST };
-    assert!(!night(&ledger, &[old, LATER]).stderr.contains("not wholly recorded"));
+/// The state of the finding about each use.
+fn finding_states<const N: usize>(ledger: &Ledger, uses: [u64; N]) -> [Value; N] {
+    let listed = json(&ledger.run("hefei", &["finding", "list", "-o", "json"]));
+    uses.map(|leaf| {
+        let finding = listed.as_array().unwrap().iter().find(|finding| finding["leaf"] == leaf);
+        finding.map_or(Value::Null, |finding| finding["state"].clone())
+    })
+}
 
-    for late in [old.sold(), FIRST, Row { from: "2024-06-01", ..FIRST }] {
-        let imported = night(&ledger, &[late, LATER]);
+#[test]
+fn a_past_term_that_comes_late_covers_only_its_own_time() {
+    let ledger = start("1");
+    let old = Row { to: "2024-05-31", ..FIRST.sold().revoked() };
+    night(&ledger, &[LATER, FUTURE]);
+    let [lawful, in_gap, today] = [APRIL_2024, AUGUST_2024, now_ms()].map(|at| report_use(&ledger, "a", at));
+    assert_eq!(finding_states(&ledger, [lawful, in_gap]), ["open", "open"]);
+
+    let imported = night(&ledger, &[old, Row { holder: 3, ..old }, LATER, FUTURE]);
+    assert_eq!(expect(&imported, [2, 2, 0, 0, 0]), 2);
+    assert!(!imported.stderr.contains("not wholly recorded"), "{}", imported.stderr);
+
+    let statuses = [APRIL_2024, AUGUST_2024, now_ms(), IN_2093].map(|at| status(&ledger, "a", at));
+    assert_eq!(statuses, ["valid", "expired", "valid", "valid"]);
+    assert_eq!(finding_states(&ledger, [lawful, in_gap]), ["cleared", "open"]);
+    assert_eq!([2, 3].map(|holder| uses_of(&ledger, &resident(holder))), [[lawful]; 2]);
+    assert_eq!(uses_of(&ledger, &resident(1)), [in_gap, today]);
+    ledger.stop();
+}
+
+#[test]
+fn a_past_term_can_be_extended_or_followed_late_but_keeps_its_holders() {
+    for late in [FIRST, Row { from: "2024-06-01", ..FIRST }, Row { from: "2024-05-01", ..FIRST.sold() }] {
+        let ledger = start("1");
+        let old = Row { to: "2024-05-31", ..FIRST };
+        assert!(!night(&ledger, &[old, LATER]).stderr.contains("not wholly recorded"));
+
+        let imported = night(&ledger, &[old.sold(), LATER]);
         assert_eq!(expect(&imported, [0, 1, 0, 0, 0]), 0);
         expect_line(&imported, 2, "not wholly recorded");
         assert!(imported.stderr.contains("not wholly recorded: 1."), "{}", imported.stderr);
+
+        assert_eq!(expect(&night(&ledger, &[late, LATER]), [1, 1, 0, 0, 0]), 1);
+        assert_eq!(status(&ledger, "a", AUGUST_2024), "valid");
+        ledger.stop();
     }
-    ledger.stop();
+}
+
+#[test]
+fn a_renewal_that_comes_with_its_end_excuses_no_use_since_the_export() {
+    let expired = Row { to: "2024-05-31", ..FIRST };
+    for (before, after) in [
+        (FIRST.suspended(), FIRST.sold().suspended()),
+        (FIRST.suspended(), FIRST.sold().revoked()),
+        (expired, LATER.revoked()),
+        (expired, FIRST.suspended()),
+    ] {
+        let ledger = start("1");
+        night(&ledger, &[before]);
+
+        // The second reporter's clock is ahead.
+        let exported = now_ms();
+        let uses = [exported, exported + 60_000].map(|at| report_use(&ledger, "a", at));
+        import(&ledger, &[after], exported).expect_code(0);
+
+        assert_eq!(finding_states(&ledger, uses), ["open", "open"]);
+        assert_ne!(status(&ledger, "a", exported), "valid");
+        assert_eq!(status(&ledger, "a", exported - 86_400_000), "valid");
+        ledger.stop();
+    }
 }
 
 #[test]
