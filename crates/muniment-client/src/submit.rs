@@ -83,7 +83,11 @@ impl Client {
                 Box::pin(self.with_receipt(found, prepared.digest, wait_for)).await
             }
             Err(error) if error.reason() == Some(Reason::NotFound) => {
-                let renewed = Prepared { request_id: self.request_id()?, ..prepared.clone() };
+                // The last four bytes may be a mark that keeps the ledger from appending a repeat.
+                let mut request_id = self.request_id()?;
+                request_id.0[12..].copy_from_slice(&prepared.request_id.0[12..]);
+
+                let renewed = Prepared { request_id, ..prepared.clone() };
                 let submitted = Box::pin(self.submit_once(&renewed, wait_for)).await?;
                 Ok(Submitted { renewed: Some(renewed.request_id), ..submitted })
             }

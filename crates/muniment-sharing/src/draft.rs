@@ -1,23 +1,39 @@
 //! A record that is ready for review.
 
-use muniment_client::LedgerRecord;
+use muniment_client::{Client, LedgerRecord, Prepared};
 use muniment_core::BureauNumber;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Actor, Record, Role, Time, Visibility};
+use muniment_ledger::rules::for_sole_report;
 
 use crate::RefusalKind::Invalid;
 use crate::Sharing;
 
-/// A record that has not been submitted. `Client::prepare` completes and checks it.
+/// A record that has not been submitted. [`Self::prepare`] completes and checks it.
 #[derive(Clone, Debug)]
 pub struct Draft {
     /// The record.
     pub record: Record,
     /// Consequences that its author may not expect.
     pub warnings: Vec<String>,
+    /// Set for an access whose exchange ID must be free. It is what to tell the author if the ledger answers
+    /// with a duplicate that has no leaf.
+    pub if_repeated: Option<String>,
 }
 
 impl Draft {
+    /// Completes and checks the record, and gives it a request ID.
+    ///
+    /// # Errors
+    /// If the record is invalid.
+    pub fn prepare(&self, client: &Client) -> anyhow::Result<Prepared> {
+        let mut prepared = client.prepare(self.record.clone())?;
+        if self.if_repeated.is_some() {
+            prepared.request_id = for_sole_report(prepared.request_id);
+        }
+        Ok(prepared)
+    }
+
     /// Makes it confidential if one of the records that it follows is.
     pub(crate) fn following<'a>(
         mut self,
@@ -63,7 +79,7 @@ impl Sharing<'_> {
     /// A record of something that happens now.
     pub(crate) fn draft(&self, body: Body) -> Draft {
         let record = Record { occurred_at: Some(Time::at(self.now)), body: Some(body), ..Record::default() };
-        Draft { record, warnings: Vec::new() }
+        Draft { record, warnings: Vec::new(), if_repeated: None }
     }
 
     /// As [`Self::draft`] for a fact, which must name the system that acted.

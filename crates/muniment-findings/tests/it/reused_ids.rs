@@ -32,12 +32,12 @@ fn an_earlier_correction_frees_an_id_for_one_access_in_any_period() {
     correct(&mut model, BOZHOU, mistyped, "k-6");
 
     let real = report(&mut model, grant, "k-66");
-    let reported_at = model.now;
+    let its_day = model.now / DAY * DAY;
     let repeated = report(&mut model, grant, "k-66");
 
     check_form(&model, real, "cleared; corrected");
     check_form(&model, repeated, "open");
-    for start in [0, reported_at] {
+    for start in [0, its_day] {
         let mut findings = model.findings_since(AUDITOR, None, start);
         findings.retain(|finding| finding["type"] == "form" && finding["leaf"] == real);
         assert_eq!(findings[0]["reason"], "corrected");

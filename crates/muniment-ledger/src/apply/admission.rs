@@ -14,7 +14,7 @@ use super::BatchRun;
 use super::commit::Admitted;
 use crate::applied::{AdmissionOutcome, Alarm, Outcome, Rejection};
 use crate::judge::{Accepted, Candidate, Effects};
-use crate::rules::{is_copy, is_imported};
+use crate::rules::{is_copy, is_exchange_taken, is_for_sole_report, is_imported};
 use crate::state::LedgerState;
 use crate::state::entities::{AdmissionKey, Bureau};
 use crate::state::objects::Located;
@@ -58,6 +58,8 @@ struct Source<'a> {
     status: &'a SubmissionStatus,
     /// Whether its request ID says that it has rows from a log.
     has_log_rows: bool,
+    /// Whether its request ID says that its exchange IDs must be free.
+    has_sole_reports: bool,
     part: u32,
     /// Position in the admission.
     position: u32,
@@ -164,11 +166,19 @@ impl BatchRun<'_> {
         };
         let has_log_rows =
             self.ledger.state.head.rules >= RulesVersion::FOLLOW_UP && request_id.is_for_log_rows();
+        let has_sole_reports = is_for_sole_report(&self.ledger.state, request_id);
         let first_leaf = self.ledger.state.head.size.next_leaf();
         let (first_outcome, leaves_before) = (outcomes.len(), self.applied.leaves.len());
         for (offset, record) in (0..).zip(records) {
-            let source =
-                Source { signer, status: &status, has_log_rows, part, position: first + offset, offset };
+            let source = Source {
+                signer,
+                status: &status,
+                has_log_rows,
+                has_sole_reports,
+                part,
+                position: first + offset,
+                offset,
+            };
             let outcome = match &record.content {
                 Err(rejection) => Outcome::Rejected(rejection.clone()),
                 Ok(checked) => self.record(&source, record, checked),
@@ -254,6 +264,9 @@ impl BatchRun<'_> {
         if (source.has_log_rows || is_imported(state, &checked.record)) && is_copy(state, &candidate) {
             return Outcome::Duplicate { leaf: None };
         }
+        if source.has_sole_reports && is_exchange_taken(state, &candidate) {
+            return Outcome::Duplicate { leaf: None };
+        }
         // Judging changes nothing, so unwinding out of it leaves the state as it was.
         let judged = catch_unwind(AssertUnwindSafe(|| self.ledger.rules().judge(state, &candidate)));
         let accepted = match judged {
@@ -324,7 +337,9 @@ fn deduplicate(
             SubmissionStatus::Duplicate(request) => Err(match request.leaf(source.offset) {
                 Some(leaf) => Outcome::Duplicate { leaf: Some(leaf) },
                 // The rules refuse no report, so this one was a copy.
-                None if source.has_log_rows && checked.side.is_some() => Outcome::Duplicate { leaf: None },
+                None if (source.has_log_rows || source.has_sole_reports) && checked.side.is_some() => {
+                    Outcome::Duplicate { leaf: None }
+                }
                 None => Outcome::Rejected(refused_before()),
             }),
         };

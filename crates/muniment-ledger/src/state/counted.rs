@@ -48,7 +48,7 @@ impl CountedSide {
 }
 
 layout! {
-    /// A bureau's first report with some content.
+    /// A bureau's first report with some content, or its first correction to some exchange ID.
     pub struct FirstReport {
         /// Its leaf.
         pub leaf: LeafIndex,

@@ -23,4 +23,5 @@ mod oversight;
 mod parties;
 mod quotas;
 mod restore;
+mod sole_reports;
 mod stored;

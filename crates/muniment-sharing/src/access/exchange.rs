@@ -76,7 +76,7 @@ impl Sharing<'_> {
         let Some(renamed) = same_side.clone().find(had_id) else { return Ok(()) };
         Err(Conflict.because(doubtful(&format!(
             "leaf {} had the exchange ID {:?} until it was corrected to {:?}. If this is another access, keep its \
-             ID: it may get flag S03, which is no misuse and needs no reply",
+             ID: it may get flag S03, whose finding that correction clears",
             renamed.leaf, body.exchange, renamed.body.exchange
         ))))
     }

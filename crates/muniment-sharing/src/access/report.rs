@@ -38,7 +38,8 @@ impl Sharing<'_> {
         let mut warnings = omissions(&access, claimed);
         warnings.extend(self.compare_with_other_side(&typed, &access.body, claimed, &reports)?);
 
-        let mut draft = Draft { record: typed.record(&access.body, Some(claimed)), warnings };
+        let if_repeated = (!typed.as_typed).then(|| exchange_taken(&access.body.exchange));
+        let mut draft = Draft { record: typed.record(&access.body, Some(claimed)), warnings, if_repeated };
         if let Some(grant) = &access.cited {
             let name = RecordName::Leaf(LeafIndex(grant.leaf_index));
             draft = draft.following(self, [&Box::pin(self.client.get(name, self.freshness)).await?]);
@@ -150,6 +151,13 @@ impl Sharing<'_> {
 /// Adds the way to record a fact that only looks like a mistake.
 pub(super) fn doubtful(doubt: &str) -> String {
     format!("{doubt} (to record it unchanged, add --as-typed)")
+}
+
+fn exchange_taken(exchange: &str) -> String {
+    doubtful(&format!(
+        "exchange {exchange:?} is recorded already, by another command or by a correction of a report's ID, so \
+         nothing was written: give another access its own ID"
+    ))
 }
 
 /// The limits of the grant that the rules cannot apply to this report.

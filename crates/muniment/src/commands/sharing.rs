@@ -11,7 +11,7 @@ use muniment_core::v1::SharingMode;
 use muniment_core::{Flag, LeafIndex, Verdict};
 use muniment_io::{UsageError, console};
 use muniment_proto::submission::Level;
-use muniment_sharing::{Draft, Sharing};
+use muniment_sharing::{Draft, RefusalKind, Sharing};
 use serde_json::{Value, json};
 
 use super::record::submit_prepared;
@@ -49,8 +49,8 @@ impl Writing {
         draft: Draft,
         mut lines: Lines,
     ) -> anyhow::Result<Exit> {
-        let Draft { record, mut warnings } = draft;
-        let prepared = sharing.client.prepare(record.clone())?;
+        let prepared = draft.prepare(sharing.client)?;
+        let Draft { record, mut warnings, if_repeated } = draft;
 
         warnings.extend(sharing.caveat());
         if muniment_core::record::is_confidential(&record) {
@@ -76,6 +76,10 @@ impl Writing {
         }
 
         let print_result = |result: &[(&'static str, String)], json: &Value| {
+            if let Some(refusal) = if_repeated.filter(|_| json["leaf"].is_null()) {
+                return Err(RefusalKind::Conflict.because(refusal));
+            }
+
             let flags = result.iter().find(|(name, flags)| *name == "flags" && flags != "none");
             let flagged = flags.map(|(_, flags)| format!(", flagged {flags}")).unwrap_or_default();
             print(format!("as {noun} {}{flagged}", json["leaf"]), json.clone())

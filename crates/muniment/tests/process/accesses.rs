@@ -98,6 +98,23 @@ fn both_sides_reports_match_and_a_repeated_command_writes_nothing() {
 }
 
 #[test]
+fn simultaneous_commands_write_one_report() {
+    let scene = Scene::start();
+    let line = format!("{RECORD} --purpose care --exchange one --rows 60");
+
+    let commands = [(); 4].map(|()| {
+        let mut command = scene.0.command_by(&scene.0.config(), "bozhou");
+        command.args(line.split_whitespace()).spawn().unwrap()
+    });
+    let mut codes = commands.map(|command| command.wait_with_output().unwrap().status.code());
+    codes.sort_unstable();
+
+    assert_eq!(codes, [0, 7, 7, 7].map(Some));
+    assert_eq!(scene.access_count(), 1);
+    scene.0.stop();
+}
+
+#[test]
 fn likely_mistakes_are_refused_but_every_fact_can_be_recorded() {
     let scene = Scene::start();
     scene.json("hefei", "authorisation grant --to bozhou --data-set vaccinations --purpose research");

@@ -45,4 +45,8 @@ fn a_retry_whose_id_has_expired_gets_the_receipt_of_the_first_try() {
     let [first, again] = [(); 2].map(|()| run(&["record", "submit", "-", "-o", "json"], &encoded));
     assert!(again["duplicate"] == true && again["leaf"] == first["leaf"], "{again}");
     assert!(again["level"] == "cosigned" && again["receipt_verified"] == true, "{again}");
+
+    // The new ID keeps the bytes that can be a mark.
+    assert_ne!(first["request_id"], encoded["request_id"]);
+    assert!(first["request_id"].as_str().unwrap().ends_with("0000000a"), "{first}");
 }

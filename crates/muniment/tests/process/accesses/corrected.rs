@@ -30,6 +30,7 @@ fn a_new_report_is_compared_with_corrected_values() {
 
     // Only the row of flags explains a code.
     scene.says("bozhou", &line("k-66 --rows 5 --as-typed"), 0, "S03: ");
+    scene.says("bozhou", "finding list --type form -o json", 0, r#""reason": "corrected""#);
     scene.says("hefei", "report reconcile -o json", 0, r#""matched": 2"#);
     scene.says(
         "bozhou/reporter",
@@ -37,6 +38,21 @@ fn a_new_report_is_compared_with_corrected_values() {
         7,
         "receipt get",
     );
+    scene.0.stop();
+}
+
+#[test]
+fn a_reporter_cannot_repeat_an_access_whose_id_was_corrected() {
+    let scene = Scene::start();
+    let correct = record(&scene, "--exchange k-66 --rows 60");
+    scene.json("bozhou", &format!("{correct} exchange k-6"));
+
+    let repeated = format!("access record {IN_FULL} --exchange k-6 --rows 60");
+    scene.says("bozhou/reporter", &repeated, 7, "nothing was written");
+    assert_eq!(scene.access_count(), 1);
+
+    scene.json("bozhou/reporter", &format!("{repeated} --as-typed"));
+    assert_eq!(scene.access_count(), 2);
     scene.0.stop();
 }
 
