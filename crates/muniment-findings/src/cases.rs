@@ -7,16 +7,55 @@ use muniment_core::follow_up::CaseGround;
 use muniment_core::limits::REPEATED_MAX;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, CaseClosed, Leaf, Record};
-use muniment_core::{BureauNumber, LeafIndex};
+use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 
 use crate::finding::Finding;
-use crate::follow_up::Case;
+use crate::follow_up::{Case, CaseState};
+use crate::packed::packed;
 use crate::read::Reader;
 use crate::refusal::Refusal;
 use crate::replying::check_seen;
 use crate::reports::{Findings, Selection};
 
+/// A case that awaits the reply of the accused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct AwaitingCase {
+    /// Its leaf.
+    pub leaf: LeafIndex,
+    /// The bureau that opened it.
+    pub supervisor: u32,
+    /// The bureau that it is against.
+    pub accused: u32,
+    /// Its deadline.
+    pub answer_by: UnixMillis,
+}
+
+packed!(AwaitingCase { leaf, supervisor, accused, answer_by });
+
+impl AwaitingCase {
+    /// Whether it is open or overdue.
+    #[must_use]
+    pub fn state(&self, now: UnixMillis) -> CaseState {
+        if self.answer_by < now { CaseState::Overdue } else { CaseState::Open }
+    }
+}
+
 impl Reader<'_> {
+    /// The cases that await a reply, oldest first.
+    #[must_use]
+    pub fn awaiting_cases(&self) -> Vec<AwaitingCase> {
+        let awaiting = self.cases().filter(|case| case.awaits_reply()).filter_map(|case| {
+            let ground = case.ground.as_ref()?;
+            Some(AwaitingCase {
+                leaf: case.leaf,
+                supervisor: case.supervisor,
+                accused: ground.bureau.0,
+                answer_by: ground.answer_by,
+            })
+        });
+        awaiting.collect()
+    }
+
     /// The cases that the caller may read, oldest first. Only [`Self::judged_cases`] knows whether a
     /// supervisor is a party.
     pub fn cases(&self) -> impl Iterator<Item = &Case> {

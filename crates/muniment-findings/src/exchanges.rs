@@ -11,12 +11,14 @@ mod pairing;
 mod report;
 mod said;
 mod totals;
+mod traffic;
 
-pub(crate) use claims::{Claims, is_due};
+pub(crate) use claims::{Claims, deadlines, is_due};
 pub(crate) use days::{DaySet, Days, SPAN_DAYS_MAX, margin_ms};
 pub(crate) use exchange::{Exchange, Status};
 pub use lines::Line;
-pub(crate) use pairing::{Pairing, Viewpoint, Withheld};
+pub(crate) use other_ids::applies_to as may_have_other_id;
+pub(crate) use pairing::{Pairing, Reporters, Surroundings, Viewpoint, Withheld, is_near};
 pub(crate) use report::{Report, hex};
 pub use totals::By;
 pub(crate) use totals::{COUNTS, Totals};

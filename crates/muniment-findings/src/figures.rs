@@ -22,9 +22,10 @@ use self::standings::Standings;
 pub(crate) use self::states::{Span, States, Subject, is_counted};
 use crate::exchanges::{Exchange, Report};
 use crate::finding::{Finding, State};
+use crate::local_days::{ByQuarter, by_local_day, quarter_of};
 use crate::names::Bureaus;
+use crate::sum::summed;
 use crate::view::View;
-use crate::words::local;
 
 /// The columns of a CSV file by bureau that follow those of release 0.4.0.
 const STATE_COLUMNS: [&str; 12] = [
@@ -69,8 +70,10 @@ pub struct Figures {
     paperwork: Paperwork,
     reporting: Reporting,
     standings: Standings,
-    days: BTreeMap<NaiveDate, Pilot>,
+    times: ByQuarter<Pilot>,
 }
+
+summed!(Figures { states, paperwork, reporting, standings, times });
 
 impl Figures {
     pub(crate) fn add_finding(&mut self, finding: &Finding) {
@@ -100,20 +103,19 @@ impl Figures {
     }
 
     fn on_day_of(&mut self, at: UnixMillis) -> &mut Pilot {
-        let day = local(at).map(|at| at.date_naive()).unwrap_or_default();
-        self.days.entry(day).or_default()
+        self.times.entry(quarter_of(at)).or_default()
     }
 
     pub(crate) fn pilot(&self) -> Pilot {
-        self.days.values().fold(Pilot::default(), Pilot::plus)
+        self.times.values().fold(Pilot::default(), Pilot::plus)
     }
 
-    pub(crate) fn pilot_on(&self, day: NaiveDate) -> Value {
-        self.days.get(&day).copied().unwrap_or_default().to_json()
+    pub(crate) fn pilot_by_day(&self) -> BTreeMap<NaiveDate, Pilot> {
+        by_local_day(&self.times)
     }
 
     pub(crate) fn days_to_json(&self) -> Value {
-        self.days
+        self.pilot_by_day()
             .iter()
             .map(|(day, pilot)| json!({"day": day.to_string(), "pilot": pilot.to_json()}))
             .collect()

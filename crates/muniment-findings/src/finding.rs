@@ -229,6 +229,13 @@ pub(crate) struct Values {
     rows: u64,
 }
 
+impl Values {
+    pub(crate) fn statement(&self) -> Statement<'_> {
+        let Self { exchange, provider, consumer, what, rows } = self;
+        Statement { parties: [provider, consumer], exchange, what, rows: *rows, ..Statement::default() }
+    }
+}
+
 impl From<Statement<'_>> for Values {
     fn from(statement: Statement<'_>) -> Self {
         let Statement { parties, exchange, what, rows, .. } = statement;
@@ -263,6 +270,11 @@ impl Finding {
         self.claimant.is_some() || self.claimed_as.is_some()
     }
 
+    /// Its place among open findings: those that both sides' records show come first, and then the oldest.
+    pub(crate) fn age(&self) -> [u64; 3] {
+        [u64::from(!self.is_shown_by_both), self.noticed_ms, self.leaf]
+    }
+
     /// Whose records show it.
     #[must_use]
     pub fn shown_by(&self) -> ShownBy {
@@ -277,10 +289,7 @@ impl Finding {
 
     /// The values that it is about: those that were established, or else the `current` ones.
     pub(crate) fn values<'a>(&'a self, current: Statement<'a>) -> Statement<'a> {
-        let Some(Values { exchange, provider, consumer, what, rows }) = &self.decided_values else {
-            return current;
-        };
-        Statement { parties: [provider, consumer], exchange, what, rows: *rows, ..Statement::default() }
+        self.decided_values.as_ref().map_or(current, Values::statement)
     }
 
     /// Notes the latest of its record's cases that is about it, unless it has one.

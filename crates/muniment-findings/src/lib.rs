@@ -2,7 +2,8 @@
 //!
 //! Owns: a record's [`View`], with its voice, corrections, [`Finding`]s, replies and cases; the pairing of
 //! exchanges; the reports, the access review and a citizen's list. Programs only print these results. A
-//! [`Reader`] feeds the records of a [`Source`] to a core that has no network and no clock.
+//! [`Reader`] feeds the records of a [`Source`] to a core that has no network and no clock. A [`Follower`] keeps
+//! that core's results in a [`Store`].
 //!
 //! Guarantees: only a bureau's acceptance or a supervisor's decision establishes a misuse. A finding names its
 //! source, and the bureau concerned can read it. No later record makes a finding about a use vanish: it is
@@ -21,9 +22,12 @@ mod exchanges;
 mod figures;
 mod finding;
 mod follow_up;
+mod follower;
 mod grants;
 pub mod licences;
+mod local_days;
 mod names;
+mod packed;
 mod read;
 mod recount;
 mod refusal;
@@ -33,10 +37,17 @@ pub mod search;
 mod spool;
 pub mod spooled;
 mod statement;
+mod store;
+mod sum;
 mod view;
 mod waiting;
 pub mod words;
 
+use std::ops::Range;
+
+use muniment_core::UnixMillis;
+
+pub use cases::AwaitingCase;
 pub use corrections::{CorrectableField, Corrected, Corrections, FieldType, KnownReport, repetition_key};
 pub use exchanges::{By, Line};
 pub use figures::{Audience, Figures, Section, Table};
@@ -44,6 +55,7 @@ pub use finding::{
     Decided, Duplicate, Finding, FindingType, LatePaperwork, Reason, Ruling, ShownBy, Standing, State,
 };
 pub use follow_up::{Case, CaseMark, CaseState, Closing, Doubt, Replied, Reply};
+pub use follower::{Cause, Follower, Progress, Round, WronglyWithheld};
 pub use grants::{state_at, stated_state_at};
 pub use names::{Bureau, Bureaus, Parties};
 pub use read::{
@@ -52,8 +64,10 @@ pub use read::{
 };
 pub use refusal::Refusal;
 pub use replying::{Draft, Replying, check_rules};
+pub use store::{Followed, Lag, Need, Notify, Store, WithStore};
 pub use view::{Remark, View, Voice};
 pub use waiting::{RECENT_DAYS, Waiting};
 
 /// A day, in milliseconds.
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
+const ALWAYS: Range<UnixMillis> = UnixMillis(0)..UnixMillis(u64::MAX);

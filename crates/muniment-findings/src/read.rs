@@ -19,14 +19,15 @@ use muniment_core::terms::cited;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{BureauNumber, Kind, LeafIndex, RulesVersion, UnixMillis};
 
-pub(crate) use self::collected::Sink;
-use self::governance::Governed;
+pub(crate) use self::collected::{Counted, Sink, Split, sort_of_report};
+pub(crate) use self::governance::{Governed, proven as proven_governance};
 pub use self::governance::{NewerRules, adopted_calendars};
-pub(crate) use self::ledger::earliest_acceptance;
 pub use self::ledger::{Ledger, Proof, failure, is_not_permitted};
+pub(crate) use self::ledger::{earliest_acceptance, is_not_found};
 use self::paired::Paired;
-pub(crate) use self::period::days;
+pub(crate) use self::period::{days, on_days};
 use self::same_id::WantedIds;
+pub(crate) use self::same_id::spellings;
 pub use self::source::{Basis, Directory, Source, Visit};
 use crate::DAY_MS;
 use crate::context::{Context, Counting, Needs};
@@ -103,7 +104,7 @@ impl<'a> Reader<'a> {
         let (now, submitters) = (source.now(), submitter.iter().map(|it| it.0).collect());
         let question = Question { submitters, accepted: from_day_of(since), ..of_kinds(&[Kind::Corrected]) };
         let (corrections, basis) = Corrections::scan(source, &question, None).await?;
-        let Governed { owners, bureaus, supervisors, upgraded_at } = match source.directory().await? {
+        let Governed { owners, bureaus, supervisors, upgraded_at, .. } = match source.directory().await? {
             Directory::Roster(roster) => governance::proven(source, &roster, basis.end).await?,
             Directory::Stated(parties, bureaus) => governance::unproven(source, parties, bureaus).await?,
         };

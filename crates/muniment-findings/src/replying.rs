@@ -10,13 +10,12 @@ use muniment_core::v1::Record;
 use muniment_core::{BureauNumber, LeafIndex, RulesVersion, UnixMillis};
 use muniment_proto::header::Freshness;
 
+use crate::ALWAYS;
 use crate::finding::{Finding, State};
 use crate::follow_up::Decision;
 use crate::read::Reader;
 use crate::refusal::Refusal;
 use crate::reports::{Entry, Findings, Selection, arose_in};
-
-const ALWAYS: Range<UnixMillis> = UnixMillis(0)..UnixMillis(u64::MAX);
 
 /// Fails under older rules, where a reply or a case would not count.
 ///

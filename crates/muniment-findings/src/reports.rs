@@ -13,11 +13,13 @@ use prost::Message;
 use serde::ser::{Error as _, SerializeSeq as _};
 use serde::{Serialize, Serializer};
 
+pub(crate) use self::effectiveness::Tally;
 pub use self::effectiveness::{Effectiveness, TERMINALS};
-pub use self::findings::{Attention, Entry, Findings, Selection};
+pub use self::findings::{Attention, Entry, Findings, Inbox, Selection, Shown};
 pub(crate) use self::findings::{arose_in, earliest_claimed};
 pub use self::reconciliation::{Listed, Reconciliation};
 pub use self::review::{Review, ReviewOptions, Terms, grants};
+pub(crate) use self::review::{USES, Uses};
 use crate::exchanges::{By, COUNTS, Status, Totals};
 use crate::figures::{Figures, Table};
 use crate::names::Bureaus;

@@ -13,6 +13,7 @@ use crate::corrections::Corrected;
 use crate::finding::Finding;
 use crate::follow_up::{Case, Reply};
 use crate::names::{Bureaus, Party};
+use crate::statement::{CONSUMER, PROVIDER};
 use crate::words::flags;
 
 /// Whether a record's submitter may speak for the name of its side. The strongest voice comes first.
@@ -29,11 +30,20 @@ pub enum Voice {
 
 impl Voice {
     pub(crate) fn of(party: &Party, submitter: u32) -> Self {
-        match party {
-            _ if party.owners.contains(&submitter) => Self::Own,
-            Party { was_open: true, .. } => Self::Unattributed,
-            _ => Self::ThirdParty,
+        Self::new(party.owners.contains(&submitter), party.was_open)
+    }
+
+    pub(crate) const fn new(is_owner: bool, was_open: bool) -> Self {
+        match (is_owner, was_open) {
+            (true, _) => Self::Own,
+            (false, true) => Self::Unattributed,
+            (false, false) => Self::ThirdParty,
         }
+    }
+
+    /// The side for which a record speaks, if it may speak for either.
+    pub(crate) fn stronger_side(voices: [Self; 2]) -> usize {
+        if voices[PROVIDER] < voices[CONSUMER] { PROVIDER } else { CONSUMER }
     }
 }
 

@@ -1,12 +1,12 @@
 //! What awaits a bureau's reply or decision, for a program that asks again and again.
 
 use std::collections::BTreeMap;
-use std::ops::RangeInclusive;
+use std::ops::Range;
 
 use muniment_core::follow_up::FindingType;
 use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 
-use crate::DAY_MS;
+use crate::cases::AwaitingCase;
 use crate::exchanges::{Exchange, Status, is_due};
 use crate::figures::{Audience, Subject, Whose, is_counted};
 use crate::finding::{Finding, State};
@@ -15,6 +15,8 @@ use crate::names::Bureaus;
 use crate::read::{Reader, Sink, Source};
 use crate::reports::earliest_claimed;
 use crate::statement::Statement;
+use crate::store::{Group, Node, Store, Summary, from_store};
+use crate::{ALWAYS, DAY_MS};
 
 /// For how many days from its claimed time a finding is counted by state. Totals for all time would make each
 /// read cover the whole ledger.
@@ -61,6 +63,10 @@ impl Waiting {
     /// # Errors
     /// If a call fails.
     pub async fn read(source: &dyn Source, bureau: BureauNumber, cursor: UnixMillis) -> anyhow::Result<Self> {
+        if let Some(stored) = from_store(source, |store| Self::stored(store, bureau, source.now())) {
+            return Ok(stored);
+        }
+
         let mut reader = Reader::open(source, UnixMillis(0)).await?;
         // The ledger's clock decides what is new, not this machine's.
         let latest = match reader.basis.end.and_then(|end| end.0.checked_sub(1)) {
@@ -68,29 +74,27 @@ impl Waiting {
             None => UnixMillis(0),
         };
 
-        let recent_ms = reader.now.0.saturating_sub(RECENT_DAYS * DAY_MS)..=reader.now.0;
-        let earliest = earliest_claimed(&mut reader, cursor.min(latest), Some(bureau)).await?;
-        let claimed = earliest.min(UnixMillis(*recent_ms.start()))..UnixMillis(u64::MAX);
+        let mut counter = Counter::new(bureau, &reader.bureaus, reader.now);
+        counter.waiting.cursor = latest;
 
-        let mut counter = Counter {
-            bureau: bureau.0,
-            bureaus: reader.bureaus.clone(),
-            now: reader.now,
-            recent_ms,
-            waiting: Self { cursor: latest, ..Self::none(reader.bureaus.name(bureau)) },
-        };
+        let earliest = earliest_claimed(&mut reader, cursor.min(latest), Some(bureau)).await?;
+        let claimed = earliest.min(counter.recent.start)..UnixMillis(u64::MAX);
         Box::pin(reader.period(&claimed, &[], &mut counter)).await?;
 
-        let mut waiting = counter.waiting;
-        for case in reader.cases().filter(|case| case.awaits_reply()) {
-            if let Some(accused) =
-                case.accused().filter(|accused| *accused == bureau || case.supervisor == bureau.0)
-            {
-                let counts = waiting.cases.entry(reader.bureaus.name(accused)).or_default();
-                counts[usize::from(case.state == CaseState::Overdue)] += 1;
-            }
+        Ok(counter.finish(&reader.awaiting_cases()))
+    }
+
+    /// Its cursor is 0.
+    fn stored(store: &Store, bureau: BureauNumber, now: UnixMillis) -> anyhow::Result<Self> {
+        let count = |nodes: &[Node]| Summary::of_all(nodes).map_or(0, |all| all.count);
+        let mut counter = Counter::new(bureau, &store.bureaus, now);
+
+        for Group { sample, nodes } in store.findings(&ALWAYS)? {
+            let all = count(&nodes);
+            let [recent, _] = store.split(nodes, |all| all.claimed, &counter.recent)?;
+            counter.count(&sample.finding, all, count(&recent));
         }
-        Ok(waiting)
+        Ok(counter.finish(store.cases()))
     }
 }
 
@@ -98,11 +102,48 @@ struct Counter {
     bureau: u32,
     bureaus: Bureaus,
     now: UnixMillis,
-    recent_ms: RangeInclusive<u64>,
+    recent: Range<UnixMillis>,
     waiting: Waiting,
 }
 
 impl Counter {
+    fn new(bureau: BureauNumber, bureaus: &Bureaus, now: UnixMillis) -> Self {
+        Self {
+            bureau: bureau.0,
+            bureaus: bureaus.clone(),
+            now,
+            recent: UnixMillis(now.0.saturating_sub(RECENT_DAYS * DAY_MS))..UnixMillis(now.0 + 1),
+            waiting: Waiting::none(bureaus.name(bureau)),
+        }
+    }
+
+    fn finish(mut self, cases: &[AwaitingCase]) -> Waiting {
+        for case in cases.iter().filter(|case| [case.accused, case.supervisor].contains(&self.bureau)) {
+            let counts = self.waiting.cases.entry(self.bureaus.name(BureauNumber(case.accused))).or_default();
+            counts[usize::from(case.state(self.now) == CaseState::Overdue)] += 1;
+        }
+        self.waiting
+    }
+
+    /// Counts `all` findings like this one, of which some are `recent`.
+    fn count(&mut self, finding: &Finding, all: usize, recent: usize) {
+        if finding.bureau == Some(self.bureau) && finding.awaits_reply() {
+            let claimant = self.name(finding.claimant);
+            *self.waiting.findings.entry((finding.kind(), claimant)).or_default() += all;
+            self.read_again_from(finding.accepted_ms);
+        }
+
+        if finding.returns_to() == Some(self.bureau) {
+            let concerned = self.name(finding.bureau);
+            *self.waiting.returned.entry((finding.kind(), concerned)).or_default() += all;
+            self.read_again_from(finding.accepted_ms);
+        }
+
+        if is_counted(finding) && recent > 0 {
+            self.count_state(finding, recent);
+        }
+    }
+
     fn name(&self, bureau: Option<u32>) -> String {
         bureau.map(|number| self.bureaus.name(BureauNumber(number))).unwrap_or_default()
     }
@@ -111,7 +152,7 @@ impl Counter {
         self.waiting.cursor = self.waiting.cursor.min(UnixMillis(accepted_ms));
     }
 
-    fn count_state(&mut self, finding: &Finding) {
+    fn count_state(&mut self, finding: &Finding, count: usize) {
         let subject = Subject::of(finding);
         let us = Audience { bureau: Some(self.bureau), reads_all: false };
 
@@ -120,7 +161,7 @@ impl Counter {
             Whose::OfOurData => (self.name(subject.bureau), &mut self.waiting.of_our_data),
             Whose::Others => return,
         };
-        *counts.entry((subject.kind, other, finding.state(), finding.is_uncertain())).or_default() += 1;
+        *counts.entry((subject.kind, other, finding.state(), finding.is_uncertain())).or_default() += count;
     }
 }
 
@@ -136,21 +177,8 @@ impl Sink for Counter {
     }
 
     fn finding(&mut self, finding: &Finding, _: Kind, _: &Statement<'_>) -> anyhow::Result<()> {
-        if finding.bureau == Some(self.bureau) && finding.awaits_reply() {
-            let claimant = self.name(finding.claimant);
-            *self.waiting.findings.entry((finding.kind(), claimant)).or_default() += 1;
-            self.read_again_from(finding.accepted_ms);
-        }
-
-        if finding.returns_to() == Some(self.bureau) {
-            let concerned = self.name(finding.bureau);
-            *self.waiting.returned.entry((finding.kind(), concerned)).or_default() += 1;
-            self.read_again_from(finding.accepted_ms);
-        }
-
-        if is_counted(finding) && self.recent_ms.contains(&finding.occurred_ms) {
-            self.count_state(finding);
-        }
+        let is_recent = self.recent.contains(&UnixMillis(finding.occurred_ms));
+        self.count(finding, 1, usize::from(is_recent));
         Ok(())
     }
 }

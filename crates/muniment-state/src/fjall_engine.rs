@@ -11,6 +11,7 @@ use fjall::{
     AbstractTree as _, Database, Keyspace, KeyspaceCreateOptions, PersistMode, Readable as _, Snapshot,
 };
 use muniment_ledger::state::store::Visit;
+use muniment_store::FileDisk;
 use muniment_store::disk::Disk;
 use parking_lot::RwLock;
 
@@ -32,7 +33,8 @@ const COMPACTION_POLL_INTERVAL: Duration = Duration::from_millis(20);
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Fjall;
 
-struct FjallTable {
+/// One table. The follower of findings keeps its records in one too.
+pub struct FjallTable {
     _sweeper: Sweeper,
     versions: Arc<Versions>,
     keyspace: Keyspace,
@@ -47,12 +49,32 @@ struct FjallSnapshot {
 fn io_error(error: fjall::Error) -> io::Error {
     match error {
         fjall::Error::Io(error) | fjall::Error::Storage(fjall::LsmError::Io(error)) => error,
+        // A write or a compaction has failed. Opening the table again shows why.
+        poisoned @ fjall::Error::Poisoned => io::Error::new(io::ErrorKind::BrokenPipe, poisoned),
         other => io::Error::other(other),
     }
 }
 
 impl Engine for Fjall {
     fn open(&self, disk: &Arc<dyn Disk>, dir: &Path) -> io::Result<Box<dyn Table>> {
+        Ok(Box::new(FjallTable::open_on(disk.as_ref(), dir)?))
+    }
+
+    fn read_threads(&self) -> usize {
+        16
+    }
+}
+
+impl FjallTable {
+    /// Opens the table in a directory, or creates one.
+    ///
+    /// # Errors
+    /// If the table is damaged, or the disk fails.
+    pub fn open(dir: &Path) -> io::Result<Self> {
+        Self::open_on(&FileDisk, dir)
+    }
+
+    fn open_on(disk: &dyn Disk, dir: &Path) -> io::Result<Self> {
         fjall_checks::check(dir)?;
         let builder = Database::builder(dir).worker_threads(1).cache_size(CACHE_BYTES);
         let database = builder.max_cached_files(Some(OPEN_FILES_MAX)).open().map_err(io_error)?;
@@ -70,16 +92,18 @@ impl Engine for Fjall {
 
         let versions = Arc::new(Versions::new(database.clone(), keyspace.clone()));
         let sweeper = Sweeper::start(Arc::clone(&versions))?;
-        Ok(Box::new(FjallTable { _sweeper: sweeper, versions, keyspace, database }))
+        Ok(Self { _sweeper: sweeper, versions, keyspace, database })
     }
 
-    fn read_threads(&self) -> usize {
-        16
+    /// As [`Table::ingest`]. A row without a value is deleted.
+    ///
+    /// # Errors
+    /// If the table is damaged, or the disk fails.
+    pub fn change(&self, rows: &mut dyn Iterator<Item = (Vec<u8>, Option<Vec<u8>>)>) -> io::Result<()> {
+        self.write(rows).map_err(io_error)
     }
-}
 
-impl FjallTable {
-    fn write(&self, rows: &mut dyn Iterator<Item = (Vec<u8>, Vec<u8>)>) -> fjall::Result<()> {
+    fn write(&self, rows: &mut dyn Iterator<Item = (Vec<u8>, Option<Vec<u8>>)>) -> fjall::Result<()> {
         loop {
             // This fails once a compaction has failed.
             self.database.persist(PersistMode::Buffer)?;
@@ -97,7 +121,10 @@ impl FjallTable {
         }
         let mut ingestion = self.keyspace.start_ingestion()?;
         for (key, value) in rows {
-            ingestion.write(key, value)?;
+            match value {
+                Some(value) => ingestion.write(key, value)?,
+                None => ingestion.write_tombstone(key)?,
+            }
         }
         self.versions.publish(|| ingestion.finish())
     }
@@ -105,7 +132,7 @@ impl FjallTable {
 
 impl Table for FjallTable {
     fn ingest(&self, rows: &mut dyn Iterator<Item = (Vec<u8>, Vec<u8>)>) -> io::Result<()> {
-        self.write(rows).map_err(io_error)
+        self.change(&mut rows.map(|(key, value)| (key, Some(value))))
     }
 
     fn snapshot(&self) -> Box<dyn TableSnapshot> {

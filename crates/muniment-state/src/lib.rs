@@ -21,5 +21,5 @@ mod sweeper;
 
 pub use dumps::{is_dump_due, with_dump};
 pub use engine::{Engine, Table, TableSnapshot};
-pub use fjall_engine::Fjall;
+pub use fjall_engine::{Fjall, FjallTable};
 pub use state_dir::{Resumed, SPILL_BYTES, STATE_DIR, StateDir, StateOptions, discard, disk_bytes};

@@ -36,8 +36,8 @@ impl Judge<'_> {
         let voices = parties.each_ref().map(|party| Voice::of(party, view.submitter));
         let side = match statement.speaker {
             Speaker::Provider => PROVIDER,
-            Speaker::Either if voices[PROVIDER] < voices[CONSUMER] => PROVIDER,
-            Speaker::Consumer | Speaker::Either => CONSUMER,
+            Speaker::Consumer => CONSUMER,
+            Speaker::Either => Voice::stronger_side(voices),
         };
 
         if version.recheck == Recheck::Done {

@@ -167,7 +167,12 @@ impl Claims {
 
 /// Whether the other side has had a day since the ledger accepted a report, and since its claimed time.
 pub(crate) fn is_due(report: &Report, now: UnixMillis) -> bool {
-    now.0 > report.changed_ms.max(report.last_ms).saturating_add(LATE_REPORT_MS)
+    deadlines(report).iter().all(|deadline| now > *deadline)
+}
+
+/// The times after which a report without its other half is judged differently.
+pub(crate) fn deadlines(report: &Report) -> [UnixMillis; 2] {
+    [report.changed_ms, report.last_ms].map(|ms| UnixMillis(ms.saturating_add(LATE_REPORT_MS)))
 }
 
 /// Whether an access is on time by its own claimed time, but late by its partner's.

@@ -1,12 +1,13 @@
 //! Whole UTC days: the unit in which reports are read and judged.
 
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 
 use muniment_core::UnixMillis;
 use muniment_core::limits::CLAIMED_TIME_MS;
 use muniment_core::v1::Record;
 
 use crate::DAY_MS;
+use crate::packed::packed;
 
 /// The most days by which a claimed time ends after the day on which it begins.
 pub(crate) const SPAN_DAYS_MAX: u64 = CLAIMED_TIME_MS / DAY_MS;
@@ -22,6 +23,8 @@ pub(crate) struct Days {
     pub(crate) first: u64,
     pub(crate) last: u64,
 }
+
+packed!(Days { first, last });
 
 impl Days {
     pub(crate) const fn one(day: u64) -> Self {
@@ -52,6 +55,10 @@ impl Days {
     /// The days on which a claimed time that touches these can begin.
     pub(crate) const fn possible_starts(self) -> Self {
         Self { first: self.first.saturating_sub(SPAN_DAYS_MAX), ..self }
+    }
+
+    pub(crate) const fn each(self) -> RangeInclusive<u64> {
+        self.first..=self.last
     }
 
     pub(crate) fn including(self, other: Self) -> Self {

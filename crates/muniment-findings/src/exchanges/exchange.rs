@@ -109,6 +109,11 @@ impl Exchange {
         self.reports.iter().any(|report| !report.corrections.is_empty())
     }
 
+    /// Whether a reconciliation lists it even if matched exchanges are not wanted.
+    pub(crate) fn is_notable(&self) -> bool {
+        self.status() != Status::Matched || self.is_corrected()
+    }
+
     pub(crate) fn side(&self, side: usize) -> impl Iterator<Item = &Report> {
         self.reports.iter().filter(move |report| report.side() == side)
     }

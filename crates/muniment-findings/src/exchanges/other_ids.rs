@@ -18,7 +18,7 @@ use crate::DAY_MS;
 use crate::spool::Spool;
 
 /// Whether the halves of this data set's exchanges may have different IDs.
-pub(super) fn applies_to(data_set: &str) -> bool {
+pub(crate) fn applies_to(data_set: &str) -> bool {
     data_set.starts_with("xroad:")
 }
 

@@ -24,10 +24,10 @@ use muniment_client::LedgerRecord;
 
 use self::agreement::Agreement;
 use self::by_id::ById;
+pub(crate) use self::by_id::is_near;
 pub(super) use self::by_id::{GROUP_MAX, may_pair};
 use self::calendar::{Calendar, Place};
-use self::single::Surroundings;
-pub(crate) use self::single::{Viewpoint, Withheld};
+pub(crate) use self::single::{Reporters, Surroundings, Viewpoint, Withheld};
 use super::days::DaySet;
 use super::exchange::{Exchange, Status};
 use super::other_ids::OtherIds;
@@ -52,11 +52,16 @@ struct Seen {
 
 impl Pairing {
     pub(crate) fn new() -> Self {
-        Self { reports: Spool::new(), hasher: RandomState::new(), surroundings: Surroundings::default() }
+        Self::among(Surroundings::default())
+    }
+
+    /// `surroundings` tell of further reports, which are not added.
+    pub(crate) fn among(surroundings: Surroundings) -> Self {
+        Self { reports: Spool::new(), hasher: RandomState::new(), surroundings }
     }
 
     pub(crate) fn add(&mut self, report: &Report) -> anyhow::Result<()> {
-        self.surroundings.add(report);
+        self.surroundings.reporters.add(report);
         self.reports.push(Place::of(report, &self.hasher), report)
     }
 

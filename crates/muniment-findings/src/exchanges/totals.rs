@@ -5,15 +5,16 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use chrono::NaiveDate;
 use muniment_core::{BureauNumber, Flag, UnixMillis, Verdict};
 use serde_json::{Map, Value, json};
 
 use super::exchange::{Exchange, Status};
 use super::report::Report;
+use super::traffic::Traffic;
 use crate::figures::Figures;
+use crate::local_days::{ByQuarter, by_local_day, quarter_of};
 use crate::names::Bureaus;
-use crate::words::local;
+use crate::sum::summed;
 
 pub(crate) const COUNTS: [&str; 13] = [
     "exchanges",
@@ -66,6 +67,8 @@ pub(crate) struct Total {
     flagged_records: usize,
 }
 
+summed!(Total { statuses, records, missing, late, flagged_exchanges, flagged_records });
+
 impl Total {
     pub(crate) const fn of(&self, status: Status) -> usize {
         self.statuses[status as usize]
@@ -93,6 +96,14 @@ impl Total {
 /// Totals by bureau number. `None` is an unknown bureau.
 type ByBureau = BTreeMap<Option<u32>, Total>;
 
+#[derive(Clone, Debug, Default)]
+struct AtTime {
+    all: Total,
+    bureaus: ByBureau,
+}
+
+summed!(AtTime { all, bureaus });
+
 /// The totals of a period.
 #[derive(Debug, Default)]
 pub(crate) struct Totals {
@@ -110,8 +121,23 @@ pub(crate) struct Totals {
     bureaus: ByBureau,
     data_sets: BTreeMap<String, Total>,
     consumers: BTreeMap<String, Total>,
-    days: BTreeMap<NaiveDate, (Total, ByBureau)>,
+    times: ByQuarter<AtTime>,
+    pub(crate) traffic: Traffic,
 }
+
+summed!(Totals {
+    all,
+    independent,
+    dependent,
+    flagged_refused,
+    flagged_served,
+    flags,
+    bureaus,
+    data_sets,
+    consumers,
+    times,
+    traffic
+});
 
 impl Totals {
     pub(crate) fn add_report(&mut self, report: &Report) {
@@ -127,6 +153,8 @@ impl Totals {
 
     /// Counts an exchange on the day of `at`.
     pub(crate) fn add_exchange(&mut self, exchange: &Exchange, at: UnixMillis) {
+        self.traffic.add(exchange, at);
+
         let status = exchange.status();
         let counted = exchange.own_reports().iter().filter(|_| status != Status::ThirdParty);
         let verdict = Verdict(counted.fold(0, |bits, report| bits | report.verdict));
@@ -160,8 +188,7 @@ impl Totals {
         [data_set, consumer]: [&str; 2],
         change: impl Fn(&mut Total, Option<&Option<u32>>),
     ) {
-        let (day, of_day) =
-            self.days.entry(local(at).map(|at| at.date_naive()).unwrap_or_default()).or_default();
+        let AtTime { all: day, bureaus: of_day } = self.times.entry(quarter_of(at)).or_default();
         let data_set = self.data_sets.entry(data_set.to_owned()).or_default();
         for total in [&mut self.all, day, data_set, self.consumers.entry(consumer.to_owned()).or_default()] {
             change(total, None);
@@ -192,11 +219,14 @@ impl Totals {
     }
 
     pub(crate) fn days_to_json(&self, figures: &Figures, bureaus: &Bureaus) -> Value {
-        let day = |(day, (all, by_bureau)): (&NaiveDate, &(Total, ByBureau))| {
-            let (by_bureau, pilot) = (bureaus_to_json(by_bureau, bureaus), figures.pilot_on(*day));
-            all.to_json(json!({"day": day.to_string(), "bureaus": by_bureau, "pilot": pilot}))
-        };
-        self.days.iter().map(day).collect()
+        let pilots = figures.pilot_by_day();
+
+        let days = by_local_day(&self.times).into_iter().map(|(day, totals)| {
+            let by_bureau = bureaus_to_json(&totals.bureaus, bureaus);
+            let pilot = pilots.get(&day).copied().unwrap_or_default().to_json();
+            totals.all.to_json(json!({"day": day.to_string(), "bureaus": by_bureau, "pilot": pilot}))
+        });
+        days.collect()
     }
 
     pub(crate) fn counts_to_json(&self) -> Map<String, Value> {

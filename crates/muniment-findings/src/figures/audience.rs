@@ -1,9 +1,11 @@
 //! Whom figures are for. Totals say whose findings they count, as seen by that bureau.
 
+use muniment_core::BureauNumber;
 use muniment_core::v1::Role;
 use serde::Serialize;
 
 use super::states::Subject;
+use crate::names::Bureaus;
 use crate::read::Reader;
 
 /// The bureau that reads.
@@ -28,6 +30,15 @@ impl Whose {
 }
 
 impl Audience {
+    pub(crate) fn of(caller: Option<BureauNumber>, bureaus: &Bureaus) -> Self {
+        let bureau = caller.map(|caller| caller.0);
+        let known = bureau.and_then(|number| bureaus.0.get(&number));
+        let mut roles = known.into_iter().flat_map(|known| &known.state.roles);
+
+        let overseeing = [Role::Supervisor as i64, Role::Auditor as i64];
+        Self { bureau, reads_all: roles.any(|role| overseeing.contains(&i64::from(*role))) }
+    }
+
     pub(crate) fn whose(self, subject: &Subject) -> Whose {
         match self.bureau {
             Some(us) if subject.bureau == Some(us) => Whose::ByUs,
@@ -48,11 +59,6 @@ impl Audience {
 
 impl Reader<'_> {
     pub(crate) fn audience(&self) -> Audience {
-        let bureau = self.source.caller().map(|caller| caller.0);
-        let known = bureau.and_then(|number| self.bureaus.0.get(&number));
-        let mut roles = known.into_iter().flat_map(|known| &known.state.roles);
-
-        let overseeing = [Role::Supervisor as i64, Role::Auditor as i64];
-        Audience { bureau, reads_all: roles.any(|role| overseeing.contains(&i64::from(*role))) }
+        Audience::of(self.source.caller(), &self.bureaus)
     }
 }

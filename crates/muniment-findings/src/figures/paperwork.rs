@@ -8,6 +8,8 @@ use serde_json::{Value, json};
 use super::{Section, Table, is_counted};
 use crate::finding::Finding;
 use crate::names::Bureaus;
+use crate::packed::packed;
+use crate::sum::{Sign, Sum, summed};
 use crate::words::delay;
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -16,17 +18,31 @@ pub(super) struct Late {
     pub(super) delay_max_ms: u64,
 }
 
+packed!(Late { findings, delay_max_ms });
+
+impl Sum for Late {
+    fn merge(&mut self, other: Self, sign: Sign) {
+        self.findings.merge(other.findings, sign);
+        self.delay_max_ms = self.delay_max_ms.max(other.delay_max_ms);
+    }
+
+    fn is_zero(&self) -> bool {
+        self.findings == 0
+    }
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Paperwork(BTreeMap<u32, Late>);
+
+summed!(Paperwork { 0 });
 
 impl Paperwork {
     /// The paperwork was late whatever people have decided about the use.
     pub(super) fn add(&mut self, finding: &Finding) {
         let Some(paperwork) = finding.delayed_paperwork().filter(|_| is_counted(finding)) else { return };
 
-        let late = self.0.entry(paperwork.bureau).or_default();
-        late.findings += 1;
-        late.delay_max_ms = late.delay_max_ms.max(paperwork.delay_ms);
+        let late = Late { findings: 1, delay_max_ms: paperwork.delay_ms };
+        self.0.entry(paperwork.bureau).or_default().merge(late, Sign::Plus);
     }
 
     pub(super) fn of(&self, bureau: Option<u32>) -> Late {

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 
 use crate::exchanges::{Exchange, Status, is_due};
 use crate::finding::{Finding, FindingType, State};
+use crate::sum::{Sign, Sum as _, summed};
 
 const SERVED: &[FindingType] = &[FindingType::OutsideGrant, FindingType::OverQuota, FindingType::Withdrawn];
 const REFUSED: &[FindingType] = &[FindingType::Attempt];
@@ -36,11 +37,17 @@ const FIGURES: [(&str, &str); 9] = [
 ];
 
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Pilot([usize; FIGURES.len()]);
+pub(crate) struct Pilot {
+    counts: [usize; FIGURES.len()],
+    /// All exchanges and uses. A day that has any is listed, even if no figure counts them.
+    uses: usize,
+}
+
+summed!(Pilot { counts, uses });
 
 impl Pilot {
     fn count(&mut self, figure: Figure, applies: bool) {
-        self.0[figure as usize] += usize::from(applies);
+        self.counts[figure as usize] += usize::from(applies);
     }
 
     pub(super) fn add_finding(&mut self, finding: &Finding) {
@@ -66,6 +73,8 @@ impl Pilot {
 
     /// Counts one exchange or one use of a licence, however many reports and findings it has.
     pub(super) fn add_use(&mut self, findings: &[Finding]) {
+        self.uses += 1;
+
         for (types, established, undecided) in [
             (SERVED, Figure::ServedEstablished, Figure::ServedUndecided),
             (REFUSED, Figure::RefusedEstablished, Figure::RefusedUndecided),
@@ -81,20 +90,21 @@ impl Pilot {
         }
     }
 
-    pub(super) fn plus(self, other: &Self) -> Self {
-        Self(std::array::from_fn(|figure| self.0[figure] + other.0[figure]))
+    pub(super) fn plus(mut self, other: &Self) -> Self {
+        self.merge(*other, Sign::Plus);
+        self
     }
 
     pub(super) const fn not_due(self) -> usize {
-        self.0[Figure::NotDue as usize]
+        self.counts[Figure::NotDue as usize]
     }
 
     /// Each figure's name, count and meaning.
     pub(crate) fn figures(self) -> impl Iterator<Item = (&'static str, usize, &'static str)> {
-        FIGURES.into_iter().zip(self.0).map(|((name, meaning), count)| (name, count, meaning))
+        FIGURES.into_iter().zip(self.counts).map(|((name, meaning), count)| (name, count, meaning))
     }
 
-    pub(super) fn to_json(self) -> Value {
+    pub(crate) fn to_json(self) -> Value {
         self.figures().map(|(name, count, _)| (name.to_owned(), json!(count))).collect()
     }
 }

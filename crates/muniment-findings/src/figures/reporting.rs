@@ -9,6 +9,7 @@ use crate::DAY_MS;
 use crate::exchanges::{Exchange, Report};
 use crate::finding::{Finding, FindingType};
 use crate::names::Bureaus;
+use crate::sum::summed;
 use crate::view::{Remark, View, Voice};
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -21,8 +22,12 @@ struct Counts {
     with_itself: usize,
 }
 
+summed!(Counts { not_rechecked, reports, historic, long_spans, corrected_times, with_itself });
+
 #[derive(Debug, Default)]
 pub(super) struct Reporting(BTreeMap<u32, Counts>);
+
+summed!(Reporting { 0 });
 
 impl Reporting {
     pub(super) fn add_view(&mut self, view: &View, report: Option<&Report>, stated_at: UnixMillis) {

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use crate::finding::{Counted, Finding, FindingType};
 use crate::follow_up::Replied;
 use crate::names::Bureaus;
+use crate::sum::summed;
 
 const FACTS: [&str; 8] =
     ["outside_grant", "attempt", "over_quota", "form", "accepted", "upheld", "retracted", "corrected_away"];
@@ -17,7 +18,7 @@ const FACTS: [&str; 8] =
 const ANSWERS: [&str; 5] = ["unanswered", "confirmed", "explained", "denied", "withheld"];
 
 /// Counts by the name of their column.
-type Counts = BTreeMap<&'static str, usize>;
+type Counts = BTreeMap<String, usize>;
 
 #[derive(Debug, Default)]
 pub(super) struct Standings {
@@ -25,6 +26,8 @@ pub(super) struct Standings {
     /// By claimant, bureau concerned and type.
     claims: BTreeMap<(Option<u32>, Option<u32>, FindingType), Counts>,
 }
+
+summed!(Standings { facts, claims });
 
 impl Standings {
     pub(super) fn add(&mut self, finding: &Finding) {
@@ -36,7 +39,7 @@ impl Standings {
                 (_, Some(bureau)) => self.facts.entry(bureau).or_default(),
                 (_, None) => continue,
             };
-            *counts.entry(column(finding, counted)).or_default() += 1;
+            *counts.entry(column(finding, counted).to_owned()).or_default() += 1;
         }
     }
 

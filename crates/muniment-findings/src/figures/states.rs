@@ -8,6 +8,8 @@ use serde_json::{Value, json};
 use super::{Audience, Table, Whose};
 use crate::finding::{Finding, FindingType, Reason, State};
 use crate::names::Bureaus;
+use crate::packed::packed;
+use crate::sum::{Sign, Sum, summed};
 use crate::words::{MAY_BE_DECIDED, time};
 
 const CLEARING: [Reason; 3] = [Reason::Corrected, Reason::CoveredAfterwards, Reason::Dismissed];
@@ -27,6 +29,8 @@ pub(crate) struct Subject {
     pub(crate) kind: FindingType,
     pub(super) is_about_use: bool,
 }
+
+packed!(Subject { bureau, other, kind, is_about_use });
 
 impl Subject {
     pub(crate) fn of(finding: &Finding) -> Self {
@@ -55,15 +59,23 @@ pub(crate) struct Span {
     pub(crate) last_ms: u64,
 }
 
-impl Span {
-    pub(crate) fn add(&mut self, finding: &Finding) {
-        if self.count == 0 || finding.occurred_ms < self.first_ms {
-            self.first_ms = finding.occurred_ms;
+packed!(Span { count, first_ms, last_ms });
+
+impl Sum for Span {
+    fn merge(&mut self, other: Self, sign: Sign) {
+        if self.count == 0 || other.first_ms < self.first_ms {
+            self.first_ms = other.first_ms;
         }
-        self.last_ms = self.last_ms.max(finding.occurred_ms);
-        self.count += 1;
+        self.last_ms = self.last_ms.max(other.last_ms);
+        self.count.merge(other.count, sign);
     }
 
+    fn is_zero(&self) -> bool {
+        self.count == 0
+    }
+}
+
+impl Span {
     pub(crate) fn period_in_words(&self) -> String {
         format!("from {} to {}", time(UnixMillis(self.first_ms)), time(UnixMillis(self.last_ms)))
     }
@@ -78,6 +90,8 @@ struct Row {
     uncertain: usize,
     span: Span,
 }
+
+summed!(Row { by_state, by_reason, changed, uncertain, span });
 
 impl Row {
     fn states(&self) -> [(&'static str, usize); 4] {
@@ -123,24 +137,31 @@ fn counts_in_words(counts: &[(&str, usize)]) -> String {
 #[derive(Debug, Default)]
 pub(crate) struct States(BTreeMap<Subject, Row>);
 
+summed!(States { 0 });
+
 impl States {
     /// How many of a table's first columns identify a row.
     pub(crate) const KEYS: usize = 3;
 
     pub(crate) fn add(&mut self, finding: &Finding) {
+        self.add_all(finding, Span { count: 1, first_ms: finding.occurred_ms, last_ms: finding.occurred_ms });
+    }
+
+    /// Counts some findings that are all like `finding`.
+    pub(crate) fn add_all(&mut self, finding: &Finding, span: Span) {
         if !is_counted(finding) {
             return;
         }
 
         let row = self.0.entry(Subject::of(finding)).or_default();
-        row.by_state[finding.state() as usize] += 1;
+        row.by_state[finding.state() as usize] += span.count;
         if let Some(reason) = finding.reason() {
-            *row.by_reason.entry(reason).or_default() += 1;
+            *row.by_reason.entry(reason).or_default() += span.count;
         }
 
-        row.changed += usize::from(finding.is_changed());
-        row.uncertain += usize::from(finding.is_uncertain());
-        row.span.add(finding);
+        row.changed += span.count * usize::from(finding.is_changed());
+        row.uncertain += span.count * usize::from(finding.is_uncertain());
+        row.span.merge(span, Sign::Plus);
     }
 
     pub(crate) fn total(&self, state: State, is_wanted: impl Fn(&Subject) -> bool) -> usize {

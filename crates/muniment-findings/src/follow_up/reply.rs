@@ -48,7 +48,7 @@ impl Replied {
 }
 
 impl Reply {
-    pub(super) fn of(found: &LedgerRecord) -> Option<Self> {
+    pub(crate) fn of(found: &LedgerRecord) -> Option<Self> {
         let (LedgerRecord { leaf, stub, .. }, record) = (found, found.record.as_ref()?);
         let (note, target) = ReplyNote::of(*leaf, stub, record)?;
         Some(Self {
@@ -63,7 +63,7 @@ impl Reply {
         })
     }
 
-    pub(super) fn named(&self) -> impl Iterator<Item = LeafIndex> {
+    pub(crate) fn named(&self) -> impl Iterator<Item = LeafIndex> {
         self.references.iter().copied().map(LeafIndex).filter(|it| *it != self.target).chain([self.target])
     }
 

@@ -3,13 +3,14 @@
 //! Each record, finding and exchange counts at one moment, and is judged with its UTC day. So the results of any
 //! parts of a period add up to those of the whole. Records from further days change nothing.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use muniment_client::LedgerRecord;
 use muniment_core::{Kind, UnixMillis};
 
 use crate::context::Context;
-use crate::exchanges::{Claims, DaySet, Days, Exchange, Pairing, Report, Totals, Viewpoint};
+use crate::exchanges::{Claims, DaySet, Days, Exchange, Pairing, Report, Surroundings, Totals, Viewpoint};
 use crate::figures::Figures;
 use crate::finding::Finding;
 use crate::statement::Statement;
@@ -20,7 +21,7 @@ pub(super) const REPORTS: [&[Kind]; 2] =
     [&[Kind::AccessExecuted], &[Kind::DataDelivered, Kind::DeliveryAcknowledged]];
 
 /// A kind's position in [`REPORTS`]. `None` if it reports no exchange.
-pub(super) fn sort_of_report(kind: u8) -> Option<usize> {
+pub(crate) fn sort_of_report(kind: u8) -> Option<usize> {
     let kind = Kind::from_number(kind)?;
     REPORTS.iter().position(|kinds| kinds.contains(&kind))
 }
@@ -35,6 +36,12 @@ pub(crate) trait Sink: Send {
     /// A record whose stated time begins in the period, and that reports an exchange or is of a wanted kind.
     fn record(&mut self, _: &LedgerRecord, _: &View) {}
 
+    /// A record whose corrected time begins in the period, at `start`.
+    fn current(&mut self, _: &LedgerRecord, _: &View, _start: UnixMillis) {}
+
+    /// Any exchange that was paired, also outside the period.
+    fn paired(&mut self, _: &Exchange) {}
+
     fn exchange(&mut self, _: &Exchange) -> anyhow::Result<()> {
         Ok(())
     }
@@ -42,6 +49,33 @@ pub(crate) trait Sink: Send {
     /// A finding, with the kind and the values of its record.
     fn finding(&mut self, _: &Finding, _: Kind, _: &Statement<'_>) -> anyhow::Result<()> {
         Ok(())
+    }
+}
+
+/// The counts of each part of a period, by its number since 1970.
+pub(crate) type Counted = BTreeMap<u64, (Totals, Figures)>;
+
+/// How a period is counted.
+pub(crate) struct Split {
+    /// The length of a part.
+    pub(crate) part_ms: u64,
+    /// What is known of the reports that the source leaves out.
+    pub(crate) left_out: Surroundings,
+}
+
+struct Parts {
+    length_ms: u64,
+    counted: Counted,
+}
+
+impl Parts {
+    fn at(&mut self, time: UnixMillis) -> &mut (Totals, Figures) {
+        self.counted.entry(time.0 / self.length_ms).or_default()
+    }
+
+    fn add_finding(&mut self, finding: &Finding) {
+        let (_, figures) = self.at(UnixMillis(finding.occurred_ms));
+        figures.add_finding(finding);
     }
 }
 
@@ -55,8 +89,7 @@ pub(super) struct Collected<'a> {
     judged: DaySet,
     pub(super) pairing: Pairing,
     claims: Claims,
-    totals: Totals,
-    figures: Figures,
+    parts: Parts,
     /// How many records the basis counts.
     pub(super) records: usize,
     /// How many of those are withheld.
@@ -64,7 +97,12 @@ pub(super) struct Collected<'a> {
 }
 
 impl<'a> Collected<'a> {
-    pub(super) fn new(period: &'a Range<UnixMillis>, kinds: &'a [Kind], sink: &'a mut dyn Sink) -> Self {
+    pub(super) fn new(
+        period: &'a Range<UnixMillis>,
+        kinds: &'a [Kind],
+        sink: &'a mut dyn Sink,
+        split: Split,
+    ) -> Self {
         let mut judged = DaySet::default();
         judged.insert(Days::of_period(period));
 
@@ -73,10 +111,9 @@ impl<'a> Collected<'a> {
             kinds,
             sink,
             judged,
-            pairing: Pairing::new(),
+            pairing: Pairing::among(split.left_out),
             claims: Claims::default(),
-            totals: Totals::default(),
-            figures: Figures::default(),
+            parts: Parts { length_ms: split.part_ms, counted: Counted::new() },
             records: 0,
             withheld: 0,
         }
@@ -105,18 +142,21 @@ impl<'a> Collected<'a> {
                 self.judged.insert(Days::one(report.day()));
                 report.earlier.iter().for_each(|said| self.judged.insert(said.days()));
             } else {
-                self.figures.add_finding(finding);
+                self.parts.add_finding(finding);
                 self.sink.finding(finding, kind, &statement)?;
             }
         }
 
         let start = UnixMillis(record.occurred_at.unwrap_or_default().from_ms);
         if self.period.contains(&start) {
-            self.figures.add_view(view, report.as_ref(), found.stub.occurred_at);
+            self.sink.current(found, view, start);
+
+            let (totals, figures) = self.parts.at(start);
+            figures.add_view(view, report.as_ref(), found.stub.occurred_at);
             if let Some(report) = &report {
-                self.totals.add_report(report);
+                totals.add_report(report);
             } else if statement.is_use && !view.findings.is_empty() {
-                self.figures.add_use(&view.findings, start);
+                figures.add_use(&view.findings, start);
             }
         }
 
@@ -143,28 +183,30 @@ impl<'a> Collected<'a> {
         viewpoint: &Viewpoint<'_>,
         context: &Context,
         due_by: UnixMillis,
-    ) -> anyhow::Result<(Totals, Figures)> {
-        let Self { period, sink, pairing, mut claims, mut totals, mut figures, .. } = self;
+    ) -> anyhow::Result<Counted> {
+        let Self { period, sink, pairing, mut claims, mut parts, .. } = self;
         claims.complete(context)?;
 
         pairing.finish(viewpoint, |mut exchange| {
             claims.judge(&mut exchange, &context.follow_up, due_by);
+            sink.paired(&exchange);
 
             for finding in within(period, &exchange.findings) {
                 let report = exchange.report_of(finding);
-                figures.add_finding(finding);
+                parts.add_finding(finding);
                 sink.finding(finding, report.kind(), &report.statement())?;
             }
 
             let start = exchange.counted_at();
             if period.contains(&start) {
+                let (totals, figures) = parts.at(start);
                 totals.add_exchange(&exchange, start);
                 figures.add_exchange(&exchange, start, due_by);
                 sink.exchange(&exchange)?;
             }
             Ok(())
         })?;
-        Ok((totals, figures))
+        Ok(parts.counted)
     }
 }
 

@@ -31,26 +31,30 @@ pub struct NewerRules {
 }
 
 /// What follows from the governance records.
-pub(super) struct Governed {
-    pub(super) owners: Owners,
-    pub(super) bureaus: Bureaus,
+pub(crate) struct Governed {
+    pub(crate) owners: Owners,
+    pub(crate) bureaus: Bureaus,
     pub(super) supervisors: Supervisors,
-    pub(super) upgraded_at: Option<UnixMillis>,
+    pub(crate) upgraded_at: Option<UnixMillis>,
+    /// The last of those records, and the rules since then. `None` if one member has stated the names.
+    pub(crate) last: Option<(LeafIndex, RulesVersion)>,
 }
 
 /// Recomputes the names from a complete answer of the governance records before `end`. They decide whose
 /// report counts and who owes one, so no single member may state them.
-pub(super) async fn proven(
+pub(crate) async fn proven(
     source: &dyn Source,
     roster: &Roster,
     end: Option<LeafIndex>,
 ) -> anyhow::Result<Governed> {
     let mut upgraded_at = None;
+    let mut last_leaf = LeafIndex(0);
     let (mut replay, mut lists) = (Replay::new(roster), Vec::<Adopted>::new());
     let (mut joined, mut supervisors) = (BTreeMap::new(), Supervisors::default());
     let founders: Vec<BureauNumber> = roster.founding().founders.iter().map(|it| it.number).collect();
     let mut visit = |found: &LedgerRecord| {
         upgraded_at = upgraded_at.max(upgrade(found));
+        last_leaf = found.leaf;
         let LedgerRecord { leaf, stub, .. } = found;
         let record = apply(&mut replay, found)?;
         if let Some((bureau, _)) = party_list(found)
@@ -82,7 +86,8 @@ pub(super) async fn proven(
             bureaus.add(number.0, GetBureauResponse { code, name, roles, ..GetBureauResponse::default() });
         }
     }
-    Ok(Governed { owners: Owners::new(today, lists, joined), bureaus, supervisors, upgraded_at })
+    let last = Some((last_leaf, state.head().rules));
+    Ok(Governed { owners: Owners::new(today, lists, joined), bureaus, supervisors, upgraded_at, last })
 }
 
 /// The calendar in force for each year that has one. Only a replay tells an adopted calendar from a proposed one:
@@ -169,7 +174,7 @@ pub(super) async fn unproven(
     let kinds = [Kind::BureauRegistered, Kind::VocabularyAdopted, Kind::RuleSetAdopted];
     source.scan(of_kinds(&kinds), &mut visit).await?;
     let owners = Owners::new(today, last.into_values().collect(), joined);
-    Ok(Governed { owners, bureaus, supervisors, upgraded_at })
+    Ok(Governed { owners, bureaus, supervisors, upgraded_at, last: None })
 }
 
 /// When a record was accepted, if it proposes or approves rules version 4.

@@ -252,7 +252,7 @@ pub fn is_not_permitted(error: &anyhow::Error) -> bool {
     reason(error) == Some(Reason::NotPermitted)
 }
 
-pub(super) fn is_not_found(error: &anyhow::Error) -> bool {
+pub(crate) fn is_not_found(error: &anyhow::Error) -> bool {
     reason(error) == Some(Reason::NotFound)
 }
 

@@ -7,11 +7,11 @@ use muniment_client::LedgerRecord;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{Kind, LeafIndex, UnixMillis};
 
-use super::collected::{Collected, REPORTS, Sink, sort_of_report};
+use super::collected::{Collected, Counted, REPORTS, Sink, Split, sort_of_report};
 use super::{Deferred, Reader, Source, of_kinds, scan_until};
 use crate::DAY_MS;
 use crate::context::Context;
-use crate::exchanges::{DaySet, Days, SPAN_DAYS_MAX, Totals, Viewpoint, Withheld};
+use crate::exchanges::{DaySet, Days, SPAN_DAYS_MAX, Surroundings, Totals, Viewpoint, Withheld};
 use crate::figures::Figures;
 use crate::statement::Statement;
 
@@ -72,12 +72,24 @@ impl<'a> Reader<'a> {
         kinds: &[Kind],
         sink: &mut dyn Sink,
     ) -> anyhow::Result<(Totals, Figures)> {
+        let whole = Split { part_ms: u64::MAX, left_out: Surroundings::default() };
+        Ok(self.split_period(period, kinds, sink, whole).await?.remove(&0).unwrap_or_default())
+    }
+
+    /// As [`Self::period`], with the counts of each part.
+    pub(crate) async fn split_period(
+        &mut self,
+        period: &Range<UnixMillis>,
+        kinds: &[Kind],
+        sink: &mut dyn Sink,
+        split: Split,
+    ) -> anyhow::Result<Counted> {
         // A copy that may be behind cannot show that a half has not arrived since its last record.
         let due_by =
             if self.source.may_be_stale() { self.last_acceptance().await?.min(self.now) } else { self.now };
 
         let mut progress = Progress {
-            collected: Collected::new(period, kinds, sink),
+            collected: Collected::new(period, kinds, sink, split),
             deferred: Deferred::new(),
             scanned: Default::default(),
             followed_up: BTreeSet::new(),
@@ -266,7 +278,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-fn on_days(days: Days, kinds: &[Kind]) -> Question {
+pub(crate) fn on_days(days: Days, kinds: &[Kind]) -> Question {
     Question { occurred: as_period(days), ..of_kinds(kinds) }
 }
 

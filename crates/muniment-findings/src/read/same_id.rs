@@ -72,8 +72,7 @@ impl Reader<'_> {
         had.retain(|id| Scope::Ledger.question(std::slice::from_ref(id)).check().is_ok());
 
         for id in &had {
-            let spellings = [folded_id(id), in_capitals(id), id.clone()];
-            ids.0.entry(self.scope(&statement)).or_default().extend(spellings);
+            ids.0.entry(self.scope(&statement)).or_default().extend(spellings(id));
         }
         !had.is_empty()
     }
@@ -140,6 +139,11 @@ impl Reader<'_> {
 
 fn new_id(correction: &Correction) -> Option<String> {
     (correction.name() == "exchange").then(|| spelled("exchange", &correction.value))
+}
+
+/// The spellings of an ID that the other side may have used.
+pub(crate) fn spellings(id: &str) -> [String; 3] {
+    [folded_id(id), in_capitals(id), id.to_owned()]
 }
 
 /// An ID with its hexadecimal parts in upper case.

@@ -12,6 +12,7 @@ use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse};
 use serde::Serialize;
 
 use crate::names::{Bureaus, Parties};
+use crate::store::{Lag, Store};
 use crate::words::records;
 
 /// What is done with each record.
@@ -50,6 +51,11 @@ pub trait Source: Sync {
 
     /// Whether the ledger may have later records than these.
     fn may_be_stale(&self) -> bool;
+
+    /// The stored results of these records, if there are any.
+    fn store(&self) -> Option<&Store> {
+        None
+    }
 }
 
 /// What the names follow from.
@@ -72,6 +78,9 @@ pub struct Basis {
     pub complete: bool,
     /// The same in words, with the tree size.
     pub extent: String,
+    /// Set if the result comes from a store.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub store: Option<Lag>,
     /// The leaf at which an answer ends. A list has none.
     #[serde(skip)]
     pub end: Option<LeafIndex>,

@@ -2,9 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use crate::sum::summed;
+
 /// How often each delay occurred, in milliseconds.
 #[derive(Default)]
 pub(super) struct Delays(BTreeMap<u64, usize>);
+
+summed!(Delays { 0 });
 
 impl Delays {
     pub(super) fn add(&mut self, delay_ms: u64) {

@@ -16,6 +16,8 @@ use crate::figures::{Audience, Figures, Section, States, Subject, Table, Whose};
 use crate::finding::State;
 use crate::names::Bureaus;
 use crate::read::{Basis, Reader, Sink, Source};
+use crate::store::{Store, from_store};
+use crate::sum::summed;
 use crate::view::{View, Voice};
 use crate::words::meaning;
 
@@ -26,7 +28,7 @@ pub const TERMINALS: u16 = 3;
 const SUPERSEDED: [&str; 3] = ["two_sided_percent", "flagged_refused", "flagged_served"];
 
 #[derive(Default)]
-struct Tally {
+pub(crate) struct Tally {
     records: usize,
     withheld: usize,
     flagged: usize,
@@ -40,6 +42,8 @@ struct Tally {
     totals: Totals,
     figures: Figures,
 }
+
+summed!(Tally { records, withheld, flagged, flags, delays, cases, terminals, totals, figures });
 
 impl Sink for Tally {
     fn record(&mut self, found: &LedgerRecord, view: &View) {
@@ -176,6 +180,10 @@ impl Effectiveness {
         periods: [Range<UnixMillis>; 2],
         terminals: u16,
     ) -> anyhow::Result<Self> {
+        if let Some(stored) = from_store(source, |store| Self::stored(store, periods.clone(), terminals)) {
+            return Ok(stored);
+        }
+
         let mut reader = Reader::for_periods(source).await?;
         let kinds: Vec<Kind> = Kind::TABLE.iter().map(|row| row.kind).collect();
         let mut tallies = [Tally::default(), Tally::default()];
@@ -185,6 +193,19 @@ impl Effectiveness {
 
         let audience = reader.audience();
         Ok(Self { periods, tallies, terminals, bureaus: reader.bureaus, audience, basis: reader.basis })
+    }
+
+    fn stored(store: &Store, periods: [Range<UnixMillis>; 2], terminals: u16) -> anyhow::Result<Self> {
+        let tally = |period| {
+            let parts = store.parts(period)?;
+            anyhow::Ok(Tally { totals: parts.totals()?, figures: parts.figures()?, ..parts.tally()? })
+        };
+        let before = tally(&periods[0])?;
+        let after = tally(&periods[1])?;
+
+        let basis = store.basis([before.records + after.records, before.withheld + after.withheld]);
+        let bureaus = store.bureaus.clone();
+        Ok(Self { periods, tallies: [before, after], terminals, bureaus, audience: store.audience, basis })
     }
 
     /// Returns each period's figures. A flag that was raised in either period appears in both.

@@ -2,33 +2,49 @@
 
 mod entry;
 mod inbox;
+mod lister;
 mod order;
 mod selection;
 mod since;
+mod stored;
 mod table;
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use muniment_client::LedgerRecord;
-use muniment_core::{BureauNumber, Kind, UnixMillis};
+use muniment_core::UnixMillis;
 use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
 
 pub use self::entry::Entry;
+use self::inbox::AwaitingRows;
+pub use self::inbox::Inbox;
+use self::lister::Lister;
 pub use self::selection::Selection;
 pub(crate) use self::since::{arose_in, earliest_claimed};
+use self::table::SharedLine;
 use super::Array;
-use crate::figures::{Audience, Figures, States, Subject, Whose, is_counted};
-use crate::finding::{Finding, FindingType, State};
+use crate::figures::{Audience, Figures, Span, States};
 use crate::names::Bureaus;
-use crate::read::{Basis, Reader, Sink, Source};
+use crate::read::{Basis, Reader, Source};
 use crate::spool::Spool;
-use crate::statement::Statement;
+use crate::store::{from_current_store, from_store};
 
 /// The numbers by which a list is sorted, the most significant first.
-type SortKey = [u64; 3];
+type SortKey = [u64; 4];
+
+/// How much of a list will be shown. A store leaves the rest unread.
+#[derive(Clone, Copy, Debug)]
+pub enum Shown {
+    /// Every finding.
+    All,
+    /// What [`Findings::each_line`] shows.
+    Lines,
+    /// What [`Findings::inbox`] shows with this count.
+    Latest(usize),
+}
 
 /// Some findings, and the figures of all that were examined.
 pub struct Findings {
@@ -44,7 +60,9 @@ pub struct Findings {
     figures: Figures,
     /// The states of what was selected.
     selected: States,
-    inbox_of: Option<BureauNumber>,
+    awaiting: AwaitingRows,
+    /// The selected findings that share a line of a table.
+    shared: BTreeMap<SharedLine, Span>,
     listed: RefCell<Spool<SortKey, Entry>>,
 }
 
@@ -59,55 +77,6 @@ pub struct Attention {
     pub open: usize,
 }
 
-struct Lister<'a> {
-    selection: &'a Selection,
-    /// With this period, findings are selected and sorted by acceptance.
-    accepted: Option<&'a Range<UnixMillis>>,
-    audience: Audience,
-    attention: Attention,
-    selected: States,
-    listed: Spool<SortKey, Entry>,
-}
-
-impl Lister<'_> {
-    fn count_attention(&mut self, finding: &Finding, is_in_period: bool) {
-        let has_returned = self.audience.bureau.is_some_and(|us| finding.returns_to() == Some(us));
-        self.attention.returned += usize::from(has_returned);
-
-        if is_in_period && is_counted(finding) {
-            let is_of_our_data = self.audience.whose(&Subject::of(finding)) == Whose::OfOurData;
-            let was_served = is_of_our_data && finding.kind() != FindingType::Attempt;
-
-            self.attention.served += usize::from(was_served && finding.state() != State::Cleared);
-            self.attention.open += usize::from(finding.state() == State::Open);
-        }
-    }
-}
-
-impl Sink for Lister<'_> {
-    fn counts_findings(&self) -> bool {
-        true
-    }
-
-    fn finding(&mut self, finding: &Finding, kind: Kind, about: &Statement<'_>) -> anyhow::Result<()> {
-        let is_in_period = self.accepted.is_none_or(|period| arose_in(finding, period));
-        self.count_attention(finding, is_in_period);
-
-        let is_timely = is_in_period || self.selection.has_returned(finding);
-        if !is_timely || !self.selection.has(finding) {
-            return Ok(());
-        }
-
-        self.selected.add(finding);
-        let at_ms = if self.accepted.is_some() { finding.accepted_ms } else { finding.occurred_ms };
-        let key = [at_ms, finding.leaf, finding.kind() as u64];
-        self.selection
-            .rows(finding)
-            .iter()
-            .try_for_each(|row| self.listed.push(key, &Entry::new(row, kind, about)))
-    }
-}
-
 impl Findings {
     /// The findings whose claimed time begins in a period. It lists the latest `count` of each state, type and
     /// pair of bureaus, and as many of the oldest open ones.
@@ -120,16 +89,34 @@ impl Findings {
         selection: &Selection,
         count: usize,
     ) -> anyhow::Result<Self> {
+        if let Some(stored) =
+            from_store(source, |store| Self::stored_of_period(store, period, selection, count))
+        {
+            return stored.shortened(count);
+        }
+
         let mut reader = Reader::for_periods(source).await?;
         Self::read(&mut reader, period, None, selection).await?.shortened(count)
     }
 
     /// The findings that arose in a period of the ledger's time, whatever time their records claim. The
-    /// reader must have been opened for all time.
+    /// reader must have been opened for all time. A store is used only if it is current.
     ///
     /// # Errors
     /// If a call fails.
     pub async fn of_acceptance(
+        reader: &mut Reader<'_>,
+        accepted: &Range<UnixMillis>,
+        selection: &Selection,
+    ) -> anyhow::Result<Self> {
+        let read = |store: &_| Self::stored_of_acceptance(store, accepted, selection, Shown::All);
+        if let Some(stored) = from_current_store(reader.source, read) {
+            return Ok(stored);
+        }
+        Self::read_accepted(reader, accepted, selection).await
+    }
+
+    async fn read_accepted(
         reader: &mut Reader<'_>,
         accepted: &Range<UnixMillis>,
         selection: &Selection,
@@ -150,15 +137,26 @@ impl Findings {
             reader.fetch_targets(first.stub.accepted_at).await?;
         }
 
-        let mut times = BTreeSet::new();
+        let mut positions = BTreeSet::new();
         for found in records {
-            times.insert(found.stub.occurred_at);
-            times.extend(reader.corrections().of(found).filter_map(|correction| correction.new_start()));
+            let corrected = reader.corrections().of(found).filter_map(|correction| correction.new_start());
+            positions.extend(corrected.chain([found.stub.occurred_at]).map(|start| (start.0, found.leaf.0)));
         }
-        let Some((first, last)) = times.first().zip(times.last()) else { return Ok(Vec::new()) };
+        let positions = Vec::from_iter(positions);
+        let Some(((first_ms, _), (last_ms, _))) = positions.first().zip(positions.last()) else {
+            return Ok(Vec::new());
+        };
+        let claimed = UnixMillis(*first_ms)..UnixMillis(last_ms + 1);
+
+        let found = match from_current_store(reader.source, |store| {
+            Self::stored_at(store, &claimed, &positions, selection)
+        }) {
+            Some(stored) => stored,
+            None => Self::read(reader, &claimed, None, selection).await?,
+        };
 
         let mut entries = Vec::new();
-        Self::read(reader, &(*first..UnixMillis(last.0 + 1)), None, selection).await?.each(|entry| {
+        found.each(|entry| {
             let is_named = records.binary_search_by_key(&entry.finding.leaf, |found| found.leaf.0).is_ok();
             if is_named && !entry.finding.is_moved {
                 entries.push(entry);
@@ -175,26 +173,10 @@ impl Findings {
         accepted: Option<&Range<UnixMillis>>,
         selection: &Selection,
     ) -> anyhow::Result<Self> {
-        let mut lister = Lister {
-            selection,
-            accepted,
-            audience: reader.audience(),
-            attention: Attention::default(),
-            selected: States::default(),
-            listed: Spool::new(),
-        };
+        let mut lister = Lister::new(selection, accepted, reader.audience());
         let (_, figures) = Box::pin(reader.period(claimed, &[], &mut lister)).await?;
 
-        Ok(Self {
-            basis: reader.basis.clone(),
-            bureaus: reader.bureaus.clone(),
-            audience: lister.audience,
-            attention: lister.attention,
-            figures,
-            selected: lister.selected,
-            inbox_of: selection.inbox_of,
-            listed: lister.listed.into(),
-        })
+        Ok(lister.finish(reader.basis.clone(), reader.bureaus.clone(), figures))
     }
 
     /// The states of the selected findings: a line for each pair of bureaus and type.

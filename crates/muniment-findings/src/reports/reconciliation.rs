@@ -1,8 +1,10 @@
 //! The exchanges of a period, each with its two halves.
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::ops::Range;
 
+use anyhow::ensure;
 use muniment_core::UnixMillis;
 use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
@@ -11,8 +13,10 @@ use super::{Array, Element, cannot_tell};
 use crate::exchanges::{By, Exchange, Line, Status, Totals};
 use crate::figures::{Audience, Figures, Section, Table};
 use crate::names::Bureaus;
+use crate::packed::Packed as _;
 use crate::read::{Basis, Reader, Sink, Source};
 use crate::spool::Spool;
+use crate::store::{Group, Item, Store, Summary, from_store};
 
 /// Which exchanges are listed. The totals cover all.
 #[derive(Clone, Copy, Debug)]
@@ -43,12 +47,36 @@ struct Lister<'a> {
     spool: Spool<(u64, u64), Exchange>,
 }
 
+impl<'a> Lister<'a> {
+    fn new(wanted: Listed<'a>, bureaus: &Bureaus) -> anyhow::Result<Self> {
+        let bureau = wanted.involving.map(|name| bureaus.find(name)).transpose()?;
+        Ok(Self { wanted, bureau: bureau.map(|bureau| bureau.0), spool: Spool::new() })
+    }
+
+    fn is_listed(&self, exchange: &Exchange) -> bool {
+        self.wanted.count > 0
+            && (self.wanted.matched || exchange.is_notable())
+            && (self.bureau.is_none() || exchange.bureaus().contains(&self.bureau))
+    }
+
+    fn finish(self) -> anyhow::Result<RefCell<Spool<(u64, u64), Exchange>>> {
+        Ok(self.spool.latest(self.wanted.count, Exchange::status, sort_key)?.into())
+    }
+}
+
 impl Sink for Lister<'_> {
-    fn exchange(&mut self, it: &Exchange) -> anyhow::Result<()> {
-        let is_listed = self.wanted.count > 0
-            && (self.wanted.matched || it.status() != Status::Matched || it.is_corrected())
-            && (self.bureau.is_none() || it.bureaus().contains(&self.bureau));
-        if is_listed { self.spool.push(sort_key(it), it) } else { Ok(()) }
+    fn exchange(&mut self, exchange: &Exchange) -> anyhow::Result<()> {
+        if self.is_listed(exchange) { self.spool.push(sort_key(exchange), exchange) } else { Ok(()) }
+    }
+}
+
+impl Item for Exchange {
+    fn summary(&self) -> Summary {
+        Summary::of_one((self.counted_at().0, self.first().leaf), sort_key(self))
+    }
+
+    fn likeness(&self) -> Vec<u8> {
+        (self.status() as usize, self.bureaus()).to_packed()
     }
 }
 
@@ -66,14 +94,51 @@ impl Reconciliation {
         period: &Range<UnixMillis>,
         wanted: Listed<'_>,
     ) -> anyhow::Result<Self> {
+        if let Some(store) = source.store() {
+            let lister = Lister::new(wanted, &store.bureaus)?;
+            if let Some(stored) = from_store(source, |store| Self::stored(store, period, lister)) {
+                return Ok(stored);
+            }
+        }
+
         let mut reader = Reader::for_periods(source).await?;
-        let bureau = wanted.involving.map(|name| reader.bureaus.find(name)).transpose()?.map(|it| it.0);
-        let mut lister = Lister { wanted, bureau, spool: Spool::new() };
+        let mut lister = Lister::new(wanted, &reader.bureaus)?;
         let (totals, figures) = Box::pin(reader.period(period, &[], &mut lister)).await?;
-        let listed = lister.spool.latest(wanted.count, Exchange::status, sort_key)?.into();
+        let listed = lister.finish()?;
 
         let audience = reader.audience();
         Ok(Self { basis: reader.basis, bureaus: reader.bureaus, audience, figures, totals, listed })
+    }
+
+    fn stored(store: &Store, period: &Range<UnixMillis>, mut lister: Lister<'_>) -> anyhow::Result<Self> {
+        let Listed { matched, count, .. } = lister.wanted;
+        ensure!(!matched || count == 0, "the store only counts the matched exchanges");
+        let parts = store.parts(period)?;
+
+        let groups = if count == 0 { Vec::new() } else { store.exchanges(period)? };
+        let mut by_status = BTreeMap::<_, Vec<_>>::new();
+        for Group { sample, nodes } in groups.into_iter().filter(|group| lister.is_listed(&group.sample)) {
+            by_status.entry(sample.status()).or_default().extend(nodes);
+        }
+        for mut nodes in by_status.into_values() {
+            let latest = store.take_greatest(&mut nodes, count, |all| all.listed.last)?;
+            store.each(&latest, &mut |single| lister.exchange(&store.item(single)?))?;
+        }
+
+        Ok(Self {
+            basis: store.basis(parts.records().reports()),
+            bureaus: store.bureaus.clone(),
+            audience: store.audience,
+            figures: parts.figures()?,
+            totals: parts.totals()?,
+            listed: lister.finish()?,
+        })
+    }
+
+    /// What it covers.
+    #[must_use]
+    pub const fn basis(&self) -> &Basis {
+        &self.basis
     }
 
     /// The number of matched exchanges.
@@ -144,6 +209,7 @@ impl Serialize for Reconciliation {
             .iter()
             .try_for_each(|(key, value)| map.serialize_entry(key, value))?;
         map.serialize_entry("totals", &self.totals.to_json(&self.bureaus))?;
+        map.serialize_entry("traffic", &self.totals.traffic.to_json(&self.bureaus))?;
         map.serialize_entry("exchanges", &Array(&self.listed, &self.bureaus))?;
         map.end()
     }

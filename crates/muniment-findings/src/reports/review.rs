@@ -1,23 +1,24 @@
 //! The access review: each grant's terms in force, and whether it is still used.
 
-use std::collections::BTreeMap;
+mod last_uses;
+mod uses;
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_client::LedgerRecord;
-use muniment_core::v1::Question;
-use muniment_core::{Kind, LeafIndex, Reason, UnixMillis};
+use muniment_core::{LeafIndex, Reason, UnixMillis};
 use muniment_io::utc;
 use muniment_ledger::state::entities::Authorisation;
 use muniment_ledger::state::period::Period;
 use serde::Serialize;
 
+pub(crate) use self::last_uses::USES;
+use self::last_uses::{LastUses, Use};
+pub(crate) use self::uses::Uses;
 use crate::DAY_MS;
-use crate::context::Context;
 use crate::figures::Table;
-use crate::grants::{Cited, Grants, state_at, terms_at};
-use crate::read::{Basis, CONCURRENCY, Deferred, Ledger, Reader, Source, days, of_kinds, scan_until};
-use crate::statement::{CONSUMER, PROVIDER, Statement};
-use crate::view::View;
+use crate::grants::{Grants, state_at, terms_at};
+use crate::read::{Basis, CONCURRENCY, Ledger, Reader, Source};
+use crate::store::from_store;
 use crate::words::local;
 
 /// An authorisation's terms at some time.
@@ -123,16 +124,6 @@ struct Usage {
     last_use: Option<Use>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-struct Use {
-    at_ms: u64,
-    leaf: u64,
-    submitter: u32,
-}
-
-/// The last use of each grant, by each side.
-type LastUses = BTreeMap<LeafIndex, [Option<Use>; 2]>;
-
 impl Review {
     /// Reviews all grants, without their counters.
     ///
@@ -140,22 +131,33 @@ impl Review {
     /// If a call fails.
     pub async fn read(source: &dyn Source, options: ReviewOptions) -> anyhow::Result<Self> {
         let since = UnixMillis(options.at_ms.saturating_sub(u64::from(options.unused_days) * DAY_MS));
-        let mut reader = Reader::for_periods(source).await?;
-        let grants = reader.read_grants(Grants::default(), |_| {}).await?;
         let window = Period { from: since, until: UnixMillis(options.at_ms.saturating_add(1)) };
-        let uses = Box::pin(last_uses(&mut reader, &grants, &window)).await?;
+        let reader = Reader::open(source, source.now()).await?;
+        let grants = reader.read_grants(Grants::default(), |_| {}).await?;
+
+        let stored = from_store(source, |store| {
+            let mut uses = LastUses::new(&grants, window.clone());
+            let unread = uses.add_stored(store, &reader.context.owners.today)?;
+            Ok((uses, unread, store.basis([0; 2])))
+        });
+        let (mut uses, unread, basis) = stored.unwrap_or_else(|| {
+            let uses = LastUses::new(&grants, window.clone());
+            let unread = [uses.days()].into();
+            (uses, unread, reader.basis.clone())
+        });
+        for days in unread {
+            let mut reader = Box::pin(Reader::for_periods(source)).await?;
+            Box::pin(uses.read(&mut reader, days)).await?;
+        }
+
         let open = grants
             .known
             .iter()
             .filter_map(|(leaf, history)| Some((*leaf, history.as_ref()?.latest.authorisation())));
-        let reviewed: Vec<_> = open
-            .map(|(leaf, it)| Reviewed::of(leaf, it, uses.get(&leaf).copied().unwrap_or_default(), options))
-            .collect();
-        let basis = Basis {
-            records: grants.known.len(),
-            withheld: grants.known.len() - reviewed.len(),
-            ..reader.basis
-        };
+        let reviewed: Vec<_> =
+            open.map(|(leaf, it)| Reviewed::of(leaf, it, uses.of(leaf), options)).collect();
+        let basis =
+            Basis { records: grants.known.len(), withheld: grants.known.len() - reviewed.len(), ..basis };
         Ok(Self { basis, options, grants: reviewed })
     }
 
@@ -303,53 +305,4 @@ fn end_after(authorisation: &Authorisation, at: UnixMillis) -> Option<UnixMillis
         }
     });
     Some(end.min(authorisation.revoked_from.unwrap_or(end))).filter(|end| *end != Period::ALWAYS.until)
-}
-
-async fn last_uses(reader: &mut Reader<'_>, grants: &Grants, window: &Period) -> anyhow::Result<LastUses> {
-    let (mut uses, mut deferred) = (LastUses::new(), Deferred::new());
-    let mut add = |found: &LedgerRecord, view: View, context: &Context| {
-        if let Some((grant, side, used)) = use_of(found, &view, (grants, context), window) {
-            let last = &mut uses.entry(grant).or_default()[side];
-            *last = (*last).max(Some(used));
-        }
-        Ok(())
-    };
-    let occurred = days(window.from.0, window.until.0);
-    let moved = reader.moved_into(occurred);
-    let context = &mut reader.context;
-    let mut visit = |found: &LedgerRecord| {
-        deferred.view(found, context)?.map_or(Ok(()), |view| add(found, view, context))
-    };
-    let question =
-        Question { occurred, ..of_kinds(&[Kind::AccessExecuted, Kind::DataDelivered, Kind::LicenceUsed]) };
-    scan_until(reader.source, question, reader.basis.end, &mut visit).await?;
-    Reader::get_each(reader.source, moved, &mut visit).await?;
-    reader.finish(deferred, add).await?;
-    Ok(uses)
-}
-
-/// The grant and the side of a served use within the window, if the party of that side reported it.
-fn use_of(
-    found: &LedgerRecord,
-    view: &View,
-    (grants, context): (&Grants, &Context),
-    window: &Period,
-) -> Option<(LeafIndex, usize, Use)> {
-    let (record, (parties, side)) = (view.current(found)?, view.parties.as_ref()?);
-    let statement = Statement::of(record).filter(Statement::is_served)?;
-    let Cited::Open(history) = grants.cited(statement.cited, found.leaf) else { return None };
-    let known = history.latest.authorisation();
-    let names = |at: usize, name: &String| context.owners.today.names_of(name).contains(&parties[at].name);
-    let is_recipient =
-        names(CONSUMER, &known.grantee) || known.versions.iter().any(|it| names(CONSUMER, &it.processor));
-    let recorded_by = [Some(known.submitter), known.applicant].map(|bureau| bureau.map(|it| it.0));
-    let is_party = parties[*side].owners.contains(&view.submitter)
-        || parties[*side].was_open && recorded_by.contains(&Some(view.submitter));
-    let start = window.overlap(&Period::claimed(record.occurred_at.as_ref()))?.from;
-    let used = Use { at_ms: start.0, leaf: found.leaf.0, submitter: view.submitter };
-    (is_recipient && is_party && (*side == CONSUMER || names(PROVIDER, &known.grantor))).then_some((
-        history.granted.leaf,
-        *side,
-        used,
-    ))
 }

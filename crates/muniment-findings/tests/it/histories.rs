@@ -67,6 +67,13 @@ fn a_finding_stays_listed_when_an_earlier_report_is_corrected_to_equal_its_own()
     assert_eq!(json!(states), json!([[later, "cleared"], [earlier, "open"]]));
 }
 
+/// The ledger at the end of a history.
+pub(crate) fn played(seed: u64) -> Model {
+    let mut history = History::begin(seed);
+    (1..=ROUNDS).for_each(|round| history.play_round(round == ROUNDS));
+    history.model
+}
+
 fn check(seed: u64) {
     let mut history = History::begin(seed);
     history.check_list();

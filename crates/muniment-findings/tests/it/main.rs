@@ -6,6 +6,7 @@
 mod both_sides;
 mod cases;
 mod corrections;
+mod follower;
 mod forgotten;
 mod histories;
 mod holders;

@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 use futures::FutureExt as _;
 use futures::executor::block_on;
 use futures::future::BoxFuture;
+use futures::stream::{self, BoxStream};
 use muniment_client::LedgerRecord;
 use muniment_core::contact::Contact;
 use muniment_core::cosignature::CosigningKey;
@@ -21,7 +22,7 @@ use muniment_core::{
 };
 use muniment_findings::licences::decided_licence;
 use muniment_findings::reports::{Findings, Listed, Reconciliation, Selection};
-use muniment_findings::{Basis, Directory, Reader, Source, Visit};
+use muniment_findings::{Basis, Directory, Followed, Reader, Source, Visit};
 use muniment_ledger::replay::{Deviation, Replay, Submitted};
 use muniment_ledger::state::StateView;
 use muniment_ledger::{Leaves, LicenceCorrections, check_access, dismissal, may_read_among};
@@ -76,6 +77,8 @@ pub(crate) struct Model {
     replay: Replay,
     /// By leaf. A refused record leaves a gap.
     pub(crate) records: Vec<Option<LedgerRecord>>,
+    /// Also the refused ones, each with the clock before it.
+    pub(crate) submitted: Vec<(u64, Record)>,
     /// The ledger's clock.
     pub(crate) now: u64,
     /// How far the readers' clocks are past it.
@@ -84,6 +87,8 @@ pub(crate) struct Model {
     pub(crate) may_be_stale: bool,
     /// What the member that is asked makes of the true response to a check.
     pub(crate) on_check: OnCheck,
+    /// A leaf that the member withholds from every list.
+    pub(crate) hidden: Option<u64>,
 }
 
 impl Model {
@@ -99,10 +104,12 @@ impl Model {
             founding,
             rules,
             records: Vec::new(),
+            submitted: Vec::new(),
             now,
             later: Self::LATER_MS,
             may_be_stale: false,
             on_check: Some,
+            hidden: None,
         };
         model.adopt(&roles(now, AUDITOR, &["ROLE_SUPERVISOR"]));
         model
@@ -151,6 +158,7 @@ impl Run for Model {
 impl Model {
     pub(crate) fn append(&mut self, bureau: u32, mut record: Record) -> Option<u64> {
         (record.schema_version, record.submitter) = (1, bureau);
+        self.submitted.push((self.now, record.clone()));
         self.now += 1;
         let (kind, time, zero) = (record::kind(&record)?, record.occurred_at?, Hash([0; 32]));
         let mut stub = Stub {
@@ -241,10 +249,13 @@ impl Caller<'_> {
         {
             return found.clone();
         }
-        let content =
-            Content::Withheld { record_digest: found.record_digest, terms_digest: found.record_digest };
-        LedgerRecord { content, record: None, ..*found }
+        withheld(found)
     }
+}
+
+fn withheld(found: &LedgerRecord) -> LedgerRecord {
+    let content = Content::Withheld { record_digest: found.record_digest, terms_digest: found.record_digest };
+    LedgerRecord { content, record: None, ..*found }
 }
 
 /// A gap cannot be read.
@@ -334,5 +345,35 @@ impl Source for Caller<'_> {
 
     fn may_be_stale(&self) -> bool {
         self.model.may_be_stale
+    }
+}
+
+impl Followed for Caller<'_> {
+    fn ledger_id(&self) -> String {
+        format!("model-{}", self.model.founding.rules)
+    }
+
+    /// A size, and a hash of the records before it.
+    fn checkpoint(&self, end: LeafIndex) -> BoxFuture<'_, anyhow::Result<String>> {
+        let covered = self.model.records.iter().flatten().take_while(|found| found.leaf < end);
+        let digests: Vec<&[u8]> = covered.map(|found| &found.record_digest.0[..]).collect();
+        std::future::ready(Ok(format!("{end} {}", Suite::Blake3.hash(&digests)))).boxed()
+    }
+
+    fn confirm<'a>(&'a self, checkpoint: &'a str) -> BoxFuture<'a, anyhow::Result<()>> {
+        async move {
+            let end = LeafIndex(checkpoint.split(' ').next().unwrap().parse()?);
+            anyhow::ensure!(self.checkpoint(end).await? == checkpoint, "the ledger has forked");
+            Ok(())
+        }
+        .boxed()
+    }
+
+    fn leaves(&self, range: Range<LeafIndex>) -> BoxStream<'_, anyhow::Result<Vec<LedgerRecord>>> {
+        let listed = |found: &LedgerRecord| {
+            if self.model.hidden == Some(found.leaf.0) { withheld(found) } else { self.shown(found) }
+        };
+        let records = (range.start.0..range.end.0).filter_map(|leaf| self.at(LeafIndex(leaf)));
+        Box::pin(stream::iter(records.map(move |found| Ok(vec![listed(found)]))))
     }
 }

@@ -21,7 +21,7 @@ use crate::traffic::Random;
 pub(crate) const HOUR: u64 = DAY / 24;
 
 /// The fields that identify a row of totals.
-const ROW_KEYS: [&str; 6] = ["bureau", "other", "claimant", "type", "name", "day"];
+const ROW_KEYS: [&str; 8] = ["provider", "consumer", "bureau", "other", "claimant", "type", "name", "day"];
 
 /// The results of some periods, added up. Lines count as totals too: each by how often it is listed.
 #[derive(Default)]

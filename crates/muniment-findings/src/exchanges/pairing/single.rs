@@ -10,6 +10,7 @@ use crate::DAY_MS;
 use crate::exchanges::days::{DaySet, Days, margin_ms};
 use crate::exchanges::exchange::{Exchange, Status};
 use crate::exchanges::report::Report;
+use crate::sum::summed;
 
 /// The caller's view of the ledger, and the current time.
 pub(crate) struct Viewpoint<'a> {
@@ -30,25 +31,32 @@ pub(crate) struct Withheld {
 }
 
 /// The numbers of reports, by their days, whether they are deliveries, and their submitters.
-type Reporters = BTreeMap<(Days, bool, u32), usize>;
+type Reported = BTreeMap<(Days, bool, u32), usize>;
 
-/// What is known of the reports with other IDs.
+/// Who has reported for each side and name that had no owner.
 #[derive(Default)]
-pub(super) struct Surroundings {
-    /// For each side and name that had no owner.
-    reporters: [BTreeMap<String, Reporters>; 2],
-    /// By kind and submitter.
-    pub(super) withheld: BTreeMap<(u8, u32), Withheld>,
-}
+pub(crate) struct Reporters([BTreeMap<String, Reported>; 2]);
 
-impl Surroundings {
-    pub(super) fn add(&mut self, report: &Report) {
+summed!(Reporters { 0 });
+
+impl Reporters {
+    pub(crate) fn add(&mut self, report: &Report) {
         if report.own().owner_then.is_none() && !report.is_third_party() {
-            let counts = self.reporters[report.side()].entry(report.own().name.clone()).or_default();
+            let counts = self.0[report.side()].entry(report.own().name.clone()).or_default();
             *counts.entry((report.days(), report.is_delivery, report.submitter)).or_default() += 1;
         }
     }
+}
 
+/// What is known of the reports with other IDs.
+#[derive(Default)]
+pub(crate) struct Surroundings {
+    pub(crate) reporters: Reporters,
+    /// By kind and submitter.
+    pub(crate) withheld: BTreeMap<(u8, u32), Withheld>,
+}
+
+impl Surroundings {
     pub(super) fn add_withheld(&mut self, found: &LedgerRecord) {
         let withheld = self.withheld.entry((found.stub.kind, found.stub.submitter.0)).or_default();
         let day = found.stub.occurred_at.0 / DAY_MS;
@@ -94,7 +102,7 @@ impl Surroundings {
 
     /// How often each bureau has reported for a report's other party, in the window of its day.
     fn reports_for_other_side(&self, report: &Report) -> BTreeMap<u32, usize> {
-        let reporters = self.reporters[1 - report.side()].get(&report.other().name);
+        let reporters = self.reporters.0[1 - report.side()].get(&report.other().name);
         let day = Days::one(report.day());
 
         let mut counts = BTreeMap::new();

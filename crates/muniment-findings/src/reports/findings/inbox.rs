@@ -1,44 +1,120 @@
-//! A bureau's inbox as JSON.
+//! A bureau's inbox, from a store or from the ledger.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
+use muniment_core::{BureauNumber, UnixMillis};
 use serde_json::{Value, json};
 
-use super::{Entry, Findings};
+use super::{Findings, Selection, Shown};
+use crate::cases::AwaitingCase;
 use crate::figures::Span;
 use crate::finding::{Finding, FindingType};
+use crate::names::Bureaus;
+use crate::read::{Reader, Source};
+use crate::store::{Position, Summary, from_store};
+use crate::sum::{Sign, Sum as _};
 
 /// A row with more findings does not name their records.
 const ROW_LEAVES_MAX: usize = 10_000;
+
+/// The findings that arose in a period of the ledger's time, and the cases that await a reply.
+pub struct Inbox {
+    /// The findings.
+    pub findings: Findings,
+    /// Which were selected.
+    pub selection: Selection,
+    /// The cases, whomever they are against.
+    pub cases: Vec<AwaitingCase>,
+}
+
+impl Inbox {
+    /// Reads the findings that `select` chooses, given the bureaus' names.
+    ///
+    /// # Errors
+    /// That of `select`, or if a call fails.
+    pub async fn read(
+        source: &dyn Source,
+        accepted: &Range<UnixMillis>,
+        select: impl Fn(&Bureaus) -> anyhow::Result<Selection>,
+        shown: Shown,
+    ) -> anyhow::Result<Self> {
+        if let Some(store) = source.store() {
+            let selection = select(&store.bureaus)?;
+            let stored = from_store(source, |store| {
+                Findings::stored_of_acceptance(store, accepted, &selection, shown)
+            });
+
+            if let Some(findings) = stored {
+                return Ok(Self { findings, selection, cases: store.cases().to_vec() });
+            }
+        }
+
+        let mut reader = Reader::for_periods(source).await?;
+        let selection = select(&reader.bureaus)?;
+        let findings = Box::pin(Findings::read_accepted(&mut reader, accepted, &selection)).await?;
+        Ok(Self { findings, selection, cases: reader.awaiting_cases() })
+    }
+}
 
 /// The findings of one type and claimant that await a reply. A reply to the whole row names its records and
 /// ends at its time, so that it covers nothing else.
 #[derive(Default)]
 struct Awaiting {
     span: Span,
-    leaves: Vec<u64>,
+    leaves: Vec<Position>,
     until_ms: u64,
 }
 
-impl Awaiting {
-    fn add(&mut self, finding: &Finding) {
-        self.span.add(finding);
-        self.until_ms = self.until_ms.max(finding.accepted_ms.saturating_add(1));
-        if self.leaves.len() < ROW_LEAVES_MAX {
-            self.leaves.push(finding.leaf);
-        }
+#[derive(Default)]
+pub(super) struct AwaitingRows {
+    inbox_of: Option<BureauNumber>,
+    rows: BTreeMap<(FindingType, Option<u32>), Awaiting>,
+}
+
+impl AwaitingRows {
+    pub(super) const fn of(inbox_of: Option<BureauNumber>) -> Self {
+        Self { inbox_of, rows: BTreeMap::new() }
     }
 
-    fn to_json(&self, kind: FindingType, claimant: Option<u32>) -> Value {
-        json!({
-            "type": kind.name(),
-            "claimant": claimant,
-            "count": self.span.count,
-            "first_ms": self.span.first_ms,
-            "last_ms": self.span.last_ms,
-            "leaves": (self.span.count <= ROW_LEAVES_MAX).then_some(&self.leaves),
-            "until_ms": self.until_ms,
-        })
+    fn row(&mut self, finding: &Finding) -> Option<&mut Awaiting> {
+        // What has returned to a supervisor may await the reply of another bureau.
+        let is_own = self.inbox_of.is_none_or(|bureau| finding.bureau == Some(bureau.0));
+        (is_own && finding.awaits_reply())
+            .then(|| self.rows.entry((finding.kind(), finding.claimant)).or_default())
+    }
+
+    /// Counts some findings that are all like `finding`.
+    pub(super) fn count(&mut self, finding: &Finding, all: &Summary) {
+        let Some(row) = self.row(finding) else { return };
+        let (last_accepted_ms, _) = all.listed.last;
+
+        row.span.merge(all.span(), Sign::Plus);
+        row.until_ms = row.until_ms.max(last_accepted_ms.saturating_add(1));
+    }
+
+    /// The records of a finding's row, if it has one that names them.
+    pub(super) fn leaves(&mut self, finding: &Finding) -> Option<&mut Vec<Position>> {
+        let row = self.row(finding)?;
+        (row.span.count <= ROW_LEAVES_MAX).then_some(&mut row.leaves)
+    }
+
+    fn into_json(self) -> Value {
+        let rows = self.rows.into_iter().map(|((kind, claimant), mut row)| {
+            row.leaves.sort_unstable();
+            let leaves: Vec<u64> = row.leaves.iter().map(|(_, leaf)| *leaf).collect();
+
+            json!({
+                "type": kind.name(),
+                "claimant": claimant,
+                "count": row.span.count,
+                "first_ms": row.span.first_ms,
+                "last_ms": row.span.last_ms,
+                "leaves": (row.span.count <= ROW_LEAVES_MAX).then_some(leaves),
+                "until_ms": row.until_ms,
+            })
+        });
+        rows.collect()
     }
 }
 
@@ -48,22 +124,11 @@ impl Findings {
     /// # Errors
     /// If the temporary file fails.
     pub fn inbox(self, count: usize) -> anyhow::Result<Value> {
-        let mut rows = BTreeMap::<_, Awaiting>::new();
-        self.each(|Entry { finding, .. }| {
-            // What has returned to a supervisor may await the reply of another bureau.
-            let is_own = self.inbox_of.is_none_or(|bureau| finding.bureau == Some(bureau.0));
-            if is_own && finding.awaits_reply() {
-                rows.entry((finding.kind(), finding.claimant)).or_default().add(&finding);
-            }
-            Ok(())
-        })?;
-        let awaiting: Value =
-            rows.iter().map(|((kind, claimant), row)| row.to_json(*kind, *claimant)).collect();
-
         let found = self.shortened(count)?;
-        let findings = serde_json::to_value(found.list())?;
-        Ok(
-            json!({"basis": found.basis, "reader": found.audience, "awaiting": awaiting, "findings": findings}),
-        )
+
+        let mut json = json!({"basis": found.basis, "reader": found.audience});
+        json["findings"] = serde_json::to_value(found.list())?;
+        json["awaiting"] = found.awaiting.into_json();
+        Ok(json)
     }
 }

@@ -72,7 +72,7 @@ impl Findings {
         let kept: BTreeSet<u64> = groups.into_values().flat_map(Kept::positions).collect();
         let mut shortened = Spool::new();
         self.each_with_position(|position, entry| {
-            if kept.contains(&position) { shortened.push([position, 0, 0], &entry) } else { Ok(()) }
+            if kept.contains(&position) { shortened.push([position, 0, 0, 0], &entry) } else { Ok(()) }
         })?;
         Ok(Self { listed: shortened.into(), ..self })
     }
@@ -90,7 +90,8 @@ impl Findings {
 }
 
 fn age(finding: &Finding) -> SortKey {
-    [u64::from(!finding.is_shown_by_both), finding.noticed_ms, finding.leaf]
+    let [source, noticed_ms, leaf] = finding.age();
+    [source, noticed_ms, leaf, 0]
 }
 
 fn keep_least<T: Ord>(kept: &mut BTreeSet<T>, candidate: T, count: usize) {

@@ -13,11 +13,15 @@ use crate::finding::{Finding, FindingType};
 use crate::follow_up::Decision;
 use crate::read::{Reader, of_kinds, scan_until};
 
-/// A half goes missing a day after its report, and must still reach those who ask since their last look.
 pub(crate) fn arose_in(finding: &Finding, period: &Range<UnixMillis>) -> bool {
+    accepted_to_arise_in(finding, period).contains(&UnixMillis(finding.accepted_ms))
+}
+
+/// A half goes missing a day after its report, and must still reach those who ask since their last look.
+pub(super) fn accepted_to_arise_in(finding: &Finding, period: &Range<UnixMillis>) -> Range<UnixMillis> {
     let is_missing = finding.kind() == FindingType::Missing && finding.decision().is_none();
-    let arose_ms = finding.accepted_ms + if is_missing { LATE_REPORT_MS } else { 0 };
-    period.start.0 <= arose_ms && finding.accepted_ms < period.end.0
+    let delay_ms = if is_missing { LATE_REPORT_MS } else { 0 };
+    UnixMillis(period.start.0.saturating_sub(delay_ms))..period.end
 }
 
 /// The earliest claimed time that a finding can have if it arose at or after `since`, or has returned to

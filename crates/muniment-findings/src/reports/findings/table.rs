@@ -1,7 +1,5 @@
 //! A list of findings as a table for people.
 
-use std::collections::BTreeMap;
-
 use muniment_core::{UnixMillis, Verdict};
 
 use super::{Entry, Findings};
@@ -11,7 +9,7 @@ use crate::names::Bureaus;
 use crate::words::{flags, time};
 
 /// What the findings that share a line have in common. The name is empty if a bureau answers for it.
-type SharedLine = (Subject, Option<Reason>, String);
+pub(super) type SharedLine = (Subject, Option<Reason>, String);
 
 impl Findings {
     /// The headings of [`Self::each_line`].
@@ -39,13 +37,7 @@ impl Findings {
     /// # Errors
     /// The first error of `visit`, or of the temporary file.
     pub fn each_line(&self, mut visit: impl FnMut(Vec<String>) -> anyhow::Result<()>) -> anyhow::Result<()> {
-        let mut shared = BTreeMap::<SharedLine, Span>::new();
-        self.each(|Entry { finding, .. }| {
-            if let Some(line) = shared_line(&finding) {
-                shared.entry(line).or_default().add(&finding);
-            }
-            Ok(())
-        })?;
+        let mut shared = self.shared.clone();
 
         self.each(|entry| {
             if entry.finding.duplicate.is_some() {
@@ -64,7 +56,7 @@ impl Findings {
 }
 
 /// `None` if a finding needs a line of its own.
-fn shared_line(finding: &Finding) -> Option<SharedLine> {
+pub(super) fn shared_line(finding: &Finding) -> Option<SharedLine> {
     let is_singled_out = finding.case.is_some() || finding.is_changed();
     if finding.kind() != FindingType::Missing || is_singled_out {
         return None;

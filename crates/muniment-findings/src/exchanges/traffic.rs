@@ -1,0 +1,76 @@
+//! Who shares what with whom.
+
+use std::collections::BTreeMap;
+
+use muniment_core::{BureauNumber, UnixMillis};
+use serde_json::{Value, json};
+
+use super::exchange::{Exchange, Status};
+use crate::local_days::{ByQuarter, by_local_day, quarter_of};
+use crate::names::Bureaus;
+use crate::sum::summed;
+
+/// The bureaus that answer for the provider and for the consumer. `None` stands for a name without an owner.
+type Pair = [Option<u32>; 2];
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Counts {
+    exchanges: usize,
+    /// Those that a report does not call refused or failed.
+    served: usize,
+}
+
+summed!(Counts { exchanges, served });
+
+#[derive(Debug, Default)]
+pub(crate) struct Traffic {
+    times: ByQuarter<Counts>,
+    /// For each data set.
+    pairs: BTreeMap<Pair, BTreeMap<String, Counts>>,
+}
+
+summed!(Traffic { times, pairs });
+
+impl Traffic {
+    pub(super) fn add(&mut self, exchange: &Exchange, at: UnixMillis) {
+        if exchange.status() == Status::ThirdParty {
+            return;
+        }
+
+        let pair = [0, 1].map(|side| exchange.first().parties[side].owner);
+        let is_served =
+            exchange.own_reports().iter().any(|report| !matches!(report.outcome(), "refused" | "failed"));
+
+        let of_time = self.times.entry(quarter_of(at)).or_default();
+        let of_pair = self.pairs.entry(pair).or_default().entry(exchange.data_set().to_owned()).or_default();
+        for counts in [of_time, of_pair] {
+            counts.exchanges += 1;
+            counts.served += usize::from(is_served);
+        }
+    }
+
+    pub(crate) fn to_json(&self, bureaus: &Bureaus) -> Value {
+        let name = |bureau: Option<u32>| bureau.map(|number| bureaus.name(BureauNumber(number)));
+
+        let days = by_local_day(&self.times).into_iter().map(|(day, Counts { exchanges, served })| {
+            json!({"day": day.to_string(), "exchanges": exchanges, "served": served})
+        });
+
+        let pairs = self.pairs.iter().map(|([provider, consumer], data_sets)| {
+            let rows = data_sets.iter().map(|(data_set, Counts { exchanges, served })| {
+                json!({"name": data_set, "exchanges": exchanges, "served": served})
+            });
+            json!({
+                "provider": provider,
+                "provider_name": name(*provider),
+                "consumer": consumer,
+                "consumer_name": name(*consumer),
+                "exchanges": data_sets.values().map(|counts| counts.exchanges).sum::<usize>(),
+                "served": data_sets.values().map(|counts| counts.served).sum::<usize>(),
+                "data_sets": rows.collect::<Value>(),
+            })
+        });
+
+        json!({"days": days.collect::<Value>(), "pairs": pairs.collect::<Value>()})
+    }
+}

@@ -1,0 +1,218 @@
+//! The days whose results a kept record can change, and what can change its own.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use muniment_client::LedgerRecord;
+use muniment_core::v1::Record;
+use muniment_core::{Flag, LeafIndex, Verdict};
+
+use super::rows::{Shelf, short_hash};
+use super::schedule::Cause;
+use super::state::Memory;
+use crate::corrections::Corrections;
+use crate::corrections::copies::MISUSE;
+use crate::exchanges::{Days, may_have_other_id};
+use crate::licences::flagged_use;
+use crate::names::Parties;
+use crate::packed::packed;
+use crate::read::sort_of_report;
+use crate::statement::{CONSUMER, Statement, folded_id};
+
+/// A report can change what a neighbour's day finds, and so whether that neighbour's partner stays paired. A third
+/// step reaches the report with which that partner shares a decision.
+const STEPS: usize = 3;
+
+pub(super) fn id_hash(exchange: &str) -> u64 {
+    short_hash(&folded_id(exchange))
+}
+
+/// The name by which all of a party's names are compared.
+pub(super) fn first_name(name: &str, parties: &Parties) -> String {
+    let name = name.to_owned();
+    parties.names_of(&name).first().cloned().unwrap_or(name)
+}
+
+/// A record as stated, and after each correction that applies.
+pub(super) fn versions(found: &LedgerRecord, corrections: &Corrections) -> Vec<Record> {
+    let mut left = corrections.of(found);
+    let next = |previous: &Record| left.find_map(|correction| correction.applied_to(found, previous));
+    std::iter::successors(found.record.clone(), next).collect()
+}
+
+/// The claimed days and the exchange IDs of all versions of a record.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Reach {
+    pub(super) days: BTreeSet<Days>,
+    pub(super) ids: BTreeSet<u64>,
+    pub(super) is_delivery: bool,
+    may_have_other_id: bool,
+}
+
+packed!(Reach { days, ids, is_delivery, may_have_other_id });
+
+/// How many reports of one ID have each reach.
+pub(super) type Reaches = BTreeMap<Reach, usize>;
+
+impl Reach {
+    pub(super) fn of(found: &LedgerRecord, versions: &[Record]) -> Self {
+        let sort = sort_of_report(found.stub.kind);
+        let reports = || versions.iter().filter(|_| sort.is_some()).filter_map(Statement::of);
+
+        Self {
+            days: versions.iter().map(Days::of_record).collect(),
+            ids: reports().map(|report| id_hash(report.exchange)).collect(),
+            is_delivery: sort == Some(1),
+            may_have_other_id: reports().any(|report| may_have_other_id(report.what)),
+        }
+    }
+
+    fn is_near(&self, other: &Self) -> bool {
+        let sees = |own: &Days| other.days.iter().any(|days| days.touches(own.window(self.is_delivery)));
+        self.is_delivery == other.is_delivery && self.days.iter().any(sees)
+    }
+}
+
+/// Something that a use does not name by its leaf alone, and on which its findings depend.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Topic {
+    cause: Cause,
+    hash: u64,
+}
+
+impl Topic {
+    fn new(cause: Cause, number: u64, texts: [&str; 2]) -> Self {
+        Self { cause, hash: short_hash(&(cause as u8, number, texts.map(str::to_owned))) }
+    }
+
+    pub(super) fn grant(leaf: LeafIndex) -> Self {
+        Self::new(Cause::Grant, leaf.0, [""; 2])
+    }
+
+    pub(super) fn cover(consumer: &str, data_set: &str, parties: &Parties) -> Self {
+        Self::new(Cause::Cover, 0, [&first_name(consumer, parties), data_set])
+    }
+
+    /// Each submitter's reports are recounted on their own.
+    pub(super) fn quota(found: &LedgerRecord) -> Self {
+        Self::new(Cause::Quota, found.stub.submitter.0.into(), [""; 2])
+    }
+
+    pub(super) fn licence(number: &str) -> Self {
+        Self::new(Cause::Licence, 0, [number, ""])
+    }
+
+    pub(super) fn catalogue() -> Self {
+        Self::new(Cause::Catalogue, 0, [""; 2])
+    }
+
+    /// These mirror the record's [`Needs`](crate::context::Needs).
+    fn all_of(
+        found: &LedgerRecord,
+        versions: &[Record],
+        is_corrected: bool,
+        parties: &Parties,
+    ) -> BTreeSet<Self> {
+        let verdict = found.stub.verdict;
+        let mut topics = BTreeSet::from_iter(flagged_use(found).map(|used| Self::licence(&used.licence)));
+        if Verdict(verdict.0 & MISUSE.with(Flag::A09).0) == Verdict::NONE && !is_corrected {
+            return topics;
+        }
+
+        let uses = || versions.iter().filter_map(Statement::of);
+        topics.extend(uses().filter_map(|used| used.cited).map(Self::grant));
+
+        // A decision can be about the record with only some of its corrections.
+        let data_sets: BTreeSet<&str> = uses().map(|used| used.what).collect();
+        for consumer in BTreeSet::from_iter(uses().map(|used| used.parties[CONSUMER])) {
+            topics.extend(data_sets.iter().map(|data_set| Self::cover(consumer, data_set, parties)));
+        }
+
+        topics.extend((is_corrected || verdict.has(Flag::A09)).then(|| Self::quota(found)));
+        topics.extend((is_corrected && verdict.has(Flag::A10)).then(Self::catalogue));
+        topics
+    }
+}
+
+/// Which of a topic's uses an event concerns.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Since {
+    /// Those that were claimed for this day or later.
+    pub(super) day: u64,
+    /// Those that were reported or corrected at this leaf or later.
+    pub(super) leaf: LeafIndex,
+}
+
+impl Memory {
+    /// Files a kept record under its topics.
+    pub(super) fn add_dependant(
+        &mut self,
+        found: &LedgerRecord,
+        versions: &[Record],
+        reach: &Reach,
+        parties: &Parties,
+    ) {
+        let corrected_by = self.corrections.of(found).last().map(|correction| correction.leaf);
+
+        for topic in Topic::all_of(found, versions, corrected_by.is_some(), parties) {
+            self.rows.put(Shelf::Topics.key(&[topic.hash]), &true);
+            let dependant = (reach.clone(), corrected_by.unwrap_or(found.leaf));
+            self.rows.put(Shelf::Dependants.key(&[topic.hash, found.leaf.0]), &dependant);
+        }
+    }
+
+    pub(super) fn mark_dependants(&mut self, topic: Topic, since: Since) -> anyhow::Result<()> {
+        // Most topics have none, and a filter answers this without a seek.
+        if self.rows.get::<bool>(&Shelf::Topics.key(&[topic.hash]))?.is_none() {
+            return Ok(());
+        }
+
+        let mut reaches = Vec::new();
+        self.rows.scan(
+            &Shelf::Dependants.key(&[topic.hash]),
+            |(reach, changed_by): (Reach, LeafIndex)| {
+                if changed_by >= since.leaf && reach.days.iter().any(|days| days.last >= since.day) {
+                    reaches.push(reach);
+                }
+                Ok(())
+            },
+        )?;
+        reaches.into_iter().try_for_each(|reach| self.mark_reach(topic.cause, reach))
+    }
+
+    /// Marks a record's days, and those of the reports that it may be paired with.
+    pub(super) fn mark_reach(&mut self, mut cause: Cause, reach: Reach) -> anyhow::Result<()> {
+        if !self.state.schedule.heeds(cause) {
+            return Ok(());
+        }
+        let mut seen = BTreeSet::from([reach.clone()]);
+        let mut current = vec![reach];
+
+        for step in 0..=STEPS {
+            for reach in std::mem::take(&mut current) {
+                self.mark_days(cause, &reach);
+
+                for id in reach.ids.iter().filter(|_| step < STEPS) {
+                    // Whether flag S03 is cleared depends on reports of any day.
+                    let is_corrected = self.state.corrected_ids.contains(id);
+                    let others: Reaches = self.rows.get(&Shelf::Reaches.key(&[*id]))?.unwrap_or_default();
+
+                    let related = others.into_keys().filter(|other| is_corrected || reach.is_near(other));
+                    current.extend(related.filter(|other| seen.insert(other.clone())));
+                }
+            }
+            cause = Cause::SameId;
+        }
+        Ok(())
+    }
+
+    fn mark_days(&mut self, cause: Cause, reach: &Reach) {
+        for start in reach.days.iter().map(|days| days.first) {
+            self.state.schedule.mark_changed(cause, start, self.state.end);
+
+            if reach.may_have_other_id {
+                self.state.schedule.mark(Cause::OtherId, start.saturating_sub(1));
+                self.state.schedule.mark(Cause::OtherId, start + 1);
+            }
+        }
+    }
+}

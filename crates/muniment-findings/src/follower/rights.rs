@@ -1,0 +1,305 @@
+//! Follows the bureau's right to read, which changes for earlier records too.
+//!
+//! What it gains by a name or a grant is fetched. After a loss, or a gain that no question finds, the store is rebuilt.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::ensure;
+use muniment_client::LedgerRecord;
+use muniment_core::parties::Entry;
+use muniment_core::question::VALUES_MAX;
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{AuthorisationGranted, Question, Record};
+use muniment_core::{Kind, LeafIndex};
+
+use super::rows::Shelf;
+use super::schedule::Cause;
+use super::state::Memory;
+use super::{Scene, Unusable};
+use crate::licences::{LICENCE_DECISIONS, decided_licence};
+use crate::names::Parties;
+use crate::packed::packed;
+use crate::read::{is_permitted, of_kinds, scan_until, sort_of_report};
+use crate::statement::Statement;
+use crate::store::Present;
+
+/// More records than this are not revealed in memory, but by a rebuild.
+const REVEALED_MAX: usize = 100_000;
+
+#[derive(Default)]
+pub(super) struct Rights {
+    pub(super) reads_all: bool,
+    /// The bureau's own names, and the entries of its party list.
+    pub(super) entries: BTreeSet<String>,
+    /// A suspension changes who owned a name in the past.
+    suspended: BTreeSet<u32>,
+    /// The last governance record, and the rules version since then.
+    governed_by: Option<(LeafIndex, u32)>,
+    /// The tree size when the store was begun. No read was limited by earlier rights.
+    pub(super) first_end: LeafIndex,
+}
+
+packed!(Rights { reads_all, entries, suspended, governed_by, first_end });
+
+impl Rights {
+    pub(super) fn of(present: &Present, first_end: LeafIndex) -> Self {
+        let today = &present.governed.owners.today;
+        let own_names = today.of(present.bureau).into_iter().flat_map(|ours| ours.own_names.clone());
+
+        Self {
+            reads_all: present.audience.reads_all,
+            entries: own_names.chain(today.list(present.bureau).into_keys()).collect(),
+            suspended: today
+                .bureaus()
+                .filter(|bureau| bureau.is_suspended)
+                .map(|bureau| bureau.bureau)
+                .collect(),
+            governed_by: present.governed.last.map(|(leaf, rules)| (leaf, rules.0.into())),
+            first_end,
+        }
+    }
+}
+
+/// By what the bureau may now read records that were withheld.
+#[derive(Default, PartialEq)]
+pub(super) struct Gained {
+    names: BTreeSet<String>,
+    pub(super) grants: BTreeSet<LeafIndex>,
+    has_new_rules: bool,
+}
+
+packed!(Gained { names, grants, has_new_rules });
+
+/// What a name meant when it was last looked at.
+#[derive(Clone)]
+pub(super) struct Name {
+    pub(super) owner: Option<u32>,
+    /// If it is a bureau's own name, the first of those. Folded counts are filed under it.
+    first: Option<String>,
+    /// Whether the bureau owns it, or may read by an object that it has recorded for it.
+    is_relied_on: bool,
+}
+
+packed!(Name { owner, first, is_relied_on });
+
+impl Name {
+    fn today(text: &str, today: &Parties, is_relied_on: bool) -> Self {
+        let bureau = today.bureaus().find(|bureau| bureau.own_names.iter().any(|own| own == text));
+        let first = bureau.and_then(|bureau| bureau.own_names.first().cloned());
+        Self { owner: today.owner(text).map(|owner| owner.0), first, is_relied_on }
+    }
+}
+
+/// The terms of a grant or an amendment.
+pub(super) fn stated_terms(record: &Record) -> Option<&AuthorisationGranted> {
+    match record.body.as_ref()? {
+        Body::AuthorisationGranted(terms) => Some(terms),
+        Body::AuthorisationAmended(amended) => amended.terms.as_ref(),
+        _ => None,
+    }
+}
+
+/// The names in a record that is no [`Statement`]. If the first has no owner, the submitter acts for it.
+fn names_in_object<'a>(found: &'a LedgerRecord, record: &'a Record) -> Vec<&'a String> {
+    if let Some(terms) = stated_terms(record) {
+        return vec![&terms.grantor, &terms.grantee, &terms.processor];
+    }
+
+    match &record.body {
+        Some(Body::CataloguePublished(entry)) => vec![&entry.provider],
+        Some(Body::SharingApplied(application)) => vec![&application.applicant],
+        Some(Body::OnwardTransferConsented(consent)) => vec![&consent.provider, &consent.recipient],
+        Some(Body::DataRecalled(recall)) => vec![&recall.provider],
+        Some(Body::ObjectionRaised(objection)) => vec![&objection.provider],
+        _ => decided_licence(found).map(|(issuer, _)| issuer).into_iter().collect(),
+    }
+}
+
+impl Scene<'_> {
+    pub(super) fn owns(&self, name: &str) -> bool {
+        self.plain.owners.is_owner(self.bureau, name)
+    }
+}
+
+impl Memory {
+    /// Remembers the names in one version of a readable record.
+    pub(super) fn add_names(&mut self, scene: &Scene<'_>, found: &LedgerRecord, version: &Record) {
+        for text in Statement::of(version).into_iter().flat_map(|statement| statement.parties) {
+            self.add_name(scene, text, false);
+        }
+        for (position, text) in names_in_object(found, version).into_iter().enumerate() {
+            self.add_name(scene, text, position == 0 && found.stub.submitter == scene.bureau);
+        }
+    }
+
+    fn add_name(&mut self, scene: &Scene<'_>, text: &str, is_acted_for: bool) {
+        let today = &scene.plain.owners.today;
+        let gives_right = !scene.reads_all && is_acted_for && today.owner(text).is_none();
+
+        if self.names.get(text).is_none_or(|known| gives_right && !known.is_relied_on) {
+            let is_relied_on = gives_right || !scene.reads_all && scene.owns(text);
+            self.set_name(text.to_owned(), Name::today(text, today, is_relied_on));
+        }
+    }
+
+    fn set_name(&mut self, text: String, name: Name) {
+        let key = [&Shelf::Names.key(&[]), text.as_bytes()].concat();
+        self.rows.put(key, &(text.clone(), name.clone()));
+        self.names.insert(text, name);
+    }
+
+    pub(super) fn names_relied_on(&self) -> BTreeMap<String, Option<u32>> {
+        self.names
+            .iter()
+            .filter(|(_, name)| name.is_relied_on)
+            .map(|(text, name)| (text.clone(), name.owner))
+            .collect()
+    }
+
+    /// Compares today's names and roles with those under which the store was filled.
+    pub(super) fn apply_governance(&mut self, present: &Present) -> anyhow::Result<()> {
+        let state = &mut self.state;
+        let new = Rights::of(present, state.rights.first_end);
+        let old = &state.rights;
+        if new.governed_by == old.governed_by {
+            return Ok(());
+        }
+
+        let changed = |what: &str| Unusable(what.to_owned());
+        ensure!(new.reads_all == old.reads_all, changed("your bureau's role has changed"));
+        ensure!(
+            new.suspended == old.suspended,
+            changed("a bureau was suspended, or its suspension has ended")
+        );
+
+        let has_new_rules =
+            new.governed_by.map(|(_, rules)| rules) != old.governed_by.map(|(_, rules)| rules);
+        if !new.reads_all {
+            for entry in new.entries.difference(&old.entries) {
+                ensure!(
+                    Entry(entry).prefix().is_none(),
+                    Unusable(format!("your bureau has gained the names {entry}"))
+                );
+                state.gained.names.insert(entry.clone());
+            }
+            state.gained.has_new_rules |= has_new_rules;
+        }
+
+        // An upgrade of a member is recorded, and it may then tell more.
+        state.must_check_closings = true;
+        state.must_check_licences = true;
+        state.rights = new;
+
+        if self.update_names(present)? || has_new_rules {
+            self.state.schedule.mark_if(Cause::Governance, |_, _| true);
+        }
+        Ok(())
+    }
+
+    /// Returns whether any name has another owner.
+    fn update_names(&mut self, present: &Present) -> anyhow::Result<bool> {
+        let today = &present.governed.owners.today;
+        let mut changed = Vec::new();
+
+        for (text, old) in &self.names {
+            let is_ours = !present.audience.reads_all && today.owner(text) == Some(present.bureau);
+            let new = Name::today(text, today, is_ours);
+            ensure!(
+                new.first == old.first,
+                Unusable(format!("{text} has become a name of a bureau, or ceased to be one"))
+            );
+
+            if new.owner != old.owner {
+                ensure!(
+                    is_ours || !old.is_relied_on,
+                    Unusable(format!("your bureau may no longer read for {text}"))
+                );
+                changed.push((text.clone(), new));
+            }
+        }
+
+        let has_changes = !changed.is_empty();
+        changed.into_iter().for_each(|(text, name)| self.set_name(text, name));
+        Ok(has_changes)
+    }
+
+    /// Fetches the records that were withheld, and no longer are.
+    pub(super) async fn read_gained(&mut self, scene: &Scene<'_>) -> anyhow::Result<()> {
+        while self.state.gained != Gained::default() {
+            let gained = std::mem::take(&mut self.state.gained);
+            let records = self.revealed_by(scene, gained).await?;
+
+            if !records.is_empty() {
+                self.state.must_check_closings = true;
+                self.state.schedule.mark_revealed();
+                Box::pin(self.add_revealed(scene, &records)).await?;
+                self.recount_withheld_days(scene, &records).await?;
+            }
+            self.commit()?;
+        }
+        Ok(())
+    }
+
+    async fn revealed_by(&self, scene: &Scene<'_>, gained: Gained) -> anyhow::Result<Vec<LedgerRecord>> {
+        let is_found_by_name = |kind: &Kind| {
+            sort_of_report(kind.number()).is_some()
+                || LICENCE_DECISIONS.contains(kind)
+                || matches!(kind, Kind::LicenceUsed | Kind::SubjectsListed)
+        };
+        let submitted = Kind::TABLE.iter().map(|row| row.kind).filter(|kind| kind.is_submitted());
+        let mut questions = by_names(&gained.names, &Question::default());
+        questions.push(of_kinds(&Vec::from_iter(submitted.filter(|kind| !is_found_by_name(kind)))));
+
+        let mut revealed = BTreeMap::new();
+        let mut grants = gained.grants;
+        let mut asked_grants = BTreeSet::new();
+
+        while let Some(question) = questions.pop() {
+            let mut add = |found: &LedgerRecord| {
+                let Some(record) = &found.record else { return Ok(()) };
+
+                // A gained name can make the bureau a party of a grant.
+                if let Some(terms) = stated_terms(record)
+                    && [&terms.grantor, &terms.grantee, &terms.processor]
+                        .iter()
+                        .any(|name| gained.names.contains(*name))
+                {
+                    grants.insert(muniment_core::terms::cited(record).unwrap_or(found.leaf));
+                }
+
+                if self.is_withheld(found.leaf)? {
+                    revealed.insert(found.leaf, found.clone());
+                }
+                ensure!(
+                    revealed.len() <= REVEALED_MAX,
+                    Unusable("many withheld records have become readable".to_owned())
+                );
+                Ok(())
+            };
+            let is_found =
+                is_permitted(scan_until(scene.ledger, question, Some(self.state.end), &mut add).await)?;
+            ensure!(
+                is_found,
+                Unusable("withheld records have become readable, and no query finds them".to_owned())
+            );
+
+            let new_grants =
+                std::mem::take(&mut grants).into_iter().filter(|grant| asked_grants.insert(*grant));
+            questions.extend(
+                new_grants.map(|grant| Question { authorisations: vec![grant.0], ..Question::default() }),
+            );
+        }
+        Ok(revealed.into_values().collect())
+    }
+}
+
+/// The questions for the matches of `within` that have one of some names as provider or consumer.
+pub(super) fn by_names(names: &BTreeSet<String>, within: &Question) -> Vec<Question> {
+    let mut questions = Vec::new();
+
+    for names in Vec::from_iter(names.iter().cloned()).chunks(VALUES_MAX) {
+        questions.push(Question { providers: names.to_vec(), ..within.clone() });
+        questions.push(Question { consumers: names.to_vec(), ..within.clone() });
+    }
+    questions
+}

@@ -1,0 +1,107 @@
+//! What a follower holds in memory. It is committed together with the rows that it describes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::ensure;
+use muniment_core::LeafIndex;
+
+use super::Unusable;
+use super::rights::{Gained, Name, Rights};
+use super::rows::{Rows, Shelf};
+use super::schedule::Schedule;
+use super::withheld::WithheldReports;
+use crate::cases::AwaitingCase;
+use crate::corrections::Corrections;
+use crate::packed::packed;
+use crate::store::Present;
+
+#[derive(Default)]
+pub(super) struct State {
+    pub(super) identity: String,
+    /// It covers the leaves before `end`. Empty at first.
+    pub(super) checkpoint: String,
+    /// The first leaf that has not been read.
+    pub(super) end: LeafIndex,
+    pub(super) rights: Rights,
+    pub(super) gained: Gained,
+    pub(super) withheld: WithheldReports,
+    pub(super) schedule: Schedule,
+    /// The hashes of the exchange IDs that a correction has replaced or given. All their reports are kept.
+    pub(super) corrected_ids: BTreeSet<u64>,
+    /// The readable grants whose changes would be withheld.
+    pub(super) foreign_grants: BTreeSet<LeafIndex>,
+    /// Whether a member may now say something else about a licence.
+    pub(super) must_check_licences: bool,
+    /// The same for a withheld closing.
+    pub(super) must_check_closings: bool,
+    pub(super) cases: Vec<AwaitingCase>,
+}
+
+packed!(State {
+    identity,
+    checkpoint,
+    end,
+    rights,
+    gained,
+    withheld,
+    schedule,
+    corrected_ids,
+    foreign_grants,
+    must_check_licences,
+    must_check_closings,
+    cases
+});
+
+pub(super) struct Memory {
+    pub(super) rows: Rows,
+    pub(super) state: State,
+    /// The names in the readable records.
+    pub(super) names: BTreeMap<String, Name>,
+    pub(super) corrections: Corrections,
+}
+
+impl Memory {
+    pub(super) fn load(rows: Rows, present: &Present) -> anyhow::Result<Self> {
+        let new = || State {
+            identity: present.identity.clone(),
+            rights: Rights::of(present, present.end),
+            ..State::default()
+        };
+        let state = rows.get(&Shelf::State.key(&[]))?.unwrap_or_else(new);
+        ensure!(state.identity == present.identity, Unusable(format!("it was made for {}", state.identity)));
+
+        let mut names = BTreeMap::new();
+        rows.scan(&Shelf::Names.key(&[]), |(text, name)| {
+            names.insert(text, name);
+            Ok(())
+        })?;
+
+        let mut memory = Self { rows, state, names, corrections: Corrections::default() };
+        memory.load_corrections()?;
+        Ok(memory)
+    }
+
+    pub(super) fn load_corrections(&mut self) -> anyhow::Result<()> {
+        self.corrections = Corrections::default();
+
+        self.rows.records(&Shelf::Corrections.key(&[]), &mut |found| {
+            self.corrections.add(found);
+            Ok(())
+        })?;
+        self.rows.records(&Shelf::Named.key(&[]), &mut |found| {
+            self.corrections.add_target(found);
+            Ok(())
+        })
+    }
+
+    pub(super) fn commit(&mut self) -> anyhow::Result<()> {
+        self.state.commit(&mut self.rows)
+    }
+}
+
+impl State {
+    pub(super) fn commit(&self, rows: &mut Rows) -> anyhow::Result<()> {
+        rows.put(Shelf::State.key(&[]), self);
+        rows.commit()
+    }
+}

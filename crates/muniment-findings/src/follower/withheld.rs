@@ -1,0 +1,207 @@
+//! The leaves whose bodies are withheld. That is one member's word, and a hidden half would make a false finding.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::ensure;
+use muniment_client::LedgerRecord;
+use muniment_core::LeafIndex;
+use muniment_core::leaf::Content;
+use muniment_core::limits::IDENTIFIER_BYTES_MAX;
+use muniment_core::parties::Entry;
+use muniment_core::v1::{Period, Question};
+
+use super::Scene;
+use super::rights::by_names;
+use super::rows::Shelf;
+use super::schedule::Cause;
+use super::state::Memory;
+use crate::DAY_MS;
+use crate::exchanges::{Days, SPAN_DAYS_MAX, Withheld};
+use crate::packed::packed;
+use crate::read::{on_days, scan_until, sort_of_report};
+
+/// A member has withheld a record that the caller may read.
+#[derive(Clone, Copy, Debug, thiserror::Error)]
+#[error("the member withheld leaf {0}, which your bureau may read: if that persists, follow another member")]
+pub struct WronglyWithheld(pub LeafIndex);
+
+/// Ends a scan at its first useful match.
+#[derive(Debug, thiserror::Error)]
+#[error("found")]
+struct Found;
+
+/// A kind, a submitter and a day.
+type ReportsOn = (u8, u32, u64);
+
+#[derive(Default)]
+pub(super) struct WithheldReports {
+    /// The days that their claimed times touch.
+    days: BTreeSet<ReportsOn>,
+    /// The days on which spans begin whose ends are not known yet.
+    span_starts: BTreeSet<ReportsOn>,
+}
+
+packed!(WithheldReports { days, span_starts });
+
+impl WithheldReports {
+    pub(super) fn for_pairing(&self) -> BTreeMap<(u8, u32), Withheld> {
+        let mut all = BTreeMap::<_, Withheld>::new();
+        for (kind, submitter, day) in &self.days {
+            all.entry((*kind, *submitter)).or_default().days.insert(Days::one(*day));
+        }
+        all
+    }
+}
+
+/// A leaf's row and bit.
+fn bit_of(leaf: LeafIndex) -> (Vec<u8>, u64) {
+    (Shelf::Withheld.key(&[leaf.0 / 64]), 1 << (leaf.0 % 64))
+}
+
+/// A record without its body.
+pub(super) fn without_body(found: &LedgerRecord) -> LedgerRecord {
+    let content = Content::Withheld { record_digest: found.record_digest, terms_digest: found.record_digest };
+    LedgerRecord { content, record: None, ..*found }
+}
+
+impl Memory {
+    pub(super) fn is_withheld(&self, leaf: LeafIndex) -> anyhow::Result<bool> {
+        let (key, bit) = bit_of(leaf);
+        Ok(self.rows.get(&key)?.is_some_and(|bits: u64| bits & bit != 0))
+    }
+
+    pub(super) fn set_withheld(&mut self, leaf: LeafIndex, is_withheld: bool) -> anyhow::Result<()> {
+        let (key, bit) = bit_of(leaf);
+        let bits: u64 = self.rows.get(&key)?.unwrap_or(0);
+
+        self.rows.put(key, &if is_withheld { bits | bit } else { bits & !bit });
+        Ok(())
+    }
+
+    /// A record that was fetched again, in the form in which it has been counted.
+    pub(super) fn as_first_read(&self, found: &LedgerRecord) -> anyhow::Result<LedgerRecord> {
+        if self.is_withheld(found.leaf)? {
+            return Ok(without_body(found));
+        }
+
+        ensure!(!found.is_withheld(), WronglyWithheld(found.leaf));
+        Ok(found.clone())
+    }
+
+    pub(super) fn add_withheld(&mut self, found: &LedgerRecord) -> anyhow::Result<()> {
+        let stub = &found.stub;
+        if sort_of_report(stub.kind).is_some() {
+            let start = (stub.kind, stub.submitter.0, stub.occurred_at.0 / DAY_MS);
+            self.add_withheld_day(start);
+            self.state.withheld.span_starts.extend(stub.imprecise.then_some(start));
+        }
+        self.set_withheld(found.leaf, true)
+    }
+
+    fn add_withheld_day(&mut self, reports @ (kind, _, day): ReportsOn) {
+        if self.state.withheld.days.insert(reports)
+            && let Some(sort) = sort_of_report(kind)
+        {
+            let could_be_half = |window: Days| window.touches(Days::one(day));
+            self.state.schedule.mark_if(Cause::WithheldReport, |_, judged| {
+                judged.notes.singles[sort].is_some_and(could_be_half)
+            });
+        }
+    }
+
+    /// A stub does not show where a span ends. Only a question about a day does.
+    pub(super) async fn follow_withheld_spans(&mut self, scene: &Scene<'_>) -> anyhow::Result<()> {
+        for (kind, submitter, start) in std::mem::take(&mut self.state.withheld.span_starts) {
+            for day in start + 1..=start + SPAN_DAYS_MAX {
+                let reports = (kind, submitter, day);
+                if !self.state.withheld.days.contains(&reports) && !self.has_withheld(scene, reports).await? {
+                    break;
+                }
+                self.add_withheld_day(reports);
+            }
+        }
+        Ok(())
+    }
+
+    /// Forgets the days on which only these records were withheld.
+    pub(super) async fn recount_withheld_days(
+        &mut self,
+        scene: &Scene<'_>,
+        revealed: &[LedgerRecord],
+    ) -> anyhow::Result<()> {
+        let mut days = BTreeSet::new();
+        for LedgerRecord { stub, record, .. } in revealed {
+            let claimed = record.iter().flat_map(|record| Days::of_record(record).each());
+            days.extend(claimed.map(|day| (stub.kind, stub.submitter.0, day)));
+        }
+
+        for reports in &days & &self.state.withheld.days {
+            if !self.has_withheld(scene, reports).await? {
+                self.state.withheld.days.remove(&reports);
+            }
+        }
+        Ok(())
+    }
+
+    async fn has_withheld(
+        &self,
+        scene: &Scene<'_>,
+        (kind, submitter, day): ReportsOn,
+    ) -> anyhow::Result<bool> {
+        let question = Question {
+            kinds: vec![kind.into()],
+            submitters: vec![submitter],
+            ..on_days(Days::one(day), &[])
+        };
+        let mut stop = |found: &LedgerRecord| if found.is_withheld() { Err(Found.into()) } else { Ok(()) };
+
+        match scan_until(scene.ledger, question, Some(self.state.end), &mut stop).await {
+            Err(error) if error.is::<Found>() => Ok(true),
+            scanned => scanned.map(|_| false),
+        }
+    }
+
+    /// Compares some new leaves with a quorum's answer for the bureau's names.
+    pub(super) async fn check_withheld(
+        &self,
+        scene: &Scene<'_>,
+        records: &[LedgerRecord],
+    ) -> anyhow::Result<()> {
+        let withheld = Vec::from_iter(records.iter().filter(|found| found.is_withheld()));
+        let Some((first, last)) = withheld.first().zip(withheld.last()) else { return Ok(()) };
+
+        if let Some(own) =
+            withheld.iter().find(|found| scene.reads_all || found.stub.submitter == scene.bureau)
+        {
+            return Err(WronglyWithheld(own.leaf).into());
+        }
+
+        // No question has a prefix, so the names that have been seen stand for it. A correction can state any length.
+        let exact = self.state.rights.entries.iter().filter(|entry| Entry(entry).prefix().is_none());
+        let is_askable = |name: &&String| scene.owns(name) && name.len() <= IDENTIFIER_BYTES_MAX;
+        let names = exact.chain(self.names.keys()).filter(is_askable).cloned().collect();
+
+        let distinct = |field: fn(&&LedgerRecord) -> u32| {
+            Vec::from_iter(BTreeSet::from_iter(withheld.iter().map(field)))
+        };
+        let mut within = Question {
+            kinds: distinct(|found| found.stub.kind.into()),
+            submitters: distinct(|found| found.stub.submitter.0),
+            accepted: Some(Period { from_ms: first.stub.accepted_at.0, to_ms: last.stub.accepted_at.0 + 1 }),
+            ..Question::default()
+        };
+        if within.check().is_err() {
+            within = Question { accepted: within.accepted, ..Question::default() };
+        }
+
+        let mut compare = |found: &LedgerRecord| {
+            let was_withheld = withheld.binary_search_by_key(&found.leaf, |listed| listed.leaf).is_ok();
+            ensure!(found.is_withheld() || !was_withheld, WronglyWithheld(found.leaf));
+            Ok(())
+        };
+        for question in by_names(&names, &within) {
+            scene.ledger.scan(question, &mut compare).await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,70 @@
+//! The file `HEAD`, which names the results of one tree size and one time.
+
+use std::collections::BTreeMap;
+use std::io::{self, ErrorKind, Write as _};
+
+use anyhow::{Context as _, bail, ensure};
+use muniment_core::{LeafIndex, UnixMillis};
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::day_file::Blob;
+use super::directory::StoreDir;
+use crate::cases::AwaitingCase;
+use crate::packed::{Packed as _, packed};
+
+const BYTES_MAX: usize = 256 << 20;
+
+pub(crate) struct Head {
+    /// The release, the ledger and the bureau. It comes first in every format.
+    pub(crate) identity: String,
+    /// A checkpoint that covers all leaves before `end`.
+    pub(crate) checkpoint: String,
+    pub(crate) end: LeafIndex,
+    pub(crate) now: UnixMillis,
+    /// The last time at which these records give these results.
+    pub(crate) valid_until: UnixMillis,
+    /// How long the follower took for its last round with new records.
+    pub(crate) round_ms: u64,
+    /// Whether the bureau was an auditor or a supervisor.
+    pub(crate) reads_all: bool,
+    /// The names on which its right to read has rested, with their owners.
+    pub(crate) relied_on: BTreeMap<String, Option<u32>>,
+    pub(crate) cases: Vec<AwaitingCase>,
+    /// The index of each day's file.
+    pub(crate) days: BTreeMap<u64, Blob>,
+}
+
+packed!(Head { identity, checkpoint, end, now, valid_until, round_ms, reads_all, relied_on, cases, days });
+
+impl Head {
+    pub(super) fn read(dir: &StoreDir, identity: &str) -> anyhow::Result<Self> {
+        let path = dir.head();
+        let bytes = match muniment_io::read_small(&path, BYTES_MAX) {
+            Err(error) if error.kind() == ErrorKind::NotFound && dir.has_follower() => {
+                bail!("the follower is still filling {dir}")
+            }
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                bail!("{dir} has no results: run `muniment finding watch` with this store")
+            }
+            read => read.with_context(|| format!("read {}", path.display()))?,
+        };
+
+        let damaged = || format!("{} is damaged, and the follower will write it again", path.display());
+        let (content, checksum) = bytes.split_last_chunk().with_context(damaged)?;
+        ensure!(xxh3_64(content).to_be_bytes() == *checksum, damaged());
+
+        let stored = String::unpack(&mut &content[..]).with_context(damaged)?;
+        ensure!(stored == identity, "{dir} was made for {stored:?}, and this is {identity:?}");
+        Self::from_packed(content).with_context(damaged)
+    }
+
+    pub(crate) fn write(&self, dir: &StoreDir) -> io::Result<()> {
+        let mut bytes = self.to_packed();
+        bytes.extend(xxh3_64(&bytes).to_be_bytes());
+
+        let mut draft = dir.draft()?;
+        draft.write_all(&bytes)?;
+        draft.persist(dir.head())?;
+        Ok(())
+    }
+}

@@ -1,0 +1,280 @@
+//! A day's findings or exchanges, as one tree for each group of like items.
+//!
+//! Every node has the count and the bounds of its items. So a flood is counted, cut at a time, or searched for its
+//! latest items without being read.
+
+use std::collections::BinaryHeap;
+use std::ops::Range;
+
+use anyhow::Context as _;
+use muniment_core::{Suite, UnixMillis};
+use prost::Message;
+
+use super::Store;
+use super::day_file::{Blob, DayWriter};
+use crate::figures::Span;
+use crate::finding::Finding;
+use crate::packed::{Packed as _, packed};
+use crate::spool::Spool;
+
+const CHILDREN_MAX: usize = 64;
+
+/// A time in milliseconds, and a leaf.
+pub(crate) type Position = (u64, u64);
+
+/// A hash of [`Item::likeness`].
+type Likeness = [u64; 2];
+
+/// The trees of one day.
+pub(super) type Roots = Vec<(Likeness, Node)>;
+
+pub(crate) trait Item: Message + Default {
+    fn summary(&self) -> Summary;
+
+    /// Items are selected and counted alike if this is equal.
+    fn likeness(&self) -> Vec<u8>;
+}
+
+/// Like items, and one of them.
+pub(crate) struct Group<T> {
+    pub(crate) sample: T,
+    pub(crate) nodes: Vec<Node>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Bounds {
+    pub(crate) first: Position,
+    pub(crate) last: Position,
+}
+
+packed!(Bounds { first, last });
+
+impl Bounds {
+    fn including(self, other: Self) -> Self {
+        Self { first: self.first.min(other.first), last: self.last.max(other.last) }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Summary {
+    pub(crate) count: usize,
+    /// By the time at which an item counts in a period.
+    pub(crate) claimed: Bounds,
+    /// By a finding's acceptance, or by an exchange's start.
+    pub(crate) listed: Bounds,
+    /// The least [age](Finding::age) of the findings.
+    pub(crate) oldest: [u64; 3],
+}
+
+packed!(Summary { count, claimed, listed, oldest });
+
+impl Summary {
+    pub(crate) const fn of_one(claimed: Position, listed: Position) -> Self {
+        Self {
+            count: 1,
+            claimed: Bounds { first: claimed, last: claimed },
+            listed: Bounds { first: listed, last: listed },
+            oldest: [0; 3],
+        }
+    }
+
+    pub(crate) fn of_finding(finding: &Finding) -> Self {
+        let timed = Self::of_one((finding.occurred_ms, finding.leaf), (finding.accepted_ms, finding.leaf));
+        Self { oldest: finding.age(), ..timed }
+    }
+
+    /// `None` without nodes.
+    pub(crate) fn of_all(nodes: &[Node]) -> Option<Self> {
+        nodes.iter().map(|node| node.summary).reduce(|one, other| Self {
+            count: one.count + other.count,
+            claimed: one.claimed.including(other.claimed),
+            listed: one.listed.including(other.listed),
+            oldest: one.oldest.min(other.oldest),
+        })
+    }
+
+    pub(crate) const fn span(&self) -> Span {
+        Span { count: self.count, first_ms: self.claimed.first.0, last_ms: self.claimed.last.0 }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Node {
+    pub(crate) summary: Summary,
+    /// Its item if it has only one, or else its children.
+    content: Blob,
+}
+
+packed!(Node { summary, content });
+
+impl Node {
+    const fn is_single(&self) -> bool {
+        self.summary.count == 1
+    }
+
+    fn above(children: &[Self], writer: &mut DayWriter) -> anyhow::Result<Self> {
+        if let [only] = children {
+            return Ok(*only);
+        }
+
+        let summary = Summary::of_all(children).context("a node has no children")?;
+        Ok(Self { summary, content: writer.append(&children.to_vec().to_packed())? })
+    }
+}
+
+/// Items that are still to be written.
+pub(crate) struct List<T>(Spool<(Likeness, Position), T>);
+
+impl<T: Item> Default for List<T> {
+    fn default() -> Self {
+        Self(Spool::new())
+    }
+}
+
+impl<T: Item> List<T> {
+    pub(crate) fn push(&mut self, item: &T) -> anyhow::Result<()> {
+        self.0.push((likeness_of(item), item.summary().claimed.first), item)
+    }
+
+    /// Returns the place of its [`Roots`].
+    pub(super) fn write(mut self, writer: &mut DayWriter) -> anyhow::Result<Blob> {
+        let mut groups = Vec::<(Likeness, Vec<Node>)>::new();
+
+        self.0.each(|item| {
+            let likeness = likeness_of(&item);
+            let mut nodes = groups.pop_if(|(last, _)| *last == likeness).unwrap_or_default().1;
+            nodes.push(Node { summary: item.summary(), content: writer.append(&item.encode_to_vec())? });
+
+            // The lowest level is written at once, so that a flood needs little memory.
+            if let Some(start) =
+                nodes.len().checked_sub(CHILDREN_MAX).filter(|start| nodes[*start].is_single())
+            {
+                let parent = Node::above(&nodes.split_off(start), writer)?;
+                nodes.push(parent);
+            }
+            groups.push((likeness, nodes));
+            Ok(())
+        })?;
+
+        let mut roots = Roots::new();
+        for (likeness, mut nodes) in groups {
+            while nodes.len() > 1 {
+                let parents = nodes.chunks(CHILDREN_MAX).map(|children| Node::above(children, writer));
+                nodes = parents.collect::<Result<_, _>>()?;
+            }
+            roots.push((likeness, nodes[0]));
+        }
+        writer.append(&roots.to_packed())
+    }
+}
+
+fn likeness_of(item: &impl Item) -> Likeness {
+    let hash = Suite::Blake3.hash(&[&item.likeness()]);
+    let (words, _) = hash.0.as_chunks();
+    [words[0], words[1]].map(u64::from_be_bytes)
+}
+
+impl Store {
+    fn children(&self, node: &Node) -> anyhow::Result<Vec<Node>> {
+        self.files.unpack(node.content)
+    }
+
+    /// A node's first item.
+    pub(crate) fn item<T: Item>(&self, node: &Node) -> anyhow::Result<T> {
+        if node.is_single() {
+            return self.files.decode(node.content, |bytes| T::decode(bytes).ok());
+        }
+        self.item(self.children(node)?.first().context("a node has no children")?)
+    }
+
+    /// Visits the node of each single item.
+    pub(crate) fn each(
+        &self,
+        nodes: &[Node],
+        visit: &mut dyn FnMut(&Node) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        for node in nodes {
+            if node.is_single() {
+                visit(node)?;
+            } else {
+                self.each(&self.children(node)?, visit)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The items whose time is in a period, and the others.
+    pub(crate) fn split(
+        &self,
+        mut nodes: Vec<Node>,
+        times: fn(&Summary) -> Bounds,
+        period: &Range<UnixMillis>,
+    ) -> anyhow::Result<[Vec<Node>; 2]> {
+        let mut within = Vec::with_capacity(nodes.len());
+        let mut outside = Vec::new();
+
+        while let Some(node) = nodes.pop() {
+            let Bounds { first: (first_ms, _), last: (last_ms, _) } = times(&node.summary);
+
+            if period.start.0 <= first_ms && last_ms < period.end.0 {
+                within.push(node);
+            } else if last_ms < period.start.0 || period.end.0 <= first_ms {
+                outside.push(node);
+            } else {
+                nodes.extend(self.children(&node)?);
+            }
+        }
+        Ok([within, outside])
+    }
+
+    /// The items at some claimed positions, which must ascend.
+    pub(crate) fn find(&self, mut nodes: Vec<Node>, positions: &[Position]) -> anyhow::Result<Vec<Node>> {
+        let mut found = Vec::new();
+
+        while let Some(node) = nodes.pop() {
+            let Bounds { first, last } = node.summary.claimed;
+            let next = positions.get(positions.partition_point(|position| *position < first));
+
+            match next.filter(|next| **next <= last) {
+                None => {}
+                Some(_) if node.is_single() => found.push(node),
+                Some(_) => nodes.extend(self.children(&node)?),
+            }
+        }
+        Ok(found)
+    }
+
+    /// Takes out the `count` items of the greatest rank, and those that tie with the last. `rank` must give the
+    /// greatest rank within a node.
+    pub(crate) fn take_greatest<R: Ord + Copy>(
+        &self,
+        nodes: &mut Vec<Node>,
+        count: usize,
+        rank: impl Fn(&Summary) -> R,
+    ) -> anyhow::Result<Vec<Node>> {
+        if Summary::of_all(nodes).is_none_or(|all| all.count <= count) {
+            return Ok(std::mem::take(nodes));
+        }
+
+        let ranked = |node: Node| (rank(&node.summary), node);
+        let mut heap: BinaryHeap<_> = nodes.drain(..).map(ranked).collect();
+        let mut taken = Vec::<Node>::new();
+
+        while let Some(&(greatest, node)) = heap.peek() {
+            let is_tie = taken.last().is_some_and(|last| rank(&last.summary) == greatest);
+            if taken.len() >= count && !is_tie {
+                break;
+            }
+
+            heap.pop();
+            if node.is_single() {
+                taken.push(node);
+            } else {
+                heap.extend(self.children(&node)?.into_iter().map(ranked));
+            }
+        }
+
+        nodes.extend(heap.into_iter().map(|(_, node)| node));
+        Ok(taken)
+    }
+}

@@ -1,0 +1,185 @@
+//! One bureau's follower of a model, and the comparison of its results with direct reads.
+
+use std::ops::Range;
+use std::sync::{Arc, Mutex};
+
+use futures::executor::block_on;
+use muniment_client::LedgerRecord;
+use muniment_core::{BureauNumber, UnixMillis};
+use muniment_findings::reports::{
+    Effectiveness, Findings, Inbox, Listed, Reconciliation, Review, ReviewOptions, Selection, Shown,
+};
+use muniment_findings::{
+    Cause, Follower, Need, Progress, Round, Source, Standing, State, Waiting, WithStore, words,
+};
+use prost::Message as _;
+use prost_reflect::DynamicMessage;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::NOW;
+use crate::model::{Caller, Model, RECORD};
+use crate::periods::HOUR;
+use crate::samples::*;
+use crate::traffic::Random;
+
+pub(super) const ALWAYS: Range<UnixMillis> = UnixMillis(0)..UnixMillis(u64::MAX);
+
+pub(super) struct Following {
+    pub(super) bureau: u32,
+    pub(super) follower: Follower,
+    /// Why it has rebuilt the store.
+    pub(super) rebuilds: Vec<String>,
+    /// Why readers have not used the store.
+    pub(super) notices: Arc<Mutex<Vec<String>>>,
+    pub(super) dir: TempDir,
+}
+
+impl Following {
+    pub(super) fn on_disk(bureau: u32, dir: TempDir) -> Self {
+        Self {
+            bureau,
+            follower: Follower::open(dir.path()).unwrap(),
+            rebuilds: Vec::new(),
+            notices: Arc::default(),
+            dir,
+        }
+    }
+
+    pub(super) fn in_memory(bureau: u32, ignored: Option<Cause>) -> Self {
+        let following = Self::on_disk(bureau, TempDir::new().unwrap());
+        Self { follower: following.follower.in_memory(ignored), ..following }
+    }
+
+    pub(super) fn round(&mut self, model: &Model) -> anyhow::Result<Round> {
+        block_on(self.follower.catch_up(&model.caller(self.bureau), &mut |progress| {
+            if let Progress::Rebuilding(reason) = progress {
+                self.rebuilds.push(reason);
+            }
+        }))
+    }
+
+    pub(super) fn source<'a>(&self, model: &'a Model) -> WithStore<Caller<'a>> {
+        let notices = Arc::clone(&self.notices);
+        let notify = Arc::new(move |notice: &str| notices.lock().unwrap().push(notice.to_owned()));
+
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();
+        runtime
+            .block_on(WithStore::open(model.caller(self.bureau), Some(self.dir.path()), Need::Recent, notify))
+            .unwrap()
+    }
+
+    /// The first place at which the stored results are wrong, after the follower has caught up.
+    pub(super) fn difference_after_round(&mut self, model: &Model, random: &mut Random) -> Option<String> {
+        self.round(model).unwrap();
+
+        let seed = random.below(u64::MAX);
+        let stored = results(&self.source(model), seed);
+        assert_eq!(*self.notices.lock().unwrap(), [""; 0]);
+
+        difference("", &stored, &results(&model.caller(self.bureau), seed))
+    }
+}
+
+/// All findings and unmatched exchanges, and one further result.
+pub(super) fn results(source: &dyn Source, seed: u64) -> Value {
+    let all = Listed { matched: false, involving: None, count: usize::MAX };
+
+    json!({
+        "findings": block_on(Findings::of_period(source, &ALWAYS, &Selection::default(), usize::MAX)).unwrap(),
+        "reconciliation": block_on(Reconciliation::read(source, &ALWAYS, all)).unwrap(),
+        "some": some_result(source, &mut Random(seed)),
+    })
+}
+
+fn some_result(source: &dyn Source, random: &mut Random) -> Value {
+    let now = source.now().0;
+    let start = NOW - 6 * DAY + random.below(now + 6 * DAY - NOW) / HOUR * HOUR;
+    let period = UnixMillis(start)..UnixMillis(start + HOUR * (1 + random.below(120)));
+    let count = random.pick(&[1, 2, 200]);
+
+    let bureau = source.caller().filter(|_| random.one_in(2)).or(Some(BureauNumber(BOZHOU)));
+    let selection = random.pick(&[
+        Selection { inbox_of: bureau, ..Selection::default() },
+        Selection { data_of: Some(BureauNumber(HEFEI)), ..Selection::default() },
+        Selection { bureau, unanswered: true, ..Selection::default() },
+        Selection { states: vec![State::Open, State::Cleared], ..Selection::default() },
+        Selection { standings: vec![Standing::Claim], row_per_standing: true, ..Selection::default() },
+    ]);
+
+    match random.below(9) {
+        0 => json!(block_on(Findings::of_period(source, &period, &selection, count)).unwrap()),
+        1 => json!(
+            block_on(Reconciliation::read(
+                source,
+                &period,
+                Listed { matched: false, involving: Some("2"), count }
+            ))
+            .unwrap()
+        ),
+        2 | 3 => block_on(Effectiveness::read(source, [period, ALWAYS], 1)).unwrap().to_json(),
+        4 | 5 => {
+            let at_ms = random.pick(&[now, now, start + 1]);
+            let options = ReviewOptions { at_ms, unused_days: random.pick(&[1, 3, 90]), expiring_days: 30 };
+            json!(block_on(Review::read(source, options)).unwrap())
+        }
+        6 => {
+            let waiting = block_on(Waiting::read(source, source.caller().unwrap(), UnixMillis(0))).unwrap();
+            json!(format!("{:?}", Waiting { cursor: UnixMillis(0), ..waiting }))
+        }
+        choice => {
+            let shown = if choice == 7 { Shown::Lines } else { Shown::Latest(count) };
+            inbox(source, &random.pick(&[ALWAYS, period]), &selection, shown)
+        }
+    }
+}
+
+pub(super) fn inbox(
+    source: &dyn Source,
+    accepted: &Range<UnixMillis>,
+    selection: &Selection,
+    shown: Shown,
+) -> Value {
+    let Inbox { findings, cases, .. } =
+        block_on(Inbox::read(source, accepted, |_| Ok(selection.clone()), shown)).unwrap();
+    let notes = format!("{:?} {:?} {cases:?}", findings.summary(), findings.attention);
+
+    let mut lines = Vec::new();
+    if let Shown::Latest(count) = shown {
+        // A direct read counts the records that it has had to look at.
+        return with(findings.inbox(count).unwrap(), json!({"basis": null, "notes": notes}));
+    }
+    let mut add = |line| {
+        lines.push(line);
+        Ok(())
+    };
+    findings.each_line(&mut add).unwrap();
+    findings.by_age().unwrap().each_line(&mut add).unwrap();
+    json!({"lines": lines, "notes": notes})
+}
+
+/// It overlooks where a result says that it comes from.
+pub(super) fn difference(path: &str, stored: &Value, direct: &Value) -> Option<String> {
+    match (stored, direct) {
+        _ if stored == direct || path.ends_with("/basis/extent") || path.ends_with("/basis/store") => None,
+        (Value::Object(one), Value::Object(other)) => one
+            .keys()
+            .chain(other.keys())
+            .find_map(|key| difference(&format!("{path}/{key}"), &stored[key], &direct[key])),
+        (Value::Array(one), Value::Array(other)) => {
+            let index = (0..one.len().max(other.len())).find(|index| stored[index] != direct[index])?;
+            Some(format!("{path}/{index}:\nstored {}\ndirect {}", stored[index], direct[index]))
+        }
+        _ => Some(format!("{path}:\nstored {stored}\ndirect {direct}")),
+    }
+}
+
+pub(super) fn in_words(found: &LedgerRecord, is_withheld: bool) -> String {
+    let bytes = found.record.as_ref().unwrap().encode_to_vec();
+    let record = json!(DynamicMessage::decode(RECORD.clone(), &bytes[..]).unwrap());
+    let record = with(record, json!({"actor": null, "schemaVersion": null}));
+
+    let flags = words::flags(found.stub.verdict).join(" ");
+    let withheld = if is_withheld { "withheld " } else { "" };
+    format!("{} at {} {withheld}[{flags}] {record}", found.leaf, found.stub.accepted_at)
+}
