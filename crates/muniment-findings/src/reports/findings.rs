@@ -28,7 +28,7 @@ use self::table::SharedLine;
 use super::Array;
 use crate::figures::{Audience, Figures, Span, States};
 use crate::names::Bureaus;
-use crate::read::{Basis, Reader, Source};
+use crate::read::{Basis, OwnReports, Reader, Source};
 use crate::spool::Spool;
 use crate::store::{from_current_store, from_store};
 
@@ -122,8 +122,14 @@ impl Findings {
         selection: &Selection,
     ) -> anyhow::Result<Self> {
         let decider = selection.inbox_of.or_else(|| reader.source.caller());
-        let claimed = earliest_claimed(reader, accepted.start, decider).await?..UnixMillis(u64::MAX);
-        Self::read(reader, &claimed, Some(accepted), selection).await
+        reader.own_reports = Box::pin(OwnReports::of(reader)).await?;
+
+        let found = match earliest_claimed(reader, accepted.start, decider).await {
+            Ok(start) => Self::read(reader, &(start..UnixMillis(u64::MAX)), Some(accepted), selection).await,
+            Err(error) => Err(error),
+        };
+        reader.own_reports = None;
+        found
     }
 
     /// The findings in some records, which must ascend, with those that only the other half shows. The mark

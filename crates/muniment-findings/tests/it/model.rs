@@ -217,7 +217,7 @@ impl Model {
 /// The ledger as one bureau may read it.
 pub(crate) struct Caller<'a> {
     model: &'a Model,
-    state: StateView,
+    pub(crate) state: StateView,
     bureau: BureauNumber,
 }
 

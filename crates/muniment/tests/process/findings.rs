@@ -1,6 +1,7 @@
 //! Findings on a running ledger: the invariants, searches by bureau, and the access review.
 
 mod follow_up;
+mod own_reports;
 mod records;
 mod review;
 pub(crate) mod search;

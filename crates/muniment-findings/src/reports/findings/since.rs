@@ -11,7 +11,7 @@ use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 use crate::exchanges::margin_ms;
 use crate::finding::{Finding, FindingType};
 use crate::follow_up::Decision;
-use crate::read::{Reader, of_kinds, scan_until};
+use crate::read::{Reader, of_kinds, scan_readable};
 
 pub(crate) fn arose_in(finding: &Finding, period: &Range<UnixMillis>) -> bool {
     accepted_to_arise_in(finding, period).contains(&UnixMillis(finding.accepted_ms))
@@ -62,7 +62,8 @@ async fn earliest_touched(reader: &Reader<'_>, since: UnixMillis) -> anyhow::Res
     let kinds: Vec<Kind> =
         Kind::TABLE.iter().map(|row| row.kind).filter(|kind| kind.is_submitted()).collect();
     let question = Question { accepted: Some(Period { from_ms, to_ms: 0 }), ..of_kinds(&kinds) };
-    scan_until(reader.source, question, reader.basis.end, &mut visit).await?;
+    let own = reader.own_reports.as_ref();
+    Box::pin(scan_readable(reader.source, own, question, reader.basis.end, &mut visit)).await?;
 
     let older: BTreeSet<_> = corrections
         .all()
@@ -75,20 +76,22 @@ async fn earliest_touched(reader: &Reader<'_>, since: UnixMillis) -> anyhow::Res
     Ok(UnixMillis(earliest_ms))
 }
 
-/// Looks at the uses that a bureau has decided. Late paperwork changes one without naming its record.
+/// Looks at what a bureau has decided: the corrected reports, and all uses, which late paperwork changes without
+/// naming its record.
 async fn earliest_returned(
     reader: &mut Reader<'_>,
     decider: BureauNumber,
 ) -> anyhow::Result<Option<UnixMillis>> {
     let follow_up = &reader.context.follow_up;
-    let decides_use = |decision: &Decision| {
+    let corrected: BTreeSet<LeafIndex> = reader.corrections().all().map(|(target, _)| target).collect();
+    let may_return = |leaf: &LeafIndex, decision: &Decision| {
         let is_about_report =
             matches!(decision.kind, FindingType::Missing | FindingType::Differs | FindingType::Form);
-        decision.decider == decider.0 && !is_about_report
+        decision.decider == decider.0 && (!is_about_report || corrected.contains(leaf))
     };
     let leaves: Vec<LeafIndex> = follow_up
         .decided_since(UnixMillis(0))
-        .filter(|leaf| follow_up.decisions(*leaf, &[]).iter().any(decides_use))
+        .filter(|leaf| follow_up.decisions(*leaf, &[]).iter().any(|decision| may_return(leaf, decision)))
         .collect();
 
     let records = reader.get_all(leaves).await?;
