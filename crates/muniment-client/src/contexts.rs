@@ -36,6 +36,9 @@ pub struct Context {
     /// Where verified checkpoints are kept. Default: the user's state directory.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub state: Option<PathBuf>,
+    /// Where `muniment finding watch` keeps findings and totals for other commands.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub store: Option<PathBuf>,
     /// The bureau's import key. Default: `import.key` beside the certificate's key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub import_key: Option<PathBuf>,

@@ -39,6 +39,7 @@ mod sheet;
 pub(crate) mod shell;
 mod spellings;
 pub(crate) mod stale;
+pub(crate) mod store;
 pub(crate) mod tag;
 pub(crate) mod trust;
 mod view;
@@ -129,7 +130,7 @@ async fn subcommand(
         Command::Bridge(arguments) => Box::pin(bridge::run(connection, client, import_key, arguments)).await,
         Command::Query(arguments) => Box::pin(query::run(client, &arguments)).await,
         Command::Explore(arguments) => Box::pin(explore::run(connection, client, &arguments)).await,
-        Command::Report(subcommand) => Box::pin(report::run(client, subcommand)).await,
+        Command::Report(subcommand) => Box::pin(report::run(connection, client, subcommand)).await,
         Command::Audit(AuditCommand::Run(arguments)) => Box::pin(audit::of_network(client, &arguments)).await,
         Command::Access(subcommand) => access::run(client, subcommand).await,
         Command::Receipt(subcommand) => receipt::run(client, subcommand).await,
@@ -138,7 +139,7 @@ async fn subcommand(
         Command::Checkpoint(subcommand) => checkpoint::run(client, subcommand).await,
         Command::Catalogue(subcommand) => Box::pin(catalogue::run(client, subcommand)).await,
         Command::Application(subcommand) => Box::pin(application::run(client, subcommand)).await,
-        Command::Authorisation(subcommand) => authorisation::run(client, subcommand).await,
+        Command::Authorisation(subcommand) => authorisation::run(connection, client, subcommand).await,
         Command::Calendar(subcommand) => Box::pin(calendar::run(client, subcommand)).await,
         Command::Objection(subcommand) => Box::pin(objection::run(client, subcommand)).await,
         Command::Recall(subcommand) => Box::pin(recall::run(client, subcommand)).await,
@@ -150,8 +151,10 @@ async fn subcommand(
             Box::pin(outside::run(client, subcommand)).await
         }
         Command::Tag(arguments) => Box::pin(tag::run(client, arguments)).await,
-        Command::Finding(subcommand) => Box::pin(finding::run(client, import_key, subcommand)).await,
-        Command::Case(subcommand) => Box::pin(case::run(client, subcommand)).await,
+        Command::Finding(subcommand) => {
+            Box::pin(finding::run(connection, client, import_key, subcommand)).await
+        }
+        Command::Case(subcommand) => Box::pin(case::run(connection, client, subcommand)).await,
         Command::Flag(subcommand) => flag::run(client, subcommand).await,
         Command::Proposal(subcommand) => proposal::run(client, subcommand).await,
         Command::Cluster(subcommand) => cluster::run(client, subcommand).await,

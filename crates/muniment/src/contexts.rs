@@ -60,6 +60,14 @@ pub(crate) fn certificate(connection: &Connection) -> anyhow::Result<PathBuf> {
     Ok(resolve(&file, &context.certificate))
 }
 
+/// The store of the context that `client` uses.
+pub(crate) fn store(connection: &Connection) -> anyhow::Result<Option<PathBuf>> {
+    let file = file(connection)?;
+    let contexts = Contexts::read(&file)?;
+    let (_, context) = contexts.chosen(connection.context.as_deref(), &file)?;
+    Ok(context.store.as_ref().map(|store| resolve(&file, store)))
+}
+
 /// Like `client`, for a given context of the contexts file `file`.
 pub(crate) fn open(
     connection: &Connection,

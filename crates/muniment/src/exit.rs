@@ -85,6 +85,9 @@ impl Exit {
                 RefusalKind::Conflict => Self::Conflict,
             };
         }
+        if error.is::<muniment_findings::WronglyWithheld>() {
+            return Self::Tampered;
+        }
         if error.is::<Missing>() {
             return Self::NotFound;
         }

@@ -84,7 +84,7 @@ const EXAMPLES: &[(&str, &str)] = &[
     ),
     ("finding explain", "muniment finding explain 17 --text 'The grant was renewed a day late'"),
     ("finding deny", "muniment finding deny --claimant wuhu --type missing --text 'We never called'"),
-    ("finding watch", "muniment finding watch --metrics 127.0.0.1:9466"),
+    ("finding watch", "muniment finding watch --store store --metrics 127.0.0.1:9466"),
     (
         "case open",
         "muniment case open 17 18 --against bozhou --type outside-grant \\\n  \

@@ -6,6 +6,7 @@ use muniment_core::{BureauNumber, UnixMillis};
 use serde_json::{Value, json};
 
 use super::exchange::{Exchange, Status};
+use crate::figures::Table;
 use crate::local_days::{ByQuarter, by_local_day, quarter_of};
 use crate::names::Bureaus;
 use crate::sum::summed;
@@ -14,7 +15,7 @@ use crate::sum::summed;
 type Pair = [Option<u32>; 2];
 
 #[derive(Clone, Copy, Debug, Default)]
-struct Counts {
+pub(crate) struct Counts {
     exchanges: usize,
     /// Those that a report does not call refused or failed.
     served: usize,
@@ -24,7 +25,7 @@ summed!(Counts { exchanges, served });
 
 #[derive(Debug, Default)]
 pub(crate) struct Traffic {
-    times: ByQuarter<Counts>,
+    pub(crate) times: ByQuarter<Counts>,
     /// For each data set.
     pairs: BTreeMap<Pair, BTreeMap<String, Counts>>,
 }
@@ -47,6 +48,26 @@ impl Traffic {
             counts.exchanges += 1;
             counts.served += usize::from(is_served);
         }
+    }
+
+    pub(crate) fn table(&self, bureaus: &Bureaus) -> Table {
+        let name = |bureau: Option<u32>| {
+            bureau.map_or_else(|| "(no owner)".to_owned(), |number| bureaus.name(BureauNumber(number)))
+        };
+
+        let mut rows = Vec::new();
+        for ([provider, consumer], data_sets) in &self.pairs {
+            for (data_set, Counts { exchanges, served }) in data_sets {
+                rows.push(vec![
+                    name(*provider),
+                    name(*consumer),
+                    data_set.clone(),
+                    exchanges.to_string(),
+                    served.to_string(),
+                ]);
+            }
+        }
+        Table { columns: vec!["provider", "consumer", "data_set", "exchanges", "served"], rows }
     }
 
     pub(crate) fn to_json(&self, bureaus: &Bureaus) -> Value {

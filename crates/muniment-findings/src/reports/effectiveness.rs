@@ -208,6 +208,12 @@ impl Effectiveness {
         Ok(Self { periods, tallies: [before, after], terminals, bureaus, audience: store.audience, basis })
     }
 
+    /// What it covers.
+    #[must_use]
+    pub const fn basis(&self) -> &Basis {
+        &self.basis
+    }
+
     /// Returns each period's figures. A flag that was raised in either period appears in both.
     fn figures(&self) -> [Vec<(String, Value, String)>; 2] {
         let raised =

@@ -162,6 +162,12 @@ impl Reconciliation {
         self.totals.table(by, is_for_programs, &self.figures, &self.bureaus)
     }
 
+    /// The exchanges of each pair of bureaus and data set.
+    #[must_use]
+    pub fn traffic(&self) -> Table {
+        self.totals.traffic.table(&self.bureaus)
+    }
+
     /// The tables by bureau, for people.
     #[must_use]
     pub fn sections(&self) -> Vec<Section> {

@@ -7,7 +7,7 @@ use clap::{Args, Subcommand};
 use muniment_client::{Client, LedgerRecord};
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_findings::reports::{Review, ReviewOptions, Terms, grants};
-use muniment_findings::{Proof, state_at};
+use muniment_findings::{Need, Proof, state_at};
 use muniment_io::{console, now, utc};
 use muniment_ledger::state::entities::Authorisation;
 use muniment_proto::v1::AuthorisationState;
@@ -17,8 +17,9 @@ use serde_json::json;
 
 use super::listing::print_json;
 use super::sharing::{ensure_single, words};
+use super::store::{Reading, StoreArguments};
 use super::{sheet, view};
-use crate::cli::RowsFormat;
+use crate::cli::{Connection, RowsFormat};
 use crate::commands::stale;
 use crate::exit::Exit;
 use crate::rows::Rows;
@@ -82,6 +83,8 @@ pub(crate) struct ReviewArguments {
     /// Read from one node, without proof that no record is missing.
     #[arg(long)]
     unproven: bool,
+    #[command(flatten)]
+    store: StoreArguments,
     /// Output format. For a table and CSV, the summary goes to stderr.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
     output: RowsFormat,
@@ -131,10 +134,14 @@ impl Which {
     }
 }
 
-pub(crate) async fn run(client: &Client, command: AuthorisationCommand) -> anyhow::Result<Exit> {
+pub(crate) async fn run(
+    connection: &Connection,
+    client: &Client,
+    command: AuthorisationCommand,
+) -> anyhow::Result<Exit> {
     match command {
         AuthorisationCommand::List(arguments) => Box::pin(list(client, &arguments)).await,
-        AuthorisationCommand::Review(arguments) => Box::pin(review(client, &arguments)).await,
+        AuthorisationCommand::Review(arguments) => Box::pin(review(connection, client, &arguments)).await,
         AuthorisationCommand::Show(arguments) => Box::pin(show::show(client, &arguments)).await,
         AuthorisationCommand::Grant(arguments) => Box::pin(write::grant(client, *arguments)).await,
         AuthorisationCommand::Amend(arguments) => Box::pin(write::amend(client, *arguments)).await,
@@ -210,10 +217,19 @@ fn validity(terms: &Terms, format: RowsFormat) -> [String; 2] {
     [utc(UnixMillis(terms.valid_from_ms)), view::end(terms.valid_to_ms.unwrap_or(0))]
 }
 
-async fn review(client: &Client, arguments: &ReviewArguments) -> anyhow::Result<Exit> {
-    let (ledger, at_ms) = (stale::reported(client, arguments.unproven), arguments.at.unwrap_or_else(now).0);
+async fn review(
+    connection: &Connection,
+    client: &Client,
+    arguments: &ReviewArguments,
+) -> anyhow::Result<Exit> {
+    let at_ms = arguments.at.unwrap_or_else(now).0;
     let options = ReviewOptions { at_ms, unused_days: arguments.unused, expiring_days: arguments.expiring };
-    let review = Review::read(&ledger, options).await?.with_counters(ledger).await?;
+
+    let ledger = stale::reported(client, arguments.unproven);
+    let source = Reading::open(connection, ledger, &arguments.store, Need::Recent).await?;
+    let review = Review::read(&source, options).await?.with_counters(ledger).await?;
+    source.finish_with(&review.basis)?;
+
     if arguments.output == RowsFormat::Json {
         return Ok(print_json(&review).map(|()| Exit::Ok)?);
     }

@@ -6,14 +6,15 @@ use muniment_core::follow_up::CaseGround;
 use muniment_core::v1::{self, Record, Visibility};
 use muniment_core::{LeafIndex, UnixMillis};
 use muniment_findings::words::time;
-use muniment_findings::{Case, CaseState, FindingType, Reader, check_rules};
+use muniment_findings::{Case, CaseState, FindingType, Need, Reader, check_rules};
 use muniment_io::{UsageError, console, now};
 use serde_json::{Value, json};
 
 use super::finding::one_of;
 use super::listing::print_json;
+use super::store::{Reading, StoreArguments};
 use super::{follow_up, sheet, stale};
-use crate::cli::RowsFormat;
+use crate::cli::{Connection, RowsFormat};
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::rows::print_one;
@@ -61,6 +62,8 @@ pub(crate) struct ShowArguments {
     /// The leaf that opened it.
     #[arg(value_name = "CASE")]
     case: u64,
+    #[command(flatten)]
+    store: StoreArguments,
     /// Read from one node, without proof that no record is missing.
     #[arg(long)]
     unproven: bool,
@@ -115,19 +118,24 @@ pub(crate) struct CloseArguments {
     output: OutputFormat,
 }
 
-pub(crate) async fn run(client: &Client, command: CaseCommand) -> anyhow::Result<Exit> {
-    let unproven = match &command {
-        CaseCommand::List(ListArguments { unproven, .. })
-        | CaseCommand::Show(ShowArguments { unproven, .. }) => *unproven,
-        CaseCommand::Open(_) | CaseCommand::Close(_) => check_rules(client).await.map(|()| false)?,
-    };
+pub(crate) async fn run(
+    connection: &Connection,
+    client: &Client,
+    command: CaseCommand,
+) -> anyhow::Result<Exit> {
+    if matches!(command, CaseCommand::Open(_) | CaseCommand::Close(_)) {
+        check_rules(client).await?;
+    }
+    let unproven = matches!(command, CaseCommand::List(ListArguments { unproven: true, .. }));
     let ledger = stale::reported(client, unproven);
-    let mut reader = Reader::open(&ledger, UnixMillis(0)).await?;
+    let reader = || Box::pin(Reader::open(&ledger, UnixMillis(0)));
+
     match command {
-        CaseCommand::List(arguments) => Box::pin(list(&mut reader, &arguments)).await,
-        CaseCommand::Show(arguments) => Box::pin(show(&mut reader, &arguments)).await,
-        CaseCommand::Open(arguments) => Box::pin(open(client, &mut reader, arguments)).await,
+        CaseCommand::List(arguments) => Box::pin(list(&mut reader().await?, &arguments)).await,
+        CaseCommand::Show(arguments) => Box::pin(show(connection, client, &arguments)).await,
+        CaseCommand::Open(arguments) => Box::pin(open(client, &mut reader().await?, arguments)).await,
         CaseCommand::Close(CloseArguments { case, outcome, text, corrections_until, output }) => {
+            let mut reader = reader().await?;
             let (record, uncovered) =
                 reader.closing(LeafIndex(case), (outcome, text), corrections_until.map(LeafIndex)).await?;
             write(client, record, output).await?;
@@ -177,10 +185,16 @@ async fn list(reader: &mut Reader<'_>, arguments: &ListArguments) -> anyhow::Res
     Ok(())
 }
 
-async fn show(reader: &mut Reader<'_>, arguments: &ShowArguments) -> anyhow::Result<()> {
+async fn show(connection: &Connection, client: &Client, arguments: &ShowArguments) -> anyhow::Result<()> {
+    let ledger = stale::reported(client, arguments.unproven);
+    let source = Reading::open(connection, ledger, &arguments.store, Need::Current).await?;
+    let mut reader = Reader::open(&source, UnixMillis(0)).await?;
+
     let leaf = reader.case(LeafIndex(arguments.case))?.leaf;
     for case in reader.judged_cases(|it| it.leaf == leaf).await? {
         let (findings, bureaus) = (reader.findings_of_case(&case).await?, &reader.bureaus);
+        source.finish();
+
         let cells = Case::COLUMNS.iter().copied().zip(case.cells(bureaus));
         let mut lines: Vec<_> = cells.filter(|(name, cell)| !cell.is_empty() && *name != "outcome").collect();
         lines.extend(

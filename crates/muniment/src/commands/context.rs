@@ -62,6 +62,13 @@ pub(crate) struct SetArguments {
     /// `$XDG_STATE_HOME` or `~/.local/state`.
     #[arg(long, value_name = "DIR")]
     state: Option<PathBuf>,
+    /// Directory in which `muniment finding watch` keeps findings and totals, and from which lists and reports
+    /// then read.
+    #[arg(long, value_name = "DIR")]
+    store: Option<PathBuf>,
+    /// Remove the store from the context. Its directory stays.
+    #[arg(long, conflicts_with = "store")]
+    no_store: bool,
     /// The bureau's 32-byte import key. The first import creates it if it is missing; back it up. Default:
     /// import.key in the directory of --key.
     #[arg(long, value_name = "FILE")]
@@ -151,6 +158,7 @@ fn set(mut contexts: Contexts, file: &Path, arguments: SetArguments) -> anyhow::
         },
         trust: given(arguments.trust, old.map(|old| old.trust.clone()), "--trust")?,
         state: arguments.state.map(absolute).or_else(|| old.and_then(|old| old.state.clone())),
+        store: arguments.store.map(absolute).or_else(|| old?.store.clone()).filter(|_| !arguments.no_store),
         import_key: arguments.import_key.map(absolute).or_else(|| old.and_then(|old| old.import_key.clone())),
         admission_key: arguments.admission_key.map(absolute).or_else(|| old?.admission_key.clone()),
         stream_key: stream_key.clone().or_else(|| old?.stream_key.clone()),
@@ -216,6 +224,7 @@ fn show(name: &str, context: &Context, arguments: &ShowArguments) -> anyhow::Res
     for (label, key) in [("admission key", &context.admission_key), ("stream key", &context.stream_key)] {
         lines.extend(key.as_deref().map(|key| (label, shown(key))));
     }
+    lines.extend(context.store.as_deref().map(|store| ("store", shown(store))));
     if let Some(bureau) = context.bureau {
         lines.push(("bureau", bureau.to_string()));
     }

@@ -2,7 +2,7 @@
 
 mod list;
 mod reply;
-mod watch;
+pub(super) mod watch;
 
 use std::ops::Range;
 use std::path::Path;
@@ -13,13 +13,14 @@ use muniment_client::Client;
 use muniment_core::follow_up::Answer;
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_findings::reports::Selection;
-use muniment_findings::{Bureaus, FindingType, Reader, Standing};
-use muniment_io::{UsageError, console};
+use muniment_findings::{AwaitingCase, Bureaus, FindingType, Standing};
+use muniment_io::{UsageError, console, now};
 
 use self::list::ListArguments;
 use self::reply::ReplyArguments;
 use self::watch::WatchArguments;
 use super::period::between;
+use crate::cli::Connection;
 use crate::exit::Exit;
 use crate::time_input::{first_time, last_time};
 
@@ -38,7 +39,10 @@ pub(crate) enum FindingCommand {
     Explain(ReplyArguments),
     /// Deny findings or a case. One record can deny a flood of findings.
     Deny(ReplyArguments),
-    /// Serve your bureau's findings, cases and owed replies as Prometheus metrics, until it is stopped.
+    /// Keep a store current, and serve your bureau's findings, cases and owed replies as Prometheus metrics.
+    ///
+    /// With a store, it reads each record once, and lists and reports take their results from there. It runs until
+    /// it is stopped, and waits out outages. It exits with 3 if the ledger contradicts the store or a proof.
     Watch(WatchArguments),
 }
 
@@ -91,22 +95,34 @@ pub(super) fn one_of<T: Copy + Send + Sync + 'static>(
 }
 
 /// `import_key` is a file of the context, beside which others may be kept.
-pub(crate) async fn run(client: &Client, import_key: &Path, command: FindingCommand) -> anyhow::Result<Exit> {
+pub(crate) async fn run(
+    connection: &Connection,
+    client: &Client,
+    import_key: &Path,
+    command: FindingCommand,
+) -> anyhow::Result<Exit> {
     match command {
-        FindingCommand::List(arguments) => Box::pin(list::run(client, arguments)).await,
-        FindingCommand::Accept(arguments) => Box::pin(reply::run(client, Answer::Accept, arguments)).await,
-        FindingCommand::Explain(arguments) => Box::pin(reply::run(client, Answer::Explain, arguments)).await,
-        FindingCommand::Deny(arguments) => Box::pin(reply::run(client, Answer::Deny, arguments)).await,
-        FindingCommand::Watch(arguments) => Box::pin(watch::run(client, import_key, arguments)).await,
+        FindingCommand::List(arguments) => Box::pin(list::run(connection, client, arguments)).await,
+        FindingCommand::Accept(arguments) => {
+            Box::pin(reply::run(connection, client, Answer::Accept, arguments)).await
+        }
+        FindingCommand::Explain(arguments) => {
+            Box::pin(reply::run(connection, client, Answer::Explain, arguments)).await
+        }
+        FindingCommand::Deny(arguments) => {
+            Box::pin(reply::run(connection, client, Answer::Deny, arguments)).await
+        }
+        FindingCommand::Watch(arguments) => {
+            Box::pin(watch::run(connection, client, import_key, arguments)).await
+        }
     }
 }
 
 /// Says which cases against a bureau await a reply, other than those that it has just `answered`.
-fn note_cases(reader: &Reader<'_>, bureau: BureauNumber, answered: &[LeafIndex]) -> std::io::Result<()> {
-    let waiting = reader
-        .cases()
-        .filter(|it| it.accused() == Some(bureau) && it.awaits_reply() && !answered.contains(&it.leaf));
-    let waiting: Vec<String> = waiting.map(|it| format!("{} ({})", it.leaf, it.state.name())).collect();
+fn note_cases(cases: &[AwaitingCase], bureau: BureauNumber, answered: &[LeafIndex]) -> std::io::Result<()> {
+    let waiting = cases.iter().filter(|case| case.accused == bureau.0 && !answered.contains(&case.leaf));
+    let waiting: Vec<String> =
+        waiting.map(|case| format!("{} ({})", case.leaf, case.state(now()).name())).collect();
     if waiting.is_empty() {
         return Ok(());
     }

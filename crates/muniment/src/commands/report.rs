@@ -13,7 +13,7 @@ use muniment_findings::{Section, Table};
 use muniment_io::console;
 
 use super::{period, query, sheet};
-use crate::cli::RowsFormat;
+use crate::cli::{Connection, RowsFormat};
 use crate::exit::Exit;
 
 /// Commands of `muniment report`.
@@ -30,10 +30,14 @@ pub(crate) enum ReportCommand {
     Effectiveness(effectiveness::Arguments),
 }
 
-pub(super) async fn run(client: &Client, command: ReportCommand) -> anyhow::Result<Exit> {
+pub(super) async fn run(
+    connection: &Connection,
+    client: &Client,
+    command: ReportCommand,
+) -> anyhow::Result<Exit> {
     match command {
-        ReportCommand::Reconcile(arguments) => reconcile::run(client, &arguments).await,
-        ReportCommand::Effectiveness(arguments) => effectiveness::run(client, &arguments).await,
+        ReportCommand::Reconcile(arguments) => reconcile::run(connection, client, &arguments).await,
+        ReportCommand::Effectiveness(arguments) => effectiveness::run(connection, client, &arguments).await,
     }
 }
 

@@ -2,15 +2,16 @@
 
 use clap::Args;
 use muniment_client::Client;
-use muniment_core::{BureauNumber, UnixMillis};
-use muniment_findings::reports::{Attention, Entry, Findings, Selection};
-use muniment_findings::{Bureaus, Reader, State};
+use muniment_core::BureauNumber;
+use muniment_findings::reports::{Attention, Entry, Findings, Inbox, Selection, Shown};
+use muniment_findings::{Bureaus, Need, State};
 use muniment_io::{UsageError, console};
 
 use super::{Filters, note_cases, one_of};
-use crate::cli::RowsFormat;
+use crate::cli::{Connection, RowsFormat};
 use crate::commands::listing::print_json;
 use crate::commands::report::period_in_words;
+use crate::commands::store::{Reading, StoreArguments};
 use crate::commands::{sheet, stale};
 use crate::exit::Exit;
 
@@ -45,6 +46,8 @@ pub(crate) struct ListArguments {
     /// Read from one node, without proof that no record is missing.
     #[arg(long)]
     unproven: bool,
+    #[command(flatten)]
+    store: StoreArguments,
     /// Output format. The summary goes to stderr. A table has one line for a use that both sides report, and
     /// one for all reports that a bureau owes another. JSON and CSV list each record.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
@@ -77,13 +80,21 @@ impl ListArguments {
     }
 }
 
-pub(super) async fn run(client: &Client, arguments: ListArguments) -> anyhow::Result<Exit> {
+pub(super) async fn run(
+    connection: &Connection,
+    client: &Client,
+    arguments: ListArguments,
+) -> anyhow::Result<Exit> {
     let period = arguments.filters.period()?;
     let ledger = stale::reported(client, arguments.unproven);
-    let mut reader = Reader::open(&ledger, UnixMillis(0)).await?;
-    let selection = arguments.selection(client.bureau(), &reader.bureaus)?;
+    let source = Reading::open(connection, ledger, &arguments.store, Need::Recent).await?;
 
-    let mut found = Findings::of_acceptance(&mut reader, &period, &selection).await?;
+    let select = |bureaus: &Bureaus| Ok(arguments.selection(client.bureau(), bureaus)?);
+    let shown = if arguments.output == RowsFormat::Table { Shown::Lines } else { Shown::All };
+    let Inbox { findings: mut found, selection, cases } =
+        Box::pin(Inbox::read(&source, &period, select, shown)).await?;
+    source.finish_with(&found.basis)?;
+
     if arguments.by_age {
         found = found.by_age()?;
     }
@@ -96,7 +107,7 @@ pub(super) async fn run(client: &Client, arguments: ListArguments) -> anyhow::Re
 
     note_attention(&found, &arguments)?;
     if let Some(bureau) = selection.bureau {
-        note_cases(&reader, bureau, &[])?;
+        note_cases(&cases, bureau, &[])?;
     }
     Ok(Exit::Ok)
 }

@@ -7,12 +7,13 @@ use clap::{ArgGroup, Args};
 use muniment_client::Client;
 use muniment_core::follow_up::Answer;
 use muniment_core::{LeafIndex, UnixMillis};
-use muniment_findings::{Draft, Reader, Replying, check_rules};
+use muniment_findings::{Draft, Need, Reader, Replying, check_rules};
 use muniment_io::{UsageError, console};
 use serde_json::json;
 
 use super::{Filters, note_cases};
-use crate::cli::RowsFormat;
+use crate::cli::{Connection, RowsFormat};
+use crate::commands::store::{Reading, StoreArguments};
 use crate::commands::{follow_up, stale};
 use crate::exit::Exit;
 use crate::rows::Rows;
@@ -47,20 +48,29 @@ pub(crate) struct ReplyArguments {
     /// Print what would be answered, and write nothing.
     #[arg(long)]
     dry_run: bool,
+    #[command(flatten)]
+    store: StoreArguments,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
     output: RowsFormat,
 }
 
-pub(super) async fn run(client: &Client, answer: Answer, arguments: ReplyArguments) -> anyhow::Result<Exit> {
+pub(super) async fn run(
+    connection: &Connection,
+    client: &Client,
+    answer: Answer,
+    arguments: ReplyArguments,
+) -> anyhow::Result<Exit> {
     let ReplyArguments { leaves, filters, text, corrections_until, retract, dry_run, output, .. } = arguments;
     if answer != Answer::Accept && text.is_none() {
         return Err(UsageError("add --text with your bureau's reasons".to_owned()).into());
     }
     let (bureau, period) = (follow_up::own_bureau(client)?, filters.period()?);
     check_rules(client).await?;
-    let ledger = stale::reported(client, false);
-    let mut reader = Reader::open(&ledger, UnixMillis(0)).await?;
+
+    let source =
+        Reading::open(connection, stale::reported(client, false), &arguments.store, Need::Current).await?;
+    let mut reader = Reader::open(&source, UnixMillis(0)).await?;
     let selection = filters.selection(&reader.bureaus)?;
     let replying = Replying {
         bureau,
@@ -75,6 +85,8 @@ pub(super) async fn run(client: &Client, answer: Answer, arguments: ReplyArgumen
     } else {
         Box::pin(replying.to_leaves(&mut reader, &leaves, &selection)).await?
     };
+    source.finish();
+
     let records = drafts
         .iter()
         .map(|it| follow_up::prepare(client, it.record.clone()))
@@ -100,7 +112,7 @@ pub(super) async fn run(client: &Client, answer: Answer, arguments: ReplyArgumen
     if drafts.is_empty() {
         console::note("no unanswered finding is selected, so nothing was written")?;
     }
-    note_cases(&reader, bureau, &Vec::from_iter(leaves))?;
+    note_cases(&reader.awaiting_cases(), bureau, &Vec::from_iter(leaves))?;
     Ok(Exit::Ok)
 }
 

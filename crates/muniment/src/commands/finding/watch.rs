@@ -1,7 +1,10 @@
 //! `muniment finding watch`: a bureau's findings, cases and owed replies, as metrics.
 
+mod polling;
+pub(crate) mod store_metrics;
 mod waiting_metrics;
 
+use std::convert::Infallible;
 use std::fmt::Write as _;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -14,47 +17,73 @@ use axum::http::header;
 use axum::routing::get;
 use clap::Args;
 use muniment_client::Client;
-use muniment_core::{BureauNumber, UnixMillis};
+use muniment_core::UnixMillis;
 use muniment_findings::words::MAY_BE_DECIDED;
-use muniment_findings::{Bureaus, RECENT_DAYS, Waiting};
-use muniment_io::{console, now};
+use muniment_findings::{Bureaus, RECENT_DAYS, Round, Waiting};
+use muniment_io::{UsageError, console};
 use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
 
-use self::waiting_metrics::WaitingMetrics;
+use self::polling::Polling;
+use crate::cli::Connection;
+use crate::commands::follow_up;
+use crate::commands::store::{FOLLOW_INTERVAL, FollowerStatus, Following, StoreArguments};
 use crate::commands::waiting::DeadlineArguments;
-use crate::commands::{follow_up, stale};
 use crate::exit::Exit;
 
 const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
+/// The default pauses between two updates of the metrics.
+const DIRECT_POLL_INTERVAL: Duration = Duration::from_mins(5);
+const STORE_POLL_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Arguments of `muniment finding watch`.
 #[derive(Debug, Args)]
 pub(crate) struct WatchArguments {
     /// The address for /metrics, such as 127.0.0.1:9466. It needs no certificate, and shows bureaus' findings.
+    /// Required without a store.
     #[arg(long, value_name = "ADDRESS")]
-    metrics: SocketAddr,
-    /// The pause between two reads, such as 30s, 5m or 1h.
-    #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = interval)]
-    interval: Duration,
-    /// The file that remembers where to start reading. It may be deleted. Default: beside the context's
-    /// files.
+    metrics: Option<SocketAddr>,
+    #[command(flatten)]
+    store: StoreArguments,
+    /// Bring the store up to date, and exit.
+    #[arg(long, conflicts_with_all = ["metrics", "interval", "no_store"])]
+    once: bool,
+    /// The pause between two reads, such as 30s, 5m or 1h. Default: 5m. With a store it is 5s, and 30s for the
+    /// metrics.
+    #[arg(long, value_name = "DURATION", value_parser = interval)]
+    interval: Option<Duration>,
+    /// Without a store: the file that remembers where to start reading. It may be deleted. Default: beside the
+    /// context's files.
     #[arg(long, value_name = "FILE")]
     cache: Option<PathBuf>,
     #[command(flatten)]
     deadlines: DeadlineArguments,
 }
 
-/// The two parts of /metrics.
+/// The parts of /metrics.
 struct Page {
+    bureau: String,
     findings: String,
     waiting: String,
+    follower: Option<watch::Receiver<FollowerStatus>>,
 }
 
 impl Page {
+    fn unread(bureau: String) -> Self {
+        Self {
+            findings: last_success(&bureau, UnixMillis(0)),
+            bureau,
+            waiting: String::new(),
+            follower: None,
+        }
+    }
+
     fn text(&self) -> String {
-        format!("{}{}", self.findings, self.waiting)
+        let store = self.follower.as_ref().map(|status| store_metrics::page(&self.bureau, *status.borrow()));
+        format!("{}{}{}", self.findings, self.waiting, store.unwrap_or_default())
     }
 }
 
@@ -67,81 +96,103 @@ fn interval(text: &str) -> Result<Duration, String> {
 }
 
 pub(super) async fn run(
+    connection: &Connection,
     client: &Client,
     import_key: &Path,
     arguments: WatchArguments,
 ) -> anyhow::Result<Exit> {
-    let (bureau, mut terminated) = (follow_up::own_bureau(client)?, signal(SignalKind::terminate())?);
-    let cache =
-        arguments.cache.unwrap_or_else(|| import_key.with_file_name(format!("findings-{bureau}.cache")));
-    let address = arguments.metrics;
-    let listener = TcpListener::bind(address).await.with_context(|| format!("listen on {address}"))?;
-    let name = Bureaus::of_trust(&client.current_trust()).name(bureau);
-    let page =
-        Arc::new(Mutex::new(Page { findings: last_success(&name, UnixMillis(0)), waiting: String::new() }));
-    let served = Arc::clone(&page);
-    let metrics =
-        get(move || std::future::ready(([(header::CONTENT_TYPE, CONTENT_TYPE)], served.lock().text())));
-    console::result(format_args!("metrics {}", listener.local_addr()?))?;
-    // A read keeps this task busy for a long time, so the server has its own.
-    let server = tokio::spawn(axum::serve(listener, Router::new().route("/metrics", metrics)).into_future());
+    let bureau = follow_up::own_bureau(client)?;
+    let store = arguments.store.dir(connection)?;
+    if arguments.once {
+        let dir = store.ok_or_else(|| UsageError("--once needs a store: add --store DIR".to_owned()))?;
+        return catch_up(client, &dir).await;
+    }
+
+    let default_interval = if store.is_some() { STORE_POLL_INTERVAL } else { DIRECT_POLL_INTERVAL };
+    let page = Page::unread(Bureaus::of_trust(&client.current_trust()).name(bureau));
+    let polling = Polling {
+        client,
+        bureau,
+        interval: arguments.interval.unwrap_or(default_interval),
+        deadlines: arguments.deadlines,
+        page: Arc::new(Mutex::new(page)),
+    };
+
+    let mut terminated = signal(SignalKind::terminate())?;
+    let watching = async {
+        match &store {
+            Some(dir) => Box::pin(watch_store(&polling, dir, &arguments)).await,
+            None => Box::pin(watch_ledger(&polling, import_key, &arguments)).await,
+        }
+    };
     tokio::select! {
-        failed = server => failed?.context("serve the metrics").map(|()| Exit::Ok),
-        failed = Box::pin(follow(client, bureau, &cache, arguments.interval, arguments.deadlines, &page)) => failed,
+        failed = watching => match failed? {},
         _ = terminated.recv() => Ok(Exit::Ok),
     }
 }
 
-/// Fails only if it cannot print. A failed read leaves the page as it is, and so ages its last success.
-async fn follow(
-    client: &Client,
-    bureau: BureauNumber,
-    cache: &Path,
-    interval: Duration,
-    deadlines: DeadlineArguments,
-    page: &Mutex<Page>,
-) -> anyhow::Result<Exit> {
-    // Another ledger's or bureau's cursor would hide findings.
-    let head = format!("muniment/v1/findings cursor {} {bureau} ", client.trust().ledger_id);
-    let stored = std::fs::read_to_string(cache)
-        .ok()
-        .and_then(|it| it.strip_prefix(&head)?.strip_suffix('\n')?.parse().ok());
-    let (ledger, mut cursor) = (stale::reported(client, false), UnixMillis(stored.unwrap_or(0)));
-    let mut waiting_metrics = WaitingMetrics::Unread;
+async fn catch_up(client: &Client, dir: &Path) -> anyhow::Result<Exit> {
+    let Round { tree_size, records_read, days_judged, .. } =
+        Box::pin(Following::open(client, dir)?.once()).await?;
 
-    loop {
-        Box::pin(waiting_metrics.poll(client, deadlines)).await.map_or(Ok(()), console::note)?;
-        page.lock().waiting = waiting_metrics.page(&Bureaus::of_trust(&client.current_trust()).name(bureau));
+    console::result(format_args!(
+        "the store has reached tree size {tree_size}; records read: {records_read}, days judged: {days_judged}"
+    ))?;
+    Ok(Exit::Ok)
+}
 
-        match Box::pin(Waiting::read(&ledger, bureau, cursor)).await {
-            // An empty ledger answers no query.
-            Err(_)
-                if Box::pin(client.statistics(ledger.freshness))
-                    .await
-                    .is_ok_and(|it| it.header.is_some_and(|it| it.tree_size == 0)) =>
-            {
-                page.lock().findings = exposition(
-                    &Waiting::none(Bureaus::of_trust(&client.current_trust()).name(bureau)),
-                    now(),
-                );
-            }
-            Ok(waiting) => {
-                if std::mem::replace(&mut cursor, waiting.cursor) != waiting.cursor
-                    && let Err(error) = std::fs::write(cache, format!("{head}{}\n", cursor.0))
-                {
-                    console::note(format_args!(
-                        "write {}: {error}; a restart will read more",
-                        cache.display()
-                    ))?;
-                }
-                page.lock().findings = exposition(&waiting, now());
-            }
-            Err(error) => {
-                console::note(format_args!("the findings were not read, and the counts are old: {error:#}"))?
-            }
-        }
-        tokio::time::sleep(interval).await;
+async fn watch_store(
+    polling: &Polling<'_>,
+    dir: &Path,
+    arguments: &WatchArguments,
+) -> anyhow::Result<Infallible> {
+    let follower = Following::open(polling.client, dir)?;
+    let status = follower.status();
+    console::note(format_args!("keeping the store {} current", dir.display()))?;
+
+    let following = Box::pin(follower.run(arguments.interval.unwrap_or(FOLLOW_INTERVAL)));
+    let Some(address) = arguments.metrics else { return following.await };
+
+    polling.page.lock().follower = Some(status.clone());
+    let server = start_server(address, Arc::clone(&polling.page)).await?;
+    tokio::select! {
+        failed = server => failed?,
+        failed = following => failed,
+        failed = Box::pin(polling.with_store(dir, status)) => failed,
     }
+}
+
+async fn watch_ledger(
+    polling: &Polling<'_>,
+    import_key: &Path,
+    arguments: &WatchArguments,
+) -> anyhow::Result<Infallible> {
+    let idle = || UsageError("there is nothing to do: add --metrics ADDRESS, --store DIR or both".to_owned());
+    let address = arguments.metrics.ok_or_else(idle)?;
+    let default_cache = import_key.with_file_name(format!("findings-{}.cache", polling.bureau));
+    let cache = arguments.cache.as_ref().unwrap_or(&default_cache);
+
+    let server = start_server(address, Arc::clone(&polling.page)).await?;
+    tokio::select! {
+        failed = server => failed?,
+        failed = Box::pin(polling.directly(cache)) => failed,
+    }
+}
+
+/// A read keeps the caller's task busy for a long time, so the server has its own.
+async fn start_server(
+    address: SocketAddr,
+    page: Arc<Mutex<Page>>,
+) -> anyhow::Result<JoinHandle<anyhow::Result<Infallible>>> {
+    let listener = TcpListener::bind(address).await.with_context(|| format!("listen on {address}"))?;
+    console::result(format_args!("metrics {}", listener.local_addr()?))?;
+
+    let metrics =
+        get(move || std::future::ready(([(header::CONTENT_TYPE, CONTENT_TYPE)], page.lock().text())));
+    Ok(tokio::spawn(async move {
+        axum::serve(listener, Router::new().route("/metrics", metrics)).await.context("serve the metrics")?;
+        anyhow::bail!("the server of the metrics has stopped")
+    }))
 }
 
 fn exposition(waiting: &Waiting, at: UnixMillis) -> String {
@@ -197,13 +248,22 @@ fn last_success(bureau: &str, at: UnixMillis) -> String {
     gauge("muniment_findings_last_success_timestamp_seconds", help, [sample])
 }
 
-/// One gauge in Prometheus's text format. `prometheus-client` would not escape a bureau's name.
 fn gauge<'a>(
     name: &str,
     help: &str,
     samples: impl IntoIterator<Item = (Vec<(&'a str, &'a str)>, u64)>,
 ) -> String {
-    let mut text = format!("# HELP {name} {help}\n# TYPE {name} gauge\n");
+    family("gauge", name, help, samples)
+}
+
+/// One metric in Prometheus's text format. `prometheus-client` would not escape a bureau's name.
+fn family<'a>(
+    kind: &str,
+    name: &str,
+    help: &str,
+    samples: impl IntoIterator<Item = (Vec<(&'a str, &'a str)>, u64)>,
+) -> String {
+    let mut text = format!("# HELP {name} {help}\n# TYPE {name} {kind}\n");
     for (labels, value) in samples {
         let escaped = |value: &str| value.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n");
         let labels: Vec<String> =

@@ -5,12 +5,14 @@ use std::ops::Range;
 use clap::Args;
 use muniment_client::Client;
 use muniment_core::UnixMillis;
+use muniment_findings::Need;
 use muniment_findings::reports::{Effectiveness, TERMINALS};
 use muniment_io::console;
 
 use super::{By, period_in_words, print_totals};
-use crate::cli::RowsFormat;
+use crate::cli::{Connection, RowsFormat};
 use crate::commands::listing::print_json;
+use crate::commands::store::{Reading, StoreArguments};
 use crate::commands::{sheet, stale};
 use crate::exit::Exit;
 use crate::time_input::{first_time, last_time};
@@ -33,6 +35,8 @@ pub(crate) struct Arguments {
     /// Read from one node, without proof that no record is missing.
     #[arg(long)]
     unproven: bool,
+    #[command(flatten)]
+    store: StoreArguments,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
     output: RowsFormat,
@@ -48,11 +52,19 @@ fn period(text: &str) -> Result<Range<UnixMillis>, String> {
     }
 }
 
-pub(super) async fn run(client: &Client, arguments: &Arguments) -> anyhow::Result<Exit> {
-    let (periods, ledger) =
-        ([arguments.before.clone(), arguments.after.clone()], stale::reported(client, arguments.unproven));
+pub(super) async fn run(
+    connection: &Connection,
+    client: &Client,
+    arguments: &Arguments,
+) -> anyhow::Result<Exit> {
+    let periods = [arguments.before.clone(), arguments.after.clone()];
     let [before, after] = periods.each_ref().map(period_in_words);
-    let report = Box::pin(Effectiveness::read(&ledger, periods, arguments.terminals)).await?;
+
+    let ledger = stale::reported(client, arguments.unproven);
+    let source = Reading::open(connection, ledger, &arguments.store, Need::Recent).await?;
+    let report = Box::pin(Effectiveness::read(&source, periods, arguments.terminals)).await?;
+    source.finish_with(report.basis())?;
+
     match (arguments.output, arguments.by) {
         (RowsFormat::Json, _) => return Ok(print_json(&report.to_json()).map(|()| Exit::Ok)?),
         (output, Some(by)) => print_totals(

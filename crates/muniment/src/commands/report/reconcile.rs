@@ -1,16 +1,18 @@
 //! `muniment report reconcile`.
 
-use clap::Args;
+use clap::builder::PossibleValue;
+use clap::{Args, ValueEnum};
 use muniment_client::Client;
 use muniment_core::UnixMillis;
-use muniment_findings::Line;
 use muniment_findings::reports::{Listed, Reconciliation};
+use muniment_findings::{Line, Need};
 use muniment_io::console;
 
 use super::{By, period_in_words, print_totals};
-use crate::cli::RowsFormat;
+use crate::cli::{Connection, RowsFormat};
 use crate::commands::listing::print_json;
 use crate::commands::period::between;
+use crate::commands::store::{Reading, StoreArguments};
 use crate::commands::{sheet, stale};
 use crate::exit::Exit;
 use crate::time_input::{first_time, last_time};
@@ -33,23 +35,62 @@ pub(crate) struct Arguments {
     involving: Option<String>,
     /// Print totals instead of the exchanges. JSON always has all totals.
     #[arg(long, value_enum, conflicts_with_all = ["all", "involving"])]
-    by: Option<By>,
+    by: Option<Grouping>,
     /// Read from one node, without proof that no record is missing.
     #[arg(long)]
     unproven: bool,
+    #[command(flatten)]
+    store: StoreArguments,
     /// Output format. For a table and CSV, the summary goes to stderr.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
     output: RowsFormat,
 }
 
-pub(super) async fn run(client: &Client, arguments: &Arguments) -> anyhow::Result<Exit> {
+/// The totals that all reports have, and this one's own.
+#[derive(Clone, Copy, Debug)]
+enum Grouping {
+    Totals(By),
+    Traffic,
+}
+
+impl ValueEnum for Grouping {
+    fn value_variants<'a>() -> &'a [Self] {
+        &[
+            Self::Totals(By::Bureau),
+            Self::Totals(By::Pair),
+            Self::Totals(By::DataSet),
+            Self::Totals(By::Consumer),
+            Self::Traffic,
+        ]
+    }
+
+    fn to_possible_value(&self) -> Option<PossibleValue> {
+        let help = "The pair of bureaus and the data set, with all exchanges and those that were served";
+        match self {
+            Self::Totals(by) => by.to_possible_value(),
+            Self::Traffic => Some(PossibleValue::new("traffic").help(help)),
+        }
+    }
+}
+
+pub(super) async fn run(
+    connection: &Connection,
+    client: &Client,
+    arguments: &Arguments,
+) -> anyhow::Result<Exit> {
     let period = between(arguments.since, arguments.until)?;
     let count = if arguments.by.is_some() { 0 } else { usize::MAX };
     let listed = Listed { matched: arguments.all, involving: arguments.involving.as_deref(), count };
-    let report = Reconciliation::read(&stale::reported(client, arguments.unproven), &period, listed).await?;
+
+    let ledger = stale::reported(client, arguments.unproven);
+    let source = Reading::open(connection, ledger, &arguments.store, Need::Recent).await?;
+    let report = Reconciliation::read(&source, &period, listed).await?;
+    source.finish_with(report.basis())?;
+
     match (arguments.output, arguments.by) {
         (RowsFormat::Json, _) => return Ok(print_json(&report).map(|()| Exit::Ok)?),
-        (output, Some(by)) => {
+        (output, Some(Grouping::Traffic)) => sheet::print(&report.traffic(), output)?,
+        (output, Some(Grouping::Totals(by))) => {
             print_totals(
                 (by, output),
                 |by, is_csv| report.totals(by, is_csv),

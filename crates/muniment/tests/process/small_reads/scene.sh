@@ -50,6 +50,15 @@ by_majority() {
   as bozhou muniment proposal approve "$PROPOSAL"
 }
 
+catch_up() {
+  muniment finding watch --store "$CODE/store" --once
+}
+
+# stored COMMAND...: runs it with the bureau's store.
+stored() {
+  "$@" --store "$CODE/store"
+}
+
 # grant DATA_SET QUOTA
 grant() {
   submit authorisation_granted "'grantor': 'bureau:hefei', 'grantee': 'bureau:bozhou', 'data_sets': ['$1'],

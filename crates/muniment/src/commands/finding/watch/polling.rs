@@ -1,0 +1,123 @@
+//! Keeps the page of metrics current. A failed read leaves it as it is, and so ages its last success.
+
+use std::convert::Infallible;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::ensure;
+use muniment_client::Client;
+use muniment_core::{BureauNumber, UnixMillis};
+use muniment_findings::{Bureaus, Need, Source as _, Waiting, WithStore};
+use muniment_io::{console, now};
+use parking_lot::Mutex;
+use tokio::sync::watch;
+
+use super::waiting_metrics::WaitingMetrics;
+use super::{Page, exposition};
+use crate::commands::stale;
+use crate::commands::store::FollowerStatus;
+use crate::commands::waiting::DeadlineArguments;
+
+/// Its loops fail only if they cannot print.
+pub(super) struct Polling<'a> {
+    pub(super) client: &'a Client,
+    pub(super) bureau: BureauNumber,
+    pub(super) interval: Duration,
+    pub(super) deadlines: DeadlineArguments,
+    pub(super) page: Arc<Mutex<Page>>,
+}
+
+impl Polling<'_> {
+    pub(super) async fn directly(&self, cache: &Path) -> anyhow::Result<Infallible> {
+        // Another ledger's or bureau's cursor would hide findings.
+        let head = format!("muniment/v1/findings cursor {} {} ", self.client.trust().ledger_id, self.bureau);
+        let stored = std::fs::read_to_string(cache)
+            .ok()
+            .and_then(|text| text.strip_prefix(&head)?.strip_suffix('\n')?.parse().ok());
+
+        let ledger = stale::reported(self.client, false);
+        let mut cursor = UnixMillis(stored.unwrap_or(0));
+        let mut waiting_metrics = WaitingMetrics::Unread;
+
+        loop {
+            self.poll_waiting(&mut waiting_metrics).await?;
+
+            let read = Box::pin(Waiting::read(&ledger, self.bureau, cursor)).await;
+            if let Ok(waiting) = &read
+                && std::mem::replace(&mut cursor, waiting.cursor) != waiting.cursor
+                && let Err(error) = std::fs::write(cache, format!("{head}{}\n", cursor.0))
+            {
+                console::note(format_args!("write {}: {error}; a restart will read more", cache.display()))?;
+            }
+
+            self.show_findings(read).await?;
+            tokio::time::sleep(self.interval).await;
+        }
+    }
+
+    pub(super) async fn with_store(
+        &self,
+        dir: &Path,
+        mut status: watch::Receiver<FollowerStatus>,
+    ) -> anyhow::Result<Infallible> {
+        let mut waiting_metrics = WaitingMetrics::Unread;
+        let mut shown_round = None;
+
+        loop {
+            self.poll_waiting(&mut waiting_metrics).await?;
+            let next_poll = tokio::time::Instant::now() + self.interval;
+
+            // The results of a follower that is stuck must not pass for a success.
+            let new_round = status.wait_for(|status| status.last_round != shown_round);
+            if matches!(tokio::time::timeout_at(next_poll, new_round).await, Ok(Ok(_))) {
+                shown_round = status.borrow().last_round;
+                self.show_findings(Box::pin(self.read_store(dir)).await).await?;
+            }
+            tokio::time::sleep_until(next_poll).await;
+        }
+    }
+
+    async fn read_store(&self, dir: &Path) -> anyhow::Result<Waiting> {
+        let ledger = stale::reported(self.client, false);
+        let source = WithStore::open(ledger, Some(dir), Need::Recent, Arc::new(|_| {})).await?;
+
+        // A direct read would take as long as the follower's rebuild, and slow it down.
+        ensure!(
+            source.store().is_some(),
+            "the store cannot be checked against the ledger, or is being rebuilt"
+        );
+        Waiting::read(&source, self.bureau, UnixMillis(0)).await
+    }
+
+    async fn poll_waiting(&self, metrics: &mut WaitingMetrics) -> std::io::Result<()> {
+        Box::pin(metrics.poll(self.client, self.deadlines)).await.map_or(Ok(()), console::note)?;
+        self.page.lock().waiting = metrics.page(&self.name());
+        Ok(())
+    }
+
+    async fn show_findings(&self, read: anyhow::Result<Waiting>) -> std::io::Result<()> {
+        let waiting = match read {
+            Ok(waiting) => waiting,
+            // An empty ledger answers no query.
+            Err(_) if self.is_ledger_empty().await => Waiting::none(self.name()),
+            Err(error) => {
+                return console::note(format_args!(
+                    "the findings were not read, and the counts are old: {error:#}"
+                ));
+            }
+        };
+
+        self.page.lock().findings = exposition(&waiting, now());
+        Ok(())
+    }
+
+    async fn is_ledger_empty(&self) -> bool {
+        let statistics = Box::pin(self.client.statistics(stale::freshness())).await;
+        statistics.is_ok_and(|statistics| statistics.header.is_some_and(|header| header.tree_size == 0))
+    }
+
+    fn name(&self) -> String {
+        Bureaus::of_trust(&self.client.current_trust()).name(self.bureau)
+    }
+}
