@@ -72,10 +72,10 @@ class Cost(NamedTuple):
     peak_mib: float
 
 
-def timed(command: Sequence[str | Path], cwd: Path, stdout: IO[bytes] | int) -> Cost:
+def timed(command: Sequence[str | Path], cwd: Path, stdout: IO[bytes] | int, stderr: IO[bytes] | None = None) -> Cost:
     """Runs a program that must succeed. Its progress shows on a terminal."""
     began = time.monotonic()
-    process = subprocess.Popen(command, cwd=cwd, env=ENVIRONMENT, stdout=stdout)
+    process = subprocess.Popen(command, cwd=cwd, env=ENVIRONMENT, stdout=stdout, stderr=stderr)
     _, status, usage = os.wait4(process.pid, 0)
     seconds, process.returncode = time.monotonic() - began, os.waitstatus_to_exitcode(status)
     if process.returncode != 0:

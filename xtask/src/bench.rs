@@ -9,6 +9,7 @@ mod plot;
 #[path = "../../crates/muniment-local/src/bench/relay.rs"]
 mod relay;
 mod spread;
+pub(crate) mod store;
 
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};

@@ -52,7 +52,16 @@ pub(crate) const GROUPS: &[Group] = &[
     Group {
         name: "integrations",
         about: "proxies, databases, gateways, monitoring and a browser",
-        members: &["build-long", "scenarios", "outbox", "gateway", "monitoring", "web", "province"],
+        members: &[
+            "build-long",
+            "scenarios",
+            "outbox",
+            "gateway",
+            "store-bench",
+            "monitoring",
+            "web",
+            "province",
+        ],
     },
     Group {
         name: "packaging",

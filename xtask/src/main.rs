@@ -94,6 +94,7 @@ fn main() -> ExitCode {
         ["bench", "gateway", ref options @ ..] => run(gateway::measure(&tools::root()), options),
         ["bench", "registry", ref options @ ..] => run(bench::registry(&tools::root()), options),
         ["bench", "large", ref options @ ..] => run(bench::large(&tools::root(), options), options),
+        ["bench", "store", ref options @ ..] => run(bench::store::measure(&tools::root(), options), options),
         ["bench", "explorer"] => explorer::bench(&tools::root()).map(|()| ExitCode::SUCCESS),
         ["bench", name @ ("ledger" | "state"), ref options @ ..] => run(Ok(bench::in_process(name)), options),
         ["bench", .., "--help" | "-h"] => help(bench::USAGE),

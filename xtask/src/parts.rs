@@ -4,8 +4,8 @@ use std::path::Path;
 
 use crate::part::Outcome;
 use crate::{
-    advisories, applications, clients, codegen, compat, explorer, gateway, kubernetes, lints, monitoring,
-    outbox, pages, province, rust, scenarios, site, tools, verifier, version,
+    advisories, applications, bench, clients, codegen, compat, explorer, gateway, kubernetes, lints,
+    monitoring, outbox, pages, province, rust, scenarios, site, tools, verifier, version,
 };
 
 /// A part that can be run by its name.
@@ -109,6 +109,8 @@ pub(crate) const PARTS: &[Part] = &[
     part("gateway", gateway::test, "the bridge, alone and with nginx, Traefik and syslog-ng")
         .local(&["Traefik"])
         .system(&["nginx", "syslog-ng", "faketime"]),
+    part("store-bench", bench::store::test, "a small run of `bench store`, for its counts")
+        .system(&["faketime"]),
     part("monitoring", monitoring::test, "the alerts about findings and cases").local(&["Prometheus"]),
     part("web", explorer::browser, "the explorer, the console and the verifier in Chromium")
         .local(&[NPM, "oauth2-proxy", "Glewlwyd"])

@@ -70,7 +70,7 @@ pub struct Figures {
     paperwork: Paperwork,
     reporting: Reporting,
     standings: Standings,
-    times: ByQuarter<Pilot>,
+    pub(crate) times: ByQuarter<Pilot>,
 }
 
 summed!(Figures { states, paperwork, reporting, standings, times });

@@ -8,6 +8,7 @@ mod directory;
 mod followed;
 mod head;
 mod opening;
+mod stretching;
 mod tree;
 
 use std::collections::BTreeMap;
@@ -107,6 +108,18 @@ impl Store {
     #[must_use]
     pub const fn lag(&self) -> Lag {
         self.lag
+    }
+
+    /// About how many reports a direct read of a period would fetch. It looks for other halves on the days around.
+    ///
+    /// # Errors
+    /// If a file is damaged.
+    pub fn reports_around(&self, period: &Range<UnixMillis>) -> anyhow::Result<usize> {
+        let Days { first, last } = Days::of_period(period).window(false);
+        let around = UnixMillis(first * DAY_MS)..UnixMillis((last + 1).saturating_mul(DAY_MS));
+
+        let [reports, _] = self.parts(&around)?.records().reports();
+        Ok(reports)
     }
 
     pub(crate) fn basis(&self, [records, withheld]: [usize; 2]) -> Basis {

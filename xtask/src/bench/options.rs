@@ -25,14 +25,15 @@ These run one at a time:
   links       the libraries at a distance and in a failover (try --help)
   gateway     the bridge's intake and check (try --help)
   large       rates, reads, restarts and memory with ten million records and with none (try --help)
+  store       the follower, and the inbox and reports from its store (try --help)
   explorer    the explorer's first view of a ledger with a million records
   ledger      in one process: `member` (cost per record), `away` and `log` (catching up); all by default
   state       the state alone, with its object store; a number sets the licences
   registry    members with millions of licences (try --help)";
 
 /// Benchmarks that run one at a time. The first four also answer to `cargo xtask bench-NAME`.
-const SINGLE: [&str; 9] =
-    ["clients", "links", "gateway", "explorer", "ledger", "state", "registry", "outbox", "large"];
+const SINGLE: [&str; 10] =
+    ["clients", "links", "gateway", "explorer", "ledger", "state", "registry", "outbox", "large", "store"];
 
 /// Rewrites `bench-NAME` at the start of a command line to `bench NAME`.
 pub(crate) fn with_current_name(mut arguments: Vec<&str>) -> Vec<&str> {

@@ -97,7 +97,7 @@ impl Total {
 type ByBureau = BTreeMap<Option<u32>, Total>;
 
 #[derive(Clone, Debug, Default)]
-struct AtTime {
+pub(crate) struct AtTime {
     all: Total,
     bureaus: ByBureau,
 }
@@ -121,7 +121,7 @@ pub(crate) struct Totals {
     bureaus: ByBureau,
     data_sets: BTreeMap<String, Total>,
     consumers: BTreeMap<String, Total>,
-    times: ByQuarter<AtTime>,
+    pub(crate) times: ByQuarter<AtTime>,
     pub(crate) traffic: Traffic,
 }
 

@@ -58,7 +58,7 @@ pub(crate) struct DayResults {
 impl DayResults {
     /// Returns the file's index, and a checksum of the counts, which is the same whenever the day is judged alike.
     pub(crate) fn write(self, dir: &StoreDir, day: u64) -> anyhow::Result<(Blob, u64)> {
-        let mut writer = DayWriter { file: BufWriter::with_capacity(1 << 16, dir.draft()?), day, length: 0 };
+        let mut writer = DayWriter::new(dir, day)?;
 
         let mut whole = Counts::default();
         let mut hours = BTreeMap::new();
@@ -74,10 +74,7 @@ impl DayResults {
             exchanges: self.exchanges.write(&mut writer)?,
             uses: writer.append(&self.uses.to_packed())?,
         };
-        let root = writer.append(&index.to_packed())?;
-
-        writer.file.into_inner().map_err(io::Error::from)?.persist(dir.day_file(root))?;
-        Ok((root, xxh3_64(&index.hours.to_packed())))
+        Ok((writer.finish(dir, &index)?, xxh3_64(&index.hours.to_packed())))
     }
 }
 
@@ -88,6 +85,18 @@ pub(super) struct DayWriter {
 }
 
 impl DayWriter {
+    pub(super) fn new(dir: &StoreDir, day: u64) -> io::Result<Self> {
+        Ok(Self { file: BufWriter::with_capacity(1 << 16, dir.draft()?), day, length: 0 })
+    }
+
+    /// Returns the place of the index, which also names the file.
+    pub(super) fn finish(mut self, dir: &StoreDir, index: &DayIndex) -> anyhow::Result<Blob> {
+        let root = self.append(&index.to_packed())?;
+
+        self.file.into_inner().map_err(io::Error::from)?.persist(dir.day_file(root))?;
+        Ok(root)
+    }
+
     pub(super) fn append(&mut self, bytes: &[u8]) -> anyhow::Result<Blob> {
         let blob = Blob {
             day: self.day,
@@ -101,7 +110,7 @@ impl DayWriter {
         Ok(blob)
     }
 
-    fn part(&mut self, counts: &Counts) -> anyhow::Result<Part> {
+    pub(super) fn part(&mut self, counts: &Counts) -> anyhow::Result<Part> {
         Ok(Part {
             records: counts.records,
             figures: self.append(&counts.figures.to_packed())?,

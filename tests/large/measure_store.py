@@ -1,0 +1,140 @@
+"""Measures the follower, and reads from its store. xtask/src/bench/README.md has the method."""
+
+import argparse
+import os
+import tempfile
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+from comparison import rounded
+from harness import ROOT, run
+from measure_large import positive
+from province_ledger import AUDITOR, CITY, ProvinceLedger, Traffic
+from store_reader import StoreReader
+
+DEFAULT_PARTS = ("fill", "reads", "reply", "year", "year-silent")
+# After so many exchanges for each pair of cities, tests/outbox/traffic has given every pair each of its faults.
+CYCLE_EXCHANGES = 400
+
+# The figures of each reader's context.
+Table = dict[str, dict[str, float]]
+
+
+def parse_options(arguments: Sequence[str] | None = None) -> argparse.Namespace:
+    parser = argparse.ArgumentParser("cargo xtask bench store", description=__doc__, allow_abbrev=False)
+    add = parser.add_argument
+    add("--records", type=positive, default=10_000_000, help="in the ledger, and in a generated day (default: 10^7)")
+    add("--days", type=positive, default=10, help="days of the ledger (default: %(default)s)")
+    add("--year-days", type=positive, default=365, help="generated days (default: %(default)s)")
+    add("--cities", type=int, choices=range(2, 33), default=17, metavar="CITIES", help="2 to 32 (default: %(default)s)")
+    add("--dir", type=Path, help="keep the ledgers and stores here, for later runs")
+    add(
+        "--programs",
+        type=Path,
+        default=os.environ.get("MUNIMENT_PROGRAMS"),
+        metavar="DIR",
+        help="use muniment, munimentd and store_bench from there, instead of building them",
+    )
+    add(
+        "--only",
+        choices=("load", "direct", *DEFAULT_PARTS),
+        action="append",
+        help="take only this part; may be repeated (default: all but direct)",
+    )
+    add("--reader", choices=(AUDITOR, CITY), action="append", help="measure only this bureau")
+    add("--rounds", type=positive, default=3, help="repeats of each read (default: %(default)s)")
+
+    options = parser.parse_args(arguments)
+    for name in ("muniment", "munimentd", "store_bench"):
+        if not (options.programs / name).is_file():
+            parser.error(f"{options.programs / name} does not exist: check --programs")
+    return options
+
+
+@dataclass
+class Benchmark:
+    options: argparse.Namespace
+    home: Path
+
+    def tables(self) -> Iterator[tuple[str, Table]]:
+        self.home.mkdir(parents=True, exist_ok=True)
+        run(["go", "build", "-o", self.home / "traffic", "./traffic"], ROOT / "tests/outbox")
+        parts = self.options.only or DEFAULT_PARTS
+
+        years = [part for part in parts if part.startswith("year")]
+        if others := [part for part in parts if part not in years]:
+            yield from self._real(others)
+        for part in years:
+            yield part, self._generated(part)
+
+    def _real(self, parts: list[str]) -> Iterator[tuple[str, Table]]:
+        options = self.options
+        traffic = Traffic(options.cities, options.days, daily_exchanges=options.records // options.days // 2)
+
+        with self._ledger(f"ledger-{options.records}", traffic) as ledger:
+            for part in parts:
+                readers = self._readers(ledger, is_direct=part == "direct")
+                for reader in readers:
+                    measure(part, reader)
+                yield part, {reader.context: reader.figures for reader in readers}
+
+    def _generated(self, part: str) -> Table:
+        cities = self.options.cities
+        exchanges = CYCLE_EXCHANGES * cities * (cities - 1)
+        factor = max(round(self.options.records / 2 / exchanges), 1)
+
+        with self._ledger(part, Traffic(cities, 1, exchanges, silent=int(part == "year-silent"))) as ledger:
+            readers = self._readers(ledger)
+            for reader in readers:
+                reader.year(self.options.year_days, factor)
+        return {reader.context: reader.figures for reader in readers}
+
+    def _readers(self, ledger: ProvinceLedger, is_direct: bool = False) -> list[StoreReader]:
+        contexts = self.options.reader or (AUDITOR, CITY)
+        return [StoreReader(ledger, context, self.options.rounds, is_direct) for context in contexts]
+
+    @contextmanager
+    def _ledger(self, name: str, traffic: Traffic) -> Iterator[ProvinceLedger]:
+        ledger = ProvinceLedger(self.home / name, self.options.programs.resolve(), self.home / "traffic", traffic)
+        try:
+            ledger.fill_days()
+            ledger.settle()
+            yield ledger
+            ledger.stop_all()
+        finally:
+            ledger.kill_all()
+
+
+def measure(part: str, reader: StoreReader) -> None:
+    match part:
+        case "fill":
+            reader.first_fill()
+        case "reads":
+            reader.catch_up()
+            reader.reads()
+        case "direct":
+            reader.reads()
+        case "reply":
+            reader.reply()
+
+
+def print_table(part: str, table: Table) -> None:
+    titles = next(iter(table.values()))
+    if titles:
+        print(f"\n| `{part}` | {' | '.join(table)} |\n|---|{'---|' * len(table)}")
+    for title in titles:
+        print(f"| {title} | {' | '.join(rounded(figures[title]) for figures in table.values())} |")
+
+
+def main() -> None:
+    options = parse_options()
+
+    with tempfile.TemporaryDirectory(prefix="bench-store-", dir=ROOT / "target") as scratch:
+        for part, table in Benchmark(options, (options.dir or Path(scratch)).resolve()).tables():
+            print_table(part, table)
+
+
+if __name__ == "__main__":
+    main()
