@@ -110,6 +110,9 @@ impl Batch<'_> {
         if let Some(shelf) = Shelf::of_kind(found.stub.kind) {
             self.memory.rows.put(shelf.key(&[found.leaf.0]), found);
         }
+        if kind == Kind::RuleSetAdopted {
+            self.memory.note_vote_for_rules(found.leaf);
+        }
         self.note_event(kind, found)?;
 
         let Some(record) = &found.record else {

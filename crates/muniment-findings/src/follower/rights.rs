@@ -182,7 +182,6 @@ impl Memory {
                 );
                 state.gained.names.insert(entry.clone());
             }
-            state.gained.has_new_rules |= has_new_rules;
         }
 
         // An upgrade of a member is recorded, and it may then tell more.
@@ -194,6 +193,13 @@ impl Memory {
             self.state.schedule.mark_if(Cause::Governance, |_, _| true);
         }
         Ok(())
+    }
+
+    /// New rules can make earlier records readable, and any vote for them may be the deciding one. The replay of
+    /// governance shows them only from its next record on.
+    pub(super) fn note_vote_for_rules(&mut self, leaf: LeafIndex) {
+        let rights = &self.state.rights;
+        self.state.gained.has_new_rules |= !rights.reads_all && leaf >= rights.first_end;
     }
 
     /// Returns whether any name has another owner.
