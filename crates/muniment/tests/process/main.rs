@@ -66,6 +66,7 @@ mod samples;
 mod setup;
 mod sharing;
 mod small_reads;
+mod store;
 mod tags;
 #[path = "../../../muniment-findings/tests/it/traffic.rs"]
 mod traffic;

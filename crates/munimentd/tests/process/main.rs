@@ -40,6 +40,7 @@ mod signed_writes;
 mod slow_disks;
 mod slow_link;
 mod slow_readers;
+mod store_lies;
 mod tls_refusals;
 mod volume;
 mod watchers;
