@@ -19,6 +19,7 @@ use serde_json::{Value, json};
 
 use crate::console::Staff;
 use crate::failure::Failure;
+use crate::store::SharedStore;
 use crate::{assets, gzip, results};
 
 /// How the pages reach the ledger.
@@ -30,6 +31,8 @@ pub struct Api {
     pub context: String,
     /// How fresh each read must be.
     pub freshness: Freshness,
+    /// The store of results, if there is one. The caller runs its follower.
+    pub store: Option<Arc<SharedStore>>,
 }
 
 pub(crate) type Shared = State<Arc<Api>>;

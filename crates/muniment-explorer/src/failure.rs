@@ -34,6 +34,9 @@ pub(crate) struct Problem {
     /// Only for an unlisted person, who needs it to be listed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) subject: Option<String>,
+    /// How far the store is filled.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) progress: Option<serde_json::Value>,
 }
 
 /// It is also an extension of its response, for the console's log.
@@ -42,9 +45,18 @@ pub(crate) struct Failure(pub(crate) Box<Problem>);
 
 impl Failure {
     pub(crate) fn new(status: StatusCode, class: &'static str, message: impl Into<String>) -> Self {
-        let (message, leaves) = (message.into(), Vec::new());
-        let (reason, advice, code, recorded, subject) = (None, None, None, None, None);
-        Self(Box::new(Problem { status, class, reason, message, advice, code, leaves, recorded, subject }))
+        Self(Box::new(Problem {
+            status,
+            class,
+            reason: None,
+            message: message.into(),
+            advice: None,
+            code: None,
+            leaves: Vec::new(),
+            recorded: None,
+            subject: None,
+            progress: None,
+        }))
     }
 
     pub(crate) fn refused(code: &'static str, message: impl Into<String>) -> Self {

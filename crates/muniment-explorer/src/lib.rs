@@ -17,9 +17,11 @@ mod gzip;
 mod headers;
 mod local;
 mod results;
+mod store;
 
 pub use api::Api;
 pub use local::Local;
+pub use store::{Activity, SharedStore, StoreUse};
 
 fn random() -> anyhow::Result<[u8; 32]> {
     let mut bytes = [0; 32];

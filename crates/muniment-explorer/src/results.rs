@@ -11,13 +11,14 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_core::v1::{Period, Question, Side};
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_findings::reports::{
-    Effectiveness, Findings, Listed, Reconciliation, Review, ReviewOptions, Selection, TERMINALS,
+    Effectiveness, Findings, Inbox, Listed, Reconciliation, Review, ReviewOptions, Selection, Shown,
+    TERMINALS,
 };
 use muniment_findings::search::{BureauNames, EXAMINED_MAX, corrected_since};
-use muniment_findings::{Basis, Ledger, Parties, Reader, Source as _};
+use muniment_findings::{Basis, Ledger, Parties, Reader, Source};
 use muniment_io::{UsageError, now};
 use prost::Message as _;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::api::{Api, Shared, respond};
@@ -27,6 +28,8 @@ use crate::failure::{Failure, invalid};
 const LISTED: usize = 200;
 const LISTED_MAX: usize = 100_000;
 const VIEWS_MAX: usize = 1_000;
+/// A store only counts matched exchanges. To list them, up to so many reports are read from the ledger.
+const DIRECT_REPORTS_MAX: usize = 5_000;
 
 /// The fields of all requests. Each call uses some of them.
 #[derive(Default, Deserialize)]
@@ -67,24 +70,43 @@ impl Request {
     }
 }
 
+#[derive(Serialize)]
+struct Reconciled {
+    #[serde(flatten)]
+    report: Reconciliation,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    matched_only_counted: bool,
+}
+
 /// The JSON of `muniment report reconcile --all`, with the latest exchanges of each status.
 pub(crate) async fn reconcile(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
-    let (request, ledger) = Request::parse(&api, &body)?;
+    let (request, _) = Request::parse(&api, &body)?;
     let bureau = request.bureau.map(|number| number.to_string());
-    let listed = Listed { matched: true, involving: bureau.as_deref(), count: request.count() };
-    respond(&Box::pin(Reconciliation::read(&ledger, &request.period()?, listed)).await?)
+    let period = request.period()?;
+    let source = api.for_reading(request.unproven).await?;
+
+    // A damaged store is not used, and so limits nothing.
+    let reports = source.store().and_then(|store| store.reports_around(&period).ok());
+    let matched_only_counted = reports.is_some_and(|reports| reports > DIRECT_REPORTS_MAX);
+    let listed =
+        Listed { matched: !matched_only_counted, involving: bureau.as_deref(), count: request.count() };
+
+    let chosen: &dyn Source = if matched_only_counted { &source } else { &api.ledger(request.unproven) };
+    let report = Box::pin(Reconciliation::read(chosen, &period, listed)).await?;
+    respond(&Reconciled { report, matched_only_counted })
 }
 
 /// The JSON of `muniment report effectiveness`.
 pub(crate) async fn effectiveness(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
-    let (request, ledger) = Request::parse(&api, &body)?;
+    let (request, _) = Request::parse(&api, &body)?;
     let periods = [period(request.before)?, period(request.after)?];
-    respond(&Box::pin(Effectiveness::read(&ledger, periods, TERMINALS)).await?.to_json())
+    let source = api.for_reading(request.unproven).await?;
+    respond(&Box::pin(Effectiveness::read(&source, periods, TERMINALS)).await?.to_json())
 }
 
 /// A period's totals, with some findings of each sort.
 pub(crate) async fn findings(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
-    let (request, ledger) = Request::parse(&api, &body)?;
+    let (request, _) = Request::parse(&api, &body)?;
     let selection = Selection {
         bureau: request.bureau.map(BureauNumber),
         claimant: request.claimant.map(BureauNumber),
@@ -92,12 +114,13 @@ pub(crate) async fn findings(State(api): Shared, body: Bytes) -> Result<Response
         ..Selection::default()
     };
 
-    respond(&Box::pin(Findings::of_period(&ledger, &request.period()?, &selection, request.count())).await?)
+    let source = api.for_reading(request.unproven).await?;
+    respond(&Box::pin(Findings::of_period(&source, &request.period()?, &selection, request.count())).await?)
 }
 
 /// What concerns a bureau or has returned to it, or the findings about its data, by the time of acceptance.
 pub(crate) async fn inbox(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
-    let (request, ledger) = Request::parse(&api, &body)?;
+    let (request, _) = Request::parse(&api, &body)?;
     if request.bureau.is_none() && request.data_of.is_none() {
         return Err(invalid("it needs a bureau").into());
     }
@@ -109,10 +132,10 @@ pub(crate) async fn inbox(State(api): Shared, body: Bytes) -> Result<Response, F
         ..Selection::default()
     };
 
-    let mut reader = Reader::open(&ledger, UnixMillis(0)).await?;
-    respond(
-        &Box::pin(Findings::of_acceptance(&mut reader, &period, &selection)).await?.inbox(request.count())?,
-    )
+    let source = api.for_reading(request.unproven).await?;
+    let shown = Shown::Latest(request.count());
+    let inbox = Box::pin(Inbox::read(&source, &period, |_| Ok(selection.clone()), shown)).await?;
+    respond(&inbox.findings.inbox(request.count())?)
 }
 
 /// The JSON of `muniment case list`.
@@ -181,7 +204,9 @@ pub(crate) async fn review(State(api): Shared, body: Bytes) -> Result<Response, 
         unused_days: request.unused_days.unwrap_or(ReviewOptions::UNUSED_DAYS),
         expiring_days: request.expiring_days.unwrap_or(ReviewOptions::EXPIRING_DAYS),
     };
-    respond(&Box::pin(Review::read(&ledger, options)).await?.with_counters(ledger).await?)
+
+    let source = api.for_reading(request.unproven).await?;
+    respond(&Box::pin(Review::read(&source, options)).await?.with_counters(ledger).await?)
 }
 
 pub(crate) fn question(base64: &str) -> Result<Question, UsageError> {

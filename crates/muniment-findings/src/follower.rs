@@ -140,6 +140,18 @@ impl Follower {
         })
     }
 
+    /// Whether a follower, in any process, has the store in a directory.
+    #[must_use]
+    pub fn is_running(dir: &Path) -> bool {
+        StoreDir::new(dir).has_follower()
+    }
+
+    /// Whether such a follower has yet to publish its first results.
+    #[must_use]
+    pub fn is_filling(dir: &Path) -> bool {
+        Self::is_running(dir) && !StoreDir::new(dir).head().exists()
+    }
+
     /// For tests: keeps the records in memory, and overlooks one cause of change.
     #[doc(hidden)]
     #[must_use]

@@ -32,7 +32,7 @@ export function Download({ label, file }: Props): JSX.Element {
     setLoad({ state: "loading" });
     (async () => save(await file()))().then(
       () => setLoad(undefined),
-      (error: unknown) => setLoad({ state: "failed", error, retry: start }),
+      (error: unknown) => setLoad({ state: "failed", error, retry: start, refresh: start }),
     );
   };
   return (

@@ -1,11 +1,13 @@
 // The states of anything that is loaded.
 
 import type { ComponentChildren, JSX } from "preact";
-import { useContext } from "preact/hooks";
+import { useContext, useEffect } from "preact/hooks";
 
 import { CONSOLE_TEXT } from "../text/console";
+import { REPORT_TEXT } from "../text/report";
 import { SEARCH_TEXT } from "../text/search";
 import { PROBLEM_TEXT, SHELL_TEXT } from "../text/shell";
+import { grouped } from "../text/table";
 import { Fill, Quoted } from "../ui/inline";
 import { useText, WordingContext } from "../ui/preferences";
 import { Loading, Notice } from "../ui/status";
@@ -15,6 +17,8 @@ import { SignInLink } from "./console/login";
 import { problemOf, VerificationError } from "./data/api";
 import type { Problem, ProblemClass } from "./data/api";
 import { InputError, StartRequiredError } from "./search/values";
+
+const FILLING_POLL_MS = 2000;
 
 /** Repeating the call can help with these. */
 const TRANSIENT: readonly ProblemClass[] = [
@@ -68,6 +72,29 @@ export function ProblemNotice({ problem, retry }: { problem: Problem; retry?: ()
   );
 }
 
+function FillingNotice({ problem, refresh }: { problem: Problem; refresh: () => void }): JSX.Element {
+  const [title, detail] = useText(PROBLEM_TEXT).filling;
+  const { recordsRead } = useText(REPORT_TEXT);
+  const { progress } = problem;
+
+  useEffect(() => {
+    const timer = setTimeout(refresh, FILLING_POLL_MS);
+    return () => clearTimeout(timer);
+  }, [refresh]);
+
+  return (
+    <Notice tone="plain" title={title}>
+      <p>{detail}</p>
+      {progress && (
+        <label>
+          <progress value={progress.done} max={progress.total} /> {recordsRead} {grouped(progress.done)} /{" "}
+          {grouped(progress.total)}
+        </label>
+      )}
+    </Notice>
+  );
+}
+
 function InputNotice({ error: { field, value, form, fault } }: { error: InputError }): JSX.Element {
   const text = useText(SEARCH_TEXT);
   const values = { field: text.fields[field], value: <Quoted text={value} />, form: text.forms[form] };
@@ -106,10 +133,13 @@ export function Loaded<T>({
 }): JSX.Element {
   if (load.state === "loading") return <Loading />;
   if (load.state === "ready") return <>{children(load.value)}</>;
-  const { error, retry } = load;
+  const { error, retry, refresh } = load;
   if (error instanceof VerificationError)
     return <FailedVerification failure={error.failure} steps={error.steps} />;
   if (error instanceof InputError) return <InputNotice error={error} />;
   if (error instanceof StartRequiredError) return <StartNotice error={error} />;
-  return <ProblemNotice problem={problemOf(error)} retry={retry} />;
+
+  const problem = problemOf(error);
+  if (problem.class === "filling") return <FillingNotice problem={problem} refresh={refresh} />;
+  return <ProblemNotice problem={problem} retry={retry} />;
 }

@@ -17,6 +17,14 @@ export const REPORT_TEXT = table(
     cannotTell: (count: number) =>
       `For ${counted(count, "exchange")}, the other side’s report may be among them, so it does not count as missing.`,
     askAuditor: "An auditor or a supervisor can read all that is not pruned.",
+    age: (age: string) => `This result is ${age} old`,
+    behind: (count: number) => `Newer records that it does not cover: ${grouped(count)}.`,
+    recorded: (count: number) =>
+      `Your bureau’s replies, cases or corrections that are recorded but not yet shown: ${grouped(count)}. Do not send them again.`,
+    recordsRead: "Records read",
+    reload: "Reload the page for a newer result.",
+    onlyCounted:
+      "With this much traffic, they are only counted, unless they were corrected. Use the search to find one.",
     statuses: {
       mismatched: ["Mismatched", "Both sides reported, and they differ."],
       one_sided: ["One-sided", "Only one side has reported after 24 hours."],
@@ -46,6 +54,14 @@ export const REPORT_TEXT = table(
     withheld: (count) => `${grouped(count)} 条记录因无权查看或已到期清理，未作检查。`,
     cannotTell: (count) => `有 ${grouped(count)} 次交换的对方报告可能就在其中，因此不计为漏报。`,
     askAuditor: "审计单位或监督单位可以查看所有未清理的记录。",
+    age: (age) => `以下是 ${age}前的结果`,
+    behind: (count) => `尚有 ${grouped(count)} 条较新的记录未计入。`,
+    recorded: (count) =>
+      `本单位有 ${grouped(count)} 条答复、案件或更正已记入账本，但尚未显示，请勿重复提交。`,
+    recordsRead: "已读取记录",
+    reload: "刷新页面可查看较新的结果。",
+    onlyCounted:
+      "由于交换量较大，除经过更正的以外，此类交换只计数，不逐条列出。如需查看某次交换，请使用查询。",
     statuses: {
       mismatched: ["不一致", "双方均已报告，但内容不同。"],
       one_sided: ["单方报告", "超过 24 小时仍只有一方报告。"],

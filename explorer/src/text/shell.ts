@@ -98,6 +98,10 @@ export const PROBLEM_TEXT = table(
       "The console admits nobody at present",
       "Its list of staff is invalid. Tell your administrator.",
     ],
+    filling: [
+      "The results are being prepared",
+      "The whole ledger is read once. This page continues by itself, and the search already works.",
+    ],
     rate: ["There were too many requests", "Wait a minute, and try again."],
     request: [
       "The console refused the request",
@@ -129,6 +133,7 @@ export const PROBLEM_TEXT = table(
     session: ["登录已过期", "请重新登录，然后回到本标签页重试。"],
     unlisted: ["您不在本工作台的人员名单中", "如需使用，请将以下用户标识交给本单位管理员。"],
     settings: ["工作台目前无法使用", "其人员名单有误。请告知管理员。"],
+    filling: ["正在准备结果", "需要先完整读取一次账本。完成后本页会自动显示，查询功能现在即可使用。"],
     rate: ["请求过于频繁", "请稍等一分钟后重试。"],
     request: ["工作台拒绝了该请求", "请求过大，或当前地址不是工作台的正式地址。请告知管理员。"],
     refused: ["工作台拒绝了此项操作", "如不清楚原因，请联系管理员。"],

@@ -3,7 +3,13 @@ import { useEffect, useState } from "preact/hooks";
 export type Load<T> =
   | { readonly state: "loading" }
   | { readonly state: "ready"; readonly value: T }
-  | { readonly state: "failed"; readonly error: unknown; readonly retry: () => void };
+  | {
+      readonly state: "failed";
+      readonly error: unknown;
+      readonly retry: () => void;
+      /** As `retry`, but the failure stays until the next result is there. */
+      readonly refresh: () => void;
+    };
 
 const POLL_MS = 5000;
 
@@ -21,14 +27,15 @@ export function useLoad<T>(
     const controller = new AbortController();
     const { signal } = controller;
     let timer: number | undefined;
+    const refresh = (): void => setAttempt(attempt + 1);
     const retry = (): void => {
       setResult({ state: "loading" });
-      setAttempt(attempt + 1);
+      refresh();
     };
     const run = async (): Promise<void> => {
       const next = await load(signal).then(
         (value): Load<T> => ({ state: "ready", value }),
-        (error: unknown): Load<T> => ({ state: "failed", error, retry }),
+        (error: unknown): Load<T> => ({ state: "failed", error, retry, refresh }),
       );
       if (signal.aborted) return;
       setResult(next);

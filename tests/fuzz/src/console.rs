@@ -100,7 +100,7 @@ impl Target for Console {
         tag_keys::write_index(dir.path(), &keys).expect("it is writable");
         let staff = ROLES.map(|role| format!("{role} = ['{role}']\n")).concat();
         fs::write(dir.path().join("settings"), format!("{SETTINGS}{staff}")).expect("it is writable");
-        let api = Api { client, context: "fuzz".to_owned(), freshness: Freshness::Linearizable };
+        let api = Api { client, context: "fuzz".to_owned(), freshness: Freshness::Linearizable, store: None };
         Self { runtime: RefCell::default(), api, dir, _member: member }
     }
 

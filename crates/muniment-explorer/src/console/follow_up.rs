@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use muniment_core::follow_up::{Answer, CaseGround};
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis, v1};
 use muniment_findings::reports::Selection;
-use muniment_findings::{Draft, FindingType, Ledger, Reader, Replying, check_rules};
+use muniment_findings::{Draft, FindingType, Ledger, Reader, Replying, WithStore, check_rules};
 use muniment_io::now;
 use serde::Deserialize;
 
@@ -30,9 +30,9 @@ fn replying(console: &Console, answer: &str, text: &str, seen: Option<u64>) -> R
     Ok(Replying { bureau: console.bureau, answer, text, retract: false, seen: seen.map(LeafIndex) })
 }
 
-async fn open<'a>(ledger: &'a Ledger<'_>) -> anyhow::Result<Reader<'a>> {
-    check_rules(ledger.client).await?;
-    Reader::open(ledger, UnixMillis(0)).await
+async fn source(console: &Console) -> anyhow::Result<WithStore<Ledger<'_>>> {
+    check_rules(&console.api.client).await?;
+    console.api.for_writing().await
 }
 
 /// The replies and closings on which a write about some leaves depends. The other side of a dispute can add
@@ -91,8 +91,10 @@ impl Action for Reply {
         let replying = replying(console, &self.answer, &self.text, self.corrections_until)?;
         let (replying, leaf) = (Replying { retract: self.retract, ..replying }, LeafIndex(self.leaf));
         let types = Vec::from_iter(self.r#type.as_deref().map(finding_type).transpose()?);
-        let (ledger, selection) = (console.api.ledger(false), Selection { types, ..Selection::default() });
-        let mut reader = open(&ledger).await?;
+        let selection = Selection { types, ..Selection::default() };
+
+        let source = source(console).await?;
+        let mut reader = Reader::open(&source, UnixMillis(0)).await?;
         let drafts = Box::pin(replying.to_leaves(&mut reader, &[leaf].into(), &selection)).await?;
         // Retractions of a case's records are replies to those records.
         let is_to_case = reader.case(leaf).is_ok() && drafts.len() == 1;
@@ -142,10 +144,11 @@ impl Action for ReplyAll {
         }
         let (types, claimant) =
             (vec![finding_type(&self.r#type)?], Some(BureauNumber(self.claimant.unwrap_or(0))));
-        let (ledger, selection) =
-            (console.api.ledger(false), Selection { types, claimant, leaves, ..Selection::default() });
+        let selection = Selection { types, claimant, leaves, ..Selection::default() };
         let period = UnixMillis(self.since_ms.unwrap_or(0))..UnixMillis(self.until_ms);
-        let mut reader = open(&ledger).await?;
+
+        let source = source(console).await?;
+        let mut reader = Reader::open(&source, UnixMillis(0)).await?;
         let drafts = Box::pin(replying.to_unanswered(&mut reader, &period, &selection)).await?;
         let mut plan = of_replies(&reader, &replying, drafts, Readers::Record);
         let shown = selection.leaves.iter().copied().map(LeafIndex);
@@ -194,8 +197,9 @@ impl Action for OpenCase {
             ));
         }
         check_supervisor(console).await?;
-        let ledger = console.api.ledger(false);
-        let mut reader = open(&ledger).await?;
+
+        let source = source(console).await?;
+        let mut reader = Reader::open(&source, UnixMillis(0)).await?;
         let ground =
             CaseGround { bureau: reader.bureaus.find(&self.against.to_string())?, kind, answer_by, text };
         let (record, is_party) = Box::pin(reader.opening(&ground, &about)).await?;
@@ -226,15 +230,17 @@ impl Action for CloseCase {
     const ROLE: Role = Role::Supervisor;
 
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
-        let (case, text, ledger) =
-            (LeafIndex(self.case), words(&self.text, true)?, console.api.ledger(false));
+        let case = LeafIndex(self.case);
+        let text = words(&self.text, true)?;
         let outcome = match self.outcome {
             Decision::Upheld => v1::Result::Upheld,
             Decision::PartlyUpheld => v1::Result::PartlyUpheld,
             Decision::Dismissed => v1::Result::Dismissed,
         };
         check_supervisor(console).await?;
-        let mut reader = open(&ledger).await?;
+
+        let source = source(console).await?;
+        let mut reader = Reader::open(&source, UnixMillis(0)).await?;
         if reader.case(case)?.supervisor != console.bureau.0 {
             return Err(Failure::refused(
                 "not_supervisor",

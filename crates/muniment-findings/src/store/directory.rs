@@ -40,7 +40,7 @@ impl StoreDir {
         Self(path.to_owned())
     }
 
-    pub(super) fn head(&self) -> PathBuf {
+    pub(crate) fn head(&self) -> PathBuf {
         self.0.join(HEAD)
     }
 

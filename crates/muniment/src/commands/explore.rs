@@ -2,7 +2,10 @@
 //!
 //! No node serves the page, because a dishonest node could serve a dishonest verifier.
 
+mod own_follower;
+
 use std::io::IsTerminal as _;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow};
@@ -14,14 +17,18 @@ use muniment_io::{UsageError, console};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::stale;
+use super::store::StoreArguments;
 use crate::certificate::Certificate;
 use crate::cli::Connection;
 use crate::contexts;
 use crate::exit::{Exit, Missing};
 
+const STORE_HELP: &str = "The directory for findings and totals, which this command keeps current unless another does. \
+    Default: the context's store; or else, without --serve, one in its state directory once the ledger is large";
+
 /// Arguments of `muniment explore`.
 #[derive(Debug, Args)]
-#[command(args_conflicts_with_subcommands = true)]
+#[command(args_conflicts_with_subcommands = true, mut_arg("store", |store| store.help(STORE_HELP)))]
 pub(crate) struct ExploreArguments {
     #[command(subcommand)]
     command: Option<ExploreCommand>,
@@ -34,6 +41,11 @@ pub(crate) struct ExploreArguments {
     /// Show the console without a login, and with every role. Only for a ledger of `munimentd dev`.
     #[arg(long)]
     demo: bool,
+    #[command(flatten)]
+    store: StoreArguments,
+    /// The address for the metrics of the console's store, such as 127.0.0.1:9467.
+    #[arg(long, value_name = "ADDRESS", requires = "serve")]
+    metrics: Option<SocketAddr>,
 }
 
 #[derive(Debug, Subcommand)]
@@ -78,7 +90,8 @@ pub(super) async fn run(
     arguments: &ExploreArguments,
 ) -> anyhow::Result<Exit> {
     let (context, port) = (contexts::name(connection)?, arguments.port.unwrap_or(0));
-    let api = Api { client: client.clone(), context: context.clone(), freshness: stale::freshness() };
+    let api =
+        Api { client: client.clone(), context: context.clone(), freshness: stale::freshness(), store: None };
     if let Some(ExploreCommand::Who { trace, settings }) = &arguments.command {
         let what =
             format!("nobody in {} has that tag: list former staff there, without roles", settings.display());
@@ -92,6 +105,8 @@ pub(super) async fn run(
         ping(&socket).with_context(|| format!("no console responds on {}", socket.display()))?;
         return Ok(Exit::Ok);
     }
+
+    let api = Api { store: own_follower::start(connection, client, arguments).await?, ..api };
     if let Some(file) = &arguments.serve {
         return serve(connection, api, file).await;
     }

@@ -1,6 +1,7 @@
 //! The console's server: who may do what, and that each write is recorded once.
 
 mod server;
+mod store;
 
 use std::fs;
 use std::io::{BufRead as _, BufReader};

@@ -12,7 +12,7 @@ import { csvFile, sheetOf } from "../csv/file";
 import { Download } from "../download";
 import { FilterButtons, useFilter } from "../filter";
 import { Loaded } from "../loaded";
-import { BasisNotice, useGaps, WithheldNotice } from "../reports/basis";
+import { BasisNotice, useGaps, GapNotices } from "../reports/basis";
 import { BureauChoice, readBureau } from "../search/bureau-choice";
 import { Option, RouteForm } from "../search/inputs";
 import { byUrgency, CASE_STATES, readCases } from "./case";
@@ -76,7 +76,7 @@ export function CasesPage({ params }: { params: URLSearchParams }): JSX.Element 
       <Loaded load={load}>
         {(report) => (
           <>
-            <WithheldNotice basis={report.basis} />
+            <GapNotices basis={report.basis} />
             <CasesCard report={report} filter={filter} choose={choose} />
             <BasisNotice basis={report.basis} />
           </>

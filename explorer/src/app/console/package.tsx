@@ -82,7 +82,7 @@ export function PackageExport({ name, contents, caveat }: Props): JSX.Element | 
     setLoad({ state: "loading" });
     download(name, contents, stampsBy ? Number(stampsBy) : undefined).then(
       (value) => setLoad({ state: "ready", value }),
-      (error: unknown) => setLoad({ state: "failed", error, retry: start }),
+      (error: unknown) => setLoad({ state: "failed", error, retry: start, refresh: start }),
     );
   };
   return (

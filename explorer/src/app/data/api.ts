@@ -23,6 +23,8 @@ export interface Problem {
   readonly leaves?: readonly number[];
   /** The login provider's name for a person who is not listed. */
   readonly subject?: string;
+  /** How far the store is filled, if the server knows. */
+  readonly progress?: { readonly done: number; readonly total: number };
   /** What a confirmation left in the ledger. If it is absent, this request wrote nothing. */
   readonly recorded?: "no" | "unknown" | "partly";
 }

@@ -9,7 +9,7 @@ import { useText } from "../../ui/preferences";
 import { useLoad } from "../../ui/use-load";
 import { Computed } from "../computed";
 import { Loaded } from "../loaded";
-import { BasisNotice, PeriodFact, WithheldNotice } from "../reports/basis";
+import { BasisNotice, PeriodFact, GapNotices } from "../reports/basis";
 import { pageHref } from "../route";
 import { PeriodForm } from "../search/inputs";
 import { STATES } from "./finding";
@@ -145,7 +145,7 @@ export function FindingsPage({ params }: { params: URLSearchParams }): JSX.Eleme
       <Loaded load={load}>
         {({ report, selection }) => (
           <>
-            <WithheldNotice basis={report.basis} />
+            <GapNotices basis={report.basis} />
             {selection ? (
               <Selected report={report} scope={scope} selection={selection} />
             ) : (

@@ -12,7 +12,7 @@ import { useLedger } from "../data/ledger";
 import { LISTED } from "../findings/list";
 import { scopeOf } from "../findings/read";
 import { Loaded } from "../loaded";
-import { BasisNotice, WithheldNotice } from "../reports/basis";
+import { BasisNotice, GapNotices } from "../reports/basis";
 import { BureauChoice, readBureau } from "../search/bureau-choice";
 import { Option, PeriodInputs, RouteForm } from "../search/inputs";
 import { AwaitingCard, CasesCard } from "./cards";
@@ -38,7 +38,7 @@ export function InboxPage({ params }: { params: URLSearchParams }): JSX.Element 
       <RouteForm page="inbox">
         <div class="fields">
           <BureauChoice name={findings.bureau} initial={initial} none={initial ? undefined : text.choose} />
-          <PeriodInputs params={params} />
+          <PeriodInputs params={params} wholeHours />
           <button type="submit" class="primary">
             {findings.show}
           </button>
@@ -49,7 +49,7 @@ export function InboxPage({ params }: { params: URLSearchParams }): JSX.Element 
         {(loaded) =>
           loaded ? (
             <>
-              <WithheldNotice basis={loaded.inbox.basis} />
+              <GapNotices basis={loaded.inbox.basis} />
               <AwaitingCard {...loaded} />
               <CasesCard {...loaded} />
               <InboxList {...loaded} list="changed" />

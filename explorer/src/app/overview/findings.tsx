@@ -10,7 +10,7 @@ import { readFindings } from "../findings/read";
 import { selectionHref } from "../findings/selection";
 import { Summary } from "../findings/summary";
 import { Loaded } from "../loaded";
-import { BasisNotice, WithheldNotice } from "../reports/basis";
+import { BasisNotice, GapNotices } from "../reports/basis";
 import { PERIOD_DAYS, readPeriods } from "../reports/periods";
 import { pageHref } from "../route";
 
@@ -26,7 +26,7 @@ export function FindingsCard(): JSX.Element {
       <Loaded load={load}>
         {(report) => (
           <>
-            <WithheldNotice basis={report.basis} />
+            <GapNotices basis={report.basis} />
             <Summary report={report} scope={scope} />
             {!report.basis.complete && <BasisNotice basis={report.basis} />}
           </>

@@ -4,14 +4,16 @@ import type { JSX } from "preact";
 
 import { COMMON_TEXT } from "../../text/common";
 import { CSV_TEXT } from "../../text/csv";
+import { EFFECTIVENESS_TEXT } from "../../text/effectiveness";
 import { REPORT_TEXT } from "../../text/report";
 import { AnyTime, Period } from "../../ui/inline";
 import { Fact } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Notice } from "../../ui/status";
+import { duration } from "../../ui/time";
 import type { Scope } from "../findings/read";
 import { readPeriod } from "../search/values";
-import type { Basis } from "./report";
+import type { Basis, Lag } from "./report";
 
 export function PeriodFact({ scope }: { scope: Scope }): JSX.Element {
   const { sinceMs = 0, untilMs = 0 } = readPeriod(new URLSearchParams(scope));
@@ -22,14 +24,36 @@ export function PeriodFact({ scope }: { scope: Scope }): JSX.Element {
   );
 }
 
-/** Shown before the results, because it changes how to read them. */
-export function WithheldNotice({
-  basis,
-  cannotTell = 0,
-}: {
+interface Gaps {
   basis: Basis;
   cannotTell?: number;
-}): JSX.Element | null {
+}
+
+/** Shown before the results, because they change how to read them. */
+export function GapNotices({ basis, cannotTell }: Gaps): JSX.Element {
+  return (
+    <>
+      {basis.store?.current === false && <LagNotice lag={basis.store} />}
+      <WithheldNotice basis={basis} cannotTell={cannotTell} />
+    </>
+  );
+}
+
+function LagNotice({ lag }: { lag: Lag }): JSX.Element {
+  const text = useText(REPORT_TEXT);
+  const { units } = useText(EFFECTIVENESS_TEXT);
+  const own = lag.own_records_behind;
+
+  return (
+    <Notice tone={own > 0 ? "warning" : "plain"} title={text.age(duration(lag.age_ms, units))}>
+      <p>
+        {text.behind(lag.records_behind)} {own > 0 && <b>{text.recorded(own)}</b>} {text.reload}
+      </p>
+    </Notice>
+  );
+}
+
+function WithheldNotice({ basis, cannotTell = 0 }: Gaps): JSX.Element | null {
   const text = useText(REPORT_TEXT);
   if (basis.withheld === 0 && cannotTell === 0) return null;
   return (
@@ -56,8 +80,10 @@ export function BasisNotice({ basis, dependent = 0 }: { basis: Basis; dependent?
 /** The notes that end a CSV file of a report with this basis. */
 export function useGaps(): (basis: Basis) => string[] {
   const [text, csv] = [useText(REPORT_TEXT), useText(CSV_TEXT)];
-  return ({ complete, withheld }) =>
-    [...(complete ? [] : [text.incomplete]), ...(withheld > 0 ? [text.withheld(withheld)] : [])].map(
-      (why) => csv.incomplete + why,
-    );
+  return ({ complete, withheld, store }) =>
+    [
+      ...(complete ? [] : [text.incomplete]),
+      ...(withheld > 0 ? [text.withheld(withheld)] : []),
+      ...(store?.current === false ? [text.behind(store.records_behind)] : []),
+    ].map((why) => csv.incomplete + why);
 }

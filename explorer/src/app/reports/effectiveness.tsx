@@ -11,7 +11,7 @@ import { PaperworkCard } from "../findings/paperwork";
 import { StatesCard } from "../findings/states";
 import { Loaded } from "../loaded";
 import { Option, RouteForm } from "../search/inputs";
-import { BasisNotice, WithheldNotice } from "./basis";
+import { BasisNotice, GapNotices } from "./basis";
 import { DaysCard } from "./days";
 import { FigureCards } from "./figures";
 import { DateInputs, periodParams, readPeriods } from "./periods";
@@ -25,7 +25,7 @@ function ReportView({ report, periods }: ComparedPeriods): JSX.Element {
   const cannotTell = (before.figures.cannot_tell ?? 0) + (after.figures.cannot_tell ?? 0);
   return (
     <>
-      <WithheldNotice basis={basis} cannotTell={cannotTell} />
+      <GapNotices basis={basis} cannotTell={cannotTell} />
       {after.reader.reads_all ? (
         <>
           <PilotCard pilots={[before.pilot, after.pilot]} />

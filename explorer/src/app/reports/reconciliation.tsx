@@ -12,7 +12,7 @@ import { scopeOf } from "../findings/read";
 import { Loaded } from "../loaded";
 import { PeriodForm } from "../search/inputs";
 import { readPeriod } from "../search/values";
-import { BasisNotice, PeriodFact, WithheldNotice } from "./basis";
+import { BasisNotice, PeriodFact, GapNotices } from "./basis";
 import { DataSetsCard } from "./data-sets";
 import type { Reconciliation } from "./report";
 import { StatusesCard } from "./statuses";
@@ -36,7 +36,7 @@ function ReportView({ report, params }: { report: Reconciliation; params: URLSea
       <Facts>
         <PeriodFact scope={scope} />
       </Facts>
-      <WithheldNotice basis={basis} cannotTell={report.counts.cannot_tell} />
+      <GapNotices basis={basis} cannotTell={report.counts.cannot_tell} />
       <StatusesCard report={report} params={params} fetch={fetch} />
       <StatesCard totals={report} basis={basis} scope={scope} />
       <PaperworkCard totals={report} scope={scope} />

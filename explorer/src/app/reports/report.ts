@@ -25,10 +25,20 @@ export interface DataSetTotal extends Readonly<Record<ExchangeStatus | "exchange
   readonly name: string;
 }
 
+/** How far a result from the store is behind the ledger. */
+export interface Lag {
+  readonly records_behind: number;
+  /** The bureau's own replies, cases and corrections among them. */
+  readonly own_records_behind: number;
+  readonly age_ms: number;
+  readonly current: boolean;
+}
+
 export interface Basis {
   readonly records: number;
   readonly withheld: number;
   readonly complete: boolean;
+  readonly store?: Lag;
 }
 
 export interface SideReport {
@@ -57,6 +67,7 @@ export interface Reconciliation extends FindingTotals {
   readonly basis: Basis;
   readonly counts: Readonly<Record<ExchangeStatus, number>>;
   readonly not_independent: number;
+  readonly matched_only_counted?: true;
   readonly totals: { readonly data_sets: readonly DataSetTotal[] };
   /** The latest of each status, ascending by time. */
   readonly exchanges: readonly Exchange[];

@@ -48,6 +48,7 @@ export function StatusesCard({ report, params, fetch }: Props): JSX.Element {
   };
   const listed = listedOf(report, shown).reverse();
   const isCut = listed.length < count(shown);
+  const isOnlyCounted = shown === "matched" && report.matched_only_counted === true;
   const file = async (): Promise<SavedFile> => {
     const whole = isCut ? await fetch(LISTED_MAX) : report;
     const rows = listedOf(whole, shown);
@@ -69,9 +70,9 @@ export function StatusesCard({ report, params, fetch }: Props): JSX.Element {
       </div>
       <div class="card-head">
         <p class="muted" aria-live="polite">
-          {names[shown][1]} {isCut && text.latest(listed.length)}
+          {names[shown][1]} {isCut && (isOnlyCounted ? common.onlyCounted : text.latest(listed.length))}
         </p>
-        {count(shown) > 0 && <Download key={shown} label={text.download} file={file} />}
+        {count(shown) > 0 && !isOnlyCounted && <Download key={shown} label={text.download} file={file} />}
       </div>
       {listed.length > 0 && <ExchangeTable key={shown} exchanges={listed} />}
       {listed.some(({ reports }) => reports.some(({ unattributed }) => unattributed)) && (

@@ -16,7 +16,7 @@ import { Download } from "../download";
 import type { SavedFile } from "../download";
 import { FilterButtons, useFilter } from "../filter";
 import { Loaded } from "../loaded";
-import { BasisNotice, useGaps, WithheldNotice } from "../reports/basis";
+import { BasisNotice, useGaps, GapNotices } from "../reports/basis";
 import { Option, RouteForm } from "../search/inputs";
 import { parseDate, readValues } from "../search/values";
 import { MARKS } from "./review";
@@ -94,7 +94,7 @@ export function ReviewPage({ params }: { params: URLSearchParams }): JSX.Element
       <Loaded load={load}>
         {(review) => (
           <>
-            <WithheldNotice basis={review.basis} />
+            <GapNotices basis={review.basis} />
             <GrantsCard review={review} params={params} />
             <BasisNotice basis={review.basis} />
           </>

@@ -129,7 +129,16 @@ export function Choice({ name, labelId, initial, choices }: ChoiceProps): JSX.El
   );
 }
 
-export function PeriodInputs({ params }: { params: URLSearchParams }): JSX.Element {
+/** The store counts by the hour. Without `min`, the steps would start at the input's first value. */
+const WHOLE_HOURS = { step: 3600, min: "1970-01-01T00:00" };
+
+export function PeriodInputs({
+  params,
+  wholeHours,
+}: {
+  params: URLSearchParams;
+  wholeHours?: true;
+}): JSX.Element {
   const { fields } = useText(SEARCH_TEXT);
   const input = (name: (typeof TIMES)[number]): JSX.Element => {
     const ms = parseTime(params.get(name) ?? "");
@@ -137,7 +146,13 @@ export function PeriodInputs({ params }: { params: URLSearchParams }): JSX.Eleme
     return (
       <label key={name} class="field">
         <span class="field-name">{`${fields[name]} (${zoneAt(ms ?? Date.now())})`}</span>
-        <input type="datetime-local" name={name} max="9999-12-31T23:59" defaultValue={value} />
+        <input
+          type="datetime-local"
+          name={name}
+          max="9999-12-31T23:59"
+          defaultValue={value}
+          {...(wholeHours && WHOLE_HOURS)}
+        />
       </label>
     );
   };
@@ -149,7 +164,7 @@ export function PeriodForm(props: { page: string; params: URLSearchParams; actio
   return (
     <RouteForm page={props.page}>
       <div class="fields">
-        <PeriodInputs params={props.params} />
+        <PeriodInputs params={props.params} wholeHours />
         <button type="submit" class="primary">
           {props.action}
         </button>

@@ -87,6 +87,10 @@ pub(super) struct Console {
 impl Console {
     /// Has a certificate with the role `console`, and one person for each role.
     pub(super) fn start(bureaus: &Bureaus, code: &str) -> Self {
+        Self::start_with(bureaus, code, "")
+    }
+
+    pub(super) fn start_with(bureaus: &Bureaus, code: &str, options: &str) -> Self {
         let files = "muniment --config $CODE/contexts.toml tag keys $CODE/console/keys --from 2026
             munimentd setup issue $CODE --client console --role console
             muniment --config $CODE/console/contexts.toml context set console --trust trust.json --founding founding \\
@@ -97,8 +101,10 @@ impl Console {
         let settings = "contexts = 'contexts.toml'\ncontext = 'console'\nsocket = 'socket'\nkeys = 'keys'\n\
             address = 'https://console.example'\n[staff]\n";
         fs::write(dir.join("console.toml"), format!("{settings}{}", staff.concat())).unwrap();
-        let mut serve =
-            bureaus.shell(code, "exec muniment --deadline 15 explore --serve $CODE/console/console.toml");
+        let mut serve = bureaus.shell(
+            code,
+            &format!("exec muniment --deadline 15 explore --serve $CODE/console/console.toml {options}"),
+        );
         let (process, line) = Process::start(serve.stderr(File::create(dir.join("log")).unwrap()));
         let console = Self { dir, _process: process };
         assert!(line.starts_with("listening on"), "{}", console.log());
