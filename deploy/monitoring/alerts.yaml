@@ -2,7 +2,7 @@
 # now; `ticket` can wait for the next working day.
 #
 # This is the only copy of the rules. Without the Prometheus operator, name the jobs `muniment` (members),
-# `muniment-replica`, `muniment-bridge` and `muniment-watcher`, and extract `spec`:
+# `muniment-replica`, `muniment-bridge`, `muniment-watcher` and `muniment-console`, and extract `spec`:
 #     sed -e '1,/^spec:/d' -e 's/^  //' alerts.yaml > rules.yaml
 #
 # The runbook links lead to the pages that the release archive installs. If you serve them on the web, replace the
@@ -590,3 +590,26 @@ spec:
           annotations:
             summary: The watcher {{ $labels.instance }} is down or cannot read the ledger. New findings, cases or owed replies raise no alert.
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentWatcherFailing.md
+
+        # A round reads all that the ledger had when it began, so a slow follower ends its rounds ever more rarely.
+        # The timestamp is 0 during the first fill. As above, all parts have the same labels.
+        - alert: MunimentStoreBehind
+          expr: |-
+            time() - min without (concerns) (muniment_store_last_round_timestamp_seconds) > 900
+            or max without (concerns) (muniment_store_records_behind) > 100000
+            or up{job="muniment-console"} == 0
+          for: 30m
+          labels:
+            severity: ticket
+          annotations:
+            summary: The store of {{ $labels.instance }} does not keep up with the ledger. Its inbox, reports or alerts are out of date.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentStoreBehind.md
+
+        # `increase` would miss a difference that was found before the first scrape.
+        - alert: MunimentStoreDiffered
+          expr: muniment_store_differences_total > 0
+          labels:
+            severity: ticket
+          annotations:
+            summary: A recheck in the store of {{ $labels.instance }} gave another result. Earlier lists or reports may have been wrong.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentStoreDiffered.md

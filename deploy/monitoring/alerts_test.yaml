@@ -527,3 +527,36 @@ tests:
           - {labels: '{alertname="MunimentWatcherFailing", severity="ticket", instance="stuck"}', value: 1}
           - {labels: '{alertname="MunimentWatcherFailing", severity="ticket", instance="never"}', value: 1}
           - {labels: '{alertname="MunimentWatcherFailing", severity="ticket", instance="restarting"}', value: 1}
+
+  - name: a store that stays behind or has differed is reported, and one that fills in time is not
+    interval: 1m
+    input_series:
+      - series: up{job="muniment", instance="member"}
+        values: 1x70
+      - series: up{job="muniment-console", instance="down"}
+        values: 1x10 0x59
+      - series: muniment_store_last_round_timestamp_seconds{job="muniment-console", instance="stuck", concerns="hefei"}
+        values: 0+60x5 300x64
+      - series: muniment_store_last_round_timestamp_seconds{job="muniment-console", instance="never", concerns="hefei"}
+        values: 0x70
+      - series: muniment_store_records_behind{job="muniment-console", instance="slow", concerns="hefei"}
+        values: 0+10000x70
+      - series: muniment_store_differences_total{job="muniment-console", instance="differed", concerns="hefei"}
+        values: 0x60 1x9
+      - series: muniment_store_last_round_timestamp_seconds{job="muniment-console", instance="filling", concerns="hefei"}
+        values: _x45 0x25
+      - series: muniment_store_last_round_timestamp_seconds{job="muniment-console", instance="healthy", concerns="hefei"}
+        values: 0+60x70
+      - series: muniment_store_records_behind{job="muniment-console", instance="healthy", concerns="hefei"}
+        values: 50x60 900000x9
+      - series: muniment_store_differences_total{job="muniment-console", instance="healthy", concerns="hefei"}
+        values: 0x70
+    promql_expr_test:
+      - expr: group by (alertname, severity, instance) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="MunimentStoreBehind", severity="ticket", instance="down"}', value: 1}
+          - {labels: '{alertname="MunimentStoreBehind", severity="ticket", instance="stuck"}', value: 1}
+          - {labels: '{alertname="MunimentStoreBehind", severity="ticket", instance="never"}', value: 1}
+          - {labels: '{alertname="MunimentStoreBehind", severity="ticket", instance="slow"}', value: 1}
+          - {labels: '{alertname="MunimentStoreDiffered", severity="ticket", instance="differed"}', value: 1}

@@ -17,6 +17,7 @@ LISTENERS = {
     "7450": ("muniment-bridge", "intake"),
     "7452": ("muniment-bridge", "internal"),
     "9466": ("muniment-watcher", "internal"),
+    "9467": ("muniment-console", "internal"),
 }
 
 

@@ -144,7 +144,7 @@ for selector, expected in [
     ({"matchLabels": specs["Service", "muniment-console"]["selector"]}, {"console"}),
     (specs["NetworkPolicy", "muniment-console"]["podSelector"], {"console"}),
     (specs["NetworkPolicy", "muniment"]["ingress"][-1]["from"][0]["podSelector"], set(pods) - {"member"}),
-    (specs["PodMonitor", "muniment"]["selector"], {"member", "replica", "bridge", "watcher"}),
+    (specs["PodMonitor", "muniment"]["selector"], {"member", "replica", "bridge", "watcher", "console"}),
 ]:
     assert selected(selector) == expected, f"{selector} selects {selected(selector)}, not {expected}"
 
@@ -162,7 +162,8 @@ for name in "member", "replica":
     assert "startupProbe" in pods[name]["spec"]["containers"][0], f"a {name} that starts slowly is killed"
 
 console, proxy = pods["console"]["spec"]["containers"]
-assert "ports" not in console, "the console can be reached without its proxy"
+(port,) = console["ports"]
+assert f"--metrics=0.0.0.0:{port['containerPort']}" in console["args"], "the console can be reached without its proxy"
 assert {mount["name"] for mount in proxy["volumeMounts"]} == {"proxy", "socket"}, "the proxy has the console's keys"
 
 metrics = specs["HorizontalPodAutoscaler", "muniment-replica"]["metrics"]
@@ -170,6 +171,35 @@ assert [metric["type"] for metric in metrics] == ["Pods"], f"writes add replicas
 
 target = specs["HorizontalPodAutoscaler", "muniment-replica"]["scaleTargetRef"]
 assert "replicas" not in specs[target["kind"], target["name"]], "applying the overlay resets the autoscaler's count"
+PYTHON
+}
+
+# An overlay of an earlier release gets no volume, and its console no port. Call it after render_full_example.
+stores_are_optional() {
+  local overlay=$work/deploy/kustomize/overlays/no-stores
+  mkdir "$overlay" && cat >"$overlay/kustomization.yaml" <<END
+resources: [../../base]
+components: [../../components/watcher, ../../components/console]
+END
+  render "$overlay" && ! grep -E -e '--store=|claimName: muniment-(console|watcher)' "$work/no-stores.yaml" &&
+    "$python" - "$work"/{full-example,no-stores}.yaml <<'PYTHON'
+import sys, yaml
+
+plain = {(thing["kind"], thing["metadata"]["name"]): thing.get("spec") for thing in yaml.safe_load_all(open(sys.argv[2]))}
+console, _ = plain["Deployment", "muniment-console"]["template"]["spec"]["containers"]
+assert "ports" not in console, "the console can be reached without its proxy"
+
+specs = {(thing["kind"], thing["metadata"]["name"]): thing.get("spec") for thing in yaml.safe_load_all(open(sys.argv[1]))}
+for name in "muniment-console", "muniment-watcher":
+    pod = specs["Deployment", name]["template"]["spec"]
+    follower = pod["containers"][0]
+    (mount,) = [mount for each in pod["containers"] for mount in each["volumeMounts"] if mount["name"] == "store"]
+    assert f"--store={mount['mountPath']}/store" in follower["args"], follower["args"]
+    assert ("PersistentVolumeClaim", pod["volumes"][-1]["persistentVolumeClaim"]["claimName"]) in specs
+    assert [port["name"] for port in follower["ports"]] == ["internal"], follower["ports"]
+
+(scrape,) = [rule for rule in specs["NetworkPolicy", "muniment-console"]["ingress"] if {"port": "internal"} in rule["ports"]]
+assert scrape["from"] == [{"namespaceSelector": {"matchLabels": {"muniment-monitoring": "allowed"}}}], "anybody reads its metrics"
 PYTHON
 }
 
@@ -191,6 +221,7 @@ check "three bureaus in one cluster render" render "$root"/deploy/kustomize/over
 check "a bureau's own cluster renders" render "$root"/deploy/kustomize/overlays/bureau-example
 check "  also with every optional component" render_full_example
 check "  an overlay of the last release needs nothing new" needs_nothing_new
+check "  the console and the watcher can get stores, each on a volume" stores_are_optional
 check "a joining bureau renders" render "$root"/deploy/kustomize/overlays/fourth-bureau
 check "the time-stamp job renders" render "$root"/deploy/timestamp
 check "alerts and dashboard render" render "$root"/deploy/monitoring

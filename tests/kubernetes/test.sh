@@ -350,7 +350,7 @@ monitoring=$root/deploy/monitoring tools=$root/target/tools/bin
 start_watcher() {
   report without-grant | sed 's/SIDE_PROVIDER/SIDE_CONSUMER/; s/org:b/bureau:hefei/' >"$work/misuse.json"
   muniment --context hefei record submit "$work/misuse.json" --receipt "$work/misuse.txt"
-  overlay hefei "$VERSION" watcher
+  overlay hefei "$VERSION" watcher watcher-store
   typed ../reference/by-hand.md watcher hefei
   overlay hefei "$VERSION"
   kubectl --namespace hefei expose deployment muniment-watcher --port 9466 --cluster-ip None

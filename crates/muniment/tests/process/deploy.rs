@@ -146,6 +146,10 @@ fn a_second_run_renews_only_what_is_due_and_loses_no_edit() {
     assert_has(&text("kustomization.yaml"), "# mine");
     assert_has(&text("../deploy.toml"), "# mine");
     assert_has(&text("generated/member/kustomization.yaml"), "MUNIMENT_NETWORK=wan");
+    for component in ["components/console-store", "components/watcher-store"] {
+        assert_has(&text("generated/member/kustomization.yaml"), component);
+        assert_has(&text(&format!("generated/manifests/kustomize/{component}/patch.yaml")), "--store=");
+    }
     assert_has(&text("generated/member/muniment-bridge/bridge.toml"), "envelope = \"kubernetes\"");
 
     let refused =

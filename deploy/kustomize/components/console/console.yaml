@@ -29,7 +29,7 @@ spec:
           imagePullPolicy: IfNotPresent
           command: [/usr/bin/muniment]
           args: [explore, --serve, /etc/muniment/console/console.toml]
-          # It has no port. These fail if the settings are invalid or the console does not respond.
+          # Its pages have no port. These fail if the settings are invalid or the console does not respond.
           livenessProbe: &probe
             exec:
               command: [/usr/bin/muniment, explore, ping, --settings, /etc/muniment/console/console.toml]

@@ -5,7 +5,7 @@ metadata:
 spec:
   selector:
     matchExpressions:
-      - { key: app.kubernetes.io/name, operator: In, values: [muniment, muniment-replica, muniment-bridge, muniment-watcher] }
+      - { key: app.kubernetes.io/name, operator: In, values: [muniment, muniment-replica, muniment-bridge, muniment-watcher, muniment-console] }
   # The alerts tell these apart by their jobs, which have the same names.
   jobLabel: app.kubernetes.io/name
   podMetricsEndpoints:

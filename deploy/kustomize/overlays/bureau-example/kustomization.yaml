@@ -22,6 +22,8 @@ components:
   # - ../../components/bridge # see docs/reference/bridge.md
   # - ../../components/watcher # for alerts about findings and cases
   # - ../../components/console # see docs/operate/console.md
+  # - ../../components/watcher-store # after `watcher`; see docs/operate/README.md
+  # - ../../components/console-store # after `console`
 images:
   - name: muniment
     newName: registry.example/muniment # your registry

@@ -161,6 +161,7 @@ fn endpoint(bureau: &Bureau<'_>) -> String {
 fn services(bureau: &Bureau<'_>, overlay: &mut Overlay) -> anyhow::Result<()> {
     if bureau.plan.watcher {
         overlay.component("watcher");
+        overlay.component("watcher-store");
         let context = bureau.context("watcher", &endpoint(bureau), "/tmp/client", None)?;
         overlay.restarting_secret("muniment-watcher", "muniment-watcher-client", context);
     }
@@ -188,6 +189,7 @@ fn staff_console(bureau: &Bureau<'_>, overlay: &mut Overlay) -> anyhow::Result<(
     let console::Deployed { console, proxy, ports: [public, provider] } =
         console::files(bureau.dir, context, Some(8443))?;
     overlay.component("console");
+    overlay.component("console-store");
 
     // A mounted Secret would follow a change only a minute or two later, which is long for a removal.
     overlay.restarting_secret("muniment-console", "muniment-console", console);
