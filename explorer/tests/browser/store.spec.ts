@@ -20,6 +20,9 @@ test("the inbox shows the first fill, and then how far it is behind", async ({ p
   isFilled = true;
   await expect(page.getByText("This result is 5 s old")).toBeVisible();
   await expect(page.getByText("does not cover: 1,200")).toContainText("recorded but not yet shown: 1.");
+
+  // The list of served data makes a call of its own.
+  await page.unrouteAll({ behavior: "wait" });
 });
 
 test("a large reconciliation takes whole hours, and only counts what matches", async ({ page, open }) => {
@@ -33,7 +36,7 @@ test("a large reconciliation takes whole hours, and only counts what matches", a
   await expect(page.getByRole("button", { name: "Download these exchanges as CSV" })).toHaveCount(0);
 
   await page.getByLabel("From (UTC+8)").fill("2026-01-01T08:30");
-  await expect(page.locator("input:invalid")).toHaveCount(1);
+  await expect(page.locator("[name=since]:invalid")).toHaveCount(1);
   await page.getByLabel("From (UTC+8)").fill("2026-01-01T08:00");
-  await expect(page.locator("input:invalid")).toHaveCount(0);
+  await expect(page.locator("[name=since]:invalid")).toHaveCount(0);
 });
