@@ -14,7 +14,7 @@ from measure_large import positive
 from province_ledger import AUDITOR, CITY, ProvinceLedger, Traffic
 from store_reader import StoreReader
 
-DEFAULT_PARTS = ("fill", "reads", "reply", "year", "year-silent")
+DEFAULT_PARTS = ("fill", "reply", "reads", "year", "year-silent")
 # After so many exchanges for each pair of cities, tests/outbox/traffic has given every pair each of its faults.
 CYCLE_EXCHANGES = 400
 
@@ -29,6 +29,7 @@ def parse_options(arguments: Sequence[str] | None = None) -> argparse.Namespace:
     add("--days", type=positive, default=10, help="days of the ledger (default: %(default)s)")
     add("--year-days", type=positive, default=365, help="generated days (default: %(default)s)")
     add("--cities", type=int, choices=range(2, 33), default=17, metavar="CITIES", help="2 to 32 (default: %(default)s)")
+    add("--silent", action="store_true", help="in the real ledger, the first city reports nothing")
     add("--dir", type=Path, help="keep the ledgers and stores here, for later runs")
     add(
         "--programs",
@@ -71,9 +72,11 @@ class Benchmark:
 
     def _real(self, parts: list[str]) -> Iterator[tuple[str, Table]]:
         options = self.options
-        traffic = Traffic(options.cities, options.days, daily_exchanges=options.records // options.days // 2)
+        daily_exchanges = options.records // options.days // 2
+        traffic = Traffic(options.cities, options.days, daily_exchanges, silent=int(options.silent))
+        name = "silent" if options.silent else "ledger"
 
-        with self._ledger(f"ledger-{options.records}", traffic) as ledger:
+        with self._ledger(f"{name}-{options.records}", traffic) as ledger:
             for part in parts:
                 readers = self._readers(ledger, is_direct=part == "direct")
                 for reader in readers:

@@ -11,7 +11,7 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_core::v1::{Period, Question, Side};
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_findings::reports::{
-    Effectiveness, Findings, Inbox, Listed, Reconciliation, Review, ReviewOptions, Selection, Shown,
+    Cases, Effectiveness, Findings, Inbox, Listed, Reconciliation, Review, ReviewOptions, Selection, Shown,
     TERMINALS,
 };
 use muniment_findings::search::{BureauNames, EXAMINED_MAX, corrected_since};
@@ -140,14 +140,16 @@ pub(crate) async fn inbox(State(api): Shared, body: Bytes) -> Result<Response, F
 
 /// The JSON of `muniment case list`.
 pub(crate) async fn cases(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
-    let (request, ledger) = Request::parse(&api, &body)?;
-    let (mut reader, bureau) =
-        (Reader::open(&ledger, UnixMillis(0)).await?, request.bureau.map(BureauNumber));
-    let cases = reader.judged_cases(|it| bureau.is_none() || it.accused() == bureau).await?;
-    let basis = Basis { records: cases.len(), ..reader.basis };
-    respond(
-        &json!({"basis": basis, "cases": cases.iter().map(|it| it.to_json(&reader.bureaus)).collect::<Value>()}),
-    )
+    let (request, _) = Request::parse(&api, &body)?;
+    let bureau = request.bureau.map(BureauNumber);
+
+    let source = api.for_cases(request.unproven).await?;
+    let Cases { mut list, bureaus, basis, .. } = Box::pin(Cases::read(&source)).await?;
+    list.retain(|case| bureau.is_none() || case.accused() == bureau);
+
+    let basis = Basis { records: list.len(), ..basis };
+    let cases: Value = list.iter().map(|case| case.to_json(&bureaus)).collect();
+    respond(&json!({"basis": basis, "cases": cases}))
 }
 
 /// The views of some leaves.

@@ -124,6 +124,12 @@ impl Api {
         }
     }
 
+    /// The source for the list of cases, which a direct read can give even during a first fill.
+    pub(crate) async fn for_cases(&self, unproven: bool) -> anyhow::Result<WithStore<Ledger<'_>>> {
+        let store = if unproven { None } else { self.wanted_store().await };
+        open(self.ledger(unproven), store, Need::Recent, None).await
+    }
+
     /// The source for a reply or a case. Those have deadlines, so they do not wait for a first fill.
     pub(crate) async fn for_writing(&self) -> anyhow::Result<WithStore<Ledger<'_>>> {
         let store = self.wanted_store().await;

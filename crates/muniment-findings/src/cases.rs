@@ -101,7 +101,7 @@ impl Reader<'_> {
         let cases: Vec<Case> = self.cases().filter(|it| is_wanted(it)).cloned().collect();
         let closed = cases.iter().filter(|it| it.closing.is_some()).flat_map(|it| it.leaves.iter().copied());
         let records = self.get_all(closed.collect::<Vec<_>>()).await?;
-        self.prepare(|visit| records.iter().try_for_each(visit)).await?;
+        self.read_cited(&records).await?;
         let record =
             |leaf: &LeafIndex| records.binary_search_by_key(leaf, |it| it.leaf).ok().map(|at| &records[at]);
         let judge = |case: Case| {

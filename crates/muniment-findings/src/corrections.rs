@@ -125,6 +125,11 @@ impl Corrections {
         self.positions.values().map(|(original, position)| (*original, &self.by_target[original][*position]))
     }
 
+    /// The leaves that corrections name.
+    pub(crate) fn targets(&self) -> BTreeSet<LeafIndex> {
+        self.by_target.keys().copied().collect()
+    }
+
     /// Makes the corrections that name a report apply to its earlier copies too. They must have been added.
     pub fn add_target(&mut self, found: &LedgerRecord) {
         if self.naming(found.leaf, found.stub.submitter).next().is_some() {

@@ -231,7 +231,7 @@ impl Follower {
         Ok(memory)
     }
 
-    fn publish(&self, memory: &Memory, now: UnixMillis) -> std::io::Result<()> {
+    fn publish(&self, memory: &Memory, now: UnixMillis) -> anyhow::Result<()> {
         let state = &memory.state;
         let head = Head {
             identity: state.identity.clone(),
@@ -243,11 +243,12 @@ impl Follower {
             reads_all: state.rights.reads_all,
             relied_on: memory.names_relied_on(),
             cases: state.cases.clone(),
+            all_cases: state.all_cases.context("the cases have not been judged")?,
             days: state.schedule.files().collect(),
         };
 
         head.write(&self.dir)?;
-        self.dir.keep_only(head.days.into_values())
+        Ok(self.dir.keep_only(head.files())?)
     }
 }
 

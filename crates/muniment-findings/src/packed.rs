@@ -2,10 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use muniment_core::follow_up::Answer;
 use muniment_core::{Flag, LeafIndex, UnixMillis, v1};
 use prost::encoding::{decode_varint, encode_varint};
 
 use crate::finding::{FindingType, Reason};
+use crate::follow_up::{CaseState, Doubt};
 
 pub(crate) trait Packed: Sized {
     fn pack(&self, bytes: &mut Vec<u8>);
@@ -57,7 +59,14 @@ macro_rules! as_number {
 }
 
 as_number!(u8 as u8, u32 as u32, u64 as u64, usize as usize, bool as u8);
-as_number!(FindingType as i32, Reason as i32, v1::Result as i32);
+as_number!(
+    Answer as i32,
+    CaseState as i32,
+    Doubt as i32,
+    FindingType as i32,
+    Reason as i32,
+    v1::Result as i32
+);
 packed!(LeafIndex { 0 });
 packed!(UnixMillis { 0 });
 

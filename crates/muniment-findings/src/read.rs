@@ -2,6 +2,7 @@
 
 mod collected;
 mod corrections;
+mod flagged;
 mod governance;
 mod ledger;
 mod own_reports;

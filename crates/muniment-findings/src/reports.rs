@@ -1,5 +1,6 @@
 //! What is computed from the records of a period.
 
+mod cases;
 mod delays;
 mod effectiveness;
 mod findings;
@@ -13,6 +14,7 @@ use prost::Message;
 use serde::ser::{Error as _, SerializeSeq as _};
 use serde::{Serialize, Serializer};
 
+pub use self::cases::Cases;
 pub(crate) use self::effectiveness::Tally;
 pub use self::effectiveness::{Effectiveness, TERMINALS};
 pub use self::findings::{Attention, Entry, Findings, Inbox, Selection, Shown};

@@ -2,6 +2,7 @@
 //!
 //! A store is a cache. Whenever it cannot answer, the caller is told why, and the ledger is read directly.
 
+mod cases;
 mod counts;
 mod day_file;
 mod directory;
@@ -18,6 +19,7 @@ use anyhow::ensure;
 use muniment_core::{LeafIndex, UnixMillis};
 use serde::Serialize;
 
+pub(crate) use self::cases::StoredCases;
 pub(crate) use self::counts::{Counts, HOUR_MS, Parts};
 pub(crate) use self::day_file::{Blob, DayResults};
 use self::day_file::{DayFiles, DayIndex};

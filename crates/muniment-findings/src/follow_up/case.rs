@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use super::reply::{Reply, quoted};
 use crate::names::Bureaus;
+use crate::packed::packed;
 use crate::words::time;
 
 /// How far a case has come.
@@ -88,6 +89,21 @@ pub struct Case {
     due_ms: u64,
 }
 
+packed!(Case {
+    leaf,
+    supervisor,
+    ground,
+    leaves,
+    about,
+    is_confidential,
+    state,
+    replies,
+    closing,
+    text,
+    opened_at,
+    due_ms
+});
+
 /// The record that closed a case.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Closing {
@@ -103,6 +119,8 @@ pub struct Closing {
     pub(super) references: Vec<u64>,
     pub(super) text: String,
 }
+
+packed!(Closing { leaf, is_confidential, doubt, outcome, accepted_at, references, text });
 
 /// A case, as it is shown beside a finding.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
@@ -172,8 +190,7 @@ impl Case {
         now: UnixMillis,
     ) -> Self {
         let (stub, ground) = (&found.stub, CaseGround::of(&found.stub, record));
-        let is_overdue = !stub.confidential && ground.as_ref().is_some_and(|it| it.answer_by < now);
-        Self {
+        let mut case = Self {
             leaf: found.leaf,
             supervisor: stub.submitter.0,
             text: ground.as_ref().map_or(&opened.ground, |it| &it.text).clone(),
@@ -181,11 +198,21 @@ impl Case {
             leaves: opened.leaves.iter().copied().map(LeafIndex).collect(),
             about: opened.leaves.iter().copied().map(LeafIndex).collect(),
             is_confidential: stub.confidential,
-            state: if is_overdue { CaseState::Overdue } else { CaseState::Open },
+            state: CaseState::Open,
             replies: Vec::new(),
             closing: None,
             opened_at: stub.accepted_at,
             due_ms: opened.due_ms,
+        };
+
+        case.check_deadline(now);
+        case
+    }
+
+    /// Decides whether a case that awaits a reply is open or overdue.
+    pub(crate) fn check_deadline(&mut self, now: UnixMillis) {
+        if let Some(ground) = self.ground.as_ref().filter(|_| self.awaits_reply()) {
+            self.state = if ground.answer_by < now { CaseState::Overdue } else { CaseState::Open };
         }
     }
 

@@ -6,6 +6,7 @@ use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use serde_json::{Value, json};
 
 use crate::names::Bureaus;
+use crate::packed::packed;
 
 /// A reply's record.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,6 +27,8 @@ pub struct Reply {
     /// Further leaves that it answers, and the corrections that it covers. They ascend.
     pub(crate) references: Vec<u64>,
 }
+
+packed!(Reply { leaf, bureau, note, target, is_confidential, accepted_at, written_at, references });
 
 /// The reply that counts for a finding.
 #[derive(Clone, PartialEq, Eq, prost::Message)]

@@ -1,5 +1,6 @@
 //! A case or a reply that names a retry is about the first report, unless it concerns the retry's own form.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use muniment_core::follow_up::FindingType;
@@ -8,9 +9,9 @@ use muniment_core::{LeafIndex, UnixMillis};
 use super::{FollowUp, Reply};
 
 impl FollowUp {
-    /// Whether a case or a reply names any leaf.
-    pub(crate) fn names_any(&self) -> bool {
-        !self.replies.is_empty() || !self.cases_about.is_empty() || !self.dismissals.is_empty()
+    /// The leaves that cases and replies name.
+    pub(crate) fn named(&self) -> BTreeSet<LeafIndex> {
+        self.replies.keys().chain(self.cases_about.keys()).chain(self.dismissals.keys()).copied().collect()
     }
 
     /// Whether a case or a reply names this leaf.

@@ -21,7 +21,7 @@ use crate::DAY_MS;
 use crate::exchanges::{Days, Reporters, Surroundings};
 use crate::read::{CONCURRENCY, Reader, Split, is_permitted, on_days, scan_until};
 use crate::reports::{USES, Uses};
-use crate::store::{HOUR_MS, StoreDir};
+use crate::store::{HOUR_MS, StoreDir, StoredCases};
 use crate::sum::{Sign, Sum as _};
 
 /// Consecutive days share their neighbours, but a longer run needs more memory.
@@ -48,11 +48,13 @@ impl Memory {
             self.repeat_checks(scene).await?;
         }
         let total = self.state.schedule.dirty.len() as u64;
-        if total == 0 {
+        let has_cases = self.state.all_cases.is_some_and(|index| files.contains(&dir.day_file(index)));
+        if total == 0 && has_cases {
             return Ok(0);
         }
 
         let Self { rows, state, .. } = self;
+        state.all_cases = None;
         let kept = Kept::new(scene, rows, state.end);
         let mut reader = Box::pin(Reader::for_periods(&kept)).await?;
         reader.fetch_targets(UnixMillis(0)).await?;
@@ -69,6 +71,10 @@ impl Memory {
                 committed = Instant::now();
             }
         }
+
+        let cases = Box::pin(reader.judged_cases(|_| true)).await?;
+        let stored = StoredCases { cases, has_withheld: reader.has_withheld_cases() };
+        state.all_cases = Some(stored.write(dir).with_context(|| format!("write to {dir}"))?);
 
         state.commit(&mut kept.rows())?;
         Ok(total)

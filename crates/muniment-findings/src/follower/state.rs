@@ -13,7 +13,7 @@ use super::withheld::WithheldReports;
 use crate::cases::AwaitingCase;
 use crate::corrections::Corrections;
 use crate::packed::packed;
-use crate::store::Present;
+use crate::store::{Blob, Present};
 
 #[derive(Default)]
 pub(super) struct State {
@@ -35,6 +35,8 @@ pub(super) struct State {
     /// The same for a withheld closing.
     pub(super) must_check_closings: bool,
     pub(super) cases: Vec<AwaitingCase>,
+    /// The file with all cases. `None` while it is outdated.
+    pub(super) all_cases: Option<Blob>,
 }
 
 packed!(State {
@@ -49,7 +51,8 @@ packed!(State {
     foreign_grants,
     must_check_licences,
     must_check_closings,
-    cases
+    cases,
+    all_cases
 });
 
 pub(super) struct Memory {

@@ -139,8 +139,7 @@ impl<'a> Collected<'a> {
 
         for finding in within(self.period, &view.findings) {
             if let Some(report) = report.as_ref().filter(|_| Report::carries(finding)) {
-                self.judged.insert(Days::one(report.day()));
-                report.earlier.iter().for_each(|said| self.judged.insert(said.days()));
+                self.judge_days_of(report);
             } else {
                 self.parts.add_finding(finding);
                 self.sink.finding(finding, kind, &statement)?;
@@ -155,6 +154,10 @@ impl<'a> Collected<'a> {
             figures.add_view(view, report.as_ref(), found.stub.occurred_at);
             if let Some(report) = &report {
                 totals.add_report(report);
+                // Its exchange shows its findings, wherever those count.
+                if !report.findings.is_empty() {
+                    self.judge_days_of(report);
+                }
             } else if statement.is_use && !view.findings.is_empty() {
                 figures.add_use(&view.findings, start);
             }
@@ -163,6 +166,11 @@ impl<'a> Collected<'a> {
         let Some(report) = report else { return Ok(()) };
         self.claims.add(found, &report, context)?;
         self.pairing.add(&report)
+    }
+
+    fn judge_days_of(&mut self, report: &Report) {
+        self.judged.insert(Days::one(report.day()));
+        report.earlier.iter().for_each(|said| self.judged.insert(said.days()));
     }
 
     fn count_record(&mut self, found: &LedgerRecord, kind: Kind, view: &View) {

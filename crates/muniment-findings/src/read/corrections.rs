@@ -7,6 +7,7 @@ use muniment_client::LedgerRecord;
 use muniment_core::v1::Question;
 use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, UnixMillis, Verdict};
 
+use super::flagged::flagged_among;
 use super::ledger::is_not_found;
 use super::{Basis, CONCURRENCY, Reader, Source, Visit, from_day_of, of_kinds, scan_until};
 use crate::corrections::Corrections;
@@ -87,14 +88,15 @@ impl Corrections {
             Ok(())
         };
         let basis = scan_until(source, question.clone(), end, &mut add).await?;
-        if corrections.all().next().is_some() {
-            let repetitions = Question { kinds: Vec::new(), flags_any: REPEATED.0, ..question.clone() };
-            let mut add = |found: &LedgerRecord| {
-                corrections.add_target(found);
-                Ok(())
-            };
-            scan_until(source, repetitions, end.or(basis.end), &mut add).await?;
-        }
+
+        let repetitions = Question { kinds: Vec::new(), flags_any: REPEATED.0, ..question.clone() };
+        let targets = corrections.targets();
+        let mut add = |found: &LedgerRecord| {
+            corrections.add_target(found);
+            Ok(())
+        };
+        Box::pin(flagged_among(source, repetitions, targets, end.or(basis.end), &mut add)).await?;
+
         Ok((corrections, basis))
     }
 

@@ -9,9 +9,10 @@ use muniment_client::LedgerRecord;
 use muniment_core::v1::Question;
 use muniment_core::{Flag, LeafIndex, UnixMillis, Verdict};
 
+use super::Reader;
 use super::corrections::get_present;
+use super::flagged::flagged_among;
 use super::same_id::WantedIds;
-use super::{Reader, scan_until};
 use crate::corrections::copies::{Copies, content};
 
 impl Reader<'_> {
@@ -27,20 +28,19 @@ impl Reader<'_> {
     }
 
     pub(super) async fn link_flagged_retries(&mut self) -> anyhow::Result<()> {
-        if !self.context.follow_up.names_any() {
+        let named = self.context.follow_up.named();
+        if named.is_empty() {
             return Ok(());
         }
 
         let mut ids = WantedIds::default();
         let mut add = |retry: &LedgerRecord| {
-            if self.context.follow_up.names(retry.leaf) {
-                self.want_id_of(retry, &mut ids);
-            }
+            self.want_id_of(retry, &mut ids);
             Ok(())
         };
         let flags_any = Verdict::NONE.with(Flag::S04).0;
         let retries = Question { flags_any, accepted: self.corrections.accepted, ..Question::default() };
-        scan_until(self.source, retries, self.basis.end, &mut add).await?;
+        Box::pin(flagged_among(self.source, retries, named, self.basis.end, &mut add)).await?;
 
         self.link_retries(&ids).await
     }

@@ -90,7 +90,7 @@ impl DayWriter {
     }
 
     /// Returns the place of the index, which also names the file.
-    pub(super) fn finish(mut self, dir: &StoreDir, index: &DayIndex) -> anyhow::Result<Blob> {
+    pub(super) fn finish(mut self, dir: &StoreDir, index: &impl Packed) -> anyhow::Result<Blob> {
         let root = self.append(&index.to_packed())?;
 
         self.file.into_inner().map_err(io::Error::from)?.persist(dir.day_file(root))?;
@@ -130,7 +130,8 @@ pub(super) struct DayFiles {
 }
 
 impl DayFiles {
-    pub(super) fn new(dir: StoreDir, indexes: BTreeMap<u64, Blob>, lock: File) -> Self {
+    pub(super) fn new(dir: StoreDir, indexes: impl Iterator<Item = Blob>, lock: File) -> Self {
+        let indexes = indexes.map(|index| (index.day, index)).collect();
         Self { dir, indexes, open: Mutex::default(), _lock: lock }
     }
 

@@ -12,6 +12,7 @@ use anyhow::Context as _;
 use muniment_io::UsageError;
 use tempfile::NamedTempFile;
 
+use super::cases::CASES_DAY;
 use super::day_file::Blob;
 
 const FOLLOWER_LOCK: &str = "follower.lock";
@@ -49,7 +50,8 @@ impl StoreDir {
     }
 
     pub(crate) fn day_file(&self, index: Blob) -> PathBuf {
-        self.0.join(DAYS).join(format!("{}-{:016x}", index.day, index.checksum))
+        let content = if index.day == CASES_DAY { "cases".to_owned() } else { index.day.to_string() };
+        self.0.join(DAYS).join(format!("{content}-{:016x}", index.checksum))
     }
 
     pub(super) fn draft(&self) -> io::Result<NamedTempFile> {

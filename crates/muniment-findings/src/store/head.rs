@@ -30,11 +30,24 @@ pub(crate) struct Head {
     /// The names on which its right to read has rested, with their owners.
     pub(crate) relied_on: BTreeMap<String, Option<u32>>,
     pub(crate) cases: Vec<AwaitingCase>,
+    pub(crate) all_cases: Blob,
     /// The index of each day's file.
     pub(crate) days: BTreeMap<u64, Blob>,
 }
 
-packed!(Head { identity, checkpoint, end, now, valid_until, round_ms, reads_all, relied_on, cases, days });
+packed!(Head {
+    identity,
+    checkpoint,
+    end,
+    now,
+    valid_until,
+    round_ms,
+    reads_all,
+    relied_on,
+    cases,
+    all_cases,
+    days
+});
 
 impl Head {
     pub(super) fn read(dir: &StoreDir, identity: &str) -> anyhow::Result<Self> {
@@ -56,6 +69,11 @@ impl Head {
         let stored = String::unpack(&mut &content[..]).with_context(damaged)?;
         ensure!(stored == identity, "{dir} was made for {stored:?}, and this is {identity:?}");
         Self::from_packed(content).with_context(damaged)
+    }
+
+    /// The index of each file that it names.
+    pub(crate) fn files(&self) -> impl Iterator<Item = Blob> {
+        self.days.values().copied().chain([self.all_cases])
     }
 
     pub(crate) fn write(&self, dir: &StoreDir) -> io::Result<()> {

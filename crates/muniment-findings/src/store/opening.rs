@@ -95,7 +95,7 @@ impl Store {
             age_ms: present.now.0.saturating_sub(head.now.0),
             current: is_current(&head, &present),
         };
-        let files = DayFiles::new(dir, head.days.clone(), lock);
+        let files = DayFiles::new(dir, head.files(), lock);
         Ok(Some(Self {
             head,
             files,

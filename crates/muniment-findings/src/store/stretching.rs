@@ -48,6 +48,7 @@ impl Store {
         target.day_files()?;
 
         let mut head = Head::read(&StoreDir::new(own), &self.head.identity)?;
+        head.all_cases = self.all_cases(head.now)?.write(&target)?;
         head.days.clear();
         for day in days {
             let mut counts = Counts::from_packed(&counts).context("copy the counts")?;

@@ -1,6 +1,8 @@
 //! A store must give what a direct read gives, after every step of a history.
 
-mod everyday;
+mod causes;
+pub(crate) mod everyday;
+mod faults;
 mod following;
 
 use futures::executor::block_on;
@@ -28,7 +30,7 @@ fn many_more_stores_agree_with_direct_reads() {
     check_seeds(504..1_004, check);
 }
 
-fn with_rival(seed: u64) -> Model {
+pub(crate) fn with_rival(seed: u64) -> Model {
     let mut model = Model::new(NOW);
     let [mut honest, mut rival] = set_up(&mut model, seed, NOW);
 

@@ -13,6 +13,7 @@ mod holders;
 mod invariants;
 mod lists;
 mod model;
+mod own_reports;
 mod paperwork;
 mod parallel;
 mod periods;

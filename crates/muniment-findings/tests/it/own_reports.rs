@@ -11,7 +11,7 @@ use muniment_core::follow_up::Dismissal;
 use muniment_core::v1::Question;
 use muniment_core::{BureauNumber, Kind, LeafIndex, RulesVersion, UnixMillis};
 use muniment_findings::reports::{Findings, Inbox, Selection, Shown};
-use muniment_findings::{Basis, Directory, Source, Visit};
+use muniment_findings::{Basis, Directory, Reader, Source, Visit};
 use muniment_ledger::may_ask;
 use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse};
 use serde_json::{Value, json};
@@ -168,6 +168,32 @@ fn its_cost_does_not_grow_with_the_traffic_of_others() {
     let before = read(&model);
     add_exchanges(&mut model, 0..20, grant);
     assert_eq!(read(&model), before);
+}
+
+#[test]
+fn a_reader_finds_a_named_retry_without_reading_all_retries() {
+    let visited_with = |other_retries: usize| {
+        let (mut model, _) = granted(json!({}));
+        let use_without_grant = |id: &str| access("consumer", id, THEN, json!({}));
+        for _ in 0..=other_retries {
+            model.add(BOZHOU, &use_without_grant("other"));
+        }
+
+        let first = model.add(BOZHOU, &use_without_grant("named"));
+        let retry = model.add(BOZHOU, &use_without_grant("named"));
+        model.add(BOZHOU, &correction(NOW, retry, "rows", 2));
+        model.add(BOZHOU, &reply(NOW, "deny outside-grant", retry, &[]));
+
+        let source = Counting { inner: model.caller(BOZHOU), is_proven: true, visited: AtomicUsize::new(0) };
+        let reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+        assert_eq!(Vec::from_iter(reader.linked_copies(LeafIndex(first))), [LeafIndex(retry)]);
+        assert_eq!(Vec::from_iter(reader.corrections().reports().map(|report| report.leaf.0)), [retry]);
+
+        source.visited.load(Ordering::Relaxed)
+    };
+
+    assert!(visited_with(0) < visited_with(10));
+    assert_eq!(visited_with(10), visited_with(40));
 }
 
 #[test]

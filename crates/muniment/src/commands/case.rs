@@ -5,6 +5,7 @@ use muniment_client::Client;
 use muniment_core::follow_up::CaseGround;
 use muniment_core::v1::{self, Record, Visibility};
 use muniment_core::{LeafIndex, UnixMillis};
+use muniment_findings::reports::Cases;
 use muniment_findings::words::time;
 use muniment_findings::{Case, CaseState, FindingType, Need, Reader, check_rules};
 use muniment_io::{UsageError, console, now};
@@ -48,6 +49,8 @@ pub(crate) struct ListArguments {
     /// Select this state. May be repeated.
     #[arg(long = "state", value_name = "STATE", value_parser = one_of(&CaseState::ALL, CaseState::name))]
     states: Vec<CaseState>,
+    #[command(flatten)]
+    store: StoreArguments,
     /// Read from one node, without proof that no record is missing.
     #[arg(long)]
     unproven: bool,
@@ -126,12 +129,11 @@ pub(crate) async fn run(
     if matches!(command, CaseCommand::Open(_) | CaseCommand::Close(_)) {
         check_rules(client).await?;
     }
-    let unproven = matches!(command, CaseCommand::List(ListArguments { unproven: true, .. }));
-    let ledger = stale::reported(client, unproven);
+    let ledger = stale::reported(client, false);
     let reader = || Box::pin(Reader::open(&ledger, UnixMillis(0)));
 
     match command {
-        CaseCommand::List(arguments) => Box::pin(list(&mut reader().await?, &arguments)).await,
+        CaseCommand::List(arguments) => Box::pin(list(connection, client, &arguments)).await,
         CaseCommand::Show(arguments) => Box::pin(show(connection, client, &arguments)).await,
         CaseCommand::Open(arguments) => Box::pin(open(client, &mut reader().await?, arguments)).await,
         CaseCommand::Close(CloseArguments { case, outcome, text, corrections_until, output }) => {
@@ -155,13 +157,20 @@ pub(crate) async fn run(
     .map(|()| Exit::Ok)
 }
 
-async fn list(reader: &mut Reader<'_>, arguments: &ListArguments) -> anyhow::Result<()> {
-    let (bureau, states) =
-        (arguments.bureau.as_ref().map(|it| reader.bureaus.find(it)).transpose()?, &arguments.states);
-    let is_wanted = |it: &Case| {
-        (bureau.is_none() || it.accused() == bureau) && (states.is_empty() || states.contains(&it.state))
+async fn list(connection: &Connection, client: &Client, arguments: &ListArguments) -> anyhow::Result<()> {
+    let ledger = stale::reported(client, arguments.unproven);
+    let source = Reading::open(connection, ledger, &arguments.store, Need::Recent).await?;
+    let all = Box::pin(Cases::read(&source)).await?;
+    source.finish_with(&all.basis)?;
+
+    let bureaus = &all.bureaus;
+    let bureau = arguments.bureau.as_ref().map(|name| bureaus.find(name)).transpose()?;
+    let is_wanted = |case: &&Case| {
+        let has_state = arguments.states.is_empty() || arguments.states.contains(&case.state);
+        has_state && (bureau.is_none() || case.accused() == bureau)
     };
-    let (cases, bureaus) = (reader.judged_cases(is_wanted).await?, &reader.bureaus);
+    let cases = Vec::from_iter(all.list.iter().filter(is_wanted));
+
     if arguments.output == RowsFormat::Json {
         print_json(&cases.iter().map(|it| it.to_json(bureaus)).collect::<Value>())?;
     } else {
@@ -172,8 +181,8 @@ async fn list(reader: &mut Reader<'_>, arguments: &ListArguments) -> anyhow::Res
         )?;
     }
 
-    let extent = &reader.basis.extent;
-    if reader.has_withheld_cases() {
+    let extent = &all.basis.extent;
+    if all.has_withheld {
         console::note(format_args!("only the cases that you may read, {extent}"))?;
         console::note(
             "other cases are withheld, and a supervisor may have decided about uses of your data: ask the bureau \

@@ -117,6 +117,7 @@ fn cities_and_an_auditor_get_the_direct_results_and_reply_through_the_store() {
         ("finding list", format!("cases that await a reply of their own: {case} (open)")),
         ("finding list --by-age", "outside-grant".to_owned()),
         ("report reconcile --by traffic -o csv", "hefei,bozhou,dataset:births,12,10".to_owned()),
+        ("case list --state open", "outside-grant".to_owned()),
         (&format!("case show {case}"), format!("leaf {leaf}: outside-grant")),
     ] {
         let [stored, direct] = with_and_without_store(&bureaus, "bozhou", command);

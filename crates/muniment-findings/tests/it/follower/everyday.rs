@@ -31,7 +31,7 @@ struct Everyday {
     county: Option<usize>,
 }
 
-pub(super) fn played(seed: u64) -> Model {
+pub(crate) fn played(seed: u64) -> Model {
     let mut random = Random(seed);
     let rules = random.pick(&[
         RulesVersion::NEWEST,

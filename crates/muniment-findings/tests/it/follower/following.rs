@@ -7,7 +7,7 @@ use futures::executor::block_on;
 use muniment_client::LedgerRecord;
 use muniment_core::{BureauNumber, UnixMillis};
 use muniment_findings::reports::{
-    Effectiveness, Findings, Inbox, Listed, Reconciliation, Review, ReviewOptions, Selection, Shown,
+    Cases, Effectiveness, Findings, Inbox, Listed, Reconciliation, Review, ReviewOptions, Selection, Shown,
 };
 use muniment_findings::{
     Cause, Follower, Need, Progress, Round, Source, Standing, State, Waiting, WithStore, words,
@@ -88,8 +88,15 @@ pub(super) fn results(source: &dyn Source, seed: u64) -> Value {
     json!({
         "findings": block_on(Findings::of_period(source, &ALWAYS, &Selection::default(), usize::MAX)).unwrap(),
         "reconciliation": block_on(Reconciliation::read(source, &ALWAYS, all)).unwrap(),
+        "cases": cases(source),
         "some": some_result(source, &mut Random(seed)),
     })
+}
+
+pub(super) fn cases(source: &dyn Source) -> Value {
+    let Cases { list, has_withheld, bureaus, .. } = block_on(Cases::read(source)).unwrap();
+    let list: Value = list.iter().map(|case| case.to_json(&bureaus)).collect();
+    json!({"list": list, "has_withheld": has_withheld})
 }
 
 fn some_result(source: &dyn Source, random: &mut Random) -> Value {
