@@ -591,8 +591,8 @@ spec:
             summary: The watcher {{ $labels.instance }} is down or cannot read the ledger. New findings, cases or owed replies raise no alert.
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentWatcherFailing.md
 
-        # A round reads all that the ledger had when it began, so a slow follower ends its rounds ever more rarely.
-        # The timestamp is 0 during the first fill. As above, all parts have the same labels.
+        # A round reads all that the ledger had when it began, so the start of the last finished one dates the results.
+        # That timestamp is 0 during the first fill. As above, all parts have the same labels.
         - alert: MunimentStoreBehind
           expr: |-
             time() - min without (concerns) (muniment_store_last_round_timestamp_seconds) > 900

@@ -9,13 +9,14 @@
 //! | Which days can it change? | `batch/events`, `reach`, `schedule` |
 //! | What does a reader see of the kept records? | `kept` |
 //! | What are a day's results, and what do they depend on? | `judging`, `day_sink` |
-//! | Has the right to read changed, or has a member ignored it? | `rights`, `withheld` |
+//! | Has the right to read changed, or has a member ignored it? | `rights`, `revealed`, `withheld` |
 
 mod batch;
 mod day_sink;
 mod judging;
 mod kept;
 mod reach;
+mod revealed;
 mod rights;
 mod rows;
 mod schedule;
@@ -105,6 +106,8 @@ pub struct Follower {
     is_in_memory: bool,
     ignored: Option<Cause>,
     wants_recheck: bool,
+    /// Whether a recheck has found a difference that no round has reported yet.
+    has_difference: bool,
     round_ms: u64,
     _lock: File,
 }
@@ -135,6 +138,7 @@ impl Follower {
             is_in_memory: false,
             ignored: None,
             wants_recheck: false,
+            has_difference: false,
             round_ms: 0,
             _lock: lock,
         })
@@ -206,12 +210,13 @@ impl Follower {
         let records_read = end.0 - memory.state.end.0;
         Box::pin(memory.read_until(&scene, end, progress)).await?;
         Box::pin(memory.read_gained(&scene)).await?;
-        memory.follow_withheld_spans(&scene).await?;
 
         let mut days_judged = Box::pin(memory.judge(&scene, &self.dir, progress)).await?;
-        let found_difference =
-            std::mem::take(&mut self.wants_recheck) && Box::pin(memory.recheck(&scene, &self.dir)).await?;
-        if found_difference {
+        while Box::pin(memory.follow_withheld_spans(&scene)).await? {
+            days_judged += Box::pin(memory.judge(&scene, &self.dir, progress)).await?;
+        }
+        if std::mem::take(&mut self.wants_recheck) && Box::pin(memory.recheck(&scene, &self.dir)).await? {
+            self.has_difference = true;
             days_judged += Box::pin(memory.judge(&scene, &self.dir, progress)).await?;
         }
 
@@ -220,6 +225,8 @@ impl Follower {
         }
         self.publish(&memory, now).with_context(|| format!("write to {}", self.dir))?;
         self.memory = Some(memory);
+
+        let found_difference = std::mem::take(&mut self.has_difference);
         Ok(Round { tree_size: end.0, records_read, days_judged, found_difference })
     }
 
@@ -301,7 +308,12 @@ impl Memory {
 
             Box::pin(self.add_new(scene, &records)).await?;
             self.check_withheld(scene, &records).await?;
-            self.commit()?;
+
+            // Judging commits the last batch. Each commit costs the table a share of a compaction.
+            self.state.put(&mut self.rows);
+            if self.state.end < end || self.state.schedule.dirty.is_empty() {
+                self.rows.commit()?;
+            }
         }
 
         progress(Progress::Reading { done: end.0, total: end.0 });

@@ -298,9 +298,19 @@ impl Replying {
     /// Replies that name each record, and the corrections that they need.
     async fn drafts(&self, reader: &Reader<'_>, groups: Groups) -> anyhow::Result<Vec<Draft>> {
         let (mut drafts, mut corrected) = (Vec::new(), BTreeMap::new());
-        for ((kind, ..), leaves) in groups {
-            let (mut named, mut references) = (Vec::new(), BTreeSet::new());
+
+        // A reply has the readers of its first record, so it names only records with the same ones.
+        let mut by_readers = BTreeMap::<_, Vec<LedgerRecord>>::new();
+        for (group, leaves) in groups {
             for found in reader.get_all(leaves).await? {
+                let readers = (reader.context.party_owners(&found), found.stub.confidential);
+                by_readers.entry((group, readers)).or_default().push(found);
+            }
+        }
+
+        for (((kind, ..), _), records) in by_readers {
+            let (mut named, mut references) = (Vec::new(), BTreeSet::new());
+            for found in records {
                 let needed =
                     checked(found.leaf, self.references(reader, &found, kind, None)?.into_iter().collect())?;
                 if !named.is_empty() && references.len() + needed.len() >= REPEATED_MAX {

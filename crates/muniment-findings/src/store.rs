@@ -74,6 +74,10 @@ impl Lag {
         let count = records(self.records_behind.try_into().unwrap_or(usize::MAX), 0);
         let age =
             if self.age_ms < 120_000 { format!("{} s", self.age_ms / 1_000) } else { delay(self.age_ms) };
+        if self.records_behind == 0 {
+            return format!("{stored}, which is BEHIND by {age}, in which a deadline has passed");
+        }
+
         let behind = format!("{stored}, which is BEHIND by {count} and {age}");
 
         match self.own_records_behind {

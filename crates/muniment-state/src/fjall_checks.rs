@@ -14,6 +14,8 @@ pub(crate) fn check(dir: &Path) -> io::Result<()> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
         keyspaces => keyspaces?,
     };
+    check_journal(dir)?;
+
     for keyspace in keyspaces {
         let dir = keyspace?.path();
         check_table_list(&dir)?;
@@ -26,6 +28,16 @@ pub(crate) fn check(dir: &Path) -> io::Result<()> {
         }
     }
     Ok(())
+}
+
+/// Without its journal, fjall numbers its writes from 0 again. That hides the stored rows, which later reappear.
+fn check_journal(dir: &Path) -> io::Result<()> {
+    for entry in fs::read_dir(dir)? {
+        if entry?.path().extension().is_some_and(|extension| extension == "jnl") {
+            return Ok(());
+        }
+    }
+    Err(io::Error::other(format!("the journal in {} is missing", dir.display())))
 }
 
 /// A flipped bit in a keyspace's list of tables could hide a table or change the order of two. The file

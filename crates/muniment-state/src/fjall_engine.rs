@@ -6,6 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use fjall::compaction::Leveled;
 use fjall::config::{BlockSizePolicy, PartitioningPolicy, PinningPolicy};
 use fjall::{
     AbstractTree as _, Database, Keyspace, KeyspaceCreateOptions, PersistMode, Readable as _, Snapshot,
@@ -27,6 +28,8 @@ const BLOCK_BYTES: u32 = 16 * 1024;
 const OPEN_FILES_MAX: usize = 200;
 /// Ingestion has no back-pressure of its own, and fjall's format counts only 255 runs in a level.
 const LEVEL_0_TABLES_MAX: usize = 20;
+/// Every fourth change rewrites level 1, which has four tables. With fjall's default size, that would be 256 MiB.
+const SMALL_TABLE_BYTES: u64 = 4 << 20;
 const COMPACTION_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// fjall, on the operating system's files.
@@ -49,7 +52,7 @@ struct FjallSnapshot {
 fn io_error(error: fjall::Error) -> io::Error {
     match error {
         fjall::Error::Io(error) | fjall::Error::Storage(fjall::LsmError::Io(error)) => error,
-        // A write or a compaction has failed. Opening the table again shows why.
+        // A write or a compaction has failed, and fjall has not kept the cause.
         poisoned @ fjall::Error::Poisoned => io::Error::new(io::ErrorKind::BrokenPipe, poisoned),
         other => io::Error::other(other),
     }
@@ -57,7 +60,7 @@ fn io_error(error: fjall::Error) -> io::Error {
 
 impl Engine for Fjall {
     fn open(&self, disk: &Arc<dyn Disk>, dir: &Path) -> io::Result<Box<dyn Table>> {
-        Ok(Box::new(FjallTable::open_on(disk.as_ref(), dir)?))
+        Ok(Box::new(FjallTable::open_on(disk.as_ref(), dir, Leveled::default())?))
     }
 
     fn read_threads(&self) -> usize {
@@ -66,21 +69,22 @@ impl Engine for Fjall {
 }
 
 impl FjallTable {
-    /// Opens the table in a directory, or creates one.
+    /// Opens the table in a directory, or creates one that suits frequent, small changes.
     ///
     /// # Errors
     /// If the table is damaged, or the disk fails.
     pub fn open(dir: &Path) -> io::Result<Self> {
-        Self::open_on(&FileDisk, dir)
+        Self::open_on(&FileDisk, dir, Leveled::default().with_table_target_size(SMALL_TABLE_BYTES))
     }
 
-    fn open_on(disk: &dyn Disk, dir: &Path) -> io::Result<Self> {
+    fn open_on(disk: &dyn Disk, dir: &Path, compaction: Leveled) -> io::Result<Self> {
         fjall_checks::check(dir)?;
         let builder = Database::builder(dir).worker_threads(1).cache_size(CACHE_BYTES);
         let database = builder.max_cached_files(Some(OPEN_FILES_MAX)).open().map_err(io_error)?;
         // Filters and indexes grow with the table, so they too must go through the cache.
         let options = || {
             KeyspaceCreateOptions::default()
+                .compaction_strategy(Arc::new(compaction))
                 .data_block_size_policy(BlockSizePolicy::all(BLOCK_BYTES))
                 .filter_block_pinning_policy(PinningPolicy::all(false))
                 .index_block_pinning_policy(PinningPolicy::all(false))
@@ -100,7 +104,20 @@ impl FjallTable {
     /// # Errors
     /// If the table is damaged, or the disk fails.
     pub fn change(&self, rows: &mut dyn Iterator<Item = (Vec<u8>, Option<Vec<u8>>)>) -> io::Result<()> {
-        self.write(rows).map_err(io_error)
+        let written = self.write(rows);
+
+        // Damage that only a compaction reads would otherwise look like a failing disk forever.
+        if matches!(written, Err(fjall::Error::Poisoned)) {
+            self.compact().map_err(io_error)?;
+        }
+        written.map_err(io_error)
+    }
+
+    /// Runs one step of compaction.
+    fn compact(&self) -> fjall::Result<()> {
+        let unread_below = self.database.supervisor.snapshot_tracker.get_seqno_safe_to_gc();
+        let strategy = Arc::clone(&self.keyspace.config.compaction_strategy);
+        Ok(self.keyspace.tree.compact(strategy as _, unread_below)?)
     }
 
     fn write(&self, rows: &mut dyn Iterator<Item = (Vec<u8>, Option<Vec<u8>>)>) -> fjall::Result<()> {
@@ -112,10 +129,7 @@ impl FjallTable {
             }
             // Only an ingestion starts a step of compaction, so none may be running.
             if self.database.active_compactions() == 0 {
-                let unread_below = self.database.supervisor.snapshot_tracker.get_seqno_safe_to_gc();
-                self.keyspace
-                    .tree
-                    .compact(Arc::clone(&self.keyspace.config.compaction_strategy) as _, unread_below)?;
+                self.compact()?;
             }
             std::thread::sleep(COMPACTION_POLL_INTERVAL);
         }
@@ -132,7 +146,7 @@ impl FjallTable {
 
 impl Table for FjallTable {
     fn ingest(&self, rows: &mut dyn Iterator<Item = (Vec<u8>, Vec<u8>)>) -> io::Result<()> {
-        self.change(&mut rows.map(|(key, value)| (key, Some(value))))
+        self.write(&mut rows.map(|(key, value)| (key, Some(value)))).map_err(io_error)
     }
 
     fn snapshot(&self) -> Box<dyn TableSnapshot> {

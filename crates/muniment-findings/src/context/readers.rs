@@ -1,5 +1,7 @@
 //! Who is a party to a record. A finding concerns only a bureau that can read it, and so can answer it.
 
+use std::collections::BTreeSet;
+
 use muniment_client::LedgerRecord;
 use muniment_core::BureauNumber;
 use muniment_core::terms::cited;
@@ -69,6 +71,14 @@ impl Context {
         let mut names = stated.into_iter().flat_map(|stated| stated.parties);
 
         found.stub.submitter.0 == bureau || names.any(|name| self.owners.is_owner(BureauNumber(bureau), name))
+    }
+
+    /// The bureaus that own a record's stated parties.
+    pub(crate) fn party_owners(&self, found: &LedgerRecord) -> BTreeSet<BureauNumber> {
+        let stated = found.record.as_ref().and_then(Statement::of);
+        let names = stated.into_iter().flat_map(|stated| stated.parties);
+
+        names.filter_map(|name| self.owners.today.owner(name)).collect()
     }
 
     /// Whether a supervisor submitted a record or its grant, or answers for a name in them. Corrections do not

@@ -248,12 +248,14 @@ impl Batch<'_> {
             .state
             .schedule
             .mark_if(Cause::Reporter, |day, judged| judged.notes.infers_reporter && is_near(day));
-        pending.touched.into_iter().try_for_each(|(cause, reach)| memory.mark_reach(cause, reach))?;
 
         // Until the first days are judged, all are dirty anyway.
-        if memory.state.schedule.judged.is_empty() {
-            return Ok(());
+        let mut touched = pending.touched;
+        if !memory.state.schedule.judged.is_empty() {
+            for (topic, since) in pending.topics {
+                touched.extend(memory.dependants(topic, since)?);
+            }
         }
-        pending.topics.into_iter().try_for_each(|(topic, since)| memory.mark_dependants(topic, since))
+        memory.mark_reaches(touched)
     }
 }

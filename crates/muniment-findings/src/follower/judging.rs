@@ -94,6 +94,7 @@ impl Memory {
         let differs = schedule.judged.get(&day).is_none_or(|judged| judged.counts_checksum != before);
         if differs {
             schedule.dirty.extend(schedule.judged.keys());
+            self.commit()?;
         }
         Ok(differs)
     }

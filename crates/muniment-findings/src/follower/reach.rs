@@ -1,5 +1,6 @@
 //! The days whose results a kept record can change, and what can change its own.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_client::LedgerRecord;
@@ -11,7 +12,7 @@ use super::schedule::Cause;
 use super::state::Memory;
 use crate::corrections::Corrections;
 use crate::corrections::copies::MISUSE;
-use crate::exchanges::{Days, may_have_other_id};
+use crate::exchanges::{DaySet, Days, may_have_other_id};
 use crate::licences::flagged_use;
 use crate::names::Parties;
 use crate::packed::packed;
@@ -64,11 +65,6 @@ impl Reach {
             is_delivery: sort == Some(1),
             may_have_other_id: reports().any(|report| may_have_other_id(report.what)),
         }
-    }
-
-    fn is_near(&self, other: &Self) -> bool {
-        let sees = |own: &Days| other.days.iter().any(|days| days.touches(own.window(self.is_delivery)));
-        self.is_delivery == other.is_delivery && self.days.iter().any(sees)
     }
 }
 
@@ -160,49 +156,81 @@ impl Memory {
         }
     }
 
-    pub(super) fn mark_dependants(&mut self, topic: Topic, since: Since) -> anyhow::Result<()> {
+    /// The uses that an event concerns.
+    pub(super) fn dependants(&self, topic: Topic, since: Since) -> anyhow::Result<Vec<(Cause, Reach)>> {
         // Most topics have none, and a filter answers this without a seek.
+        let mut reaches = Vec::new();
         if self.rows.get::<bool>(&Shelf::Topics.key(&[topic.hash]))?.is_none() {
-            return Ok(());
+            return Ok(reaches);
         }
 
-        let mut reaches = Vec::new();
         self.rows.scan(
             &Shelf::Dependants.key(&[topic.hash]),
             |(reach, changed_by): (Reach, LeafIndex)| {
                 if changed_by >= since.leaf && reach.days.iter().any(|days| days.last >= since.day) {
-                    reaches.push(reach);
+                    reaches.push((topic.cause, reach));
                 }
                 Ok(())
             },
         )?;
-        reaches.into_iter().try_for_each(|reach| self.mark_reach(topic.cause, reach))
+        Ok(reaches)
     }
 
-    /// Marks a record's days, and those of the reports that it may be paired with.
-    pub(super) fn mark_reach(&mut self, mut cause: Cause, reach: Reach) -> anyhow::Result<()> {
-        if !self.state.schedule.heeds(cause) {
-            return Ok(());
-        }
-        let mut seen = BTreeSet::from([reach.clone()]);
-        let mut current = vec![reach];
-
-        for step in 0..=STEPS {
-            for reach in std::mem::take(&mut current) {
+    /// Marks some records' days, and those of the reports that they may be paired with. It is one search for all,
+    /// since any number of reports can share an ID.
+    pub(super) fn mark_reaches(&mut self, touched: BTreeSet<(Cause, Reach)>) -> anyhow::Result<()> {
+        let mut current = BTreeSet::new();
+        for (cause, reach) in touched {
+            if self.state.schedule.heeds(cause) {
                 self.mark_days(cause, &reach);
-
-                for id in reach.ids.iter().filter(|_| step < STEPS) {
-                    // Whether flag S03 is cleared depends on reports of any day.
-                    let is_corrected = self.state.corrected_ids.contains(id);
-                    let others: Reaches = self.rows.get(&Shelf::Reaches.key(&[*id]))?.unwrap_or_default();
-
-                    let related = others.into_keys().filter(|other| is_corrected || reach.is_near(other));
-                    current.extend(related.filter(|other| seen.insert(other.clone())));
-                }
+                current.insert(reach);
             }
-            cause = Cause::SameId;
+        }
+
+        let mut unseen = BTreeMap::new();
+        for _ in 0..STEPS {
+            current = self.take_related(&current, &mut unseen)?;
+
+            for reach in &current {
+                self.mark_days(Cause::SameId, reach);
+            }
         }
         Ok(())
+    }
+
+    /// Takes the reaches that share an ID with one of `current`, and are near it, out of `unseen`. That is filled
+    /// from the table as needed.
+    fn take_related(
+        &self,
+        current: &BTreeSet<Reach>,
+        unseen: &mut BTreeMap<u64, Reaches>,
+    ) -> anyhow::Result<BTreeSet<Reach>> {
+        let mut windows = BTreeMap::<(u64, bool), DaySet>::new();
+        for reach in current {
+            for id in &reach.ids {
+                let window = windows.entry((*id, reach.is_delivery)).or_default();
+                reach.days.iter().for_each(|days| window.insert(days.window(reach.is_delivery)));
+            }
+        }
+
+        let mut related = BTreeSet::new();
+        for ((id, is_delivery), window) in windows {
+            let others = match unseen.entry(id) {
+                Entry::Occupied(known) => known.into_mut(),
+                Entry::Vacant(new) => {
+                    new.insert(self.rows.get(&Shelf::Reaches.key(&[id]))?.unwrap_or_default())
+                }
+            };
+
+            // Whether flag S03 is cleared depends on reports of any day.
+            let is_corrected = self.state.corrected_ids.contains(&id);
+            let is_near = |other: &Reach| {
+                other.is_delivery == is_delivery && other.days.iter().any(|days| window.touches(*days))
+            };
+            let taken = others.extract_if(.., |other, _| is_corrected || is_near(other));
+            related.extend(taken.map(|(other, _)| other));
+        }
+        Ok(related)
     }
 
     fn mark_days(&mut self, cause: Cause, reach: &Reach) {

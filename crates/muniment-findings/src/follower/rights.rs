@@ -1,30 +1,27 @@
 //! Follows the bureau's right to read, which changes for earlier records too.
 //!
-//! What it gains by a name or a grant is fetched. After a loss, or a gain that no question finds, the store is rebuilt.
+//! What it gains by a name or a grant is fetched, in `revealed`. After a loss, or a gain that no question finds,
+//! the store is rebuilt.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::ensure;
 use muniment_client::LedgerRecord;
+use muniment_core::LeafIndex;
 use muniment_core::parties::Entry;
 use muniment_core::question::VALUES_MAX;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AuthorisationGranted, Question, Record};
-use muniment_core::{Kind, LeafIndex};
 
 use super::rows::Shelf;
 use super::schedule::Cause;
 use super::state::Memory;
 use super::{Scene, Unusable};
-use crate::licences::{LICENCE_DECISIONS, decided_licence};
+use crate::licences::decided_licence;
 use crate::names::Parties;
 use crate::packed::packed;
-use crate::read::{is_permitted, of_kinds, scan_until, sort_of_report};
 use crate::statement::Statement;
 use crate::store::Present;
-
-/// More records than this are not revealed in memory, but by a rebuild.
-const REVEALED_MAX: usize = 100_000;
 
 #[derive(Default)]
 pub(super) struct Rights {
@@ -59,16 +56,6 @@ impl Rights {
         }
     }
 }
-
-/// By what the bureau may now read records that were withheld.
-#[derive(Default, PartialEq)]
-pub(super) struct Gained {
-    names: BTreeSet<String>,
-    pub(super) grants: BTreeSet<LeafIndex>,
-    has_new_rules: bool,
-}
-
-packed!(Gained { names, grants, has_new_rules });
 
 /// What a name meant when it was last looked at.
 #[derive(Clone)]
@@ -227,75 +214,6 @@ impl Memory {
         let has_changes = !changed.is_empty();
         changed.into_iter().for_each(|(text, name)| self.set_name(text, name));
         Ok(has_changes)
-    }
-
-    /// Fetches the records that were withheld, and no longer are.
-    pub(super) async fn read_gained(&mut self, scene: &Scene<'_>) -> anyhow::Result<()> {
-        while self.state.gained != Gained::default() {
-            let gained = std::mem::take(&mut self.state.gained);
-            let records = self.revealed_by(scene, gained).await?;
-
-            if !records.is_empty() {
-                self.state.must_check_closings = true;
-                self.state.schedule.mark_revealed();
-                Box::pin(self.add_revealed(scene, &records)).await?;
-                self.recount_withheld_days(scene, &records).await?;
-            }
-            self.commit()?;
-        }
-        Ok(())
-    }
-
-    async fn revealed_by(&self, scene: &Scene<'_>, gained: Gained) -> anyhow::Result<Vec<LedgerRecord>> {
-        let is_found_by_name = |kind: &Kind| {
-            sort_of_report(kind.number()).is_some()
-                || LICENCE_DECISIONS.contains(kind)
-                || matches!(kind, Kind::LicenceUsed | Kind::SubjectsListed)
-        };
-        let submitted = Kind::TABLE.iter().map(|row| row.kind).filter(|kind| kind.is_submitted());
-        let mut questions = by_names(&gained.names, &Question::default());
-        questions.push(of_kinds(&Vec::from_iter(submitted.filter(|kind| !is_found_by_name(kind)))));
-
-        let mut revealed = BTreeMap::new();
-        let mut grants = gained.grants;
-        let mut asked_grants = BTreeSet::new();
-
-        while let Some(question) = questions.pop() {
-            let mut add = |found: &LedgerRecord| {
-                let Some(record) = &found.record else { return Ok(()) };
-
-                // A gained name can make the bureau a party of a grant.
-                if let Some(terms) = stated_terms(record)
-                    && [&terms.grantor, &terms.grantee, &terms.processor]
-                        .iter()
-                        .any(|name| gained.names.contains(*name))
-                {
-                    grants.insert(muniment_core::terms::cited(record).unwrap_or(found.leaf));
-                }
-
-                if self.is_withheld(found.leaf)? {
-                    revealed.insert(found.leaf, found.clone());
-                }
-                ensure!(
-                    revealed.len() <= REVEALED_MAX,
-                    Unusable("many withheld records have become readable".to_owned())
-                );
-                Ok(())
-            };
-            let is_found =
-                is_permitted(scan_until(scene.ledger, question, Some(self.state.end), &mut add).await)?;
-            ensure!(
-                is_found,
-                Unusable("withheld records have become readable, and no query finds them".to_owned())
-            );
-
-            let new_grants =
-                std::mem::take(&mut grants).into_iter().filter(|grant| asked_grants.insert(*grant));
-            questions.extend(
-                new_grants.map(|grant| Question { authorisations: vec![grant.0], ..Question::default() }),
-            );
-        }
-        Ok(revealed.into_values().collect())
     }
 }
 

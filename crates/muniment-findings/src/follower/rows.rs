@@ -66,6 +66,8 @@ pub(super) enum Shelf {
     Names,
     /// Leaf divided by 64: a bit for each withheld leaf.
     Withheld,
+    /// Part, leaf: a record that has become readable, and is still counted as withheld.
+    Revealed,
 }
 
 impl Shelf {
@@ -239,6 +241,7 @@ fn failure(error: io::Error) -> anyhow::Error {
     if is_damage || error.raw_os_error().is_none() && error.kind() != ErrorKind::BrokenPipe {
         Unusable(format!("its table is damaged ({error})")).into()
     } else {
-        anyhow::Error::new(error).context("use the store's table")
+        // As text, since programs take a broken pipe for their own closed output.
+        anyhow::anyhow!("use the store's table: {error}")
     }
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use muniment_core::{Kind, LeafIndex, Stub, UnixMillis};
 
 use crate::DAY_MS;
-use crate::exchanges::Days;
+use crate::exchanges::{DaySet, Days};
 use crate::finding::FindingType;
 use crate::packed::packed;
 use crate::store::Blob;
@@ -114,6 +114,17 @@ impl Schedule {
             .filter_map(|judged| judged.notes.valid_until)
             .min()
             .unwrap_or(UnixMillis(u64::MAX))
+    }
+
+    /// [`Notes::singles`] of all days.
+    pub(super) fn windows_of_singles(&self) -> [DaySet; 2] {
+        [0, 1].map(|sort| {
+            let mut windows = DaySet::default();
+            for window in self.judged.values().filter_map(|judged| judged.notes.singles[sort]) {
+                windows.insert(window);
+            }
+            windows
+        })
     }
 
     pub(super) fn heeds(&self, cause: Cause) -> bool {

@@ -6,7 +6,8 @@ use anyhow::ensure;
 use muniment_core::LeafIndex;
 
 use super::Unusable;
-use super::rights::{Gained, Name, Rights};
+use super::revealed::Gained;
+use super::rights::{Name, Rights};
 use super::rows::{Rows, Shelf};
 use super::schedule::Schedule;
 use super::withheld::WithheldReports;
@@ -24,6 +25,8 @@ pub(super) struct State {
     pub(super) end: LeafIndex,
     pub(super) rights: Rights,
     pub(super) gained: Gained,
+    /// The parts of [`Shelf::Revealed`] that have records.
+    pub(super) revealed_parts: BTreeSet<u64>,
     pub(super) withheld: WithheldReports,
     pub(super) schedule: Schedule,
     /// The hashes of the exchange IDs that a correction has replaced or given. All their reports are kept.
@@ -45,6 +48,7 @@ packed!(State {
     end,
     rights,
     gained,
+    revealed_parts,
     withheld,
     schedule,
     corrected_ids,
@@ -103,8 +107,13 @@ impl Memory {
 }
 
 impl State {
-    pub(super) fn commit(&self, rows: &mut Rows) -> anyhow::Result<()> {
+    /// Makes it part of the next commit of the rows.
+    pub(super) fn put(&self, rows: &mut Rows) {
         rows.put(Shelf::State.key(&[]), self);
+    }
+
+    pub(super) fn commit(&self, rows: &mut Rows) -> anyhow::Result<()> {
+        self.put(rows);
         rows.commit()
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::ensure;
+use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_client::LedgerRecord;
 use muniment_core::LeafIndex;
 use muniment_core::leaf::Content;
@@ -18,7 +19,7 @@ use super::state::Memory;
 use crate::DAY_MS;
 use crate::exchanges::{Days, SPAN_DAYS_MAX, Withheld};
 use crate::packed::packed;
-use crate::read::{on_days, scan_until, sort_of_report};
+use crate::read::{CONCURRENCY, on_days, scan_until, sort_of_report};
 
 /// A member has withheld a record that the caller may read.
 #[derive(Clone, Copy, Debug, thiserror::Error)]
@@ -62,6 +63,21 @@ fn bit_of(leaf: LeafIndex) -> (Vec<u8>, u64) {
 pub(super) fn without_body(found: &LedgerRecord) -> LedgerRecord {
     let content = Content::Withheld { record_digest: found.record_digest, terms_digest: found.record_digest };
     LedgerRecord { content, record: None, ..*found }
+}
+
+async fn has_withheld(
+    scene: &Scene<'_>,
+    (kind, submitter, day): ReportsOn,
+    end: LeafIndex,
+) -> anyhow::Result<bool> {
+    let question =
+        Question { kinds: vec![kind.into()], submitters: vec![submitter], ..on_days(Days::one(day), &[]) };
+    let mut stop = |found: &LedgerRecord| if found.is_withheld() { Err(Found.into()) } else { Ok(()) };
+
+    match scan_until(scene.ledger, question, Some(end), &mut stop).await {
+        Err(error) if error.is::<Found>() => Ok(true),
+        scanned => scanned.map(|_| false),
+    }
 }
 
 impl Memory {
@@ -109,18 +125,52 @@ impl Memory {
         }
     }
 
-    /// A stub does not show where a span ends. Only a question about a day does.
-    pub(super) async fn follow_withheld_spans(&mut self, scene: &Scene<'_>) -> anyhow::Result<()> {
-        for (kind, submitter, start) in std::mem::take(&mut self.state.withheld.span_starts) {
-            for day in start + 1..=start + SPAN_DAYS_MAX {
-                let reports = (kind, submitter, day);
-                if !self.state.withheld.days.contains(&reports) && !self.has_withheld(scene, reports).await? {
-                    break;
-                }
-                self.add_withheld_day(reports);
+    /// A stub does not show where a span ends, and it takes a question for each day to find out. So this follows only
+    /// the spans that could be the other half of a single report. Returns whether there were any.
+    pub(super) async fn follow_withheld_spans(&mut self, scene: &Scene<'_>) -> anyhow::Result<bool> {
+        let mut reached = self.take_spans_near_singles();
+        if reached.is_empty() {
+            return Ok(false);
+        }
+
+        for _ in 0..SPAN_DAYS_MAX {
+            let next_days = reached.into_iter().map(|(kind, submitter, day)| (kind, submitter, day + 1));
+            reached = self.those_withheld(scene, next_days.collect()).await?;
+
+            for reports in &reached {
+                self.add_withheld_day(*reports);
             }
         }
-        Ok(())
+
+        self.commit()?;
+        Ok(true)
+    }
+
+    fn take_spans_near_singles(&mut self) -> Vec<ReportsOn> {
+        let windows = self.state.schedule.windows_of_singles();
+        let is_near = |&(kind, _, start): &ReportsOn| {
+            let longest = Days { first: start, last: start + SPAN_DAYS_MAX };
+            sort_of_report(kind).is_some_and(|sort| windows[sort].touches(longest))
+        };
+
+        self.state.withheld.span_starts.extract_if(.., is_near).collect()
+    }
+
+    async fn those_withheld(
+        &self,
+        scene: &Scene<'_>,
+        days: Vec<ReportsOn>,
+    ) -> anyhow::Result<Vec<ReportsOn>> {
+        let known = &self.state.withheld.days;
+        let end = self.state.end;
+        let ask = |reports| async move {
+            let is_withheld = known.contains(&reports) || has_withheld(scene, reports, end).await?;
+            anyhow::Ok(is_withheld.then_some(reports))
+        };
+
+        let responses: Vec<_> =
+            stream::iter(days).map(ask).buffered(CONCURRENCY).boxed().try_collect().await?;
+        Ok(responses.into_iter().flatten().collect())
     }
 
     /// Forgets the days on which only these records were withheld.
@@ -136,29 +186,11 @@ impl Memory {
         }
 
         for reports in &days & &self.state.withheld.days {
-            if !self.has_withheld(scene, reports).await? {
+            if !has_withheld(scene, reports, self.state.end).await? {
                 self.state.withheld.days.remove(&reports);
             }
         }
         Ok(())
-    }
-
-    async fn has_withheld(
-        &self,
-        scene: &Scene<'_>,
-        (kind, submitter, day): ReportsOn,
-    ) -> anyhow::Result<bool> {
-        let question = Question {
-            kinds: vec![kind.into()],
-            submitters: vec![submitter],
-            ..on_days(Days::one(day), &[])
-        };
-        let mut stop = |found: &LedgerRecord| if found.is_withheld() { Err(Found.into()) } else { Ok(()) };
-
-        match scan_until(scene.ledger, question, Some(self.state.end), &mut stop).await {
-            Err(error) if error.is::<Found>() => Ok(true),
-            scanned => scanned.map(|_| false),
-        }
     }
 
     /// Compares some new leaves with a quorum's answer for the bureau's names.

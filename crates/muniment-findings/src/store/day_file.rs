@@ -148,14 +148,15 @@ impl DayFiles {
         let path = || self.dir.day_file(index);
 
         let bytes = match self.read(index, blob) {
-            Err(error) if error.kind() == ErrorKind::UnexpectedEof => None,
+            Err(error) if matches!(error.kind(), ErrorKind::UnexpectedEof | ErrorKind::NotFound) => None,
             read => Some(read.with_context(|| format!("read {}", path().display()))?),
         };
 
         let intact = bytes.filter(|bytes| xxh3_64(bytes) == blob.checksum);
         intact.and_then(|bytes| decode(&bytes)).ok_or_else(|| {
             // The follower judges a day again when its file is gone.
-            let remedy = if fs::remove_file(path()).is_ok() { "" } else { " once you remove it" };
+            let is_gone = fs::remove_file(path()).is_ok() || !path().exists();
+            let remedy = if is_gone { "" } else { " once you remove it" };
             anyhow!("{} is damaged, and the follower will write it again{remedy}", path().display())
         })
     }

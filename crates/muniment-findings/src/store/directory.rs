@@ -85,7 +85,8 @@ impl StoreDir {
 
     /// A rebuild deletes files, so a mistyped path must not be taken for a damaged store.
     fn check_is_store(&self) -> anyhow::Result<()> {
-        if [FOLLOWER_LOCK, READERS_LOCK].iter().any(|lock| self.0.join(lock).exists()) {
+        let has = |name: &&str| self.0.join(name).exists();
+        if [FOLLOWER_LOCK, READERS_LOCK].iter().any(has) || [HEAD, DAYS, TABLE].iter().all(has) {
             return Ok(());
         }
 

@@ -67,7 +67,10 @@ impl Head {
         ensure!(xxh3_64(content).to_be_bytes() == *checksum, damaged());
 
         let stored = String::unpack(&mut &content[..]).with_context(damaged)?;
-        ensure!(stored == identity, "{dir} was made for {stored:?}, and this is {identity:?}");
+        ensure!(
+            stored == identity,
+            "{dir} was made for {stored:?}, and this is {identity:?}: give each context its own store, and run its follower"
+        );
         Self::from_packed(content).with_context(damaged)
     }
 

@@ -4,6 +4,7 @@ mod causes;
 pub(crate) mod everyday;
 mod faults;
 mod following;
+mod rivals;
 
 use futures::executor::block_on;
 use muniment_findings::Source as _;

@@ -1,7 +1,8 @@
 //! A ledger in memory, with the real rules and read rights.
 
 use std::ops::Range;
-use std::sync::LazyLock;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, LazyLock};
 
 use futures::FutureExt as _;
 use futures::executor::block_on;
@@ -89,6 +90,8 @@ pub(crate) struct Model {
     pub(crate) on_check: OnCheck,
     /// A leaf that the member withholds from every list.
     pub(crate) hidden: Option<u64>,
+    /// How many questions it has answered.
+    pub(crate) questions: Arc<AtomicUsize>,
 }
 
 impl Model {
@@ -110,6 +113,7 @@ impl Model {
             may_be_stale: false,
             on_check: Some,
             hidden: None,
+            questions: Arc::default(),
         };
         model.adopt(&roles(now, AUDITOR, &["ROLE_SUPERVISOR"]));
         model
@@ -277,6 +281,8 @@ impl Leaves for Caller<'_> {
 
 impl Source for Caller<'_> {
     fn scan<'a>(&'a self, question: Question, visit: Visit<'a>) -> BoxFuture<'a, anyhow::Result<Basis>> {
+        self.model.questions.fetch_add(1, Ordering::Relaxed);
+
         let mut matches =
             self.model.records.iter().flatten().filter(|it| question.matches(&it.stub, it.record.as_ref()));
         let basis = Basis {

@@ -71,6 +71,22 @@ impl Model {
 }
 
 #[test]
+fn each_provider_can_read_the_reply_about_its_own_data() {
+    let (mut model, _) = granted(json!({}));
+    model.later = 0;
+    for (id, provider) in [("a", DEPARTMENTS[2]), ("b", HEALTH), ("c", HEALTH)] {
+        model.add(BOZHOU, &access("consumer", id, THEN, json!({"provider": provider})));
+    }
+
+    assert_eq!(model.say(&saying(Answer::Explain), &[], &Selection::default()), Ok(vec![2, 1]));
+    for (provider, count) in [(HEFEI, 2), (WUHU, 1)] {
+        let findings = model.findings(provider, Some(BOZHOU));
+        let states = Vec::from_iter(findings.iter().map(|finding| finding["state"].as_str().unwrap()));
+        assert_eq!(states, vec!["answered"; count]);
+    }
+}
+
+#[test]
 fn only_the_concerned_bureau_s_latest_reply_counts() {
     let (mut model, claim) = Model::claimed();
     [HEFEI, WUHU]

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::io::ErrorKind;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use muniment_core::Suite;
 use muniment_ledger::state::entities::Licence;
-use muniment_state::{Engine as _, Fjall};
+use muniment_state::{Engine as _, Fjall, FjallTable};
 use muniment_store::FileDisk;
 
 use crate::fixture::PROVIDER;
@@ -98,6 +99,36 @@ fn a_damaged_count_of_sections_is_refused_before_it_is_allocated() {
     bytes[magic + 7] ^= 0x80;
     fs::write(&table, bytes).unwrap();
     assert!(member.resume().unwrap_err().contains(&format!("{} is damaged", table.display())));
+}
+
+/// A closed table with one file of rows.
+fn filled_table() -> tempfile::TempDir {
+    let dir = tempfile::tempdir().unwrap();
+    let mut rows = (0..=u8::MAX).map(|key| (vec![key], Some(vec![key; 1_000])));
+
+    FjallTable::open(dir.path()).unwrap().change(&mut rows).unwrap();
+    dir
+}
+
+#[test]
+fn a_table_without_its_journal_is_refused() {
+    let dir = filled_table();
+    fs::remove_file(dir.path().join("0.jnl")).unwrap();
+
+    assert!(FjallTable::open(dir.path()).err().unwrap().to_string().contains("journal"));
+}
+
+#[test]
+fn damage_that_only_a_compaction_reads_is_reported_as_such() {
+    let dir = filled_table();
+    let path = files_below(&dir.path().join("keyspaces/1/tables")).remove(0);
+    fs::File::options().write(true).open(path).unwrap().write_all_at(b"damage", 100).unwrap();
+
+    let table = FjallTable::open(dir.path()).unwrap();
+    let change = |_| table.change(&mut [0, u8::MAX].map(|key| (vec![key], None)).into_iter());
+    let error = (0..100).try_for_each(change).unwrap_err();
+
+    assert_eq!(error.kind(), ErrorKind::Other, "{error}");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! The follower and its store, with real members. `munimentd`'s `store_lies.rs` has a member that lies to it.
 
 mod faults;
+mod rights;
 mod watcher;
 
 use std::fs;

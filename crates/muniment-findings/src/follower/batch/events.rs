@@ -19,16 +19,16 @@ use crate::grants::DECISIONS;
 use crate::licences::{LICENCE_DECISIONS, decided_licence};
 use crate::packed::packed;
 
-/// All that a grant's terms have named.
+/// All that a grant's terms have covered.
 #[derive(Default)]
 struct Cover {
-    consumers: BTreeSet<String>,
-    data_sets: BTreeSet<String>,
+    /// A consumer and a data set.
+    uses: BTreeSet<(String, String)>,
     /// Whether the caller owned one of its parties.
     is_ours: bool,
 }
 
-packed!(Cover { consumers, data_sets, is_ours });
+packed!(Cover { uses, is_ours });
 
 impl Batch<'_> {
     pub(super) fn raise(&mut self, topic: Topic, since: Since) {
@@ -127,8 +127,9 @@ impl Batch<'_> {
         }
 
         cover.is_ours |= is_ours;
-        cover.consumers.extend([terms.grantee.clone(), terms.processor.clone()]);
-        cover.data_sets.extend(terms.data_sets.iter().cloned());
+        for consumer in [&terms.grantee, &terms.processor] {
+            cover.uses.extend(terms.data_sets.iter().map(|data_set| (consumer.clone(), data_set.clone())));
+        }
         self.memory.rows.put(key, &cover);
         Ok(())
     }
@@ -138,10 +139,8 @@ impl Batch<'_> {
         self.raise(Topic::grant(grant), Since::default());
 
         let cover: Cover = self.memory.rows.get(&Shelf::Covers.key(&[grant.0]))?.unwrap_or_default();
-        for consumer in &cover.consumers {
-            for data_set in &cover.data_sets {
-                self.raise(Topic::cover(consumer, data_set, &self.scene.plain.owners.today), since);
-            }
+        for (consumer, data_set) in &cover.uses {
+            self.raise(Topic::cover(consumer, data_set, &self.scene.plain.owners.today), since);
         }
         Ok(())
     }

@@ -76,20 +76,27 @@ fn a_single_report() {
     });
 }
 
+/// Hefei reports at midnight, and Bozhou just before. Both names had an owner then, or that would be a cause too.
+fn check_across_midnight(cause: Cause, both: &Value, of_bozhou: Value) {
+    let (mut model, grant) = granted(json!({}));
+    let both = with(cites(grant), both.clone());
+    let midnight = NOW + 2 * DAY;
+
+    model.now += 5 * DAY;
+    model.add(HEFEI, &access("provider", "a", midnight, both.clone()));
+
+    let half = access("consumer", "a", midnight - 1, with(both, of_bozhou));
+    check(cause, AUDITOR, model, |model| model.add(BOZHOU, &half));
+}
+
 #[test]
 fn a_differing_half_before_midnight() {
-    let (model, grant, _) = with_single(json!({}), json!({}));
-    let half = access("consumer", "a", EARLIER - 1, with(cites(grant), json!({"rows": 2})));
-    check(Cause::SameId, AUDITOR, model, |model| model.add(BOZHOU, &half));
+    check_across_midnight(Cause::SameId, &json!({}), json!({"rows": 2}));
 }
 
 #[test]
 fn a_half_with_another_id_before_midnight() {
-    let x_road = json!({"data_set": "xroad:service"});
-    let (model, ..) = with_single(json!({}), x_road.clone());
-    check(Cause::OtherId, AUDITOR, model, |model| {
-        model.add(BOZHOU, &access("consumer", "b", EARLIER - 1, x_road))
-    });
+    check_across_midnight(Cause::OtherId, &json!({"data_set": "xroad:service"}), json!({"exchange": "b"}));
 }
 
 #[test]

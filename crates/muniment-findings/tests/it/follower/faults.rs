@@ -18,7 +18,7 @@ use crate::situations::{THEN, granted, granted_in};
 use crate::traffic::Random;
 
 impl Following {
-    fn filled(bureau: u32, model: &Model) -> Self {
+    pub(super) fn filled(bureau: u32, model: &Model) -> Self {
         let mut following = Self::on_disk(bureau, TempDir::new().unwrap());
         following.round(model).unwrap();
         following
@@ -40,7 +40,7 @@ impl Following {
         std::mem::take(&mut *self.notices.lock().unwrap()).join("\n")
     }
 
-    fn check_round(&mut self, model: &Model) {
+    pub(super) fn check_round(&mut self, model: &Model) {
         assert_eq!(self.difference_after_round(model, &mut Random(0)), None);
     }
 }
@@ -143,6 +143,18 @@ fn no_damaged_file_gives_a_wrong_result() {
         rebuilds += following.rebuilds.len();
     }
     assert!(rebuilds > 0);
+}
+
+#[test]
+fn a_store_without_its_lock_files_is_continued() {
+    let (model, ..) = small_ledger();
+    let mut following = Following::filled(BOZHOU, &model).restarted(BOZHOU, |dir| {
+        for lock in ["follower.lock", "readers.lock"] {
+            fs::remove_file(dir.join(lock)).unwrap();
+        }
+    });
+
+    assert_eq!(following.round(&model).unwrap().records_read, 0);
 }
 
 #[test]

@@ -30,7 +30,7 @@ pub(crate) struct FollowerStatus {
     pub(crate) tree_size: u64,
     /// How many the present round has yet to read.
     pub(crate) records_behind: u64,
-    /// When it last published results.
+    /// When the round began whose results it has last published.
     pub(crate) last_round: Option<UnixMillis>,
     pub(crate) rebuilds: u64,
     pub(crate) differences: u64,
@@ -119,6 +119,7 @@ impl Following {
     }
 
     async fn round(&mut self, meter: &mut Meter) -> anyhow::Result<Round> {
+        let started_at = now();
         let round = match self.catch_up(meter).await {
             // The bureau's rights may have changed during the round.
             Err(error) if error.is::<WronglyWithheld>() => self.catch_up(meter).await?,
@@ -131,7 +132,7 @@ impl Following {
                 "a day's stored counts were wrong, so all days were judged again: report this as a bug",
             )?;
         }
-        self.status.send_modify(|status| status.add_round(&round, now()));
+        self.status.send_modify(|status| status.add_round(&round, started_at));
         Ok(round)
     }
 

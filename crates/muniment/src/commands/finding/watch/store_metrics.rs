@@ -16,7 +16,7 @@ pub(crate) fn page(bureau: &str, status: FollowerStatus) -> String {
         ),
         gauge(
             "muniment_store_last_round_timestamp_seconds",
-            "When it last published results; 0 if never.",
+            "When its last finished round began; 0 if there is none.",
             sample(status.last_round.map_or(0, |at| at.0 / 1_000)),
         ),
         counter("muniment_store_rebuilds_total", "How often it has discarded the store.", status.rebuilds),
