@@ -25,7 +25,7 @@ from measure_registry import HOURS, proc
 PLAIN_LEAVES_MAX = 1_000_000
 MONTH_DAYS = 30
 # As in explorer/src/app.
-LISTED = 200
+INBOX_LISTED = 50
 OVERVIEW_DAYS = 28
 
 # The calls that a page makes at once, each with its request.
@@ -136,10 +136,11 @@ class StoreReader:
     def _lists(self) -> dict[str, Page]:
         recent = {"since_ms": (self.ledger.days.stop - OVERVIEW_DAYS) * DAY_S * 1000}
         month = {"since_ms": (self.ledger.days.stop - MONTH_DAYS) * DAY_S * 1000}
+        served = ("inbox", {"data_of": NUMBERS[CITY], "listed": INBOX_LISTED})
         cases = ("cases", OF_CITY)
 
         return {
-            "Inbox": [("inbox", OF_CITY | {"listed": LISTED}), cases],
+            "Inbox": [("inbox", OF_CITY | {"listed": INBOX_LISTED}), served, cases],
             "Overview": [("findings", recent | {"listed": 0}), ("inbox", OF_CITY | recent | {"listed": 1}), cases],
             "A month's reconciliation": [("reconcile", month)],
         }

@@ -38,6 +38,6 @@ class SmallRun(unittest.TestCase):
         self.check(table, "Overview, exchanges", 28 * 10 * 2398, 28 * 10 * 1598)
         self.check(table, "A month's reconciliation, exchanges", 30 * 10 * 2398, 30 * 10 * 1598)
 
-        # Each other city claims missing halves and a misuse. Such a group lists its first and its last 200.
+        # Each other city claims missing halves and a misuse. Such a group lists its first and its last 50.
         self.check(table, "Inbox, unanswered findings", 50 * 10 * 1600, 50 * 10 * 1600)
-        self.check(table, "Inbox, listed findings", 4 * 400, 4 * 400)
+        self.check(table, "Inbox, listed findings", 4 * 100, 4 * 100)

@@ -77,7 +77,7 @@ impl Waiting {
         let mut counter = Counter::new(bureau, &reader.bureaus, reader.now);
         counter.waiting.cursor = latest;
 
-        let earliest = earliest_claimed(&mut reader, cursor.min(latest), Some(bureau)).await?;
+        let earliest = earliest_claimed(&mut reader, cursor.min(latest), [bureau].into()).await?;
         let claimed = earliest.min(counter.recent.start)..UnixMillis(u64::MAX);
         Box::pin(reader.period(&claimed, &[], &mut counter)).await?;
 

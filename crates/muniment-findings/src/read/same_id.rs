@@ -9,7 +9,6 @@ use muniment_core::{Kind, LeafIndex};
 
 use super::{Reader, Visit, is_permitted, of_kinds, scan_until};
 use crate::corrections::{Correction, spelled};
-use crate::grants::Cited;
 use crate::statement::{Statement, folded_id};
 
 const REPORTS: [Kind; 3] = [Kind::AccessExecuted, Kind::DataDelivered, Kind::DeliveryAcknowledged];
@@ -71,10 +70,14 @@ impl Reader<'_> {
         let mut had = self.ids_of(found);
         had.retain(|id| Scope::Ledger.question(std::slice::from_ref(id)).check().is_ok());
 
-        for id in &had {
-            ids.0.entry(self.scope(&statement)).or_default().extend(spellings(id));
+        if had.is_empty() {
+            return false;
         }
-        !had.is_empty()
+
+        for scope in self.scopes(&statement) {
+            ids.0.entry(scope).or_default().extend(had.iter().flat_map(|id| spellings(id)));
+        }
+        true
     }
 
     /// Each ID that a report has had. A decision may be from before a correction.
@@ -85,23 +88,21 @@ impl Reader<'_> {
         corrected.chain([stated.exchange.to_owned()]).collect()
     }
 
-    fn scope(&self, statement: &Statement<'_>) -> Scope {
+    /// They must not depend on which grants have been read, or a result would depend on the reads before it. So a
+    /// cited grant is always tried, and a member refuses that if the caller is no party.
+    fn scopes(&self, statement: &Statement<'_>) -> Vec<Scope> {
         let Some(caller) = self.source.caller().filter(|_| !self.audience().reads_all) else {
-            return Scope::Ledger;
+            return vec![Scope::Ledger];
         };
         let parties = &self.context.owners.today;
         let [provider, consumer] = statement.parties.map(str::to_owned);
 
         if parties.owner(&provider) == Some(caller) {
-            Scope::Provider(parties.names_of(&provider).to_vec())
+            vec![Scope::Provider(parties.names_of(&provider).to_vec())]
         } else if parties.owner(&consumer) == Some(caller) {
-            Scope::Consumer(parties.names_of(&consumer).to_vec())
-        } else if let Cited::Open(grant) = self.context.grants.at(statement.cited)
-            && grant.is_party(caller.0, parties)
-        {
-            Scope::Grant(grant.granted.leaf)
+            vec![Scope::Consumer(parties.names_of(&consumer).to_vec())]
         } else {
-            Scope::Submitter(caller.0)
+            statement.cited.map(Scope::Grant).into_iter().chain([Scope::Submitter(caller.0)]).collect()
         }
     }
 

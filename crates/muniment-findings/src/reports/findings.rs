@@ -121,10 +121,11 @@ impl Findings {
         accepted: &Range<UnixMillis>,
         selection: &Selection,
     ) -> anyhow::Result<Self> {
-        let decider = selection.inbox_of.or_else(|| reader.source.caller());
+        // What has returned to the caller is counted even in another bureau's inbox.
+        let deciders = selection.inbox_of.into_iter().chain(reader.source.caller()).collect();
         reader.own_reports = Box::pin(OwnReports::of(reader)).await?;
 
-        let found = match earliest_claimed(reader, accepted.start, decider).await {
+        let found = match earliest_claimed(reader, accepted.start, deciders).await {
             Ok(start) => Self::read(reader, &(start..UnixMillis(u64::MAX)), Some(accepted), selection).await,
             Err(error) => Err(error),
         };

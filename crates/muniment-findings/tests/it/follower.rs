@@ -20,6 +20,14 @@ fn a_few_stores_agree_with_direct_reads() {
     check_seeds(0..4, check);
 }
 
+/// In these, a direct read once depended on which grants or which period it had read.
+#[test]
+fn the_seeds_that_found_a_difference_agree() {
+    for seed in [157, 622] {
+        check(seed);
+    }
+}
+
 #[test]
 fn many_stores_agree_with_direct_reads() {
     check_seeds(4..504, check);

@@ -33,6 +33,8 @@ interface Props extends TableOptions {
   lead?: string;
   order?: keyof typeof ORDERS;
   report: Listing;
+  /** The limit with which it was read. */
+  limit?: number;
   isSelected: (finding: ListedFinding) => boolean;
   /** Whether a finding counts towards the same limits of the local program as the selected ones. */
   isOfGroup: (finding: ListedFinding) => boolean;
@@ -53,6 +55,7 @@ export function FindingList({
   lead,
   order = "inTurn",
   report,
+  limit = LISTED,
   isSelected,
   isOfGroup,
   read,
@@ -69,7 +72,7 @@ export function FindingList({
       counts.set(group, (counts.get(group) ?? 0) + 1);
     return [...counts.values()].some((count) => count >= listed);
   };
-  const isShort = isCut(report, LISTED);
+  const isShort = isCut(report, limit);
   const shown = ORDERS[order](withoutDuplicates(report.findings.filter(isSelected)));
 
   const file = async (): Promise<SavedFile> => {
@@ -93,7 +96,7 @@ export function FindingList({
       {lead && <p>{lead}</p>}
       <div class="card-head">
         <p class="muted">
-          {text.orders[order]} {isShort && text.cut(LISTED)}
+          {text.orders[order]} {isShort && text.cut(limit)}
         </p>
         <Download label={text.downloadList} file={file} />
       </div>

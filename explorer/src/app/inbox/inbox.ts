@@ -6,6 +6,9 @@ import { scopeRequest } from "../findings/read";
 import type { Scope } from "../findings/read";
 import type { Basis } from "../reports/report";
 
+/** The page gets so many findings of each group. With many bureaus, an inbox has dozens of groups. */
+export const INBOX_LISTED = 50;
+
 /** The findings of one type and source that await a reply. They must never be summed. */
 export interface Awaiting {
   readonly type: FindingType;

@@ -12,11 +12,11 @@ import { CaseList } from "../cases/list";
 import { Computed } from "../computed";
 import { isCounted, isUndecided } from "../findings/finding";
 import type { ListedFinding } from "../findings/finding";
-import { FindingList, LISTED } from "../findings/list";
+import { FindingList } from "../findings/list";
 import { Loaded } from "../loaded";
 import type { Props } from "./cards";
 import { CaseCommands, ReplyCommands, typeOption } from "./commands";
-import { readInbox, readServed } from "./inbox";
+import { INBOX_LISTED, readInbox, readServed } from "./inbox";
 import type { Inbox } from "./inbox";
 
 type List = "changed" | "awaiting" | "other";
@@ -51,6 +51,7 @@ export function InboxList({
       title={text.lists[list]}
       {...(list === "changed" && { lead: text.changedLead })}
       report={inbox}
+      limit={INBOX_LISTED}
       isOfGroup={isOfList}
       isSelected={isOfList}
       read={(listed, signal) => readInbox(bureau, scope, listed, signal)}
@@ -95,7 +96,7 @@ export function ServedList({ bureau, scope }: Props): JSX.Element {
   const text = useText(INBOX_TEXT);
   const read = (listed: number, signal: AbortSignal): Promise<Inbox> =>
     readServed(bureau, scope, listed, signal);
-  const load = useLoad((signal) => read(LISTED, signal));
+  const load = useLoad((signal) => read(INBOX_LISTED, signal));
 
   const isServed = ({ type, state }: ListedFinding): boolean => type !== "attempt" && state !== "cleared";
 
@@ -107,6 +108,7 @@ export function ServedList({ bureau, scope }: Props): JSX.Element {
             title={text.served}
             lead={text.servedLead}
             report={served}
+            limit={INBOX_LISTED}
             isOfGroup={isServed}
             isSelected={isServed}
             read={read}

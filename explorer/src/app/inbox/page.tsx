@@ -9,14 +9,13 @@ import { Notice } from "../../ui/status";
 import { useLoad } from "../../ui/use-load";
 import { readCases } from "../cases/case";
 import { useLedger } from "../data/ledger";
-import { LISTED } from "../findings/list";
 import { scopeOf } from "../findings/read";
 import { Loaded } from "../loaded";
 import { BasisNotice, GapNotices } from "../reports/basis";
 import { BureauChoice, readBureau } from "../search/bureau-choice";
 import { Option, PeriodInputs, RouteForm } from "../search/inputs";
 import { AwaitingCard, CasesCard } from "./cards";
-import { readInbox } from "./inbox";
+import { INBOX_LISTED, readInbox } from "./inbox";
 import { InboxList, ReopenedCases, ServedList } from "./lists";
 
 export function InboxPage({ params }: { params: URLSearchParams }): JSX.Element {
@@ -27,7 +26,7 @@ export function InboxPage({ params }: { params: URLSearchParams }): JSX.Element 
     const bureau = readBureau(params) ?? own;
     if (bureau === null) return undefined;
     const [inbox, { cases }] = await Promise.all([
-      readInbox(bureau, scope, LISTED, signal),
+      readInbox(bureau, scope, INBOX_LISTED, signal),
       readCases(bureau, "unproven" in scope, signal),
     ]);
     return { inbox, cases, bureau, scope, canReply: (own ?? bureau) === bureau };

@@ -25,20 +25,22 @@ pub(super) fn accepted_to_arise_in(finding: &Finding, period: &Range<UnixMillis>
 }
 
 /// The earliest claimed time that a finding can have if it arose at or after `since`, or has returned to
-/// `decider`.
+/// one of the `deciders`.
 pub(crate) async fn earliest_claimed(
     reader: &mut Reader<'_>,
     since: UnixMillis,
-    decider: Option<BureauNumber>,
+    deciders: BTreeSet<BureauNumber>,
 ) -> anyhow::Result<UnixMillis> {
     if since.0 <= LATE_REPORT_MS {
         return Ok(UnixMillis(0));
     }
 
-    let touched = earliest_touched(reader, since).await?;
-    let Some(decider) = decider else { return Ok(touched) };
-    let returned = Box::pin(earliest_returned(reader, decider)).await?;
-    Ok(returned.map_or(touched, |returned| returned.min(touched)))
+    let mut earliest = earliest_touched(reader, since).await?;
+    for decider in deciders {
+        let returned = Box::pin(earliest_returned(reader, decider)).await?;
+        earliest = earliest.min(returned.unwrap_or(earliest));
+    }
+    Ok(earliest)
 }
 
 /// Looks at the records that were accepted, corrected or decided since a time.
