@@ -51,9 +51,14 @@ pub(crate) struct WatchArguments {
     /// Bring the store up to date, and exit.
     #[arg(long, conflicts_with_all = ["metrics", "interval", "no_store"])]
     once: bool,
-    /// The pause between two reads, such as 30s, 5m or 1h. Default: 5m. With a store it is 5s, and 30s for the
-    /// metrics.
-    #[arg(long, value_name = "DURATION", value_parser = interval)]
+    // The default depends on the context, so clap cannot supply it.
+    #[arg(
+        long,
+        value_name = "DURATION",
+        value_parser = interval,
+        help = "The pause between two reads, such as 30s, 5m or 1h [default: 5m]. With a store, the default is 5s, \
+                and 30s for the metrics"
+    )]
     interval: Option<Duration>,
     /// Without a store: the file that remembers where to start reading. It may be deleted. Default: beside the
     /// context's files.
