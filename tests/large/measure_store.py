@@ -48,6 +48,11 @@ def parse_options(arguments: Sequence[str] | None = None) -> argparse.Namespace:
     add("--rounds", type=positive, default=3, help="repeats of each read (default: %(default)s)")
 
     options = parser.parse_args(arguments)
+    if options.silent:
+        options.only = options.only or ["fill", "reads"]
+        if "reply" in options.only:
+            parser.error("a silent city's inbox is too large to name a record for the part reply: leave one out")
+
     for name in ("muniment", "munimentd", "store_bench"):
         if not (options.programs / name).is_file():
             parser.error(f"{options.programs / name} does not exist: check --programs")
