@@ -88,6 +88,8 @@ def second_report_retried(scene: Scene) -> Steps:
     yield from scene.record(retry)
     scene.send(scene.correction(scene.random.choice([wrong, retry]), "exchange", other.body["exchange"]))
     wrong.follow_up += retry.follow_up
+    # The correction frees the ID, which clears the finding for S03.
+    wrong.findings = [own("form", wrong.bureau)._replace(state="cleared", reason="corrected")]
 
 
 def replaced_grant_cited(scene: Scene) -> Steps:
