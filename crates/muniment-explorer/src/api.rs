@@ -14,13 +14,15 @@ use muniment_client::{Client, RawRead};
 use muniment_findings::{Ledger, Proof};
 use muniment_proto::header::Freshness;
 use muniment_proto::v1::Proposal;
+use muniment_sharing::Sharing;
+use muniment_sharing::waiting::Deadlines;
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::console::Staff;
 use crate::failure::Failure;
 use crate::store::SharedStore;
-use crate::{assets, gzip, results};
+use crate::{assets, gzip, results, sharing};
 
 /// How the pages reach the ledger.
 #[derive(Clone, Debug)]
@@ -31,6 +33,8 @@ pub struct Api {
     pub context: String,
     /// How fresh each read must be.
     pub freshness: Freshness,
+    /// How many working days the bureau has for its replies.
+    pub deadlines: Deadlines,
     /// The store of results, if there is one. The caller runs its follower.
     pub store: Option<Arc<SharedStore>>,
 }
@@ -46,6 +50,10 @@ impl Api {
     pub(crate) const fn ledger(&self, unproven: bool) -> Ledger<'_> {
         let proof = if unproven { Proof::List } else { Proof::Quorum };
         Ledger { client: &self.client, freshness: self.freshness, proof }
+    }
+
+    pub(crate) async fn sharing(&self) -> anyhow::Result<Sharing<'_>> {
+        Box::pin(Sharing::open(&self.client, self.freshness)).await
     }
 }
 
@@ -64,6 +72,7 @@ fn reads(api: Api) -> Router {
         .route("/api/bureau-names", post(results::bureau_names))
         .route("/api/corrected-matches", post(results::corrected_matches))
         .route("/api/review", post(results::review))
+        .merge(sharing::routes())
         .route("/api/{method}", post(relay))
         .layer(from_fn(gzip::json))
         .with_state(Arc::new(api))
@@ -71,9 +80,14 @@ fn reads(api: Api) -> Router {
 
 /// The trust file is the context's own, never a node's.
 async fn describe(State(api): Shared, staff: Option<Extension<Staff>>) -> Result<Response, Failure> {
-    let (bureau, trust) = (api.client.bureau().map(|bureau| bureau.0), api.client.trust().to_json());
-    let (stale, staff) = (api.freshness != Freshness::Linearizable, staff.map(|it| it.0));
-    respond(&json!({"name": api.context, "bureau": bureau, "stale": stale, "trust": trust, "console": staff}))
+    respond(&json!({
+        "name": api.context,
+        "bureau": api.client.bureau().map(|bureau| bureau.0),
+        "stale": api.freshness != Freshness::Linearizable,
+        "trust": api.client.trust().to_json(),
+        "utc_offset_minutes": chrono::Local::now().offset().local_minus_utc() / 60,
+        "console": staff.map(|Extension(staff)| staff),
+    }))
 }
 
 /// Whether earlier releases may have imported names in other spellings.

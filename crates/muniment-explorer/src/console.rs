@@ -1,19 +1,24 @@
-//! The console: the explorer for a bureau's staff, with a few writes.
+//! The console: the explorer for a bureau's staff, with writes.
 //!
 //! A proxy signs people in, and names them in a header. So the console listens only on a Unix socket that it
 //! shares with that proxy: on a port, any local process could claim to be anybody.
 
 mod access;
 mod actor;
+mod applications;
+mod catalogue;
 mod confirm;
 mod drafts;
 mod export;
 mod follow_up;
 mod grants;
 mod limits;
+mod person;
 mod prepare;
+mod requests;
 mod settings;
 mod socket;
+mod terms;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -24,6 +29,7 @@ use axum::extract::State;
 use axum::middleware::{from_fn_with_state, map_response};
 use axum::routing::post;
 use futures::FutureExt as _;
+use muniment_client::Client;
 use muniment_core::BureauNumber;
 use muniment_core::tag::{TagKey, TagKeys, Year};
 use muniment_io::{UsageError, now};
@@ -50,12 +56,18 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(25);
 enum Login {
     /// The persons in a settings file, with its key directory.
     Proxy(PathBuf),
-    /// One person with every role, and keys that last as long as the process.
-    Demo(TagKeys),
+    /// One person with every role.
+    Demo {
+        /// The keys of that person's pseudonym, which last as long as the process.
+        keys: TagKeys,
+        subject_keys: Option<PathBuf>,
+    },
 }
 
 struct Console {
     api: Api,
+    /// Calls only the bureau's own nodes. The other client keeps failing over to all members.
+    private_client: Client,
     bureau: BureauNumber,
     login: Login,
     limits: Limits,
@@ -66,10 +78,12 @@ struct Console {
 type Shared = State<Arc<Console>>;
 
 impl Console {
-    fn routes(api: Api, login: Login) -> anyhow::Result<Router> {
+    fn routes(api: Api, private_client: Client, login: Login) -> anyhow::Result<Router> {
+        private_client.keep_search_private();
+
         let (bureau, pages) = (own_bureau(&api)?, api.clone().routes()?);
         let (limits, drafts, exports) = (Limits::default(), Mutex::default(), Arc::new(Semaphore::new(1)));
-        let console = Arc::new(Self { api, bureau, login, limits, drafts, exports });
+        let console = Arc::new(Self { api, private_client, bureau, login, limits, drafts, exports });
         let writes = Router::new()
             .merge(route::<follow_up::Reply>())
             .merge(route::<follow_up::ReplyAll>())
@@ -78,6 +92,18 @@ impl Console {
             .merge(route::<grants::Suspend>())
             .merge(route::<grants::Resume>())
             .merge(route::<grants::Revoke>())
+            .merge(route::<grants::Give>())
+            .merge(route::<grants::Amend>())
+            .merge(route::<catalogue::Publish>())
+            .merge(route::<catalogue::Update>())
+            .merge(route::<catalogue::Withdraw>())
+            .merge(route::<applications::Apply>())
+            .merge(route::<applications::Withdraw>())
+            .merge(route::<applications::Approve>())
+            .merge(route::<applications::Refuse>())
+            .merge(route::<requests::AnswerObjection>())
+            .merge(route::<requests::ConfirmRecall>())
+            .route("/api/person", post(person::uses))
             .route("/api/confirm", post(confirm::confirm))
             .route("/api/export", post(export::export))
             .with_state(Arc::clone(&console));
@@ -91,7 +117,11 @@ fn own_bureau(api: &Api) -> Result<BureauNumber, UsageError> {
 }
 
 /// The routes of a console without a login.
-pub(crate) fn demo(api: Api) -> anyhow::Result<Router> {
+pub(crate) fn demo(
+    api: Api,
+    private_client: Client,
+    subject_keys: Option<PathBuf>,
+) -> anyhow::Result<Router> {
     let trust = api.client.trust();
     if !trust.origin.starts_with(DEVELOPMENT_ORIGIN) {
         let what = format!(
@@ -104,7 +134,7 @@ pub(crate) fn demo(api: Api) -> anyhow::Result<Router> {
     for year in year.into_iter().chain(year.and_then(Year::next)) {
         keys.add(year, TagKey::new(random()?));
     }
-    Console::routes(api, Login::Demo(keys))
+    Console::routes(api, private_client, Login::Demo { keys, subject_keys })
 }
 
 /// A console behind a proxy.
@@ -116,16 +146,20 @@ pub struct Server {
 impl Server {
     /// Checks the keys, and creates the socket. `settings` is what `file` has now.
     ///
+    /// `private_client` is for searches by person. It must be no clone of the API's, because it gets limited to the
+    /// bureau's own nodes.
+    ///
     /// # Errors
     /// If the keys are missing or another bureau's, or the socket cannot be created.
-    pub fn bind(api: Api, file: &Path, settings: &Settings) -> anyhow::Result<Self> {
+    pub fn bind(api: Api, private_client: Client, file: &Path, settings: &Settings) -> anyhow::Result<Self> {
         let keys = actor::keys(&api, settings)?;
         let year = Year::of(now()).ok_or_else(|| UsageError("this machine's clock is wrong".to_owned()))?;
         keys.key(year).map_err(|error| UsageError(format!("{}: {error}", settings.keys.display())))?;
         if year.next().is_none_or(|next| keys.key(next).is_err()) {
             tracing::warn!("there is no key for next year: add it with `muniment tag keys`");
         }
-        let routes = Console::routes(api, Login::Proxy(file.to_owned()))?.layer(map_response(headers::add));
+        let routes = Console::routes(api, private_client, Login::Proxy(file.to_owned()))?
+            .layer(map_response(headers::add));
         Ok(Self { listener: socket::bind(&settings.socket)?, routes })
     }
 

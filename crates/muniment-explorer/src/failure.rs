@@ -6,7 +6,11 @@ use muniment_client::{Class, Error, QueryError};
 use muniment_core::Reason;
 use muniment_findings::Refusal;
 use muniment_io::{UsageError, console};
+use muniment_sharing::OldMember;
 use serde::Serialize;
+
+/// The code of a refusal or a warning for which the page has no text of its own. It shows the English one.
+pub(crate) const UNWORDED: &str = "unworded";
 
 /// Whether a confirmation that failed has left records in the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -98,6 +102,13 @@ impl<E: Into<anyhow::Error>> From<E> for Failure {
             failure.0.leaves = leaves.iter().map(|it| it.0).collect();
             return failure;
         }
+        if let Some(refusal) = error.downcast_ref::<muniment_sharing::Refusal>() {
+            return Self::refused(refusal.code.unwrap_or(UNWORDED), message);
+        }
+        if error.is::<OldMember>() {
+            return Self::refused("old_member", message);
+        }
+
         let call = error.downcast_ref::<Error>();
         let class = call.map(Error::class).or_else(|| error.downcast_ref().map(QueryError::class));
         let own = if error.is::<UsageError>() { Class::Malformed } else { Class::Other };

@@ -3,7 +3,8 @@
 //! Owns: the embedded pages, who may call them, the relay of reads, and the console's writes and exports.
 //!
 //! Guarantees: the explorer cannot write. The console writes only records that it built itself and that a
-//! person with the right role confirmed, each once. No record or log line has a person's subject.
+//! person with the right role confirmed, each once. No record or log line has a person's subject,
+//! or a citizen's identifier.
 //!
 //! Must never: relay a write, approve a proposal, log a person in, parse arguments, or print.
 
@@ -17,10 +18,12 @@ mod gzip;
 mod headers;
 mod local;
 mod results;
+mod sharing;
 mod store;
 
 pub use api::Api;
 pub use local::Local;
+pub use muniment_sharing::waiting::Deadlines;
 pub use store::{Activity, SharedStore, StoreUse};
 
 fn random() -> anyhow::Result<[u8; 32]> {

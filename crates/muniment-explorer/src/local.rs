@@ -1,6 +1,7 @@
 //! Serving on loopback, which every local user and every page in the browser can reach.
 
 use std::net::Ipv4Addr;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::Context as _;
@@ -9,6 +10,7 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::middleware::{Next, from_fn_with_state, map_response};
 use axum::response::{IntoResponse as _, Response};
+use muniment_client::Client;
 use muniment_core::{Hash, Suite};
 use tokio::net::TcpListener;
 
@@ -34,12 +36,18 @@ impl Local {
         Self::bind(api.routes()?, port).await
     }
 
-    /// The console without a login, whose one user has every role.
+    /// The console without a login, whose one user has every role. `private_client` is as for
+    /// [`console::Server::bind`], and `subject_keys` has the keys of citizens' tags.
     ///
     /// # Errors
     /// If the ledger is no development ledger, or the port is taken.
-    pub async fn demo(api: Api, port: u16) -> anyhow::Result<Self> {
-        Self::bind(console::demo(api)?, port).await
+    pub async fn demo(
+        api: Api,
+        private_client: Client,
+        subject_keys: Option<PathBuf>,
+        port: u16,
+    ) -> anyhow::Result<Self> {
+        Self::bind(console::demo(api, private_client, subject_keys)?, port).await
     }
 
     async fn bind(routes: Router, port: u16) -> anyhow::Result<Self> {

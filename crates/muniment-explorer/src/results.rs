@@ -91,7 +91,8 @@ pub(crate) async fn reconcile(State(api): Shared, body: Bytes) -> Result<Respons
     let listed =
         Listed { matched: !matched_only_counted, involving: bureau.as_deref(), count: request.count() };
 
-    let chosen: &dyn Source = if matched_only_counted { &source } else { &api.ledger(request.unproven) };
+    let is_stored = matched_only_counted || listed.count == 0;
+    let chosen: &dyn Source = if is_stored { &source } else { &api.ledger(request.unproven) };
     let report = Box::pin(Reconciliation::read(chosen, &period, listed)).await?;
     respond(&Reconciled { report, matched_only_counted })
 }

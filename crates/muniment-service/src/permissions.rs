@@ -25,14 +25,14 @@ pub(crate) enum Access {
 impl Access {
     /// Whether a caller with this role may call. `None` means no certificate.
     pub(crate) const fn allows(self, role: Option<Role>) -> bool {
-        use Role::{Admin, Checker, Client, Console, Node, Reader, Reporter, Stamper};
+        use Role::{Admin, Checker, Clerk, Client, Console, Node, Reader, Reporter, Stamper};
         let Some(role) = role else { return matches!(self, Self::Anybody) };
         match self {
             Self::Anybody => true,
             Self::Clients => !matches!(role, Node),
-            Self::Checkers => matches!(role, Admin | Client | Console | Reader | Reporter | Checker),
-            Self::Readers => matches!(role, Admin | Client | Console | Reader),
-            Self::Writers => matches!(role, Admin | Client | Console | Reporter | Stamper),
+            Self::Checkers => matches!(role, Admin | Client | Console | Clerk | Reader | Reporter | Checker),
+            Self::Readers => matches!(role, Admin | Client | Console | Clerk | Reader),
+            Self::Writers => matches!(role, Admin | Client | Console | Clerk | Reporter | Stamper),
             Self::Admins => matches!(role, Admin),
             Self::OwnNodes => matches!(role, Node),
         }

@@ -36,6 +36,19 @@ const BY_STAFF: [Kind; 6] = [
     Kind::AuthorisationResumed,
     Kind::AuthorisationRevoked,
 ];
+/// What staff also do in a console that its operator lets grant.
+const BY_CLERKS: [Kind; 10] = [
+    Kind::CataloguePublished,
+    Kind::CatalogueUpdated,
+    Kind::CatalogueWithdrawn,
+    Kind::SharingApplied,
+    Kind::ApplicationWithdrawn,
+    Kind::AuthorisationGranted,
+    Kind::AuthorisationDenied,
+    Kind::AuthorisationAmended,
+    Kind::ObjectionAnswered,
+    Kind::DataDestroyed,
+];
 
 /// Whether a kind governs the ledger or a bureau's keys.
 pub(crate) fn is_for_administrators(kind: Kind) -> bool {
@@ -48,6 +61,7 @@ pub(crate) fn may_submit(role: Role, kind: Kind) -> bool {
         Role::Admin => true,
         Role::Client => !is_for_administrators(kind),
         Role::Console => BY_STAFF.contains(&kind),
+        Role::Clerk => BY_STAFF.contains(&kind) || BY_CLERKS.contains(&kind),
         Role::Reporter => REPORTS.contains(&kind),
         Role::Stamper => kind == Kind::Anchor,
         Role::Node | Role::Reader | Role::Checker => false,
@@ -103,7 +117,7 @@ impl Reader {
 
         group == KindGroup::Governance
             || match self.role {
-                Role::Admin | Role::Client | Role::Console | Role::Reader => true,
+                Role::Admin | Role::Client | Role::Console | Role::Clerk | Role::Reader => true,
                 Role::Reporter => {
                     group == KindGroup::Grants || group == KindGroup::Reports && submitter == self.bureau
                 }

@@ -144,8 +144,12 @@ impl Sharing<'_> {
             );
         }
 
-        let unknown =
-            || Unknown.because("your bureau has no such application: see `muniment application list`");
+        let unknown = || {
+            Unknown.coded(
+                "no_application",
+                "your bureau has no such application: see `muniment application list`",
+            )
+        };
         waiting.pop().or(ended.pop()).ok_or_else(unknown)
     }
 

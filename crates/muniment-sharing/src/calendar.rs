@@ -125,7 +125,7 @@ impl Sharing<'_> {
 
         let version = in_force.map_or(1, |adopted| adopted.version + 1);
         let proposal = CalendarAdopted { version, year: year.cast_unsigned(), days_off };
-        let warnings = calendar.changes(&proposal);
+        let warnings = calendar.changes(&proposal).into();
 
         Ok(Draft { warnings, ..self.draft(Body::CalendarAdopted(proposal)) })
     }

@@ -7,7 +7,7 @@ use muniment_core::v1::{Actor, Record, Role, Time, Visibility};
 use muniment_ledger::rules::for_sole_report;
 
 use crate::RefusalKind::Invalid;
-use crate::Sharing;
+use crate::{Sharing, Warnings};
 
 /// A record that has not been submitted. [`Self::prepare`] completes and checks it.
 #[derive(Clone, Debug)]
@@ -15,7 +15,7 @@ pub struct Draft {
     /// The record.
     pub record: Record,
     /// Consequences that its author may not expect.
-    pub warnings: Vec<String>,
+    pub warnings: Warnings,
     /// Set for an access whose exchange ID must be free. It is what to tell the author if the ledger answers
     /// with a duplicate that has no leaf.
     pub if_repeated: Option<String>,
@@ -79,7 +79,7 @@ impl Sharing<'_> {
     /// A record of something that happens now.
     pub(crate) fn draft(&self, body: Body) -> Draft {
         let record = Record { occurred_at: Some(Time::at(self.now)), body: Some(body), ..Record::default() };
-        Draft { record, warnings: Vec::new(), if_repeated: None }
+        Draft { record, warnings: Warnings::default(), if_repeated: None }
     }
 
     /// As [`Self::draft`] for a fact, which must name the system that acted.

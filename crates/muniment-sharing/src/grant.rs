@@ -63,6 +63,12 @@ impl Grant {
         self.is_revoked() || self.pending_terms().iter().all(has_expired)
     }
 
+    /// The terms that an amendment starts from. They may be scheduled.
+    #[must_use]
+    pub fn newest_terms(&self) -> &AuthorisationGranted {
+        self.versions.last().unwrap_or(self.terms())
+    }
+
     fn is_revoked(&self) -> bool {
         self.authorisation.revoked_from.is_some_and(|from| from <= self.now)
     }
@@ -150,7 +156,8 @@ impl Sharing<'_> {
         }
 
         let unknown = || {
-            Unknown.because(
+            Unknown.coded(
+                "no_grant",
                 "your bureau has no such grant: see `muniment authorisation list --given` or `--held`",
             )
         };

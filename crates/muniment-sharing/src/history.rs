@@ -1,6 +1,7 @@
 //! The steps by which a thing reached its present state.
 
 use muniment_client::{Dossier, LedgerRecord};
+use muniment_core::BureauNumber;
 use muniment_core::v1::record::Body;
 use serde::Serialize;
 
@@ -15,6 +16,9 @@ pub struct Event {
     pub action: &'static str,
     /// The bureau that recorded it.
     pub by: String,
+    /// That bureau's number.
+    #[serde(skip)]
+    pub bureau: BureauNumber,
     /// When the ledger accepted it.
     pub accepted_at_ms: u64,
     /// When a change to a grant takes effect, if that is later.
@@ -54,6 +58,7 @@ impl Sharing<'_> {
             leaf: found.leaf.0,
             action,
             by: self.bureaus.name(found.stub.submitter),
+            bureau: found.stub.submitter,
             accepted_at_ms,
             effective_ms: (effective_ms > accepted_at_ms).then_some(effective_ms),
             reason: reason.to_owned(),

@@ -25,8 +25,10 @@ pub mod recall;
 mod refusal;
 mod sharing;
 pub mod waiting;
+mod warning;
 
 pub use draft::Draft;
 pub use history::Event;
 pub use refusal::{Refusal, RefusalKind};
 pub use sharing::{OldMember, Sharing};
+pub use warning::{Warning, Warnings};

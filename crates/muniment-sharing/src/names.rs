@@ -41,9 +41,10 @@ impl Sharing<'_> {
         match Vec::from_iter(matches).as_slice() {
             [] => Err(self.unknown_party(typed)),
             [code] => Ok(code.clone()),
-            several => {
-                Err(Invalid.because(format!("{typed:?} is ambiguous: give one of {}", several.join(", "))))
-            }
+            several => Err(Invalid.coded(
+                "ambiguous_party",
+                format!("{typed:?} is ambiguous: give one of {}", several.join(", ")),
+            )),
         }
     }
 
@@ -102,7 +103,7 @@ impl Sharing<'_> {
         let may_be_unlisted = typed.contains(':') && !is_bureau_code(typed);
         let remedy =
             if may_be_unlisted { " If it is right, but on no bureau's list, add --unlisted" } else { "" };
-        Unknown.because(format!("no bureau or party is called {typed:?}: {hint}{remedy}"))
+        Unknown.coded("no_party", format!("no bureau or party is called {typed:?}: {hint}{remedy}"))
     }
 
     fn named_bureau(&self, typed: &str) -> Option<BureauNumber> {
@@ -142,7 +143,7 @@ impl Sharing<'_> {
 /// The spellings that a typed `SCHEME:VALUE` may have in records, the likeliest first.
 pub(crate) fn spellings(typed: &str) -> anyhow::Result<Vec<String>> {
     spelling::spellings(typed)
-        .map_err(|error| Invalid.because(format!("{typed:?} is no valid name: {error}")))
+        .map_err(|error| Invalid.coded("invalid_name", format!("{typed:?} is no valid name: {error}")))
 }
 
 /// Typed codes, such as purposes, as a record lists them.

@@ -164,7 +164,7 @@ impl Sharing<'_> {
 
         self.ensure_is(*provider_bureau, "answer this objection")?;
         if *is_closed {
-            return Err(Conflict.because(format!("objection {} is answered already", first.leaf)));
+            return Err(Conflict.coded("decided", format!("objection {} is answered already", first.leaf)));
         }
 
         let answered = ObjectionAnswered {

@@ -77,7 +77,7 @@ impl Sharing<'_> {
         let dossier = &recall.dossier;
         self.ensure_is(dossier.consumer_bureau.or(dossier.provider_bureau), "confirm this recall")?;
         if dossier.is_closed {
-            return Err(Conflict.because(format!("recall {leaf} is confirmed already")));
+            return Err(Conflict.coded("decided", format!("recall {leaf} is confirmed already")));
         }
 
         let withheld = || {

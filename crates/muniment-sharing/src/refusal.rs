@@ -6,6 +6,8 @@
 pub struct Refusal {
     /// Its class.
     pub kind: RefusalKind,
+    /// Names the reason, for a program that words it in another language. Rare reasons have none.
+    pub code: Option<&'static str>,
     message: String,
 }
 
@@ -25,6 +27,11 @@ pub enum RefusalKind {
 impl RefusalKind {
     /// A refusal of this class. The message says what is wrong, and the remedy.
     pub fn because(self, message: impl Into<String>) -> anyhow::Error {
-        Refusal { kind: self, message: message.into() }.into()
+        Refusal { kind: self, code: None, message: message.into() }.into()
+    }
+
+    /// As [`Self::because`], with a [`Refusal::code`].
+    pub fn coded(self, code: &'static str, message: impl Into<String>) -> anyhow::Error {
+        Refusal { kind: self, code: Some(code), message: message.into() }.into()
     }
 }

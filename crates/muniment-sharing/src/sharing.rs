@@ -76,7 +76,7 @@ impl<'a> Sharing<'a> {
         }
 
         let name = entitled.map_or_else(|| "its own bureau".to_owned(), |bureau| self.bureaus.name(bureau));
-        Err(NotPermitted.because(format!("only {name} can {action}")))
+        Err(NotPermitted.coded("not_entitled", format!("only {name} can {action}")))
     }
 
     /// The first dossiers of a kind that meet a request's conditions.

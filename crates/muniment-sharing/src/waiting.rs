@@ -7,7 +7,7 @@ mod replies;
 use std::collections::BTreeSet;
 
 use chrono::Datelike as _;
-use muniment_core::{LeafIndex, UnixMillis};
+use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 
 pub use self::changes::GrantChange;
 pub use self::due::Due;
@@ -76,14 +76,29 @@ pub struct Task {
     pub leaf: LeafIndex,
     /// The name of the bureau that recorded it.
     pub from: String,
+    /// That bureau's number.
+    pub bureau: BureauNumber,
     /// When the ledger accepted it.
     pub accepted_at: UnixMillis,
     /// What it is about, for people.
     pub what: String,
+    /// The same in parts, for a program that words it itself.
+    pub topic: Topic,
     /// The deadline. A recall may state none, and an objection that may be unanswerable has none.
     pub due: Option<Due>,
     /// A time that the other bureau has stated, but that is not the deadline.
     pub wanted_by: Option<UnixMillis>,
+}
+
+/// What a task is about.
+#[derive(Clone, Debug, Default)]
+pub struct Topic {
+    /// The codes of its data sets, as far as they are known.
+    pub data_sets: Vec<String>,
+    /// An application's purposes, an objection's ground, or a recall's reason.
+    pub text: String,
+    /// The grant whose data is recalled.
+    pub grant: Option<LeafIndex>,
 }
 
 impl Task {

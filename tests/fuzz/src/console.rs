@@ -11,8 +11,8 @@ use http::{HeaderMap, HeaderName, HeaderValue};
 use muniment_client::{Authority, Client, IdentityFiles, Options};
 use muniment_core::BureauNumber;
 use muniment_core::tag::{TagKey, TagKeys, Year};
-use muniment_explorer::Api;
 use muniment_explorer::console::{Server, Settings};
+use muniment_explorer::{Api, Deadlines};
 use muniment_io::{now, tag_keys};
 use muniment_proto::header::Freshness;
 use serde_json::Value;
@@ -25,11 +25,12 @@ use crate::Target;
 use crate::fixtures::{self, literals};
 
 /// Each is also the subject of the person who has only that role.
-const ROLES: [&str; 5] = ["reader", "responder", "grantor", "supervisor", "exporter"];
-const SETTINGS: &str = "socket = 'socket'\nkeys = '.'\naddress = 'https://a.example'\n[staff]\nformer = []\n";
+const ROLES: [&str; 8] =
+    ["reader", "responder", "grantor", "supervisor", "exporter", "applicant", "approver", "enquirer"];
+const SETTINGS: &str = "socket = 'socket'\nkeys = '.'\nsubject_keys = '.'\naddress = 'https://a.example'\n[staff]\nformer = []\n";
 const OWN_PAGE: &str = "host: a.example\norigin: https://a.example\nx-muniment-console: 1\n";
 /// Routes, each with the role that it needs and a valid body. The body of a write has all its fields.
-const CALLS: [(&str, &str, &str); 17] = [
+const CALLS: [(&str, &str, &str); 33] = [
     (
         "prepare/reply",
         "responder",
@@ -50,6 +51,50 @@ const CALLS: [(&str, &str, &str); 17] = [
     ("prepare/resume", "grantor", r#"{"grant":1,"text":"a"}"#),
     ("prepare/revoke", "grantor", r#"{"grant":12,"text":"a","number":" 1２"}"#),
     ("export", "exporter", r#"{"leaves":[1],"question":null,"stamps_by":1}"#),
+    (
+        "prepare/grant",
+        "approver",
+        r#"{"data_set":"dataset:a","grantee":"wuhu","terms":{"items":["a"],"purposes":["b"],"basis":"c","from_ms":1,"until_ms":0,"quota_rows":9,"onward_allowed":true}}"#,
+    ),
+    (
+        "prepare/amend",
+        "approver",
+        r#"{"grant":1,"seen":1,"effective_ms":1,"text":"a","terms":{"items":["a"],"purposes":["b"],"basis":"c","from_ms":1,"until_ms":0,"quota_rows":9,"onward_allowed":true}}"#,
+    ),
+    (
+        "prepare/publish",
+        "approver",
+        r#"{"code":"a","provider":null,"entry":{"title":"出生","share_class":"CONDITIONAL","condition":"","personal_data":true,"items":[{"code":"a","name":""}]}}"#,
+    ),
+    (
+        "prepare/update-entry",
+        "approver",
+        r#"{"data_set":"dataset:a","seen":1,"entry":{"title":"出生","share_class":"CONDITIONAL","condition":"","personal_data":true,"items":[{"code":"a","name":""}]}}"#,
+    ),
+    ("prepare/withdraw-entry", "approver", r#"{"data_set":"dataset:a","text":"a"}"#),
+    (
+        "prepare/apply",
+        "applicant",
+        r#"{"data_set":"dataset:a","applicant":null,"text":"","terms":{"items":["a"],"purposes":["b"],"basis":"c","from_ms":1,"until_ms":0,"quota_rows":9,"onward_allowed":true}}"#,
+    ),
+    ("prepare/withdraw-application", "applicant", r#"{"application":1,"text":""}"#),
+    (
+        "prepare/approve",
+        "approver",
+        r#"{"application":1,"terms":{"items":["a"],"purposes":["b"],"basis":"c","from_ms":1,"until_ms":0,"quota_rows":9,"onward_allowed":true}}"#,
+    ),
+    ("prepare/refuse", "approver", r#"{"application":1,"text":"a"}"#),
+    ("prepare/answer-objection", "approver", r#"{"objection":1,"outcome":"upheld","text":"a"}"#),
+    (
+        "prepare/confirm-recall",
+        "applicant",
+        r#"{"recall":1,"digest":[7,7,7,7,7,7,7,7,7,7,7,7,7,7,7,7,7,7,7,7,7,7,7,7,7,7,7,7,7,7,7,7]}"#,
+    ),
+    ("person", "enquirer", r#"{"identifier":"11010519491231002X"}"#),
+    ("catalogue", "reader", r#"{"text":"出生","provider":1,"with_closed":true}"#),
+    ("titles", "reader", r#"{"data_sets":["dataset:a"]}"#),
+    ("grants", "reader", r#"{"leaf":1,"consumer":2,"data_set":"dataset:a"}"#),
+    ("licence", "reader", r#"{"issuer":"wuhu","number":"F-17"}"#),
     ("context", "reader", ""),
     ("Query", "reader", "\x0a\x03\x0a\x01\x14"),
     ("reconcile", "reader", r#"{"since_ms":1,"until_ms":18446744073709551615,"listed":3,"unproven":true}"#),
@@ -100,7 +145,13 @@ impl Target for Console {
         tag_keys::write_index(dir.path(), &keys).expect("it is writable");
         let staff = ROLES.map(|role| format!("{role} = ['{role}']\n")).concat();
         fs::write(dir.path().join("settings"), format!("{SETTINGS}{staff}")).expect("it is writable");
-        let api = Api { client, context: "fuzz".to_owned(), freshness: Freshness::Linearizable, store: None };
+        let api = Api {
+            client,
+            context: "fuzz".to_owned(),
+            freshness: Freshness::Linearizable,
+            deadlines: Deadlines::DEFAULT,
+            store: None,
+        };
         Self { runtime: RefCell::default(), api, dir, _member: member }
     }
 
@@ -159,7 +210,8 @@ impl Console {
         let runtime = Builder::new_current_thread().enable_all().build().expect("a runtime can start");
         let file = self.dir.path().join("settings");
         let settings = Settings::read(&file).expect("the settings are valid");
-        let server = runtime.block_on(async { Server::bind(self.api.clone(), &file, &settings) });
+        let server = runtime
+            .block_on(async { Server::bind(self.api.clone(), self.api.client.clone(), &file, &settings) });
         runtime.spawn(server.expect("the console can start").serve(std::future::pending()));
         runtime
     }
@@ -228,7 +280,9 @@ fn check_write(body: &[u8], sample: &str) {
     let [body, sample] =
         [body, sample.as_bytes()].map(|it| serde_json::from_slice::<Value>(it).expect("it is JSON"));
     assert!(body.as_object().into_iter().flatten().all(|(field, _)| sample.get(field).is_some()), "{body}");
-    if let Some(text) = body["text"].as_str() {
+
+    let needs_text = sample["answer"].is_string() || sample["text"] != "";
+    if let Some(text) = body["text"].as_str().filter(|_| needs_text) {
         let is_visible = |it: char| !it.is_whitespace() && it != '\u{200b}';
         assert!(body["answer"] == "accept" || text.contains(is_visible), "it has no reasons: {body}");
     }

@@ -23,7 +23,7 @@ const DEMO: &str = "demo";
 /// How much of a header a refusal quotes.
 const QUOTED_CHARS_MAX: usize = 100;
 /// The routes that the log names. Any other path is the caller's text.
-const LOGGED: [&str; 10] = [
+const LOGGED: [&str; 22] = [
     "context",
     "prepare/reply",
     "prepare/reply-all",
@@ -32,10 +32,23 @@ const LOGGED: [&str; 10] = [
     "prepare/suspend",
     "prepare/resume",
     "prepare/revoke",
+    "prepare/publish",
+    "prepare/update-entry",
+    "prepare/withdraw-entry",
+    "prepare/apply",
+    "prepare/withdraw-application",
+    "prepare/approve",
+    "prepare/refuse",
+    "prepare/grant",
+    "prepare/amend",
+    "prepare/answer-objection",
+    "prepare/confirm-recall",
     "confirm",
     "export",
+    "person",
 ];
-const WRITES: [&str; 3] = ["/api/prepare/", "/api/confirm", "/api/export"];
+/// The routes with the lower rate.
+const WRITES: [&str; 4] = ["/api/prepare/", "/api/confirm", "/api/export", "/api/person"];
 
 /// The person who makes a call, with the roles that the settings give at that moment.
 #[derive(Clone, Serialize)]
@@ -118,7 +131,7 @@ fn listed(file: &Path, subject: &str, headers: &HeaderMap) -> Result<Staff, Fail
 pub(super) async fn admit(State(console): Shared, request: Request, next: Next) -> Response {
     let subject = match console.login {
         Login::Proxy(_) => only(request.headers(), USER).filter(|it| is_subject(it)),
-        Login::Demo(_) => Some(DEMO),
+        Login::Demo { .. } => Some(DEMO),
     };
     let Some(subject) = subject.map(str::to_owned) else {
         tracing::warn!("refused a request without exactly one {USER}: check the proxy's settings");
@@ -142,7 +155,7 @@ async fn call(console: &Console, subject: &str, request: Request, next: Next) ->
     let body = body.map_err(|_| Failure::new(StatusCode::PAYLOAD_TOO_LARGE, "request", large))?;
     let staff = match &console.login {
         Login::Proxy(file) => listed(file, subject, &head.headers),
-        Login::Demo(_) => Ok(Staff::demo()),
+        Login::Demo { .. } => Ok(Staff::demo()),
     };
     let rate =
         if WRITES.iter().any(|it| head.uri.path().starts_with(it)) { Rate::WRITES } else { Rate::READS };
@@ -163,7 +176,8 @@ fn log(console: &Console, subject: &str, route: &str, problem: &Problem) {
     }
     // The other messages may quote what the person sent.
     let is_for_operator = ["settings", "request", "unavailable", "tampered", "other"].contains(class);
-    let detail = (is_for_operator || *code == Some("no_key")).then_some(message.as_str());
+    let detail =
+        (is_for_operator || matches!(code, Some("no_key" | "no_subject_keys"))).then_some(message.as_str());
     let (tag, recorded) = (console.logged(subject), recorded.map(tracing::field::debug));
     tracing::warn!(%tag, route, class, code, reason, recorded, detail, "refused");
 }
@@ -181,6 +195,7 @@ mod tests {
             socket: "socket".into(),
             origin: ADDRESS.to_owned(),
             keys: "keys".into(),
+            subject_keys: None,
             staff: [].into(),
         };
         let mut headers = HeaderMap::new();

@@ -38,7 +38,7 @@ impl Console {
         let person = person(subject)?;
         Ok(match &self.login {
             Login::Proxy(file) => keys(&self.api, &Settings::read(file)?)?.tag(&person, at)?,
-            Login::Demo(keys) => keys.tag(&person, at)?,
+            Login::Demo { keys, .. } => keys.tag(&person, at)?,
         })
     }
 

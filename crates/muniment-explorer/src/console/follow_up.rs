@@ -67,7 +67,14 @@ fn of_replies(reader: &Reader<'_>, replying: &Replying, drafts: Vec<Draft>, read
         .filter(|_| replying.answer != Answer::Accept);
     let notes = vec![("still_accepted", accepted), ("corrected", corrected.collect())];
     let history = Some(history(reader, replying.bureau, &about));
-    Plan { records: drafts.into_iter().map(|it| it.record).collect(), about, readers, notes, history }
+    Plan {
+        records: drafts.into_iter().map(|it| it.record).collect(),
+        about,
+        readers,
+        notes,
+        warnings: Vec::new(),
+        history,
+    }
 }
 
 /// A reply to one finding, or to a case.
@@ -204,16 +211,33 @@ impl Action for OpenCase {
             CaseGround { bureau: reader.bureaus.find(&self.against.to_string())?, kind, answer_by, text };
         let (record, is_party) = Box::pin(reader.opening(&ground, &about)).await?;
         let notes = Vec::from_iter(is_party.then(|| ("own_party", about.iter().copied().collect())));
-        Ok(Plan { records: vec![record], about, readers: Readers::Case, notes, history: None })
+        Ok(Plan {
+            records: vec![record],
+            about,
+            readers: Readers::Case,
+            notes,
+            warnings: Vec::new(),
+            history: None,
+        })
     }
 }
 
 #[derive(Clone, Copy, Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum Decision {
+pub(super) enum Decision {
     Upheld,
     PartlyUpheld,
     Dismissed,
+}
+
+impl From<Decision> for v1::Result {
+    fn from(decision: Decision) -> Self {
+        match decision {
+            Decision::Upheld => Self::Upheld,
+            Decision::PartlyUpheld => Self::PartlyUpheld,
+            Decision::Dismissed => Self::Dismissed,
+        }
+    }
 }
 
 #[derive(Deserialize)]
@@ -232,11 +256,7 @@ impl Action for CloseCase {
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
         let case = LeafIndex(self.case);
         let text = words(&self.text, true)?;
-        let outcome = match self.outcome {
-            Decision::Upheld => v1::Result::Upheld,
-            Decision::PartlyUpheld => v1::Result::PartlyUpheld,
-            Decision::Dismissed => v1::Result::Dismissed,
-        };
+        let outcome = v1::Result::from(self.outcome);
         check_supervisor(console).await?;
 
         let source = source(console).await?;
@@ -255,6 +275,13 @@ impl Action for CloseCase {
             vec![("case_answered", answers.collect()), ("retracts", retracted), ("uncovered", uncovered)];
         let about = BTreeSet::from([case]);
         let history = Some(history(&reader, console.bureau, &about));
-        Ok(Plan { records: vec![record], about, readers: Readers::Case, notes, history })
+        Ok(Plan {
+            records: vec![record],
+            about,
+            readers: Readers::Case,
+            notes,
+            warnings: Vec::new(),
+            history,
+        })
     }
 }

@@ -1,52 +1,96 @@
-//! Suspending, resuming and revoking a grant. Each takes effect when the ledger accepts it.
+//! Giving, amending, suspending, resuming and revoking a grant. `muniment-sharing` drafts them.
 
-use muniment_core::v1::record::Body;
-use muniment_core::v1::{AuthorisationResumed, AuthorisationRevoked, AuthorisationSuspended, Leaf, Record};
-use muniment_core::{BureauNumber, LeafIndex, Reason};
-use muniment_findings::{Parties, stated_state_at};
-use muniment_io::now;
-use muniment_proto::v1::AuthorisationState;
+use muniment_core::{Kind, LeafIndex, UnixMillis};
+use muniment_findings::Source as _;
+use muniment_sharing::Sharing;
+use muniment_sharing::grant::{Changes, Grant, GrantFilter, Step};
 use serde::Deserialize;
 
 use super::Console;
-use super::prepare::{Action, Plan, Readers, words};
+use super::prepare::{Action, Plan, Readers, check_seen, words};
 use super::settings::Role;
+use super::terms::Terms;
 use crate::failure::Failure;
 
-/// The grant, if the bureau may change it. The ledger checks that again, but only in English.
-async fn own_grant(console: &Console, grant: u64) -> Result<AuthorisationState, Failure> {
-    let (client, freshness) = (&console.api.client, console.api.freshness);
-    let other = || Failure::refused("not_own_grant", "only the bureau that granted it can change it");
-    let state = match Box::pin(client.authorisation(LeafIndex(grant), freshness)).await {
-        Err(error) if error.reason() == Some(Reason::NotFound) => {
-            return Err(Failure::refused("no_grant", format!("leaf {grant} is no grant that you may read")));
+/// The grant, if the bureau may change it.
+async fn own_grant(console: &Console, sharing: &Sharing<'_>, leaf: u64) -> Result<Grant, Failure> {
+    let filter = GrantFilter { leaf: Some(LeafIndex(leaf)), ..GrantFilter::default() };
+    let grant = sharing.grants(filter).await?.pop();
+
+    let is_grant = match grant {
+        Some(grant) if grant.dossier.provider_bureau == Some(console.bureau) => return Ok(grant),
+        Some(_) => true,
+        None => {
+            let withheld = console.api.ledger(false).get(LeafIndex(leaf)).await;
+            withheld.is_ok_and(|found| found.stub.kind == Kind::AuthorisationGranted.number())
         }
-        Err(error) if error.reason() == Some(Reason::NotPermitted) => return Err(other()),
-        state => state?,
     };
-    let owner = Parties::read(client, freshness).await?.owner(&state.grantor);
-    if owner.unwrap_or(BureauNumber(state.submitter)) != console.bureau {
-        return Err(other());
-    }
-    if stated_state_at(&state, now()) == "revoked" {
-        return Err(Failure::refused("revoked", "the grant is revoked, which is final"));
-    }
-    Ok(state)
+
+    Err(if is_grant {
+        Failure::refused("not_own_grant", "only the bureau that granted it can change it")
+    } else {
+        Failure::refused("no_grant", format!("leaf {leaf} is no grant that you may read"))
+    })
 }
 
-/// When the suspension without an end begins, if the grant has one.
-fn suspended_from_ms(state: &AuthorisationState) -> Option<u64> {
-    state.suspensions.last()?.period.filter(|it| it.to_ms == 0).map(|it| it.from_ms)
+/// The step takes effect when the ledger accepts it.
+async fn plan_step(console: &Console, leaf: u64, step: Step, reason: String) -> Result<Plan, Failure> {
+    let sharing = console.api.sharing().await?;
+    let grant = own_grant(console, &sharing, leaf).await?;
+
+    let draft = Box::pin(sharing.change_grant(&grant, step, None, reason)).await?;
+    Ok(Plan::of_draft(draft, [grant.leaf()], Readers::Grant))
 }
 
-fn plan(grant: u64, body: Body) -> Plan {
-    let records = vec![Record { body: Some(body), ..Record::default() }];
-    Plan {
-        records,
-        about: [LeafIndex(grant)].into(),
-        readers: Readers::Grant,
-        notes: Vec::new(),
-        history: None,
+/// A grant that answers no application.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Give {
+    data_set: String,
+    grantee: String,
+    terms: Terms,
+}
+
+impl Action for Give {
+    const ROUTE: &'static str = "grant";
+    const ROLE: Role = Role::Approver;
+
+    async fn plan(self, console: &Console) -> Result<Plan, Failure> {
+        let changes = self.terms.into_changes()?;
+        let sharing = console.api.sharing().await?;
+        let entry = sharing.entry(&self.data_set, None).await?;
+
+        let changes = Changes { added_data_sets: vec![entry.current.data_set], ..changes };
+        let draft = Box::pin(sharing.grant(&self.grantee, changes)).await?;
+        Ok(Plan::of_draft(draft, [entry.dossier.first.leaf], Readers::Grant))
+    }
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Amend {
+    grant: u64,
+    seen: u64,
+    terms: Terms,
+    effective_ms: Option<u64>,
+    text: String,
+}
+
+impl Action for Amend {
+    const ROUTE: &'static str = "amend";
+    const ROLE: Role = Role::Approver;
+
+    async fn plan(self, console: &Console) -> Result<Plan, Failure> {
+        let changes = self.terms.into_changes()?;
+        let reason = words(&self.text, true)?;
+
+        let sharing = console.api.sharing().await?;
+        let grant = own_grant(console, &sharing, self.grant).await?;
+        check_seen(&grant.dossier, self.seen)?;
+
+        let effective = self.effective_ms.map(UnixMillis);
+        let draft = Box::pin(sharing.amend(&grant, changes, effective, reason)).await?;
+        Ok(Plan::of_draft(draft, [grant.leaf()], Readers::Grant))
     }
 }
 
@@ -62,14 +106,7 @@ impl Action for Suspend {
     const ROLE: Role = Role::Grantor;
 
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
-        let (authorisation, reason) = (Some(Leaf { index: self.grant }), words(&self.text, true)?);
-        // A planned suspension can be brought forward.
-        if suspended_from_ms(&own_grant(console, self.grant).await?).is_some_and(|from_ms| from_ms <= now().0)
-        {
-            return Err(Failure::refused("suspended", "the grant is suspended already"));
-        }
-        let body = AuthorisationSuspended { authorisation, effective_ms: 0, reason };
-        Ok(plan(self.grant, Body::AuthorisationSuspended(body)))
+        plan_step(console, self.grant, Step::Suspend, words(&self.text, true)?).await
     }
 }
 
@@ -85,15 +122,7 @@ impl Action for Resume {
     const ROLE: Role = Role::Grantor;
 
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
-        let (authorisation, reason) = (Some(Leaf { index: self.grant }), words(&self.text, true)?);
-        if suspended_from_ms(&own_grant(console, self.grant).await?).is_none() {
-            return Err(Failure::refused(
-                "not_suspended",
-                "the grant is not suspended, or its resumption is recorded",
-            ));
-        }
-        let body = AuthorisationResumed { authorisation, effective_ms: 0, reason };
-        Ok(plan(self.grant, Body::AuthorisationResumed(body)))
+        plan_step(console, self.grant, Step::Resume, words(&self.text, true)?).await
     }
 }
 
@@ -111,13 +140,12 @@ impl Action for Revoke {
     const ROLE: Role = Role::Grantor;
 
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
-        let (authorisation, reason) = (Some(Leaf { index: self.grant }), words(&self.text, true)?);
+        let reason = words(&self.text, true)?;
         if typed_number(&self.number) != Some(self.grant) {
             return Err(Failure::refused("wrong_number", "revoking is final: type the grant's number"));
         }
-        own_grant(console, self.grant).await?;
-        let body = AuthorisationRevoked { authorisation, effective_ms: 0, reason };
-        Ok(plan(self.grant, Body::AuthorisationRevoked(body)))
+
+        plan_step(console, self.grant, Step::Revoke, reason).await
     }
 }
 

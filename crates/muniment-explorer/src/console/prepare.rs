@@ -11,13 +11,14 @@ use axum::{Extension, Router};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use muniment_client::Error;
+use muniment_client::{Dossier, Error};
 use muniment_core::v1::{Record, Time};
 use muniment_core::{Hash, LeafIndex, Reason};
 use muniment_io::now;
+use muniment_sharing::{Draft, Warning};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::access::Staff;
 use super::actor::actor;
@@ -25,8 +26,9 @@ use super::drafts::{Outcome, Write};
 use super::settings::Role;
 use super::{Console, Shared};
 use crate::api::respond;
-use crate::failure::{Failure, invalid};
+use crate::failure::{Failure, UNWORDED, invalid};
 use crate::random;
+use crate::sharing::last_leaf;
 
 /// It leaves room for the fixed beginning of a reply or a case.
 const TEXT_BYTES_MAX: usize = 1_900;
@@ -52,6 +54,10 @@ pub(super) enum Readers {
     Case,
     /// The grant's parties.
     Grant,
+    /// The applicant or the objector, and the provider.
+    Parties,
+    /// Every bureau, from rules version 5.
+    Catalogue,
 }
 
 /// What a write would record.
@@ -63,8 +69,28 @@ pub(super) struct Plan {
     /// The codes of consequences that the person may not expect, with their leaves. One without leaves
     /// does not apply.
     pub(super) notes: Vec<(&'static str, Vec<LeafIndex>)>,
+    /// Such consequences of a draft of `muniment-sharing`.
+    pub(super) warnings: Vec<Warning>,
     /// The replies and closings that it was drafted against. `None` if the ledger's own checks suffice.
     pub(super) history: Option<BTreeSet<LeafIndex>>,
+}
+
+impl Plan {
+    /// `about` has the entries, applications or grants for which no other prepared write may be confirmed too.
+    pub(super) fn of_draft(
+        draft: Draft,
+        about: impl IntoIterator<Item = LeafIndex>,
+        readers: Readers,
+    ) -> Self {
+        Self {
+            records: vec![draft.record],
+            about: about.into_iter().collect(),
+            readers,
+            notes: Vec::new(),
+            warnings: draft.warnings.0,
+            history: None,
+        }
+    }
 }
 
 pub(super) fn route<A: Action>() -> Router<Arc<Console>> {
@@ -78,7 +104,7 @@ async fn prepare<A: Action>(
 ) -> Result<Response, Failure> {
     staff.need(A::ROLE)?;
     let action: A = serde_json::from_slice(&body).map_err(invalid)?;
-    let Plan { records, about, readers, notes, history } = Box::pin(action.plan(&console)).await?;
+    let Plan { records, about, readers, notes, warnings, history } = Box::pin(action.plan(&console)).await?;
     if records.len() > RECORDS_MAX {
         return Err(Failure::refused(
             "too_many_records",
@@ -96,12 +122,31 @@ async fn prepare<A: Action>(
     );
     let note = |(code, leaves): &(&str, Vec<LeafIndex>)| json!({"code": code, "leaves": Vec::from_iter(leaves.iter().map(|it| it.0))});
     let notes = Vec::from_iter(notes.iter().filter(|it| !it.1.is_empty()).map(note));
-    let shown =
-        json!({"id": id, "records": records, "covers": about.len(), "readers": readers, "notes": notes});
+    let shown = json!({
+        "id": id,
+        "records": records,
+        "covers": about.len(),
+        "readers": readers,
+        "notes": notes,
+        "warnings": warnings.iter().map(warning_json).collect::<Value>(),
+    });
     let (subject, outcome) = (staff.subject, Outcome::Nothing.into());
     let write = Write { subject, role: A::ROLE, route: A::ROUTE, about, history, batch, outcome };
     console.drafts.lock().add(id, write, Instant::now());
     respond(&shown)
+}
+
+fn warning_json(Warning { text, code, leaves }: &Warning) -> Value {
+    let leaves = Vec::from_iter(leaves.iter().map(|leaf| leaf.0));
+    json!({"code": code.unwrap_or(UNWORDED), "leaves": leaves, "text": text})
+}
+
+/// Fails if a thing has a later record than the one that the person saw. A form would otherwise undo that change.
+pub(super) fn check_seen(dossier: &Dossier, seen: u64) -> Result<(), Failure> {
+    if last_leaf(dossier) == seen {
+        return Ok(());
+    }
+    Err(Failure::refused("changed", "it has changed since it was shown"))
 }
 
 /// Gives a code to what the client or the ledger finds wrong with a record.
@@ -132,4 +177,10 @@ pub(super) fn words(text: &str, is_required: bool) -> Result<String, Failure> {
         return Err(Failure::refused("no_text", "give your bureau's reasons"));
     }
     Ok(line)
+}
+
+/// As [`words`], for a field with a shorter limit. `code` names the refusal of a longer text.
+pub(super) fn short_words(text: &str, bytes_max: usize, code: &'static str) -> Result<String, Failure> {
+    let line = words(text, false).ok().filter(|line| line.len() <= bytes_max);
+    line.ok_or_else(|| Failure::refused(code, format!("a text has over {bytes_max} bytes: shorten it")))
 }

@@ -10,8 +10,9 @@ use toml::Spanned;
 
 /// The longest subject that OpenID Connect allows, in bytes.
 pub(super) const SUBJECT_BYTES_MAX: usize = 255;
-const FORMAT: &str = "the keys are contexts, context, socket, address and keys. Below [staff], list each subject \
-    once, as \"SUBJECT\" = [\"responder\"]. The roles are reader, responder, grantor, supervisor and exporter";
+const FORMAT: &str = "the keys are contexts, context, socket, address, keys and subject_keys. Below [staff], list each subject \
+    once, as \"SUBJECT\" = [\"responder\"]. The roles are reader, responder, grantor, supervisor, exporter, applicant, approver and \
+    enquirer";
 
 /// What a person may do. Every role reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
@@ -22,11 +23,25 @@ pub(crate) enum Role {
     Grantor,
     Supervisor,
     Exporter,
+    /// Applies for other bureaus' data.
+    Applicant,
+    /// Publishes and grants the bureau's own.
+    Approver,
+    /// Looks up who used a citizen's data.
+    Enquirer,
 }
 
 impl Role {
-    pub(super) const ALL: [Self; 5] =
-        [Self::Reader, Self::Responder, Self::Grantor, Self::Supervisor, Self::Exporter];
+    pub(super) const ALL: [Self; 8] = [
+        Self::Reader,
+        Self::Responder,
+        Self::Grantor,
+        Self::Supervisor,
+        Self::Exporter,
+        Self::Applicant,
+        Self::Approver,
+        Self::Enquirer,
+    ];
 }
 
 #[derive(Deserialize)]
@@ -37,6 +52,7 @@ struct File {
     socket: Option<PathBuf>,
     address: Option<Spanned<String>>,
     keys: Option<PathBuf>,
+    subject_keys: Option<PathBuf>,
     #[serde(default)]
     staff: BTreeMap<Spanned<String>, BTreeSet<Role>>,
 }
@@ -53,6 +69,8 @@ pub struct Settings {
     /// The proxy's public address, as browsers send it in `Origin`.
     pub(super) origin: String,
     pub(super) keys: PathBuf,
+    /// The keys of citizens' tags.
+    pub(super) subject_keys: Option<PathBuf>,
     /// Former staff have no roles.
     pub(super) staff: BTreeMap<String, BTreeSet<Role>>,
 }
@@ -89,6 +107,7 @@ impl Settings {
             socket: dir.join(file.socket.ok_or_else(|| missing("socket"))?),
             origin: origin(address.get_ref()).ok_or_else(|| at(address.span(), why))?,
             keys: dir.join(file.keys.ok_or_else(|| missing("keys"))?),
+            subject_keys: file.subject_keys.map(|keys| dir.join(keys)),
             staff: file.staff.into_iter().map(|(subject, roles)| (subject.into_inner(), roles)).collect(),
         })
     }

@@ -13,6 +13,8 @@ pub enum Role {
     Admin,
     /// The staff's console, which reads, replies and ends grants.
     Console,
+    /// A console that may also publish, apply and grant.
+    Clerk,
     /// A service that only reads.
     Reader,
     /// A gateway or service that checks and reports uses.
@@ -25,11 +27,12 @@ pub enum Role {
 
 impl Role {
     /// Every role.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::Node,
         Self::Client,
         Self::Admin,
         Self::Console,
+        Self::Clerk,
         Self::Reader,
         Self::Reporter,
         Self::Checker,
@@ -44,6 +47,7 @@ impl Role {
             Self::Client => "client",
             Self::Admin => "admin",
             Self::Console => "console",
+            Self::Clerk => "clerk",
             Self::Reader => "reader",
             Self::Reporter => "reporter",
             Self::Checker => "checker",

@@ -180,6 +180,7 @@ async fn each_role_may_write_the_kinds_of_its_column_on_every_path() {
     for (role, kind) in [
         (Role::Stamper, Kind::Anchor),
         (Role::Console, Kind::Annotated),
+        (Role::Clerk, Kind::Annotated),
         (Role::Reporter, Kind::AccessExecuted),
     ] {
         let record = Record { stream: stream.clone(), ..specimen(&cluster, kind) };

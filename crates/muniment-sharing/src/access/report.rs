@@ -39,7 +39,11 @@ impl Sharing<'_> {
         warnings.extend(self.compare_with_other_side(&typed, &access.body, claimed, &reports)?);
 
         let if_repeated = (!typed.as_typed).then(|| exchange_taken(&access.body.exchange));
-        let mut draft = Draft { record: typed.record(&access.body, Some(claimed)), warnings, if_repeated };
+        let mut draft = Draft {
+            record: typed.record(&access.body, Some(claimed)),
+            warnings: warnings.into(),
+            if_repeated,
+        };
         if let Some(grant) = &access.cited {
             let name = RecordName::Leaf(LeafIndex(grant.leaf_index));
             draft = draft.following(self, [&Box::pin(self.client.get(name, self.freshness)).await?]);

@@ -75,11 +75,10 @@ impl Sharing<'_> {
             } else {
                 continue;
             };
-            return Err(Invalid.because(format!(
-                "{} is provided by {}: {fault}",
-                entry.current.data_set,
-                self.label(actual)
-            )));
+            return Err(Invalid.coded(
+                "wrong_provider",
+                format!("{} is provided by {}: {fault}", entry.current.data_set, self.label(actual)),
+            ));
         }
 
         let period = Period {
@@ -173,10 +172,10 @@ impl Sharing<'_> {
 
         match self.applications(filter).await?.iter().find(|known| from_now(&known.terms) == from_now(terms))
         {
-            Some(known) => {
-                Err(Conflict
-                    .because(format!("application {} asks for the same, and still waits", known.leaf())))
-            }
+            Some(known) => Err(Conflict.coded(
+                "already_applied",
+                format!("application {} asks for the same, and still waits", known.leaf()),
+            )),
             None => Ok(()),
         }
     }
@@ -193,5 +192,5 @@ fn ensure_state(application: &Application, allowed: &[State]) -> anyhow::Result<
         State::Approved(grant) => format!("is approved already, as grant {grant}"),
         state => format!("is {} already", state.name()),
     };
-    Err(Conflict.because(format!("application {} {problem}", application.leaf())))
+    Err(Conflict.coded("decided", format!("application {} {problem}", application.leaf())))
 }

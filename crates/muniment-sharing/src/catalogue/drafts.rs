@@ -10,9 +10,9 @@ use muniment_core::v1::{
 use super::Entry;
 use super::lookup::{full_codes, item_codes};
 use crate::RefusalKind::Conflict;
-use crate::grant::GrantFilter;
+use crate::grant::{Grant, GrantFilter};
 use crate::history::records;
-use crate::{Draft, Sharing};
+use crate::{Draft, Sharing, Warning};
 
 /// What a provider says about a data set. Whatever is absent or empty stays as it was.
 #[derive(Clone, Debug, Default)]
@@ -77,10 +77,10 @@ impl Sharing<'_> {
             let can_update =
                 taken.dossier.provider_bureau == self.client.bureau() && !taken.dossier.is_closed;
             let remedy = if can_update { "update that entry, or choose" } else { "choose" };
-            return Err(Conflict.because(format!(
-                "{} has published {data_set} already: {remedy} another code",
-                self.label(provider)
-            )));
+            return Err(Conflict.coded(
+                "code_taken",
+                format!("{} has published {data_set} already: {remedy} another code", self.label(provider)),
+            ));
         }
 
         let data_set = codes.swap_remove(0);
@@ -109,7 +109,9 @@ impl Sharing<'_> {
         let mut next = changes.applied_to(entry.current.clone());
         next.items.retain(|item| !removed.contains(&item.code));
         if next == entry.current {
-            return Err(Conflict.because(format!("that would change nothing in {}", next.data_set)));
+            return Err(
+                Conflict.coded("unchanged", format!("that would change nothing in {}", next.data_set))
+            );
         }
 
         next.version += 1;
@@ -139,18 +141,24 @@ impl Sharing<'_> {
         self.ensure_is(entry.dossier.provider_bureau, &format!("change {data_set}"))?;
 
         if entry.dossier.is_closed {
-            return Err(Conflict.because(format!("{data_set} was withdrawn: publish it under a new code")));
+            return Err(
+                Conflict.coded("withdrawn", format!("{data_set} was withdrawn: publish it under a new code"))
+            );
         }
         Ok(())
     }
 
-    async fn warn_of_grants(&self, entry: &Entry) -> anyhow::Result<Option<String>> {
+    async fn warn_of_grants(&self, entry: &Entry) -> anyhow::Result<Option<Warning>> {
         let data_set = Some(entry.current.data_set.clone());
         let grants = self.grants(GrantFilter { data_set, ..GrantFilter::default() }).await?;
 
-        let live: Vec<String> =
-            grants.iter().filter(|grant| !grant.has_ended()).map(|grant| grant.leaf().to_string()).collect();
-        Ok((!live.is_empty())
-            .then(|| format!("every further use is flagged, even under these grants: {}", live.join(", "))))
+        let live = Vec::from_iter(grants.iter().filter(|grant| !grant.has_ended()).map(Grant::leaf));
+        if live.is_empty() {
+            return Ok(None);
+        }
+
+        let numbers = Vec::from_iter(live.iter().map(ToString::to_string)).join(", ");
+        let text = format!("every further use is flagged, even under these grants: {numbers}");
+        Ok(Some(Warning::coded("ends_sharing", text).about(live)))
     }
 }

@@ -64,7 +64,10 @@ impl Sharing<'_> {
     }
 
     /// The readable entries among some codes.
-    pub(crate) async fn entries_of(&self, codes: &[String]) -> anyhow::Result<Vec<Entry>> {
+    ///
+    /// # Errors
+    /// If a call fails.
+    pub async fn entries_of(&self, codes: &[String]) -> anyhow::Result<Vec<Entry>> {
         let mut entries = Vec::new();
 
         for chunk in codes.chunks(VALUES_MAX) {
@@ -140,7 +143,7 @@ impl Sharing<'_> {
             " Until rules version 5, other bureaus' entries are withheld: give the full code with --unlisted"
         };
 
-        Ok(Unknown.because(format!("the catalogue has no data set {typed:?}: {hint}{limit}")))
+        Ok(Unknown.coded("no_data_set", format!("the catalogue has no data set {typed:?}: {hint}{limit}")))
     }
 
     fn in_words(&self, entry: &Entry) -> String {
@@ -163,12 +166,13 @@ pub(crate) fn ensure_shared(entry: &Entry) -> anyhow::Result<()> {
     let data_set = &entry.current.data_set;
 
     if entry.dossier.is_closed {
-        return Err(Conflict.because(format!("{data_set} was withdrawn from the catalogue")));
+        return Err(Conflict.coded("withdrawn", format!("{data_set} was withdrawn from the catalogue")));
     }
     if entry.current.share_class() == ShareClass::NotShared {
-        return Err(
-            Conflict.because(format!("{data_set} is not shared: its provider must update the entry first"))
-        );
+        return Err(Conflict.coded(
+            "not_shared",
+            format!("{data_set} is not shared: its provider must update the entry first"),
+        ));
     }
     Ok(())
 }
@@ -193,7 +197,7 @@ pub(crate) fn item_codes(typed: &[String], entries: &[Entry]) -> anyhow::Result<
             found.extend(named);
         } else {
             let hint = hint(&name, known.into_iter(), "give --item as `muniment catalogue show` has it");
-            return Err(Unknown.because(format!("the data set has no single item {name:?}: {hint}")));
+            return Err(Unknown.coded("no_item", format!("the data set has no single item {name:?}: {hint}")));
         }
     }
     Ok(Vec::from_iter(found))

@@ -13,7 +13,7 @@ use super::{Changes, Grant, GrantFilter};
 use crate::RefusalKind::{Conflict, Invalid};
 use crate::application::ApplicationFilter;
 use crate::history::records;
-use crate::{Draft, Sharing};
+use crate::{Draft, Sharing, Warning};
 
 /// A change to whether a grant is in force.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,9 +45,8 @@ impl Sharing<'_> {
 
         let mut draft = self.draft_grant(terms).await?;
         for waiting in self.applications(filter).await? {
-            draft
-                .warnings
-                .push(format!("this does not answer application {}, which still waits", waiting.leaf()));
+            let text = format!("this does not answer application {}, which still waits", waiting.leaf());
+            draft.warnings.push(Warning::coded("still_waits", text).about([waiting.leaf()]));
         }
         Ok(draft)
     }
@@ -67,17 +66,17 @@ impl Sharing<'_> {
         let leaf = grant.leaf();
         let effective = effective.unwrap_or(grant.now);
 
-        let newest = grant.versions.last().unwrap_or(grant.terms());
+        let newest = grant.newest_terms();
         let terms = self.change_terms(newest.clone(), changes).await?;
         if let Some(last) = grant.authorisation.versions.last().filter(|last| effective < last.effective) {
-            return Err(Conflict.because(format!(
+            return Err(Conflict.coded("amended_later", format!(
                 "grant {leaf} is amended from {}, and no amendment can take effect before that. To cover earlier uses, \
                  make another grant with --from. To limit it sooner, revoke it and grant again",
                 time(last.effective)
             )));
         }
         if terms == *newest {
-            return Err(Conflict.because(format!("that would change nothing in grant {leaf}")));
+            return Err(Conflict.coded("unchanged", format!("that would change nothing in grant {leaf}")));
         }
 
         let start = |terms: &AuthorisationGranted| terms.valid.map_or(0, |valid| valid.from_ms);
@@ -98,10 +97,12 @@ impl Sharing<'_> {
         let mut draft =
             self.draft(Body::AuthorisationAmended(amendment)).following(self, records(&grant.dossier));
         if effective < grant.now {
-            draft.warnings.push(BACKDATED.to_owned());
+            draft.warnings.push(Warning::coded("backdated", BACKDATED));
         }
         if has_expired {
-            draft.warnings.push("its end is in the past, so it covers no further use".to_owned());
+            draft
+                .warnings
+                .push(Warning::coded("expired", "its end is in the past, so it covers no further use"));
         }
         Ok(draft)
     }
@@ -149,10 +150,10 @@ impl Sharing<'_> {
 
     pub(crate) async fn draft_grant(&self, terms: AuthorisationGranted) -> anyhow::Result<Draft> {
         if self.is_same_party(&terms.grantor, &terms.grantee) {
-            return Err(Invalid.because(format!(
-                "{} provides this data itself: name another grantee",
-                self.label(&terms.grantee)
-            )));
+            return Err(Invalid.coded(
+                "own_data",
+                format!("{} provides this data itself: name another grantee", self.label(&terms.grantee)),
+            ));
         }
 
         // If a command that is run again made a second grant, revoking one would leave the other in force.
@@ -160,16 +161,15 @@ impl Sharing<'_> {
         if terms.application.is_none()
             && let Some(same) = parallel.iter().find(|known| is_repeated_by(known, &terms))
         {
-            return Err(Conflict.because(format!(
-                "grant {} has these terms already, and is {}",
-                same.leaf(),
-                same.state()
-            )));
+            return Err(Conflict.coded(
+                "already_granted",
+                format!("grant {} has these terms already, and is {}", same.leaf(), same.state()),
+            ));
         }
 
         let is_backdated = terms.valid.is_some_and(|valid| valid.from_ms < self.now.0);
         let mut draft = self.draft(Body::AuthorisationGranted(terms));
-        draft.warnings.extend(is_backdated.then(|| BACKDATED.to_owned()));
+        draft.warnings.extend(is_backdated.then(|| Warning::coded("backdated", BACKDATED)));
         draft.warnings.extend(warn_of_parallel(&parallel, None));
         Ok(draft)
     }
@@ -195,9 +195,8 @@ impl Sharing<'_> {
         self.ensure_is(grant.dossier.provider_bureau, &format!("change grant {}", grant.leaf()))?;
 
         if grant.is_revoked() {
-            return Err(
-                Conflict.because(format!("grant {} is revoked already, which is permanent", grant.leaf()))
-            );
+            return Err(Conflict
+                .coded("revoked", format!("grant {} is revoked already, which is permanent", grant.leaf())));
         }
         Ok(())
     }
@@ -218,10 +217,12 @@ fn is_repeated_by(known: &Grant, terms: &AuthorisationGranted) -> bool {
     known.authorisation.revoked_from.is_none() && is_same_period && rest == *terms
 }
 
-fn warn_of_parallel(grants: &[Grant], except: Option<LeafIndex>) -> impl Iterator<Item = String> {
+fn warn_of_parallel(grants: &[Grant], except: Option<LeafIndex>) -> impl Iterator<Item = Warning> {
     let others = grants.iter().filter(move |grant| !grant.has_ended() && Some(grant.leaf()) != except);
     others.map(|grant| {
-        format!("the grantee also has grant {} for this data, which is {}", grant.leaf(), grant.state())
+        let text =
+            format!("the grantee also has grant {} for this data, which is {}", grant.leaf(), grant.state());
+        Warning::coded("parallel", text).about([grant.leaf()])
     })
 }
 
@@ -231,24 +232,26 @@ fn ensure_possible(grant: &Grant, step: Step, from: UnixMillis) -> anyhow::Resul
     let open_from = last.filter(|last| last.until == period::Period::ALWAYS.until).map(|last| last.from);
     let resumed_from = last.filter(|_| open_from.is_none()).map(|last| last.until);
 
-    let problem = match (step, open_from, resumed_from, grant.authorisation.revoked_from) {
+    let (code, problem) = match (step, open_from, resumed_from, grant.authorisation.revoked_from) {
         (Step::Suspend, Some(start), ..) if start <= from => {
-            format!("is suspended already, from {}", time(start))
+            ("suspended", format!("is suspended already, from {}", time(start)))
         }
-        (Step::Suspend | Step::Resume, _, Some(end), _) if from < end => {
+        (Step::Suspend | Step::Resume, _, Some(end), _) if from < end => (
+            "resumes_later",
             format!(
                 "is scheduled to resume {}, which cannot be changed: to stop it sooner, revoke it",
                 time(end)
-            )
-        }
-        (Step::Resume, None, ..) => "has no suspension to end".to_owned(),
-        (Step::Resume, Some(start), ..) if from < start => {
-            format!("is suspended only from {}: to cancel that, give this time as --at", time(start))
-        }
+            ),
+        ),
+        (Step::Resume, None, ..) => ("not_suspended", "has no suspension to end".to_owned()),
+        (Step::Resume, Some(start), ..) if from < start => (
+            "not_suspended",
+            format!("is suspended only from {}: to cancel that, give this time as --at", time(start)),
+        ),
         (Step::Revoke, .., Some(end)) if end <= from => {
-            format!("is revoked from {}, which can only be brought forward", time(end))
+            ("revoked", format!("is revoked from {}, which can only be brought forward", time(end)))
         }
         _ => return Ok(()),
     };
-    Err(Conflict.because(format!("grant {} {problem}", grant.leaf())))
+    Err(Conflict.coded(code, format!("grant {} {problem}", grant.leaf())))
 }

@@ -110,8 +110,10 @@ impl Sharing<'_> {
         let start =
             if period.from_ms == self.now.0 { "now".to_owned() } else { time(UnixMillis(period.from_ms)) };
         let end = time(UnixMillis(period.to_ms));
-        Err(Invalid
-            .because(format!("the period would start {start}, but end {end}: check --from and --until")))
+        Err(Invalid.coded(
+            "wrong_period",
+            format!("the period would start {start}, but end {end}: check --from and --until"),
+        ))
     }
 
     /// The part of a period that is not past.

@@ -90,7 +90,7 @@ impl Sharing<'_> {
 
             let mut draft =
                 self.draft(body).following(self, known.iter().flat_map(|licence| &licence.decisions));
-            draft.warnings.append(&mut warnings);
+            draft.warnings.extend(std::mem::take(&mut warnings));
             drafts.push(draft);
         }
         Ok(drafts)

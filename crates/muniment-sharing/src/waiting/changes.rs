@@ -81,6 +81,7 @@ mod tests {
             leaf: 2,
             action: "revoked",
             by: "hefei".to_owned(),
+            bureau: muniment_core::BureauNumber(1),
             accepted_at_ms: day(0).0,
             effective_ms: Some(day(100).0),
             reason: String::new(),

@@ -8,7 +8,7 @@ use muniment_core::v1::{CatalogueUpdated, ShareClass};
 use muniment_core::{LeafIndex, RulesVersion, UnixMillis};
 use muniment_proto::v1::ListDossiersRequest;
 
-use super::{Deadlines, Due, Task, TaskKind};
+use super::{Deadlines, Due, Task, TaskKind, Topic};
 use crate::application::{Application, ApplicationFilter};
 use crate::calendar::Calendar;
 use crate::objection::Objection;
@@ -39,7 +39,8 @@ impl Sharing<'_> {
             let Application { terms, dossier, .. } = application;
             let due = Due::counted(calendar, dossier.first.stub.accepted_at, days);
             let what = format!("{}, for {}", terms.data_sets.join(", "), terms.purposes.join(", "));
-            tasks.push(self.task(TaskKind::Application, &dossier, what, Some(due)));
+            let topic = Topic { data_sets: terms.data_sets, text: terms.purposes.join(", "), grant: None };
+            tasks.push(Task { topic, ..self.task(TaskKind::Application, &dossier, what, Some(due)) });
         }
         Ok(tasks)
     }
@@ -82,6 +83,8 @@ impl Sharing<'_> {
         let tasks = objections.iter().map(|objection| {
             let Objection { raised, dossier } = objection;
             let mut task = self.task(TaskKind::Objection, dossier, objection.summary(), None);
+            task.topic.text.clone_from(&raised.ground);
+            task.topic.data_sets.extend(Some(raised.data_set.clone()).filter(|code| !code.is_empty()));
             task.wanted_by = (raised.due_ms != 0).then_some(UnixMillis(raised.due_ms));
 
             if doubtful.contains(&raised.data_set) {
@@ -127,21 +130,39 @@ impl Sharing<'_> {
         let mut tasks = Vec::new();
         for recall in received.iter().chain(without_bureau) {
             let grant = self.recalled_grant(recall).await?;
-            let data = grant.map_or_else(|| "data".to_owned(), |grant| grant.terms().data_sets.join(", "));
+            let data_sets = grant.map(|grant| grant.terms().data_sets.clone()).unwrap_or_default();
+            let data = if data_sets.is_empty() { "data".to_owned() } else { data_sets.join(", ") };
             let summary = format!("{data} of grant {}: {}", recall.grant, recall.issued.reason);
 
             let due = Due::stated(calendar, recall.dossier.first.stub.accepted_at, recall.issued.due_ms);
             let is_put_off = due.as_ref().is_some_and(|due| due.time.is_none());
             let wanted_by = is_put_off.then_some(UnixMillis(recall.issued.due_ms));
-            tasks.push(Task { wanted_by, ..self.task(TaskKind::Recall, &recall.dossier, summary, due) });
+
+            let topic = Topic { data_sets, text: recall.issued.reason.clone(), grant: Some(recall.grant) };
+            tasks.push(Task {
+                wanted_by,
+                topic,
+                ..self.task(TaskKind::Recall, &recall.dossier, summary, due)
+            });
         }
         Ok(tasks)
     }
 
     fn task(&self, kind: TaskKind, dossier: &Dossier, what: String, due: Option<Due>) -> Task {
         let first = &dossier.first;
-        let from = self.bureaus.name(first.stub.submitter);
-        Task { kind, leaf: first.leaf, from, accepted_at: first.stub.accepted_at, what, due, wanted_by: None }
+        let bureau = first.stub.submitter;
+
+        Task {
+            kind,
+            leaf: first.leaf,
+            from: self.bureaus.name(bureau),
+            bureau,
+            accepted_at: first.stub.accepted_at,
+            what,
+            topic: Topic::default(),
+            due,
+            wanted_by: None,
+        }
     }
 }
 

@@ -5,8 +5,10 @@
 
 mod findings;
 mod follow_up;
+mod licences;
 mod month;
 mod names;
+mod paperwork;
 mod stories;
 mod tags;
 
@@ -131,7 +133,10 @@ impl Sample {
         let misuses = submit(misuses.map(story).into()).await?;
         let cases = submit(self.opened_cases(&disputed, misuses[1], now())).await?;
         submit(self.replies(&disputed, &cases, now())).await?;
-        submit(vec![self.closing(cases[0], now())]).await.map(drop)
+        submit(vec![self.closing(cases[0], now())]).await?;
+
+        self.fill_paperwork(&mut submit).await?;
+        submit(self.licences(keys)).await.map(drop)
     }
 
     /// The city of the second bureau, or of the only one.

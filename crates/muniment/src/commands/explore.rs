@@ -18,6 +18,7 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use super::stale;
 use super::store::StoreArguments;
+use super::waiting::DeadlineArguments;
 use crate::certificate::Certificate;
 use crate::cli::Connection;
 use crate::contexts;
@@ -41,11 +42,16 @@ pub(crate) struct ExploreArguments {
     /// Show the console without a login, and with every role. Only for a ledger of `munimentd dev`.
     #[arg(long)]
     demo: bool,
+    /// The bureau's tag keys, with which --demo answers a person's request.
+    #[arg(long, value_name = "DIR", requires = "demo")]
+    tag_keys: Option<PathBuf>,
     #[command(flatten)]
     store: StoreArguments,
     /// The address for the metrics of the console's store, such as 127.0.0.1:9467.
     #[arg(long, value_name = "ADDRESS", requires = "serve")]
     metrics: Option<SocketAddr>,
+    #[command(flatten)]
+    deadlines: DeadlineArguments,
 }
 
 #[derive(Debug, Subcommand)]
@@ -90,8 +96,13 @@ pub(super) async fn run(
     arguments: &ExploreArguments,
 ) -> anyhow::Result<Exit> {
     let (context, port) = (contexts::name(connection)?, arguments.port.unwrap_or(0));
-    let api =
-        Api { client: client.clone(), context: context.clone(), freshness: stale::freshness(), store: None };
+    let api = Api {
+        client: client.clone(),
+        context: context.clone(),
+        freshness: stale::freshness(),
+        deadlines: arguments.deadlines.into(),
+        store: None,
+    };
     if let Some(ExploreCommand::Who { trace, settings }) = &arguments.command {
         let what =
             format!("nobody in {} has that tag: list former staff there, without roles", settings.display());
@@ -112,7 +123,8 @@ pub(super) async fn run(
     }
     let (local, rights) = if arguments.demo {
         check_certificate(connection)?;
-        (Local::demo(api, port).await?, "reads and writes")
+        let (private_client, _) = contexts::client(connection)?;
+        (Local::demo(api, private_client, arguments.tag_keys.clone(), port).await?, "reads and writes")
     } else {
         (Local::explorer(api, port).await?, "reads")
     };
@@ -129,11 +141,12 @@ async fn serve(connection: &Connection, api: Api, file: &Path) -> anyhow::Result
     log.with_writer(std::io::stderr).try_init().map_err(|error| anyhow!("start logging: {error}"))?;
     if check_certificate(connection)? == "client" {
         console::note(
-            "this certificate may do more than the console needs: issue one with the role `console`",
+            "this certificate may do more than the console needs: issue one with the role `console` or `clerk`",
         )?;
     }
     let (settings, mut terminated) = (Settings::read(file)?, signal(SignalKind::terminate())?);
-    let server = Server::bind(api, file, &settings)?;
+    let (private_client, _) = contexts::client(connection)?;
+    let server = Server::bind(api, private_client, file, &settings)?;
     console::result(format_args!("listening on {}", settings.socket.display()))?;
     server.serve(async move { terminated.recv().await.unwrap_or_default() }).await?;
     Ok(Exit::Ok)
@@ -143,7 +156,7 @@ async fn serve(connection: &Connection, api: Api, file: &Path) -> anyhow::Result
 fn check_certificate(connection: &Connection) -> anyhow::Result<String> {
     let file = contexts::certificate(connection)?;
     let role = Certificate::read(&file)?.role;
-    if !["console", "reader", "client", "outside"].contains(&role.as_str()) {
+    if !["console", "clerk", "reader", "client", "outside"].contains(&role.as_str()) {
         let remedy = "issue one with `munimentd setup issue DIR --client console --role console`";
         let what =
             format!("{} has the role `{role}`, which the console does not accept: {remedy}", file.display());

@@ -180,7 +180,7 @@ fn locate(
     let (name, domain) = (path.display(), &certificate.trust_domain);
     let refusal = if *domain != own {
         format!("{name} belongs to {domain}, not to {own}: use that bureau's administrator's context")
-    } else if ["console", "reader", "reporter", "checker", "stamper"].contains(&&*certificate.role) {
+    } else if ["console", "clerk", "reader", "reporter", "checker", "stamper"].contains(&&*certificate.role) {
         format!(
             "{name} is limited to one job, but a dishonest member would let a bound key sign any record: call your \
              own bureau's member or replicas, or bind a client's certificate"

@@ -50,7 +50,8 @@ impl Writing {
         mut lines: Lines,
     ) -> anyhow::Result<Exit> {
         let prepared = draft.prepare(sharing.client)?;
-        let Draft { record, mut warnings, if_repeated } = draft;
+        let Draft { record, warnings, if_repeated } = draft;
+        let mut warnings = warnings.into_texts();
 
         warnings.extend(sharing.caveat());
         if muniment_core::record::is_confidential(&record) {

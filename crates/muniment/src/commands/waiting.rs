@@ -44,6 +44,13 @@ pub(super) struct DeadlineArguments {
     objection_days: u8,
 }
 
+impl From<DeadlineArguments> for Deadlines {
+    fn from(arguments: DeadlineArguments) -> Self {
+        let DeadlineArguments { unconditional_days, conditional_days, objection_days } = arguments;
+        Self { unconditional_days, conditional_days, objection_days }
+    }
+}
+
 #[derive(Serialize)]
 struct Row {
     kind: &'static str,
@@ -160,9 +167,7 @@ pub(super) async fn read(
         return Err(UsageError(problem).into());
     }
 
-    let DeadlineArguments { unconditional_days, conditional_days, objection_days } = deadlines;
     let sharing = open(client, false).await?;
-    let agenda =
-        Box::pin(sharing.waiting(Deadlines { unconditional_days, conditional_days, objection_days })).await?;
+    let agenda = Box::pin(sharing.waiting(deadlines.into())).await?;
     Ok((sharing, agenda))
 }

@@ -1,6 +1,8 @@
 //! The console's server: who may do what, and that each write is recorded once.
 
+mod person;
 mod server;
+mod sharing;
 mod store;
 
 use std::fs;
@@ -19,7 +21,7 @@ use crate::ledger::{json, munimentd, now_ms};
 use crate::samples::{self, DATA_SET, with};
 
 const MANUAL: &str = include_str!("../../../../docs/operate/console.md");
-const READS: [&str; 20] = [
+const READS: [&str; 26] = [
     "context",
     "members",
     "is-old",
@@ -33,6 +35,12 @@ const READS: [&str; 20] = [
     "bureau-names",
     "corrected-matches",
     "review",
+    "catalogue",
+    "titles",
+    "data-set",
+    "applications",
+    "grants",
+    "waiting",
     "GetBureau",
     "GetCheckpoint",
     "GetMembers",
@@ -41,7 +49,7 @@ const READS: [&str; 20] = [
     "ListRecords",
     "Query",
 ];
-const WRITES: [(&str, &str); 8] = [
+const WRITES: [(&str, &str); 20] = [
     ("prepare/reply", "responder"),
     ("prepare/reply-all", "responder"),
     ("prepare/open-case", "supervisor"),
@@ -49,6 +57,18 @@ const WRITES: [(&str, &str); 8] = [
     ("prepare/suspend", "grantor"),
     ("prepare/resume", "grantor"),
     ("prepare/revoke", "grantor"),
+    ("prepare/grant", "approver"),
+    ("prepare/amend", "approver"),
+    ("prepare/publish", "approver"),
+    ("prepare/update-entry", "approver"),
+    ("prepare/withdraw-entry", "approver"),
+    ("prepare/apply", "applicant"),
+    ("prepare/withdraw-application", "applicant"),
+    ("prepare/approve", "approver"),
+    ("prepare/refuse", "approver"),
+    ("prepare/answer-objection", "approver"),
+    ("prepare/confirm-recall", "applicant"),
+    ("person", "enquirer"),
     ("export", "exporter"),
 ];
 

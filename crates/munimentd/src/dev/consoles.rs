@@ -20,6 +20,7 @@ impl Console {
         let program = std::env::current_exe()?.with_file_name("muniment");
         let mut command = Command::new(&program);
         command.arg("--config").arg(contexts::file(root)).args(["--context", code, "explore", "--demo"]);
+        command.arg("--tag-keys").arg(root.join(code).join("tag-keys"));
         let process = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn();
         let process =
             process.with_context(|| format!("cannot run {}; install it there", program.display()))?;

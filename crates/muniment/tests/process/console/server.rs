@@ -10,7 +10,8 @@ use serde_json::Value;
 
 use crate::bureaus::Bureaus;
 
-pub(super) const ROLES: [&str; 5] = ["reader", "responder", "grantor", "supervisor", "exporter"];
+pub(super) const ROLES: [&str; 8] =
+    ["reader", "responder", "grantor", "supervisor", "exporter", "applicant", "approver", "enquirer"];
 pub(super) const OWN_PAGE: &str =
     "Host: console.example\r\nOrigin: https://console.example\r\nX-Muniment-Console: 1\r\n";
 
@@ -91,11 +92,16 @@ impl Console {
     }
 
     pub(super) fn start_with(bureaus: &Bureaus, code: &str, options: &str) -> Self {
+        Self::start_as(bureaus, code, "console", options)
+    }
+
+    /// `role` is that of its certificate.
+    pub(super) fn start_as(bureaus: &Bureaus, code: &str, role: &str, options: &str) -> Self {
         let files = "muniment --config $CODE/contexts.toml tag keys $CODE/console/keys --from 2026
-            munimentd setup issue $CODE --client console --role console
+            munimentd setup issue $CODE --client console --role $ROLE
             muniment --config $CODE/console/contexts.toml context set console --trust trust.json --founding founding \\
               --certificate $CODE/clients/console.pem --key $CODE/clients/console.key --state $CODE/console/state";
-        bureaus.run(code, files).expect_code(0);
+        bureaus.run(code, &format!("ROLE={role}\n{files}")).expect_code(0);
         let (dir, staff) =
             (bureaus.at(&format!("{code}/console")), ROLES.map(|it| format!("{} = [{it:?}]\n", subject(it))));
         let settings = "contexts = 'contexts.toml'\ncontext = 'console'\nsocket = 'socket'\nkeys = 'keys'\n\

@@ -129,6 +129,8 @@ mod tests {
     #[test]
     fn a_missed_deadline_counts_only_as_overdue() {
         let task = Task {
+            bureau: muniment_core::BureauNumber(1),
+            topic: muniment_sharing::waiting::Topic::default(),
             kind: TaskKind::Recall,
             leaf: LeafIndex(1),
             from: "wuhu".to_owned(),

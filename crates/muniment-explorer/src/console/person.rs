@@ -1,0 +1,111 @@
+//! Who used one person's data and licences.
+//!
+//! The identifier comes in a request's body, and is turned into tags at once. No error quotes it. The response has
+//! all that the letter says, because further calls about these records could go to another bureau's member.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+use axum::Extension;
+use axum::extract::State;
+use axum::response::Response;
+use bytes::Bytes;
+use muniment_core::identifier::Identifier;
+use muniment_core::tag::{Person, TagKeys};
+use muniment_findings::citizen::{Usage, Use};
+use muniment_findings::words::kind_name;
+use muniment_findings::{Bureaus, Ledger, Proof};
+use muniment_io::tag_keys;
+use muniment_sharing::Sharing;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::access::Staff;
+use super::settings::{Role, Settings};
+use super::{Console, Login, Shared};
+use crate::api::respond;
+use crate::failure::{Failure, invalid};
+
+/// The scheme of a number that is typed without one.
+const DEFAULT_SCHEME: &str = "cn-id";
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Request {
+    identifier: String,
+}
+
+pub(super) async fn uses(
+    State(console): Shared,
+    Extension(staff): Extension<Staff>,
+    body: Bytes,
+) -> Result<Response, Failure> {
+    staff.need(Role::Enquirer)?;
+    let request: Request = serde_json::from_slice(&body).map_err(|_| invalid("it needs an identifier"))?;
+    let person = person(&request.identifier)?;
+
+    let keys =
+        console.subject_keys().map_err(|error| Failure::refused("no_subject_keys", error.to_string()))?;
+    let tags = keys.tags(&person).map_err(|error| Failure::refused("no_subject_keys", error.to_string()))?;
+    let years: BTreeSet<u16> = tags.iter().map(|(year, _)| year.get()).collect();
+    let tags: Vec<Vec<u8>> = tags.iter().map(|(_, tag)| tag.to_vec()).collect();
+
+    tracing::info!(tag = %console.logged(&staff.subject), "looked up a person");
+    let ledger = Ledger {
+        client: &console.private_client,
+        freshness: console.api.freshness,
+        proof: Proof::FirstEndpoint,
+    };
+    let usage = Box::pin(Usage::read(&ledger, &keys, &tags)).await?;
+    let titles = titles(&ledger, &usage.uses).await?;
+
+    let uses = usage.uses.iter().map(|used| use_json(used, titles.get(&used.current.what), &usage.bureaus));
+    respond(&json!({
+        "years": years,
+        "uses": uses.collect::<Value>(),
+        "not_covered": usage.not_covered.iter().map(|(code, _)| *code).collect::<BTreeSet<_>>(),
+        "may_lack_decisions": usage.may_lack_decisions,
+    }))
+}
+
+fn person(typed: &str) -> Result<Person, Failure> {
+    let qualified =
+        if typed.contains(':') { typed.to_owned() } else { format!("{DEFAULT_SCHEME}:{}", typed.trim()) };
+
+    let person = Person::parse(&qualified).ok().filter(|person| person.check().is_ok());
+    person.ok_or_else(|| Failure::refused("invalid_person", "the identifier is incomplete or mistyped"))
+}
+
+async fn titles(ledger: &Ledger<'_>, uses: &[Use]) -> anyhow::Result<BTreeMap<String, String>> {
+    let named = uses.iter().map(|used| used.current.what.clone());
+    let codes: BTreeSet<String> = named.filter(|code| Identifier::parse(code).is_ok()).collect();
+
+    let sharing = Box::pin(Sharing::open(ledger.client, ledger.freshness)).await?;
+    let entries = sharing.entries_of(&Vec::from_iter(codes)).await?;
+    Ok(entries.into_iter().map(|entry| (entry.current.data_set, entry.current.title)).collect())
+}
+
+fn use_json(used: &Use, title: Option<&String>, bureaus: &Bureaus) -> Value {
+    let mut fields = json!(used.current);
+    fields["leaf"] = used.record.leaf.0.into();
+    fields["kind"] = kind_name(used.record.stub.kind).into();
+    fields["reporter"] = used.record.stub.submitter.0.into();
+    fields["title"] = json!(title);
+    fields["view"] = used.view.to_json(bureaus);
+    fields
+}
+
+impl Console {
+    /// The keys are read each time, so that a new or a destroyed one needs no restart.
+    fn subject_keys(&self) -> anyhow::Result<TagKeys> {
+        let dir: Option<PathBuf> = match &self.login {
+            Login::Proxy(file) => Settings::read(file)?.subject_keys,
+            Login::Demo { subject_keys, .. } => subject_keys.clone(),
+        };
+        let missing = || anyhow::anyhow!("the console has no keys of citizens' tags: set `subject_keys`");
+
+        let keys = tag_keys::load(&dir.ok_or_else(missing)?)?;
+        keys.check_owner(self.api.client.trust(), self.bureau)?;
+        Ok(keys)
+    }
+}

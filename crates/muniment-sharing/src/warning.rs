@@ -1,0 +1,58 @@
+//! Consequences of a draft that its author may not expect.
+
+use muniment_core::LeafIndex;
+
+/// One consequence.
+#[derive(Clone, Debug)]
+pub struct Warning {
+    /// What it is, in English.
+    pub text: String,
+    /// Names it, for a program that words it in another language. Rare ones have none.
+    pub code: Option<&'static str>,
+    /// The grants or applications that the text names.
+    pub leaves: Vec<LeafIndex>,
+}
+
+impl Warning {
+    pub(crate) fn coded(code: &'static str, text: impl Into<String>) -> Self {
+        Self { code: Some(code), ..Self::from(text.into()) }
+    }
+
+    pub(crate) fn about(self, leaves: impl IntoIterator<Item = LeafIndex>) -> Self {
+        Self { leaves: Vec::from_iter(leaves), ..self }
+    }
+}
+
+impl From<String> for Warning {
+    fn from(text: String) -> Self {
+        Self { text, code: None, leaves: Vec::new() }
+    }
+}
+
+/// All consequences of a draft.
+#[derive(Clone, Debug, Default)]
+pub struct Warnings(pub Vec<Warning>);
+
+impl Warnings {
+    /// Adds one.
+    pub fn push(&mut self, warning: impl Into<Warning>) {
+        self.0.push(warning.into());
+    }
+
+    /// Adds several.
+    pub fn extend(&mut self, warnings: impl IntoIterator<Item: Into<Warning>>) {
+        self.0.extend(warnings.into_iter().map(Into::into));
+    }
+
+    /// Their texts.
+    #[must_use]
+    pub fn into_texts(self) -> Vec<String> {
+        self.0.into_iter().map(|warning| warning.text).collect()
+    }
+}
+
+impl From<Vec<String>> for Warnings {
+    fn from(texts: Vec<String>) -> Self {
+        Self(texts.into_iter().map(Warning::from).collect())
+    }
+}

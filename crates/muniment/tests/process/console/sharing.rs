@@ -1,0 +1,110 @@
+//! Publishing, applying and granting through the console.
+
+use serde_json::{Value, json};
+
+use super::server::Console;
+use super::{printed, written};
+use crate::bureaus::{Bureaus, FOUNDERS};
+
+const BIRTHS: &str = "dataset:births";
+
+fn described(title: &str) -> Value {
+    let items = json!([{"code": "date", "name": "出生日期"}, {"code": "place", "name": "出生地点"}]);
+    json!({"title": title, "share_class": "CONDITIONAL", "condition": "", "personal_data": true, "items": items})
+}
+
+fn publication() -> Value {
+    json!({"code": "births", "entry": described("出生医学证明")})
+}
+
+#[test]
+fn a_released_certificate_cannot_publish_whatever_role_its_staff_have() {
+    let bureaus = Bureaus::bootstrap(&["hefei"], "");
+    let console = Console::start(&bureaus, "hefei");
+
+    let refused =
+        console.call("approver", "confirm", &console.prepare("approver", "publish", &publication()));
+    assert_eq!(refused.why(), "not_permitted");
+    assert_eq!(refused.json()["recorded"], "no");
+    assert!(written(&bureaus, "hefei").is_empty());
+}
+
+#[test]
+fn clerks_take_a_data_set_from_the_catalogue_to_a_confirmed_recall() {
+    let bureaus = Bureaus::bootstrap(&FOUNDERS, "");
+    let [hefei, bozhou, wuhu] =
+        ["hefei", "bozhou", "wuhu"].map(|code| Console::start_as(&bureaus, code, "clerk", ""));
+    let read = |console: &Console, route: &str, request: Value| console.call("reader", route, &request).ok();
+
+    let published = hefei.write("approver", "publish", &publication());
+    assert_eq!(wuhu.refusal("approver", "publish", &publication()), "code_taken");
+    assert_eq!(read(&bozhou, "catalogue", json!({"text": "医学"}))["entries"][0]["data_set"], BIRTHS);
+    assert_eq!(
+        read(&wuhu, "titles", json!({"data_sets": [BIRTHS, "no code"]})),
+        json!([[BIRTHS, "出生医学证明"]])
+    );
+
+    let update = json!({"data_set": BIRTHS, "seen": published, "entry": described("出生证明")});
+    assert_eq!(bozhou.refusal("approver", "update-entry", &update), "not_entitled");
+    hefei.write("approver", "update-entry", &update);
+    assert_eq!(hefei.refusal("approver", "update-entry", &update), "changed");
+
+    let request = json!({"data_set": BIRTHS, "text": "", "terms": {"items": ["date"], "purposes": ["入学"]}});
+    let application = bozhou.write("applicant", "apply", &request);
+    assert_eq!(bozhou.refusal("applicant", "apply", &request), "already_applied");
+
+    let task = &read(&hefei, "waiting", json!({}))["tasks"][0];
+    assert_eq!([&task["leaf"], &task["data_sets"]], [&json!(application), &json!([BIRTHS])]);
+    assert_eq!(task["due_day"], printed(&bureaus, "hefei", "waiting")[0]["due_day"]);
+
+    let approval = json!({"application": application, "terms": {"quota_rows": 50}});
+    assert_eq!(bozhou.refusal("approver", "approve", &approval), "not_entitled");
+    assert_eq!(wuhu.refusal("approver", "approve", &approval), "no_application");
+
+    let refusal = hefei.prepare("approver", "refuse", &json!({"application": application, "text": "No"}));
+    let grant = hefei.write("approver", "approve", &approval);
+    assert_eq!(hefei.call("approver", "confirm", &refusal).why(), "changed");
+    assert_eq!(hefei.refusal("approver", "approve", &approval), "decided");
+
+    let amendment = json!({"grant": grant, "seen": grant, "text": "More", "terms": {"quota_rows": 80}});
+    hefei.write("approver", "amend", &amendment);
+    assert_eq!(hefei.refusal("approver", "amend", &amendment), "changed");
+
+    let terms = &read(&bozhou, "grants", json!({"consumer": 2}))["grants"][0]["terms"];
+    assert_eq!(
+        [&terms["items"], &terms["purposes"], &terms["quota_rows"]],
+        [&json!(["date"]), &json!(["入学"]), &json!(80)]
+    );
+    assert_eq!(read(&wuhu, "grants", json!({"leaf": grant}))["grants"], json!([]));
+    assert_eq!(read(&wuhu, "applications", json!({"with_closed": true}))["applications"], json!([]));
+
+    let second = json!({"data_set": BIRTHS, "grantee": "bozhou", "terms": {}});
+    let warning = &hefei.call("approver", "prepare/grant", &second).ok()["warnings"][0];
+    assert_eq!([&warning["code"], &warning["leaves"]], [&json!("parallel"), &json!([grant])]);
+
+    let recall = printed(&bureaus, "hefei", &format!("recall issue {grant} --due 2099-01-01 --reason Ended"));
+    let confirmation = json!({"recall": recall["leaf"], "digest": vec![7; 32]});
+    assert_eq!(hefei.refusal("applicant", "confirm-recall", &confirmation), "not_entitled");
+    bozhou.write("applicant", "confirm-recall", &confirmation);
+    assert_eq!(read(&bozhou, "waiting", json!({}))["tasks"], json!([]));
+}
+
+#[test]
+fn a_change_to_a_confidential_grant_is_confidential_too() {
+    let bureaus = Bureaus::bootstrap(&["hefei"], "");
+    let console = Console::start_as(&bureaus, "hefei", "clerk", "");
+    console.write("approver", "publish", &publication());
+
+    let terms = json!({"grantor": "bureau:hefei", "grantee": "org:police", "data_sets": [BIRTHS]});
+    let mut record = crate::samples::record(
+        "authorisation_granted",
+        crate::ledger::now_ms(),
+        crate::samples::terms(terms),
+    );
+    record["visibility"] = "VISIBILITY_HIDDEN".into();
+    record["supervisor"] = 1.into();
+    let grant = super::submit(&bureaus, "hefei", &record);
+
+    console.write("grantor", "suspend", &json!({"grant": grant, "text": "A check"}));
+    assert_eq!(written(&bureaus, "hefei").last().unwrap()["record"]["visibility"], "VISIBILITY_HIDDEN");
+}
