@@ -128,6 +128,7 @@ async fn applications(State(api): Shared, body: Bytes) -> Result<Response, Failu
     )
 }
 
+/// For one grant, it also names the data sets that are no longer shared.
 async fn grants(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, sharing) = open(&api, &body).await?;
     let filter = GrantFilter {
@@ -139,7 +140,12 @@ async fn grants(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     };
 
     let grants = sharing.grants(filter).await?;
-    with_caveat(&sharing, json!({"grants": grants.iter().map(json::grant).collect::<Value>()}))
+    let mut result = json!({"grants": grants.iter().map(json::grant).collect::<Value>()});
+
+    if let Some(grant) = grants.first().filter(|_| request.leaf.is_some()) {
+        result["unshared"] = sharing.unshared_data_sets(grant).await?.into();
+    }
+    with_caveat(&sharing, result)
 }
 
 /// What `muniment waiting` lists.
@@ -149,7 +155,7 @@ async fn waiting(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
 
     let result = json!({
         "tasks": agenda.tasks.iter().map(|task| json::task(task, sharing.now)).collect::<Value>(),
-        "changes": agenda.changes.iter().map(|change| json::change(change, sharing.now)).collect::<Value>(),
+        "changes": agenda.changes.iter().map(json::change).collect::<Value>(),
         "calendars": agenda.calendars,
     });
     with_caveat(&sharing, result)

@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 
 import { Icon } from "../ui/icon";
 import type { Load } from "../ui/use-load";
+import { useDirectory } from "./data/directory";
 import { Loaded } from "./loaded";
 
 /** Long enough for a browser to begin the download. */
@@ -10,11 +11,12 @@ const URL_LIFE_MS = 60_000;
 
 export interface SavedFile {
   readonly name: string;
-  readonly content: string | Uint8Array;
+  readonly content: string | Uint8Array | (() => string);
 }
 
 export function save({ name, content }: SavedFile): void {
-  const href = URL.createObjectURL(new Blob([content.slice()], { type: "application/octet-stream" }));
+  const made = typeof content === "function" ? content() : content.slice();
+  const href = URL.createObjectURL(new Blob([made], { type: "application/octet-stream" }));
   Object.assign(document.createElement("a"), { href, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(href), URL_LIFE_MS);
 }
@@ -27,10 +29,23 @@ interface Props {
 /** A button that makes a file. It shows the wait for one that must be fetched, and any failure. */
 export function Download({ label, file }: Props): JSX.Element {
   const [load, setLoad] = useState<Load<void>>();
+  const { titlesSettled } = useDirectory();
+
+  const make = async (): Promise<void> => {
+    const made = await file();
+
+    // Making a sheet once asks for its titles.
+    if (typeof made.content === "function") {
+      made.content();
+      await titlesSettled();
+    }
+    save(made);
+  };
+
   const start = (): void => {
     if (load?.state === "loading") return;
     setLoad({ state: "loading" });
-    (async () => save(await file()))().then(
+    make().then(
       () => setLoad(undefined),
       (error: unknown) => setLoad({ state: "failed", error, retry: start, refresh: start }),
     );

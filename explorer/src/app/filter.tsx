@@ -8,7 +8,6 @@ import { pageHref } from "./route";
 
 /** The value of the parameter `name`, or else the first of `filters`. */
 export function useFilter<T extends string>(
-  page: string,
   params: URLSearchParams,
   name: string,
   filters: readonly [T, ...T[]],
@@ -16,6 +15,7 @@ export function useFilter<T extends string>(
   const [filter, setFilter] = useState(filters.find((each) => each === params.get(name)) ?? filters[0]);
   // The address follows without a navigation, which would load the page again.
   const choose = (chosen: T): void => {
+    const [page = ""] = location.hash.replace(/^#\/?/, "").split("?");
     history.replaceState(null, "", pageHref(page, { ...Object.fromEntries(params), [name]: chosen }));
     setFilter(chosen);
   };

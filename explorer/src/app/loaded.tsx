@@ -4,6 +4,8 @@ import type { ComponentChildren, JSX } from "preact";
 import { useContext, useEffect } from "preact/hooks";
 
 import { CONSOLE_TEXT } from "../text/console";
+import { REFUSAL_TEXT } from "../text/refusals";
+import type { RefusalCode } from "../text/refusals";
 import { REPORT_TEXT } from "../text/report";
 import { SEARCH_TEXT } from "../text/search";
 import { PROBLEM_TEXT, SHELL_TEXT } from "../text/shell";
@@ -55,8 +57,21 @@ export function LoginHelp({ problem }: { problem: Problem }): JSX.Element | null
   );
 }
 
+export function refusalCode({ code = "" }: Problem): RefusalCode | undefined {
+  return Object.hasOwn(REFUSAL_TEXT.en, code) ? (code as RefusalCode) : undefined;
+}
+
+/** A headline, and what to do. */
+export function useExplanation(problem: Problem): readonly string[] {
+  const refusals = useText(REFUSAL_TEXT);
+  const problems = useText(PROBLEM_TEXT);
+
+  const code = refusalCode(problem);
+  return code ? refusals[code] : problems[problem.class];
+}
+
 export function ProblemNotice({ problem, retry }: { problem: Problem; retry?: () => void }): JSX.Element {
-  const [title, remedy] = useText(PROBLEM_TEXT)[problem.class];
+  const [title, remedy] = useExplanation(problem);
   const text = useText(SHELL_TEXT);
   return (
     <Notice tone={problem.class === "empty" ? "plain" : "bad"} title={title}>

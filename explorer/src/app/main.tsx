@@ -6,9 +6,11 @@ import "./app.css";
 import "./cases/cases.css";
 import "./console/console.css";
 import "./findings/findings.css";
-import "./overview/overview.css";
+import "./home/home.css";
+import "./ledger/ledger.css";
 import "./pages/pages.css";
 import "./reports/reports.css";
+import "./print.css";
 import { Shell } from "./shell";
 
 render(

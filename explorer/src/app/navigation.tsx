@@ -1,51 +1,106 @@
+// The main pages, and the tabs within each.
+
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
 
 import { SHELL_TEXT } from "../text/shell";
 import { useText } from "../ui/preferences";
-import { navigate, pageHref, targetHref } from "./route";
+import { hasSelection } from "./findings/selection";
+import { pageHref } from "./route";
+import type { Route } from "./route";
 
-export function Navigation({ current, isConsole }: { current: string; isConsole: boolean }): JSX.Element {
+type PageName = keyof typeof SHELL_TEXT.en.pages;
+
+interface Section {
+  readonly name: PageName;
+  /** Each tab's name and route. The first is where the section opens. */
+  readonly tabs: readonly (readonly [PageName, string])[];
+  /** The other pages that belong to it. */
+  readonly pages?: readonly string[];
+}
+
+const SECTIONS: readonly Section[] = [
+  { name: "home", tabs: [["home", ""]] },
+  {
+    name: "inbox",
+    tabs: [
+      ["waiting", "inbox"],
+      ["openFindings", "findings?state=open&type=use"],
+      ["cases", "cases"],
+    ],
+    pages: ["findings", "case"],
+  },
+  { name: "catalogue", tabs: [["catalogue", "catalogue"]], pages: ["data-set"] },
+  {
+    name: "grants",
+    tabs: [
+      ["given", "grants"],
+      ["held", "held-grants"],
+      ["applications", "applications"],
+      ["review", "review"],
+    ],
+    pages: ["authorisation", "application"],
+  },
+  { name: "licences", tabs: [["licences", "licences"]], pages: ["licence"] },
+  { name: "person", tabs: [["person", "person"]] },
+  {
+    name: "report",
+    tabs: [
+      ["month", "report"],
+      ["effectiveness", "effectiveness"],
+    ],
+    pages: ["reconciliation"],
+  },
+  {
+    name: "ledger",
+    tabs: [
+      ["records", "ledger"],
+      ["search", "search"],
+      ["proposals", "proposals"],
+    ],
+    pages: ["record"],
+  },
+];
+
+function sectionOf({ page, params }: Route): Section | undefined {
+  const shown = page === "findings" && !hasSelection(params) ? "report" : page;
+  return SECTIONS.find(
+    ({ tabs, pages }) => tabs.some(([, route]) => route === shown) || pages?.includes(shown),
+  );
+}
+
+export function Navigation({ route, mayEnquire }: { route: Route; mayEnquire: boolean }): JSX.Element {
   const text = useText(SHELL_TEXT);
-  const [leaf, setLeaf] = useState("");
-  const pages = {
-    "": text.overview,
-    findings: text.findings,
-    inbox: text.inbox,
-    cases: text.cases,
-    search: text.search,
-    reconciliation: text.reconciliation,
-    effectiveness: text.effectiveness,
-    review: text.review,
-    ...(isConsole && { proposals: text.proposals }),
-  };
-  const go = (event: Event): void => {
-    event.preventDefault();
-    navigate(targetHref("record", leaf.trim()));
-    setLeaf("");
-  };
+  const current = sectionOf(route);
+
   return (
-    <>
-      <nav aria-label={text.navigation} class={isConsole ? "own-row" : undefined}>
-        {Object.entries(pages).map(([page, name]) => (
-          <a key={page} href={pageHref(page)} aria-current={page === current ? "page" : undefined}>
-            {name}
-          </a>
-        ))}
-      </nav>
-      <form class="go-to" onSubmit={go}>
-        <input
-          aria-label={text.goTo}
-          placeholder={text.goTo}
-          title={text.goTo}
-          inputMode="numeric"
-          pattern="\s*[0-9０-９]{1,19}\s*"
-          required
-          value={leaf}
-          onInput={(event) => setLeaf(event.currentTarget.value)}
-        />
-        <button type="submit">{text.go}</button>
-      </form>
-    </>
+    <nav aria-label={text.navigation}>
+      {SECTIONS.filter(({ name }) => name !== "person" || mayEnquire).map((section) => (
+        <a
+          key={section.name}
+          href={pageHref(section.tabs[0]?.[1] ?? "")}
+          aria-current={section === current ? "page" : undefined}
+        >
+          {text.pages[section.name]}
+        </a>
+      ))}
+    </nav>
+  );
+}
+
+export function Tabs({ route }: { route: Route }): JSX.Element | null {
+  const text = useText(SHELL_TEXT);
+  const section = sectionOf(route);
+  if (!section || section.tabs.length < 2) return null;
+
+  const isCurrent = (tab: string): boolean =>
+    tab === route.page || tab === `${route.page}?${route.params.toString()}`;
+  return (
+    <nav class="tabs" aria-label={text.pages[section.name]}>
+      {section.tabs.map(([name, tab]) => (
+        <a key={name} href={pageHref(tab)} aria-current={isCurrent(tab) ? "page" : undefined}>
+          {text.pages[name]}
+        </a>
+      ))}
+    </nav>
   );
 }

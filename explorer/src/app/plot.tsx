@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
-import { OVERVIEW_TEXT } from "../text/overview";
+import { HOME_TEXT } from "../text/home";
 import { grouped } from "../text/table";
 import { useText } from "../ui/preferences";
 
@@ -14,7 +14,6 @@ const DATE_WIDTH = 72;
 
 interface Props {
   title: string;
-  series: "traffic" | "flagged";
   dates: readonly string[];
   values: readonly number[];
   /** How many of the first days are of an earlier period, and drawn in its colour. */
@@ -31,8 +30,8 @@ function ticksUpTo(peak: number): number[] {
   return Array.from({ length: Math.max(Math.ceil(peak / step), 1) + 1 }, (_, position) => position * step);
 }
 
-export function Plot({ title, series, dates, values, earlier = 0, scale = 0 }: Props): JSX.Element {
-  const text = useText(OVERVIEW_TEXT);
+export function Plot({ title, dates, values, earlier = 0, scale = 0 }: Props): JSX.Element {
+  const text = useText(HOME_TEXT);
   const figure = useRef<HTMLElement>(null);
   const [width, setWidth] = useState(300);
   useLayoutEffect(() => {
@@ -76,9 +75,9 @@ export function Plot({ title, series, dates, values, earlier = 0, scale = 0 }: P
   };
   const summary = `${title}: ${text.plot(dates[0] ?? "", dates.at(-1) ?? "", total, peak)}`;
   return (
-    <figure ref={figure} class={`plot ${series}`}>
+    <figure ref={figure} class="plot">
       <figcaption>{title}</figcaption>
-      <svg role="img" aria-label={summary} width="100%" height={HEIGHT}>
+      <svg role="img" aria-label={summary} viewBox={`0 0 ${width} ${HEIGHT}`}>
         {ticks.map(gridLine)}
         {dates.map(bar)}
       </svg>

@@ -26,6 +26,13 @@ export function targetHref(target: Target, value: string): string {
   return pageHref(`${target}/${encodeURIComponent(value)}`);
 }
 
+export function thingHref(
+  thing: "data-set" | "application" | "authorisation" | "case",
+  name: string | number,
+): string {
+  return pageHref(`${thing}/${encodeURIComponent(name)}`);
+}
+
 /** Opens a view, or loads it again if it is open. */
 export function navigate(href: string): void {
   if (location.hash === href) dispatchEvent(new HashChangeEvent("hashchange"));

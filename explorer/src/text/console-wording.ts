@@ -2,7 +2,6 @@
 
 import { COMMON_TEXT } from "./common";
 import { INBOX_TEXT } from "./inbox";
-import { REPORT_TEXT } from "./report";
 import { SEARCH_TEXT } from "./search";
 import { PROBLEM_TEXT, SHELL_TEXT } from "./shell";
 import { table } from "./table";
@@ -17,30 +16,24 @@ function reworded<T>(
 }
 
 export const CONSOLE_WORDING: Wording = new Map([
-  reworded(
-    COMMON_TEXT,
-    { verified: "Checked with code from your bureau’s console" },
-    { verified: "已用本单位工作台提供的代码核验" },
-  ),
+  reworded(COMMON_TEXT, { verified: "Verified" }, { verified: "已核验" }),
   reworded(
     SHELL_TEXT,
     {
       product: "Console",
-      context: "Bureau",
-      computed: "Computed by the console",
-      computedLegend:
-        "marks what your bureau’s console worked out from the ledger’s records. The rest was checked with code " +
-        "from your bureau’s console, so it is only as reliable as the console. In a dispute, have a package " +
-        "verified elsewhere.",
+      legend:
+        "Whatever has a green mark was checked in this browser, with code from your bureau’s console. Figures, findings " +
+        "and states are computed by the console, from records that it verified. Names, licences’ states, counters, and " +
+        "that a list of grants or applications is complete, are one member’s word. All of it is only as reliable as the " +
+        "console: in a dispute, have a package verified elsewhere.",
       staleDetail: "The console is set to ask only one node, so the latest records may be missing.",
     },
     {
       product: "工作台",
-      context: "单位",
-      computed: "工作台计算",
-      computedLegend:
-        "表示该内容由本单位工作台根据账本记录算出。其余内容已用本单位工作台提供的代码核验，其可信程度取决于" +
-        "工作台本身。如有争议，请导出证据包另行核验。",
+      legend:
+        "带绿色标记的内容已在本浏览器中用本单位工作台提供的代码核验。数字、问题和状态由工作台根据其验证过的记录算出。" +
+        "名称、证照状态、计数以及授权和申请列表的完整性，仅来自某个成员的陈述。以上内容的可信程度均取决于工作台本身，" +
+        "如有争议，请导出证据包另行核验。",
       staleDetail: "工作台被设为只查询单个节点，可能缺少最新的记录。",
     },
   ),
@@ -67,16 +60,7 @@ export const CONSOLE_WORDING: Wording = new Map([
       other: ["请求失败", "请重试。如持续失败，请告知管理员。"],
     },
   ),
-  reworded(
-    INBOX_TEXT,
-    { noBureau: "Choose a bureau above.", notOwn: (bureau) => `Only ${bureau} can reply.` },
-    { noBureau: "请在上方选择单位。", notOwn: (bureau) => `只有${bureau}可以答复。` },
-  ),
-  reworded(
-    REPORT_TEXT,
-    { local: "The console computed this from records that it verified. This browser has not checked it." },
-    { local: "以上结果由工作台根据其验证过的记录计算得出，未经本浏览器核验。" },
-  ),
+  reworded(INBOX_TEXT, { noBureau: "Choose a bureau above." }, { noBureau: "请在上方选择单位。" }),
   reworded(
     SEARCH_TEXT,
     {

@@ -1,6 +1,6 @@
-// The console's frame: who is signed in, what awaits them, and packages.
+// The console's frame: who is signed in, and packages.
 
-import { counted, grouped, table } from "./table";
+import { grouped, table } from "./table";
 
 export const CONSOLE_TEXT = table(
   {
@@ -12,6 +12,9 @@ export const CONSOLE_TEXT = table(
       grantor: "grantor",
       supervisor: "supervisor",
       exporter: "exporter",
+      applicant: "applicant",
+      approver: "approver",
+      enquirer: "enquirer",
     },
     demo: "Demonstration: there is no login, and you have every role",
     signOut: "Sign out",
@@ -25,14 +28,6 @@ export const CONSOLE_TEXT = table(
     signedIn: "You are signed in again",
     signedInDetail: "Close this tab, and go on in the earlier one. What you typed is still there.",
     forAdministrator: "Details for the administrator",
-    awaiting: "Awaiting your bureau’s reply",
-    awaitingCases: (count: number) => `Cases that need an answer: ${grouped(count)}`,
-    awaitingRow: (type: string, source: string, count: number) =>
-      `${type}. ${source}: ${counted(count, "finding")}`,
-    awaitingChanged: "Records have changed since a decision of your bureau.",
-    noneAwaiting: "No case and no recent finding awaits a reply.",
-    awaitingPeriod: (days: number) => `These are the findings of the last ${days} days. The inbox has all.`,
-    toInbox: "Go to the inbox",
   },
   {
     signedInAs: "登录身份",
@@ -43,6 +38,9 @@ export const CONSOLE_TEXT = table(
       grantor: "授权员",
       supervisor: "监督员",
       exporter: "导出员",
+      applicant: "申请员",
+      approver: "审批员",
+      enquirer: "个人查询员",
     },
     demo: "演示模式：无需登录，您拥有全部角色",
     signOut: "退出登录",
@@ -56,13 +54,6 @@ export const CONSOLE_TEXT = table(
     signedIn: "您已重新登录",
     signedInDetail: "请关闭本标签页，回到原来的标签页继续。您填写的内容仍在。",
     forAdministrator: "供管理员参考的详情",
-    awaiting: "待本单位答复",
-    awaitingCases: (count) => `需要答复的案件：${grouped(count)} 件`,
-    awaitingRow: (type, source, count) => `${type}。${source}：${grouped(count)} 个问题`,
-    awaitingChanged: "本单位作出决定后，有关记录发生了变化。",
-    noneAwaiting: "没有待答复的案件或近期问题。",
-    awaitingPeriod: (days) => `此处仅含最近 ${days} 天的问题，全部问题见“待办”页。`,
-    toInbox: "前往待办",
   },
 );
 

@@ -2,8 +2,6 @@ import { table } from "./table";
 
 export const RECONCILIATION_TEXT = table(
   {
-    lead: "Provider and consumer each report an exchange. This compares the two reports.",
-    compare: "Compare",
     totals: "Exchanges by status",
     latest: (count: number) =>
       `Only the latest ${count} are listed here. The CSV file has the earlier ones too.`,
@@ -33,8 +31,6 @@ export const RECONCILIATION_TEXT = table(
     idReused: "The ID was used more than once",
   },
   {
-    lead: "每次交换由提供方和使用方分别报告。对账即比对双方的报告。",
-    compare: "开始对账",
     totals: "各状态的交换",
     latest: (count) => `此处仅列出最近 ${count} 次，更早的交换见 CSV 文件。`,
     none: "此期间没有处于该状态的交换。",

@@ -4,10 +4,10 @@ import { grouped, table } from "./table";
 
 export const REVIEW_TEXT = table(
   {
-    lead: "Who may use which data, on what terms, and is the authorisation still used?",
+    lead: "Who may use which data, on what terms, and is the grant still used?",
     review: "Review",
-    asOf: (time: string) => `Authorisations as of ${time}`,
-    all: "All authorisations",
+    asOf: (time: string) => `Grants as of ${time}`,
+    all: "All grants",
     amended: "Amended",
     marks: { no_use_reported: "No use reported", expiring: "Expiring" },
     meanings: (unused: number, expiring: number) =>
@@ -33,7 +33,7 @@ export const REVIEW_TEXT = table(
     noQuota: "No quota",
     lastUse: "Last reported use",
     noUse: "none",
-    none: "No authorisation is in this list.",
+    none: "No grant is in this list.",
     download: "Download this list as CSV",
   },
   {

@@ -8,7 +8,7 @@ import { SCHEMA_TEXT } from "../text/schema";
 import { grouped } from "../text/table";
 import { flagCodes, toHex } from "../verifier";
 import type { AnswerVerifier, Leaf, Member } from "../verifier";
-import { AnyTime, Bureau, Fill, Joined, Kind, Members, Named, Period, Quoted } from "./inline";
+import { AnyTime, Bureau, Fill, Joined, Kind, Members, Named, Period, Quoted, WithCodes } from "./inline";
 import type { NameKind } from "./inline";
 import { Fact, Facts } from "./layout";
 import { useText } from "./preferences";
@@ -25,7 +25,11 @@ export function useConditions(question: Question): Condition[] {
   const quoted = (values: readonly (string | bigint)[]): JSX.Element[] =>
     values.map((value) => <Quoted text={String(value)} />);
   const named = (kind: NameKind, names: readonly string[]): JSX.Element[] =>
-    names.map((name) => <Named kind={kind} name={name} />);
+    names.map((name) => (
+      <WithCodes>
+        <Named kind={kind} name={name} />
+      </WithCodes>
+    ));
   const hex = (values: readonly Uint8Array[]): JSX.Element[] =>
     values.map((value) => <code>{toHex(value)}</code>);
   const period = (value: Question["occurred"]): JSX.Element[] =>

@@ -13,7 +13,7 @@ import { SCHEMA_TEXT } from "../text/schema";
 import { toHex } from "../verifier";
 import type { Correction, Leaf } from "../verifier";
 import { CorrectionNote, useCorrections } from "./corrections";
-import { Bureau, Fill, Joined, Named, Period, Quoted, Reference, Time } from "./inline";
+import { Bureau, Fill, Joined, Named, Period, Quoted, Reference, Time, WithCodes } from "./inline";
 import type { NameKind } from "./inline";
 import { Fact, Facts } from "./layout";
 import { useText } from "./preferences";
@@ -129,20 +129,29 @@ export function BodyRows({ leaf, only }: { leaf: Leaf; only?: readonly string[] 
 
 export function RecordFields({ leaf }: { leaf: Leaf }): JSX.Element {
   return (
-    <Facts>
-      <BodyRows leaf={leaf} />
-      {leaf.record && <FieldRows message={reflect(RecordSchema, leaf.record)} fields={ENVELOPE_FIELDS} />}
-    </Facts>
+    <WithCodes>
+      {" "}
+      <Facts>
+        <BodyRows leaf={leaf} />
+        {leaf.record && <FieldRows message={reflect(RecordSchema, leaf.record)} fields={ENVELOPE_FIELDS} />}
+      </Facts>
+    </WithCodes>
   );
 }
 
 /** Rows for the fields of a record that has no leaf yet. */
-export function UnrecordedRows({ record }: { record: LedgerRecord }): JSX.Element {
+export function UnrecordedRows({
+  record,
+  isBodyOnly,
+}: {
+  record: LedgerRecord;
+  isBodyOnly?: boolean;
+}): JSX.Element {
   const body = bodyOf(record);
   return (
     <>
       {body && <FieldRows message={body} fields={body.fields} />}
-      <FieldRows message={reflect(RecordSchema, record)} fields={ENVELOPE_FIELDS} />
+      {!isBodyOnly && <FieldRows message={reflect(RecordSchema, record)} fields={ENVELOPE_FIELDS} />}
     </>
   );
 }

@@ -9,7 +9,7 @@ import { SCHEMA_TEXT } from "../text/schema";
 import { KIND_NAMES } from "../verifier";
 import type { Member } from "../verifier";
 import { useText } from "./preferences";
-import { formatTime, zoneName } from "./time";
+import { dayOrMinute, formatTime, zoneName } from "./time";
 
 export type Target = "record" | "authorisation" | "licence" | "exchange";
 
@@ -24,8 +24,10 @@ export interface Titles extends Readonly<Record<NameKind, (name: string) => stri
 export interface Surroundings {
   readonly bureauCode: (bureau: number) => string | undefined;
   readonly titles?: Titles;
-  /** Whether a bureau's official name replaces its code. A certificate needs both. */
-  readonly hidesBureauCodes?: boolean;
+  /** Whether titles replace their codes. A certificate and a review need both. */
+  readonly hidesCodes?: boolean;
+  /** Whether a bureau's official name does so, even if no other title does. */
+  readonly hidesBureauCodes?: boolean | undefined;
   readonly href?: (target: Target, value: string) => string;
   /** Whether links leave this tab as it is, as those in a form must. */
   readonly linksToNewTab?: boolean;
@@ -52,7 +54,6 @@ export function Joined({ items }: { items: readonly ComponentChildren[] }): JSX.
   return <>{items.map((item, position) => [position > 0 && separator, item])}</>;
 }
 
-/** A title never replaces its code: it is not proven, and need not be unique. */
 function Titled({ title, code }: { title: string | undefined; code: string }): JSX.Element {
   const { bracketed } = useText(COMMON_TEXT);
   if (!title) return <Quoted text={code} />;
@@ -66,9 +67,25 @@ function Titled({ title, code }: { title: string | undefined; code: string }): J
   );
 }
 
-/** A party or a data set, with its title if it has one. */
+/** A party or a data set, by its title if it has one. */
 export function Named({ kind, name }: { kind: NameKind; name: string }): JSX.Element {
-  return <Titled title={useContext(SurroundingsContext).titles?.[kind](name)} code={name} />;
+  const { titles, hidesCodes } = useContext(SurroundingsContext);
+  const title = titles?.[kind](name);
+
+  if (!title || !hidesCodes) return <Titled title={title} code={name} />;
+  return (
+    <bdi class="quoted" title={name}>
+      {title}
+    </bdi>
+  );
+}
+
+/** Titles need not be unique, so a record's fields and what a person confirms have the codes too. */
+export function WithCodes({ children }: { children: ComponentChildren }): JSX.Element {
+  const surroundings = useContext(SurroundingsContext);
+  const value = { ...surroundings, hidesCodes: false, hidesBureauCodes: surroundings.hidesCodes };
+
+  return <SurroundingsContext.Provider value={value}>{children}</SurroundingsContext.Provider>;
 }
 
 export function Reference({ to, value }: { to: Target; value: string | bigint | number }): JSX.Element {
@@ -103,6 +120,15 @@ export function Period({ fromMs, toMs }: { fromMs: bigint; toMs: bigint }): JSX.
   return <Fill text={template} values={{ from: <Time ms={fromMs} />, to: <Time ms={toMs} /> }} />;
 }
 
+/** The same in local days, where it begins and ends at midnight. Its last day is then included. */
+export function Days({ fromMs, toMs }: { fromMs: number; toMs: number }): JSX.Element {
+  const text = useText(COMMON_TEXT);
+  const from = <span class="time">{dayOrMinute(fromMs, 0)}</span>;
+  const to = <span class="time">{dayOrMinute(toMs, 1)}</span>;
+
+  return <Fill text={toMs === 0 ? text.withoutEnd : text.period} values={{ from, to }} />;
+}
+
 /** The period of a question that sets none. */
 export function AnyTime(): JSX.Element {
   return <Fill text={useText(COMMON_TEXT).anyTime} values={{ zone: zoneName() }} />;
@@ -110,7 +136,7 @@ export function AnyTime(): JSX.Element {
 
 /** `code` is all that there is to show if `title` is absent. */
 function useBureau(): (number: number, code?: string) => { title: string | undefined; code: string } {
-  const [text, { bureauCode, titles, hidesBureauCodes }] = [
+  const [text, { bureauCode, titles, hidesCodes, hidesBureauCodes = hidesCodes }] = [
     useText(COMMON_TEXT),
     useContext(SurroundingsContext),
   ];

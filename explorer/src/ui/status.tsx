@@ -26,14 +26,23 @@ export function Verified(): JSX.Element {
   return <Status tone="good">{useText(COMMON_TEXT).verified}</Status>;
 }
 
-/** The label of what is shown without any proof. */
+/** The label of a record that is shown without any proof. */
 export function Unproven(): JSX.Element {
   return <Status tone="unproven">{useText(COMMON_TEXT).unproven}</Status>;
 }
 
-export function Notice({ tone, title, children }: Props & { title: ComponentChildren }): JSX.Element {
+interface NoticeProps extends Props {
+  title: ComponentChildren;
+  /** Whether it gives a thing's present state, which is no alert even if it is bad. */
+  isState?: boolean;
+}
+
+export function Notice({ tone, title, isState, children }: NoticeProps): JSX.Element {
   return (
-    <div class={`notice ${tone}`} role={tone === "bad" ? "alert" : "status"}>
+    <div
+      class={`notice ${tone}${isState ? " state" : ""}`}
+      role={tone === "bad" && !isState ? "alert" : "status"}
+    >
       <Icon name={tone} />
       <div>
         <p class="notice-title">{title}</p>

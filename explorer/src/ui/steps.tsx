@@ -7,7 +7,7 @@ import { OUTCOME_TEXT, STEP_TEXT } from "../text/verification";
 import type { Failure, Step } from "../verifier";
 import { Fill } from "./inline";
 import { useText } from "./preferences";
-import { Notice, Status } from "./status";
+import { Notice, Status, Verified } from "./status";
 
 const TONES = { passed: "good", failed: "bad", skipped: "plain" } as const;
 
@@ -28,6 +28,25 @@ export function Steps({ steps, failed }: { steps: readonly Step[]; failed?: Step
     <ol class="steps" aria-label={text.steps}>
       {steps.map(item)}
     </ol>
+  );
+}
+
+/** A verification that has passed: one mark, which opens into its steps. */
+export function VerifiedMark({
+  steps,
+  children,
+}: {
+  steps: readonly Step[];
+  children?: ComponentChildren;
+}): JSX.Element {
+  return (
+    <details class="verified">
+      <summary>
+        <Verified />
+      </summary>
+      <Steps steps={steps} />
+      {children}
+    </details>
   );
 }
 

@@ -33,6 +33,22 @@ export function formatTime(ms: number): string {
   return ms < YEAR_10000_MS ? `${localTime(ms).replace("T", " ")} ${zoneAt(ms)}` : `${ms} ms`;
 }
 
+/** Such as `2026-12-16 09:30`. Midnight is given as the day of the moment `earlierMs` before it. */
+export function dayOrMinute(ms: number, earlierMs: 0 | 1): string {
+  if (ms >= YEAR_10000_MS) return `${ms} ms`;
+
+  const time = localTime(ms);
+  return time.endsWith("T00:00:00")
+    ? localDate(ms - earlierMs)
+    : time.slice(0, -":00".length).replace("T", " ");
+}
+
+/** The start of a local day, some days after that of `ms`. */
+export function startOfDay(ms: number, daysLater: number): number {
+  const date = new Date(ms);
+  return new Date(date.getFullYear(), date.getMonth(), date.getDate() + daysLater).getTime();
+}
+
 const UNITS_MS = [86_400_000, 3_600_000, 60_000, 1000] as const;
 
 /** In its two largest units. `units` are those of `UNITS_MS`, and then milliseconds. */

@@ -124,11 +124,10 @@ pub(super) fn task(task: &Task, now: UnixMillis) -> Value {
     })
 }
 
-pub(super) fn change(change: &GrantChange, now: UnixMillis) -> Value {
+pub(super) fn change(change: &GrantChange) -> Value {
     json!({
         "grant": change.grant.0,
         "data_sets": change.data_sets,
-        "is_scheduled": change.is_scheduled(now),
         "event": event(&change.event),
     })
 }

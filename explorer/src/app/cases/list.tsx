@@ -10,7 +10,7 @@ import { Fact, Facts } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Notice, Status } from "../../ui/status";
 import { Paged } from "../../ui/table";
-import { targetHref } from "../route";
+import { thingHref } from "../route";
 import { CaseActions } from "./actions";
 import { summaryOf } from "./case";
 import type { Case, Closing } from "./case";
@@ -66,7 +66,7 @@ function CaseItem({ of, children }: { of: Case; children: ComponentChildren }): 
     <li>
       <div class="actions">
         <h3>
-          <a href={targetHref("record", String(of.leaf))}>{`${text.case} ${of.leaf}`}</a>
+          <a href={thingHref("case", of.leaf)}>{`${text.case} ${of.leaf}`}</a>
         </h3>
         <Status tone={caseTone(summary)}>{words.state(summary)}</Status>
       </div>

@@ -6,7 +6,6 @@ import { SHELL_TEXT } from "../../text/shell";
 import { Card, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { useLoad } from "../../ui/use-load";
-import { Computed } from "../computed";
 import { useCaseColumns } from "../csv/cases";
 import { csvFile, sheetOf } from "../csv/file";
 import { Download } from "../download";
@@ -36,7 +35,7 @@ function CasesCard({
     report.cases.filter((each) => state === "all" || each.state === state);
   const shown = byUrgency(inState(filter));
   return (
-    <Card title={text.cases} aside={<Computed />}>
+    <Card title={text.cases}>
       <FilterButtons
         filters={FILTERS}
         names={{ ...text.states, all: text.all }}
@@ -59,11 +58,11 @@ function CasesCard({
 }
 
 export function CasesPage({ params }: { params: URLSearchParams }): JSX.Element {
-  const [text, [filter, choose]] = [useText(CASES_TEXT), useFilter("cases", params, "state", FILTERS)];
+  const [text, [filter, choose]] = [useText(CASES_TEXT), useFilter(params, "state", FILTERS)];
   const load = useLoad(async (signal) => readCases(readBureau(params), params.has("unproven"), signal));
   return (
     <>
-      <Title text={useText(SHELL_TEXT).cases}>{text.lead}</Title>
+      <Title text={useText(SHELL_TEXT).pages.cases}>{text.lead}</Title>
       <RouteForm page="cases" fixed={{ state: filter }}>
         <div class="fields">
           <BureauChoice name={text.against} initial={params.get("bureau") ?? ""} none={text.anyBureau} />

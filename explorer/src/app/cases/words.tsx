@@ -1,13 +1,15 @@
 // Replies and cases in words. Pages and CSV files share them.
 
 import type { JSX } from "preact";
+import { useContext } from "preact/hooks";
 
 import { CASES_TEXT } from "../../text/cases";
 import { FINDING_TEXT } from "../../text/finding";
-import { Reference, useBureauName } from "../../ui/inline";
+import { SurroundingsContext, useBureauName } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { Status } from "../../ui/status";
 import type { Tone } from "../../ui/status";
+import { thingHref } from "../route";
 import type { CaseSummary, Reply } from "./case";
 
 interface Words {
@@ -49,10 +51,15 @@ export function caseTone({ state, outcome, only_a_claim, isPrivate }: CaseSummar
 
 export function CaseLine({ summary }: { summary: CaseSummary }): JSX.Element {
   const [text, words] = [useText(CASES_TEXT), useCaseWords()];
+  const { linksToNewTab } = useContext(SurroundingsContext);
+
   return (
     <Status tone={caseTone(summary)}>
       <span>
-        {text.case} <Reference to="record" value={summary.leaf} />
+        <a
+          href={thingHref("case", summary.leaf)}
+          target={linksToNewTab ? "_blank" : undefined}
+        >{`${text.case} ${summary.leaf}`}</a>
         {text.colon}
         {words.state(summary)}
       </span>

@@ -25,18 +25,21 @@ export function optionalTime(ms: number | null | undefined): string {
   return typeof ms === "number" ? timeCell(ms) : "";
 }
 
-export interface Sheet {
+interface Cells {
   readonly headings: readonly string[];
   readonly rows: readonly (readonly Cell[])[];
 }
 
+/** A sheet is made when it is saved, because its titles may have to be fetched first. */
+export type Sheet = () => Cells;
+
 export type SheetColumn<T> = readonly [heading: string, cell: (row: T) => Cell];
 
 export function sheetOf<T>(columns: readonly SheetColumn<T>[], rows: readonly T[]): Sheet {
-  return {
+  return () => ({
     headings: columns.map(([heading]) => heading),
     rows: rows.map((row) => columns.map(([, cell]) => cell(row))),
-  };
+  });
 }
 
 /**
@@ -45,10 +48,15 @@ export function sheetOf<T>(columns: readonly SheetColumn<T>[], rows: readonly T[
  */
 export function csvFile(
   stem: string,
-  { headings, rows }: Sheet,
+  sheet: Sheet,
   gaps: readonly string[],
-): { name: string; content: string } {
-  const notes = gaps.map((gap) => headings.map((_, column) => (column === 0 ? gap : "")));
-  const lines = [headings, ...rows, ...notes].map((cells) => `${cells.map(encode).join(",")}\r\n`);
-  return { name: `${stem}${gaps.length > 0 ? "-incomplete" : ""}.csv`, content: `\ufeff${lines.join("")}` };
+): { name: string; content: () => string } {
+  const content = (): string => {
+    const { headings, rows } = sheet();
+    const notes = gaps.map((gap) => headings.map((_, column) => (column === 0 ? gap : "")));
+    const lines = [headings, ...rows, ...notes].map((cells) => `${cells.map(encode).join(",")}\r\n`);
+    return `\ufeff${lines.join("")}`;
+  };
+
+  return { name: `${stem}${gaps.length > 0 ? "-incomplete" : ""}.csv`, content };
 }

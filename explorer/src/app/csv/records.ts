@@ -116,7 +116,7 @@ export function useRecordSheet(): (leaves: readonly Leaf[], views: Views | undef
     [csv.meanings, ({ stub }) => flagCodes(stub.verdict).map(meaning).join(SEPARATOR)],
     [csv.withheld, ({ form }) => (form === "withheld" ? common.yes : common.no)],
   ];
-  return (leaves, views) => {
+  return (leaves, views) => () => {
     const values = new Map(leaves.map((leaf) => [leaf, valuesOf(leaf)]));
     const headings = new Map([...values.values()].flat().map(({ path, heading }) => [path, heading]));
     const column = ([path, heading]: [string, string]): SheetColumn<Leaf> => [
@@ -126,6 +126,6 @@ export function useRecordSheet(): (leaves: readonly Leaf[], views: Views | undef
         return texts.some(Boolean) ? texts.join(SEPARATOR) : "";
       },
     ];
-    return sheetOf([...fixed, ...viewColumns(views), ...[...headings].map(column)], leaves);
+    return sheetOf([...fixed, ...viewColumns(views), ...[...headings].map(column)], leaves)();
   };
 }

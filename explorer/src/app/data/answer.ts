@@ -33,6 +33,8 @@ export interface Answer {
 export interface AskOptions {
   readonly signal: AbortSignal;
   readonly unproven?: boolean;
+  /** Stops at the end of the page that reaches this many matches. The default is `MATCHES_MAX`. */
+  readonly matchesMax?: number;
   /** Ends the search with what it has. */
   readonly cancel?: AbortSignal;
   readonly onProgress?: (progress: Progress) => void;
@@ -45,7 +47,7 @@ export interface Progress {
 }
 
 export async function ask(ledger: Ledger, question: Question, options: AskOptions): Promise<Answer> {
-  const { signal, unproven = false, cancel, onProgress } = options;
+  const { signal, unproven = false, matchesMax = MATCHES_MAX, cancel, onProgress } = options;
   const request = { question, questionDigest: questionDigest(question, ledger.trust.suite), unproven };
   const first = await relay(METHODS.query, { ...request, ...ledger.freshness }, signal).catch(
     notFoundIsEmpty,
@@ -69,7 +71,7 @@ export async function ask(ledger: Ledger, question: Question, options: AskOption
     pages.push(page);
     const fromLeaf = verifier.nextLeaf;
     if (fromLeaf === undefined) return answer(unproven ? "unproven" : undefined);
-    if (leaves.length >= MATCHES_MAX) return answer("limit");
+    if (leaves.length >= matchesMax) return answer("limit");
     onProgress?.({ found: leaves.length, done: Number(fromLeaf) / Number(treeSize) });
     response = await unlessCancelled(
       relay(METHODS.query, { ...request, fromLeaf, treeSize }, signal),

@@ -1,7 +1,7 @@
-// The titles that pages show beside codes, and that search fields offer.
+// The titles that pages show in place of codes, and that search fields offer.
 
 import { createContext } from "preact";
-import { useContext, useMemo } from "preact/hooks";
+import { useContext, useMemo, useState } from "preact/hooks";
 
 import type { KnownName } from "../../names/closest";
 import { ownerOf } from "../../names/owner";
@@ -9,15 +9,17 @@ import type { Titles } from "../../ui/inline";
 import { useLoad } from "../../ui/use-load";
 import { readBureaus } from "./bureaus";
 import type { BureauEntry } from "./bureaus";
-import { partyNames, readDataSets } from "./known-names";
+import { partyNames } from "./known-names";
 import { useLedger } from "./ledger";
 import type { Ledger } from "./ledger";
+import { DataSetTitles } from "./titles";
 
 export interface Directory {
   readonly bureaus: readonly BureauEntry[];
   readonly parties: readonly KnownName[];
-  readonly dataSets: readonly KnownName[];
   readonly titles: Titles;
+  /** Resolves once the titles that were asked for are there. */
+  readonly titlesSettled: () => Promise<void>;
   /** Present if some of it could not be loaded. */
   readonly retry?: (() => void) | undefined;
 }
@@ -25,7 +27,7 @@ export interface Directory {
 /** A name without an entry of its own has the title of the prefix that covers it. */
 function partyTitle(name: string, bureaus: readonly BureauEntry[]): string | undefined {
   const own = bureaus.find(({ ownNames }) => ownNames.includes(name));
-  if (own) return own.title || (name === `bureau:${own.code}` ? undefined : own.code);
+  if (own) return own.title || own.code;
   const owner = ownerOf(name, bureaus);
   const entries = bureaus.find(({ bureau }) => bureau === owner)?.parties ?? [];
   const entry =
@@ -34,40 +36,69 @@ function partyTitle(name: string, bureaus: readonly BureauEntry[]): string | und
   return entry?.label;
 }
 
-function directoryOf(bureaus: readonly BureauEntry[], dataSets: readonly KnownName[]): Directory {
-  const ofDataSets = new Map(dataSets.map(({ name, title }) => [name, title]));
+/** The titles that several names have. Two bureaus can each list an "Education Department". */
+function sharedTitles(bureaus: readonly BureauEntry[]): Set<string> {
+  const labels = bureaus.flatMap(({ title, parties }) => [title, ...parties.map(({ label }) => label)]);
+  const seen = new Set<string>();
+  const shared = new Set<string>();
+
+  for (const label of labels) (seen.has(label) ? shared : seen).add(label);
+  return shared;
+}
+
+function directoryOf(bureaus: readonly BureauEntry[], dataSets?: DataSetTitles): Directory {
+  const shared = sharedTitles(bureaus);
+  const distinctTitle = (name: string): string | undefined => {
+    const title = partyTitle(name, bureaus);
+    const owner =
+      title && shared.has(title) && bureaus.find(({ bureau }) => bureau === ownerOf(name, bureaus));
+    return owner ? `${title} (${owner.code})` : title;
+  };
+
   const ofParties = new Map<string, string | undefined>();
   const party = (name: string): string | undefined => {
-    if (!ofParties.has(name)) ofParties.set(name, partyTitle(name, bureaus));
+    if (!ofParties.has(name)) ofParties.set(name, distinctTitle(name));
     return ofParties.get(name);
   };
+
   // Pages show a bureau's name without its code, so two equal names must be told apart.
   const bureau = (number: number): string | undefined => {
     const entry = bureaus.find((it) => it.bureau === number);
     const isShared = entry?.title && bureaus.some((it) => it !== entry && it.title === entry.title);
     return isShared ? `${entry.title} (${entry.code})` : entry?.title;
   };
-  const titles = { party, dataSet: (name: string) => ofDataSets.get(name), bureau };
-  return { bureaus, parties: partyNames(bureaus), dataSets, titles };
+
+  return {
+    bureaus,
+    parties: partyNames(bureaus),
+    titles: { party, dataSet: (code) => dataSets?.get(code), bureau },
+    titlesSettled: async () => dataSets?.settled(),
+  };
 }
 
-/** Loads the directory once. Pages do not wait for it: they show codes alone until it is there. */
-export function useDirectoryOf(ledger: Ledger): Directory {
+/** Pages do not wait for the directory: they show codes until it is there. `visit` counts navigations. */
+export function useDirectoryOf(ledger: Ledger, visit: number): Directory {
   const bureaus = useLoad((signal) => readBureaus(ledger, signal));
-  const dataSets = useLoad((signal) => readDataSets(ledger, signal));
+  const [version, setVersion] = useState(0);
+  const refresh = (): void => setVersion((last) => last + 1);
+
+  const dataSets = useMemo(() => new DataSetTitles(refresh), []);
+  useMemo(() => dataSets.expire(), [visit]);
+
   return useMemo(() => {
-    const failed = [bureaus, dataSets].filter((load) => load.state === "failed");
-    return {
-      ...directoryOf(
-        bureaus.state === "ready" ? bureaus.value : [],
-        dataSets.state === "ready" ? dataSets.value : [],
-      ),
-      retry: failed.length > 0 ? () => failed.forEach(({ retry }) => retry()) : undefined,
+    const retry = (): void => {
+      if (bureaus.state === "failed") bureaus.retry();
+      dataSets.expire();
+      refresh();
     };
-  }, [bureaus, dataSets]);
+    const hasFailed = bureaus.state === "failed" || dataSets.hasFailed;
+
+    const directory = directoryOf(bureaus.state === "ready" ? bureaus.value : [], dataSets);
+    return { ...directory, retry: hasFailed ? retry : undefined };
+  }, [bureaus, version, visit]);
 }
 
-export const DirectoryContext = createContext(directoryOf([], []));
+export const DirectoryContext = createContext(directoryOf([]));
 
 /** Whether the caller is known to be no auditor or supervisor, and so may search only by its own names. */
 export function useIsLimited(): boolean {

@@ -23,9 +23,10 @@ export const METHODS = LedgerService.method;
 
 /** Evidence that was requested must also be about what was requested. */
 export const FETCHED_RECEIPT_STEPS = [...RECEIPT_STEPS, "question"] as const;
-const FETCHED_PAGE_STEPS = [...PAGE_STEPS, "question"] as const;
+export const FETCHED_PAGE_STEPS = [...PAGE_STEPS, "question"] as const;
 
-export type StaffRole = "reader" | "responder" | "grantor" | "supervisor" | "exporter";
+export type StaffRole =
+  "reader" | "responder" | "grantor" | "supervisor" | "exporter" | "applicant" | "approver" | "enquirer";
 
 /** The person who uses the console. */
 export interface Staff {
@@ -41,6 +42,8 @@ interface Context {
   /** The number of its bureau, if it states one. */
   readonly bureau: number | null;
   readonly stale: boolean;
+  /** That of the zone in which the local program counts days. */
+  readonly utc_offset_minutes: number;
   /** The text of its trust file. */
   readonly trust: string;
   /** `null` in the plain explorer, which cannot write. */

@@ -4,7 +4,11 @@ import type { Question } from "../../gen/muniment/v1/answer_pb";
 import type { Leaf } from "../../verifier";
 import { ask } from "./answer";
 import type { Answer, AskOptions, Progress } from "./answer";
+import { CallError } from "./api";
+import { readBureaus } from "./bureaus";
 import type { Ledger } from "./ledger";
+import { ownQuestions } from "./own-records";
+import type { OwnQuestions } from "./own-records";
 
 /** The most providers, and the most consumers, of one question. */
 export const NAMES_MAX = 64;
@@ -17,6 +21,8 @@ export interface MergedAnswer extends Pick<Answer, "leaves" | "gap"> {
   readonly treeSize: bigint;
   /** Whether some names were found under a prefix, which no evidence file can show. */
   readonly hasPrefix: boolean;
+  /** Present if the bureau may not ask the whole question, and so has asked for its own records. */
+  readonly narrowed?: Pick<OwnQuestions, "lacksPrefixed">;
 }
 
 function inGroups(names: readonly string[]): string[][] {
@@ -36,9 +42,38 @@ export async function askInParts(
   options: AskOptions,
   scanned: readonly bigint[] = [],
 ): Promise<MergedAnswer> {
-  const [first = question, ...others] = inGroups(question.providers).flatMap((providers) =>
+  try {
+    return { question, ...(await askAll(ledger, [question], options, scanned)) };
+  } catch (error) {
+    const caller = ledger.context.bureau;
+    const isRefused = error instanceof CallError && error.problem.class === "not_permitted";
+    if (!isRefused || caller === null) throw error;
+
+    const { questions, lacksPrefixed } = ownQuestions(
+      question,
+      caller,
+      await readBureaus(ledger, options.signal),
+    );
+    if (questions.length === 0) throw error;
+    return { question, narrowed: { lacksPrefixed }, ...(await askAll(ledger, questions, options, scanned)) };
+  }
+}
+
+function split(question: Question): Question[] {
+  return inGroups(question.providers).flatMap((providers) =>
     inGroups(question.consumers).map((consumers) => ({ ...question, providers, consumers })),
   );
+}
+
+async function askAll(
+  ledger: Ledger,
+  questions: readonly Question[],
+  options: AskOptions,
+  scanned: readonly bigint[],
+): Promise<Omit<MergedAnswer, "question">> {
+  const [first, ...others] = questions.flatMap(split);
+  if (!first) throw new Error("a search has no question");
+
   let [asked, foundBefore] = [0, 0];
   const onProgress = ({ found, done }: Progress): void =>
     options.onProgress?.({ found: foundBefore + found, done: (asked + done) / (others.length + 1) });
@@ -65,5 +100,5 @@ export async function askInParts(
     parts.length <= others.length
       ? "cancelled"
       : (["cancelled", "limit", "unproven"] as const).find((each) => gaps.includes(each));
-  return { question, parts, leaves, gap, treeSize, hasPrefix: scanned.length > 0 };
+  return { parts, leaves, gap, treeSize, hasPrefix: scanned.length > 0 };
 }

@@ -7,7 +7,6 @@ import { FINDINGS_TEXT } from "../../text/findings";
 import { Card } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Paged } from "../../ui/table";
-import { Computed } from "../computed";
 import { csvFile, sheetOf } from "../csv/file";
 import { useFindingColumns } from "../csv/findings";
 import { Download } from "../download";
@@ -86,13 +85,13 @@ export function FindingList({
 
   if (shown.length === 0 && !isShort) {
     return (
-      <Card title={title} aside={<Computed />}>
+      <Card title={title}>
         <p class="empty">{text.none}</p>
       </Card>
     );
   }
   return (
-    <Card title={title} aside={<Computed />}>
+    <Card title={title}>
       {lead && <p>{lead}</p>}
       <div class="card-head">
         <p class="muted">

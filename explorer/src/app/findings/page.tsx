@@ -4,23 +4,16 @@ import { FINDING_TEXT } from "../../text/finding";
 import { FINDINGS_TEXT } from "../../text/findings";
 import { SEARCH_TEXT } from "../../text/search";
 import { SHELL_TEXT } from "../../text/shell";
-import { Card, Fact, Facts, Title } from "../../ui/layout";
+import { Fact, Facts, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { useLoad } from "../../ui/use-load";
-import { Computed } from "../computed";
 import { Loaded } from "../loaded";
-import { BasisNotice, PeriodFact, GapNotices } from "../reports/basis";
-import { pageHref } from "../route";
-import { PeriodForm } from "../search/inputs";
-import { STATES } from "./finding";
+import { BasisNotice, LagNotice, PeriodFact, WithheldNotice } from "../reports/basis";
 import { FindingList, LISTED } from "./list";
-import { PaperworkCard } from "./paperwork";
 import { readFindings, scopeOf } from "./read";
 import type { FindingsReport, Scope } from "./read";
-import { hasSelection, isOfGroup, isSelected, readSelection } from "./selection";
+import { isOfGroup, isSelected, readSelection } from "./selection";
 import type { Selection } from "./selection";
-import { StatesCard } from "./states";
-import { Summary } from "./summary";
 import { useFindingWords } from "./words";
 
 interface Props {
@@ -30,13 +23,13 @@ interface Props {
 
 function readListed(
   scope: Scope,
-  selection: Selection | undefined,
+  selection: Selection,
   listed: number,
   signal: AbortSignal,
 ): Promise<FindingsReport> {
-  const bureau = selection?.bureau ?? undefined;
-  const claimant = selection?.claimant ?? undefined;
-  const data_of = selection?.data_of ?? undefined;
+  const bureau = selection.bureau ?? undefined;
+  const claimant = selection.claimant ?? undefined;
+  const data_of = selection.data_of ?? undefined;
 
   return readFindings(scope, { listed, bureau, claimant, data_of }, signal);
 }
@@ -57,40 +50,6 @@ function SelectionList({
   );
 }
 
-function Whole({ report, scope }: Props): JSX.Element {
-  const text = useText(FINDINGS_TEXT);
-  const { bureau, reads_all } = report.reader;
-
-  const lists: [string, Selection][] = reads_all
-    ? STATES.map((state) => [text.lists[state], { state }])
-    : [
-        [text.byUs, { bureau }],
-        [text.ofOurData, { data_of: bureau }],
-      ];
-
-  return (
-    <>
-      <Card title={text.inShort} aside={<Computed />}>
-        <Facts>
-          <PeriodFact scope={scope} />
-        </Facts>
-        <Summary report={report} scope={scope} />
-      </Card>
-      <StatesCard totals={report} basis={report.basis} scope={scope} />
-      <PaperworkCard totals={report} scope={scope} />
-      {lists.map(([title, selection]) => (
-        <SelectionList
-          title={title}
-          selection={{ ...selection, type: "use" }}
-          report={report}
-          scope={scope}
-          pageSize={5}
-        />
-      ))}
-    </>
-  );
-}
-
 /** The findings behind one count. */
 function Selected({ report, scope, selection }: Props & { selection: Selection }): JSX.Element {
   const text = useText(FINDINGS_TEXT);
@@ -101,9 +60,6 @@ function Selected({ report, scope, selection }: Props & { selection: Selection }
   const { state, reason, type, bureau, claimant, data_of, late_by, standing } = selection;
   return (
     <>
-      <p>
-        <a href={pageHref("findings", scope)}>{text.showAll}</a>
-      </p>
       <Facts>
         {type && <Fact name={text.finding}>{type === "use" ? text.uses : topics[type]}</Fact>}
         {claimant !== undefined && <Fact name={text.claimant}>{words.claimant(claimant)}</Fact>}
@@ -128,29 +84,23 @@ function Selected({ report, scope, selection }: Props & { selection: Selection }
 }
 
 export function FindingsPage({ params }: { params: URLSearchParams }): JSX.Element {
-  const [text, scope] = [useText(FINDINGS_TEXT), scopeOf(params)];
+  const text = useText(FINDINGS_TEXT);
+  const scope = scopeOf(params);
+
   const load = useLoad(async (signal) => {
     const selection = readSelection(params);
     return { selection, report: await readListed(scope, selection, LISTED, signal) };
   });
+
   return (
     <>
-      <Title text={useText(SHELL_TEXT).findings}>{text.lead}</Title>
-      {!hasSelection(params) && (
-        <details open={params.toString() !== ""}>
-          <summary>{text.choosePeriod}</summary>
-          <PeriodForm page="findings" params={params} action={text.show} />
-        </details>
-      )}
+      <Title text={useText(SHELL_TEXT).pages.findings}>{text.lead}</Title>
       <Loaded load={load}>
         {({ report, selection }) => (
           <>
-            <GapNotices basis={report.basis} />
-            {selection ? (
-              <Selected report={report} scope={scope} selection={selection} />
-            ) : (
-              <Whole report={report} scope={scope} />
-            )}
+            <LagNotice basis={report.basis} />
+            <Selected report={report} scope={scope} selection={selection} />
+            <WithheldNotice basis={report.basis} />
             <BasisNotice basis={report.basis} />
           </>
         )}

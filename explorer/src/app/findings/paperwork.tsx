@@ -10,7 +10,6 @@ import { Card } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
-import { Computed } from "../computed";
 import { Count } from "./count";
 import { REPORT_COUNTS } from "./finding";
 import type { BureauReporting, LateBureau } from "./finding";
@@ -49,7 +48,7 @@ export function PaperworkCard({ totals, scope }: Omit<TotalsProps, "basis">): JS
   ];
 
   return (
-    <Card title={text.paperwork} aside={<Computed />}>
+    <Card title={text.paperwork}>
       <p>{text.paperworkLead}</p>
       {totals.late_paperwork.length > 0 ? (
         <Table columns={late} rows={totals.late_paperwork} rowKey={({ bureau }) => bureau} />

@@ -38,9 +38,7 @@ export function hasSelection(params: URLSearchParams): boolean {
   return ["state", "type", "standing"].some((name) => params.has(name));
 }
 
-export function readSelection(params: URLSearchParams): Selection | undefined {
-  if (!hasSelection(params)) return undefined;
-
+export function readSelection(params: URLSearchParams): Selection {
   const choice = <T>(field: FieldName, choices: readonly T[]): T | undefined =>
     readValues(params, field, "choice", (text) => choices.find((each) => each === text))[0];
   const bureau = (field: FieldName): number | null | undefined =>

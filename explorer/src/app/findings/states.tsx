@@ -9,7 +9,6 @@ import { useText } from "../../ui/preferences";
 import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { localDate } from "../../ui/time";
-import { Computed } from "../computed";
 import { csvFile, sheetOf } from "../csv/file";
 import type { SheetColumn } from "../csv/file";
 import { Download } from "../download";
@@ -123,7 +122,7 @@ export function StatesCard({ totals, basis, scope }: TotalsProps): JSX.Element {
   ];
 
   return (
-    <Card title={text.byState} aside={<Computed />}>
+    <Card title={text.byState}>
       <p>{text.noComparison}</p>
       <Uses totals={totals} scope={scope} />
       <Part title={text.reports} otherName={text.claimant} rows={ofReports} scope={scope} />

@@ -3,18 +3,13 @@
 import type { JSX } from "preact";
 
 import { INBOX_TEXT } from "../../text/inbox";
-import { Card } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { useLoad } from "../../ui/use-load";
-import { readCases } from "../cases/case";
-import type { Case } from "../cases/case";
-import { CaseList } from "../cases/list";
-import { Computed } from "../computed";
 import { isCounted, isUndecided } from "../findings/finding";
 import type { ListedFinding } from "../findings/finding";
 import { FindingList } from "../findings/list";
 import { Loaded } from "../loaded";
-import type { Props } from "./cards";
+import type { Props } from "./rows";
 import { CaseCommands, ReplyCommands, typeOption } from "./commands";
 import { INBOX_LISTED, readInbox, readServed } from "./inbox";
 import type { Inbox } from "./inbox";
@@ -59,35 +54,6 @@ export function InboxList({
       byAcceptance
       action={list !== "other" && canReply ? action : undefined}
     />
-  );
-}
-
-/** The new cases in which a supervisor decides changed findings again. */
-export function ReopenedCases({ inbox, bureau, scope }: Props & { inbox: Inbox }): JSX.Element {
-  const text = useText(INBOX_TEXT);
-
-  const returned = inbox.findings.filter(
-    (finding) => finding.returns_to === bureau && finding.bureau !== bureau,
-  );
-  const isReopened = ({ state, supervisor, leaves }: Case): boolean =>
-    state !== "closed" && supervisor === bureau && returned.some(({ leaf }) => leaves.includes(leaf));
-
-  const load = useLoad(async (signal) => {
-    if (returned.length === 0) return [];
-    const { cases } = await readCases(undefined, "unproven" in scope, signal);
-    return cases.filter(isReopened);
-  });
-
-  return (
-    <Loaded load={load}>
-      {(cases) =>
-        cases.length > 0 && (
-          <Card title={text.reopened} aside={<Computed />}>
-            <CaseList cases={cases} />
-          </Card>
-        )
-      }
-    </Loaded>
   );
 }
 

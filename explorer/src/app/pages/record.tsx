@@ -10,20 +10,19 @@ import { Card, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { ReceiptFacts, Reservations, Verdict } from "../../ui/receipt";
 import { Sentence } from "../../ui/sentence";
-import { Notice, Verified } from "../../ui/status";
-import { Steps } from "../../ui/steps";
+import { Notice } from "../../ui/status";
+import { VerifiedMark } from "../../ui/steps";
 import { useLoad } from "../../ui/use-load";
 import type { Leaf } from "../../verifier";
 import { CaseList } from "../cases/list";
 import { Replies } from "../cases/remark";
-import { Computed } from "../computed";
 import { PackageExport } from "../console/package";
 import { FETCHED_RECEIPT_STEPS, useLedger } from "../data/ledger";
 import type { FetchedReceipt } from "../data/ledger";
 import { Download } from "../download";
 import { FindingActions } from "../findings/actions";
 import { Loaded } from "../loaded";
-import { pageHref, targetHref } from "../route";
+import { targetHref, thingHref } from "../route";
 import { FindingNotes } from "../views/notes";
 import { Viewed, ViewsContext } from "../views/viewed";
 import { OtherReports } from "./other-reports";
@@ -41,13 +40,12 @@ function Related({ leaf: { index, record } }: { leaf: Leaf }): JSX.Element | nul
   );
   return (
     <p class="actions">
-      {grant !== undefined &&
-        link(targetHref("authorisation", String(grant)), text.authorisationTimeline(grant))}
-      {"licence" in body && body.licence && link(targetHref("licence", body.licence), text.licenceTimeline)}
+      {grant !== undefined && link(targetHref("authorisation", String(grant)), text.grant)}
+      {"licence" in body && body.licence && link(targetHref("licence", body.licence), text.licence)}
       {"exchange" in body && link(targetHref("exchange", body.exchange), text.exchange)}
-      {"dataSet" in body &&
-        body.dataSet &&
-        link(pageHref("search", { data_set: body.dataSet }), text.dataSet)}
+      {"dataSet" in body && body.dataSet && link(thingHref("data-set", body.dataSet), text.dataSet)}
+      {record.body.case === "sharingApplied" &&
+        link(thingHref("application", String(index)), text.application)}
     </p>
   );
 }
@@ -63,7 +61,7 @@ function MeaningCard({ leaf }: { leaf: Leaf }): JSX.Element | null {
   if (!view || leaf.form === "ledger") return null;
   const hasNone = view.findings.length === 0 && view.voice !== "third_party";
   return (
-    <Card title={text.meaning} aside={<Computed />}>
+    <Card title={text.meaning}>
       {hasNone && <p>{leaf.record ? text.noFinding : text.unread}</p>}
       <FindingNotes leaf={leaf} action={(finding) => <FindingActions finding={finding} />} />
       <CorrectionNotes leaf={leaf} />
@@ -81,7 +79,7 @@ function FollowUpCards({ leaf }: { leaf: Leaf }): JSX.Element {
   return (
     <>
       {others.length > 0 && (
-        <Card title={text.replies} aside={<Computed />}>
+        <Card title={text.replies}>
           <Replies replies={others} />
           <p class="muted">
             {text.whichCounts} {others.some(({ for_all }) => for_all) && text.forAllMeans}
@@ -89,7 +87,7 @@ function FollowUpCards({ leaf }: { leaf: Leaf }): JSX.Element {
         </Card>
       )}
       {cases.length > 0 && (
-        <Card title={text.cases} aside={<Computed />}>
+        <Card title={text.cases}>
           <CaseList cases={cases} />
         </Card>
       )}
@@ -101,41 +99,48 @@ function ReceiptView({ receipt }: { receipt: FetchedReceipt }): JSX.Element {
   const [text, common] = [useText(RECORD_TEXT), useText(COMMON_TEXT)];
   const { leaf } = receipt;
   return (
-    <div class="with-aside">
-      <div class="stack">
-        <Card title={common.what} aside={<Verified />}>
-          <p class="statement">
-            <Sentence leaf={leaf} />
-          </p>
-          <VoiceNotice leaf={leaf} />
-          <Reservations receipt={receipt} />
-          <ReceiptFacts receipt={receipt} />
-          <Related leaf={leaf} />
-        </Card>
-        <MeaningCard leaf={leaf} />
-        <FollowUpCards leaf={leaf} />
-        <Card title={common.flags}>
-          <Verdict receipt={receipt} />
-        </Card>
+    <>
+      <Card
+        title={common.what}
+        aside={
+          <VerifiedMark steps={FETCHED_RECEIPT_STEPS}>
+            <p class="muted">{text.meaning}</p>
+          </VerifiedMark>
+        }
+      >
+        <p class="statement">
+          <Sentence leaf={leaf} />
+        </p>
+        <VoiceNotice leaf={leaf} />
+        <Reservations receipt={receipt} />
+        <ReceiptFacts receipt={receipt} />
+        <Related leaf={leaf} />
+      </Card>
+      <MeaningCard leaf={leaf} />
+      <FollowUpCards leaf={leaf} />
+      <div class="columns">
         {leaf.record && (
           <Card title={common.details}>
             <RecordFields leaf={leaf} />
           </Card>
         )}
+        <div class="stack">
+          <Card title={common.flags}>
+            <Verdict receipt={receipt} />
+          </Card>
+          <Card title={text.evidence}>
+            <Download
+              label={text.download}
+              file={() => ({ name: `record-${leaf.index}.receipt`, content: receipt.file })}
+            />
+            {/* A case has its own package, with its records. */}
+            {leaf.record?.body.case !== "caseOpened" && (
+              <PackageExport name={`record-${leaf.index}`} contents={{ leaves: [leaf.index] }} />
+            )}
+          </Card>
+        </div>
       </div>
-      <Card title={common.steps}>
-        <Steps steps={FETCHED_RECEIPT_STEPS} />
-        <p class="muted">{text.meaning}</p>
-        <Download
-          label={text.download}
-          file={() => ({ name: `record-${leaf.index}.receipt`, content: receipt.file })}
-        />
-        {/* A case has its own package, with its records. */}
-        {leaf.record?.body.case !== "caseOpened" && (
-          <PackageExport name={`record-${leaf.index}`} contents={{ leaves: [leaf.index] }} />
-        )}
-      </Card>
-    </div>
+    </>
   );
 }
 

@@ -1,10 +1,9 @@
-// The life of an authorisation or a licence.
+// The life of an authorisation or a licence, the latest record first.
 
 import type { JSX } from "preact";
 import { useContext } from "preact/hooks";
 
 import { COMMON_TEXT } from "../../text/common";
-import { OVERVIEW_TEXT } from "../../text/overview";
 import { RECORD_TEXT } from "../../text/record";
 import { grouped } from "../../text/table";
 import { BodyRows, CorrectionNotes } from "../../ui/fields";
@@ -74,30 +73,21 @@ function Entry({ leaf }: { leaf: Leaf }): JSX.Element {
   );
 }
 
-interface Props {
-  leaves: readonly Leaf[];
-  isComplete: boolean;
-  /** The kind of body that ends the subject. A licence's revocation does not end an authorisation. */
-  revocation: "authorisationRevoked" | "licenceRevoked";
-}
-
-export function Timeline({ leaves, isComplete, revocation }: Props): JSX.Element {
-  const [text, overview] = [useText(RECORD_TEXT), useText(OVERVIEW_TEXT)];
-  const sorted = [...leaves].sort((one, other) => Number(timeOf(one) - timeOf(other)));
-  const end = sorted.find((leaf) => leaf.record?.body.case === revocation && effectiveMs(leaf) !== undefined);
+export function Timeline({ leaves }: { leaves: readonly Leaf[] }): JSX.Element {
+  const text = useText(RECORD_TEXT);
+  const sorted = [...leaves].sort((one, other) =>
+    Number(timeOf(other) - timeOf(one) || other.index - one.index),
+  );
   const views = useContext(ViewsContext);
   const count = (role: Role): number => leaves.filter((leaf) => roleOf(leaf, views) === role).length;
   const [failures, foreign] = [count("attempt"), count("third-party")];
-  const flagged = leaves.filter((leaf) => leaf.stub.verdict !== 0n && roleOf(leaf, views) !== "third-party");
-  const revoked = end ? <Time ms={timeOf(end)} /> : text.notRevoked;
+
   return (
     <>
       <div class="figures">
         <Figure name={text.uses}>{views ? grouped(count("use")) : text.unknown}</Figure>
         {failures > 0 && <Figure name={text.failures}>{grouped(failures)}</Figure>}
         {foreign > 0 && <Figure name={text.thirdParty}>{grouped(foreign)}</Figure>}
-        <Figure name={overview.flagged}>{views ? grouped(flagged.length) : text.unknown}</Figure>
-        <Figure name={text.revocation}>{isComplete ? revoked : text.unknown}</Figure>
       </div>
       <Paged items={sorted}>
         {(page) => (
@@ -108,7 +98,6 @@ export function Timeline({ leaves, isComplete, revocation }: Props): JSX.Element
           </ol>
         )}
       </Paged>
-      <p class="muted">{text.timing}</p>
     </>
   );
 }

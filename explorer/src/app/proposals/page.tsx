@@ -8,11 +8,11 @@ import { Bureau, Fill, Joined, Reference } from "../../ui/inline";
 import { Card, Fact, Facts, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Sentence } from "../../ui/sentence";
-import { Unproven, Verified } from "../../ui/status";
+import { VerifiedMark } from "../../ui/steps";
 import { Paged } from "../../ui/table";
 import { useLoad } from "../../ui/use-load";
 import { callLocal } from "../data/api";
-import { useLedger } from "../data/ledger";
+import { FETCHED_RECEIPT_STEPS, useLedger } from "../data/ledger";
 import { Loaded } from "../loaded";
 
 const PAGE_PROPOSALS = 10;
@@ -39,8 +39,7 @@ function Approvals({ of, needed }: { of: Proposal; needed: number }): JSX.Elemen
           text.pending(of.approvals.length, needed)
         ) : (
           <Fill text={text.adopted} values={{ record: <Reference to="record" value={of.adopted_leaf} /> }} />
-        )}{" "}
-        <Unproven />
+        )}
       </Fact>
       <Fact name={text.approvals}>
         <Joined
@@ -66,7 +65,10 @@ function ProposalCard({ of, needed }: { of: Proposal; needed: number }): JSX.Ele
     </div>
   );
   return (
-    <Card title={text.proposal(of.leaf)} aside={load.state === "ready" && <Verified />}>
+    <Card
+      title={text.proposal(of.leaf)}
+      aside={load.state === "ready" && <VerifiedMark steps={FETCHED_RECEIPT_STEPS} />}
+    >
       <Loaded load={load}>
         {({ leaf }) => (
           <>
@@ -97,7 +99,7 @@ export function ProposalsPage(): JSX.Element {
   const load = useLoad((signal) => callLocal<Proposals>("proposals", {}, signal));
   return (
     <>
-      <Title text={useText(SHELL_TEXT).proposals}>{text.lead}</Title>
+      <Title text={useText(SHELL_TEXT).pages.proposals}>{text.lead}</Title>
       <Loaded load={load}>
         {({ needed, proposals }) => (
           <Paged items={inOrder(proposals)} size={PAGE_PROPOSALS}>

@@ -13,7 +13,7 @@ import { Notice } from "../../ui/status";
 import { duration } from "../../ui/time";
 import type { Scope } from "../findings/read";
 import { readPeriod } from "../search/values";
-import type { Basis, Lag } from "./report";
+import type { Basis } from "./report";
 
 export function PeriodFact({ scope }: { scope: Scope }): JSX.Element {
   const { sinceMs = 0, untilMs = 0 } = readPeriod(new URLSearchParams(scope));
@@ -33,15 +33,17 @@ interface Gaps {
 export function GapNotices({ basis, cannotTell }: Gaps): JSX.Element {
   return (
     <>
-      {basis.store?.current === false && <LagNotice lag={basis.store} />}
+      <LagNotice basis={basis} />
       <WithheldNotice basis={basis} cannotTell={cannotTell} />
     </>
   );
 }
 
-function LagNotice({ lag }: { lag: Lag }): JSX.Element {
+export function LagNotice({ basis: { store: lag } }: { basis: Basis }): JSX.Element | null {
   const text = useText(REPORT_TEXT);
   const { units } = useText(EFFECTIVENESS_TEXT);
+  if (!lag || lag.current) return null;
+
   const own = lag.own_records_behind;
 
   return (
@@ -53,27 +55,24 @@ function LagNotice({ lag }: { lag: Lag }): JSX.Element {
   );
 }
 
-function WithheldNotice({ basis, cannotTell = 0 }: Gaps): JSX.Element | null {
+export function WithheldNotice({ basis, cannotTell = 0 }: Gaps): JSX.Element | null {
   const text = useText(REPORT_TEXT);
   if (basis.withheld === 0 && cannotTell === 0) return null;
   return (
-    <Notice tone="warning" title={text.partial}>
-      <p>
-        {text.withheld(basis.withheld)} {cannotTell > 0 && text.cannotTell(cannotTell)} {text.askAuditor}
-      </p>
-    </Notice>
+    <p class="muted caveat">
+      {text.withheld(basis.withheld)} {cannotTell > 0 && text.cannotTell(cannotTell)}
+    </p>
   );
 }
 
 export function BasisNotice({ basis, dependent = 0 }: { basis: Basis; dependent?: number }): JSX.Element {
   const text = useText(REPORT_TEXT);
+  if (!basis.complete) return <Notice tone="unproven" title={text.incomplete} />;
+
   return (
-    <Notice tone="unproven" title={text.local}>
-      <p>
-        {text.basis(basis.records)} {basis.complete ? text.complete : text.incomplete}{" "}
-        {dependent > 0 && text.dependent(dependent)}
-      </p>
-    </Notice>
+    <p class="muted caveat">
+      {text.basis(basis.records)} {text.complete} {dependent > 0 && text.dependent(dependent)}
+    </p>
   );
 }
 

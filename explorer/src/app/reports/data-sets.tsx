@@ -11,16 +11,15 @@ import { Card } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Paged, Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
-import { Computed } from "../computed";
 import { csvFile, sheetOf } from "../csv/file";
 import type { SheetColumn } from "../csv/file";
 import { useDirectory } from "../data/directory";
 import { Download } from "../download";
 import type { Scope } from "../findings/read";
+import { pageHref } from "../route";
 import { useGaps } from "./basis";
 import { STATUSES } from "./report";
 import type { DataSetTotal, Reconciliation } from "./report";
-import { SearchLink } from "./search-link";
 
 const SHOWN = ["exchanges", "matched", "mismatched", "one_sided"] as const;
 
@@ -39,9 +38,9 @@ export function DataSetsCard({
   const nameOf = (count: "exchanges" | (typeof STATUSES)[number]): string =>
     count === "exchanges" ? text.exchanges : statuses[count][0];
   const dataSet = ({ name }: DataSetTotal): JSX.Element => (
-    <SearchLink params={{ ...scope, data_set: name }}>
+    <a href={pageHref("search", { ...scope, data_set: name })}>
       <Named kind="dataSet" name={name} />
-    </SearchLink>
+    </a>
   );
   const columns: Column<DataSetTotal>[] = [
     { name: text.dataSet, cell: (total) => (total.name ? dataSet(total) : text.noDataSet) },
@@ -60,7 +59,7 @@ export function DataSetsCard({
     ]),
   ];
   return (
-    <Card title={text.byDataSet} aside={<Computed />}>
+    <Card title={text.byDataSet}>
       <Paged items={totals} size={10} pagerName={text.byDataSet}>
         {(page) => <Table columns={columns} rows={page} rowKey={({ name }) => name} />}
       </Paged>

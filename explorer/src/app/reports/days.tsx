@@ -6,7 +6,6 @@ import { EFFECTIVENESS_TEXT } from "../../text/effectiveness";
 import { Card } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { utcDate } from "../../ui/time";
-import { Computed } from "../computed";
 import { csvFile, sheetOf } from "../csv/file";
 import type { SheetColumn } from "../csv/file";
 import { Download } from "../download";
@@ -37,7 +36,7 @@ export function DaysCard({ report, periods }: ComparedPeriods): JSX.Element | nu
   const shared = { dates: days.map(({ day }) => day), earlier: earlier.length };
   const plot = (title: string, count: (pilot: Pilot) => number, scale = 0): JSX.Element => {
     const values = days.map(({ pilot }) => count(pilot));
-    return <Plot key={title} title={title} series="traffic" values={values} scale={scale} {...shared} />;
+    return <Plot key={title} title={title} values={values} scale={scale} {...shared} />;
   };
   const peak = days.reduce((most, { pilot }) => Math.max(most, ...USE_COUNTS.map((name) => pilot[name])), 0);
   const findingsPeak = days.reduce((most, { pilot }) => Math.max(most, pilot.findings), 0);
@@ -49,7 +48,7 @@ export function DaysCard({ report, periods }: ComparedPeriods): JSX.Element | nu
     return csvFile("effectiveness-days", sheetOf(columns, days), gaps(report.basis));
   };
   return (
-    <Card title={text.overTime} aside={<Computed />}>
+    <Card title={text.overTime}>
       <div class="card-head">
         <p class="legend">
           <span class="earlier">{text.firstPeriod(...periods[0].dates)}</span>{" "}

@@ -7,9 +7,8 @@ import { useText } from "../../ui/preferences";
 import { Notice } from "../../ui/status";
 import { useLoad } from "../../ui/use-load";
 import { callLocal, notFoundIsEmpty } from "../data/api";
-import { PaperworkCard } from "../findings/paperwork";
-import { StatesCard } from "../findings/states";
 import { Loaded } from "../loaded";
+import { pageHref } from "../route";
 import { Option, RouteForm } from "../search/inputs";
 import { BasisNotice, GapNotices } from "./basis";
 import { DaysCard } from "./days";
@@ -35,9 +34,9 @@ function ReportView({ report, periods }: ComparedPeriods): JSX.Element {
         <Notice tone="plain" title={text.notWhole} />
       )}
       <FigureCards report={report} periods={periods} />
-      <h2>{text.secondOnly(...periods[1].dates)}</h2>
-      <StatesCard totals={after} basis={basis} scope={scope} />
-      <PaperworkCard totals={after} scope={scope} />
+      <p>
+        <a href={pageHref("reconciliation", scope)}>{text.secondOnly(...periods[1].dates)}</a>
+      </p>
       <BasisNotice basis={basis} />
     </>
   );
@@ -55,7 +54,7 @@ export function EffectivenessPage({ params }: { params: URLSearchParams }): JSX.
   });
   return (
     <>
-      <Title text={useText(SHELL_TEXT).effectiveness}>{text.lead}</Title>
+      <Title text={useText(SHELL_TEXT).pages.effectiveness}>{text.lead}</Title>
       <RouteForm page="effectiveness">
         <div class="fields dates">
           <DateInputs params={params} />

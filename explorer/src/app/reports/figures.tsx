@@ -12,15 +12,14 @@ import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { duration } from "../../ui/time";
 import { FLAGS } from "../../verifier";
-import { Computed } from "../computed";
 import { csvFile } from "../csv/file";
 import { Download } from "../download";
 import type { SavedFile } from "../download";
+import { pageHref } from "../route";
 import { useGaps } from "./basis";
 import { periodParams } from "./periods";
 import type { ComparedPeriods } from "./periods";
 import type { PeriodReport } from "./report";
-import { SearchLink } from "./search-link";
 
 function useFigure(): (period: PeriodReport, name: string) => string {
   const { units } = useText(EFFECTIVENESS_TEXT);
@@ -49,7 +48,7 @@ export function FigureCards({ report, periods }: ComparedPeriods): JSX.Element {
   const flagLink = (code: string): JSX.Element => (
     <>
       <span class="flag raised">{code}</span>{" "}
-      <SearchLink params={{ ...periodParams(periods[1]), flag: code }}>{meaning(code)}</SearchLink>
+      <a href={pageHref("search", { ...periodParams(periods[1]), flag: code })}>{meaning(code)}</a>
     </>
   );
   const flagColumns: Column<string>[] = [
@@ -76,16 +75,16 @@ export function FigureCards({ report, periods }: ComparedPeriods): JSX.Element {
       text.firstPeriod(...periods[0].dates),
       text.secondPeriod(...periods[1].dates),
     ];
-    return csvFile("effectiveness-figures", { headings, rows }, gaps(report.basis));
+    return csvFile("effectiveness-figures", () => ({ headings, rows }), gaps(report.basis));
   };
   return (
     <div class="columns">
-      <Card title={text.allFigures} aside={<Computed />}>
+      <Card title={text.allFigures}>
         <Table columns={figureColumns} rows={figures} rowKey={([name]) => name} />
         <p class="muted">{text.delays}</p>
         <Download label={text.downloadFigures} file={file} />
       </Card>
-      <Card title={text.flagged} aside={<Computed />}>
+      <Card title={text.flagged}>
         {flags.length > 0 ? (
           <>
             <Table columns={flagColumns} rows={flags} rowKey={(code) => code} />

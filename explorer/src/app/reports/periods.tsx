@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 
 import { SEARCH_TEXT } from "../../text/search";
 import { useText } from "../../ui/preferences";
-import { localDate } from "../../ui/time";
+import { localDate, startOfDay } from "../../ui/time";
 import { InputError, parseDate, readValues } from "../search/values";
 import type { Effectiveness } from "./report";
 
@@ -28,11 +28,6 @@ export interface DayPeriod {
 export interface ComparedPeriods {
   report: Effectiveness;
   periods: readonly [DayPeriod, DayPeriod];
-}
-
-function startOfDay(ms: number, daysLater: number): number {
-  const date = new Date(ms);
-  return new Date(date.getFullYear(), date.getMonth(), date.getDate() + daysLater).getTime();
 }
 
 function defaultMs(name: DateName): number {

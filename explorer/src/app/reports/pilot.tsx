@@ -10,7 +10,6 @@ import { useText } from "../../ui/preferences";
 import { Status } from "../../ui/status";
 import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
-import { Computed } from "../computed";
 import { PILOT_MEASURES } from "../findings/finding";
 import { bothReportedShare, trendsOf } from "./trend";
 import type { Pilots, Trend } from "./trend";
@@ -57,7 +56,7 @@ export function PilotCard({ pilots }: { pilots: Pilots }): JSX.Element {
     { name: text.second, cell: (name) => grouped(pilots[1][name]), isNumber: true },
   ];
   return (
-    <Card title={text.pilot} aside={<Computed />}>
+    <Card title={text.pilot}>
       <div class="columns apart">
         <div class="stack">
           <PilotTrend pilots={pilots} periods={text.inPeriods} />

@@ -1,5 +1,8 @@
 // The JSON of the local program's reports.
 
+import { callLocal, notFoundIsEmpty } from "../data/api";
+import { scopeRequest } from "../findings/read";
+import type { Scope } from "../findings/read";
 import type { Finding, FindingTotals, PilotDay } from "../findings/finding";
 import type { Voice } from "../views/view";
 
@@ -63,14 +66,43 @@ export interface Exchange extends Readonly<Record<Side, string>> {
   readonly findings: readonly Finding[];
 }
 
+/** Exchanges, each counted once whichever sides reported it. Those that were refused or failed are not served. */
+interface Volume {
+  readonly exchanges: number;
+  readonly served: number;
+}
+
+/** Each side is the bureau that answers for it, or `null` if the name has no owner. */
+export interface PairVolume extends Volume, Readonly<Record<Side, number | null>> {
+  readonly data_sets: readonly (Volume & { readonly name: string })[];
+}
+
+export interface Traffic {
+  /** In the local program's zone. Days without exchanges are left out. */
+  readonly days: readonly (Volume & { readonly day: string })[];
+  readonly pairs: readonly PairVolume[];
+}
+
 export interface Reconciliation extends FindingTotals {
   readonly basis: Basis;
   readonly counts: Readonly<Record<ExchangeStatus, number>>;
   readonly not_independent: number;
   readonly matched_only_counted?: true;
   readonly totals: { readonly data_sets: readonly DataSetTotal[] };
+  readonly traffic: Traffic;
   /** The latest of each status, ascending by time. */
   readonly exchanges: readonly Exchange[];
+}
+
+/** `listed` is the most exchanges of each status. */
+export async function reconcile(
+  scope: Scope,
+  listed: number | undefined,
+  signal: AbortSignal,
+): Promise<Reconciliation> {
+  return callLocal<Reconciliation>("reconcile", { ...scopeRequest(scope), listed }, signal).catch(
+    notFoundIsEmpty,
+  );
 }
 
 export interface PeriodReport extends FindingTotals {

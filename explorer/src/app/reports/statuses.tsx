@@ -1,7 +1,6 @@
 // The exchanges of a reconciliation by status.
 
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
 
 import { CSV_TEXT } from "../../text/csv";
 import { RECONCILIATION_TEXT } from "../../text/reconciliation";
@@ -9,12 +8,11 @@ import { REPORT_TEXT } from "../../text/report";
 import { grouped } from "../../text/table";
 import { Card } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
-import { Computed } from "../computed";
 import { useExchangeColumns } from "../csv/exchanges";
 import { csvFile, sheetOf } from "../csv/file";
 import { Download } from "../download";
 import type { SavedFile } from "../download";
-import { pageHref } from "../route";
+import { useFilter } from "../filter";
 import { useGaps } from "./basis";
 import { ExchangeTable } from "./exchanges";
 import { LISTED_MAX, STATUSES } from "./report";
@@ -36,16 +34,9 @@ export function StatusesCard({ report, params, fetch }: Props): JSX.Element {
   const [columns, gaps] = [useExchangeColumns(), useGaps()];
   const names = common.statuses;
   const count = (status: ExchangeStatus): number => report.counts[status];
-  const [shown, setShown] = useState(
-    STATUSES.find((each) => each === params.get("status")) ??
-      STATUSES.find((each) => count(each) > 0) ??
-      "matched",
-  );
-  // The address follows without a navigation, which would compute the report again.
-  const show = (status: ExchangeStatus): void => {
-    history.replaceState(null, "", pageHref("reconciliation", { ...Object.fromEntries(params), status }));
-    setShown(status);
-  };
+  const urgent = STATUSES.find((each) => count(each) > 0) ?? "matched";
+  const [shown, show] = useFilter(params, "status", [urgent, ...STATUSES]);
+
   const listed = listedOf(report, shown).reverse();
   const isCut = listed.length < count(shown);
   const isOnlyCounted = shown === "matched" && report.matched_only_counted === true;
@@ -60,7 +51,7 @@ export function StatusesCard({ report, params, fetch }: Props): JSX.Element {
     ]);
   };
   return (
-    <Card title={text.totals} aside={<Computed />}>
+    <Card title={text.totals}>
       <div class="totals">
         {STATUSES.map((each) => (
           <button key={each} type="button" aria-pressed={each === shown} onClick={() => show(each)}>

@@ -8,7 +8,6 @@ import { useText } from "../../ui/preferences";
 import { Paged } from "../../ui/table";
 import { formatTime, localDate } from "../../ui/time";
 import { useLoad } from "../../ui/use-load";
-import { Computed } from "../computed";
 import { csvFile, sheetOf } from "../csv/file";
 import { useGrantColumns } from "../csv/grants";
 import { callLocal, notFoundIsEmpty } from "../data/api";
@@ -28,7 +27,7 @@ type Filter = (typeof FILTERS)[number];
 
 function GrantsCard({ review, params }: { review: Review; params: URLSearchParams }): JSX.Element {
   const [text, columns, gaps] = [useText(REVIEW_TEXT), useGrantColumns(), useGaps()];
-  const [filter, choose] = useFilter("review", params, "mark", FILTERS);
+  const [filter, choose] = useFilter(params, "mark", FILTERS);
   const withMark = (mark: Filter): Grant[] =>
     review.grants.filter(({ marks, terms }) =>
       mark === "amended" ? terms.amended : mark === "all" || marks.includes(mark),
@@ -40,7 +39,7 @@ function GrantsCard({ review, params }: { review: Review; params: URLSearchParam
     return csvFile(stem, sheetOf(columns, shown), gaps(review.basis));
   };
   return (
-    <Card title={text.asOf(formatTime(review.at_ms))} aside={<Computed />}>
+    <Card title={text.asOf(formatTime(review.at_ms))}>
       <FilterButtons
         filters={FILTERS}
         names={names}
@@ -78,7 +77,7 @@ export function ReviewPage({ params }: { params: URLSearchParams }): JSX.Element
   });
   return (
     <>
-      <Title text={useText(SHELL_TEXT).review}>{text.lead}</Title>
+      <Title text={useText(SHELL_TEXT).pages.review}>{text.lead}</Title>
       <RouteForm page="review">
         <div class="fields">
           <label class="field">

@@ -4,15 +4,13 @@ import { COMMON_TEXT } from "../../text/common";
 import { RECORD_TEXT } from "../../text/record";
 import { REVIEW_TEXT } from "../../text/review";
 import { SCHEMA_TEXT } from "../../text/schema";
-import { ACTION_TEXT } from "../../text/write";
 import { Fill, Joined, Named, Quoted } from "../../ui/inline";
 import { Fact, Facts } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
-import { Status, Unproven } from "../../ui/status";
+import { Status } from "../../ui/status";
 import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { localDate } from "../../ui/time";
-import { useMayChangeGrants } from "../pages/grant-actions";
 import { SIDES } from "../reports/report";
 import type { Side } from "../reports/report";
 import { targetHref } from "../route";
@@ -22,9 +20,8 @@ function Day({ ms }: { ms: number }): JSX.Element {
   return <span class="time">{localDate(ms)}</span>;
 }
 
-function State({ grant: { leaf, state, marks, grantor } }: { grant: Grant }): JSX.Element {
+function State({ grant: { leaf, state, marks } }: { grant: Grant }): JSX.Element {
   const [text, record] = [useText(REVIEW_TEXT), useText(RECORD_TEXT)];
-  const [{ changeGrant }, mayChange] = [useText(ACTION_TEXT), useMayChangeGrants()];
   return (
     <div class="lines">
       <a href={targetHref("authorisation", String(leaf))}>{record.authorisation(BigInt(leaf))}</a>
@@ -32,9 +29,6 @@ function State({ grant: { leaf, state, marks, grantor } }: { grant: Grant }): JS
       {marks.map((mark) => (
         <Status tone="warning">{text.marks[mark]}</Status>
       ))}
-      {state !== "revoked" && mayChange(grantor) && (
-        <a href={targetHref("authorisation", String(leaf))}>{changeGrant}</a>
-      )}
     </div>
   );
 }
@@ -113,7 +107,6 @@ export function GrantTable({ grants }: { grants: readonly Grant[] }): JSX.Elemen
     { name: text.terms, cell: (grant) => <TermsInForce grant={grant} />, isWide: true },
     {
       name: text.rows,
-      label: <Unproven />,
       cell: (grant) => (grant.terms.quota_rows === 0 ? text.noQuota : bySide(rows)(grant)),
     },
     { name: text.lastUse, cell: bySide(lastUse) },

@@ -11,25 +11,16 @@ import { Loading } from "../../ui/status";
 import { Paged } from "../../ui/table";
 import { useLoad } from "../../ui/use-load";
 import { toBase64 } from "../../verifier";
-import { Computed } from "../computed";
 import { callLocal } from "../data/api";
 import { useLedger } from "../data/ledger";
 import type { MergedAnswer } from "../data/merged";
 import { Loaded } from "../loaded";
-import { ViewedTable } from "../views/table";
+import { ReceiptTable } from "../views/table";
 
 interface Matches {
   readonly leaves: readonly number[];
   /** The corrected records that were not compared with the search. */
   readonly unexamined: number;
-}
-
-function Records({ indices, unproven }: { indices: readonly number[]; unproven: boolean }): JSX.Element {
-  const ledger = useLedger();
-  const load = useLoad((signal) =>
-    Promise.all(indices.map(async (index) => (await ledger.receipt(BigInt(index), signal)).leaf)),
-  );
-  return <Loaded load={load}>{(leaves) => <ViewedTable leaves={leaves} unproven={unproven} />}</Loaded>;
 }
 
 interface Props {
@@ -53,13 +44,13 @@ export function CorrectedMatches({ answer: { parts }, except }: Props): JSX.Elem
       {unexamined > 0 && <p>{text.unexamined(unexamined)}</p>}
       {leaves.length > 0 && (
         <Paged items={leaves} size={10} pagerName={text.corrected}>
-          {(page) => <Records key={page[0]} indices={page} unproven={unproven} />}
+          {(page) => <ReceiptTable key={page[0]} indices={page} unproven={unproven} />}
         </Paged>
       )}
     </>
   );
   return (
-    <Card title={text.corrected} aside={<Computed />}>
+    <Card title={text.corrected}>
       <p class="muted">{text.correctedDetail}</p>
       <Loaded load={load}>{show}</Loaded>
     </Card>

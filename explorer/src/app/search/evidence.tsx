@@ -8,7 +8,11 @@ import type { MergedAnswer } from "../data/merged";
 import { Download } from "../download";
 
 /** An evidence file holds one question with exact names. Any other search has a file for each part. */
-export function EvidenceFiles({ answer: { parts, hasPrefix } }: { answer: MergedAnswer }): JSX.Element {
+export function EvidenceFiles({
+  answer: { parts, hasPrefix, narrowed },
+}: {
+  answer: MergedAnswer;
+}): JSX.Element {
   const text = useText(SEARCH_TEXT);
   const button = ({ verifier, file }: Answer, label: string, suffix: string): JSX.Element => (
     <Download
@@ -19,7 +23,9 @@ export function EvidenceFiles({ answer: { parts, hasPrefix } }: { answer: Merged
   if (parts.length === 1 && !hasPrefix) return button(parts[0], text.download, "");
   return (
     <>
-      {parts.length > 1 && <p>{text.split(NAMES_MAX, parts.length)}</p>}
+      {parts.length > 1 && (
+        <p>{narrowed ? text.splitOwn(parts.length) : text.split(NAMES_MAX, parts.length)}</p>
+      )}
       {hasPrefix && <p>{text.splitPrefix}</p>}
       <div class="actions">
         {parts.map((part, at) =>

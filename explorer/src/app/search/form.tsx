@@ -6,8 +6,11 @@ import { SCHEMA_TEXT } from "../../text/schema";
 import { SEARCH_TEXT } from "../../text/search";
 import { SHELL_TEXT } from "../../text/shell";
 import { useText } from "../../ui/preferences";
+import { useLoad } from "../../ui/use-load";
 import { FLAGS, KIND_NAMES } from "../../verifier";
 import { useDirectory } from "../data/directory";
+import { readDataSets } from "../data/known-names";
+import { useLedger } from "../data/ledger";
 import { pageHref } from "../route";
 import { Option, PeriodInputs, Repeated, RouteForm } from "./inputs";
 import type { FieldName, Form } from "./values";
@@ -26,7 +29,11 @@ export function SearchForm({ params }: { params: URLSearchParams }): JSX.Element
   const [schema, meanings] = [useText(SCHEMA_TEXT), useText(FLAG_TEXT)];
   const kinds = [...KIND_NAMES.values()].map((name) => [name, schema.kind(name)] as const);
   const flags = FLAGS.map(({ code }) => [code, `${code} ${meanings[code]}`] as const);
-  const { bureaus, parties: names, dataSets } = useDirectory();
+  const { bureaus, parties: names } = useDirectory();
+  const ledger = useLedger();
+  const catalogue = useLoad((signal) => readDataSets(ledger, signal));
+  const dataSets = catalogue.state === "ready" ? catalogue.value : [];
+
   const submitters = bureaus.map(({ code, title }) => ({ name: code, title }));
   const parties = [
     ...bureaus.map(({ code, title }) => ({ name: code, title: text.wholeBureau(title || code) })),
@@ -58,7 +65,7 @@ export function SearchForm({ params }: { params: URLSearchParams }): JSX.Element
       </details>
       <p class="actions">
         <button type="submit" class="primary">
-          {shell.search}
+          {shell.pages.search}
         </button>
         <a class="button" href={pageHref("search")}>
           {text.clear}

@@ -2,15 +2,18 @@
 
 import type { ComponentChildren, JSX } from "preact";
 
+import { COMMON_TEXT } from "../../text/common";
 import { EXPORT_TEXT } from "../../text/console";
 import { CSV_TEXT } from "../../text/csv";
 import { FINDING_TEXT } from "../../text/finding";
 import { SEARCH_TEXT } from "../../text/search";
 import { grouped } from "../../text/table";
-import { AnswerReservations, LeafCount, ProvenComplete, QuestionFacts } from "../../ui/answer";
-import { Fill } from "../../ui/inline";
+import { AnswerReservations, LeafCount, QuestionFacts } from "../../ui/answer";
+import { Fill, Members } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
-import { Loading, Notice } from "../../ui/status";
+import { Loading, Notice, Status } from "../../ui/status";
+import { Steps } from "../../ui/steps";
+import { ANSWER_STEPS } from "../../verifier";
 import type { Leaf } from "../../verifier";
 import { PackageExport } from "../console/package";
 import { csvFile } from "../csv/file";
@@ -49,11 +52,14 @@ function Incomplete({
 function Completeness({
   answer,
   ifEmpty,
+  showsQuestion,
 }: {
   answer: MergedAnswer;
+  showsQuestion: boolean;
   ifEmpty: ComponentChildren;
 }): JSX.Element {
   const [text, { question, parts, treeSize, leaves, gap }] = [useText(SEARCH_TEXT), answer];
+  const { complete, extent } = useText(COMMON_TEXT);
   const signers = new Map(
     parts.flatMap(({ verifier }) => verifier.signers.map((it) => [it.bureau, it] as const)),
   );
@@ -63,12 +69,28 @@ function Completeness({
       {gap ? (
         <Incomplete gap={gap} leaves={leaves} />
       ) : (
-        <ProvenComplete treeSize={treeSize} signers={[...signers.values()]} leaves={leaves}>
-          <EvidenceFiles answer={answer} />
-        </ProvenComplete>
+        <details class="verified">
+          <summary>
+            <Status tone="good">
+              {complete} · <LeafCount leaves={leaves} />
+            </Status>
+          </summary>
+          <p>
+            <Fill
+              text={extent}
+              values={{ size: grouped(treeSize), signers: <Members members={[...signers.values()]} /> }}
+            />
+          </p>
+          <Steps steps={ANSWER_STEPS} />
+        </details>
+      )}
+      {answer.narrowed && (
+        <p class="caveat">
+          {text.narrowed} {answer.narrowed.lacksPrefixed && text.lacksPrefixed}
+        </p>
       )}
       <AnswerReservations answer={verifier} />
-      <QuestionFacts question={question} valuesMax={VALUES_SHOWN} />
+      {showsQuestion && <QuestionFacts question={question} valuesMax={VALUES_SHOWN} />}
       {leaves.length === 0 && gap !== "cancelled" && (
         <>
           <p class="empty">{gap ? text.noMatchUnproven : text.noMatch}</p>
@@ -92,7 +114,7 @@ function Export({ answer, leaves }: { answer: MergedAnswer; leaves: readonly Lea
     return csvFile(`search-${treeSize}`, sheet(leaves, views), gaps);
   };
   return (
-    <div class="actions export">
+    <div class="actions">
       <Download label={csv.download} file={file} />
     </div>
   );
@@ -100,11 +122,11 @@ function Export({ answer, leaves }: { answer: MergedAnswer; leaves: readonly Lea
 
 /** A package holds one question and its complete answer. Any other search can give only its records. */
 function SearchPackage({ answer }: { answer: MergedAnswer }): JSX.Element | null {
-  const [{ withoutQuestion }, { question, parts, leaves, gap, treeSize }] = [useText(EXPORT_TEXT), answer];
+  const [{ withoutQuestion }, { parts, leaves, gap, treeSize }] = [useText(EXPORT_TEXT), answer];
   if (leaves.length === 0 || leaves.length > MATCHES_MAX || gap === "limit") return null;
   const name = `search-${treeSize}`;
   return parts.length === 1 && !gap ? (
-    <PackageExport name={name} contents={{ question }} />
+    <PackageExport name={name} contents={{ question: parts[0].verifier.question }} />
   ) : (
     <PackageExport
       name={name}
@@ -116,15 +138,15 @@ function SearchPackage({ answer }: { answer: MergedAnswer }): JSX.Element | null
 
 interface Props {
   search: Search;
-  /** A record that the page shows before the matches. */
-  first?: Leaf;
+  /** Whether the page itself says what was asked. */
+  isImplied?: boolean;
   /** Shown below the line that says that nothing matches. */
   ifEmpty?: ComponentChildren;
   children: (answer: MergedAnswer) => ComponentChildren;
 }
 
 /** Shows records only once the search has ended without a failure. */
-export function SearchOutcome({ search, first, ifEmpty, children }: Props): JSX.Element {
+export function SearchOutcome({ search, isImplied = false, ifEmpty, children }: Props): JSX.Element {
   const [text, { load, progress, cancel }] = [useText(SEARCH_TEXT), search];
   if (load.state === "loading") {
     return (
@@ -137,17 +159,17 @@ export function SearchOutcome({ search, first, ifEmpty, children }: Props): JSX.
       </div>
     );
   }
-  const show = (answer: MergedAnswer): JSX.Element => {
-    const leaves = first ? [first, ...answer.leaves] : answer.leaves;
-    return (
-      <>
-        <Completeness answer={answer} ifEmpty={ifEmpty} />
+  const show = (answer: MergedAnswer): JSX.Element => (
+    <>
+      <Completeness answer={answer} ifEmpty={ifEmpty} showsQuestion={!isImplied} />
+      {children(answer)}
+      <div class="stack screen-only">
+        {answer.leaves.length > 0 && <Export answer={answer} leaves={answer.leaves} />}
+        {!answer.gap && <EvidenceFiles answer={answer} />}
         <SearchPackage answer={answer} />
-        {leaves.length > 0 && <Export answer={answer} leaves={leaves} />}
-        {children(answer)}
-      </>
-    );
-  };
+      </div>
+    </>
+  );
   return (
     <Loaded load={load}>
       {(answer) => (answer ? show(answer) : <Incomplete gap="cancelled" leaves={[]} />)}

@@ -71,7 +71,7 @@ function Results({ params }: { params: URLSearchParams }): JSX.Element {
 export function SearchPage({ params }: { params: URLSearchParams }): JSX.Element {
   return (
     <>
-      <Title text={useText(SHELL_TEXT).search}>{useText(SEARCH_TEXT).lead}</Title>
+      <Title text={useText(SHELL_TEXT).pages.search}>{useText(SEARCH_TEXT).lead}</Title>
       <SearchForm params={params} />
       {params.toString() !== "" && <Results params={params} />}
     </>

@@ -13,7 +13,6 @@ import type { Leaf } from "../../verifier";
 import { summaryOf } from "../cases/case";
 import { Remark } from "../cases/remark";
 import { CaseLine, useCaseWords } from "../cases/words";
-import { Computed } from "../computed";
 import type { Finding } from "../findings/finding";
 import { FindingLine } from "../findings/words";
 import { currentReplies } from "./view";
@@ -76,14 +75,5 @@ export function ViewNotes({ leaf }: { leaf: Leaf }): JSX.Element {
       <FindingNotes leaf={leaf} />
       {notes.length > 0 && <div class="lines view">{notes}</div>}
     </>
-  );
-}
-
-/** Below verified records that are shown with their views. */
-export function ViewSource(): JSX.Element {
-  return (
-    <p class="muted view-source">
-      <Computed /> {useText(FINDING_TEXT).local}
-    </p>
   );
 }

@@ -18,7 +18,7 @@ export interface Prepared {
   readonly records: readonly { readonly bytes: Uint8Array; readonly record: LedgerRecord }[];
   /** How many findings, records or grants it is about. */
   readonly covers: number;
-  readonly readers: "record" | "case" | "grant";
+  readonly readers: "record" | "case" | "grant" | "parties" | "catalogue";
   readonly notes: readonly {
     readonly code:
       | "still_accepted"
@@ -32,13 +32,19 @@ export interface Prepared {
       | "left_out";
     readonly leaves: readonly number[];
   }[];
+  /** One whose code is `unworded` has only its English text. */
+  readonly warnings: readonly {
+    readonly code: "backdated" | "expired" | "parallel" | "still_waits" | "ends_sharing" | "unworded";
+    readonly leaves: readonly number[];
+    readonly text: string;
+  }[];
 }
 
 /** Has the console build the records. This never records anything. */
-export async function prepare({ target }: Task, draft: Draft): Promise<Prepared> {
+export async function prepare(task: Task, draft: Draft): Promise<Prepared> {
   const prepared = await callLocal<Omit<Prepared, "records"> & { records: string[] }>(
-    `prepare/${target.route}`,
-    requestOf(target, draft),
+    `prepare/${task.target.route}`,
+    requestOf(task, draft),
     new AbortController().signal,
   );
   const records = prepared.records

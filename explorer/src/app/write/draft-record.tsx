@@ -3,18 +3,22 @@
 import type { JSX } from "preact";
 
 import { Result } from "../../gen/muniment/v1/record_pb";
-import type { Record as LedgerRecord } from "../../gen/muniment/v1/record_pb";
+import type { Leaf, Record as LedgerRecord } from "../../gen/muniment/v1/record_pb";
 import { CASES_TEXT } from "../../text/cases";
 import { COMMON_TEXT } from "../../text/common";
 import { FINDING_TEXT } from "../../text/finding";
 import { FINDINGS_TEXT } from "../../text/findings";
 import { SCHEMA_TEXT } from "../../text/schema";
+import { SHARING_TEXT } from "../../text/sharing";
 import { WRITE_TEXT } from "../../text/write";
 import { UnrecordedRows } from "../../ui/fields";
-import { Bureau, Fill, Quoted, RecordLinks, Reference, Time } from "../../ui/inline";
+import { Bureau, Fill, Quoted, RecordLinks, Reference, Time, WithCodes } from "../../ui/inline";
 import { Fact, Facts } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
+import { dayOrMinute } from "../../ui/time";
 import { caseIn, replyIn } from "../../verifier";
+import type { Item } from "../sharing/things";
+import { DraftEntry, DraftTerms, DraftWish } from "./draft-terms";
 
 function Reasons({ text }: { text: string }): JSX.Element {
   const { none } = useText(COMMON_TEXT);
@@ -60,9 +64,30 @@ function FollowUp({ record }: { record: LedgerRecord }): JSX.Element {
   );
 }
 
-function Statement({ record }: { record: LedgerRecord }): JSX.Element {
-  const [text, cases, common] = [useText(WRITE_TEXT), useText(CASES_TEXT), useText(COMMON_TEXT)];
-  const [schema, { body }] = [useText(SCHEMA_TEXT), record];
+interface Props {
+  record: LedgerRecord;
+  /** Gives the items their names. */
+  items: readonly Item[];
+}
+
+function Statement({ record, items }: Props): JSX.Element {
+  const text = useText(WRITE_TEXT);
+  const cases = useText(CASES_TEXT);
+  const schema = useText(SCHEMA_TEXT);
+  const sharing = useText(SHARING_TEXT);
+
+  const outcome = (result: Result): JSX.Element => (
+    <Fact name={text.outcome}>
+      <b>{schema.value(Result[result])}</b>
+    </Fact>
+  );
+  const grant = (cited: Leaf | undefined): JSX.Element => (
+    <Fact name={sharing.grant}>
+      <Reference to="authorisation" value={cited?.index ?? ""} />
+    </Fact>
+  );
+
+  const { body } = record;
   switch (body.case) {
     case "caseClosed":
       return (
@@ -70,10 +95,15 @@ function Statement({ record }: { record: LedgerRecord }): JSX.Element {
           <Fact name={cases.case}>
             <Reference to="record" value={body.value.case?.index ?? ""} />
           </Fact>
-          <Fact name={text.outcome}>
-            <b>{schema.value(Result[body.value.result])}</b>
-          </Fact>
+          {outcome(body.value.result)}
           <Reasons text={body.value.finding} />
+        </>
+      );
+    case "objectionAnswered":
+      return (
+        <>
+          {outcome(body.value.result)}
+          <Reasons text={body.value.answer} />
         </>
       );
     case "authorisationSuspended":
@@ -81,22 +111,41 @@ function Statement({ record }: { record: LedgerRecord }): JSX.Element {
     case "authorisationRevoked":
       return (
         <>
-          <Fact name={common.kind}>
-            <b>{schema.kind(body.case)}</b>
-          </Fact>
-          <Fact name={schema.field("authorisation")}>
-            <Reference to="authorisation" value={body.value.authorisation?.index ?? ""} />
-          </Fact>
+          {grant(body.value.authorisation)}
           <Reasons text={body.value.reason} />
         </>
       );
-    default:
+    case "authorisationAmended":
+      return (
+        <>
+          {grant(body.value.authorisation)}
+          {body.value.terms && <DraftTerms terms={body.value.terms} items={items} />}
+          <Fact name={schema.field("effective_ms")}>{dayOrMinute(Number(body.value.effectiveMs), 0)}</Fact>
+          <Reasons text={body.value.reason} />
+        </>
+      );
+    case "authorisationGranted":
+      return <DraftTerms terms={body.value} items={items} />;
+    case "sharingApplied":
+      return <DraftWish wish={body.value} items={items} />;
+    case "cataloguePublished":
+      return <DraftEntry entry={body.value} />;
+    case "catalogueUpdated":
+      return <>{body.value.entry && <DraftEntry entry={body.value.entry} />}</>;
+    case "annotated":
+    case "caseOpened":
       return <FollowUp record={record} />;
+    default:
+      return <UnrecordedRows record={record} isBodyOnly />;
   }
 }
 
-export function DraftRecord({ record, heading }: { record: LedgerRecord; heading?: string }): JSX.Element {
+export function DraftRecord({ record, items, heading }: Props & { heading?: string }): JSX.Element {
   const [text, common] = [useText(WRITE_TEXT), useText(COMMON_TEXT)];
+  const schema = useText(SCHEMA_TEXT);
+
+  // A reply is a remark with a fixed form, so its kind would say nothing.
+  const kind = record.body.case === "annotated" ? undefined : record.body.case;
   return (
     <div class="draft-record">
       {heading && <h3>{heading}</h3>}
@@ -104,12 +153,21 @@ export function DraftRecord({ record, heading }: { record: LedgerRecord; heading
         <Fact name={common.submitter}>
           <Bureau number={record.submitter} />
         </Fact>
-        <Statement record={record} />
+        {kind && (
+          <Fact name={common.kind}>
+            <b>{schema.kind(kind)}</b>
+          </Fact>
+        )}
+        <WithCodes>
+          <Statement record={record} items={items} />
+        </WithCodes>
       </Facts>
       <details>
         <summary>{text.allFields}</summary>
         <Facts>
-          <UnrecordedRows record={record} />
+          <WithCodes>
+            <UnrecordedRows record={record} />
+          </WithCodes>
         </Facts>
       </details>
     </div>

@@ -17,6 +17,8 @@ const OUTDATED: readonly RefusalCode[] = [
   "suspended",
   "not_suspended",
   "revoked",
+  "decided",
+  "withdrawn",
 ];
 
 export function needsReload(problem: Problem | undefined): boolean {

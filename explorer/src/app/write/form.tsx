@@ -13,12 +13,20 @@ import { useDirectory } from "../data/directory";
 import { FINDING_TYPES } from "../findings/finding";
 import type { FindingType } from "../findings/finding";
 import { parseBureau } from "../search/bureau-choice";
+import { CertificateField } from "./certificate-field";
+import { EntryFields } from "./entry-fields";
 import { Checkbox, Field, Options } from "./inputs";
-import type { Draft, Task } from "./task";
+import type { Editing, Task, WriteRoute } from "./task";
+import { TermsFields } from "./terms-fields";
 
-interface Editing {
-  draft: Draft;
-  change: (change: Partial<Draft>) => void;
+const ABOUT_ENTRIES: readonly WriteRoute[] = ["publish", "update-entry"];
+const ABOUT_TERMS: readonly WriteRoute[] = ["apply", "grant", "approve", "amend"];
+const WITHOUT_TEXT: readonly WriteRoute[] = [...ABOUT_ENTRIES, "grant", "approve", "confirm-recall"];
+
+/** What a write does, if its title does not say all. */
+export function Effect({ route }: { route: WriteRoute }): JSX.Element | null {
+  const effects: Partial<Record<WriteRoute, string>> = useText(WRITE_TEXT).effects;
+  return effects[route] ? <p>{effects[route]}</p> : null;
 }
 
 function CaseTerms({ draft, change }: Editing): JSX.Element {
@@ -101,14 +109,25 @@ interface Props extends Editing {
 
 export function WriteForm({ task, draft, isBusy, change, submit, cancel }: Props): JSX.Element {
   const [text, { target }] = [useText(WRITE_TEXT), task];
-  const onSubmit = (event: Event): void => {
+
+  const onSubmit = (event: Event & { currentTarget: HTMLFormElement }): void => {
     event.preventDefault();
-    submit();
+
+    // A half-typed day has an empty value, which would mean "no end".
+    const halfTyped = [...event.currentTarget.querySelectorAll("input")].find(
+      ({ validity }) => validity.badInput,
+    );
+    if (halfTyped) halfTyped.reportValidity();
+    else submit();
   };
+
   return (
     <form class="stack" noValidate onSubmit={onSubmit}>
       {task.subject}
-      {"grant" in target && <p>{text.effects[target.route]}</p>}
+      <Effect route={target.route} />
+      {ABOUT_ENTRIES.includes(target.route) && <EntryFields task={task} draft={draft} change={change} />}
+      {ABOUT_TERMS.includes(target.route) && <TermsFields task={task} draft={draft} change={change} />}
+      {target.route === "confirm-recall" && <CertificateField draft={draft} change={change} />}
       {(target.route === "reply" || target.route === "reply-all") && (
         <Options
           name={text.answer}
@@ -118,25 +137,27 @@ export function WriteForm({ task, draft, isBusy, change, submit, cancel }: Props
         />
       )}
       {target.route === "open-case" && <CaseTerms draft={draft} change={change} />}
-      {target.route === "close-case" && (
+      {(target.route === "close-case" || target.route === "answer-objection") && (
         <Options
           name={text.outcome}
-          options={text.outcomes}
+          options={target.route === "close-case" ? text.outcomes : text.objectionOutcomes}
           chosen={draft.outcome}
           choose={(outcome) => change({ outcome })}
         />
       )}
-      <Field name={text.text} hint={text.textHint}>
-        {(attributes) => (
-          <textarea
-            {...attributes}
-            rows={4}
-            readOnly={isBusy}
-            value={draft.text}
-            onInput={(event) => change({ text: event.currentTarget.value })}
-          />
-        )}
-      </Field>
+      {!WITHOUT_TEXT.includes(target.route) && (
+        <Field name={target.route === "apply" ? text.scenario : text.text} hint={text.textHint}>
+          {(attributes) => (
+            <textarea
+              {...attributes}
+              rows={4}
+              readOnly={isBusy}
+              value={draft.text}
+              onInput={(event) => change({ text: event.currentTarget.value })}
+            />
+          )}
+        </Field>
+      )}
       {target.route === "revoke" && (
         <Field name={text.number(target.grant)}>
           {(attributes) => (

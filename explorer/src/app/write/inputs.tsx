@@ -1,11 +1,11 @@
 // The inputs of the write forms.
 
 import type { ComponentChildren, JSX } from "preact";
-import { useId } from "preact/hooks";
+import { useId, useState } from "preact/hooks";
 
 interface FieldProps {
   name: string;
-  hint?: string;
+  hint?: string | undefined;
   children: (attributes: { id: string; "aria-describedby": string | undefined }) => ComponentChildren;
 }
 
@@ -23,6 +23,57 @@ export function Field({ name, hint, children }: FieldProps): JSX.Element {
         </p>
       )}
     </div>
+  );
+}
+
+interface TextProps {
+  name: string;
+  hint?: string | undefined;
+  value: string;
+  edit: (value: string) => void;
+}
+
+/** With `rows`, it takes several lines. */
+export function TextField({ name, hint, value, edit, rows }: TextProps & { rows?: number }): JSX.Element {
+  return (
+    <Field name={name} hint={hint}>
+      {(attributes) =>
+        rows ? (
+          <textarea
+            {...attributes}
+            rows={rows}
+            value={value}
+            onInput={(event) => edit(event.currentTarget.value)}
+          />
+        ) : (
+          <input
+            {...attributes}
+            autocomplete="off"
+            value={value}
+            onInput={(event) => edit(event.currentTarget.value)}
+          />
+        )
+      }
+    </Field>
+  );
+}
+
+/** Setting the value of such an input while it is being typed would clear it. */
+export function DayField({ name, hint, value, edit }: TextProps): JSX.Element {
+  const [initial] = useState(value);
+
+  return (
+    <Field name={name} hint={hint}>
+      {(attributes) => (
+        <input
+          {...attributes}
+          type="date"
+          max="9999-12-30"
+          defaultValue={initial}
+          onInput={(event) => edit(event.currentTarget.value)}
+        />
+      )}
+    </Field>
   );
 }
 

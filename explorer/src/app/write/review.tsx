@@ -2,11 +2,15 @@ import type { JSX } from "preact";
 
 import { COMMON_TEXT } from "../../text/common";
 import { WRITE_TEXT } from "../../text/write";
-import { Fill, RecordLinks } from "../../ui/inline";
+import { Fill, Joined, RecordLinks } from "../../ui/inline";
 import { Fact, Facts } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Notice } from "../../ui/status";
+import { Reason } from "../../ui/steps";
+import { thingHref } from "../route";
+import type { Prepared } from "./calls";
 import { DraftRecord } from "./draft-record";
+import { Effect } from "./form";
 import type { Reviewing } from "./progress";
 import type { Task } from "./task";
 
@@ -19,11 +23,31 @@ interface Props {
   close: () => void;
 }
 
-export function Review({ task: { target }, reviewing, isBusy, confirm, back, close }: Props): JSX.Element {
+function Warning({ code, leaves, text: english }: Prepared["warnings"][number]): JSX.Element {
+  const { warnings } = useText(WRITE_TEXT);
+
+  const link = (leaf: number): JSX.Element => (
+    <a href={thingHref(code === "still_waits" ? "application" : "authorisation", leaf)} target="_blank">
+      {leaf}
+    </a>
+  );
+
+  return (
+    <Notice
+      tone="warning"
+      title={<Fill text={warnings[code]} values={{ leaves: <Joined items={leaves.map(link)} /> }} />}
+    >
+      {code === "unworded" && <Reason text={english} />}
+    </Notice>
+  );
+}
+
+export function Review({ task, reviewing, isBusy, confirm, back, close }: Props): JSX.Element {
   const [text, common] = [useText(WRITE_TEXT), useText(COMMON_TEXT)];
   const { prepared, doubt } = reviewing;
-  const { records, covers, readers, notes } = prepared;
-  const counted = { record: text.findings, case: common.records, grant: text.grants }[readers];
+  const { records, covers, readers, notes, warnings } = prepared;
+  const counted = readers === "record" ? text.findings : readers === "case" && common.records;
+
   // The second click of a double click on the form's button can land here, before anything was read.
   const onConfirm = ({ detail: clicks }: MouseEvent): void => {
     if (clicks < 2) confirm();
@@ -32,10 +56,14 @@ export function Review({ task: { target }, reviewing, isBusy, confirm, back, clo
     <>
       <p>{doubt || isBusy ? text.submitted : text.notYet}</p>
       {records.map(({ record }, at) => (
-        <DraftRecord record={record} heading={records.length > 1 ? text.part(at + 1, records.length) : ""} />
+        <DraftRecord
+          record={record}
+          items={task.items ?? []}
+          heading={records.length > 1 ? text.part(at + 1, records.length) : ""}
+        />
       ))}
       <Facts>
-        <Fact name={text.covers}>{counted(covers)}</Fact>
+        {counted && <Fact name={text.covers}>{counted(covers)}</Fact>}
         <Fact name={text.readers}>
           {text.readersOf[readers]} {text.operators}
         </Fact>
@@ -46,8 +74,11 @@ export function Review({ task: { target }, reviewing, isBusy, confirm, back, clo
           title={<Fill text={text.notes[code]} values={{ leaves: <RecordLinks leaves={leaves} /> }} />}
         />
       ))}
+      {warnings.map((warning) => (
+        <Warning {...warning} />
+      ))}
       <Notice tone="warning" title={text.permanent}>
-        {"grant" in target && <p>{text.effects[target.route]}</p>}
+        <Effect route={task.target.route} />
       </Notice>
       <div class="actions">
         <button type="button" class="primary" aria-busy={isBusy} onClick={onConfirm}>

@@ -3,8 +3,10 @@
 import type { ComponentChildren } from "preact";
 
 import type { Closing } from "../cases/case";
-import { CallError } from "../data/api";
 import type { FindingType } from "../findings/finding";
+import type { Description, Item } from "../sharing/things";
+import { dayMs, entryRequest, refuse, termsRequest } from "./values";
+import type { TypedEntry, TypedTerms } from "./values";
 
 /** The route under `/api/prepare/`, and the part of its request that the page knows. */
 type Target =
@@ -20,13 +22,27 @@ type Target =
     }
   | { readonly route: "open-case"; readonly leaves: readonly number[] }
   | { readonly route: "close-case"; readonly case: number }
-  | { readonly route: "suspend" | "resume" | "revoke"; readonly grant: number };
+  | { readonly route: "suspend" | "resume" | "revoke"; readonly grant: number }
+  | { readonly route: "amend"; readonly grant: number; readonly seen: number }
+  | { readonly route: "publish" }
+  | { readonly route: "update-entry"; readonly data_set: string; readonly seen: number }
+  | { readonly route: "withdraw-entry" | "apply" | "grant"; readonly data_set: string }
+  | { readonly route: "approve" | "refuse" | "withdraw-application"; readonly application: number }
+  | { readonly route: "answer-objection"; readonly objection: number }
+  | { readonly route: "confirm-recall"; readonly recall: number };
+
+export type WriteRoute = Target["route"];
 
 export interface Task {
   readonly target: Target;
   /** What it is about, shown above the form. */
   readonly subject: ComponentChildren;
   readonly initial?: Partial<Draft>;
+  /** The entry or the terms as they are. A draft has only the edits, so it undoes no colleague's change. */
+  readonly entry?: Description;
+  readonly terms?: TypedTerms;
+  /** The items that the data sets have. */
+  readonly items?: readonly Item[];
 }
 
 export interface Draft {
@@ -44,6 +60,21 @@ export interface Draft {
   /** Present once the console has pointed out corrections: the records, and then the last correction. */
   readonly corrected?: readonly number[] | undefined;
   readonly hasReadCorrections?: boolean;
+  readonly entry?: Partial<TypedEntry>;
+  readonly terms?: Partial<TypedTerms>;
+  /** A new entry's code. */
+  readonly code?: string;
+  /** The provider, the applicant or the grantee. If it is empty, the bureau acts in its own name. */
+  readonly party?: string;
+  /** The day from which an amendment applies. */
+  readonly effective?: string;
+  /** The file that certifies a destruction, with its salted digest. */
+  readonly certificate?: { readonly name: string; readonly digest: readonly number[] } | undefined;
+}
+
+export interface Editing {
+  draft: Draft;
+  change: (change: Partial<Draft>) => void;
 }
 
 /** Names a task's draft. It stays the same when a reload changes the findings of a row or a group. */
@@ -51,41 +82,60 @@ export function draftKey({ target, initial }: Task): string {
   if (target.route === "reply-all") return JSON.stringify([target.route, target.type, target.claimant]);
   if (target.route === "open-case" && target.leaves.length > 1)
     return JSON.stringify([target.route, initial]);
-  return JSON.stringify([target, initial]);
-}
-
-/** The page checks these itself, because the browser's messages would not be in the page's language. */
-function missing(code: "no_choice" | "no_deadline"): never {
-  throw new CallError({ class: "refused", code, message: "" });
+  return JSON.stringify([{ ...target, seen: undefined }, initial]);
 }
 
 function endOfDayMs(day: string | undefined): number {
-  return new Date(`${day ?? ""}T23:59:59`).getTime() || missing("no_deadline");
+  return new Date(`${day ?? ""}T23:59:59`).getTime() || refuse("no_deadline");
 }
 
-export function requestOf({ route, ...known }: Target, draft: Draft): object {
+export function requestOf({ target, entry }: Task, draft: Draft): object {
+  const { route, ...known } = target;
   const request = { ...known, text: draft.text };
   const corrections_until = draft.hasReadCorrections ? draft.corrected?.at(-1) : undefined;
+  const terms = termsRequest(draft.terms ?? {});
+  const party = draft.party || undefined;
+
   switch (route) {
     case "reply":
     case "reply-all":
       return {
         ...request,
-        answer: draft.answer ?? missing("no_choice"),
+        answer: draft.answer ?? refuse("no_choice"),
         retract: draft.answer !== "accept" && draft.retract ? true : undefined,
         corrections_until,
       };
     case "open-case":
       return {
         ...request,
-        against: draft.against ?? missing("no_choice"),
+        against: draft.against ?? refuse("no_choice"),
         type: draft.type,
         answer_by_ms: endOfDayMs(draft.deadline),
       };
     case "close-case":
-      return { ...request, outcome: draft.outcome ?? missing("no_choice"), corrections_until };
+      return { ...request, outcome: draft.outcome ?? refuse("no_choice"), corrections_until };
     case "revoke":
       return { ...request, number: draft.number ?? "" };
+    case "publish":
+      return {
+        code: draft.code?.trim() || refuse("no_code"),
+        provider: party,
+        entry: entryRequest(undefined, draft.entry ?? {}),
+      };
+    case "update-entry":
+      return { ...known, entry: entryRequest(entry, draft.entry ?? {}) };
+    case "apply":
+      return { ...request, applicant: party, terms };
+    case "grant":
+      return { ...known, grantee: party ?? refuse("no_grantee"), terms };
+    case "approve":
+      return { ...known, terms };
+    case "amend":
+      return { ...request, terms, effective_ms: draft.effective ? dayMs(draft.effective) : undefined };
+    case "answer-objection":
+      return { ...request, outcome: draft.outcome ?? refuse("no_choice") };
+    case "confirm-recall":
+      return { ...known, digest: draft.certificate?.digest ?? refuse("no_certificate") };
     default:
       return request;
   }

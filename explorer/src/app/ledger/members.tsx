@@ -3,13 +3,13 @@
 import type { JSX } from "preact";
 
 import { COMMON_TEXT } from "../../text/common";
-import { OVERVIEW_TEXT } from "../../text/overview";
+import { LEDGER_TEXT } from "../../text/ledger";
 import { grouped } from "../../text/table";
 import { Fill, Members, Time } from "../../ui/inline";
 import { Card } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { checkpointMs, OldKeysWarning } from "../../ui/receipt";
-import { Status, Unproven } from "../../ui/status";
+import { Status } from "../../ui/status";
 import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { useLoad } from "../../ui/use-load";
@@ -37,7 +37,7 @@ export function Conflicts({ endpoints }: { endpoints: readonly Endpoint[] }): JS
 }
 
 function MemberState({ member, endpoints }: { member: Member; endpoints: Load<Endpoint[]> }): JSX.Element {
-  const [text, common] = [useText(OVERVIEW_TEXT), useText(COMMON_TEXT)];
+  const [text, common] = [useText(LEDGER_TEXT), useText(COMMON_TEXT)];
   if (endpoints.state === "loading") return <span class="muted">{common.loading}</span>;
   const all = endpoints.state === "ready" ? endpoints.value : [];
   const own = all.find(({ node_id }) => node_id === Number(member.nodeId));
@@ -67,7 +67,7 @@ function CheckpointLine({ checkpoint }: { checkpoint: VerifiedCheckpoint }): JSX
   return (
     <>
       <p class="muted checkpoint">
-        <Fill text={useText(OVERVIEW_TEXT).checkpoint} values={values} />
+        <Fill text={useText(LEDGER_TEXT).checkpoint} values={values} />
       </p>
       <OldKeysWarning checkpoint={checkpoint} />
     </>
@@ -75,14 +75,13 @@ function CheckpointLine({ checkpoint }: { checkpoint: VerifiedCheckpoint }): JSX
 }
 
 export function MembersCard({ endpoints }: { endpoints: Load<Endpoint[]> }): JSX.Element {
-  const [text, ledger] = [useText(OVERVIEW_TEXT), useLedger()];
+  const [text, ledger] = [useText(LEDGER_TEXT), useLedger()];
   const load = useLoad((signal) => ledger.checkpoint(signal), { poll: true });
   const checkpoint = load.state === "ready" ? load.value : undefined;
   const columns: Column<Member>[] = [
     { name: text.member, cell: (member) => <Members members={[member]} /> },
     {
       name: text.state,
-      label: <Unproven />,
       cell: (member) => <MemberState member={member} endpoints={endpoints} />,
     },
   ];

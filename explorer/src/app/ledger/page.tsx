@@ -1,31 +1,55 @@
 import type { JSX } from "preact";
+import { useState } from "preact/hooks";
 
-import { OVERVIEW_TEXT } from "../../text/overview";
+import { LEDGER_TEXT } from "../../text/ledger";
 import { SHELL_TEXT } from "../../text/shell";
 import { Card, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
-import { Unproven, Verified } from "../../ui/status";
+import { VerifiedMark } from "../../ui/steps";
 import { useLoad } from "../../ui/use-load";
-import { AwaitingSummary } from "../console/awaiting";
-import { useActingBureau } from "../console/staff";
 import { callLocal, relay } from "../data/api";
-import { METHODS, useLedger } from "../data/ledger";
+import { FETCHED_PAGE_STEPS, METHODS, useLedger } from "../data/ledger";
 import { Loaded } from "../loaded";
+import { navigate, targetHref } from "../route";
 import { ViewedTable } from "../views/table";
 import { Activity, FlagCounts } from "./activity";
-import { FindingsCard } from "./findings";
 import { Conflicts, MembersCard } from "./members";
 import type { Endpoint } from "./members";
 
 const LATEST = 10n;
 
+function GoToRecord(): JSX.Element {
+  const text = useText(SHELL_TEXT);
+  const [leaf, setLeaf] = useState("");
+
+  const go = (event: Event): void => {
+    event.preventDefault();
+    navigate(targetHref("record", leaf.trim()));
+  };
+
+  return (
+    <form class="go-to" onSubmit={go}>
+      <input
+        aria-label={text.goTo}
+        placeholder={text.goTo}
+        inputMode="numeric"
+        pattern="\s*[0-9０-９]{1,19}\s*"
+        required
+        value={leaf}
+        onInput={(event) => setLeaf(event.currentTarget.value)}
+      />
+      <button type="submit">{text.go}</button>
+    </form>
+  );
+}
+
 function LatestCard(): JSX.Element {
-  const [text, ledger] = [useText(OVERVIEW_TEXT), useLedger()];
+  const [text, ledger] = [useText(LEDGER_TEXT), useLedger()];
   const load = useLoad((signal) => ledger.latest(LATEST, signal), { poll: true });
   const isVerified =
     load.state === "ready" && load.value.length > 0 && load.value.every(({ proven }) => proven);
   return (
-    <Card title={text.latest} aside={isVerified && <Verified />}>
+    <Card title={text.latest} aside={isVerified && <VerifiedMark steps={FETCHED_PAGE_STEPS} />}>
       <Loaded load={load}>
         {(leaves) =>
           leaves.length > 0 ? <ViewedTable leaves={leaves} byAcceptance /> : <p class="empty">{text.empty}</p>
@@ -36,20 +60,20 @@ function LatestCard(): JSX.Element {
 }
 
 /** Each part loads by itself, so that a member that is down delays no other part. */
-export function OverviewPage(): JSX.Element {
-  const [text, ledger] = [useText(OVERVIEW_TEXT), useLedger()];
-  const responder = useActingBureau("responder");
+export function LedgerPage(): JSX.Element {
+  const [text, ledger] = [useText(LEDGER_TEXT), useLedger()];
   const statistics = useLoad((signal) => relay(METHODS.getStatistics, ledger.freshness, signal), {
     poll: true,
   });
   const endpoints = useLoad((signal) => callLocal<Endpoint[]>("members", {}, signal), { poll: true });
   return (
     <>
-      <Title text={useText(SHELL_TEXT).overview} />
+      <div class="card-head">
+        <Title text={useText(SHELL_TEXT).pages.ledger}>{text.lead}</Title>
+        <GoToRecord />
+      </div>
       {endpoints.state === "ready" && <Conflicts endpoints={endpoints.value} />}
-      {responder !== undefined && <AwaitingSummary bureau={responder} />}
-      <FindingsCard />
-      <Card title={text.activity} aside={<Unproven />}>
+      <Card title={text.activity}>
         <Loaded load={statistics}>{(value) => <Activity statistics={value} />}</Loaded>
       </Card>
       <div class="columns">

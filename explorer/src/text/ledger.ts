@@ -1,12 +1,8 @@
 import { counted, grouped, table } from "./table";
 
-export const OVERVIEW_TEXT = table(
+export const LEDGER_TEXT = table(
   {
-    findings: (days: number) => `Findings in the last ${days} days`,
-    allFindings: "All findings, since the ledger began",
-    openByAge: "Open findings by age",
-    inbox: "What awaits your reply",
-    overdue: "Overdue cases",
+    lead: "For auditors and operators. The counts and the members’ states are one node’s word.",
     members: "Members",
     checkpoint:
       "The latest checkpoint covers {size} records, and is dated {time}. A checkpoint is issued as soon as any {quorum} of the {members} members have signed it.",
@@ -22,26 +18,14 @@ export const OVERVIEW_TEXT = table(
     records: "Records",
     flagged: "Records with flags",
     submitters: "Submitting bureaus",
-    recordsPerDay: "Records per day (UTC)",
-    flaggedPerDay: "Records with flags per day (UTC)",
     flagsAreNoMisuse:
       "A flag is an automatic mark on one record, such as a late report. These counts are not counts of misuse.",
-    span: "Period",
-    days: (count: number) => `${count} days`,
-    day: "Day (UTC)",
-    plot: (from: string, to: string, total: number, peak: number) =>
-      `${grouped(total)} from ${from} to ${to}, at most ${grouped(peak)} a day`,
-    asTable: "Show the plots as a table",
     byFlag: "Flags on records",
     latest: "Latest records",
     otherFlags: (count: number) => counted(count, "more flag"),
   },
   {
-    findings: (days) => `最近 ${days} 天发现的问题`,
-    allFindings: "查看账本启用以来的全部问题",
-    openByAge: "按时长查看待处理问题",
-    inbox: "待本单位答复的事项",
-    overdue: "逾期未答复的案件",
+    lead: "供审计和运维人员使用。计数和成员状态仅来自单个节点的陈述。",
     members: "成员",
     checkpoint:
       "最新检查点涵盖 {size} 条记录，签署于 {time}。{members} 个成员中任意 {quorum} 个签名后即发布检查点。",
@@ -57,14 +41,7 @@ export const OVERVIEW_TEXT = table(
     records: "记录总数",
     flagged: "带异常标记的记录",
     submitters: "提交单位",
-    recordsPerDay: "每日记录数（UTC）",
-    flaggedPerDay: "每日带异常标记的记录数（UTC）",
     flagsAreNoMisuse: "异常标记是对单条记录的自动提示，例如迟报。这些数字不是违规的数量。",
-    span: "时间范围",
-    days: (count) => `${count} 天`,
-    day: "日期（UTC）",
-    plot: (from, to, total, peak) => `${from} 至 ${to} 共 ${grouped(total)} 条，单日最多 ${grouped(peak)} 条`,
-    asTable: "以表格显示图中数据",
     byFlag: "记录上的异常标记",
     latest: "最新记录",
     otherFlags: (count) => `其余 ${count} 种标记`,

@@ -1,0 +1,121 @@
+// One application: its present state above its history.
+
+import type { JSX } from "preact";
+
+import { SHARING_TEXT } from "../../text/sharing";
+import { ACTION_TEXT } from "../../text/write";
+import { Card, Facts, Title } from "../../ui/layout";
+import { useText } from "../../ui/preferences";
+import { Notice } from "../../ui/status";
+import { useLoad } from "../../ui/use-load";
+import { useActingBureau } from "../console/staff";
+import { Loaded } from "../loaded";
+import { thingHref } from "../route";
+import { PartyFact, WishFacts } from "../sharing/facts";
+import { EventLine, HistoryCard } from "../sharing/history";
+import { APPLICATION_TONES, DataSets } from "../sharing/inline";
+import { readApplications, readItems } from "../sharing/things";
+import type { Application, Item } from "../sharing/things";
+import { WriteButton } from "../write/host";
+import { typedTerms } from "../write/values";
+
+interface Props {
+  of: Application;
+  items: readonly Item[];
+}
+
+function Actions({ of, items }: Props): JSX.Element {
+  const text = useText(ACTION_TEXT);
+  const isProvider = useActingBureau("approver") === of.provider_bureau;
+  const isApplicant = useActingBureau("applicant") === of.consumer_bureau;
+
+  const application = of.leaf;
+  const subject = (
+    <div class="draft-record">
+      <h3>
+        <DataSets codes={of.data_sets} />
+      </h3>
+      <Facts>
+        <PartyFact field="applicant" name={of.applicant} />
+      </Facts>
+    </div>
+  );
+
+  return (
+    <div class="actions write-actions">
+      {isProvider && of.state === "waiting" && (
+        <>
+          <WriteButton
+            label={text.approve}
+            target={{ route: "approve", application }}
+            terms={typedTerms(of)}
+            items={items}
+            subject={subject}
+          />
+          <WriteButton label={text.refuse} target={{ route: "refuse", application }} subject={subject} />
+        </>
+      )}
+      {isApplicant && (of.state === "waiting" || of.state === "lapsed") && (
+        <WriteButton
+          label={text.withdrawApplication}
+          target={{ route: "withdraw-application", application }}
+          subject={subject}
+        />
+      )}
+    </div>
+  );
+}
+
+function StateCard({ of, items }: Props): JSX.Element {
+  const text = useText(SHARING_TEXT);
+  const [, decision] = of.history;
+
+  return (
+    <Card title={text.now}>
+      <Notice tone={APPLICATION_TONES[of.state]} title={text.applicationStates[of.state]} isState>
+        {decision && (
+          <p>
+            <EventLine event={decision} />
+          </p>
+        )}
+        {of.grant !== null && (
+          <p>
+            <a href={thingHref("authorisation", of.grant)}>{text.toGrant}</a>
+          </p>
+        )}
+        {of.confidential && <p>{text.confidential}</p>}
+      </Notice>
+      <Facts>
+        <PartyFact field="provider" name={of.provider} />
+        <WishFacts of={of} items={items} />
+      </Facts>
+      <Actions of={of} items={items} />
+    </Card>
+  );
+}
+
+export function ApplicationPage({ leaf }: { leaf: number }): JSX.Element {
+  const text = useText(SHARING_TEXT);
+  const load = useLoad(async (signal) => {
+    const [application] = (await readApplications({ leaf, with_closed: true }, signal)).applications;
+    return { application, items: await readItems(application?.data_sets ?? [], signal) };
+  });
+
+  return (
+    <>
+      <Title text={text.application(leaf)} />
+      <Loaded load={load}>
+        {({ application, items }) =>
+          application ? (
+            <>
+              <StateCard of={application} items={items} />
+              <HistoryCard events={application.history} />
+            </>
+          ) : (
+            <Notice tone="plain" title={text.noApplication} />
+          )
+        }
+      </Loaded>
+    </>
+  );
+}

@@ -1,0 +1,146 @@
+// One data set: its entry, the applications and grants for it, and the entry's history.
+
+import type { JSX } from "preact";
+
+import { SCHEMA_TEXT } from "../../text/schema";
+import { SHARING_TEXT } from "../../text/sharing";
+import { ACTION_TEXT } from "../../text/write";
+import { Quoted } from "../../ui/inline";
+import { Card, Facts, Title } from "../../ui/layout";
+import { useText } from "../../ui/preferences";
+import { Notice } from "../../ui/status";
+import { useLoad } from "../../ui/use-load";
+import { ApplicationTable } from "../applications/list";
+import { useActingBureau } from "../console/staff";
+import { GrantTable } from "../grants/list";
+import { Loaded } from "../loaded";
+import { pageHref } from "../route";
+import { DescriptionFacts, PartyFact } from "../sharing/facts";
+import { HistoryCard } from "../sharing/history";
+import { IncompleteNotice } from "../sharing/inline";
+import { readApplications, readEntry, readGrants } from "../sharing/things";
+import type { Entry } from "../sharing/things";
+import { WriteButton } from "../write/host";
+
+function Actions({ entry }: { entry: Entry }): JSX.Element {
+  const text = useText(ACTION_TEXT);
+  const isProvider = useActingBureau("approver") === entry.provider_bureau;
+  const mayApply = useActingBureau("applicant") !== undefined;
+
+  const { data_set, items } = entry;
+  const isShared = entry.share_class !== "NOT_SHARED";
+  const subject = (
+    <div class="draft-record">
+      <h3>
+        <Quoted text={entry.title} />
+      </h3>
+      <Facts>
+        <PartyFact field="provider" name={entry.provider} />
+      </Facts>
+    </div>
+  );
+
+  return (
+    <div class="actions write-actions">
+      {isShared && mayApply && (
+        <WriteButton
+          label={text.apply}
+          target={{ route: "apply", data_set }}
+          items={items}
+          subject={subject}
+        />
+      )}
+      {isShared && isProvider && (
+        <WriteButton
+          label={text.grant}
+          target={{ route: "grant", data_set }}
+          items={items}
+          subject={subject}
+        />
+      )}
+      {isProvider && (
+        <>
+          <WriteButton
+            label={text.updateEntry}
+            target={{ route: "update-entry", data_set, seen: entry.last_leaf }}
+            entry={entry}
+            subject={subject}
+          />
+          <WriteButton
+            label={text.withdrawEntry}
+            target={{ route: "withdraw-entry", data_set }}
+            subject={subject}
+          />
+        </>
+      )}
+    </div>
+  );
+}
+
+function EntryCard({ entry }: { entry: Entry }): JSX.Element {
+  const text = useText(SHARING_TEXT);
+
+  return (
+    <Card title={text.now}>
+      {entry.state === "withdrawn" && <Notice tone="bad" title={text.isWithdrawn} isState />}
+      {entry.confidential && <p>{text.confidential}</p>}
+      <Facts>
+        <DescriptionFacts of={entry} />
+      </Facts>
+      {entry.state === "published" && <Actions entry={entry} />}
+    </Card>
+  );
+}
+
+/** The ledger lists only those that the bureau may read. */
+function Paperwork({ code }: { code: string }): JSX.Element {
+  const text = useText(SHARING_TEXT);
+  const applications = useLoad((signal) => readApplications({ data_set: code }, signal));
+  const grants = useLoad((signal) => readGrants({ data_set: code }, signal));
+
+  const toUses = <a href={pageHref("search", { data_set: code })}>{text.recordsOfDataSet}</a>;
+  return (
+    <>
+      <Loaded load={applications}>
+        {(found) =>
+          found.applications.length > 0 && (
+            <Card title={text.waitingApplications}>
+              <ApplicationTable
+                title={text.waitingApplications}
+                applications={found.applications}
+                party="applicant"
+              />
+            </Card>
+          )
+        }
+      </Loaded>
+      <Card title={text.grants} aside={toUses}>
+        <Loaded load={grants}>
+          {(found) => [<IncompleteNotice of={found} />, <GrantTable grants={found.grants} party="grantee" />]}
+        </Loaded>
+      </Card>
+    </>
+  );
+}
+
+export function DataSetPage({ code }: { code: string }): JSX.Element {
+  const text = useText(SHARING_TEXT);
+  const { field } = useText(SCHEMA_TEXT);
+  const load = useLoad((signal) => readEntry(code, signal));
+
+  const title = load.state === "ready" ? (load.value?.title ?? code) : field("data_set");
+  return (
+    <>
+      <Title text={title} />
+      <Loaded load={load}>
+        {(entry) => (
+          <>
+            {entry ? <EntryCard entry={entry} /> : <Notice tone="plain" title={text.noEntry} />}
+            <Paperwork code={code} />
+            {entry && <HistoryCard events={entry.history} />}
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}

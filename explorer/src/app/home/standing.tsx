@@ -1,0 +1,99 @@
+// Whether the bureau has done wrong. Only people establish that, so undecided findings are said apart.
+
+import type { JSX } from "preact";
+
+import { HOME_TEXT } from "../../text/home";
+import { useText } from "../../ui/preferences";
+import { Notice } from "../../ui/status";
+import { isAboutUse } from "../findings/finding";
+import type { FindingTotals, PairStates, State } from "../findings/finding";
+import type { Scope } from "../findings/read";
+import { selectionHref } from "../findings/selection";
+import type { Selection } from "../findings/selection";
+
+function total(rows: readonly PairStates[], ...states: State[]): number {
+  return rows.reduce((sum, row) => sum + states.reduce((inRow, state) => inRow + row[state], 0), 0);
+}
+
+function byUs({ states, reader }: FindingTotals): PairStates[] {
+  return states.filter((row) => isAboutUse(row) && row.bureau === reader.bureau);
+}
+
+function UsesLink({ of, scope, children }: { of: Selection; scope: Scope; children: string }): JSX.Element {
+  return <a href={selectionHref({ type: "use", ...of }, scope)}>{children}</a>;
+}
+
+interface Counted {
+  readonly totals: FindingTotals;
+  readonly scope: Scope;
+}
+
+interface Props {
+  month: Date;
+  ofMonth: Counted;
+  /** A misuse is established weeks after the use, so the month alone would nearly always look clean. */
+  ofYearBefore: Counted;
+}
+
+function OwnStanding({ bureau, month, ofMonth, ofYearBefore }: Props & { bureau: number }): JSX.Element {
+  const text = useText(HOME_TEXT);
+  const established = total(byUs(ofMonth.totals), "established");
+  const undecided = total(byUs(ofMonth.totals), "open", "answered");
+  const earlier = total(byUs(ofYearBefore.totals), "established");
+
+  const misuses: Selection = { bureau, state: "established" };
+  const verdict = text.established(established, text.month(month));
+  const title =
+    established > 0 ? (
+      <UsesLink of={misuses} scope={ofMonth.scope}>
+        {verdict}
+      </UsesLink>
+    ) : (
+      verdict
+    );
+
+  return (
+    <Notice tone={established > 0 ? "bad" : earlier > 0 ? "plain" : "good"} title={title} isState>
+      {earlier > 0 && (
+        <p>
+          <b>
+            <UsesLink of={misuses} scope={ofYearBefore.scope}>
+              {text.establishedBefore(earlier)}
+            </UsesLink>
+          </b>
+        </p>
+      )}
+      {undecided > 0 && (
+        <p>
+          <UsesLink of={{ bureau }} scope={ofMonth.scope}>
+            {text.undecided(undecided)}
+          </UsesLink>{" "}
+          {text.undecidedMeans}
+        </p>
+      )}
+    </Notice>
+  );
+}
+
+export function Standing(props: Props): JSX.Element {
+  const text = useText(HOME_TEXT);
+  const { totals, scope } = props.ofMonth;
+  const { bureau, reads_all } = totals.reader;
+  const uses = totals.states.filter(isAboutUse);
+
+  return (
+    <>
+      {bureau !== null && <OwnStanding bureau={bureau} {...props} />}
+      {reads_all && (
+        <p>
+          <UsesLink of={{ state: "open" }} scope={scope}>
+            {text.openOfAll(total(uses, "open"))}
+          </UsesLink>{" "}
+          <UsesLink of={{ state: "established" }} scope={scope}>
+            {text.establishedOfAll(total(uses, "established"))}
+          </UsesLink>
+        </p>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,192 @@
+// The rows of the inbox, one for each thing that waits.
+
+import type { ComponentChildren, JSX } from "preact";
+
+import { CASES_TEXT } from "../../text/cases";
+import { FINDING_TEXT } from "../../text/finding";
+import { INBOX_TEXT } from "../../text/inbox";
+import { ACTION_TEXT } from "../../text/write";
+import { Bureau, Quoted } from "../../ui/inline";
+import { useText } from "../../ui/preferences";
+import { dayOrMinute, localDate } from "../../ui/time";
+import type { Case } from "../cases/case";
+import { useActingBureau } from "../console/staff";
+import { Dates } from "../findings/dates";
+import type { Scope } from "../findings/read";
+import { selectionHref } from "../findings/selection";
+import { thingHref } from "../route";
+import { DataSetLinks, DataSets } from "../sharing/inline";
+import { WriteButton } from "../write/host";
+import { periodOptions, ReplyCommands, typeOption } from "./commands";
+import type { Awaiting } from "./inbox";
+import { ReplyToAll } from "./reply-all";
+import { useSource } from "./source";
+import { valueOf } from "./work";
+import type { Duty, Work } from "./work";
+
+export interface Row {
+  readonly key: string;
+  /** Such as `2027-01-15`, or with a time. */
+  readonly due?: string | undefined;
+  readonly isOverdue?: boolean;
+  readonly heading: ComponentChildren;
+  readonly detail: ComponentChildren;
+  readonly from: ComponentChildren;
+  readonly action?: ComponentChildren;
+}
+
+export interface Props {
+  bureau: number;
+  scope: Scope;
+  /** Whether the reader may be that bureau, whose replies alone count. */
+  canReply: boolean;
+}
+
+function DutyDetail({ duty }: { duty: Duty }): JSX.Element {
+  const text = useText(INBOX_TEXT);
+
+  return (
+    <>
+      <Quoted text={duty.text} />
+      {duty.wanted_by_ms !== null && (
+        <span class="muted">{text.wantedBy(dayOrMinute(duty.wanted_by_ms, 1))}</span>
+      )}
+    </>
+  );
+}
+
+function DutyAction({ duty }: { duty: Duty }): JSX.Element | false {
+  const text = useText(ACTION_TEXT);
+  const mayAnswer = useActingBureau("approver") !== undefined;
+  const mayConfirm = useActingBureau("applicant") !== undefined;
+
+  const subject = (
+    <div class="draft-record lines">
+      <h3>
+        <DataSets codes={duty.data_sets} />
+      </h3>
+      <Bureau number={duty.bureau} />
+      <DutyDetail duty={duty} />
+    </div>
+  );
+  const shared = { subject, about: String(duty.leaf) };
+
+  if (duty.kind === "objection")
+    return (
+      mayAnswer && (
+        <WriteButton
+          label={text.answerObjection}
+          target={{ route: "answer-objection", objection: duty.leaf }}
+          {...shared}
+        />
+      )
+    );
+  return (
+    duty.kind === "recall" &&
+    mayConfirm && (
+      <WriteButton
+        label={text.confirmRecall}
+        target={{ route: "confirm-recall", recall: duty.leaf }}
+        {...shared}
+      />
+    )
+  );
+}
+
+function useDutyRow(): (duty: Duty) => Row {
+  const text = useText(INBOX_TEXT);
+  const { colon } = useText(CASES_TEXT);
+
+  const heading = ({ kind, leaf, grant, data_sets }: Duty): ComponentChildren => {
+    const name = text.duties[kind] + (data_sets.length > 0 ? colon : "");
+    if (kind === "objection") return [name, <DataSetLinks codes={data_sets} />];
+
+    const href = grant === null ? thingHref("application", leaf) : thingHref("authorisation", grant);
+    return (
+      <a href={href}>
+        {name}
+        <DataSets codes={data_sets} />
+      </a>
+    );
+  };
+
+  return (duty) => ({
+    key: `duty ${duty.leaf}`,
+    due: duty.due_ms === null ? (duty.due_day ?? undefined) : dayOrMinute(duty.due_ms, 1),
+    isOverdue: duty.state === "overdue",
+    heading: heading(duty),
+    detail: <DutyDetail duty={duty} />,
+    from: <Bureau number={duty.bureau} />,
+    action: <DutyAction duty={duty} />,
+  });
+}
+
+function useCaseRow({ bureau }: Props): (of: Case) => Row {
+  const text = useText(INBOX_TEXT);
+  const { colon } = useText(CASES_TEXT);
+  const { topics } = useText(FINDING_TEXT);
+
+  return (of) => {
+    const isAccused = of.bureau === bureau;
+    const dueMs = isAccused ? of.answer_by_ms : of.due_ms;
+    const name = isAccused ? text.caseToAnswer : text.caseToDecide[of.state];
+
+    return {
+      key: `case ${of.leaf}`,
+      due: dueMs === null ? undefined : localDate(dueMs - 1),
+      isOverdue: dueMs !== null && dueMs < Date.now(),
+      heading: <a href={thingHref("case", of.leaf)}>{name + (of.type ? colon + topics[of.type] : "")}</a>,
+      detail: <Quoted text={of.ground} />,
+      from: <Bureau number={isAccused ? of.supervisor : (of.bureau ?? of.supervisor)} />,
+    };
+  };
+}
+
+function useFindingsRow({ bureau, scope, canReply }: Props): (row: Awaiting) => Row {
+  const text = useText(INBOX_TEXT);
+  const { topics } = useText(FINDING_TEXT);
+  const source = useSource();
+
+  return (row) => {
+    const { type, claimant, count, first_ms, last_ms } = row;
+    const period = { since: new Date(first_ms).toJSON(), until: new Date(last_ms + 1).toJSON() };
+    const href = selectionHref({ type, bureau, claimant }, { ...scope, ...period });
+
+    // Without a claimant, the options would also select the other lines of that type.
+    const commands = canReply && claimant !== null && (
+      <ReplyCommands
+        title={text.replyToAll}
+        selectors={[typeOption(type), `--claimant ${claimant}`, ...periodOptions(scope)]}
+      />
+    );
+
+    return {
+      key: `findings ${type} ${claimant ?? ""}`,
+      heading: <a href={href}>{text.findings(count, topics[type])}</a>,
+      detail: <Dates of={row} />,
+      from: source(row),
+      action: [commands, <ReplyToAll row={row} bureau={bureau} scope={scope} />],
+    };
+  };
+}
+
+/** The earliest due first. Findings have no due date. */
+export function useRows(work: Work, props: Props): Row[] {
+  const dutyRow = useDutyRow();
+  const caseRow = useCaseRow(props);
+  const findingsRow = useFindingsRow(props);
+
+  const { tasks = [] } = valueOf(work.agenda) ?? {};
+  const { toAnswer = [], toDecide = [] } = valueOf(work.cases) ?? {};
+  const { awaiting = [] } = valueOf(work.inbox) ?? {};
+
+  const rows = [
+    ...tasks.map(dutyRow),
+    ...[...toAnswer, ...toDecide].map(caseRow),
+    ...awaiting.map(findingsRow),
+  ];
+  const dated = rows.filter(({ due }) => due !== undefined);
+  dated.sort((one, other) => (one.due ?? "").localeCompare(other.due ?? ""));
+
+  return [...dated, ...rows.filter(({ due }) => due === undefined)];
+}

@@ -1,0 +1,106 @@
+// One licence: its present state above its timeline. A number names a licence only together with its issuer.
+
+import { create } from "@bufbuild/protobuf";
+import type { JSX } from "preact";
+
+import { QuestionSchema } from "../../gen/muniment/v1/answer_pb";
+import { LICENCE_TEXT } from "../../text/licence";
+import { RECORD_TEXT } from "../../text/record";
+import { SCHEMA_TEXT } from "../../text/schema";
+import { Named } from "../../ui/inline";
+import { Card, Title } from "../../ui/layout";
+import { useText } from "../../ui/preferences";
+import { useLoad } from "../../ui/use-load";
+import type { Leaf } from "../../verifier";
+import { useLedger } from "../data/ledger";
+import { askInParts } from "../data/merged";
+import { useSearch } from "../data/use-search";
+import { Loaded } from "../loaded";
+import { Timeline } from "../pages/timeline";
+import { SearchOutcome } from "../search/outcome";
+import { Viewed } from "../views/viewed";
+import { CheckForm } from "./check";
+import { LicenceCard, printedNumber, readLicence } from "./state";
+
+function issuerOf({ record }: Leaf): string | undefined {
+  return record?.body.value && "issuer" in record.body.value ? record.body.value.issuer : undefined;
+}
+
+function issuersOf(leaves: readonly Leaf[]): string[] {
+  return [...new Set(leaves.flatMap((leaf) => issuerOf(leaf) ?? []))];
+}
+
+/** A disclosure names no issuer, and is in each timeline. */
+function Timelines({ leaves }: { leaves: readonly Leaf[] }): JSX.Element {
+  const schema = useText(SCHEMA_TEXT);
+  const issuers = issuersOf(leaves);
+
+  const timeline = (issuer: string): JSX.Element => (
+    <div key={issuer} class="stack">
+      <h3>
+        {schema.field("issuer")} · <Named kind="party" name={issuer} />
+      </h3>
+      <Timeline leaves={leaves.filter((leaf) => (issuerOf(leaf) ?? issuer) === issuer)} />
+    </div>
+  );
+  return (
+    <Viewed leaves={leaves}>
+      {issuers.length > 0 ? issuers.map(timeline) : <Timeline leaves={leaves} />}
+    </Viewed>
+  );
+}
+
+function FoundState({ issuer, number }: { issuer: string; number: string }): JSX.Element {
+  const load = useLoad((signal) => readLicence(issuer, number, signal));
+  return <Loaded load={load}>{(state) => <LicenceCard state={state} />}</Loaded>;
+}
+
+/** With `showsStates`, it begins with the state for each issuer that the records name. */
+function History({ number, showsStates }: { number: string; showsStates: boolean }): JSX.Element {
+  const text = useText(RECORD_TEXT);
+  const ledger = useLedger();
+  const search = useSearch((options) =>
+    askInParts(ledger, create(QuestionSchema, { licences: [number] }), options),
+  );
+
+  const found = search.load.state === "ready" ? search.load.value?.leaves : undefined;
+  return (
+    <>
+      {showsStates &&
+        issuersOf(found ?? []).map((issuer) => <FoundState key={issuer} issuer={issuer} number={number} />)}
+      <Card title={text.timeline}>
+        <SearchOutcome search={search} isImplied>
+          {({ leaves }) => leaves.length > 0 && <Timelines leaves={leaves} />}
+        </SearchOutcome>
+      </Card>
+    </>
+  );
+}
+
+function Checked({ number, issuer }: { number: string; issuer: string }): JSX.Element {
+  const load = useLoad((signal) => readLicence(issuer, number, signal));
+
+  return (
+    <>
+      <CheckForm number={number} issuer={issuer} />
+      <Loaded load={load}>
+        {(state) => (
+          <>
+            <LicenceCard state={state} />
+            <History number={state.number} showsStates={false} />
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+/** `issuer` is what somebody has typed. A link from a record has none, and its number is spelled as there. */
+export function LicencePage({ number, issuer }: { number: string; issuer: string | null }): JSX.Element {
+  return (
+    <>
+      <Title text={useText(LICENCE_TEXT).licence(printedNumber(number))} />
+      {issuer ? <Checked number={number} issuer={issuer} /> : <History number={number} showsStates />}
+    </>
+  );
+}

@@ -1,0 +1,97 @@
+// A licence's present state, as the local program gives it.
+
+import type { JSX } from "preact";
+
+import { LICENCE_TEXT } from "../../text/licence";
+import { SCHEMA_TEXT } from "../../text/schema";
+import { Days, Quoted } from "../../ui/inline";
+import { Card, Fact, Facts } from "../../ui/layout";
+import { useText } from "../../ui/preferences";
+import { Notice } from "../../ui/status";
+import type { Tone } from "../../ui/status";
+import { dayOrMinute } from "../../ui/time";
+import { callLocal } from "../data/api";
+import { PartyFact } from "../sharing/facts";
+import type { Period } from "../sharing/things";
+
+type Status = keyof typeof LICENCE_TEXT.en.statuses;
+
+interface Term {
+  readonly type: string;
+  readonly period: Period;
+  readonly consent_required: boolean;
+  readonly suspensions: readonly Period[];
+  readonly revoked_from_ms: number | null;
+}
+
+export interface LicenceState {
+  /** Both are spelled as in records. */
+  readonly number: string;
+  readonly issuer: string;
+  readonly has_owner: boolean;
+  readonly status: Status;
+  /** The current term and the future ones, if the bureau may read them. */
+  readonly terms: readonly Term[];
+}
+
+const TONES: Partial<Record<Status, Tone>> = { valid: "good", unknown: "warning", cannot_tell: "warning" };
+
+export function readLicence(issuer: string, number: string, signal: AbortSignal): Promise<LicenceState> {
+  return callLocal("licence", { issuer, number }, signal);
+}
+
+/** A number as the document has it. Records give a plain one the scheme `licence`, and escape some characters. */
+export function printedNumber(number: string): string {
+  if (!number.startsWith("licence:")) return number;
+
+  try {
+    return decodeURIComponent(number.slice("licence:".length));
+  } catch {
+    return number;
+  }
+}
+
+function TermFacts({ term }: { term: Term }): JSX.Element {
+  const text = useText(LICENCE_TEXT);
+  const { field } = useText(SCHEMA_TEXT);
+
+  return (
+    <>
+      <Fact name={field("type")}>
+        <Quoted text={term.type} />
+      </Fact>
+      <Fact name={field("valid")}>
+        <Days fromMs={term.period.from_ms} toMs={term.period.to_ms} />
+      </Fact>
+      {term.suspensions.map(({ from_ms, to_ms }) => (
+        <Fact key={from_ms} name={text.suspended}>
+          <Days fromMs={from_ms} toMs={to_ms} />
+        </Fact>
+      ))}
+      {term.revoked_from_ms !== null && (
+        <Fact name={text.revokedFrom}>{dayOrMinute(term.revoked_from_ms, 0)}</Fact>
+      )}
+      {term.consent_required && <Fact name={text.consent}>{text.needsConsent}</Fact>}
+    </>
+  );
+}
+
+export function LicenceCard({ state }: { state: LicenceState }): JSX.Element {
+  const text = useText(LICENCE_TEXT);
+  const [title, advice] = text.statuses[state.status];
+
+  return (
+    <Card title={text.now}>
+      <Notice tone={TONES[state.status] ?? "bad"} title={title} isState>
+        <p>{advice}</p>
+      </Notice>
+      {!state.has_owner && <Notice tone="warning" title={text.noOwner} />}
+      <Facts>
+        <PartyFact field="issuer" name={state.issuer} />
+        {state.terms.map((term) => (
+          <TermFacts key={term.period.from_ms} term={term} />
+        ))}
+      </Facts>
+    </Card>
+  );
+}

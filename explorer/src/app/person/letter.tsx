@@ -1,0 +1,120 @@
+// The letter that tells a person who used their data and licences. It has no links, because it is for paper.
+
+import type { JSX } from "preact";
+
+import { PERSON_TEXT } from "../../text/person";
+import { SCHEMA_TEXT } from "../../text/schema";
+import { Bureau, Fill, Named, Quoted } from "../../ui/inline";
+import { useText } from "../../ui/preferences";
+import { Table } from "../../ui/table";
+import type { Column } from "../../ui/table";
+import { dayOrMinute, localDate } from "../../ui/time";
+import { isAboutUse, isUndecided } from "../findings/finding";
+import { printedNumber } from "../licences/state";
+import { Texts } from "../sharing/inline";
+import type { View } from "../views/view";
+
+/** Its values are those after corrections. */
+interface Use {
+  readonly leaf: number;
+  readonly kind: string;
+  readonly reporter: number;
+  readonly from_ms: number;
+  readonly used_by: string;
+  readonly source: string;
+  /** The data set or the licence. */
+  readonly what: string;
+  readonly title: string | null;
+  readonly purpose: string;
+  readonly matter: string;
+  readonly outcome: string;
+  readonly view: View;
+}
+
+export interface Usage {
+  readonly years: readonly number[];
+  readonly uses: readonly Use[];
+  readonly not_covered: readonly (keyof typeof PERSON_TEXT.en.gaps)[];
+  readonly may_lack_decisions: boolean;
+}
+
+function Remarks({ use: { view, outcome } }: { use: Use }): JSX.Element {
+  const text = useText(PERSON_TEXT);
+  const schema = useText(SCHEMA_TEXT);
+  const findings = view.findings.filter(isAboutUse);
+
+  return (
+    <div class="lines">
+      {outcome && <span>{schema.value(outcome.toUpperCase())}</span>}
+      {findings.some(({ state }) => state === "established") ? (
+        <b>{text.established}</b>
+      ) : (
+        findings.some(isUndecided) && <span>{text.undecided}</span>
+      )}
+      {view.voice === "third_party" && <span>{text.thirdParty}</span>}
+      {view.corrections.length > 0 && <span>{text.corrected}</span>}
+    </div>
+  );
+}
+
+interface Props {
+  bureau: number;
+  /** The last characters of the person's number. */
+  ending: string;
+  usage: Usage;
+}
+
+export function Letter({ bureau, ending, usage }: Props): JSX.Element {
+  const text = useText(PERSON_TEXT);
+
+  const what = (use: Use): JSX.Element => (
+    <div class="lines">
+      <Quoted
+        text={use.kind === "licence_used" ? text.licence(printedNumber(use.what)) : (use.title ?? use.what)}
+      />
+      <span class="muted">
+        <Named kind="party" name={use.source} />
+      </span>
+    </div>
+  );
+  const columns: Column<Use>[] = [
+    { name: text.when, cell: ({ from_ms }) => <span class="time">{dayOrMinute(from_ms, 0)}</span> },
+    { name: text.usedBy, cell: ({ used_by }) => <Named kind="party" name={used_by} /> },
+    { name: text.what, cell: what },
+    {
+      name: text.purpose,
+      cell: ({ purpose, matter }) => (
+        <Texts texts={[...new Set([purpose, matter])].filter(Boolean)} ifNone="–" />
+      ),
+    },
+    { name: text.remarks, cell: (use) => <Remarks use={use} /> },
+    { name: text.reference, cell: ({ leaf }) => leaf, isNumber: true },
+  ];
+
+  const values = {
+    bureau: <Bureau number={bureau} />,
+    ending: <Quoted text={ending} />,
+    years: text.years(usage.years[0] ?? 0, Math.min(usage.years.at(-1) ?? 0, new Date().getFullYear())),
+  };
+  return (
+    <article class="card letter" aria-label={text.letter}>
+      <div class="card-head">
+        <b>{values.bureau}</b>
+        <span class="time">{localDate(Date.now())}</span>
+      </div>
+      <h2>{text.letter}</h2>
+      <p>
+        <Fill text={text.opening} values={values} /> <b>{text.found(usage.uses.length)}</b>
+      </p>
+      {usage.uses.length > 0 && <Table columns={columns} rows={usage.uses} rowKey={({ leaf }) => leaf} />}
+      <h3>{text.notCovered}</h3>
+      <ul class="gaps">
+        {usage.not_covered.map((code) => (
+          <li key={code}>{text.gaps[code]}</li>
+        ))}
+        {usage.may_lack_decisions && <li>{text.mayLackDecisions}</li>}
+      </ul>
+      <p class="signature">{text.signature}</p>
+    </article>
+  );
+}

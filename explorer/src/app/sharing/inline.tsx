@@ -1,0 +1,76 @@
+// Names and states of things, inside a line of text.
+
+import type { JSX } from "preact";
+import { useContext } from "preact/hooks";
+
+import { REVIEW_TEXT } from "../../text/review";
+import { SHARING_TEXT } from "../../text/sharing";
+import { Joined, Named, Quoted, SurroundingsContext } from "../../ui/inline";
+import { useText } from "../../ui/preferences";
+import { Notice, Status } from "../../ui/status";
+import type { Tone } from "../../ui/status";
+import { thingHref } from "../route";
+import type { Application, Grant, Listed } from "./things";
+
+export const GRANT_TONES: Readonly<Record<Grant["state"], Tone>> = {
+  "in force": "good",
+  "not yet": "plain",
+  suspended: "warning",
+  expired: "plain",
+  revoked: "bad",
+};
+
+export const APPLICATION_TONES: Readonly<Record<Application["state"], Tone>> = {
+  waiting: "warning",
+  approved: "good",
+  refused: "bad",
+  withdrawn: "plain",
+  lapsed: "plain",
+  closed: "plain",
+};
+
+export function GrantState({ of: { state } }: { of: Grant }): JSX.Element {
+  return <Status tone={GRANT_TONES[state]}>{useText(REVIEW_TEXT).states[state]}</Status>;
+}
+
+export function ApplicationState({ of: { state } }: { of: Application }): JSX.Element {
+  return <Status tone={APPLICATION_TONES[state]}>{useText(SHARING_TEXT).applicationStates[state]}</Status>;
+}
+
+export function DataSets({ codes }: { codes: readonly string[] }): JSX.Element {
+  return (
+    <Joined
+      items={codes.map((code) => (
+        <Named kind="dataSet" name={code} />
+      ))}
+    />
+  );
+}
+
+export function DataSetLinks({ codes }: { codes: readonly string[] }): JSX.Element {
+  const { linksToNewTab } = useContext(SurroundingsContext);
+
+  const link = (code: string): JSX.Element => (
+    <a href={thingHref("data-set", code)} target={linksToNewTab ? "_blank" : undefined}>
+      <Named kind="dataSet" name={code} />
+    </a>
+  );
+  return <Joined items={codes.map(link)} />;
+}
+
+export function Texts({ texts, ifNone }: { texts: readonly string[]; ifNone: string }): JSX.Element {
+  return texts.length > 0 ? (
+    <Joined
+      items={texts.map((text) => (
+        <Quoted text={text} />
+      ))}
+    />
+  ) : (
+    <>{ifNone}</>
+  );
+}
+
+export function IncompleteNotice({ of }: { of: Listed }): JSX.Element | null {
+  const text = useText(SHARING_TEXT);
+  return of.incomplete ? <Notice tone="warning" title={text.incomplete} /> : null;
+}

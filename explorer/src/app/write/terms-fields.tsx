@@ -1,0 +1,116 @@
+// The form for an application, a grant or an amendment.
+
+import type { JSX } from "preact";
+
+import { FORM_TEXT } from "../../text/forms";
+import { SCHEMA_TEXT } from "../../text/schema";
+import { Quoted } from "../../ui/inline";
+import { useText } from "../../ui/preferences";
+import type { Item } from "../sharing/things";
+import { Checkbox, DayField, Options, TextField } from "./inputs";
+import { PartyField } from "./party-field";
+import type { Editing, Task } from "./task";
+import { BLANK_TERMS } from "./values";
+import type { TypedTerms } from "./values";
+
+interface ItemsProps {
+  offered: readonly Item[];
+  chosen: TypedTerms["items"];
+  choose: (items: TypedTerms["items"]) => void;
+}
+
+function ItemChoice({ offered, chosen, choose }: ItemsProps): JSX.Element {
+  const text = useText(FORM_TEXT);
+  const { field } = useText(SCHEMA_TEXT);
+
+  const box = ({ code, name }: Item, codes: readonly string[]): JSX.Element => (
+    <Checkbox
+      key={code}
+      isChecked={codes.includes(code)}
+      check={(isChecked) => choose(isChecked ? [...codes, code] : codes.filter((each) => each !== code))}
+    >
+      <Quoted text={name || code} />
+    </Checkbox>
+  );
+
+  return (
+    <div>
+      <Options
+        name={field("items")}
+        options={text.itemChoices}
+        chosen={chosen ? "some" : "all"}
+        choose={(choice) => choose(choice === "all" ? null : [])}
+      />
+      {chosen && <div class="items">{offered.map((item) => box(item, chosen))}</div>}
+    </div>
+  );
+}
+
+export function TermsFields({ task, draft, change }: Editing & { task: Task }): JSX.Element {
+  const text = useText(FORM_TEXT);
+  const { field } = useText(SCHEMA_TEXT);
+  const { route } = task.target;
+
+  const typed = { ...(task.terms ?? BLANK_TERMS), ...draft.terms };
+  const edit = (edits: Partial<TypedTerms>): void => change({ terms: { ...draft.terms, ...edits } });
+
+  // The terms may name items that the entry does not list.
+  const listed = task.items ?? [];
+  const unlisted = (task.terms?.items ?? []).filter((code) => !listed.some((item) => item.code === code));
+  const offered = [...listed, ...unlisted.map((code) => ({ code, name: "" }))];
+
+  const isApplication = route === "apply";
+  return (
+    <>
+      {isApplication && <PartyField name={field("applicant")} isOwn draft={draft} change={change} />}
+      {route === "grant" && <PartyField name={field("grantee")} draft={draft} change={change} />}
+      {offered.length > 0 && (
+        <ItemChoice offered={offered} chosen={typed.items} choose={(items) => edit({ items })} />
+      )}
+      <TextField
+        name={field("purposes")}
+        hint={isApplication ? text.purposesHint : text.grantedPurposesHint}
+        rows={2}
+        value={typed.purposes}
+        edit={(purposes) => edit({ purposes })}
+      />
+      <TextField name={field("legal_basis")} value={typed.basis} edit={(basis) => edit({ basis })} />
+      <div class="fields">
+        {route === "amend" ? (
+          <DayField
+            name={text.effective}
+            hint={text.effectiveHint}
+            value={draft.effective ?? ""}
+            edit={(effective) => change({ effective })}
+          />
+        ) : (
+          <DayField
+            name={text.firstDay}
+            hint={text.firstDayHint}
+            value={typed.from}
+            edit={(from) => edit({ from })}
+          />
+        )}
+        <DayField
+          name={text.lastDay}
+          hint={text.lastDayHint}
+          value={typed.until}
+          edit={(until) => edit({ until })}
+        />
+        {!isApplication && (
+          <TextField
+            name={text.quota}
+            hint={text.quotaHint}
+            value={typed.quota}
+            edit={(quota) => edit({ quota })}
+          />
+        )}
+      </div>
+      {!isApplication && (
+        <Checkbox isChecked={typed.isOnwardAllowed} check={(isOnwardAllowed) => edit({ isOnwardAllowed })}>
+          {text.onward}
+        </Checkbox>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,128 @@
+// What a person types about an entry or about terms, and the part of a request that it makes.
+
+import { localDate, startOfDay } from "../../ui/time";
+import { CallError } from "../data/api";
+import { parseDate } from "../search/values";
+import type { RefusalCode } from "../../text/refusals";
+import type { Description, Item, ShareClass, Terms, Use } from "../sharing/things";
+
+export interface TypedTerms {
+  /** `null` stands for all items. */
+  readonly items: readonly string[] | null;
+  /** One on each line. */
+  readonly purposes: string;
+  readonly basis: string;
+  /** Days, or empty. The last day is included. */
+  readonly from: string;
+  readonly until: string;
+  readonly quota: string;
+  readonly isOnwardAllowed: boolean;
+}
+
+export const BLANK_TERMS: TypedTerms = {
+  items: null,
+  purposes: "",
+  basis: "",
+  from: "",
+  until: "",
+  quota: "",
+  isOnwardAllowed: false,
+};
+
+export interface TypedEntry {
+  readonly title: string;
+  readonly shareClass: ShareClass;
+  readonly condition: string;
+  readonly hasPersonalData: boolean;
+  /** One on each line, as `code=name` or as a name alone. */
+  readonly items: string;
+}
+
+/** The page checks these itself, because the browser's messages would not be in the page's language. */
+export function refuse(code: RefusalCode): never {
+  throw new CallError({ class: "refused", code, message: "" });
+}
+
+export function dayMs(day: string): number {
+  return parseDate(day) ?? refuse("invalid_day");
+}
+
+function lines(text: string): string[] {
+  return text
+    .split("\n")
+    .map((line) => line.trim())
+    .filter(Boolean);
+}
+
+/** The values with which a form about these terms opens. */
+export function typedTerms(terms: Use & Partial<Terms>): TypedTerms {
+  const { from_ms, to_ms } = terms.period;
+
+  return {
+    items: terms.items.length > 0 ? terms.items : null,
+    purposes: terms.purposes.join("\n"),
+    basis: terms.basis,
+    from: from_ms > Date.now() ? localDate(from_ms) : "",
+    until: to_ms === 0 ? "" : localDate(to_ms - 1),
+    quota: terms.quota_rows ? String(terms.quota_rows) : "",
+    isOnwardAllowed: terms.onward_allowed ?? false,
+  };
+}
+
+function quotaRows(typed: string): number {
+  const digits = typed.normalize("NFKC").replace(/[\s,]/g, "");
+  if (digits === "") return 0;
+
+  // A typed 0 must not lift the quota.
+  return /^[1-9]\d{0,14}$/.test(digits) ? Number(digits) : refuse("invalid_quota");
+}
+
+/** Only what was edited is sent, so all else stays exactly as it is. An empty first day means now. */
+export function termsRequest({
+  items,
+  purposes,
+  basis,
+  from,
+  until,
+  quota,
+  isOnwardAllowed,
+}: Partial<TypedTerms>): object {
+  if (items?.length === 0) refuse("no_items");
+
+  return {
+    items: items === null ? [] : items,
+    purposes: purposes === undefined ? undefined : lines(purposes),
+    basis,
+    from_ms: from ? dayMs(from) : undefined,
+    until_ms: until ? startOfDay(dayMs(until), 1) : until === "" ? 0 : undefined,
+    quota_rows: quota === undefined ? undefined : quotaRows(quota),
+    onward_allowed: isOnwardAllowed,
+  };
+}
+
+export function typedEntry(entry: Description | undefined): TypedEntry {
+  return {
+    title: entry?.title ?? "",
+    shareClass: entry?.share_class ?? "CONDITIONAL",
+    condition: entry?.condition ?? "",
+    hasPersonalData: entry?.personal_data ?? false,
+    items: (entry?.items ?? []).map(({ code, name }) => (name ? `${code}=${name}` : code)).join("\n"),
+  };
+}
+
+function parseItem(line: string): Item {
+  const [, code = "", name = ""] = /^([^=＝]*)[=＝]?(.*)$/su.exec(line) ?? [];
+  return { code: code.trim(), name: name.trim() };
+}
+
+export function entryRequest(known: Description | undefined, edits: Partial<TypedEntry>): object {
+  const typed = { ...typedEntry(known), ...edits };
+
+  return {
+    title: typed.title,
+    share_class: typed.shareClass,
+    condition: typed.condition,
+    personal_data: typed.hasPersonalData,
+    items: edits.items === undefined ? (known?.items ?? []) : lines(edits.items).map(parseItem),
+  };
+}
