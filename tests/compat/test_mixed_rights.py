@@ -43,7 +43,7 @@ class MixedRights(unittest.TestCase):
         return [bureau for bureau, code in zip(BUREAUS, codes, strict=True) if code == 0]
 
     def test_a_released_member_refuses_limited_roles_and_applies_a_revocation(self):
-        for role in ("console", "reader", "reporter", "checker", "stamper"):
+        for role in ("clerk", "console", "reader", "reporter", "checker", "stamper"):
             self.issue(role)
             self.assertEqual(self.served(role), ["hefei", "bozhou"], role)
         self.assertEqual(self.served("client"), list(BUREAUS))

@@ -168,6 +168,18 @@ replaces_secrets() {
   [ "$(console_pod .metadata.uid)" != "$pod" ]
   [ "$(kubectl --namespace hefei get secrets --output name)" = "$secrets" ]
 }
+allows_grants_and_lookups() {
+  local in_console=(kubectl --namespace hefei exec deployment/muniment-console --container console --
+    /usr/bin/muniment --config /etc/muniment/console/contexts.toml)
+
+  muniment --config hefei/contexts.toml tag keys hefei/tag-keys --from 2026
+  CODE=hefei bash -euc "$(block console.md grants); $(block console.md lookups)"
+  kubectl apply --kustomize hefei/deploy
+  kubectl --namespace hefei rollout status deployment/muniment-console --timeout 2m
+
+  "${in_console[@]}" record list
+  "${in_console[@]}" tag keys /etc/muniment/subject-keys | grep '2026  present'
+}
 expiry() {
   local address
   address=$(kubectl --namespace wuhu get pod muniment-0 --output 'jsonpath={.status.podIP}')
@@ -224,6 +236,7 @@ check "  and the member is restored onto the larger size" restores_larger
 check "the console runs behind its proxy" adds_console
 check "  in the bureau's time zone" has_time_zone
 check "  and a new secret restarts it, and leaves no old Secret" replaces_secrets
+check "  it reads the ledger as a clerk, and has the citizens' tag keys" allows_grants_and_lookups
 check "renewed certificates are used without a restart" renews
 check "a revocation list reaches the member" revokes
 echo "deploy: $passed passed, $failed failed"

@@ -260,10 +260,17 @@ adds_console() {
     server bash -euc 'cd; munimentd setup deploy hefei; sh hefei/deploy/generated/install.sh' &&
     eventually 30 guards server curl --cacert "$home/web.pem" --resolve console.example:443:127.0.0.1
 }
-as_li() { # USER
-  server runuser --user "$1" -- curl --silent --show-error --fail --unix-socket /run/muniment-console/console.sock --data '{}' \
+as_li() { # USER [ROUTE BODY]
+  server runuser --user "$1" -- curl --silent --show-error --fail --unix-socket /run/muniment-console/console.sock --data "${3:-"{}"}" \
     --header 'Origin: https://console.example' --header 'X-Forwarded-User: li' --header 'X-Muniment-Console: 1' \
-    http://console.example/api/proposals
+    "http://console.example/api/${2:-proposals}"
+}
+allows_grants_and_lookups() {
+  server bash -euc 'cd; muniment --config hefei/contexts.toml tag keys hefei/tag-keys --from 2026' &&
+    typed console.md grants && typed console.md lookups &&
+    sed --in-place 's/^"li" = .*/"li" = ["approver", "enquirer"]/' "$disk$home/hefei/console/console.toml" &&
+    server bash -euc 'cd; munimentd setup deploy hefei; sh hefei/deploy/generated/install.sh' &&
+    eventually 30 as_li muniment-console person '{"identifier": "11010519491231002X"}'
 }
 jobs_run() {
   server bash -euc 'cd; muniment record example licence_used | muniment --config hefei/contexts.toml record submit -
@@ -344,6 +351,7 @@ skipped=
 if has_proxy; then
   check "  the console runs behind its proxy" adds_console
   check "  it reads the ledger, and other users cannot reach its socket" eval 'as_li muniment-console && ! as_li muniment-watcher'
+  check "  as a clerk with the citizens' tag keys, it looks up a person" allows_grants_and_lookups
 else
   skipped=', the rest SKIPPED: the reason is above'
   echo "SKIPPED: the console needs oauth2-proxy, which cargo xtask installs with micromamba"

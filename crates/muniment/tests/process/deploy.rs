@@ -1,6 +1,7 @@
 //! `munimentd setup deploy`, `setup save` and `doctor`, as `docs/operate/setup.md` has them.
 //! `tests/kubernetes` runs the results.
 
+mod console_choices;
 mod doctor;
 mod lost_machine;
 mod repositories;
@@ -243,6 +244,8 @@ fn a_wrong_option_is_named_and_not_remembered() {
         ("--to systemd --console http://console.example", "must be https://HOST"),
         ("--to systemd --console https://console.example", "needs --console-issuer"),
         ("--to kubernetes --image a:1 --console https://console.example", "needs --proxy-image"),
+        ("--to systemd --console-grants", "--console-grants needs --console"),
+        ("--to systemd --console-lookups", "--console-lookups needs --console"),
         ("--to systemd --restic-options s3.bucket-lookup=dns", "as on restic's command line"),
         ("--to systemd --backups-ca founding", "--backups-ca founding"),
         ("--to systemd --bridge absent.toml", "cannot read absent.toml"),

@@ -6,12 +6,13 @@ use std::path::Path;
 use muniment_core::UnixMillis;
 use muniment_core::founding::Founder;
 use muniment_core::tag::Year;
+use muniment_io::tag_keys::INDEX;
 
 use super::{Checks, DAY, repositories};
 use crate::describe;
 use crate::founding::TRUST_FILE;
 use crate::setup::deploy::plan::{Plan, Platform};
-use crate::setup::deploy::{self, console};
+use crate::setup::deploy::{self, console, subject_keys};
 use crate::setup::{TAG_KEYS, files_in, inventory, issue, own_founder, requests, revoke};
 
 const RESTORE: &str =
@@ -105,20 +106,24 @@ fn check_tag_keys(dir: &Path, now: i64, checks: &mut Checks) {
     checks.add("tag keys", !is_ready, finding, &format!("run `muniment tag keys {}`", dir.display()));
 }
 
-/// The jobs use copies of the certificates and of the trust file, so the directory's own prove nothing. Installed
-/// copies are compared if they are on this machine, and this user may read them.
+/// The jobs use copies of the certificates and of the trust file, and the console of the citizens' tag keys,
+/// so the directory's own prove nothing. Installed copies are compared if they are on this machine, and this
+/// user may read them.
 fn check_deployed_copies(
     dir: &Path,
     plan: &Plan,
     certificates: &[String],
     checks: &mut Checks,
 ) -> anyhow::Result<()> {
-    let originals = certificates.iter().map(|file| format!("{file}.pem")).chain([TRUST_FILE.to_owned()]);
+    let others = [TRUST_FILE.to_owned(), format!("{TAG_KEYS}/{INDEX}")];
+    let originals = certificates.iter().map(|file| format!("{file}.pem")).chain(others);
     let originals: Vec<Vec<u8>> = originals.filter_map(|file| fs::read(dir.join(file)).ok()).collect();
 
     let generated = dir.join(deploy::DIR).join(deploy::GENERATED);
     let mut names = files_in(&generated)?;
-    names.retain(|name| name.ends_with("/tls.crt") || name.ends_with(TRUST_FILE));
+    names.retain(|name| {
+        name.ends_with("/tls.crt") || name.ends_with(TRUST_FILE) || subject_keys::is_index(name)
+    });
 
     let installed = (plan.to == Some(Platform::Systemd)).then_some(Path::new("/"));
     let roots = [generated.as_path()].into_iter().chain(installed);

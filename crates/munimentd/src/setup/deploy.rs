@@ -7,6 +7,7 @@ mod generated;
 mod kubernetes;
 pub(crate) mod plan;
 mod shipped;
+pub(crate) mod subject_keys;
 mod systemd;
 
 use std::fs;
@@ -86,8 +87,11 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<String> {
     let platform = plan.check()?;
     plan.check_change(&earlier)?;
 
-    let needs_proxy = platform == Platform::Kubernetes && (arguments.console.adds() || console::is_in(dir));
+    let has_console = arguments.console.adds() || console::is_in(dir);
+    let needs_proxy = platform == Platform::Kubernetes && has_console;
     ensure!(!needs_proxy || plan.proxy_image.is_some(), "on Kubernetes, the console needs --proxy-image");
+    ensure!(has_console || !arguments.plan.console_grants(), "--console-grants needs --console");
+    ensure!(has_console || !arguments.plan.console_lookups(), "--console-lookups needs --console");
 
     let (founding, roster) = newest_roster(dir, &member)?;
     let own = founding::node_of(&roster, NodeId(member.parse("node")?))?.clone();
@@ -97,6 +101,7 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<String> {
     earlier_member::ensure_none(&bureau)?;
 
     bureau.take_inputs(arguments, &earlier)?;
+    console::check(dir, &bureau.plan)?;
     let about_earlier_member = earlier_member::retire(&bureau, &earlier)?;
 
     // A plain renewal keeps the file's comments.
@@ -204,13 +209,15 @@ impl Bureau<'_> {
             Platform::Kubernetes => format!("muniment-bridge.{}.svc", plan.namespace()),
             Platform::Systemd => host(self.client_address()).to_owned(),
         };
+        let console_role = if plan.console_grants() { Role::Clerk } else { Role::Console };
+
         let all = [
             (plan.replica, Wanted::replica(&self.own, &replica)),
             (plan.backups.is_some(), Wanted::backup(&self.own)),
             (plan.watcher, Wanted::service("watcher", Role::Reader, &[])),
             (plan.stamps.is_some(), Wanted::service("timestamp", Role::Stamper, &[])),
             (bridge::is_in(self.dir), Wanted::service("bridge", Role::Reporter, &[&intake])),
-            (console::is_in(self.dir), Wanted::service("console", Role::Console, &[])),
+            (console::is_in(self.dir), Wanted::service("console", console_role, &[])),
         ];
         all.into_iter().filter_map(|(is_chosen, wanted)| is_chosen.then_some(wanted)).collect()
     }

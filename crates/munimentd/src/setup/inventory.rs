@@ -67,6 +67,7 @@ fn needed(dir: &Path, own: &Founder) -> anyhow::Result<Vec<PathBuf>> {
         (true, "stream.key"),
         (plan.backups.is_some(), restic::LEDGER_PASSWORD),
         (plan.keys_repository().is_some(), restic::KEYS_PASSWORD),
+        (plan.console_lookups() && console::is_in(dir), "tag-keys/index"),
     ];
 
     let needed = chosen.into_iter().filter(|(is_needed, _)| *is_needed).map(|(_, name)| dir.join(name));

@@ -67,7 +67,7 @@ spec:
             - { name: proxy, mountPath: /etc/oauth2-proxy, readOnly: true }
             - { name: socket, mountPath: /run/muniment-console }
       volumes:
-        # Its certificate has the role `console`.
+        # Its certificate has the role `console`, or `clerk` if staff also publish, apply and grant.
         - name: console
           secret: { secretName: muniment-console, defaultMode: 0o400 }
         - name: proxy

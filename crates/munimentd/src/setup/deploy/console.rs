@@ -14,7 +14,8 @@ use toml::{Table, Value, toml};
 
 use super::bridge::read_toml;
 use super::generated::Files;
-use super::{Bureau, shipped};
+use super::plan::Plan;
+use super::{Bureau, shipped, subject_keys};
 use crate::secrets;
 use crate::setup::{create_secret, files_in, read_small, write};
 
@@ -29,7 +30,8 @@ const SETTINGS: &str = "console.toml";
 const PROXY: &str = "oauth2-proxy.toml";
 const SECRET_VARIABLE: &str = "OAUTH2_PROXY_CLIENT_SECRET";
 const SOCKET: &str = "/run/muniment-console/console.sock";
-const ROLES: [&str; 5] = ["reader", "responder", "grantor", "supervisor", "exporter"];
+const ROLES: [&str; 8] =
+    ["reader", "responder", "grantor", "supervisor", "exporter", "applicant", "approver", "enquirer"];
 /// Each deployment has keys for so many further years, because the console cannot write without one.
 const YEARS_AHEAD: usize = 5;
 
@@ -196,12 +198,18 @@ pub(super) struct Deployed {
 }
 
 /// `context` has the files of the console's context. Without `listen`, the proxy uses the address's port.
-pub(super) fn files(dir: &Path, mut context: Files, listen: Option<u16>) -> anyhow::Result<Deployed> {
+/// `subject_keys` is where the platform puts the citizens' tag keys, if the console gets them.
+pub(super) fn files(
+    dir: &Path,
+    mut context: Files,
+    listen: Option<u16>,
+    subject_keys: Option<&str>,
+) -> anyhow::Result<Deployed> {
     let (own, keys) = (dir.join(DIR), dir.join(KEYS));
     let (_, mut settings) = read_toml(&own.join(SETTINGS))?;
-    check(&settings).with_context(|| format!("cannot deploy {}", own.join(SETTINGS).display()))?;
     let address = settings.get("address").and_then(Value::as_str).unwrap_or_default().to_owned();
     settings.extend(toml! { contexts = "contexts.toml" context = "console" socket = SOCKET keys = "." });
+    settings.extend(subject_keys.map(|place| ("subject_keys".to_owned(), Value::from(place))));
     context.add(SETTINGS, settings.to_string());
     files_in(&keys)?.iter().try_for_each(|name| context.copy(name, &keys.join(name)))?;
 
@@ -216,12 +224,32 @@ pub(super) fn files(dir: &Path, mut context: Files, listen: Option<u16>) -> anyh
     Ok(Deployed { console: context, proxy, ports: [public, provider] })
 }
 
+/// Refuses settings that the console could not follow under this plan. It runs before the plan is remembered,
+/// so a refused choice changes no certificate.
+pub(super) fn check(dir: &Path, plan: &Plan) -> anyhow::Result<()> {
+    if !is_in(dir) {
+        return Ok(());
+    }
+
+    let file = dir.join(DIR).join(SETTINGS);
+    let (_, settings) = read_toml(&file)?;
+    check_settings(&settings, plan).with_context(|| format!("cannot deploy {}", file.display()))?;
+
+    if plan.console_lookups() {
+        subject_keys::files(dir)?;
+    }
+    Ok(())
+}
+
 /// A mistake here would lock all staff out.
-fn check(settings: &Table) -> anyhow::Result<()> {
+fn check_settings(settings: &Table, plan: &Plan) -> anyhow::Result<()> {
+    ensure!(!settings.contains_key("subject_keys"), "remove `subject_keys`, which --console-lookups sets");
+
     let known = ["address", "contexts", "context", "socket", "keys", "staff"];
     if let Some(key) = settings.keys().find(|key| !known.contains(&key.as_str())) {
         bail!("{key:?} is no setting; list persons below [staff]");
     }
+
     let is_role = |role: &Value| role.as_str().is_some_and(|role| ROLES.contains(&role));
     for (subject, roles) in settings.get("staff").and_then(Value::as_table).into_iter().flatten() {
         ensure!(
@@ -234,8 +262,25 @@ fn check(settings: &Table) -> anyhow::Result<()> {
             "{subject:?} needs quotes, and a list in brackets of these roles: {}",
             ROLES.join(", ")
         );
+
+        for role in roles.as_array().into_iter().flatten().filter_map(Value::as_str) {
+            if let Some(option) = missing_option(role, plan) {
+                bail!(
+                    "{subject:?} has the role {role}, which needs {option}; give that option, or remove the role"
+                );
+            }
+        }
     }
     Ok(())
+}
+
+/// The option that a staff role needs, unless the operator has chosen it.
+fn missing_option(role: &str, plan: &Plan) -> Option<&'static str> {
+    match role {
+        "applicant" | "approver" if !plan.console_grants() => Some("--console-grants"),
+        "enquirer" if !plan.console_lookups() => Some("--console-lookups"),
+        _ => None,
+    }
 }
 
 /// The shipped settings, the deployment's, and then the operator's.

@@ -11,7 +11,7 @@ use serde_json::json;
 use super::bridge::{self, Layout};
 use super::generated::Files;
 use super::plan::{Plan, split_image};
-use super::{Bureau, STAMPS_CA, console, shipped};
+use super::{Bureau, STAMPS_CA, console, shipped, subject_keys};
 use crate::setup::{restic, write};
 use network::port;
 use overlay::{CONFIG_MAP, Overlay, SECRET};
@@ -185,9 +185,14 @@ fn services(bureau: &Bureau<'_>, overlay: &mut Overlay) -> anyhow::Result<()> {
 }
 
 fn staff_console(bureau: &Bureau<'_>, overlay: &mut Overlay) -> anyhow::Result<()> {
-    let context = bureau.context("console", &endpoint(bureau), "/tmp/client", None)?;
+    let mut context = bureau.context("console", &endpoint(bureau), "/tmp/client", None)?;
+    let keys_dir = bureau.plan.console_lookups().then(|| format!("/etc/muniment/{}", subject_keys::DIR));
+    if let Some(keys_dir) = &keys_dir {
+        mount_subject_keys(subject_keys::files(bureau.dir)?, keys_dir, &mut context, overlay);
+    }
+
     let console::Deployed { console, proxy, ports: [public, provider] } =
-        console::files(bureau.dir, context, Some(8443))?;
+        console::files(bureau.dir, context, Some(8443), keys_dir.as_deref())?;
     overlay.component("console");
     overlay.component("console-store");
 
@@ -198,6 +203,26 @@ fn staff_console(bureau: &Bureau<'_>, overlay: &mut Overlay) -> anyhow::Result<(
     overlay.replace(["Service", "muniment-console"], "/spec/ports/0/port", &json!(public));
     overlay.replace(["NetworkPolicy", "muniment-console"], "/spec/egress/0/ports/0/port", &json!(provider));
     Ok(())
+}
+
+/// Puts the citizens' tag keys into the console's Secret, and mounts them at `path` under their own names.
+///
+/// `kubectl apply` deletes no object, so a Secret of their own would outlive the operator's choice.
+fn mount_subject_keys(keys: Files, path: &str, secret: &mut Files, overlay: &mut Overlay) {
+    let mut items = Vec::new();
+    for (file, content) in keys.0 {
+        let name = subject_keys::name_in_secret(&file);
+        items.push(json!({"key": name, "path": file}));
+        secret.add(name, content);
+    }
+
+    let source = json!({"secretName": "muniment-console", "defaultMode": 0o400, "items": items});
+    let volume = json!({"name": subject_keys::DIR, "secret": source});
+    let mount = json!({"name": subject_keys::DIR, "mountPath": path, "readOnly": true});
+
+    let console = ["Deployment", "muniment-console"];
+    overlay.add(console, "/spec/template/spec/volumes/-", &volume);
+    overlay.add(console, "/spec/template/spec/containers/0/volumeMounts/-", &mount);
 }
 
 /// The job that calls the internet has a namespace of its own.

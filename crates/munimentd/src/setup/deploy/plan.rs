@@ -80,6 +80,14 @@ pub(crate) struct Plan {
     /// Add hourly time stamps from this RFC 3161 authority. The first time, also give --stamps-ca.
     #[arg(long, value_name = "URL")]
     pub(crate) stamps: Option<String>,
+    /// Let the console's staff publish, apply and grant: its certificate gets the role clerk instead of
+    /// console. Undo it with =false.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    console_grants: Option<bool>,
+    /// Let the console's staff look up who used a citizen's data: it gets the keys in tag-keys/. Undo it with
+    /// =false.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    console_lookups: Option<bool>,
 }
 
 impl Plan {
@@ -113,7 +121,17 @@ impl Plan {
             backups: self.backups.or(earlier.backups),
             keys_repository: self.keys_repository.or(earlier.keys_repository),
             stamps: self.stamps.or(earlier.stamps),
+            console_grants: chosen(self.console_grants, earlier.console_grants),
+            console_lookups: chosen(self.console_lookups, earlier.console_lookups),
         }
+    }
+
+    pub(super) fn console_grants(&self) -> bool {
+        self.console_grants == Some(true)
+    }
+
+    pub(crate) fn console_lookups(&self) -> bool {
+        self.console_lookups == Some(true)
     }
 
     pub(super) fn namespace(&self) -> &str {
@@ -205,6 +223,11 @@ pub(crate) fn is_plain(value: &str) -> bool {
 
 fn given_or<T>(given: Vec<T>, earlier: Vec<T>) -> Vec<T> {
     if given.is_empty() { earlier } else { given }
+}
+
+/// An undone choice is left out of the file, which a release without that option can then read.
+fn chosen(given: Option<bool>, earlier: Option<bool>) -> Option<bool> {
+    given.or(earlier).filter(|is_chosen| *is_chosen)
 }
 
 fn is_place(place: &str) -> bool {

@@ -7,7 +7,7 @@ use toml::{Table, Value};
 use super::bridge::{self, Layout};
 use super::generated::Files;
 use super::plan::Platform;
-use super::{Bureau, STAMPS_CA, console, shipped};
+use super::{Bureau, STAMPS_CA, console, shipped, subject_keys};
 use crate::setup::copy_config::set;
 use crate::setup::{CONFIG, listen_on, restic, revoke};
 
@@ -60,7 +60,13 @@ pub(super) fn files(bureau: &Bureau<'_>, out: &Path) -> anyhow::Result<(Files, S
         add(&mut files, "muniment-bridge", own);
     }
     if console::is_in(bureau.dir) {
-        let deployed = console::files(bureau.dir, context("console")?, None)?;
+        let mut own = context("console")?;
+        let keys_dir = plan.console_lookups().then_some(subject_keys::DIR);
+        if let Some(keys_dir) = keys_dir {
+            own.add_below(keys_dir, subject_keys::files(bureau.dir)?);
+        }
+
+        let deployed = console::files(bureau.dir, own, None, keys_dir)?;
         add(&mut files, "muniment-console", deployed.console);
         add(&mut files, "muniment-console-proxy", deployed.proxy);
     }
