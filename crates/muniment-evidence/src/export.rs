@@ -7,6 +7,7 @@ mod names;
 mod related;
 mod selection;
 mod stamps;
+mod titles;
 
 use std::collections::BTreeSet;
 use std::path::Path;

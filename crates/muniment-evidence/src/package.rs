@@ -1,6 +1,7 @@
 //! A package of evidence that has been verified (`docs/reference/data-format.md`, "Package").
 
 pub(crate) mod bureaus;
+pub(crate) mod catalogue;
 mod directory;
 pub(crate) mod entry;
 mod files;
@@ -92,6 +93,7 @@ pub struct Package {
     known_epoch: u64,
     /// The providers and consumers that its records name.
     pub(crate) parties: BTreeSet<String>,
+    pub(crate) catalogue: catalogue::Catalogue,
     pub(crate) follow_up: follow_up::FollowUp,
     /// The official names that it proves.
     pub bureaus: Bureaus,

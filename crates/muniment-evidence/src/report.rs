@@ -48,7 +48,7 @@ pub fn write(
     writeln!(page, "{}{}", heading("有关单位", "Bureaus concerned"), directory.concerned())?;
     if has_names(package) {
         let caveat = Html::both(
-            "名称可能已被撤回或替换，单位身份以代码为准。",
+            "名称可能已被撤回或替换，以代码为准。",
             "A name may have been withdrawn or replaced; the code identifies its bearer.",
         );
         writeln!(page, "{}", caveat.within("small", ""))?;
@@ -116,10 +116,11 @@ fn write_basis(
     }
     if has_names(package) {
         let meaning = Html::both(
-            "下列名称均由过半数成员提交。",
-            "More than half of the members submitted each of these.",
+            "单位名称均由过半数成员提交。数据集名称出自其提供方所属单位发布的目录。",
+            "More than half of the members submitted each name of a bureau or a party. A data set's title is from \
+             the catalogue entry of its provider's bureau.",
         );
-        let heading = heading("单位名称的依据", "Sources of the names");
+        let heading = heading("名称的依据", "Sources of the names");
         writeln!(page, "{heading}{}{}", meaning.within("small", ""), directory.sources())?;
     }
     Ok(())
@@ -184,7 +185,8 @@ fn end(page: &mut impl Write) -> io::Result<()> {
 }
 
 fn has_names(package: &Package) -> bool {
-    !package.bureaus.agreements.is_empty() || !package.bureaus.titles.is_empty()
+    let has_titles = !package.bureaus.titles.is_empty() || !package.catalogue.titles.is_empty();
+    has_titles || !package.bureaus.agreements.is_empty()
 }
 
 fn heading(chinese: &str, english: &str) -> Html {

@@ -11,7 +11,7 @@ import { Card } from "../ui/layout";
 import { LeafTable } from "../ui/leaf-table";
 import { useText } from "../ui/preferences";
 import { Loading } from "../ui/status";
-import { FailedVerification, Steps } from "../ui/steps";
+import { FailedVerification, VerifiedMark } from "../ui/steps";
 import { Paged } from "../ui/table";
 import { useLoad } from "../ui/use-load";
 import { ANSWER_STEPS, codeIn, RECEIPT_STEPS } from "../verifier";
@@ -37,16 +37,18 @@ function Valid({ records, circumstances, steps, certificate, children }: ValidPr
   const common = useText(COMMON_TEXT);
   return (
     <SurroundingsContext.Provider value={{ bureauCode: (bureau) => codeIn(circumstances.basis, bureau) }}>
+      <div class="screen-only">
+        <VerifiedMark steps={steps} />
+      </div>
       <WithCorrections records={records} circumstances={circumstances}>
         {(additions) => (
           <>
             {certificate(additions)}
-            <div class="stack screen-only">
-              {children && <Card title={common.details}>{children}</Card>}
-              <Card title={common.steps}>
-                <Steps steps={steps} />
-              </Card>
-            </div>
+            {children && (
+              <div class="screen-only">
+                <Card title={common.details}>{children}</Card>
+              </div>
+            )}
           </>
         )}
       </WithCorrections>

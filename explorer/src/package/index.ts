@@ -1,5 +1,6 @@
 // Verifies an evidence package in a zip file. Only the offline verifier imports it, and with it the zip library.
 
+export { directoryOf, type Listed } from "./directory";
 export { Fault, type Problem } from "./fault";
 export { readLedgerId } from "./ledger-id";
 export { BROWSER_LIMITS, MIB } from "./limits";

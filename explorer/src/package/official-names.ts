@@ -1,4 +1,4 @@
-// The bureaus' names that a package's records prove.
+// The names of bureaus and parties that a package's records prove.
 
 import { toBinary } from "@bufbuild/protobuf";
 
@@ -12,6 +12,15 @@ import { toBase64 } from "../verifier";
 import type { Leaf, MemberList } from "../verifier";
 
 const PROPOSAL_MS = 30n * 86_400_000n;
+
+/** What a bureau, a party or a data set is called. */
+export interface Title {
+  readonly text: string;
+  /** The bureau that it names, or whose party list or catalogue entry has it. */
+  readonly bureau: number;
+  /** The records that prove it, ascending. */
+  readonly leaves: readonly bigint[];
+}
 
 interface Proposal {
   readonly index: bigint;
@@ -28,7 +37,9 @@ function proposed(body: NonNullable<Leaf["record"]>["body"]): Uint8Array | undef
 
 export class OfficialNames {
   /** By bureau: the name in the last agreed body. */
-  readonly names = new Map<number, string>();
+  readonly names = new Map<number, Title>();
+  /** By party: its label in the last agreed list that has exactly its name with one. */
+  readonly titles = new Map<string, Title>();
   /** By bureau: the code of its agreed registration. A bureau without a node has no other. */
   readonly codes = new Map<number, string>();
   /** The leaves that made a body agreed. */
@@ -53,12 +64,14 @@ export class OfficialNames {
     return [...this.parties].findLast(([, entries]) => entries.some(covers))?.[0];
   }
 
-  private adopt({ name, words }: VocabularyAdopted): void {
+  private adopt({ name, words }: VocabularyAdopted, leaves: readonly bigint[]): void {
     const bureau = Number(name.slice("parties/".length));
     const entries = words.map(({ code }) => code);
 
     this.parties.delete(bureau);
     this.parties.set(bureau, entries);
+
+    for (const { code, label } of words) if (label) this.titles.set(code, { text: label, bureau, leaves });
   }
 
   /** Takes verified leaves in their order. */
@@ -76,12 +89,13 @@ export class OfficialNames {
       .flatMap(({ bureau }) => proposals.get(bureau) ?? [])
       .filter((proposal) => acceptedAtMs - proposal.acceptedAtMs < PROPOSAL_MS);
     if (2 * approvals.length > members.length) {
-      this.approvals.push(...approvals.map((approval) => approval.index));
+      const leaves = approvals.map((approval) => approval.index).sort((one, other) => Number(one - other));
+      this.approvals.push(...leaves);
       this.proposals.delete(key);
       if (body.case === "bureauRegistered" || body.case === "bureauUpdated")
-        this.names.set(body.value.number, body.value.name);
+        this.names.set(body.value.number, { text: body.value.name, bureau: body.value.number, leaves });
       if (body.case === "bureauRegistered") this.codes.set(body.value.number, body.value.code);
-      if (body.case === "vocabularyAdopted") this.adopt(body.value);
+      if (body.case === "vocabularyAdopted") this.adopt(body.value, leaves);
     }
   }
 }

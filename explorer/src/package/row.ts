@@ -1,4 +1,4 @@
-// What is kept of each receipt. It refers to none of the file's bytes, so those can be freed.
+// What is kept of each receipt. Its proofs are not, so their bytes can be freed.
 
 import type { Outcome } from "../gen/muniment/v1/record_pb";
 import { accessOutcome } from "../verifier";
@@ -7,6 +7,8 @@ import { speaksFor } from "./third-party";
 
 export interface Row extends Pick<Leaf, "index" | "form"> {
   readonly stub: Stub;
+  /** The record, if it names a party or a data set. The printout says in a sentence what these state. */
+  readonly statement: Leaf | undefined;
   /** How an access ended. */
   readonly outcome: Outcome | undefined;
   /** The names for which a report speaks. */
@@ -21,13 +23,14 @@ export interface Row extends Pick<Leaf, "index" | "form"> {
   readonly retries: bigint[];
 }
 
-export function rowOf(leaf: Leaf, size: bigint, isMatch: boolean): Row {
+export function rowOf(leaf: Leaf, size: bigint, isMatch: boolean, hasNames: boolean): Row {
   const { index, form, stub } = leaf;
   const copy = { ...stub, content: Uint8Array.from(stub.content) };
   return {
     index,
     form,
     stub: copy,
+    statement: hasNames ? leaf : undefined,
     outcome: accessOutcome(leaf),
     speaksFor: speaksFor(leaf),
     isMatch,

@@ -10,13 +10,17 @@ import { follow } from "../verifier/epochs";
 import { attempt } from "../verifier/failure";
 import { readRoster } from "../verifier/roster";
 import type { Roster } from "../verifier/roster";
+import { Catalogue } from "./catalogue";
 import { Contents } from "./contents";
 import { entryOf } from "./entry";
 import type { Entry } from "./entry";
 import { fail, verified } from "./fault";
 import { FollowUps } from "./follow-ups";
 import { OfficialNames } from "./official-names";
+import type { Title } from "./official-names";
 import type { OnProgress } from "./progress";
+import { namesIn } from "./record-names";
+import type { RecordNames } from "./record-names";
 import { rowOf } from "./row";
 import type { Row } from "./row";
 
@@ -48,17 +52,22 @@ function noteDigest(receipt: Uint8Array): string {
 /** A package that passed every check but those of its tokens. */
 export class Package {
   answer: AnswerVerifier | undefined;
-  /** Ascending. Receipts that are there only for a bureau's name are left out. */
+  /** Ascending. Receipts that are there only for a name are left out. */
   readonly records = new Map<bigint, Row>();
   /** How many those are. */
   nameReceipts = 0;
   readonly official: OfficialNames;
+  /** The parties and the data sets that the records and the question name. */
+  readonly parties = new Set<string>();
+  readonly dataSets = new Set<string>();
+  dataSetTitles: ReadonlyMap<string, Title> = new Map();
   readonly followUps = new FollowUps();
   /** The tree sizes that have a token. */
   readonly tokens = new Set<bigint>();
   /** The bureaus whose nodes signed a checkpoint or the answer. */
   readonly signers = new Set<number>();
   restsOnOldKeys = false;
+  private readonly catalogue = new Catalogue();
   private readonly firstReports = new Map<string, Row>();
   /** The digest of the note of each tree size. */
   private readonly notes = new Map<bigint, string>();
@@ -77,13 +86,14 @@ export class Package {
     const roster = verified(readRoster(await contents.read(entryOf("roster"))), "roster");
     const self = new Package(contents, roster, trustOf(roster, trusted));
     await self.checkReceipts(await self.checkAnswer(onProgress), onProgress);
+    self.dataSetTitles = self.catalogue.titles(self.official);
     self.dropNameReceipts();
     for (const entry of contents.manifest.entries("readme")) await contents.read(entry);
     await self.checkStamps(onProgress);
     return self.answer || self.notes.size > 0 ? self : fail("empty");
   }
 
-  /** Reads a record again, since none is kept in memory. */
+  /** Reads a record again, since not all are kept in memory. */
   async leaf(index: bigint): Promise<Leaf> {
     const entry = entryOf("receipt", index);
     return this.receipt(entry, await this.contents.read(entry)).leaf;
@@ -119,6 +129,7 @@ export class Package {
     this.answer = verified(next.value, entry.path).answer;
     this.checkSigners(this.answer.checkpoint, entry.path);
     for (const { bureau } of this.answer.signers) this.signers.add(bureau);
+    this.addNames(this.answer.question);
     return matches;
   }
 
@@ -146,16 +157,32 @@ export class Package {
       body?.case === "corrected" && body.value.target && this.records.get(body.value.target.index);
     if (target && target.stub.submitter === leaf.stub.submitter) target.correctedBy.push(leaf.index);
     this.official.add(leaf);
+    this.catalogue.add(leaf);
     this.followUps.add(leaf, this.records);
-    const [row, key] = [rowOf(leaf, size, isMatch), repetitionKey(leaf)];
+
+    const names = namesIn(leaf.record);
+    const hasNames = [names.providers, names.consumers, names.dataSets].some(({ length }) => length > 0);
+    this.addNames(names);
+
+    const row = rowOf(leaf, size, isMatch, hasNames);
+    const key = repetitionKey(leaf);
     const first = mayBeRetry(leaf) && this.firstReports.get(key);
     if (first) first.retries.push(leaf.index);
     else if (!isRetry(leaf)) this.firstReports.set(key, row);
     this.records.set(leaf.index, row);
   }
 
+  private addNames({ providers, consumers, dataSets }: RecordNames): void {
+    for (const party of [...providers, ...consumers]) this.parties.add(party);
+    for (const dataSet of dataSets) this.dataSets.add(dataSet);
+  }
+
   private dropNameReceipts(): void {
-    const indices = this.official.approvals.filter((index) => !this.records.get(index)?.isMatch);
+    // Without a question, the exporter may have selected an entry for what else it says.
+    const entries = this.answer ? [...this.dataSetTitles.values()].flatMap(({ leaves }) => leaves) : [];
+    const indices = [...this.official.approvals, ...entries].filter(
+      (index) => !this.records.get(index)?.isMatch,
+    );
     if (!this.answer && indices.length === this.records.size) return;
     for (const index of indices) this.records.delete(index);
     this.nameReceipts = indices.length;

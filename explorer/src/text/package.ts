@@ -33,10 +33,24 @@ export const PACKAGE_TEXT = table(
       withheld: "Of these, content withheld",
       corrected: "Of these, corrected",
     },
-    names:
-      "More than half of the members submitted each name, but it may have been withdrawn or replaced. The code in brackets identifies the bureau.",
+    mark:
+      "The files match the manifest, and the members’ keys follow from the ledger ID. The receipts, and the " +
+      "answer if there is one, passed these steps under those keys.",
+    names: {
+      heading: "Names and their codes",
+      caveat:
+        "Records use the codes. A name may have been withdrawn or replaced, so the code decides who or what is meant.",
+      receipts: (count: number) => `Not counted as records: ${counted(count, "receipt")} about names.`,
+      name: "Name",
+      code: "Code",
+      source: "Source",
+      sources: {
+        bureau: "Bureau, named by a majority (records {records})",
+        party: "Party of {bureau}, named by a majority (records {records})",
+        dataSet: "Data set, named by {bureau} alone (record {records})",
+      },
+    },
     noNames: "The package proves no official names, so bureaus are shown by their codes.",
-    nameReceipts: (count: number) => `Not counted as records: ${counted(count, "receipt")} about names.`,
     notChecked: "What was not checked",
     limits: {
       stamps: (tokens: number, stamped: number, all: number) => [
@@ -52,7 +66,7 @@ export const PACKAGE_TEXT = table(
       ],
       later: [
         "What the package leaves out.",
-        "The ledger may have other corrections, revocations, replies and cases, and later changes of names and members.",
+        "The ledger may have other corrections, revocations, replies and cases, and later changes of members.",
       ],
       source: [
         "Where the ledger ID came from.",
@@ -70,7 +84,7 @@ export const PACKAGE_TEXT = table(
       "and the contents are unchanged.",
     printMore: (count: number, usual: number) => `Print ${grouped(count)} records instead of ${usual}`,
     spans: "“Span”: the record states a span of time, of which the table shows the start.",
-    remarks: "Remarks",
+    statement: "Submitter and statement",
     remark: {
       related: "added, not a match",
       withheld: "content withheld",
@@ -113,9 +127,21 @@ export const PACKAGE_TEXT = table(
       withheld: "其中未提供正文",
       corrected: "其中已被更正",
     },
-    names: "单位名称均由过半数成员提交，但可能已被撤回或替换。单位身份以括号内的代码为准。",
+    mark: "各文件与文件清单一致，成员的公钥可由账本标识确认。存证凭证和查询结果（如有）均凭这些公钥通过了以下步骤。",
+    names: {
+      heading: "名称与代码对照",
+      caveat: "记录中使用的是代码。名称可能已被撤回或替换，所指对象以代码为准。",
+      receipts: (count) => `另有 ${grouped(count)} 份关于名称的存证凭证，不计入记录。`,
+      name: "名称",
+      code: "代码",
+      source: "依据",
+      sources: {
+        bureau: "单位，名称由过半数成员提交（记录 {records}）",
+        party: "{bureau}名下的机构，名称由过半数成员提交（记录 {records}）",
+        dataSet: "数据集，名称由{bureau}自行发布（记录 {records}）",
+      },
+    },
     noNames: "证据包未证明各单位的正式名称，故以代码表示。",
-    nameReceipts: (count) => `另有 ${grouped(count)} 份关于单位名称的存证凭证，不计入记录。`,
     notChecked: "未核验的事项",
     limits: {
       stamps: (tokens, stamped, all) => [
@@ -125,10 +151,7 @@ export const PACKAGE_TEXT = table(
       ],
       noStamps: ["时间戳。", "证据包不含时间戳。本证明所列时间均出自各单位自身。"],
       truth: ["记录内容是否属实。", "每条记录只是其提交单位的陈述。提案、更正或披露记录未必已经生效。"],
-      later: [
-        "证据包之外的内容。",
-        "账本中可能还有其他更正、撤销、答复或案件记录，单位名称和成员此后也可能已有变更。",
-      ],
+      later: ["证据包之外的内容。", "账本中可能还有其他更正、撤销、答复或案件记录，成员此后也可能已有变更。"],
       source: [
         "账本标识的来源。",
         "仅当账本标识真实时，本结果才有效。成员单位可用“muniment trust show”查看真实值。",
@@ -144,7 +167,7 @@ export const PACKAGE_TEXT = table(
       `有 ${grouped(count)} 个文件在复制时被改变了换行符或加上了字节顺序标记。验证时已予还原，文件内容未变。`,
     printMore: (count, usual) => `打印 ${grouped(count)} 条记录（默认 ${usual} 条）`,
     spans: "“时段”：记录所报的是一个时段，表中为其起点。",
-    remarks: "备注",
+    statement: "提交单位及其陈述",
     remark: {
       related: "附加，非查询结果",
       withheld: "未提供正文",

@@ -69,6 +69,11 @@ for (const { kind, route, button, verdict, marker } of EVIDENCE) {
     );
     expect(await printedPages(page)).toBe(1);
 
+    const steps = page.locator(".steps");
+    await expect(steps).toBeHidden();
+    await page.locator("details:has(.steps) > summary").click();
+    await expect(steps).toBeVisible();
+
     await choose(
       page,
       upload("mailed.txt", mailed(String(bytes))),
@@ -80,6 +85,7 @@ for (const { kind, route, button, verdict, marker } of EVIDENCE) {
     await choose(page, upload("changed.txt", bytes), trustFile);
     await expect(page.getByRole("alert")).toContainText("Verification failed");
     await expect(page.getByRole("alert")).toContainText("The file is changed.txt. No certificate is issued.");
+    await expect(steps.locator(".failed")).toBeVisible();
     await expect(certificate).toHaveCount(0);
   });
 }

@@ -82,7 +82,8 @@ test("a package gets a certificate in both languages, and fails as in `muniment 
   await expect(certificate).toContainText("The package is verified · 3 records");
   await expect(certificate).toContainText("Proven complete: 2 matching records.");
   await expect(fact(certificate, "Ledger ID")).toHaveText(id);
-  await expect(fact(certificate, "Submitted by")).toHaveText(`${NAME} (hefei)`);
+  await expect(fact(certificate, "Submitted by")).toHaveText(NAME);
+  await expect(card(page, "Names and their codes").getByRole("row", { name: NAME })).toContainText("hefei");
   const [tag] = Buffer.from(files.MANIFEST).toString().split(" ");
   const digest = `${tag} ${createHash(tag).update(files.MANIFEST).digest("hex")}`;
   await expect(fact(certificate, "Digest of MANIFEST")).toHaveText(digest);
@@ -114,6 +115,83 @@ test("a package gets a certificate in both languages, and fails as in `muniment 
   await expect(idField).toBeEmpty();
   await audit(page, ".certificate");
   expect(await printedPages(page)).toBe(2);
+});
+
+test("the printout has titles in its sentences, and each code once", async ({ page, sample: { ledger } }) => {
+  const path = join(ledger.dir, "titles.zip");
+  await ledger.run(
+    "auditor",
+    "evidence",
+    "export",
+    path,
+    "--provider",
+    "org:medical-insurance",
+    "--flag",
+    "A01",
+  );
+  await page.goto(VERIFIER);
+  await choose(page, path, ledger.trustFile);
+  await expect(fact(page.getByRole("article"), "Provider")).toContainText("Hefei Medical Insurance Centre");
+
+  await expect(page.locator(".steps")).toBeHidden();
+  await page.locator("details:has(.steps) > summary").click();
+  await expect(page.locator(".steps")).toContainText("Completeness");
+
+  await page.emulateMedia({ media: "print" });
+  const [entry] = await ledger.json<{ record: { catalogue_published: { title: string } } }[]>(
+    "auditor",
+    "query",
+    "--kind=catalogue_published",
+    "--data-set=dataset:insurance-claims",
+  );
+  const { title } = entry.record.catalogue_published;
+  await expect(page.locator(".annex")).toContainText(
+    `Bozhou Social Assistance Office accessed ${title} of Hefei Medical Insurance Centre`,
+  );
+  const printed = await page.locator("main").innerText();
+  for (const code of ["org:social-assistance", "dataset:insurance-claims"])
+    expect(printed.split(code), code).toHaveLength(2);
+});
+
+test("a title that could pass for another keeps its code, and a rival gives none to another's data", async ({
+  page,
+  newLedger,
+}) => {
+  const ledger = await newLedger();
+  const words = [
+    { code: "org:clinic", label: "City Clinic" },
+    { code: "org:other", label: "city\u00a0clinic" },
+  ];
+  for (const context of ["hefei-admin", "bozhou-admin"])
+    await ledger.submit(context, { vocabulary_adopted: { name: "parties/2", version: 1, words } });
+
+  const publish = (bureau: string, data_set: string, title: string): Promise<number> => {
+    const entry = { data_set, title, provider: `bureau:${bureau}`, share_class: "SHARE_CLASS_CONDITIONAL" };
+    return ledger.submit(bureau, { catalogue_published: { ...entry, version: 1 } });
+  };
+  await publish("hefei", "dataset:births", "Births <img src=x>");
+  await publish("wuhu", "dataset:copy", "B\u0456rths <img src=x>");
+  await publish("wuhu", "dataset:taken", "Public holidays");
+
+  for (const [bureau, consumer, data_set] of [
+    ["hefei", "org:clinic", "dataset:births"],
+    ["wuhu", "org:other", "dataset:copy"],
+    ["hefei", "org:clinic", "dataset:taken"],
+  ]) {
+    const access = { side: "SIDE_PROVIDER", provider: `bureau:${bureau}`, exchange: data_set };
+    await ledger.submit(bureau, { access_executed: { ...access, consumer, data_set } });
+  }
+  const path = join(ledger.dir, "rival.zip");
+  await ledger.run("bozhou", "evidence", "export", path, "--consumer=org:clinic", "--consumer=org:other");
+
+  await page.goto(VERIFIER);
+  await choose(page, path, ledger.trustFile);
+  await expect(page.locator(".annex .sentence")).toContainText([
+    "City Clinic (org:clinic) accessed Births <img src=x> (dataset:births) of bureau:hefei",
+    "(org:other) accessed B\u0456rths <img src=x> (dataset:copy) of bureau:wuhu",
+    "accessed dataset:taken of bureau:hefei",
+  ]);
+  await expect(page.locator("main")).not.toContainText("Public holidays");
 });
 
 test("the page says what it undid and did not check, and how to zip a folder", async ({ page }) => {

@@ -3,11 +3,13 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { create } from "@bufbuild/protobuf";
+import type { MessageInitShape } from "@bufbuild/protobuf";
 import { expect, test } from "@playwright/test";
 
-import { VocabularyAdoptedSchema } from "../../src/gen/muniment/v1/record_pb";
+import { RecordSchema, VocabularyAdoptedSchema } from "../../src/gen/muniment/v1/record_pb";
 import { Fault, Package, readLedgerId } from "../../src/package";
 import type { Trusted } from "../../src/package";
+import { Catalogue } from "../../src/package/catalogue";
 import { entryAt } from "../../src/package/entry";
 import { Manifest } from "../../src/package/manifest";
 import { OfficialNames } from "../../src/package/official-names";
@@ -211,7 +213,7 @@ test("a name needs a majority of the members within 30 days", () => {
       const stub = { submitter, acceptedAtMs: BigInt(day * 86_400_000) };
       official.add({ index: BigInt(at), stub, record: { body: { case: "bureauUpdated", value } } } as Leaf);
     }
-    return official.names.get(1);
+    return official.names.get(1)?.text;
   };
   expect(nameAfter([1, 0, "A"], [2, 29, "A"])).toBe("A");
   expect(nameAfter([1, 0, "A"], [2, 30, "A"])).toBeUndefined();
@@ -239,4 +241,38 @@ test("a submitter is a third party only if the package shows that others own all
   approve(2);
   expect(thirdParty(3, names, official)).toEqual({ owners: [1, 2], restsOnLists: true });
   expect(thirdParty(2, names, official)).toBeUndefined();
+});
+
+test("a data set has a title only from the bureau that owns all its providers", () => {
+  type Body = MessageInitShape<typeof RecordSchema>["body"];
+  const [first, second] = trust.epochs[0].members.map(({ code }) => `bureau:${code}`);
+  const entry = (provider: string, title = "Births") => ({ dataSet: "dataset:a", provider, title });
+  const published = (provider: string): Body => ({ case: "cataloguePublished", value: entry(provider) });
+  const accessed = (provider: string): Body => ({
+    case: "accessExecuted",
+    value: { dataSet: "dataset:a", provider },
+  });
+
+  const titleAfter = (...records: [submitter: number, body: Body][]): string | undefined => {
+    const official = new OfficialNames(trust.epochs);
+    const catalogue = new Catalogue();
+    for (const [at, [submitter, body]] of records.entries()) {
+      const record = create(RecordSchema, { body });
+      const leaf = { index: BigInt(at), stub: { submitter, acceptedAtMs: 0n }, record } as Leaf;
+      official.add(leaf);
+      catalogue.add(leaf);
+    }
+    return catalogue.titles(official).get("dataset:a")?.text;
+  };
+
+  const renamed: Body = { case: "catalogueUpdated", value: { entry: entry(first, "Renamed") } };
+  expect(titleAfter([1, published(first)], [2, accessed(first)])).toBe("Births");
+  expect(titleAfter([1, published(first)], [1, renamed])).toBe("Renamed");
+  expect(titleAfter([1, accessed(first)], [2, published(second)])).toBeUndefined();
+
+  const words = [{ code: "org:clinic", label: "Clinic" }];
+  const list: Body = { case: "vocabularyAdopted", value: { name: "parties/1", words } };
+  expect(titleAfter([1, published("org:clinic")], [1, list])).toBeUndefined();
+  expect(titleAfter([1, published("org:clinic")], [1, list], [2, list])).toBe("Births");
+  expect(titleAfter([2, published("org:clinic")], [1, list], [2, list])).toBeUndefined();
 });

@@ -1,4 +1,4 @@
-//! Finds the records that prove the official names of a package's bureaus.
+//! Finds the records that prove the names of a package's bureaus, parties and data sets.
 
 use std::collections::BTreeSet;
 
@@ -8,14 +8,14 @@ use muniment_core::v1::Question;
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, LeafIndex, Reason};
 
-use super::Options;
 use super::selection::Selection;
+use super::{Options, titles};
 use crate::Bureaus;
 use crate::package::bureaus::NAMING;
 use crate::package::manifest::RECEIPTS_MAX;
 
-/// Returns the approvals of the parties' titles, and of each bureau's registration and current name. Warns of
-/// bureaus without a name.
+/// Returns the approvals of the parties' titles, and of each bureau's registration and current name, and the
+/// data sets' catalogue entries. Warns of bureaus without a name.
 pub(super) async fn collect(
     client: &Client,
     options: &Options<'_>,
@@ -69,6 +69,16 @@ pub(super) async fn collect(
     if selection.leaves.len() + leaves.len() > RECEIPTS_MAX {
         return Ok((BTreeSet::new(), vec!["the package is too full for the bureaus' names".to_owned()]));
     }
+
+    let mut catalogue = match Box::pin(titles::with_entries(client, options, &selection.catalogue)).await {
+        // The last surviving copy may be damaged elsewhere. What it still proves must be exportable.
+        Err(_) if options.is_stale() => selection.catalogue.clone(),
+        catalogue => catalogue?,
+    };
+    catalogue.drop_foreign_titles(&bureaus, &roster);
+    let room = RECEIPTS_MAX - selection.leaves.len() - leaves.len();
+    leaves.extend(catalogue.leaves().into_iter().take(room));
+
     let warning = (!unnamed.is_empty()).then(|| {
         format!(
             "the report will show only codes for the bureaus with these numbers, which have no official name: {}. \

@@ -15,6 +15,7 @@ use super::follow_up::FollowUp;
 use super::licences::Licences;
 use super::related::Related;
 use super::{Options, background};
+use crate::package::catalogue::Catalogue;
 use crate::package::manifest::{RECEIPTS_MAX, RECORDS_MAX};
 use crate::package::parties::parties;
 
@@ -45,6 +46,8 @@ pub(super) struct Selection {
     pub(super) stubs_only: BTreeSet<LeafIndex>,
     /// The providers and consumers that the leaves name.
     pub(super) parties: BTreeSet<String>,
+    /// The data sets that they name.
+    pub(super) catalogue: Catalogue,
     /// When the first of the leaves was accepted.
     pub(super) since: Option<UnixMillis>,
 }
@@ -203,6 +206,7 @@ impl Selection {
     fn add(&mut self, found: &LedgerRecord) {
         self.leaves.insert(found.leaf, found.stub.submitter);
         self.parties.extend(parties(found.record.as_ref()));
+        self.catalogue.add(found.leaf, found.stub.submitter, found.record.as_ref());
         self.since = self.since.into_iter().chain([found.stub.accepted_at]).min();
     }
 

@@ -26,14 +26,15 @@ pub struct Agreement {
     pub leaves: Vec<LeafIndex>,
 }
 
-/// What a party is called in a list that more than half of the members' bureaus submitted.
+/// What a party is called in a list that more than half of the members' bureaus submitted, or a data set in
+/// the catalogue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Title {
     /// Its label there.
     pub text: String,
-    /// The bureau whose list it is.
+    /// The bureau whose list or entry it is.
     pub bureau: BureauNumber,
-    /// The list's approvals, ascending.
+    /// The list's approvals, ascending, or the entry.
     pub leaves: Vec<LeafIndex>,
 }
 

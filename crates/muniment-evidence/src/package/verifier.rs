@@ -19,6 +19,7 @@ use muniment_core::{Hash, LeafIndex, Stub, Suite, TreeSize};
 use muniment_findings::repetition_key;
 
 use super::bureaus::NAMING;
+use super::catalogue::Catalogue;
 use super::entry::Entry;
 use super::files::Files;
 use super::manifest::RECORDS_MAX;
@@ -51,6 +52,7 @@ impl Package {
             files,
             receipts: ReceiptVerifier::new(trust, HeldSignatures::default()),
             parties: BTreeSet::new(),
+            catalogue: Catalogue::default(),
             follow_up: super::follow_up::FollowUp::default(),
             bureaus: Bureaus::default(),
             roster,
@@ -160,6 +162,14 @@ impl Package {
                 self.records.entry(*leaf).and_modify(|row| row.is_name = !row.is_match);
             }
         }
+
+        self.catalogue.drop_foreign_titles(&self.bureaus, &self.roster);
+        // Without a question, the exporter may have selected an entry for what else it says.
+        if self.answer.is_some() {
+            for leaf in self.catalogue.leaves() {
+                self.records.entry(leaf).and_modify(|row| row.is_name = !row.is_match);
+            }
+        }
         Ok(())
     }
 
@@ -182,6 +192,7 @@ impl Package {
         self.follow_up.add(proven, &self.records);
         let (is_withheld, checkpoint) = (proven.body_withheld, proven.checkpoint.size);
         self.parties.extend(parties(proven.record.as_ref()));
+        self.catalogue.add(proven.index, submitter, proven.record.as_ref());
         let row = Row {
             is_match,
             is_name: false,

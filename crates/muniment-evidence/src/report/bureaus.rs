@@ -1,4 +1,4 @@
-//! Names bureaus and parties on the page.
+//! Names bureaus, parties and data sets on the page.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -47,6 +47,14 @@ impl<'a> Directory<'a> {
         }
     }
 
+    /// A data set by its title, or else as it is recorded.
+    pub(super) fn data_set(&self, code: &str) -> Html {
+        match self.package.catalogue.titles.get(code) {
+            Some(title) => Html::text(&title.text).then(&Html::text(code).within("small", "code")),
+            None => Html::text(code),
+        }
+    }
+
     /// The bureaus that submitted the records, or are their parties.
     pub(super) fn concerned(&self) -> Html {
         let parties = self.package.parties.iter().filter_map(|name| self.codes.get(name).copied());
@@ -73,9 +81,14 @@ impl<'a> Directory<'a> {
         };
         let Bureaus { agreements, titles, .. } = &self.package.bureaus;
         let names = agreements.iter().map(|it| line(&it.name, self.code(it.bureau), &it.leaves));
-        Html::lines(
-            names.chain(titles.iter().map(|(party, it)| line(&it.text, Html::text(party), &it.leaves))),
-        )
+        let parties = titles.iter().map(|(party, title)| line(&title.text, Html::text(party), &title.leaves));
+        let data_sets = self.package.catalogue.titles.iter().map(|(code, title)| {
+            let entry = line(&title.text, Html::text(code), &title.leaves);
+            entry
+                .then(&Html::both("· 发布单位", "published by").within("small", ""))
+                .then(&self.full(title.bureau))
+        });
+        Html::lines(names.chain(parties).chain(data_sets))
     }
 
     /// Its member's code, or else its official one, or else its number.

@@ -83,7 +83,7 @@ fn conditions(table: &mut Table, question: &Question, directory: &Directory<'_>)
         )
     };
     table.row("查询条件", "Question", rule.within("div", "stacked"));
-    let Question { providers, consumers, kinds, submitters, flags_any, .. } = question;
+    let Question { providers, consumers, data_sets, kinds, submitters, flags_any, .. } = question;
     let mut row = |(chinese, english), mut values: Vec<Html>| {
         // A question may name one bureau by each of its codes.
         values.dedup();
@@ -94,14 +94,16 @@ fn conditions(table: &mut Table, question: &Question, directory: &Directory<'_>)
     let parties = |names: &[String]| names.iter().map(|name| directory.party(name)).collect();
     row(("提供方", "Providers"), parties(providers));
     row(("使用方", "Consumers"), parties(consumers));
+    row(("数据集", "Data sets"), data_sets.iter().map(|code| directory.data_set(code)).collect());
     row(("记录类型", "Kinds"), kinds.iter().copied().map(names::kind).collect());
     row(("提交单位", "Submitters"), submitters.iter().map(|it| directory.full(BureauNumber(*it))).collect());
     match *flags_any {
         u64::MAX => row(("标记", "Flags"), vec![Html::both("任一标记", "Any flag")]),
         bits => row(("标记", "Flags"), record::raised(Verdict(bits)).collect()),
     }
-    let (providers, consumers, kinds, submitters) = Default::default();
-    let rest = Question { providers, consumers, kinds, submitters, flags_any: 0, ..question.clone() };
+    let (providers, consumers, data_sets, kinds, submitters) = Default::default();
+    let rest =
+        Question { providers, consumers, data_sets, kinds, submitters, flags_any: 0, ..question.clone() };
     fields::add(table, fields::QUESTION, &rest)
 }
 
@@ -236,7 +238,7 @@ pub(super) fn table_row(
         record::claimed_time(proven, Html::short_time),
         directory.states(row.submitter),
         parties,
-        Html::joined(values(found, Field::DataSet).iter().map(Html::text), ", "),
+        Html::joined(values(found, Field::DataSet).iter().map(|code| directory.data_set(code)), ", "),
         Html::lines(remarks),
     ];
     Html::joined(cells.map(|cell| cell.within("td", "")), "").within("tr", "")

@@ -96,7 +96,7 @@ fn a_package_has_the_matches_with_their_grants_and_corrections_under_the_first_s
     let court = Court::new("3 --suite sm3");
     let entry = json!({"data_set": "dataset:a", "provider": "bureau:hefei", "title": "A", "version": 1,
         "share_class": "SHARE_CLASS_CONDITIONAL"});
-    court.submit("hefei", "catalogue_published", &entry);
+    let entry = court.submit("hefei", "catalogue_published", &entry);
     let terms = json!({"grantor": "bureau:hefei", "grantee": "bureau:bozhou", "data_sets": ["dataset:a"],
         "purposes": ["care"], "valid": {"from_ms": now_ms()}});
     let grant = court.submit("hefei", "authorisation_granted", &terms);
@@ -124,12 +124,15 @@ fn a_package_has_the_matches_with_their_grants_and_corrections_under_the_first_s
     court.run("hefei", block(MANUAL, "export")).expect_code(2);
     let verified = court.run("none", &format!("{} -o json", block(MANUAL, "verify"))).expect_code(0);
     let package = &json(&verified)["package"];
-    assert_eq!(column(package, "records", "leaf"), json!([grant, used, revoked, corrected, misused, recent]));
-    assert_eq!(column(package, "records", "matches"), json!([false, true, false, false, true, true]));
+    assert_eq!(
+        column(package, "records", "leaf"),
+        json!([entry, grant, used, revoked, corrected, misused, recent])
+    );
+    assert_eq!(column(package, "records", "matches"), json!([false, false, true, false, false, true, true]));
     let sizes = column(package, "records", "checkpoint_size");
-    assert_eq!(sizes.as_array().unwrap()[..5], [first, first, second, second, second]);
+    assert_eq!(sizes.as_array().unwrap()[..6], [first, first, first, second, second, second]);
     assert_eq!(column(package, "stamps", "checkpoint_size"), json!([first, second]));
-    assert_eq!(package["records"][1]["corrected_by"], json!([corrected]));
+    assert_eq!(package["records"][2]["corrected_by"], json!([corrected]));
     assert!(package["manifest"].as_str().unwrap().starts_with("SM3 "));
     court
         .run("none", &format!("unzip() {{ python3 -m zipfile -e $2 $4; }}\n{}", block(MANUAL, "others")))

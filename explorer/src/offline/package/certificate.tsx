@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 
-import type { Package, Row } from "../../package";
+import type { Listed, Package, Row } from "../../package";
 import { COMMON_TEXT } from "../../text/common";
 import { OFFLINE_TEXT } from "../../text/offline";
 import { PACKAGE_TEXT } from "../../text/package";
@@ -19,6 +19,7 @@ import { Notice } from "../../ui/status";
 import { toHex } from "../../verifier";
 import { FlagSummary, isFlagged } from "../flag-summary";
 import type { Verified } from "./check";
+import { NameTable } from "./names";
 import { NotChecked } from "./not-checked";
 import { RecordTable } from "./record-table";
 
@@ -74,26 +75,20 @@ function Counts({ of, rows }: Props): JSX.Element {
   const count = (name: string, isCounted: (row: Row) => boolean): JSX.Element | false =>
     rows.some(isCounted) && <Fact name={name}>{grouped(rows.filter(isCounted).length)}</Fact>;
   return (
-    <>
-      <Facts>
-        <Fact name={text.counts.all}>{grouped(rows.length)}</Fact>
-        {of.answer && count(text.counts.related, ({ isMatch }) => !isMatch)}
-        {count(text.counts.withheld, ({ form }) => form === "withheld")}
-        {count(text.counts.corrected, ({ correctedBy }) => correctedBy.length > 0)}
-        {rows.length > 0 && (
-          <Fact name={common.submitter}>
-            <Bureaus numbers={rows.map(({ stub }) => stub.submitter)} />
-          </Fact>
-        )}
-        <Fact name={common.cosigners}>
-          <Bureaus numbers={of.signers} />
+    <Facts>
+      <Fact name={text.counts.all}>{grouped(rows.length)}</Fact>
+      {of.answer && count(text.counts.related, ({ isMatch }) => !isMatch)}
+      {count(text.counts.withheld, ({ form }) => form === "withheld")}
+      {count(text.counts.corrected, ({ correctedBy }) => correctedBy.length > 0)}
+      {rows.length > 0 && (
+        <Fact name={common.submitter}>
+          <Bureaus numbers={rows.map(({ stub }) => stub.submitter)} />
         </Fact>
-      </Facts>
-      <p class="muted">
-        {of.official.names.size > 0 ? text.names : text.noNames}{" "}
-        {of.nameReceipts > 0 && text.nameReceipts(of.nameReceipts)}
-      </p>
-    </>
+      )}
+      <Fact name={common.cosigners}>
+        <Bureaus numbers={of.signers} />
+      </Fact>
+    </Facts>
   );
 }
 
@@ -137,8 +132,10 @@ function Circumstances({
 export function PackageCertificate({
   verified,
   rows,
+  directory,
 }: {
   verified: Verified;
+  directory: readonly Listed[];
   rows: readonly Row[];
 }): JSX.Element {
   const [text, offline, common] = [useText(PACKAGE_TEXT), useText(OFFLINE_TEXT), useText(COMMON_TEXT)];
@@ -182,6 +179,7 @@ export function PackageCertificate({
         <NotChecked of={of} rows={rows} />
         <h3>{offline.check}</h3>
         <Circumstances {...verified} />
+        <NameTable of={of} directory={directory} />
       </article>
       {rows.length > 0 && (
         <section class="annex package print-only">

@@ -1,41 +1,32 @@
 // A package's certificate with its records, or why there is none.
 
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 
+import { directoryOf } from "../../package";
 import type { Package, Progress, Row } from "../../package";
 import { COMMON_TEXT } from "../../text/common";
 import { OFFLINE_TEXT } from "../../text/offline";
 import { PACKAGE_TEXT } from "../../text/package";
 import { CorrectionsContext } from "../../ui/corrections";
 import { SurroundingsContext } from "../../ui/inline";
-import type { Surroundings } from "../../ui/inline";
 import { Card } from "../../ui/layout";
 import { LeafTable } from "../../ui/leaf-table";
 import { useText } from "../../ui/preferences";
 import { Loading } from "../../ui/status";
-import { Reason } from "../../ui/steps";
+import { Reason, VerifiedMark } from "../../ui/steps";
 import { Paged } from "../../ui/table";
 import { useLoad } from "../../ui/use-load";
-import { bureauCode, correctionsAmong } from "../../verifier";
+import { ANSWER_STEPS, correctionsAmong, RECEIPT_STEPS } from "../../verifier";
 import type { Leaf } from "../../verifier";
 import { Refused, RefusedByError } from "../refused";
 import { PackageCertificate } from "./certificate";
 import { checkPackage } from "./check";
+import type { Verified } from "./check";
 import { PackageFailure } from "./failure";
 import { FollowUpNotes } from "./follow-up-notes";
+import { useSurroundings } from "./names";
 import { ThirdPartyNote } from "./third-party-note";
-
-function surroundings({ roster, official }: Package): Surroundings {
-  return {
-    bureauCode: (bureau) => bureauCode(roster.trust, bureau) ?? official.codes.get(bureau),
-    titles: {
-      bureau: (bureau) => official.names.get(bureau),
-      party: () => undefined,
-      dataSet: () => undefined,
-    },
-  };
-}
 
 function Working({ progress }: { progress: Progress | undefined }): JSX.Element {
   const name = useText(PACKAGE_TEXT).phases[progress?.phase ?? "archive"];
@@ -79,9 +70,46 @@ function RecordPage({ from, rows }: { from: Package; rows: readonly Row[] }): JS
   );
 }
 
+function Valid({ verified }: { verified: Verified }): JSX.Element {
+  const text = useText(OFFLINE_TEXT);
+  const common = useText(COMMON_TEXT);
+  const { mark } = useText(PACKAGE_TEXT);
+
+  const of = verified.package;
+  const rows = [...of.records.values()];
+  const directory = useMemo(() => directoryOf(of), [of]);
+  const hasReceipts = rows.length + of.nameReceipts > 0;
+  const steps = new Set([...(hasReceipts ? RECEIPT_STEPS : []), ...(of.answer ? ANSWER_STEPS : [])]);
+
+  return (
+    <SurroundingsContext.Provider value={useSurroundings(of, directory)}>
+      <div class="stack screen-only">
+        <VerifiedMark steps={[...steps]}>
+          <p>{mark}</p>
+        </VerifiedMark>
+        <p class="actions">
+          <button type="button" class="primary" onClick={() => print()}>
+            {text.print}
+          </button>
+        </p>
+      </div>
+      <PackageCertificate verified={verified} rows={rows} directory={directory} />
+      {rows.length > 0 && (
+        <div class="screen-only">
+          <Card title={common.details}>
+            <Paged items={rows}>
+              {(page) => <RecordPage key={String(page[0]?.index)} from={of} rows={page} />}
+            </Paged>
+          </Card>
+        </div>
+      )}
+    </SurroundingsContext.Provider>
+  );
+}
+
 /** `source` is a ledger ID or a trust file. */
 export function PackageResult({ zip, source }: { zip: File; source: Uint8Array | File }): JSX.Element {
-  const [text, common] = [useText(OFFLINE_TEXT), useText(COMMON_TEXT)];
+  const text = useText(OFFLINE_TEXT);
   const [progress, setProgress] = useState<Progress | undefined>(undefined);
   const load = useLoad((signal) => checkPackage(zip, source, setProgress, signal));
   if (load.state === "loading") return <Working progress={progress} />;
@@ -90,24 +118,5 @@ export function PackageResult({ zip, source }: { zip: File; source: Uint8Array |
   if (result.case === "badTrust")
     return <Refused text={text.badTrust} file={result.file} reason={result.failure.reason} />;
   if (result.case === "failed") return <PackageFailure {...result} zip={zip} />;
-  const rows = [...result.package.records.values()];
-  return (
-    <SurroundingsContext.Provider value={surroundings(result.package)}>
-      <p class="actions screen-only">
-        <button type="button" class="primary" onClick={() => print()}>
-          {text.print}
-        </button>
-      </p>
-      <PackageCertificate verified={result} rows={rows} />
-      {rows.length > 0 && (
-        <div class="screen-only">
-          <Card title={common.details}>
-            <Paged items={rows}>
-              {(page) => <RecordPage key={String(page[0]?.index)} from={result.package} rows={page} />}
-            </Paged>
-          </Card>
-        </div>
-      )}
-    </SurroundingsContext.Provider>
-  );
+  return <Valid verified={result} />;
 }

@@ -97,6 +97,55 @@ fn the_first_page_lists_the_records_and_names_bureaus_only_as_a_majority_did() {
 }
 
 #[test]
+fn a_data_set_has_the_title_that_its_providers_bureau_had_openly_given_it() {
+    let court = Court::new("3");
+    let supervisor =
+        json!({"number": 1, "name": "Hefei", "region": "gbt2260:340100", "roles": ["ROLE_SUPERVISOR"]});
+    propose(&court, &["hefei", "wuhu"], "bureau_updated", &supervisor);
+
+    let entry = |data_set: &str, provider: &str, title: &str, version: u32| {
+        json!({"data_set": data_set, "provider": provider, "title": title, "version": version,
+            "share_class": "SHARE_CLASS_CONDITIONAL"})
+    };
+    let rename = |data_set: &str, title: &str, version: u32| {
+        let update = json!({"entry": entry(data_set, "bureau:hefei", title, version)});
+        court.submit("hefei", "catalogue_updated", &update)
+    };
+    court.submit("hefei", "catalogue_published", &entry("dataset:births", "bureau:hefei", "旧称", 1));
+    let in_force = rename("dataset:births", "出生医学证明<b>", 2);
+    court.submit("hefei", "catalogue_published", &entry("dataset:other", "bureau:hefei", "无关", 1));
+    let rivals =
+        court.submit("wuhu", "catalogue_published", &entry("dataset:taken", "bureau:wuhu", "冒名", 1));
+    let hidden = json!({"occurred_at": {"from_ms": now_ms()}, "actor": {"system": "system:t"}, "supervisor": 1,
+        "visibility": "VISIBILITY_HIDDEN", "catalogue_published": entry("dataset:hidden", "bureau:hefei", "密件", 1)});
+    court.ledger.submit("hefei", &hidden);
+    rename("dataset:hidden", "密件二", 2);
+
+    for data_set in ["dataset:births", "dataset:taken", "dataset:hidden"] {
+        court.access(data_set, &json!({"data_set": data_set}));
+    }
+    rename("dataset:births", "事后改名", 3);
+
+    let export = "muniment evidence export case --provider hefei --kind access_executed -o json";
+    let package = json(&court.run("hefei", export).expect_code(0));
+    let records = package["records"].as_array().unwrap();
+    let added: Vec<&Value> = records.iter().filter(|record| record["matches"] == false).collect();
+    assert_eq!(added.len(), 3, "two approvals of a name, and one entry: {added:?}");
+    assert_eq!(added[2]["leaf"], in_force);
+    assert_eq!(added[2]["proves_name"], true);
+
+    // The holder adds the rival's entry, which is then shown as the rival's record, and gives no title.
+    let script = format!("cd case; muniment receipt get {rivals} >receipts/{rivals}.txt; {RECOMPUTE}");
+    court.run("wuhu", &script).expect_code(0);
+    court.verify("case --ledger-id $LEDGER_ID --report report.html").expect_code(0);
+    let page = court.page();
+    let titled = "<td><bdi>出生医学证明&lt;b&gt;</bdi> <small class=\"code\"><bdi>dataset:births</bdi>";
+    assert!(page.contains(titled), "{page}");
+    assert_eq!(page.matches("<td><bdi>dataset:taken</bdi></td><td>").count(), 2, "{page}");
+    assert!(page.contains("<td><bdi>dataset:hidden</bdi></td><td>"), "{page}");
+}
+
+#[test]
 fn the_report_says_when_the_authoritys_certificate_has_expired() {
     let stored = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/compat/releases/cbd94cdc/receipts/sha256");
     let at = |name: &str| std::path::Path::new(stored).join(name);
