@@ -1,10 +1,10 @@
-// The first view of a large ledger. MUNIMENT_BENCH_RECORDS sets its size.
+// The ledger page of a large ledger. MUNIMENT_BENCH_RECORDS sets its size.
 
 import { expect, test } from "@playwright/test";
 
 import { CHROMIUM } from "../support/chromium";
 import { importAccesses } from "../support/log";
-import { overviewShown, transferredBytes } from "../support/overview";
+import { ledgerShown, transferredBytes } from "../support/overview";
 import { DevLedger } from "../support/programs";
 
 const RECORDS = Number(process.env.MUNIMENT_BENCH_RECORDS ?? 1_000_000);
@@ -12,7 +12,7 @@ const RUNS = 10;
 
 test.use({ launchOptions: CHROMIUM, locale: "en" });
 
-test(`the overview of ${RECORDS} records`, async ({ browser }) => {
+test(`the ledger page of ${RECORDS} records`, async ({ browser }) => {
   const ledger = await DevLedger.start("--auditor");
   try {
     await importAccesses(ledger, RECORDS);
@@ -21,8 +21,9 @@ test(`the overview of ${RECORDS} records`, async ({ browser }) => {
     for (let run = 0; run < RUNS; run++) {
       const context = await browser.newContext();
       const page = await context.newPage();
-      await page.goto(`${origin}/#token=${token}`, { waitUntil: "commit" });
-      await overviewShown(page);
+      await page.addInitScript(`localStorage.setItem("token", "${token}")`);
+      await page.goto(`${origin}/#/ledger`, { waitUntil: "commit" });
+      await ledgerShown(page);
       // The page's clock starts with its navigation.
       timesMs.push(await page.evaluate(() => performance.now()));
       bytes.push(await transferredBytes(page));

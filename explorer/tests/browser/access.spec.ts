@@ -38,7 +38,7 @@ test("the page explains a missing or wrong token, and takes a new one in the sam
     await expect(page.getByRole("alert")).toContainText("no valid access token");
   }
   await page.goto(`${origin}/#token=${token}`);
-  await expect(card(page, "Members")).toBeVisible();
+  await expect(card(page, "Who shares with whom")).toBeVisible();
   await expect(page).toHaveURL(`${origin}/#/`);
   await page.reload();
   await expect(page.getByText("Reading as auditor")).toBeVisible();

@@ -1,4 +1,7 @@
+import type { Page } from "@playwright/test";
+
 import { audit } from "../support/audit";
+import { localMonth, settled } from "../support/office";
 import { choose, expect, LICENCE, test, upload } from "./fixtures";
 
 const SETTINGS = [
@@ -7,29 +10,46 @@ const SETTINGS = [
   { locale: "en", lang: "en", colorScheme: "dark", width: 360 },
 ] as const;
 
+/** Audits a page that has loaded without a failure. */
+async function auditLoaded(page: Page, selector: string): Promise<void> {
+  await settled(page);
+  await expect(page.getByRole("alert"), page.url()).toHaveCount(0);
+  await audit(page, selector);
+}
+
 for (const { locale, lang, colorScheme, width } of SETTINGS) {
   test.describe(`${locale}, ${colorScheme}, ${width} px`, () => {
     test.use({ locale, colorScheme, viewport: { width, height: 800 } });
 
-    test("every page passes axe and fits the screen", async ({ page, open, sample }) => {
+    test("an auditor's pages pass axe and fit the screen", async ({ page, open, sample }) => {
       const pages = {
         "": ".plot",
+        ledger: ".checkpoint",
         [`search?licence=${LICENCE}`]: "tbody",
-        [`record/${sample.misuse}`]: ".steps",
+        [`record/${sample.misuse}`]: ".verified",
         [`authorisation/${sample.grant}`]: ".timeline",
         reconciliation: ".totals",
         effectiveness: ".plot",
         findings: ".questions",
+        "findings?standing=claim": ".findings",
         "inbox?bureau=2": ".findings",
         cases: ".cases",
         review: ".grants",
         [`licence/${LICENCE}`]: ".timeline",
-        "record/99999999": "[role=alert]",
       };
       for (const [route, selector] of Object.entries(pages)) {
         await open(route);
-        await audit(page, selector);
+        await auditLoaded(page, selector);
       }
+
+      await open(`record/${sample.misuse}`);
+      await settled(page);
+      await page.locator(".verified > summary").click();
+      await page.locator("footer summary").click();
+      await audit(page, ".steps");
+
+      await open("record/99999999");
+      await audit(page, "[role=alert]");
       await expect(page.locator("html")).toHaveAttribute("lang", lang);
       await expect(page.locator("html")).toHaveAttribute("data-theme", colorScheme);
 
@@ -39,6 +59,46 @@ for (const { locale, lang, colorScheme, width } of SETTINGS) {
       await audit(page, ".certificate");
       await choose(page, upload("a.receipt", receipt.replace("index ", "index 1")), sample.ledger.trustFile);
       await audit(page, ".failed");
+    });
+
+    test("a bureau's console passes axe and fits the screen", async ({ page, open, sample }) => {
+      const hefei = await sample.ledger.demo("hefei");
+      const pages = {
+        "": ".waits",
+        inbox: ".write-actions",
+        catalogue: "tbody",
+        "data-set/dataset:insurance-status": ".write-actions",
+        grants: "tbody",
+        "held-grants": "tbody",
+        [`authorisation/${sample.grant}`]: ".history",
+        applications: "tbody",
+        licences: "tbody",
+        "licence/F-102?issuer=Hefei+Market+Regulation+Department": ".timeline",
+        [`report?month=${localMonth(-1)}`]: ".questions",
+        ledger: ".checkpoint",
+        proposals: ".statement",
+        person: "form",
+      };
+      for (const [route, selector] of Object.entries(pages)) {
+        await open(route, hefei);
+        await auditLoaded(page, selector);
+      }
+
+      await page.locator("form input").first().fill("sample:417");
+      await page.keyboard.press("Enter");
+      await auditLoaded(page, ".letter");
+
+      await open("inbox", hefei);
+      await page.locator('a[href^="#/application/"]').first().click();
+      await auditLoaded(page, ".history");
+
+      const bozhou = await sample.ledger.demo("bozhou");
+      await open("inbox", bozhou);
+      await auditLoaded(page, ".write-actions");
+      await page.locator('a[href^="#/case/"]').first().click();
+      await auditLoaded(page, ".cases");
+
+      await Promise.all([hefei.stop(), bozhou.stop()]);
     });
   });
 }
@@ -59,15 +119,19 @@ test("the keyboard reaches the content, and focus follows navigation", async ({ 
     for (const key of keys) await page.keyboard.press(key);
   };
   await open("");
-  await expect(heading).toHaveText("Overview");
+  await expect(heading).toHaveText("Home");
   await press("Tab");
   await expect(page.getByRole("link", { name: "Skip to content" })).toBeInViewport();
   await expect(page.locator(":focus")).toHaveCSS("outline-style", "solid");
   await press("Enter");
   await expect(heading).toBeFocused();
 
-  await page.getByRole("link", { name: "Overview" }).focus();
-  await press("Tab", "Tab", "Tab", "Tab", "Enter");
+  await page.getByRole("link", { name: "Home" }).focus();
+  await press(...Array<string>(6).fill("Tab"), "Enter");
+  await expect(heading).toHaveText("Ledger");
+  await expect(heading).toBeFocused();
+
+  await press("Shift+Tab", "Shift+Tab", "Enter");
   await expect(heading).toHaveText("Search");
   await expect(heading).toBeFocused();
   await press("Tab", "Tab");
@@ -76,7 +140,7 @@ test("the keyboard reaches the content, and focus follows navigation", async ({ 
   await expect(page.getByRole("heading", { name: "Results" })).toBeFocused();
   await expect(page.getByText("Proven complete")).toBeVisible();
   await expect(page.getByRole("button", { name: "Download as CSV" })).toBeVisible();
-  await press("Tab", "Tab", "Tab", "Enter");
+  await press("Tab", "Tab", "Enter");
   await expect(heading).toHaveText(/^Record \d+$/);
   await expect(heading).toBeFocused();
 });

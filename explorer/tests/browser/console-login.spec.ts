@@ -9,6 +9,7 @@ import type { Review } from "../../src/app/review/review";
 import { audit } from "../support/audit";
 import { deploy, HAS_LOGIN } from "../support/console";
 import type { Deployment } from "../support/console";
+import { link } from "../support/office";
 import { muniment } from "../support/programs";
 import type { DevLedger } from "../support/programs";
 import { button, claim, claimsAgainst, record, review, WORDS } from "../support/writes";
@@ -64,16 +65,14 @@ test("staff deny 100 findings, decide a case, end a grant and export a package",
   await button(page, "Try again").click();
 
   await test.step("deny, from the first page", async () => {
-    await expect(card(page, "Awaiting your bureau’s reply")).toContainText(
-      "In the records of hefei: 100 findings",
-    );
+    await expect(card(page, "What waits for us")).toContainText(/Findings to answer\s*100 from hefei/);
     await page.getByRole("link", { name: "Go to the inbox" }).click();
     await button(page, /^Reply to all 100/).click();
     await dialog.getByLabel("Deny It did not").check();
     await review(page, "We never called.");
     await expect(fact(dialog, "Covers")).toHaveText("100 findings");
     await record(page);
-    await expect(card(page, "Awaiting a reply")).toContainText("No finding of this period awaits");
+    await expect(card(page, "By due date")).toContainText("Nothing waits.");
     const denied = await claimsAgainst(ledger, "wuhu");
     expect(denied.map(({ answer }) => answer)).toEqual(Array(100).fill("denied"));
     const who = ["explore", "who", String(denied[0].reply?.leaf), "--settings", office.settingsFile];
@@ -115,8 +114,9 @@ test("staff deny 100 findings, decide a case, end a grant and export a package",
 
   await test.step("suspend a grant in Chinese, and resume and revoke it in English", async () => {
     const grants = async () => (await ledger.json<Review>("wuhu", "authorisation", "review")).grants;
-    await page.getByRole("link", { name: "授权复核" }).click();
-    await page.getByRole("link", { name: "暂停、恢复或撤销" }).click();
+    await link(page.getByRole("navigation", { name: "主导航" }), "授权").click();
+    await link(page, "授权复核").click();
+    await link(page, /^授权 \d+$/).click();
     await button(page, "暂停").click();
     await review(page, "等待核查。", WORDS.zh);
     await record(page, WORDS.zh);
@@ -130,11 +130,11 @@ test("staff deny 100 findings, decide a case, end a grant and export a package",
     await expect(button(page, "Suspend")).toBeVisible();
     await button(page, "Revoke").click();
     await review(page, "No longer needed.");
-    await expect(dialog.getByRole("alert")).toContainText("not the number of this authorisation");
+    await expect(dialog.getByRole("alert")).toContainText("not the number of this grant");
     await dialog.getByLabel("To confirm, type").fill(String(leaf));
     await button(dialog, "Review").click();
     await record(page);
-    await expect(page.getByText("This authorisation is revoked")).toBeVisible();
+    await expect(page.locator(".state .notice-title")).toHaveText("Revoked");
     expect(await grants()).toMatchObject([{ state: "revoked" }]);
   });
 

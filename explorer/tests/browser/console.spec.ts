@@ -5,9 +5,10 @@ import { join } from "node:path";
 import type { Locator, Page, Route } from "@playwright/test";
 
 import { audit } from "../support/audit";
+import { goTo, link, settled } from "../support/office";
 import { muniment } from "../support/programs";
 import type { DevLedger } from "../support/programs";
-import { button, claim, claimsAgainst, record, review, WORDS } from "../support/writes";
+import { button, claim, claimsAgainst, record, review, showAnswered, WORDS } from "../support/writes";
 import { test as base, card, expect, fact, numbers } from "./fixtures";
 
 const MARKUP = "<img src=x onerror=alert(1)> {record} <b>bold</b>";
@@ -72,11 +73,13 @@ test("a reply takes only a keyboard and a telephone's screen, and its text stays
   await expect(dialog.getByRole("heading", { name: "Step 3" })).toBeFocused();
   await expect(dialog).toContainText("checked with code from your bureau’s console");
   await expect(dialog).toContainText(MARKUP);
-  await expect(page.getByText("No finding of this period awaits a reply")).toBeVisible();
+  await expect(page.getByText("Nothing waits.")).toBeVisible();
   await audit(page, "dialog .good");
   await reach(page, button(dialog, "Close"));
   await expect(page.getByRole("heading", { level: 1 })).toBeFocused();
-  await expect(page.getByText(MARKUP)).toHaveCount(2);
+
+  await reach(page, page.getByText("Show answered and other findings"));
+  await expect(page.getByText(MARKUP).filter({ visible: true })).toHaveCount(2);
 });
 
 test("a refusal says why in the page's language, and keeps what was typed", async ({ page, ledger }) => {
@@ -108,13 +111,14 @@ test("a refusal says why in the page's language, and keeps what was typed", asyn
     await review(page, "从未调用。", WORDS.zh);
     await expect(alert).toContainText(/情况已有变化.*未写入任何记录/);
     await button(dialog, "刷新页面").click();
-    await button(card(page, "待答复情况"), /^答复/).click();
+    await button(card(page, "按期限排列"), /^答复/).click();
     await expect(dialog.getByLabel("理由")).toHaveValue("从未调用。");
     await button(dialog, "取消").click();
     await button(page, "English").click();
   });
 
   await test.step("an acceptance must be retracted", async () => {
+    await showAnswered(page);
     await button(page, /^Change the reply/)
       .first()
       .click();
@@ -169,6 +173,7 @@ test("a lost response is confirmed again, and another record's receipt is notice
   await expect(button(dialog, "Back")).toHaveCount(0);
 
   await button(dialog, "Close").click();
+  await showAnswered(page);
   await button(page, /^Change the reply/).click();
 
   // This request writes nothing, but the first still may have.
@@ -217,7 +222,7 @@ test("a case is answered, a search is exported, and a proposal names its command
   const dialog = page.getByRole("dialog");
   const bureau_updated = { number: 3, name: "wuhu", region: "gbt2260:340200", roles: ["ROLE_SUPERVISOR"] };
   await ledger.submit("hefei-admin", { bureau_updated });
-  await page.getByRole("link", { name: "Proposals" }).click();
+  await goTo(page, "Ledger", "Proposals");
   await expect(page.getByRole("main")).toContainText(/proposed for bureau 3.*Pending, with 1 of 2 approvals/);
   await audit(page, ".commands");
   await ledger.run("bozhou-admin", ...(await page.locator(".commands code").innerText()).split(" ").slice(1));
@@ -225,15 +230,23 @@ test("a case is answered, a search is exported, and a proposal names its command
   const [{ leaf }] = await claimsAgainst(ledger, "bozhou");
   const terms = ["--against", "bozhou", "--type", "outside-grant", "--answer-by", "2100-01-01"];
   await ledger.run("wuhu", "case", "open", String(leaf), ...terms, "--ground", MARKUP);
-  await page.getByRole("link", { name: "Inbox", exact: true }).click();
+  await goTo(page, "Inbox");
+  await link(page, /^Case to answer/).click();
   await button(page, /^Answer the case/).click();
   await expect(dialog).toContainText(MARKUP);
   await dialog.getByLabel("Explain").check();
   await review(page, "A drill.");
   await record(page);
-  await expect(page.getByText("No case needs an answer")).toBeVisible();
+  await expect(card(page, "Present state")).toContainText("A drill.");
+
   // The demonstration has every role, but Bozhou is no supervisor.
-  await expect(button(page, /^(Open a|Close the) case/)).toHaveCount(0);
+  const supervising = button(page, /^(Open a|Close the) case/);
+  await expect(supervising).toHaveCount(0);
+
+  await goTo(page, "Inbox");
+  await settled(page);
+  await expect(link(page, /^Case to answer/)).toHaveCount(0);
+  await expect(supervising).toHaveCount(0);
 
   await page.goto(new URL("#/search?consumer=bureau:bozhou", page.url()).href);
   await page.getByText("Evidence package").click();

@@ -32,7 +32,7 @@ test("only a submitter's own corrections appear: on each page, in CSV and in cer
 
   // Bozhou can read them all.
   const bozhou = await ledger.explore("bozhou");
-  for (const route of ["", "record/0", "search?kind=access_executed"]) {
+  for (const route of ["ledger", "record/0", "search?kind=access_executed"]) {
     await open(route, bozhou);
     await expect(page.locator(".correction", { hasText: "Rows" })).toHaveText(notes);
   }
@@ -130,7 +130,7 @@ test("a timeline does not count refused accesses as uses", async ({ page, open, 
   const [refused] = accesses.filter(isRefused);
   const under = accesses.filter((found) => grantOf(found) === grantOf(refused));
   const succeeded = under.filter(({ record }) => record.access_executed.outcome === "OUTCOME_SUCCEEDED");
-  await open(`authorisation/${grantOf(refused)}`);
+  await open(`authorisation/${grantOf(refused)}?uses=all`);
   await expect(page.locator(".figure", { hasText: "Reports of use" }).locator("b")).toHaveText(
     String(succeeded.length),
   );

@@ -4,9 +4,10 @@ import { join } from "node:path";
 
 import type { Case } from "../../src/app/cases/case";
 import { audit } from "../support/audit";
+import { goTo, link, settled } from "../support/office";
 import { VERIFIER } from "../support/packages";
 import type { DevLedger } from "../support/programs";
-import { button, claim, record, review } from "../support/writes";
+import { button, claim, record, review, showAnswered } from "../support/writes";
 import { card, choose, expect, listed, test } from "./fixtures";
 
 const USE = {
@@ -54,7 +55,7 @@ test("an uncovered use is shown to both bureaus, until a late grant clears it", 
   await expect(
     card(page, "This bureau’s data, served without recorded cover").locator("tbody tr"),
   ).toHaveText([/This use cites no authorisation.*bozhou.*Open.*In both sides’ records/]);
-  await expect(page.getByText("No finding of this period awaits a reply")).toBeVisible();
+  await expect(page.getByText("Nothing waits.")).toBeVisible();
 
   const bozhou = await ledger.explore("bozhou");
   await open(`record/${used}`, bozhou);
@@ -68,13 +69,16 @@ test("an uncovered use is shown to both bureaus, until a late grant clears it", 
   await correct(ledger, "hefei", served, "authorisation", String(grant));
   await correct(ledger, "bozhou", used, "authorisation", String(grant));
 
-  for (const route of ["inbox", `record/${used}`, "findings"]) {
+  for (const route of ["inbox", `record/${used}`, "findings?state=cleared"]) {
     await open(route, bozhou);
+    if (route === "inbox") await showAnswered(page);
     await expect(page.getByRole("main")).toContainText(
       new RegExp(`Cleared: covered afterwards.*Late paperwork by hefei: record ${grant} came \\d`),
     );
     await expect(page.getByRole("main")).not.toContainText("does not exist");
   }
+
+  await open("findings", bozhou);
   await expect(card(page, "Late paperwork").locator("> table td")).toHaveText(["hefei", "1", /^\d+ /]);
   await audit(page, ".questions");
 
@@ -100,13 +104,17 @@ test("300 misuses of a bureau's data are not its own, and hide no other source",
   await ledger.run("bozhou", "finding", "accept", "--type", "outside-grant", "--claimant", "hefei");
   const hefei = await ledger.explore("hefei");
   await open("", hefei);
+  await expect(page.locator(".state .notice-title")).toHaveText(/^No misuse by us established/);
+  await expect(page.getByRole("main")).not.toContainText(/all bureaus/i);
+
+  await open("findings", hefei);
   await expect(page.getByRole("group", { name: "Uses by us" })).toContainText(
     /No misuse is established.*Open: 0/,
   );
   await expect(page.getByRole("group", { name: "Uses of our data" })).toContainText(
     /300 misuses are established.*Open: 1/,
   );
-  await expect(page.getByRole("main")).not.toContainText("pilot");
+  await expect(page.getByRole("main")).not.toContainText(/pilot|all bureaus/i);
 
   await open("effectiveness", hefei);
   await expect(page.getByText("These figures cover only what you may read")).toBeVisible();
@@ -129,7 +137,12 @@ test("missing reports take one line for each pair of bureaus, which leads to all
 
   await open("inbox", await ledger.explore("bozhou"));
   const line = page.getByRole("row", { name: "Report missing" });
-  await expect(line.getByRole("cell")).toHaveText([/\d{4}-\d\d-\d\d/, /In the records of hefei/, "3"]);
+  await expect(line.getByRole("cell")).toHaveText([
+    "–",
+    /^3 findings: .*\d{4}-\d\d-\d\d/,
+    /In the records of hefei/,
+    /^How to reply to all/,
+  ]);
 
   await line.getByRole("link").click();
   await expect(listed(card(page, "Selected findings"))).toHaveCount(3);
@@ -149,7 +162,7 @@ test("a supervisor sees open findings by age, and each decider answers a change 
 
   const wuhu = await ledger.demo("wuhu");
   await open("", wuhu);
-  await page.getByRole("link", { name: "Open findings by age" }).click();
+  await goTo(page, "Inbox", "Open findings");
   await expect(listed(card(page, "Open findings")).getByRole("link")).toHaveText(
     [both, oldest, newer].map((leaf) => `Record ${leaf}`),
   );
@@ -185,12 +198,15 @@ test("a supervisor sees open findings by age, and each decider answers a change 
     await button(dialog, "Review").click();
     await record(page);
 
+    await goTo(page, "Inbox");
+    await settled(page);
+    await showAnswered(page);
     await expect(card(page, "Answered and other findings")).toBeVisible();
     await expect(changed).toHaveCount(0);
   };
 
   await open("", await ledger.demo("bozhou"));
-  await expect(page.getByText("Records have changed since a decision")).toBeVisible();
+  await expect(page.getByText("Findings that changed after our decision")).toBeVisible();
   await page.getByRole("link", { name: "Go to the inbox" }).click();
   await expect(changed.locator("tbody tr")).toHaveText([/Established: accepted.*Changed since the decision/]);
   await button(changed, /^Reply/).click();
@@ -203,6 +219,7 @@ test("a supervisor sees open findings by age, and each decider answers a change 
   await dialog.getByLabel("Answer by").fill("2099-01-15");
   await review(page, "More rows.");
   await record(page);
+  await link(page, /^Our case, awaiting its answer/).click();
   await button(page, /^Close the case/).click();
   await dialog.getByRole("radio", { name: /^Upheld/ }).check();
   await confirmChange();

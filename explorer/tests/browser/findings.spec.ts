@@ -1,11 +1,12 @@
-// A supervisor's questions: what is established, what is open or cleared, and the trend.
+// A supervisor's questions: what is established, and what is open or cleared.
 
 import { isAboutUse } from "../../src/app/findings/finding";
 import type { ListedFinding, State } from "../../src/app/findings/finding";
 import type { Reconciliation } from "../../src/app/reports/report";
+import { goTo, settled } from "../support/office";
 import { BUREAUS, card, downloadCsv, expect, fact, listed, test } from "./fixtures";
 
-test("the overview and the findings page count each state, and each count leads to its records", async ({
+test("the report counts each state, and each count leads to its records", async ({
   page,
   open,
   sample: { ledger },
@@ -14,18 +15,12 @@ test("the overview and the findings page count each state, and each count leads 
   const uses = states.filter(isAboutUse);
   const total = (name: State | "corrected"): number => uses.reduce((sum, row) => sum + row[name], 0);
 
-  await open("");
-  await expect(card(page, "Findings in the last 28 days").locator(".statement")).toHaveText([
-    /^\d+ misuses? (is|are) established\.$/,
-    "The pilot is improving.",
-  ]);
-
-  await page.getByRole("link", { name: "All findings" }).click();
-  const summary = card(page, "In short");
+  await open("findings");
+  const summary = card(page, "Findings and misuse").getByRole("group", { name: "Uses by all bureaus" });
+  await expect(summary.locator(".statement")).toHaveText([/^\d+ misuses? (is|are) established\.$/]);
   await expect(summary).toContainText(`${total("established")} misuse`);
   await expect(summary).toContainText(`Open: ${total("open")}`);
   await expect(page.getByRole("main")).not.toContainText(/\bfacts?\b|claimed/i);
-  await expect(card(page, "Open findings")).not.toContainText(/misuse|established/i);
 
   await summary.getByText("Cleared by a correction").getByRole("link").click();
   await expect(fact(page, "Reason")).toHaveText("Cleared by a correction");
@@ -40,6 +35,10 @@ test("the overview and the findings page count each state, and each count leads 
   await page.locator("[data-name='Answered'] a").first().click();
   await expect(fact(page, "Concerns")).toHaveText(BUREAUS[Number(pair.bureau) - 1]);
   await expect(listed(card(page, "Answered findings"))).toHaveCount(pair.answered);
+
+  await goTo(page, "Inbox", "Open findings");
+  await expect(card(page, "Open findings")).not.toContainText(/misuse|established/i);
+  await expect(page.getByRole("main")).not.toContainText(/\bfacts?\b|claimed/i);
 });
 
 test("no page or CSV file ranks bureaus, or sums the findings against one", async ({ page, open }) => {
@@ -48,17 +47,21 @@ test("no page or CSV file ranks bureaus, or sums the findings against one", asyn
   const downloaded = new Set<string>();
   for (const route of ["findings", "reconciliation?status=one_sided", "effectiveness"]) {
     await open(route);
-    await expect(listed(card(page, "Late paperwork").locator("details"))).toHaveText(BUREAUS);
+    await settled(page);
     await expect(page.getByRole("main")).not.toContainText(ranking);
     await expect(page.locator("figcaption", { hasText: "Data Bureau" })).toHaveCount(0);
-    await expect(page.locator("th", { hasText: /^Bureau\s*$/ })).toHaveCount(1);
-    await expect(card(page, "Findings by state").locator("th:nth-child(2)")).toHaveText([
-      "Data of",
-      "Reported by",
-    ]);
-    for (const name of await page
-      .getByRole("button", { name: /^Download the(se)? .* CSV$/ })
-      .allInnerTexts()) {
+
+    const hasStates = route !== "effectiveness";
+    await expect(page.locator("th", { hasText: /^Bureau\s*$/ })).toHaveCount(Number(hasStates));
+    if (hasStates) {
+      await expect(listed(card(page, "Late paperwork").locator("details"))).toHaveText(BUREAUS);
+      await expect(card(page, "Findings by state").locator("th:nth-child(2)")).toHaveText([
+        "Data of",
+        "Reported by",
+      ]);
+    }
+
+    for (const name of await page.getByRole("button", { name: /^Download .* CSV$/ }).allInnerTexts()) {
       if (downloaded.has(name)) continue;
       downloaded.add(name);
       const { rows } = await downloadCsv(page, name.trim());

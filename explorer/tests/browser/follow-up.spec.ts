@@ -6,8 +6,10 @@ import type { Case } from "../../src/app/cases/case";
 import type { ListedFinding } from "../../src/app/findings/finding";
 import type { Reconciliation } from "../../src/app/reports/report";
 import { audit } from "../support/audit";
+import { goTo, link } from "../support/office";
 import { VERIFIER } from "../support/packages";
 import type { DevLedger } from "../support/programs";
+import { showAnswered } from "../support/writes";
 import { card, choose, downloadCsv, expect, fact, listed, test } from "./fixtures";
 
 const MARKUP = "=1+1 <img src=x onerror=alert(1)> {record}";
@@ -27,10 +29,9 @@ test("the sample's cases can be filtered, and its answers are counted", async ({
       .reverse();
   const shown = card(page, "Cases").getByRole("heading", { level: 3 });
   await open("");
-  await page.getByRole("link", { name: "Overdue cases" }).click();
+  await goTo(page, "Inbox", "Cases");
   for (const state of ["overdue", "open", "answered", "closed"]) {
-    if (state !== "overdue")
-      await page.getByRole("button", { name: new RegExp(`^${state} [1-9]`, "i") }).click();
+    await page.getByRole("button", { name: new RegExp(`^${state} [1-9]`, "i") }).click();
     await expect(shown).toHaveText(headings(state));
   }
   await expect(card(page, "Cases")).toContainText("Closed as upheld");
@@ -38,12 +39,17 @@ test("the sample's cases can be filtered, and its answers are counted", async ({
   await page.getByRole("button", { name: "Show" }).click();
   await expect(page.getByRole("button", { name: "Closed 0", pressed: true })).toBeVisible();
 
+  await open("cases?state=overdue");
+  await expect(shown).toHaveText(headings("overdue"));
+
   await open("inbox?bureau=2");
-  await expect(card(page, "Cases that need an answer").getByRole("heading", { level: 3 })).toHaveText([
-    ...headings("overdue"),
-    ...headings("open"),
-  ]);
-  await expect(card(page, "Awaiting a reply")).toContainText("Only Bozhou Data Bureau can reply");
+  const waiting = card(page, "Cases and findings of Bozhou Data Bureau, which alone can reply");
+  const toAnswer = ["overdue", "open"].flatMap((state) => cases.filter((it) => it.state === state));
+  const links = link(waiting, /^Case to answer/);
+  await expect(links).toHaveCount(toAnswer.length);
+  for (const [at, { leaf }] of toAnswer.entries())
+    await expect(links.nth(at)).toHaveAttribute("href", `#/case/${leaf}`);
+  await expect(card(page, "Findings that await a reply")).toBeVisible();
   await expect(page.getByText("How to reply")).toHaveCount(0);
 
   const { states } = await ledger.json<Reconciliation>("auditor", "report", "reconcile");
@@ -103,12 +109,11 @@ test("replies and closings stand beside their records as text, and only a valid 
   const onlyClaim = "“upheld” is only the supervisor’s opinion: the supervisor is a party to the records";
 
   await open("inbox?since=2020-01-01", bozhou);
-  await expect(card(page, "Awaiting a reply").locator("tbody td:not(:first-child)")).toContainText([
-    "In the records of hefei",
-    /^\d$/,
-    "In the records of wuhu",
-    "1",
+  await expect(card(page, "By due date").locator("tbody tr")).toHaveText([
+    /\d findings?: .*In the records of hefei/,
+    /1 finding: .*In the records of wuhu/,
   ]);
+  await showAnswered(page);
   await expect(listed(card(page, "Findings that await a reply")).last()).toContainText(`Record ${waiting}`);
   await expect(row(denied)).toContainText(/Answered: denied by the bureau.*In the records of hefei/);
   await expect(row(denied)).toContainText(MARKUP);
@@ -134,6 +139,7 @@ test("replies and closings stand beside their records as text, and only a valid 
     ]);
   }
   await page.reload();
+  await showAnswered(page);
   await expect(row(waiting)).toContainText(/Answered: explained by the bureau.*In the records of hefei/);
 
   await open(`record/${own}`, bozhou);

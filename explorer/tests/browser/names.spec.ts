@@ -60,7 +60,7 @@ test("typed names find their records, and an owner asks only for its own spellin
 
   // Owning is not being: the names on a bureau's list are not its names.
   await open("search?provider=bureau:hefei", auditor);
-  await expect(fact(results, "Provider")).toHaveText(/^bureau:hefei, hefei \(uscc:\w+\)$/);
+  await expect(fact(results, "Provider")).toHaveText(/^hefei \(bureau:hefei\), hefei \(uscc:\w+\)$/);
 });
 
 test("a long party list takes several questions, a prefix needs a start, and corrected matches follow", async ({
@@ -141,17 +141,20 @@ test("an empty answer offers the closest names that the caller may read", async 
       .evaluate((input: HTMLInputElement) =>
         Array.from(input.list?.options ?? [], ({ value, label }) => [value, label]),
       );
-  expect(await offered("Data set")).toEqual([
-    ["dataset:Land%20Register", "不动产登记"],
-    ["dataset:wells", "For every bureau"],
-  ]);
+  await expect
+    .poll(() => offered("Data set"))
+    .toEqual([
+      ["dataset:Land%20Register", "不动产登记"],
+      ["dataset:wells", "For every bureau"],
+    ]);
   expect(await offered("Provider")).toContainEqual(["org:clinic", MARKUP]);
   await page.getByRole("combobox", { name: "Provider" }).fill(MARKUP);
   await page.getByRole("combobox", { name: "Data set" }).fill("不动产登记");
   await page.keyboard.press("Enter");
-  await expect(results.locator(".sentence")).toContainText(
-    `${MARKUP} (org:clinic) published 不动产登记 (dataset:Land%20Register)`,
-  );
+  await expect(results.locator(".sentence")).toContainText(`${MARKUP} published 不动产登记`);
+  await expect(results.locator(".sentence").getByTitle("org:clinic")).toHaveText(MARKUP);
+  await expect(fact(results, "Provider")).toHaveText(`${MARKUP} (org:clinic)`);
+  await expect(fact(results, "Data set")).toHaveText("不动产登记 (dataset:Land%20Register)");
 
   await page.getByRole("button", { name: "中文" }).click();
   await open("search?submitter=hefei&data_set=dataset:不动产&unproven=on", hefei);
@@ -188,8 +191,10 @@ test("a bureau's names are also found at a member without party lists", async ({
 
 test("timelines and reconciliations show what was asked", async ({ page, open, sample }) => {
   await open(`authorisation/${sample.grant}`);
-  await expect(fact(card(page, "Timeline"), "Authorisation")).toHaveText(String(sample.grant));
-  await expect(card(page, "Timeline")).toContainText("Asia/Shanghai");
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText(`Grant ${sample.grant}`);
+  await card(page, "Uses in the last 31 days").getByRole("link", { name: "Show all uses" }).click();
+  await expect(card(page, "All uses").locator(".timeline .time").first()).toHaveText(/UTC\+8$/);
+
   await open("reconciliation?until=2001-01-01T00:00Z");
   await expect(fact(page, "Period")).toHaveText("before 2001-01-01 08:00:00 UTC+8");
 });

@@ -15,7 +15,7 @@ test("a one-sided exchange says who states it, and leads to its record and CSV f
   const count = Number(await tile.locator("b").innerText());
   const first = page.locator(".exchanges tbody tr").first();
   await expect(first).toContainText(/Only \w+ Data Bureau reported it/);
-  await expect(first.locator(".named")).toHaveCount(3);
+  await expect(first.locator(".quoted[title*=':']")).toHaveCount(3);
   const missing = await downloadCsv(page, "Download these exchanges as CSV");
   expect(missing.rows.map((row) => row.Remarks)).toEqual(Array(count).fill(expect.stringMatching(/^Only /)));
 
@@ -103,7 +103,7 @@ test("a CSV file has the exchanges that the page leaves out, or says what it lac
   sample,
 }) => {
   await open("reconciliation?status=matched", await sample.ledger.explore("hefei"));
-  await expect(page.getByText("You cannot see all records")).toBeVisible();
+  await expect(page.getByText("records that you may not read, or pruned ones, are left out")).toBeVisible();
   await expect(page.getByText("Only the latest 200 are listed")).toBeVisible();
   const count = Number(
     (
@@ -117,7 +117,7 @@ test("a CSV file has the exchanges that the page leaves out, or says what it lac
   expect(name).toBe("exchanges-matched-incomplete.csv");
   expect(rows.map((row) => row.Status)).toEqual([
     ...Array(count).fill("Matched"),
-    expect.stringMatching(/^NOT COMPLETE\. Records that are withheld/),
+    expect.stringMatching(/^NOT COMPLETE\. Other bureaus’ records that you may not read/),
   ]);
   // An ordinary bureau may not search by an exchange ID alone.
   await page.getByRole("link", { name: "review-30" }).click();
@@ -168,12 +168,12 @@ test("reports of third parties, unowned names and withheld halves accuse nobody"
 
   // Wuhu's invention has flag A01, and names Bozhou as the consumer.
   const [{ leaf }] = await ledger.query("--submitter", "wuhu", "--kind", "access_executed");
-  for (const route of ["", "search?submitter=wuhu&kind=access_executed", `record/${leaf}`]) {
+  for (const route of ["ledger", "search?submitter=wuhu&kind=access_executed", `record/${leaf}`]) {
     await open(route, auditor);
     const shown = route.startsWith("record")
       ? page.getByRole("main")
       : page.getByRole("row", { name: "wuhu states" });
-    await expect(shown).toContainText("wuhu states: bureau:bozhou accessed");
+    await expect(shown).toContainText("wuhu states: bozhou accessed");
     await expect(shown).toContainText("The name is bozhou’s; no finding.");
     await expect(shown).not.toContainText("concerning");
   }

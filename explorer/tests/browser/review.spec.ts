@@ -15,7 +15,10 @@ test("the access review has the command line's terms, uses and marks", async ({ 
       "Consumer / Record": String(consumer.last_use?.leaf ?? ""),
     })),
   );
-  await expect(page.getByRole("columnheader", { name: "Rows used" })).toContainText("Not proven");
+
+  await expect(page.getByRole("columnheader", { name: "Rows used" })).toBeVisible();
+  await page.getByText("What is verified, and by whom").click();
+  await expect(page.getByText(/counters, .* are one member’s word/)).toBeVisible();
 
   for (const [mark, name] of [
     ["no_use_reported", "No use reported"],
@@ -24,7 +27,7 @@ test("the access review has the command line's terms, uses and marks", async ({ 
     const marked = grants.filter(({ marks }) => marks.includes(mark));
     expect(marked).not.toEqual([]);
     await page.getByRole("button", { name: `${name} ${marked.length}` }).click();
-    await expect(links).toHaveText(marked.slice(0, 10).map(({ leaf }) => `Authorisation ${leaf}`));
+    await expect(links).toHaveText(marked.slice(0, 10).map(({ leaf }) => `Grant ${leaf}`));
   }
 
   await page.getByRole("button", { name: /^Amended/ }).click();

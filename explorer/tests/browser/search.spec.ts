@@ -32,6 +32,7 @@ test("the form asks what the command line asks, and the search has a link", asyn
 
   await page.reload();
   await expect(listed(card(page, "Results"))).toHaveText(numbers(expected));
+  await page.getByText("Proven complete").click();
   await expect(page.getByText(/Signed by \w+ Data Bureau, \w+ Data Bureau/)).toBeVisible();
   await expect(page.getByRole("combobox", { name: "Flag" }).nth(1)).toHaveValue("L01");
   await expect(page.getByLabel("From (UTC+8)")).toHaveValue("2001-01-01T08:00");

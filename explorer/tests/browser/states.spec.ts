@@ -1,7 +1,8 @@
 // Ledgers other than the sample: empty, with hostile text, with other members, and down.
 
+import { audit } from "../support/audit";
 import { muniment } from "../support/programs";
-import { card, choose, download, expect, listed, printedPages, test } from "./fixtures";
+import { card, choose, download, expect, fact, listed, printedPages, test } from "./fixtures";
 
 const MARKUP = '<img src="x" onerror="alert(1)"><script>alert(2)</script> {note} &amp;';
 
@@ -19,18 +20,18 @@ test("an empty ledger says so, and its first record appears without moving the f
   const hefei = await ledger.explore("hefei");
   await open("search?provider=hefei", hefei);
   await expect(page.getByText("The ledger has no records yet")).toBeVisible();
-  for (const route of ["findings", "reconciliation", "effectiveness", "review"]) {
+  for (const route of ["findings", "reconciliation", "report", "effectiveness", "review"]) {
     await open(route, hefei);
     await expect(page.getByRole("main")).toContainText(/no records yet|based on 0 records/);
   }
-  await open("", hefei);
+  await open("ledger", hefei);
   await expect(card(page, "Latest records")).toContainText("The ledger has no records yet");
   await expect(listed(card(page, "Members"))).toHaveText(["hefei", "bozhou", "wuhu"]);
   await expect(page.getByRole("alert")).toHaveCount(0);
 
   await page.getByLabel("Record number").focus();
   await ledger.submit("hefei", access("first"));
-  await expect(card(page, "Latest records")).toContainText("bureau:bozhou accessed dataset:test");
+  await expect(card(page, "Latest records")).toContainText("bozhou accessed dataset:test");
   await expect(page.getByLabel("Record number")).toBeFocused();
 });
 
@@ -49,7 +50,7 @@ test("markup in a record of an sm3 ledger stays text, online and offline", async
     await expect(page.locator("main :is(img, script)")).toHaveCount(0);
   };
   const hefei = await ledger.explore("hefei");
-  for (const route of ["", "search?kind=annotated", "record/1"]) {
+  for (const route of ["ledger", "search?kind=annotated", "record/1"]) {
     await open(route, hefei);
     await expectText();
   }
@@ -66,13 +67,13 @@ test("a stale context, members that are down and a program that is gone are each
   newLedger,
 }) => {
   const ledger = await newLedger("--auditor");
-  await open("", await ledger.explore("auditor", ["--stale", "--deadline", "120"]));
+  await open("ledger", await ledger.explore("auditor", ["--stale", "--deadline", "120"]));
   await expect(page.getByText("Reading one node’s own copy")).toBeVisible();
   await expect(card(page, "Latest records")).toContainText("Verified in this browser");
 
   const impatient = await ledger.explore("auditor", ["--deadline", "1"]);
   await ledger.members.stop();
-  await open("", impatient);
+  await open("ledger", impatient);
   await expect(card(page, "Members").getByText("Not reached", { exact: true })).toHaveCount(3);
   await expect(card(page, "Latest records")).toContainText("The ledger cannot answer now");
   await impatient.stop();
@@ -92,10 +93,13 @@ test("a licence number that two issuers use has two timelines, and a later revoc
     await ledger.submit("hefei", { licence_issued: { licence, issuer, ...terms } });
   }
   await ledger.submit("hefei", { licence_revoked: { licence, issuer: "org:west", effective_ms: 1 } });
+
+  const states = page.getByRole("region", { name: "Present state" });
   await open(`licence/${licence}`, await ledger.explore("auditor"));
   await expect(page.getByRole("heading", { level: 3 })).toHaveText([/org:east/, /org:west/]);
-  await expect(page.locator(".figure", { hasText: "Revocation" })).toHaveText([/None recorded/, /UTC/]);
-  await expect(page.locator(".timeline .sentence").last()).toHaveText(
+  await expect(fact(states, "Issuer")).toHaveText(["org:east", "org:west"]);
+  await expect(states.locator(".state .notice-title")).toHaveText(["Valid", "Not valid: revoked"]);
+  await expect(page.locator(".timeline").last().locator(".sentence").first()).toHaveText(
     "hefei states: org:west revoked licence:7.",
   );
 
@@ -103,6 +107,8 @@ test("a licence number that two issuers use has two timelines, and a later revoc
   await ledger.submit("hefei", { licence_revoked: { licence, issuer: "org:east", effective_ms } });
   await page.reload();
   await expect(page.getByText("This takes effect on")).toContainText("2200-06-1");
+  await expect(fact(states.first(), "Revoked from")).toHaveText("2200-06-15 20:00");
+  await audit(page, ".state");
 });
 
 test("the page follows a membership change that its trust file lacks", async ({ page, open, newLedger }) => {
@@ -112,7 +118,7 @@ test("the page follows a membership change that its trust file lacks", async ({ 
   // Both are refused until the members have exchanged health reports.
   await expect(() => ledger.run("hefei-admin", ...removal)).toPass();
   await expect(() => ledger.run("bozhou-admin", "proposal", "approve", "0")).toPass();
-  await open("", hefei);
+  await open("ledger", hefei);
   await expect(listed(card(page, "Members"))).toHaveText(["hefei", "bozhou"]);
   await expect(card(page, "Latest records")).toContainText("Verified in this browser");
   await open("record/0", hefei);

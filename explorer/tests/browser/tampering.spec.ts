@@ -6,6 +6,8 @@ import { expect, test } from "./fixtures";
 
 const SEARCH = "search?data_set=dataset:insurance-status";
 const inRecord = changeAfter("org:social-");
+/** The sample ends with licences. */
+const inLatestRecord = changeAfter("licence:F-");
 /** Past the key's ID and the time, inside the signature itself. */
 const inSignature = changeAfter(/\n\xe2\x80\x94 \S+ .{40}/);
 
@@ -32,10 +34,16 @@ const CASES: (Tampering & { what: string; route: string; step: string })[] = [
     request: (body) => body.fill(8, 1),
   },
   { what: "a record of an answer", route: SEARCH, step: "Content", method: "Query", response: inRecord },
-  { what: "a listed record", route: "", step: "Content", method: "ListRecords", response: inRecord },
+  {
+    what: "a listed record",
+    route: "ledger",
+    step: "Content",
+    method: "ListRecords",
+    response: inLatestRecord,
+  },
   {
     what: "the range that is requested",
-    route: "",
+    route: "ledger",
     step: "Request",
     method: "ListRecords",
     request: (body) => body.fill(body[1] ^ 1, 1, 2),
@@ -63,7 +71,11 @@ test("a member that contradicts the pinned checkpoint is an alert", async ({ pag
   await page.route("**/api/members", (route) =>
     route.fulfill({ json: [{ endpoint: "member:7443", error }] }),
   );
-  await open("");
-  await expect(page.getByRole("alert")).toContainText("The ledger contradicts itself");
-  await expect(page.getByRole("alert")).toContainText("member:7443: two roots for one size");
+
+  for (const route of ["", "ledger"]) {
+    await open(route);
+    await expect(page.getByRole("heading", { level: 1 })).toHaveText(route ? "Ledger" : "Home");
+    await expect(page.getByRole("alert")).toContainText("The ledger contradicts itself");
+    await expect(page.getByRole("alert")).toContainText("member:7443: two roots for one size");
+  }
 });

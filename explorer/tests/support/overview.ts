@@ -1,9 +1,9 @@
 import type { Page } from "@playwright/test";
 
-/** Waits until the overview shows its members, plots and verified latest records. */
-export async function overviewShown(page: Page): Promise<void> {
+/** Waits until the ledger page shows its counts, members and verified latest records. */
+export async function ledgerShown(page: Page): Promise<void> {
   await page.waitForFunction(() =>
-    [".plot.traffic rect", ".plot.flagged rect", ".checkpoint", ".card-head .status.good"].every((selector) =>
+    [".figure b", ".checkpoint", ".card-head .status.good"].every((selector) =>
       document.querySelector(selector),
     ),
   );

@@ -55,6 +55,11 @@ export function button(within: Page | Locator, name: string | RegExp): Locator {
   return within.getByRole("button", { name, exact: true });
 }
 
+/** Opens the inbox's list of answered findings. */
+export async function showAnswered(page: Page): Promise<void> {
+  await page.getByText("Show answered and other findings").click();
+}
+
 /** Types the text into the open form, and goes on to the review. */
 export async function review(page: Page, text: string, words = WORDS.en): Promise<void> {
   await page.getByRole("dialog").getByLabel(words.text, { exact: true }).fill(text);
