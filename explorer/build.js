@@ -7,23 +7,24 @@ import { argv } from "node:process";
 import { build } from "esbuild";
 
 const out = argv[2] ?? "../crates/muniment-explorer/assets";
-const packages = new Set();
 
 /** The script and the style sheet of one entry point. */
 async function bundle(entry) {
   const options = { bundle: true, minify: true, format: "esm", target: "es2022", charset: "utf8" };
   const more = { legalComments: "none", metafile: true, write: false, outdir: out };
   const { outputFiles, metafile } = await build({ entryPoints: [entry], ...options, ...more });
+
+  const packages = new Set();
   for (const path of Object.keys(metafile.inputs)) {
     const name = /^node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1];
     if (name) packages.add(name);
   }
   const text = (extension) => outputFiles.find(({ path }) => path.endsWith(extension)).text;
-  return { script: text(".js"), style: text(".css") };
+  return { script: text(".js") + (await notices(packages)), style: text(".css") };
 }
 
 /** The licences of the bundled packages, which their copies must carry. */
-async function notices() {
+async function notices(packages) {
   const notice = async (name) => {
     const dir = `node_modules/${name}`;
     const { version, license } = JSON.parse(await readFile(`${dir}/package.json`, "utf8"));
@@ -56,15 +57,11 @@ function inline(template, { script, style }) {
 }
 
 const [app, offline] = await Promise.all([bundle("src/app/main.tsx"), bundle("src/offline/main.tsx")]);
-const licences = await notices();
 const files = {
   "index.html": await readFile("src/app/index.html"),
-  "app.js": app.script + licences,
+  "app.js": app.script,
   "app.css": app.style,
-  "verifier.html": inline(await readFile("src/offline/index.html", "utf8"), {
-    ...offline,
-    script: offline.script + licences,
-  }),
+  "verifier.html": inline(await readFile("src/offline/index.html", "utf8"), offline),
 };
 await mkdir(out, { recursive: true });
 await Promise.all(Object.entries(files).map(([name, content]) => writeFile(`${out}/${name}`, content)));

@@ -12,10 +12,12 @@ from licences import store_bytes
 
 PROGRAMS = directory("MUNIMENT_PROGRAMS")
 # A release's package lacked the other side's report of a record with a finding. These leaves are Bozhou's reports of
-# the exchanges "matched", "mismatched" and "corrected", and its correction of the last.
+# the exchanges "matched", "mismatched" and "corrected", and its correction of the last. Leaves 38 and 39 are
+# the catalogue entries that give the data sets' titles.
 ADDED_TO_PACKAGE = {
     ("cbd94cdc", "opaque"): [32, 33, 36, 37],
-    ("62ff261a", "opaque"): [32, 33, 36, 37],
+    ("62ff261a", "opaque"): [32, 33, 36, 37, 38, 39],
+    ("62ff261a", "question"): [38, 39],
 }
 
 

@@ -26,7 +26,6 @@ PLAIN_LEAVES_MAX = 1_000_000
 MONTH_DAYS = 30
 # As in explorer/src/app.
 INBOX_LISTED = 50
-OVERVIEW_DAYS = 28
 
 # The calls that a page makes at once, each with its request.
 Page = list[tuple[str, Json]]
@@ -134,14 +133,14 @@ class StoreReader:
         self._time_command("finding", "explain", str(leaf), "--text=Our gateway was down.")
 
     def _lists(self) -> dict[str, Page]:
-        recent = {"since_ms": (self.ledger.days.stop - OVERVIEW_DAYS) * DAY_S * 1000}
         month = {"since_ms": (self.ledger.days.stop - MONTH_DAYS) * DAY_S * 1000}
+        earlier = {"until_ms": month["since_ms"], "listed": 0}
         served = ("inbox", {"data_of": NUMBERS[CITY], "listed": INBOX_LISTED})
         cases = ("cases", OF_CITY)
 
         return {
             "Inbox": [("inbox", OF_CITY | {"listed": INBOX_LISTED}), served, cases],
-            "Overview": [("findings", recent | {"listed": 0}), ("inbox", OF_CITY | recent | {"listed": 1}), cases],
+            "Home": [("reconcile", month | {"listed": 0}), ("findings", earlier), ("inbox", OF_CITY | {"listed": 1}), cases, ("waiting", {})],
             "A month's reconciliation": [("reconcile", month)],
         }
 

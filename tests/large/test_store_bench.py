@@ -27,7 +27,7 @@ class SmallRun(unittest.TestCase):
 
         for table in (tables["reads"], tables["direct"]):
             self.check(table, "Reconciliation, exchanges", 4800, 3200)
-            self.check(table, "Overview, exchanges", 4800, 3200)
+            self.check(table, "Home, exchanges", 4800, 3200)
             self.check(table, "Inbox, unanswered findings", 16, 16)
         self.check(tables["reply"], "Findings that it answered", 1, 1)
 
@@ -35,7 +35,7 @@ class SmallRun(unittest.TestCase):
         table = self.measure("--records=48000", "--year-days=50", "--only=year-silent")["year-silent"]
 
         # Nobody reports the 2 exchanges whose provider is silent and whose consumer's half is missing.
-        self.check(table, "Overview, exchanges", 28 * 10 * 2398, 28 * 10 * 1598)
+        self.check(table, "Home, exchanges", 30 * 10 * 2398, 30 * 10 * 1598)
         self.check(table, "A month's reconciliation, exchanges", 30 * 10 * 2398, 30 * 10 * 1598)
 
         # Each other city claims missing halves and a misuse. Such a group lists its first and its last 50.

@@ -67,7 +67,7 @@ pub(crate) fn browser(root: &Path) -> Outcome {
     test().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
-/// Measures the first view of a ledger with a million records, with release programs.
+/// Measures the page Ledger with a million records, with release programs.
 pub(crate) fn bench(root: &Path) -> Result<(), String> {
     part::succeed(&mut with_programs(root, "bench", tools::release_programs()?)?)
 }

@@ -24,14 +24,18 @@ pub(crate) fn compressed(content: &[u8], level: Compression) -> io::Result<Bytes
     Ok(compressed.into())
 }
 
-/// Relayed evidence is mostly hashes, so only JSON is compressed.
+/// Relayed evidence is mostly hashes, so only JSON and the party lists are compressed.
 pub(crate) async fn json(request: Request, next: Next) -> Result<Response, Failure> {
     let is_accepted = is_accepted(request.headers());
+    let has_parties = request.uri().path() == "/api/ListParties";
     let response = next.run(request).await;
-    if !is_accepted || response.headers().get(header::CONTENT_TYPE).is_none_or(|it| it != "application/json")
-    {
+
+    let is_json = response.headers().get(header::CONTENT_TYPE).is_some_and(|kind| kind == "application/json");
+    let is_text = is_json || has_parties;
+    if !is_accepted || !is_text {
         return Ok(response);
     }
+
     let (mut head, body) = response.into_parts();
     let content = to_bytes(body, usize::MAX).await?;
     let body = tokio::task::spawn_blocking(move || compressed(&content, Compression::fast())).await??;

@@ -219,7 +219,7 @@ fn state(
 ) -> &'static str {
     match revoked_from {
         Some(from) if from <= at => "revoked",
-        _ if is_suspended => "suspended",
+        _ if is_suspended && at < valid.until => "suspended",
         _ if at < valid.from => "not yet",
         _ if valid.contains(at) => "in force",
         _ => "expired",
@@ -250,6 +250,11 @@ mod tests {
         let period = Some(Period { from_ms: 12, to_ms: 25 });
         state.suspensions = vec![Suspension { leaf_index: 1, period }];
         assert_eq!(found(&state), ["not yet", "suspended", "in force", "expired"]);
+
+        let open = vec![Suspension { leaf_index: 1, period: Some(Period { from_ms: 12, to_ms: 0 }) }];
+        let never_resumed = AuthorisationState { suspensions: open, ..state.clone() };
+        assert_eq!(found(&never_resumed), ["not yet", "suspended", "suspended", "expired"]);
+
         state.revoked_from_ms = Some(25);
         assert_eq!(found(&state), ["not yet", "suspended", "revoked", "revoked"]);
     }

@@ -10,6 +10,7 @@ import {
 import type { VocabularyAdopted } from "../gen/muniment/v1/record_pb";
 import { toBase64 } from "../verifier";
 import type { Leaf, MemberList } from "../verifier";
+import type { LedgerNode } from "../verifier/node";
 
 const PROPOSAL_MS = 30n * 86_400_000n;
 
@@ -40,7 +41,7 @@ export class OfficialNames {
   readonly names = new Map<number, Title>();
   /** By party: its label in the last agreed list that has exactly its name with one. */
   readonly titles = new Map<string, Title>();
-  /** By bureau: the code of its agreed registration. A bureau without a node has no other. */
+  /** By bureau: its official code, from the founding file or its agreed registration. */
   readonly codes = new Map<number, string>();
   /** The leaves that made a body agreed. */
   readonly approvals: bigint[] = [];
@@ -49,7 +50,14 @@ export class OfficialNames {
   /** By bureau: the entries of its last agreed party list. The latest list is last. */
   private readonly parties = new Map<number, string[]>();
 
-  constructor(private readonly lists: readonly MemberList[]) {}
+  constructor(
+    private readonly lists: readonly MemberList[],
+    founders: readonly LedgerNode[] = [],
+  ) {
+    for (const { member, officialCode } of founders) {
+      if (officialCode) this.codes.set(member.bureau, officialCode);
+    }
+  }
 
   /** The bureau that has a name as its own code. */
   bureauOf(name: string): number | undefined {

@@ -77,7 +77,7 @@ export class Package {
     readonly roster: Roster,
     private readonly trust: Trust,
   ) {
-    this.official = new OfficialNames(roster.trust.epochs);
+    this.official = new OfficialNames(roster.trust.epochs, roster.founders);
   }
 
   /** Verifies a zip file. The first check that fails throws a `Fault`. */

@@ -19,13 +19,13 @@ export const HOME_TEXT = table(
     findingsToAnswer: "Findings to answer",
     inOwnRecords: (count: number) => `${grouped(count)} in our own records`,
     inRecordsOf: (count: number, bureau: string) => `${grouped(count)} from ${bureau}`,
-    moreSources: (count: number) => `and from ${counted(count, "more source")}`,
+    moreSources: (count: number) => `more from ${counted(count, "other bureau")}`,
     changedFindings: "Findings that changed after our decision",
     changedGrants: (count: number) => `${counted(count, "grant")} to us, new or changed`,
     forInformation: "no reply needed",
     due: (day: string) => `next due ${day}`,
     overdue: (count: number) => `${grouped(count)} overdue`,
-    exchangesIn: (month: string) => `Exchanges of data in ${month}`,
+    exchangesIn: (month: string) => `Number of exchanges in ${month}`,
     toReport: "See the report",
     volumes: {
       provided: "We provided",
@@ -37,11 +37,11 @@ export const HOME_TEXT = table(
     established: (count: number, month: string) =>
       `${count === 0 ? "No misuse" : counted(count, "misuse")} by us established for ${month}`,
     establishedBefore: (count: number) =>
-      `${counted(count, "misuse")} by us established for the 12 months before.`,
+      `${counted(count, "misuse")} by us established for the previous 12 months`,
     undecided: (count: number) =>
       `${grouped(count)} of the month’s uses ${count === 1 ? "is" : "are"} in question.`,
-    undecidedMeans: "Nobody has established a misuse there.",
-    openOfAll: (count: number) => `All bureaus: ${counted(count, "open finding")},`,
+    undecidedMeans: "They are undecided.",
+    openOfAll: (count: number) => `All bureaus in this month: ${counted(count, "open finding")},`,
     establishedOfAll: (count: number) => `${grouped(count)} established`,
     perDay: "Our exchanges per day",
     perDayOfAll: "All bureaus’ exchanges per day",
@@ -69,7 +69,7 @@ export const HOME_TEXT = table(
     findingsToAnswer: "问题待答复",
     inOwnRecords: (count) => `本单位记录中 ${grouped(count)} 个`,
     inRecordsOf: (count, bureau) => `${bureau}记录中 ${grouped(count)} 个`,
-    moreSources: (count) => `另有 ${count} 个来源`,
+    moreSources: (count) => `另有来自 ${count} 个单位的问题`,
     changedFindings: "本单位作出决定后有变化的问题",
     changedGrants: (count) => `${grouped(count)} 项所获授权新增或变更`,
     forInformation: "无需答复",
@@ -83,10 +83,10 @@ export const HOME_TEXT = table(
       count === 0
         ? `${month}本单位没有已认定的违规使用`
         : `${month}本单位有 ${grouped(count)} 次已认定的违规使用`,
-    establishedBefore: (count) => `此前 12 个月有 ${grouped(count)} 次已认定的违规使用。`,
+    establishedBefore: (count) => `此前 12 个月本单位有 ${grouped(count)} 次已认定的违规使用`,
     undecided: (count) => `当月另有 ${grouped(count)} 次使用存在疑问。`,
     undecidedMeans: "尚未认定为违规。",
-    openOfAll: (count) => `所有单位：${grouped(count)} 个问题待处理，`,
+    openOfAll: (count) => `当月所有单位：${grouped(count)} 个问题待处理，`,
     establishedOfAll: (count) => `${grouped(count)} 个已认定`,
     perDay: "本单位每日交换次数",
     perDayOfAll: "所有单位每日交换次数",

@@ -19,6 +19,7 @@ const ROSTER_TITLE = "muniment/v1/roster";
 export interface Roster {
   /** All epochs. They count only if `ledgerId` is one that the user trusts. */
   readonly trust: Trust;
+  readonly founders: readonly LedgerNode[];
   readonly handovers: readonly Handover[];
 }
 
@@ -67,7 +68,7 @@ function checkInvited(
 function parse(bytes: Uint8Array): Roster {
   if (bytes.length > ROSTER_BYTES_MAX) malformed(`the roster has over ${ROSTER_BYTES_MAX} bytes`);
   const text = tidied(bytes);
-  if (!text.startsWith(`${ROSTER_TITLE}\n`)) return { trust: parseFounding(utf8(text)).trust, handovers: [] };
+  if (!text.startsWith(`${ROSTER_TITLE}\n`)) return { ...parseFounding(utf8(text)), handovers: [] };
   const lines = linesOf(text);
   let at = 1;
   const next = (keyword: string): string => afterKeyword(lines[at++], keyword);
@@ -92,7 +93,7 @@ function parse(bytes: Uint8Array): Roster {
   const behind = trust.newest.epoch - parseDecimal(next("completed"), "the completed epoch");
   if (behind < 0n || behind > 1n) malformed("the completed epoch is not the last or the one before");
   if (at < lines.length) malformed('a line follows "completed"');
-  return { trust, handovers };
+  return { trust, founders: founding.founders, handovers };
 }
 
 /** Verifies a roster, or a founding file as the roster of epoch 0. */

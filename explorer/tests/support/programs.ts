@@ -7,6 +7,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
+/** The programs count days in the zone of the tests' browser. */
+const env = { ...process.env, TZ: "Asia/Shanghai" };
+
 export interface Running {
   /** What matched the pattern that was waited for. */
   readonly announced: string;
@@ -18,7 +21,7 @@ export interface Running {
 
 /** Starts a program, and waits until its output matches `ready`. */
 export async function start(program: string, args: string[], ready: RegExp): Promise<Running> {
-  const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn(program, args, { env, stdio: ["ignore", "pipe", "pipe"] });
   const closed = once(child, "close");
   const kill = (): void => void child.kill("SIGKILL");
   process.once("exit", kill);
@@ -42,7 +45,7 @@ export async function start(program: string, args: string[], ready: RegExp): Pro
 }
 
 export async function muniment(...args: string[]): Promise<string> {
-  return (await promisify(execFile)("muniment", args, { maxBuffer: 2 ** 28 })).stdout;
+  return (await promisify(execFile)("muniment", args, { env, maxBuffer: 2 ** 28 })).stdout;
 }
 
 export interface Explorer {
@@ -77,6 +80,11 @@ export class DevLedger {
 
   get trustFile(): string {
     return join(this.dir, "ledger", "trust.json");
+  }
+
+  /** Where the sample keeps a bureau's tag keys. */
+  tagKeys(context: string): string {
+    return join(this.dir, "ledger", context, "tag-keys");
   }
 
   private connection(context: string): string[] {
@@ -115,7 +123,7 @@ export class DevLedger {
 
   /** The console without a login. */
   demo(context: string): Promise<Explorer> {
-    return this.explore(context, undefined, ["--demo"]);
+    return this.explore(context, undefined, ["--demo", "--tag-keys", this.tagKeys(context)]);
   }
 
   async stop(): Promise<void> {

@@ -198,6 +198,11 @@ test("a ledger ID may be typed in groups, in upper case and in full width", () =
   expect(readLedgerId(`O${id.slice(1)}`)).toEqual({ case: "notDigit", character: "O" });
 });
 
+test("a founder's official code stands for its bureau", async () => {
+  const { roster, official } = (await verify(await zipped(files))) as Package;
+  expect(official.bureauOf(roster.founders[0].officialCode ?? "")).toBe(1);
+});
+
 test("a name needs a majority of the members within 30 days", () => {
   const nameAfter = (...proposals: [submitter: number, day: number, name: string][]): string | undefined => {
     const official = new OfficialNames(trust.epochs);

@@ -26,7 +26,7 @@ These run one at a time:
   gateway     the bridge's intake and check (try --help)
   large       rates, reads, restarts and memory with ten million records and with none (try --help)
   store       the follower, and the inbox and reports from its store (try --help)
-  explorer    the explorer's first view of a ledger with a million records
+  explorer    the explorer's page Ledger, with a million records
   ledger      in one process: `member` (cost per record), `away` and `log` (catching up); all by default
   state       the state alone, with its object store; a number sets the licences
   registry    members with millions of licences (try --help)";

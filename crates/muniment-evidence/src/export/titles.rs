@@ -1,48 +1,72 @@
 //! Finds the catalogue entries that give the titles of a package's data sets.
 
-use std::collections::BTreeMap;
-
-use muniment_client::{Client, LedgerRecord};
-use muniment_core::Kind;
-use muniment_core::v1::Question;
+use muniment_client::{Client, Dossier, Error, LedgerRecord};
+use muniment_core::identifier::Identifier;
+use muniment_core::question::VALUES_MAX;
+use muniment_core::{Kind, LeafIndex, Reason};
+use muniment_proto::v1::ListDossiersRequest;
 
 use super::Options;
 use crate::package::catalogue::{Catalogue, entry_of};
 
 /// Adds each data set's entry as it was at the last record that names it, so that a later renaming does not change
 /// what the records seem to say. An entry that was published after that record is added as it was published.
-///
-/// The question names only kinds, so any bureau may ask it, and it tells members nothing about the case.
 pub(super) async fn with_entries(
     client: &Client,
     options: &Options<'_>,
     selected: &Catalogue,
 ) -> anyhow::Result<Catalogue> {
     let mut catalogue = selected.clone();
-    if selected.last_named.is_empty() {
-        return Ok(catalogue);
-    }
+    let named = selected.last_named.keys().filter(|code| Identifier::parse(code).is_ok());
 
-    let kinds = [Kind::CataloguePublished, Kind::CatalogueUpdated].map(|kind| kind.number().into()).into();
-    let mut answer = options.ask(client, Question { kinds, ..Question::default() }).await?;
-
-    let mut versions: BTreeMap<String, LedgerRecord> = BTreeMap::new();
-    while let Some(page) = answer.next_page().await? {
-        for found in page.records.iter().filter(|found| !found.stub.confidential) {
-            let Some(entry) = entry_of(found.record.as_ref()) else { continue };
+    for codes in Vec::from_iter(named.cloned()).chunks(VALUES_MAX) {
+        for dossier in entries(client, options, codes).await? {
+            let Some(entry) = entry_of(dossier.first.record.as_ref()) else { continue };
             let Some(last_named) = selected.last_named.get(&entry.data_set) else { continue };
 
-            // The updates of an entry that was published as confidential are not for others either.
-            let is_publication = found.stub.kind == Kind::CataloguePublished.number();
-            let is_open_update = versions.contains_key(&entry.data_set);
-            if is_publication || (is_open_update && found.leaf <= *last_named) {
-                versions.insert(entry.data_set.clone(), found.clone());
+            if let Some(found) = public_version(&dossier, *last_named) {
+                catalogue.add(found.leaf, found.stub.submitter, found.record.as_ref());
             }
         }
     }
-
-    for found in versions.values() {
-        catalogue.add(found.leaf, found.stub.submitter, found.record.as_ref());
-    }
     Ok(catalogue)
+}
+
+/// None if the member's release or the certificate's role lacks the call. The package then shows codes.
+async fn entries(client: &Client, options: &Options<'_>, codes: &[String]) -> anyhow::Result<Vec<Dossier>> {
+    let mut request = ListDossiersRequest {
+        kind: Kind::CataloguePublished.number().into(),
+        data_sets: codes.to_vec(),
+        stale_ok: options.freshness.into(),
+        ..ListDossiersRequest::default()
+    };
+
+    let mut dossiers = Vec::new();
+    loop {
+        let page = match Box::pin(client.dossiers(request.clone())).await {
+            Err(error) if is_not_offered(&error) => return Ok(Vec::new()),
+            page => page?,
+        };
+        dossiers.extend(page.dossiers);
+
+        let Some(next) = page.next else { return Ok(dossiers) };
+        request.from_leaf = next.0;
+    }
+}
+
+fn is_not_offered(error: &Error) -> bool {
+    const UNIMPLEMENTED: i32 = 12;
+
+    let is_unknown = matches!(error, Error::Foreign { code, .. } if i32::from(*code) == UNIMPLEMENTED);
+    is_unknown || error.reason() == Some(Reason::NotPermitted)
+}
+
+/// The updates of an entry that was published as confidential are not for others either.
+fn public_version(dossier: &Dossier, last_named: LeafIndex) -> Option<&LedgerRecord> {
+    let is_public_update = |found: &&LedgerRecord| {
+        found.leaf <= last_named && !found.stub.confidential && entry_of(found.record.as_ref()).is_some()
+    };
+
+    let version = dossier.later.iter().rfind(is_public_update).unwrap_or(&dossier.first);
+    (!dossier.first.stub.confidential).then_some(version)
 }

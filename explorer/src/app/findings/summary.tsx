@@ -38,7 +38,9 @@ function Uses({ title, rows, whose, scope }: UsesProps): JSX.Element {
     );
   };
 
-  const established = text.established(total("established"));
+  // Only the accused reads a case, so a provider may not learn that one was upheld.
+  const isUnknown = total("established") === 0 && rows.some((row) => row.state_uncertain);
+  const established = isUnknown ? text.noneKnown : text.established(total("established"));
   const href = selectionHref({ state: "established", type: "use", ...whose }, scope);
 
   return (

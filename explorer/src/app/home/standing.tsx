@@ -42,27 +42,26 @@ function OwnStanding({ bureau, month, ofMonth, ofYearBefore }: Props & { bureau:
   const earlier = total(byUs(ofYearBefore.totals), "established");
 
   const misuses: Selection = { bureau, state: "established" };
-  const verdict = text.established(established, text.month(month));
-  const title =
-    established > 0 ? (
+  const inMonth = text.established(established, text.month(month));
+  const lines = [
+    established > 0 && (
       <UsesLink of={misuses} scope={ofMonth.scope}>
-        {verdict}
+        {inMonth}
       </UsesLink>
-    ) : (
-      verdict
-    );
+    ),
+    earlier > 0 && (
+      <UsesLink of={misuses} scope={ofYearBefore.scope}>
+        {text.establishedBefore(earlier)}
+      </UsesLink>
+    ),
+    established === 0 && inMonth,
+  ];
+  const [headline, second] = lines.filter((line) => line !== false);
 
+  const isClean = established + earlier === 0;
   return (
-    <Notice tone={established > 0 ? "bad" : earlier > 0 ? "plain" : "good"} title={title} isState>
-      {earlier > 0 && (
-        <p>
-          <b>
-            <UsesLink of={misuses} scope={ofYearBefore.scope}>
-              {text.establishedBefore(earlier)}
-            </UsesLink>
-          </b>
-        </p>
-      )}
+    <Notice tone={isClean ? (undecided > 0 ? "plain" : "good") : "bad"} title={headline} isState>
+      {second && <p>{second}</p>}
       {undecided > 0 && (
         <p>
           <UsesLink of={{ bureau }} scope={ofMonth.scope}>

@@ -16,7 +16,7 @@ import { partsOf, useWork, valueOf } from "../inbox/work";
 import type { Work } from "../inbox/work";
 import { pageHref } from "../route";
 
-const SOURCES_SHOWN = 2;
+const SOURCES_SHOWN = 3;
 
 interface Line {
   readonly what: string;
@@ -27,17 +27,20 @@ interface Line {
 }
 
 /** Findings are added up only for each source, so that one bureau's claims stay apart from another's. */
-function useSources(): (awaiting: readonly Awaiting[]) => string {
+function useSources(own: number): (awaiting: readonly Awaiting[]) => string {
   const text = useText(HOME_TEXT);
   const { separator } = useText(COMMON_TEXT);
   const bureauName = useBureauName();
 
   return (awaiting) => {
-    const counts = new Map<number | null, number>();
-    for (const { claimant, count } of awaiting) counts.set(claimant, (counts.get(claimant) ?? 0) + count);
+    const counts = new Map<number, number>();
+    for (const { claimant, count } of awaiting) {
+      const source = claimant ?? own;
+      counts.set(source, (counts.get(source) ?? 0) + count);
+    }
 
     const sources = [...counts].map(([claimant, count]) =>
-      claimant === null ? text.inOwnRecords(count) : text.inRecordsOf(count, bureauName(claimant)),
+      claimant === own ? text.inOwnRecords(count) : text.inRecordsOf(count, bureauName(claimant)),
     );
     const others = sources.splice(SOURCES_SHOWN);
     return [...sources, ...(others.length > 0 ? [text.moreSources(others.length)] : [])].join(separator);
@@ -46,7 +49,7 @@ function useSources(): (awaiting: readonly Awaiting[]) => string {
 
 function useLines(work: Work, bureau: number): Line[] {
   const text = useText(HOME_TEXT);
-  const sources = useSources();
+  const sources = useSources(bureau);
 
   const { tasks = [], changes = [] } = valueOf(work.agenda) ?? {};
   const { toAnswer = [], toDecide = [] } = valueOf(work.cases) ?? {};

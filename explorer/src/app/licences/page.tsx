@@ -50,9 +50,19 @@ function Timelines({ leaves }: { leaves: readonly Leaf[] }): JSX.Element {
   );
 }
 
-function FoundState({ issuer, number }: { issuer: string; number: string }): JSX.Element {
+function FoundState({
+  issuer,
+  number,
+  isOneOfSeveral,
+}: {
+  issuer: string;
+  number: string;
+  isOneOfSeveral: boolean;
+}): JSX.Element {
   const load = useLoad((signal) => readLicence(issuer, number, signal));
-  return <Loaded load={load}>{(state) => <LicenceCard state={state} />}</Loaded>;
+  return (
+    <Loaded load={load}>{(state) => <LicenceCard state={state} isOneOfSeveral={isOneOfSeveral} />}</Loaded>
+  );
 }
 
 /** With `showsStates`, it begins with the state for each issuer that the records name. */
@@ -64,10 +74,13 @@ function History({ number, showsStates }: { number: string; showsStates: boolean
   );
 
   const found = search.load.state === "ready" ? search.load.value?.leaves : undefined;
+  const issuers = showsStates ? issuersOf(found ?? []) : [];
+
   return (
     <>
-      {showsStates &&
-        issuersOf(found ?? []).map((issuer) => <FoundState key={issuer} issuer={issuer} number={number} />)}
+      {issuers.map((issuer) => (
+        <FoundState key={issuer} issuer={issuer} number={number} isOneOfSeveral={issuers.length > 1} />
+      ))}
       <Card title={text.timeline}>
         <SearchOutcome search={search} isImplied>
           {({ leaves }) => leaves.length > 0 && <Timelines leaves={leaves} />}

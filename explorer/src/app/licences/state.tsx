@@ -11,6 +11,7 @@ import { Notice } from "../../ui/status";
 import type { Tone } from "../../ui/status";
 import { dayOrMinute } from "../../ui/time";
 import { callLocal } from "../data/api";
+import { useDirectory } from "../data/directory";
 import { PartyFact } from "../sharing/facts";
 import type { Period } from "../sharing/things";
 
@@ -76,12 +77,19 @@ function TermFacts({ term }: { term: Term }): JSX.Element {
   );
 }
 
-export function LicenceCard({ state }: { state: LicenceState }): JSX.Element {
+export function LicenceCard({
+  state,
+  isOneOfSeveral,
+}: {
+  state: LicenceState;
+  isOneOfSeveral?: boolean;
+}): JSX.Element {
   const text = useText(LICENCE_TEXT);
+  const { titles } = useDirectory();
   const [title, advice] = text.statuses[state.status];
 
   return (
-    <Card title={text.now}>
+    <Card title={isOneOfSeveral ? `${text.now} · ${titles.party(state.issuer) || state.issuer}` : text.now}>
       <Notice tone={TONES[state.status] ?? "bad"} title={title} isState>
         <p>{advice}</p>
       </Notice>

@@ -122,7 +122,13 @@ export function PairBars({ report, shownMax }: Props & { shownMax: number }): JS
   const text = useText(HOME_TEXT);
   const { concerned } = useFindingWords();
 
-  const bars = report.traffic.pairs.map(({ provider, consumer, served: count }) => {
+  // An ordinary bureau can also read a few exchanges between others, which would pass for their totals.
+  const { bureau, reads_all } = report.reader;
+  const pairs = report.traffic.pairs.filter(
+    ({ provider, consumer }) => reads_all || provider === bureau || consumer === bureau,
+  );
+
+  const bars = pairs.map(({ provider, consumer, served: count }) => {
     const isWithin = provider !== null && provider === consumer;
     const label = isWithin
       ? text.within(concerned(provider))
