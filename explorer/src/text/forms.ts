@@ -24,7 +24,8 @@ export const FORM_TEXT = table(
     lastDay: "Last day",
     lastDayHint: "If empty, it has no end.",
     effective: "Applies from",
-    effectiveHint: "If empty, from now. To fix a typing error, give the grant’s first day.",
+    effectiveHint:
+      "If empty, from now. To fix a typing error, give the grant’s first day. To cover earlier days, give another grant.",
     quota: "Quota of rows",
     quotaHint: "If empty, there is no limit.",
     onward: "The grantee may pass the data on",
@@ -52,7 +53,7 @@ export const FORM_TEXT = table(
     lastDay: "截止日",
     lastDayHint: "留空表示长期有效。",
     effective: "变更生效日",
-    effectiveHint: "留空表示即刻起。如为更正笔误，请填授权的起始日。",
+    effectiveHint: "留空表示即刻起。如为更正笔误，请填授权的起始日；如需涵盖更早的日期，请另行授权。",
     quota: "行数配额",
     quotaHint: "留空表示不限。",
     onward: "允许被授权方转供数据",

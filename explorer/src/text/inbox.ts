@@ -32,6 +32,7 @@ export const INBOX_TEXT = table(
     notSummed: "Findings say what the records show, not who is at fault. Silence is no acceptance.",
     source: "Source",
     ownRecords: "Own records",
+    withdrawnBy: (bureau: string) => `A licence or data set of ${bureau}`,
     count: "Findings",
     lists: {
       changed: "Changed since the decision",
@@ -80,6 +81,7 @@ export const INBOX_TEXT = table(
     notSummed: "问题只说明记录显示的情况，不表示谁有过错。未答复不视为承认。",
     source: "来源",
     ownRecords: "自身记录",
+    withdrawnBy: (bureau) => `${bureau}的证照或数据集`,
     count: "问题数",
     lists: { changed: "决定后有变化", awaiting: "待答复的问题", other: "已答复及其他问题" },
     changedLead:

@@ -13,7 +13,7 @@ export const LICENCE_TEXT = table(
       valid: ["Valid", "This does not say who holds it. Check the document and the person too."],
       unknown: [
         "Unknown",
-        "Compare the number and the issuer with the document, including capitals and brackets. It may be mistyped, very new or forged: ask the issuer.",
+        "Compare the number and the issuer with the document, including capitals, brackets and full-width characters. It may be mistyped, very new or forged: ask the issuer.",
       ],
       not_yet_valid: ["Not valid yet", "Do not rely on it."],
       expired: [
@@ -46,7 +46,7 @@ export const LICENCE_TEXT = table(
       valid: ["有效", "此结果不说明持有人是谁，请同时核对证照原件和本人。"],
       unknown: [
         "查无此证",
-        "请对照原件核对编号和签发机关，注意大小写和括号。可能是输入有误、证照刚刚签发或系伪造，请向签发机关核实。",
+        "请对照原件核对编号和签发机关，注意大小写、括号和全角字符。可能是输入有误、证照刚刚签发或系伪造，请向签发机关核实。",
       ],
       not_yet_valid: ["尚未生效", "请勿采信。"],
       expired: ["无效：已过期", "请勿采信。如持有人称已续期，请向签发机关核实。"],

@@ -122,6 +122,7 @@ export const WRITE_TEXT = table(
       "All remaining findings of this type that the submitter of record {upTo} reported up to that record",
     allFields: "All fields of the record",
     covers: "Covers",
+    isConfidential: "This record is confidential.",
     findings: (count: number) => counted(count, "finding"),
     readers: "Who can read it",
     readersOf: {
@@ -154,6 +155,8 @@ export const WRITE_TEXT = table(
       parallel: "The grantee also has grant {leaves} for this data, which this does not change.",
       still_waits: "This does not answer application {leaves}, which still waits.",
       ends_sharing: "Every further use is flagged, even under the grants {leaves}.",
+      unlisted_applicant:
+        "The applicant’s name is on no bureau’s list. Any bureau can apply in such a name, so check which one did.",
       unworded: "This has a consequence that you may not expect.",
     },
     permanent: "A record is permanent. It cannot be changed or taken back.",
@@ -249,6 +252,7 @@ export const WRITE_TEXT = table(
     allUpTo: "记录 {upTo} 的提交单位截至该记录提出的其余全部同类问题",
     allFields: "记录的全部字段",
     covers: "涵盖",
+    isConfidential: "此记录为保密记录。",
     findings: (count) => `${grouped(count)} 个问题`,
     readers: "谁可以查看",
     readersOf: {
@@ -276,6 +280,8 @@ export const WRITE_TEXT = table(
       parallel: "被授权方就该数据另有授权 {leaves}，本次操作不影响该授权。",
       still_waits: "本次授权不是对申请 {leaves} 的批复，该申请仍待审批。",
       ends_sharing: "此后的任何使用都将被标记，依据授权 {leaves} 的使用也不例外。",
+      unlisted_applicant:
+        "申请方的名称不在任何单位的名单中。任何单位都可以用此类名称申请，请核实是哪个单位提交的。",
       unworded: "此操作另有需要注意的后果。",
     },
     permanent: "记录一经写入，便无法修改或撤回。",

@@ -1,7 +1,8 @@
 // Times in the browser's zone.
 
 const MINUTE_MS = 60_000;
-const YEAR_10000_MS = Date.UTC(10_000, 0, 1);
+/** In the earliest zone. Later times have no date with four digits for the year. */
+const YEAR_10000_MS = Date.UTC(10_000, 0, 1, -14);
 
 /** As in an input of type `datetime-local`: `2026-12-16T09:30:00`. */
 export function localTime(ms: number): string {

@@ -69,6 +69,17 @@ test("Home loads within 200 KiB, and counts what the commands list", async ({ pa
   expect(await transferredBytes(page)).toBeLessThanOrEqual(200 * 1024);
 });
 
+test("a bureau's own use of a revoked licence is not called the issuer's report", async ({
+  page,
+  open,
+  sample,
+}) => {
+  await open("inbox", await sample.ledger.explore("bozhou"));
+
+  const row = card(page, "By due date").getByRole("row", { name: "not recorded as usable" });
+  await expect(row).toContainText("A licence or data set of Hefei Data Bureau");
+});
+
 test("applications show while the findings are still being prepared", async ({ page, open, sample }) => {
   await page.route(/api\/(inbox|reconcile)$/, (route) =>
     route.fulfill({ status: 503, json: { class: "filling", message: "" } }),

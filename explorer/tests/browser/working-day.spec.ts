@@ -156,7 +156,7 @@ test("three bureaus go from publishing to a closed case, and every figure is rig
   });
 
   await test.step("Bozhou grants data of its own, and both are used", async () => {
-    await publish(page, "Herbs", "herbs");
+    await publish(page, "Herbs", "ｈｅｒｂｓ");
     await record(page);
     await link(page, "Herbs").click();
     await button(page, "Grant it").click();
@@ -191,6 +191,9 @@ test("three bureaus go from publishing to a closed case, and every figure is rig
     await expect(fact(state, "Period")).toContainText("to 2098-12-31");
     await expect(state.locator(".good")).toHaveCount(0);
     await expect(card(page, "History").locator("li b")).toHaveText(["Suspended", "Amended", "Granted"]);
+
+    await goTo(page, "Grants", "Access review");
+    await expect(fact(page.getByRole("row", { name: TITLE }), "Valid")).toContainText("to 2098-12-31");
   });
 
   await test.step("Bozhou uses it all the same, which is no misuse yet", async () => {

@@ -14,7 +14,7 @@ use muniment_core::identifier::Identifier;
 use muniment_core::tag::{Person, TagKeys};
 use muniment_findings::citizen::{Usage, Use};
 use muniment_findings::words::kind_name;
-use muniment_findings::{Bureaus, Ledger, Proof};
+use muniment_findings::{Ledger, Proof};
 use muniment_io::tag_keys;
 use muniment_sharing::Sharing;
 use serde::Deserialize;
@@ -57,9 +57,10 @@ pub(super) async fn uses(
         proof: Proof::FirstEndpoint,
     };
     let usage = Box::pin(Usage::read(&ledger, &keys, &tags)).await?;
-    let titles = titles(&ledger, &usage.uses).await?;
 
-    let uses = usage.uses.iter().map(|used| use_json(used, titles.get(&used.current.what), &usage.bureaus));
+    let sharing = Box::pin(Sharing::open(ledger.client, ledger.freshness)).await?;
+    let titles = titles(&sharing, &usage.uses).await?;
+    let uses = usage.uses.iter().map(|used| use_json(used, titles.get(&used.current.what), &sharing));
     respond(&json!({
         "years": years,
         "uses": uses.collect::<Value>(),
@@ -76,22 +77,33 @@ fn person(typed: &str) -> Result<Person, Failure> {
     person.ok_or_else(|| Failure::refused("invalid_person", "the identifier is incomplete or mistyped"))
 }
 
-async fn titles(ledger: &Ledger<'_>, uses: &[Use]) -> anyhow::Result<BTreeMap<String, String>> {
+async fn titles(sharing: &Sharing<'_>, uses: &[Use]) -> anyhow::Result<BTreeMap<String, String>> {
     let named = uses.iter().map(|used| used.current.what.clone());
     let codes: BTreeSet<String> = named.filter(|code| Identifier::parse(code).is_ok()).collect();
 
-    let sharing = Box::pin(Sharing::open(ledger.client, ledger.freshness)).await?;
     let entries = sharing.entries_of(&Vec::from_iter(codes)).await?;
     Ok(entries.into_iter().map(|entry| (entry.current.data_set, entry.current.title)).collect())
 }
 
-fn use_json(used: &Use, title: Option<&String>, bureaus: &Bureaus) -> Value {
+/// Any bureau can report a licence's use, in any name and with any text. The letter bears this bureau's seal, so it
+/// repeats another's words only if that bureau answers for the name.
+fn use_json(used: &Use, title: Option<&String>, sharing: &Sharing<'_>) -> Value {
+    let reporter = used.record.stub.submitter;
+    let is_own = sharing.client.bureau() == Some(reporter);
+    let is_vouched = is_own || sharing.parties.owner(&used.current.used_by) == Some(reporter);
+
     let mut fields = json!(used.current);
+    if !is_vouched {
+        fields["used_by"] = Value::Null;
+        fields["purpose"] = "".into();
+        fields["matter"] = "".into();
+    }
+
     fields["leaf"] = used.record.leaf.0.into();
     fields["kind"] = kind_name(used.record.stub.kind).into();
-    fields["reporter"] = used.record.stub.submitter.0.into();
+    fields["reporter"] = reporter.0.into();
     fields["title"] = json!(title);
-    fields["view"] = used.view.to_json(bureaus);
+    fields["view"] = used.view.to_json(&sharing.bureaus);
     fields
 }
 

@@ -14,7 +14,7 @@ use crate::RefusalKind::{Conflict, Invalid};
 use crate::catalogue::{Entry, ensure_shared, item_codes};
 use crate::grant::Changes;
 use crate::names::codes;
-use crate::{Draft, Sharing};
+use crate::{Draft, Sharing, Warning};
 
 /// An application, with names as they were typed.
 #[derive(Clone, Debug, Default)]
@@ -130,7 +130,16 @@ impl Sharing<'_> {
         // The applicant may not have been able to check its items against the entry.
         let items = changes.items.or(Some(asked.items));
         let terms = self.change_terms(copied, Changes { items, ..changes }).await?;
-        Ok(self.draft_grant(terms).await?.following(self, [&application.dossier.first]))
+        let mut draft = self.draft_grant(terms).await?.following(self, [&application.dossier.first]);
+
+        // Any bureau can apply in such a name, and make it look like another's.
+        let applicant = &application.terms.applicant;
+        if self.parties.owner(applicant).is_none() {
+            let bureau = self.bureaus.name(application.dossier.first.stub.submitter);
+            let text = format!("{applicant} is on no party list, and {bureau} has applied in that name");
+            draft.warnings.push(Warning::coded("unlisted_applicant", text));
+        }
+        Ok(draft)
     }
 
     /// Drafts an application's refusal.

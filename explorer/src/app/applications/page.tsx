@@ -4,7 +4,8 @@ import type { JSX } from "preact";
 
 import { SHARING_TEXT } from "../../text/sharing";
 import { ACTION_TEXT } from "../../text/write";
-import { Card, Facts, Title } from "../../ui/layout";
+import { Bureau } from "../../ui/inline";
+import { Card, Fact, Facts, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Notice } from "../../ui/status";
 import { useLoad } from "../../ui/use-load";
@@ -24,6 +25,16 @@ interface Props {
   items: readonly Item[];
 }
 
+/** An applicant's name need not show which bureau is behind it. */
+function SubmitterFact({ of: { history } }: { of: Application }): JSX.Element {
+  const [submission] = history;
+  return (
+    <Fact name={useText(SHARING_TEXT).appliedThrough}>
+      {submission && <Bureau number={submission.bureau} />}
+    </Fact>
+  );
+}
+
 function Actions({ of, items }: Props): JSX.Element {
   const text = useText(ACTION_TEXT);
   const isProvider = useActingBureau("approver") === of.provider_bureau;
@@ -36,7 +47,7 @@ function Actions({ of, items }: Props): JSX.Element {
         <DataSets codes={of.data_sets} />
       </h3>
       <Facts>
-        <PartyFact field="applicant" name={of.applicant} />
+        <SubmitterFact of={of} />
       </Facts>
     </div>
   );
@@ -87,6 +98,7 @@ function StateCard({ of, items }: Props): JSX.Element {
       </Notice>
       <Facts>
         <PartyFact field="provider" name={of.provider} />
+        <SubmitterFact of={of} />
         <WishFacts of={of} items={items} />
       </Facts>
       <Actions of={of} items={items} />

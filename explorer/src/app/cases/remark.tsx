@@ -11,7 +11,7 @@ import { useCaseWords } from "./words";
 /** Tables show so many characters of a text. Its record has all. */
 const SHORT_CHARACTERS = 160;
 
-function shortened(text: string): string {
+export function shortened(text: string): string {
   const characters = Array.from(text);
   return characters.length > SHORT_CHARACTERS ? `${characters.slice(0, SHORT_CHARACTERS).join("")}…` : text;
 }

@@ -62,7 +62,9 @@ function Selected({ report, scope, selection }: Props & { selection: Selection }
     <>
       <Facts>
         {type && <Fact name={text.finding}>{type === "use" ? text.uses : topics[type]}</Fact>}
-        {claimant !== undefined && <Fact name={text.claimant}>{words.claimant(claimant)}</Fact>}
+        {claimant !== undefined && (
+          <Fact name={type === "withdrawn" ? text.provider : text.claimant}>{words.claimant(claimant)}</Fact>
+        )}
         {bureau !== undefined && <Fact name={text.concerns}>{words.concerned(bureau)}</Fact>}
         {data_of !== undefined && (
           <Fact name={fields.data_of}>{data_of === null ? "–" : words.concerned(data_of)}</Fact>

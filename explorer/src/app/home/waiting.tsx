@@ -16,7 +16,7 @@ import { partsOf, useWork, valueOf } from "../inbox/work";
 import type { Work } from "../inbox/work";
 import { pageHref } from "../route";
 
-const SOURCES_SHOWN = 3;
+const SOURCES_SHOWN = 2;
 
 interface Line {
   readonly what: string;

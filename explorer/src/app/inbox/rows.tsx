@@ -10,6 +10,7 @@ import { Bureau, Quoted } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { dayOrMinute, localDate } from "../../ui/time";
 import type { Case } from "../cases/case";
+import { shortened } from "../cases/remark";
 import { useActingBureau } from "../console/staff";
 import { Dates } from "../findings/dates";
 import type { Scope } from "../findings/read";
@@ -42,12 +43,12 @@ export interface Props {
   canReply: boolean;
 }
 
-function DutyDetail({ duty }: { duty: Duty }): JSX.Element {
+function DutyDetail({ duty, isShort }: { duty: Duty; isShort?: boolean }): JSX.Element {
   const text = useText(INBOX_TEXT);
 
   return (
     <>
-      <Quoted text={duty.text} />
+      <Quoted text={isShort ? shortened(duty.text) : duty.text} />
       {duty.wanted_by_ms !== null && (
         <span class="muted">{text.wantedBy(dayOrMinute(duty.wanted_by_ms, 1))}</span>
       )}
@@ -115,7 +116,7 @@ function useDutyRow(): (duty: Duty) => Row {
     due: duty.due_ms === null ? (duty.due_day ?? undefined) : dayOrMinute(duty.due_ms, 1),
     isOverdue: duty.state === "overdue",
     heading: heading(duty),
-    detail: <DutyDetail duty={duty} />,
+    detail: <DutyDetail duty={duty} isShort />,
     from: <Bureau number={duty.bureau} />,
     action: <DutyAction duty={duty} />,
   });
@@ -136,7 +137,7 @@ function useCaseRow({ bureau }: Props): (of: Case) => Row {
       due: dueMs === null ? undefined : localDate(dueMs - 1),
       isOverdue: dueMs !== null && dueMs < Date.now(),
       heading: <a href={thingHref("case", of.leaf)}>{name + (of.type ? colon + topics[of.type] : "")}</a>,
-      detail: <Quoted text={of.ground} />,
+      detail: <Quoted text={shortened(of.ground)} />,
       from: <Bureau number={isAccused ? of.supervisor : (of.bureau ?? of.supervisor)} />,
     };
   };

@@ -6,11 +6,13 @@ import type { Awaiting } from "./inbox";
 
 /** Where the findings of a row come from, in words. */
 export function useSource(): (row: Awaiting) => string {
-  const { ownRecords } = useText(INBOX_TEXT);
+  const { ownRecords, withdrawnBy } = useText(INBOX_TEXT);
   const { inRecordOf } = useText(FINDING_TEXT);
   const words = useFindingWords();
 
-  // Only a withdrawal can be claimed in a name without an owner, and it never rests on the bureau's own record.
-  return ({ type, claimant }) =>
-    claimant === null && type !== "withdrawn" ? ownRecords : inRecordOf(words.claimant(claimant));
+  return ({ type, claimant }) => {
+    // Here the claimant is the issuer or provider. The use itself may be in any bureau's record.
+    if (type === "withdrawn") return withdrawnBy(words.claimant(claimant));
+    return claimant === null ? ownRecords : inRecordOf(words.claimant(claimant));
+  };
 }

@@ -4,6 +4,7 @@ import { create } from "@bufbuild/protobuf";
 import type { JSX } from "preact";
 
 import { QuestionSchema } from "../../gen/muniment/v1/answer_pb";
+import { ownerOf } from "../../names/owner";
 import { LICENCE_TEXT } from "../../text/licence";
 import { RECORD_TEXT } from "../../text/record";
 import { SCHEMA_TEXT } from "../../text/schema";
@@ -12,6 +13,7 @@ import { Card, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { useLoad } from "../../ui/use-load";
 import type { Leaf } from "../../verifier";
+import { useDirectory } from "../data/directory";
 import { useLedger } from "../data/ledger";
 import { askInParts } from "../data/merged";
 import { useSearch } from "../data/use-search";
@@ -69,12 +71,17 @@ function FoundState({
 function History({ number, showsStates }: { number: string; showsStates: boolean }): JSX.Element {
   const text = useText(RECORD_TEXT);
   const ledger = useLedger();
+  const { bureaus } = useDirectory();
   const search = useSearch((options) =>
     askInParts(ledger, create(QuestionSchema, { licences: [number] }), options),
   );
 
   const found = search.load.state === "ready" ? search.load.value?.leaves : undefined;
-  const issuers = showsStates ? issuersOf(found ?? []) : [];
+  const named = showsStates ? issuersOf(found ?? []) : [];
+
+  // Any bureau can record a licence for an issuer without an owner, so such a one never stands beside a real one.
+  const owned = named.filter((issuer) => ownerOf(issuer, bureaus) !== undefined);
+  const issuers = owned.length > 0 ? owned : named;
 
   return (
     <>

@@ -9,7 +9,9 @@ import { useText } from "../../ui/preferences";
 import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { dayOrMinute, localDate } from "../../ui/time";
+import { shortened } from "../cases/remark";
 import { isAboutUse, isUndecided } from "../findings/finding";
+import { useFindingWords } from "../findings/words";
 import { printedNumber } from "../licences/state";
 import { Texts } from "../sharing/inline";
 import type { View } from "../views/view";
@@ -20,7 +22,8 @@ interface Use {
   readonly kind: string;
   readonly reporter: number;
   readonly from_ms: number;
-  readonly used_by: string;
+  /** `null` if another bureau reported it in a name that it does not answer for. */
+  readonly used_by: string | null;
   readonly source: string;
   /** The data set or the licence. */
   readonly what: string;
@@ -38,20 +41,21 @@ export interface Usage {
   readonly may_lack_decisions: boolean;
 }
 
-function Remarks({ use: { view, outcome } }: { use: Use }): JSX.Element {
+function Remarks({ use: { view, outcome, reporter }, own }: { use: Use; own: number }): JSX.Element {
   const text = useText(PERSON_TEXT);
   const schema = useText(SCHEMA_TEXT);
+  const { concerned } = useFindingWords();
+
+  // A correction can change the user after a misuse was established, so the bureau is named.
   const findings = view.findings.filter(isAboutUse);
+  const misuse = findings.find(({ state }) => state === "established");
 
   return (
     <div class="lines">
       {outcome && <span>{schema.value(outcome.toUpperCase())}</span>}
-      {findings.some(({ state }) => state === "established") ? (
-        <b>{text.established}</b>
-      ) : (
-        findings.some(isUndecided) && <span>{text.undecided}</span>
-      )}
-      {view.voice === "third_party" && <span>{text.thirdParty}</span>}
+      {misuse && <b>{text.established(concerned(misuse.bureau))}</b>}
+      {!misuse && findings.some(isUndecided) && <span>{text.undecided}</span>}
+      {reporter !== own && <span>{text.reportedBy(concerned(reporter))}</span>}
       {view.corrections.length > 0 && <span>{text.corrected}</span>}
     </div>
   );
@@ -79,15 +83,18 @@ export function Letter({ bureau, ending, usage }: Props): JSX.Element {
   );
   const columns: Column<Use>[] = [
     { name: text.when, cell: ({ from_ms }) => <span class="time">{dayOrMinute(from_ms, 0)}</span> },
-    { name: text.usedBy, cell: ({ used_by }) => <Named kind="party" name={used_by} /> },
+    {
+      name: text.usedBy,
+      cell: ({ used_by }) => (used_by === null ? text.unconfirmed : <Named kind="party" name={used_by} />),
+    },
     { name: text.what, cell: what },
     {
       name: text.purpose,
       cell: ({ purpose, matter }) => (
-        <Texts texts={[...new Set([purpose, matter])].filter(Boolean)} ifNone="–" />
+        <Texts texts={[...new Set([purpose, matter])].filter(Boolean).map(shortened)} ifNone="–" />
       ),
     },
-    { name: text.remarks, cell: (use) => <Remarks use={use} /> },
+    { name: text.remarks, cell: (use) => <Remarks use={use} own={bureau} /> },
     { name: text.reference, cell: ({ leaf }) => leaf, isNumber: true },
   ];
 

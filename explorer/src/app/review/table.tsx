@@ -4,7 +4,7 @@ import { COMMON_TEXT } from "../../text/common";
 import { RECORD_TEXT } from "../../text/record";
 import { REVIEW_TEXT } from "../../text/review";
 import { SCHEMA_TEXT } from "../../text/schema";
-import { Fill, Joined, Named, Quoted } from "../../ui/inline";
+import { Days, Fill, Joined, Named, Quoted } from "../../ui/inline";
 import { Fact, Facts } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Status } from "../../ui/status";
@@ -55,8 +55,6 @@ function TermsInForce({ grant: { grantor, grantee, terms, ends_at_ms } }: { gran
         ))}
       />
     ),
-    from: <Day ms={terms.valid_from_ms} />,
-    to: ends_at_ms !== null && <Day ms={ends_at_ms} />,
   };
   return (
     <div class="lines">
@@ -65,7 +63,7 @@ function TermsInForce({ grant: { grantor, grantee, terms, ends_at_ms } }: { gran
       </span>
       <Facts>
         <Fact name={field("valid")}>
-          <Fill text={ends_at_ms === null ? common.periodFrom : common.period} values={values} />
+          <Days fromMs={terms.valid_from_ms} toMs={ends_at_ms ?? 0} />
         </Fact>
         {list("purposes", terms.purposes)}
         {list("items", terms.items)}

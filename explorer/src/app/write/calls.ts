@@ -34,7 +34,14 @@ export interface Prepared {
   }[];
   /** One whose code is `unworded` has only its English text. */
   readonly warnings: readonly {
-    readonly code: "backdated" | "expired" | "parallel" | "still_waits" | "ends_sharing" | "unworded";
+    readonly code:
+      | "backdated"
+      | "expired"
+      | "parallel"
+      | "still_waits"
+      | "ends_sharing"
+      | "unlisted_applicant"
+      | "unworded";
     readonly leaves: readonly number[];
     readonly text: string;
   }[];

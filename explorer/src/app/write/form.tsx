@@ -5,7 +5,7 @@ import { FINDING_TEXT } from "../../text/finding";
 import { FINDINGS_TEXT } from "../../text/findings";
 import { INBOX_TEXT } from "../../text/inbox";
 import { WRITE_TEXT } from "../../text/write";
-import { Fill, useBureauName } from "../../ui/inline";
+import { Fill, useBureauName, WithCodes } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { localDate, zoneAt } from "../../ui/time";
 import { namedRecords } from "../console/refusal";
@@ -123,7 +123,7 @@ export function WriteForm({ task, draft, isBusy, change, submit, cancel }: Props
 
   return (
     <form class="stack" noValidate onSubmit={onSubmit}>
-      {task.subject}
+      <WithCodes>{task.subject}</WithCodes>
       <Effect route={target.route} />
       {ABOUT_ENTRIES.includes(target.route) && <EntryFields task={task} draft={draft} change={change} />}
       {ABOUT_TERMS.includes(target.route) && <TermsFields task={task} draft={draft} change={change} />}

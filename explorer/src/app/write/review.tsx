@@ -2,7 +2,7 @@ import type { JSX } from "preact";
 
 import { COMMON_TEXT } from "../../text/common";
 import { WRITE_TEXT } from "../../text/write";
-import { Fill, Joined, RecordLinks } from "../../ui/inline";
+import { Fill, Joined, RecordLinks, WithCodes } from "../../ui/inline";
 import { Fact, Facts } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Notice } from "../../ui/status";
@@ -12,7 +12,19 @@ import type { Prepared } from "./calls";
 import { DraftRecord } from "./draft-record";
 import { Effect } from "./form";
 import type { Reviewing } from "./progress";
-import type { Task } from "./task";
+import type { Task, WriteRoute } from "./task";
+
+/** These records name what they answer only by its number. */
+const NEED_SUBJECT: readonly WriteRoute[] = [
+  "approve",
+  "refuse",
+  "withdraw-application",
+  "answer-objection",
+  "confirm-recall",
+  "suspend",
+  "resume",
+  "revoke",
+];
 
 interface Props {
   task: Task;
@@ -55,6 +67,7 @@ export function Review({ task, reviewing, isBusy, confirm, back, close }: Props)
   return (
     <>
       <p>{doubt || isBusy ? text.submitted : text.notYet}</p>
+      {NEED_SUBJECT.includes(task.target.route) && <WithCodes>{task.subject}</WithCodes>}
       {records.map(({ record }, at) => (
         <DraftRecord
           record={record}
@@ -65,6 +78,7 @@ export function Review({ task, reviewing, isBusy, confirm, back, close }: Props)
       <Facts>
         {counted && <Fact name={text.covers}>{counted(covers)}</Fact>}
         <Fact name={text.readers}>
+          {records.some(({ record }) => record.supervisor !== 0) && `${text.isConfidential} `}
           {text.readersOf[readers]} {text.operators}
         </Fact>
       </Facts>

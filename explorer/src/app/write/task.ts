@@ -118,7 +118,7 @@ export function requestOf({ target, entry }: Task, draft: Draft): object {
       return { ...request, number: draft.number ?? "" };
     case "publish":
       return {
-        code: draft.code?.trim() || refuse("no_code"),
+        code: draft.code?.normalize("NFKC").trim() || refuse("no_code"),
         provider: party,
         entry: entryRequest(undefined, draft.entry ?? {}),
       };

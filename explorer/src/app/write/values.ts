@@ -110,8 +110,9 @@ export function typedEntry(entry: Description | undefined): TypedEntry {
   };
 }
 
+/** Two columns that are pasted from a spreadsheet have a tab between them. */
 function parseItem(line: string): Item {
-  const [, code = "", name = ""] = /^([^=＝]*)[=＝]?(.*)$/su.exec(line) ?? [];
+  const [, code = "", name = ""] = /^([^=＝\t]*)[=＝\t]?(.*)$/su.exec(line) ?? [];
   return { code: code.trim(), name: name.trim() };
 }
 
