@@ -140,7 +140,13 @@ class StoreReader:
 
         return {
             "Inbox": [("inbox", OF_CITY | {"listed": INBOX_LISTED}), served, cases],
-            "Home": [("reconcile", month | {"listed": 0}), ("findings", earlier), ("inbox", OF_CITY | {"listed": 1}), cases, ("waiting", {})],
+            "Home": [
+                ("reconcile", month | {"listed": 0}),
+                ("findings", earlier),
+                ("inbox", OF_CITY | {"listed": 1}),
+                cases,
+                ("waiting", {}),
+            ],
             "A month's reconciliation": [("reconcile", month)],
         }
 
