@@ -65,7 +65,7 @@ test("staff deny 100 findings, decide a case, end a grant and export a package",
   await button(page, "Try again").click();
 
   await test.step("deny, from the first page", async () => {
-    await expect(card(page, "What waits for us")).toContainText(/Findings to answer\s*100 from hefei/);
+    await expect(card(page, "What waits for us")).toContainText(/Findings to answer\s*100 based on hefei/);
     await page.getByRole("link", { name: "Go to the inbox" }).click();
     await button(page, /^Reply to all 100/).click();
     await dialog.getByLabel("Deny It did not").check();
