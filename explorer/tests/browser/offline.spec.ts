@@ -52,6 +52,7 @@ for (const { kind, route, button, verdict, marker } of EVIDENCE) {
   }) => {
     const { trustFile } = sample.ledger;
     await open(route);
+    await page.getByText("What is verified, and by whom").click();
     const ledgerId = await fact(page, "Ledger ID").innerText();
     const path = await download(page, button);
     const bytes = await readFile(path);
