@@ -45,7 +45,7 @@ test("neither Home nor the ledger page waits for the findings", async ({ page, o
   await page.route("**/api/findings", () => undefined);
   await open("", await sample.ledger.explore("hefei"));
   await expect(card(page, "What waits for us")).toContainText("1 application to decide");
-  await expect(page.getByRole("region", { name: "Exchanges of data in" })).toContainText("Loading");
+  await expect(page.getByRole("region", { name: "Number of exchanges in" })).toContainText("Loading");
 
   await open("ledger");
   await ledgerShown(page);
