@@ -31,6 +31,10 @@ type Client struct {
 	clock   clock
 	timeout time.Duration
 
+	// trustedEpoch goes with each request for a receipt, and is 0 without short receipts. It never follows trust:
+	// the trust file must verify the receipts that the caller stores.
+	trustedEpoch uint64
+
 	pending      *pendingWrites
 	closeTimeout time.Duration
 
@@ -54,6 +58,7 @@ func Open(file, name string, opts ...Option) (*Client, error) {
 func New(config Config, opts ...Option) (*Client, error) {
 	o := options{
 		timeout: defaultTimeout, closeTimeout: defaultCloseTimeout, log: slog.Default(), dial: new(net.Dialer).DialContext,
+		shortReceipts: config.ShortReceipts,
 	}
 	for _, opt := range opts {
 		opt(&o)
@@ -79,6 +84,9 @@ func newClient(config Config, o options) (*Client, error) {
 	c := &Client{suite: suite.ByName(o.trust.Suite()), timeout: o.timeout, bureau: config.Bureau}
 	c.pending, c.closeTimeout = newPendingWrites(), o.closeTimeout
 	c.trust.Store(o.trust.Caching())
+	if o.shortReceipts {
+		c.trustedEpoch = o.trust.FileEpoch()
+	}
 	if c.pin, err = loadPin(c.Trust, config.State); err != nil {
 		return nil, err
 	}

@@ -33,6 +33,9 @@ type Config struct {
 	AdmissionKey string
 	// StreamKey is an optional secret file of 32 bytes. Records that have a Stream need it.
 	StreamKey string
+	// ShortReceipts requests receipts without the handovers up to the trust file's last epoch. That file and
+	// later ones verify them, but an earlier one does not.
+	ShortReceipts bool
 }
 
 // An Authority is a bureau's CA. It vouches for members in its own trust domain only.

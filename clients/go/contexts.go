@@ -21,6 +21,7 @@ type contextsFile struct {
 		Bureau                         uint32
 		AdmissionKey                   string `toml:"admission_key"`
 		StreamKey                      string `toml:"stream_key"`
+		ShortReceipts                  bool   `toml:"short_receipts"`
 		Authorities                    []struct {
 			TrustDomain string `toml:"trust_domain"`
 			CA          string
@@ -79,14 +80,15 @@ func loadContext(file, name string) (Config, error) {
 		return filepath.Join(dir, path)
 	}
 	config := Config{
-		Endpoints:    chosen.Endpoints,
-		Certificate:  resolve(chosen.Certificate),
-		Key:          resolve(chosen.Key),
-		Trust:        resolve(chosen.Trust),
-		Bureau:       chosen.Bureau,
-		State:        resolve(chosen.State),
-		AdmissionKey: resolve(chosen.AdmissionKey),
-		StreamKey:    resolve(chosen.StreamKey),
+		Endpoints:     chosen.Endpoints,
+		Certificate:   resolve(chosen.Certificate),
+		Key:           resolve(chosen.Key),
+		Trust:         resolve(chosen.Trust),
+		Bureau:        chosen.Bureau,
+		State:         resolve(chosen.State),
+		AdmissionKey:  resolve(chosen.AdmissionKey),
+		StreamKey:     resolve(chosen.StreamKey),
+		ShortReceipts: chosen.ShortReceipts,
 	}
 	for _, authority := range chosen.Authorities {
 		config.Authorities = append(config.Authorities, Authority{authority.TrustDomain, resolve(authority.CA)})

@@ -31,6 +31,7 @@ trust = "trust.json"
 state = "state"
 admission_key = "admission.key"
 stream_key = "outbox.key"
+short_receipts = true
 authorities = [{ ca = "ca.pem", trust_domain = "hefei.example" }]
 `
 
@@ -57,7 +58,7 @@ func TestLoadContext(t *testing.T) {
 	two := muniment.Config{
 		Endpoints: []string{"[::1]:7443"}, Certificate: in("client.pem"), Key: in("client.key"),
 		Authorities: []muniment.Authority{{TrustDomain: "hefei.example", CA: in("ca.pem")}}, Trust: in("trust.json"),
-		State: in("state"), AdmissionKey: in("admission.key"), StreamKey: in("outbox.key"),
+		State: in("state"), AdmissionKey: in("admission.key"), StreamKey: in("outbox.key"), ShortReceipts: true,
 	}
 	want("", "", one)
 	want("", "two", two)

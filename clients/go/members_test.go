@@ -51,6 +51,12 @@ func TestClientsFollowAJoinAndARemovalByProof(t *testing.T) {
 	b.awaitMembers(t, "hefei", "bozhou", "wuhu", "fuyang")
 	joined := submit(connect(t, b.config(t, "fuyang")), 1)
 	watchUntil(joined.Index)
+
+	second := founders
+	second.Trust = b.File("second-trust.json")
+	b.decide(t, "fuyang", "trust", "update")
+	copyFile(t, b.File("fuyang", "trust.json"), second.Trust)
+
 	b.remove(t, "wuhu", "hefei", "bozhou", "fuyang")
 	b.awaitMembers(t, "hefei", "bozhou", "fuyang")
 	after := submit(client, 2)
@@ -103,6 +109,12 @@ func TestClientsFollowAJoinAndARemovalByProof(t *testing.T) {
 		}
 		submit(updated, 2)
 		must(updated.Receipt(t.Context(), before.Index))(t)
+	})
+	t.Run("short receipts name the epoch of the trust file", func(t *testing.T) {
+		testTrustedEpochs(t, second)
+	})
+	t.Run("short receipts need the trust file that was named", func(t *testing.T) {
+		testShortReceipts(t, founders, second)
 	})
 	t.Run("a running client finds another's later pin", func(t *testing.T) {
 		check(t, bystander.Accept(t.Context(), before.Checkpoint))

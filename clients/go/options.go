@@ -26,6 +26,8 @@ type options struct {
 	dial         func(ctx context.Context, network, address string) (net.Conn, error)
 	hooks        []grpc.DialOption
 
+	shortReceipts bool
+
 	// Each of these replaces files of the [Config], unless it is nil.
 	certificate  func() (tls.Certificate, error)
 	authorities  func() (map[string]*x509.CertPool, error)
@@ -48,6 +50,11 @@ func WithCloseTimeout(timeout time.Duration) Option {
 // WithStreamKey sets the 32 bytes of the stream key, instead of reading them from [Config.StreamKey].
 func WithStreamKey(key []byte) Option {
 	return func(o *options) { o.streamKey = append([]byte{}, key...) }
+}
+
+// WithShortReceipts replaces [Config.ShortReceipts].
+func WithShortReceipts(short bool) Option {
+	return func(o *options) { o.shortReceipts = short }
 }
 
 // WithLogger sets where the client reports unavailable members and credentials that it cannot reload. The

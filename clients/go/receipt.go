@@ -29,7 +29,7 @@ func (c *Client) Receipt(ctx context.Context, leaf uint64) (*verify.Receipt, err
 
 func (c *Client) fetchReceipt(ctx context.Context, leaf uint64) (origin, []byte, error) {
 	var response munimentv1.GetReceiptResponse
-	request := &munimentv1.GetReceiptRequest{LeafIndex: leaf, PinnedSize: c.pin.size()}
+	request := &munimentv1.GetReceiptRequest{LeafIndex: leaf, PinnedSize: c.pin.size(), TrustedEpoch: c.trustedEpoch}
 	from, err := c.read(ctx, methodReceipt, request, &response)
 	c.offered.keep(response.Consistency)
 	return from, response.Receipt, err

@@ -237,7 +237,9 @@ func (c *Client) send(ctx context.Context, w *write) (outcomes []outcome, err er
 func (c *Client) sendOne(ctx context.Context, conn *transport.Conn, w *write, admission []byte) ([]outcome, error) {
 	request := &munimentv1.SubmitRequest{RequestId: w.id[:], Record: w.records[0].message(), Admission: admission}
 	if !w.commitOnly {
-		request.WaitFor, request.PinnedSize = munimentv1.Level_LEVEL_COSIGNED, c.pin.size()
+		request.WaitFor = munimentv1.Level_LEVEL_COSIGNED
+		request.PinnedSize = c.pin.size()
+		request.TrustedEpoch = c.trustedEpoch
 	}
 	var response munimentv1.SubmitResponse
 	if err := c.invoke(ctx, conn, w.method, request, &response); err != nil {

@@ -58,6 +58,7 @@ LEAF, NODE = (b"\x00", "muniment v1 leaf"), (b"\x01", "muniment v1 node")
 ADMISSION_LEAF, ADMISSION_NODE = (b"\x40", "muniment v1 admission leaf"), (b"\x41", "muniment v1 admission node")
 MAX_TREE_SIZE = 2**62
 MAX_RECEIPT_BYTES = 4 * 2**20
+MAX_MEMBERS = 32
 
 
 def plain_hash(suite: str, data: bytes) -> bytes:
@@ -340,7 +341,7 @@ def read_member_list(data: bytes, suite: str) -> MemberList:
     title, *lines = read_text(data, MAX_RECEIPT_BYTES).split("\n")[:-1]
     require(title.startswith("muniment/") and title.endswith("/members"), MALFORMED, "a member list is expected")
     require(title == "muniment/v1/members", CANNOT_TELL, "a member list is of a later format")
-    require(len(lines) <= 2 + 16, CANNOT_TELL, "a member list has more members than this verifier knows of")
+    require(len(lines) <= 2 + MAX_MEMBERS, CANNOT_TELL, "a member list has more members than this verifier knows of")
     origin = match_all(NAME + "{1,255}", take_line(lines), "an origin")[0]
     numbers = match_all("epoch ([^ ]+) from ([^ ]+) q ([^ ]+) f ([^ ]+)", take_line(lines), "an epoch").groups()
     epoch, first_size, quorum, faults = [read_decimal(number) for number in numbers]
@@ -402,7 +403,7 @@ def read_trust(data: bytes, schema: Schema) -> Trust:
     require(type(suite) is not str or suite in COSIGNING_KEY, CANNOT_TELL, "the trust file's suite is unknown")
     require(trust.get("bureaus_recomputed") != ["root", "index", "members"], CANNOT_TELL, "the trust file is of format 8001")
     counts = [len(find_array(epoch, "members")) for epoch in find_array(trust, "epochs")]
-    require(max(counts, default=0) <= 16, CANNOT_TELL, "an epoch has more members than this verifier knows of")
+    require(max(counts, default=0) <= MAX_MEMBERS, CANNOT_TELL, "an epoch has more members than this verifier knows of")
     check_fields(trust, format=str, origin=str, suite=str, ledger_id=str, bureaus_recomputed=list, epochs=list)
     match_all(NAME + "{1,255}", trust["origin"], "an origin")
     match_all("[0-9a-f]{64}", trust["ledger_id"], "a ledger id")

@@ -90,6 +90,9 @@ func parseHandovers(messages []*munimentv1.Handover) (handovers []handover, _ er
 // NewestEpoch returns the number of the newest member list.
 func (t *Trust) NewestEpoch() uint64 { return t.epochs.newest().epoch }
 
+// FileEpoch returns the last epoch of the trust file itself, without those that [Trust.WithHandovers] added.
+func (t *Trust) FileEpoch() uint64 { return t.fileEpoch }
+
 // EpochOf returns the epoch that a checkpoint note claims, or 0 if the note is malformed or of another
 // ledger. It verifies no signature.
 func (t *Trust) EpochOf(note []byte) uint64 {

@@ -12,7 +12,7 @@ import (
 
 const (
 	membersTitle = "muniment/v1/members"
-	maxMembers   = 16
+	maxMembers   = 32
 )
 
 var (

@@ -28,6 +28,8 @@ type Trust struct {
 	suite    *suite.Suite
 	ledgerID Hash
 	epochs   epochs
+	// fileEpoch is the newest epoch that was parsed. Handovers do not raise it.
+	fileEpoch uint64
 	// signatures is nil unless the trust is from Caching.
 	signatures *signatureCache
 }
@@ -101,6 +103,8 @@ func parseTrust(data []byte) (*Trust, error) {
 	if len(trust.epochs) == 0 || trust.epochs.newest().last != nil {
 		return nil, malformed("there is no epoch, or the newest one has a last checkpoint")
 	}
+
+	trust.fileEpoch = trust.NewestEpoch()
 	return &trust, nil
 }
 

@@ -30,7 +30,11 @@ type GetReceiptRequest struct {
 	// the deadline, the call fails with UNAVAILABLE, NO_QUORUM, but the record is still durable.
 	LeafIndex uint64 `protobuf:"varint,1,opt,name=leaf_index,json=leafIndex,proto3" json:"leaf_index,omitempty"`
 	// The size of the newest checkpoint that the client has verified, or 0. It requests `consistency`.
-	PinnedSize    uint64 `protobuf:"varint,2,opt,name=pinned_size,json=pinnedSize,proto3" json:"pinned_size,omitempty"`
+	PinnedSize uint64 `protobuf:"varint,2,opt,name=pinned_size,json=pinnedSize,proto3" json:"pinned_size,omitempty"`
+	// Requests a short receipt, without the handovers up to this epoch. Only a trust file that has this epoch
+	// verifies it. So send the last epoch of the trust file, never one that was learned at run time. With 0,
+	// the receipt has all handovers, and the ledger's first trust file verifies it.
+	TrustedEpoch  uint64 `protobuf:"varint,3,opt,name=trusted_epoch,json=trustedEpoch,proto3" json:"trusted_epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -75,6 +79,13 @@ func (x *GetReceiptRequest) GetLeafIndex() uint64 {
 func (x *GetReceiptRequest) GetPinnedSize() uint64 {
 	if x != nil {
 		return x.PinnedSize
+	}
+	return 0
+}
+
+func (x *GetReceiptRequest) GetTrustedEpoch() uint64 {
+	if x != nil {
+		return x.TrustedEpoch
 	}
 	return 0
 }
@@ -719,12 +730,13 @@ var File_muniment_v1_proof_proto protoreflect.FileDescriptor
 
 const file_muniment_v1_proof_proto_rawDesc = "" +
 	"\n" +
-	"\x17muniment/v1/proof.proto\x12\vmuniment.v1\x1a\x18muniment/v1/header.proto\"S\n" +
+	"\x17muniment/v1/proof.proto\x12\vmuniment.v1\x1a\x18muniment/v1/header.proto\"x\n" +
 	"\x11GetReceiptRequest\x12\x1d\n" +
 	"\n" +
 	"leaf_index\x18\x01 \x01(\x04R\tleafIndex\x12\x1f\n" +
 	"\vpinned_size\x18\x02 \x01(\x04R\n" +
-	"pinnedSize\"\xe8\x01\n" +
+	"pinnedSize\x12#\n" +
+	"\rtrusted_epoch\x18\x03 \x01(\x04R\ftrustedEpoch\"\xe8\x01\n" +
 	"\x12GetReceiptResponse\x123\n" +
 	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x12\x18\n" +
 	"\areceipt\x18\x02 \x01(\fR\areceipt\x12'\n" +

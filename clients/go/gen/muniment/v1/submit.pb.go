@@ -359,7 +359,9 @@ type SubmitRequest struct {
 	Admission []byte `protobuf:"bytes,4,opt,name=admission,proto3" json:"admission,omitempty"`
 	// The size of the newest checkpoint that the client has verified, or 0. It requests `consistency`, and is
 	// not part of the write: a retry may change it.
-	PinnedSize    uint64 `protobuf:"varint,5,opt,name=pinned_size,json=pinnedSize,proto3" json:"pinned_size,omitempty"`
+	PinnedSize uint64 `protobuf:"varint,5,opt,name=pinned_size,json=pinnedSize,proto3" json:"pinned_size,omitempty"`
+	// Requests a short receipt, as in `GetReceiptRequest`. It is not part of the write either.
+	TrustedEpoch  uint64 `protobuf:"varint,6,opt,name=trusted_epoch,json=trustedEpoch,proto3" json:"trusted_epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -425,6 +427,13 @@ func (x *SubmitRequest) GetAdmission() []byte {
 func (x *SubmitRequest) GetPinnedSize() uint64 {
 	if x != nil {
 		return x.PinnedSize
+	}
+	return 0
+}
+
+func (x *SubmitRequest) GetTrustedEpoch() uint64 {
+	if x != nil {
+		return x.TrustedEpoch
 	}
 	return 0
 }
@@ -847,7 +856,7 @@ const file_muniment_v1_submit_proto_rawDesc = "" +
 	"\fSubmitResult\x12<\n" +
 	"\tsubmitted\x18\x01 \x01(\v2\x1c.muniment.v1.SubmittedRecordH\x00R\tsubmitted\x12*\n" +
 	"\x05error\x18\x02 \x01(\v2\x12.google.rpc.StatusH\x00R\x05errorB\b\n" +
-	"\x06result\"\xcc\x01\n" +
+	"\x06result\"\xf1\x01\n" +
 	"\rSubmitRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12.\n" +
@@ -855,7 +864,8 @@ const file_muniment_v1_submit_proto_rawDesc = "" +
 	"\bwait_for\x18\x03 \x01(\x0e2\x12.muniment.v1.LevelR\awaitFor\x12\x1c\n" +
 	"\tadmission\x18\x04 \x01(\fR\tadmission\x12\x1f\n" +
 	"\vpinned_size\x18\x05 \x01(\x04R\n" +
-	"pinnedSize\"\xc1\x01\n" +
+	"pinnedSize\x12#\n" +
+	"\rtrusted_epoch\x18\x06 \x01(\x04R\ftrustedEpoch\"\xc1\x01\n" +
 	"\x0eSubmitResponse\x123\n" +
 	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x12:\n" +
 	"\tsubmitted\x18\x02 \x01(\v2\x1c.muniment.v1.SubmittedRecordR\tsubmitted\x12>\n" +

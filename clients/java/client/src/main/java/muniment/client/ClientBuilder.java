@@ -36,6 +36,7 @@ public final class ClientBuilder {
   private Supplier<Identity> identity;
   private final Map<String, Supplier<List<X509Certificate>>> authorities = new HashMap<>();
   private Supplier<TrustFile> trust;
+  private boolean shortReceipts;
   private int bureau;
   private Path stateDirectory;
   private Supplier<Pem> admissionKey;
@@ -148,6 +149,15 @@ public final class ClientBuilder {
   public ClientBuilder trustFile(TrustFile parsed) {
     Objects.requireNonNull(parsed);
     trust = () -> parsed;
+    return this;
+  }
+
+  /**
+   * Requests receipts without the handovers up to the trust file's last epoch. That file and later
+   * ones verify them, but an earlier one does not. The default is false.
+   */
+  public ClientBuilder shortReceipts(boolean areShort) {
+    shortReceipts = areShort;
     return this;
   }
 
@@ -272,7 +282,7 @@ public final class ClientBuilder {
         new Cluster(endpoints, new Dialer(identity, authorities, interceptors), trusted);
     KnownEpochs epochs = new KnownEpochs(cluster, trusted);
     Pin pin = new Pin(cluster, epochs, stateDirectory);
-    Reads reads = new Reads(cluster, epochs, pin);
+    Reads reads = new Reads(cluster, epochs, pin, shortReceipts ? trusted.fileEpoch() : 0);
     Receipts receipts = new Receipts(cluster, reads, pin);
     Writes writes =
         new Writes(

@@ -58,6 +58,12 @@ final class Contexts {
       }
       builder.bureau(context.get("bureau").intValue());
     }
+    if (context.has("short_receipts")) {
+      if (!context.get("short_receipts").isBoolean()) {
+        throw invalid("short_receipts", "true or false");
+      }
+      builder.shortReceipts(context.get("short_receipts").booleanValue());
+    }
     if (context.has("state")) {
       builder.stateDirectory(path(context, "state"));
     }

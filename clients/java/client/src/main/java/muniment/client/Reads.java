@@ -43,11 +43,21 @@ final class Reads {
   private final Cluster cluster;
   private final KnownEpochs epochs;
   private final Pin pin;
+  private final long trustedEpoch;
 
-  Reads(Cluster cluster, KnownEpochs epochs, Pin pin) {
+  Reads(Cluster cluster, KnownEpochs epochs, Pin pin, long trustedEpoch) {
     this.cluster = cluster;
     this.epochs = epochs;
     this.pin = pin;
+    this.trustedEpoch = trustedEpoch;
+  }
+
+  /**
+   * Returns the epoch for each request for a receipt, which is 0 without short receipts. It never
+   * follows the known epochs: the trust file must verify the receipts that the caller stores.
+   */
+  long trustedEpoch() {
+    return trustedEpoch;
   }
 
   Entry get(long leaf, Deadline deadline) {
@@ -105,7 +115,11 @@ final class Reads {
   }
 
   GetReceiptRequest receiptRequest(long leaf) {
-    return GetReceiptRequest.newBuilder().setLeafIndex(leaf).setPinnedSize(pin.size()).build();
+    return GetReceiptRequest.newBuilder()
+        .setLeafIndex(leaf)
+        .setPinnedSize(pin.size())
+        .setTrustedEpoch(trustedEpoch)
+        .build();
   }
 
   /** Verifies a receipt. The caller must still pass its checkpoint to the pin. */

@@ -203,12 +203,14 @@ final class Writes {
 
   private List<SubmitResult> sendOne(
       Submission submission, Level level, Attempts attempts, Connection connection) {
+    boolean wantsReceipt = level == Level.LEVEL_COSIGNED;
     SubmitRequest request =
         SubmitRequest.newBuilder()
             .setRequestId(submission.requestId)
             .setRecord(submission.sent.get(0).record.encoded())
             .setWaitFor(level)
-            .setPinnedSize(level == Level.LEVEL_COSIGNED ? pin.size() : 0)
+            .setPinnedSize(wantsReceipt ? pin.size() : 0)
+            .setTrustedEpoch(wantsReceipt ? reads.trustedEpoch() : 0)
             .setAdmission(admission(attempts.signsFor(connection), List.of(submission)))
             .build();
     SubmitResponse response =

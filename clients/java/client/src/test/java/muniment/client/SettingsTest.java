@@ -66,6 +66,7 @@ final class SettingsTest {
       delimiter = '|',
       value = {
         "bureau = 1 | bureau = \"1\" | a number from 1 for bureau",
+        "bureau = 1 | short_receipts = 1 | true or false for short_receipts",
         "trust = | trusted = | a string for trust",
         ":1\" | \" | is not host:port",
         "later = 1 | later = | invalid TOML at line 2"

@@ -41,6 +41,7 @@ public class MunimentAutoConfiguration {
     }
     properties.bind("muniment.deadline", Duration.class).ifBound(builder::deadline);
     properties.bind("muniment.close-timeout", Duration.class).ifBound(builder::closeTimeout);
+    properties.bind("muniment.short-receipts", Boolean.class).ifBound(builder::shortReceipts);
     return builder;
   }
 }

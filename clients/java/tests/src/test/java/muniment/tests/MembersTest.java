@@ -9,12 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import muniment.client.Answer;
@@ -24,11 +27,16 @@ import muniment.client.Entry;
 import muniment.client.MunimentClient;
 import muniment.client.Query;
 import muniment.client.Question;
+import muniment.client.Submitted;
 import muniment.client.VerificationException;
 import muniment.client.Watch;
 import muniment.v1.Members.GetMembersResponse;
+import muniment.v1.Proof.GetReceiptRequest;
+import muniment.v1.Submit.SubmitRequest;
 import muniment.verifier.AnswerFile;
 import muniment.verifier.AnswerVerifier;
+import muniment.verifier.InvalidEvidenceException;
+import muniment.verifier.Outcome;
 import muniment.verifier.Receipt;
 import muniment.verifier.ReceiptVerifier;
 import muniment.verifier.TrustFile;
@@ -45,6 +53,9 @@ final class MembersTest {
 
   private static Bureaus bureaus;
   private static TrustFile founders;
+
+  /** Ends at epoch 1. */
+  private static TrustFile second;
 
   /** Open since the founding. */
   private static MunimentClient client;
@@ -74,6 +85,9 @@ final class MembersTest {
         joined = submit(fuyang, 1);
       }
       watchUntil(watch, joined);
+
+      bureaus.decide("fuyang", "trust update");
+      second = TrustFile.read(bureaus.file("fuyang/trust.json"));
 
       bureaus.remove("wuhu", "hefei", "bozhou", "fuyang");
       bureaus.awaitMembers("hefei", "bozhou", "fuyang");
@@ -151,6 +165,37 @@ final class MembersTest {
   }
 
   @Test
+  void shortReceiptsNameTheEpochOfTheTrustFile() throws Exception {
+    assertSends(0, hefei("short"));
+    assertSends(1, hefei("short").shortReceipts(true));
+    assertSends(1, shortContext());
+    assertSends(0, shortContext().shortReceipts(false));
+  }
+
+  @Test
+  void shortReceiptsNeverNameAnEpochThatAnotherClientLearned() throws Exception {
+    try (MunimentClient learner = hefei("learner").trustFile(second).build()) {
+      submit(learner, 2);
+      assertSends(1, shortContext(), learner.trustFile());
+    }
+  }
+
+  @Test
+  void shortReceiptsNeedTheTrustFileThatWasNamed() throws Exception {
+    try (MunimentClient writer = shortContext().trustFile(second).build()) {
+      for (Receipt receipt : receiptsOfEveryCall(writer)) {
+        byte[] text = receipt.toByteArray();
+        ReceiptVerifier.of(second).verify(text);
+
+        InvalidEvidenceException refusal =
+            assertThrows(
+                InvalidEvidenceException.class, () -> ReceiptVerifier.of(founders).verify(text));
+        assertEquals(Outcome.UNDECIDABLE, refusal.outcome());
+      }
+    }
+  }
+
+  @Test
   void aForgedPinOfALaterEpochIsRefused() throws Exception {
     String name = HexFormat.of().formatHex(founders.ledgerId().toByteArray()) + ".checkpoint";
     String note = after.checkpoint().note().toStringUtf8().replaceFirst("\n(\\d+)\n", "\n1$1\n");
@@ -206,6 +251,64 @@ final class MembersTest {
 
   private static ClientBuilder hefei(String state) {
     return bureaus.client("hefei").trustFile(founders).stateDirectory(bureaus.file(state));
+  }
+
+  /** Loads a copy of Hefei's context that asks for short receipts. */
+  private static ClientBuilder shortContext() throws IOException {
+    String title = "[contexts.hefei]\n";
+    String contexts = Files.readString(bureaus.file("hefei/contexts.toml"));
+    Path copy = bureaus.file("hefei/short-" + UUID.randomUUID() + ".toml");
+    Files.writeString(copy, contexts.replace(title, title + "short_receipts = true\n"));
+
+    return MunimentClient.builder().context(copy, "hefei").deadline(PATIENCE);
+  }
+
+  private static void assertSends(long epoch, ClientBuilder builder) throws IOException {
+    assertSends(epoch, builder, second);
+  }
+
+  /** Checks the trusted epoch of each request, before and after the client knows epoch 2. */
+  private static void assertSends(long epoch, ClientBuilder builder, TrustFile trust)
+      throws IOException {
+    Set<String> sent = ConcurrentHashMap.newKeySet();
+    try (Proxy proxy = new Proxy(bureaus);
+        MunimentClient writer = builder.trustFile(trust).endpoints(proxy.endpoints()).build()) {
+      proxy.requests.put(
+          "Submit",
+          Proxy.edit(
+              SubmitRequest.parser(),
+              request -> {
+                sent.add("Submit " + request.getTrustedEpoch());
+                return request;
+              }));
+      proxy.requests.put(
+          "GetReceipt",
+          Proxy.edit(
+              GetReceiptRequest.parser(),
+              request -> {
+                sent.add("GetReceipt " + request.getTrustedEpoch());
+                return request;
+              }));
+
+      receiptsOfEveryCall(writer);
+      assertFalse(writer.trustFile().endsBefore(after.checkpoint()));
+      receiptsOfEveryCall(writer);
+    }
+
+    assertEquals(Set.of("Submit " + epoch, "GetReceipt " + epoch), sent);
+  }
+
+  /** Returns the receipts of a write, a batch and a read. */
+  private static List<Receipt> receiptsOfEveryCall(MunimentClient writer) {
+    Receipt written = submit(writer, 2);
+    List<Receipt> receipts = new ArrayList<>(List.of(written));
+
+    for (Submitted result : writer.submitBatch(List.of(access(), access()))) {
+      receipts.add(result.receipt().orElseThrow());
+    }
+
+    receipts.add(writer.receipt(written.leaf().index()));
+    return receipts;
   }
 
   private static Receipt submit(MunimentClient writer, long epoch) {

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 record MemberList(
     String origin, long epoch, long from, int quorum, ByteString digest, List<Member> members) {
   static final String TITLE = "muniment/v1/members";
-  static final int MEMBERS_MAX = 16;
+  static final int MEMBERS_MAX = 32;
 
   private static final Pattern EPOCH =
       Pattern.compile("epoch ([^ ]+) from ([^ ]+) q ([^ ]+) f ([^ ]+)");
@@ -42,7 +42,7 @@ record MemberList(
     require(
         lines.remaining() <= 2 + MEMBERS_MAX,
         UNDECIDABLE,
-        "the member list has more than 16 members");
+        "the member list has more than " + MEMBERS_MAX + " members");
     String origin = lines.takeOrigin();
     Matcher numbers = Lines.match(EPOCH, lines.take(""), "the epoch line");
     long epoch = Lines.decimal(numbers.group(1));

@@ -39,6 +39,7 @@ public final class TrustFile {
   private final Suite suite;
   private final ByteString ledgerId;
   private final Epochs epochs;
+  private final long fileEpoch;
 
   private TrustFile(ByteString bytes) throws InvalidEvidenceException {
     require(bytes.size() <= BYTES_MAX, MALFORMED, "the file is larger than 16 MiB");
@@ -63,6 +64,7 @@ public final class TrustFile {
         MALFORMED,
         "bureaus_recomputed must be root and members");
     epochs = readEpochs(array(file, "epochs"));
+    fileEpoch = epochs.newest().epoch();
   }
 
   private TrustFile(TrustFile earlier, Epochs epochs) {
@@ -70,6 +72,7 @@ public final class TrustFile {
     this.suite = earlier.suite;
     this.ledgerId = earlier.ledgerId;
     this.epochs = epochs;
+    this.fileEpoch = earlier.fileEpoch;
   }
 
   /** Reads a trust file from disk. */
@@ -97,6 +100,11 @@ public final class TrustFile {
   /** Returns the digest of the ledger's founding file. */
   public ByteString ledgerId() {
     return ledgerId;
+  }
+
+  /** Returns the last epoch of the file itself, without those that {@link #withHandovers} added. */
+  public long fileEpoch() {
+    return fileEpoch;
   }
 
   /**
@@ -154,7 +162,7 @@ public final class TrustFile {
         require(
             !members.isArray() || members.size() <= MemberList.MEMBERS_MAX,
             UNDECIDABLE,
-            "an epoch has more than 16 members");
+            "an epoch has more than " + MemberList.MEMBERS_MAX + " members");
       }
     }
   }
