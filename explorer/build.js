@@ -12,7 +12,9 @@ const out = argv[2] ?? "../crates/muniment-explorer/assets";
 async function bundle(entry) {
   const options = { bundle: true, minify: true, format: "esm", target: "es2022", charset: "utf8" };
   const more = { legalComments: "none", metafile: true, write: false, outdir: out };
-  const { outputFiles, metafile } = await build({ entryPoints: [entry], ...options, ...more });
+  // The packages are recognised by their paths, which must not change if node_modules is a link.
+  const paths = { entryPoints: [entry], preserveSymlinks: true };
+  const { outputFiles, metafile } = await build({ ...paths, ...options, ...more });
 
   const packages = new Set();
   for (const path of Object.keys(metafile.inputs)) {
