@@ -1,4 +1,5 @@
 // The certificate. Each of its parts has a bounded number of lines, so that it prints on one A4 page.
+// Only the keys of over 16 members may need a second one.
 
 import type { ComponentChildren, JSX } from "preact";
 import { useContext } from "preact/hooks";

@@ -12,7 +12,7 @@ import type { Listing } from "./listing";
 import { Manifest } from "./manifest";
 import type { OnProgress } from "./progress";
 
-function readListed({ files }: Listing, { kind, path, bytesMax }: Entry): Promise<Uint8Array> {
+function readFile({ files }: Listing, { kind, path, bytesMax }: Entry): Promise<Uint8Array> {
   const file = files.get(path) ?? fail("missing", path);
   if (file.size > bytesMax) fail("tooLarge", path);
   if (kind === "answer" && file.size > BROWSER_LIMITS.answerBytes) fail("browserAnswer", path);
@@ -41,12 +41,13 @@ export class Contents {
 
   static async open(zip: Uint8Array, onProgress: OnProgress): Promise<Contents> {
     const [listing, entry] = [listFiles(await openArchive(zip, onProgress)), entryOf("manifest")];
-    const bytes = await readListed(listing, entry);
+    const bytes = await readFile(listing, entry);
     const text = withLineFeeds(bytes);
     const contents = new Contents(listing, new Manifest(text));
     if (!equal(text, bytes)) contents.restored.add(entry.path);
+    const neverListed = [entry.path, entryOf("rosterAll").path];
     const [added] = [...listing.files.keys()]
-      .filter((path) => path !== entry.path && !contents.manifest.has(path))
+      .filter((path) => !neverListed.includes(path) && !contents.manifest.has(path))
       .sort(new Intl.Collator("en", { numeric: true }).compare);
     if (added !== undefined) fail("unlisted", added);
     const numbers = new Set(listing.others.flatMap((path) => numberOf(path) ?? []));
@@ -58,9 +59,15 @@ export class Contents {
     return contents;
   }
 
+  /** The bytes of `roster-all`, if the package has it. No digest covers them. */
+  async readRosterAll(): Promise<Uint8Array | undefined> {
+    const entry = entryOf("rosterAll");
+    return this.listing.files.has(entry.path) ? readFile(this.listing, entry) : undefined;
+  }
+
   async read(entry: Entry): Promise<Uint8Array> {
     const { kind, path } = entry;
-    const bytes = await readListed(this.listing, entry);
+    const bytes = await readFile(this.listing, entry);
     if (this.manifest.matches(path, bytes)) return bytes;
     if (kind === "token" || kind === "opaque")
       fail(looksCopiedAsText(bytes) ? "tokenAsText" : "changed", path);

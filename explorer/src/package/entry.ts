@@ -11,6 +11,7 @@ const STAMP_BYTES_MAX = 16 * 1024;
 const KINDS = {
   manifest: ["MANIFEST", 8 * MIB],
   roster: ["roster", ROSTER_BYTES_MAX],
+  rosterAll: ["roster-all", ROSTER_BYTES_MAX],
   answer: ["answer", 1024 * MIB],
   receipt: ["receipts/#.txt", RECEIPT_BYTES_MAX],
   readme: ["README.txt", 64 * 1024],
@@ -31,6 +32,14 @@ export interface Entry {
 export function entryOf(kind: EntryKind, number = 0n): Entry {
   const [pattern, bytesMax] = KINDS[kind];
   return { kind, number, path: pattern.replace("#", String(number)), bytesMax };
+}
+
+/**
+ * Whether the manifest has an entry's digest. It lacks `roster-all`, because the verifiers for 16 members refuse
+ * a manifest with an unknown name. The ledger ID authenticates that file.
+ */
+export function isListable({ kind }: Entry): boolean {
+  return kind !== "manifest" && kind !== "rosterAll";
 }
 
 /** Changes ASCII letters only: `toLowerCase` would turn the Kelvin sign into a `k`. */

@@ -28,6 +28,7 @@ const OUTCOMES = {
   missing: "tampered",
   changed: "tampered",
   otherMembers: "tampered",
+  otherRoster: "tampered",
   unknownSigners: "tampered",
   otherLeaf: "tampered",
   otherRecord: "tampered",
@@ -38,6 +39,7 @@ const OUTCOMES = {
   tokenCount: "tampered",
   strayToken: "tampered",
   otherLedger: "undecidable",
+  noRosterAll: "undecidable",
   browserEntries: "undecidable",
   browserAnswer: "undecidable",
 } as const satisfies Record<string, Outcome>;

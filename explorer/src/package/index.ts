@@ -4,6 +4,7 @@ export { directoryOf, type Listed } from "./directory";
 export { Fault, type Problem } from "./fault";
 export { readLedgerId } from "./ledger-id";
 export { BROWSER_LIMITS, MIB } from "./limits";
+export { isRosterPath } from "./package-roster";
 export type { OnProgress, Progress } from "./progress";
 export type { Row } from "./row";
 export { Package, type Trusted } from "./verifier";

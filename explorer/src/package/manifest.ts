@@ -2,7 +2,7 @@
 
 import { startsWith, toHex } from "../verifier/bytes";
 import { SUITES } from "../verifier/suite";
-import { entryAt } from "./entry";
+import { entryAt, isListable } from "./entry";
 import type { Entry, EntryKind } from "./entry";
 import { fail } from "./fault";
 
@@ -25,7 +25,7 @@ export class Manifest {
       const [, tag, path = "", digest = ""] = LINE.exec(line) ?? [];
       if (tag !== this.tag) refuse(`expected "${this.tag} (FILE) = DIGEST"`);
       const entry = entryAt(path);
-      if (entry?.path !== path || entry.kind === "manifest") refuse(`a package cannot list "${path}"`);
+      if (entry?.path !== path || !isListable(entry)) refuse(`a package cannot list "${path}"`);
       else if (this.has(path)) refuse(`${path} is listed twice`);
       else this.listed.set(path, { ...entry, digest: digest.toLowerCase() });
     }

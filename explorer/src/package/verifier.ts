@@ -8,8 +8,6 @@ import { equal } from "../verifier/bytes";
 import { isRetry, mayBeRetry, repetitionKey } from "../verifier/corrections";
 import { follow } from "../verifier/epochs";
 import { attempt } from "../verifier/failure";
-import { readRoster } from "../verifier/roster";
-import type { Roster } from "../verifier/roster";
 import { Catalogue } from "./catalogue";
 import { Contents } from "./contents";
 import { entryOf } from "./entry";
@@ -18,6 +16,8 @@ import { fail, verified } from "./fault";
 import { FollowUps } from "./follow-ups";
 import { OfficialNames } from "./official-names";
 import type { Title } from "./official-names";
+import { checkInRoster, readPackageRoster } from "./package-roster";
+import type { PackageRoster } from "./package-roster";
 import type { OnProgress } from "./progress";
 import { namesIn } from "./record-names";
 import type { RecordNames } from "./record-names";
@@ -29,18 +29,18 @@ const MATCHES_MAX = 10_000;
 /** What the user knows from another source than the package: the ledger's ID, or its trust file. */
 export type Trusted = Uint8Array | Trust;
 
-/** The keys of all epochs up to the roster's last. */
-function trustOf(roster: Roster, trusted: Trusted): Trust {
+/** The keys of all epochs up to the roster's last. With them, a package's receipts need no handovers. */
+function trustOf(roster: PackageRoster, trusted: Trusted): Trust {
   const ledgerId = trusted instanceof Uint8Array ? trusted : trusted.ledgerId;
   // The fault must not state the package's own ID: a user who copied it would verify nothing.
-  if (!equal(roster.trust.ledgerId, ledgerId)) fail("otherLedger", "roster");
+  if (!equal(roster.trust.ledgerId, ledgerId)) fail("otherLedger", roster.path);
   if (trusted instanceof Uint8Array) return roster.trust;
   for (const { epoch, digest } of trusted.epochs) {
     const list = roster.trust.epochs[Number(epoch)];
-    if (list && !equal(list.digest, digest)) fail("otherMembers", "roster", `epoch ${epoch}`);
+    if (list && !equal(list.digest, digest)) fail("otherMembers", roster.path, `epoch ${epoch}`);
   }
   const followed = attempt(() => follow(trusted, roster.handovers));
-  return followed.ok ? followed.value : fail("otherMembers", "roster", followed.failure.reason);
+  return followed.ok ? followed.value : fail("otherMembers", roster.path, followed.failure.reason);
 }
 
 /** The digest of what follows a receipt's first empty line. */
@@ -74,7 +74,7 @@ export class Package {
 
   private constructor(
     readonly contents: Contents,
-    readonly roster: Roster,
+    readonly roster: PackageRoster,
     private readonly trust: Trust,
   ) {
     this.official = new OfficialNames(roster.trust.epochs, roster.founders);
@@ -83,7 +83,7 @@ export class Package {
   /** Verifies a zip file. The first check that fails throws a `Fault`. */
   static async verify(zip: Uint8Array, trusted: Trusted, onProgress: OnProgress): Promise<Package> {
     const contents = await Contents.open(zip, onProgress);
-    const roster = verified(readRoster(await contents.read(entryOf("roster"))), "roster");
+    const roster = await readPackageRoster(contents);
     const self = new Package(contents, roster, trustOf(roster, trusted));
     await self.checkReceipts(await self.checkAnswer(onProgress), onProgress);
     self.dataSetTitles = self.catalogue.titles(self.official);
@@ -104,12 +104,11 @@ export class Package {
     return receipt.leaf.index === number ? receipt : fail("otherLeaf", path, `leaf ${receipt.leaf.index}`);
   }
 
-  /** Requires that a checkpoint's members are in the roster, so that all keys follow from the ledger ID. */
-  private checkSigners({ members, cosigners, restsOnOldKeys }: VerifiedCheckpoint, path: string): void {
-    const list = this.roster.trust.epochs[Number(members.epoch)];
-    if (!list || !equal(list.digest, members.digest)) fail("unknownSigners", path, `epoch ${members.epoch}`);
-    for (const { member } of cosigners) this.signers.add(member.bureau);
-    this.restsOnOldKeys ||= restsOnOldKeys;
+  private checkSigners(checkpoint: VerifiedCheckpoint, path: string): void {
+    checkInRoster(this.roster, checkpoint, path);
+
+    for (const { member } of checkpoint.cosigners) this.signers.add(member.bureau);
+    this.restsOnOldKeys ||= checkpoint.restsOnOldKeys;
   }
 
   /** Returns the matches. */

@@ -36,6 +36,7 @@ export const PROBLEM_TEXT = table<Record<Problem, string>>(
     missing: "It was removed: the package must have it.",
     changed: "It was changed: its digest is not the one in MANIFEST.",
     otherMembers: "Its members differ from those in the trust file.",
+    otherRoster: "It does not continue the list of members in the file “roster”.",
     unknownSigners: "Its signers are not in the package’s list of members.",
     otherLeaf: "It is the receipt of another record than its name says.",
     otherRecord: "The answer has another record at this position.",
@@ -48,6 +49,9 @@ export const PROBLEM_TEXT = table<Record<Problem, string>>(
     otherLedger:
       "The package does not belong to the ledger that you named. Check the ledger ID or the trust file with " +
       "the member bureau that gave it to you. If that is right, this is not evidence from that ledger.",
+    noRosterAll:
+      "The file “roster-all” is missing. It lists the signers, because the ledger has had over 16 members. " +
+      "Ask for the zip file as it was exported.",
     browserEntries: `This page opens at most ${ENTRIES} entries. Have the package checked with “muniment verify”.`,
     browserAnswer: `This page reads answers of at most ${ANSWER_MIB} MiB. Have the package checked with “muniment verify”.`,
   },
@@ -77,6 +81,7 @@ export const PROBLEM_TEXT = table<Record<Problem, string>>(
     missing: "该文件已被移除：证据包中应有此文件。",
     changed: "该文件已被改动：摘要与 MANIFEST 所载不符。",
     otherMembers: "其中的成员与信任文件不一致。",
+    otherRoster: "其内容不是文件“roster”中成员名册的延续。",
     unknownSigners: "其签名成员不在证据包的成员名册中。",
     otherLeaf: "该凭证对应的记录与文件名不符。",
     otherRecord: "查询结果在该位置上是另一条记录。",
@@ -88,6 +93,8 @@ export const PROBLEM_TEXT = table<Record<Problem, string>>(
     strayToken: "缺少该时间戳所对应的检查点。",
     otherLedger:
       "证据包不属于您所指定的账本。请与提供账本标识或信任文件的成员单位核对。如核对无误，则此证据并非出自该账本。",
+    noRosterAll:
+      "缺少文件“roster-all”。该账本的成员曾超过 16 个，签名成员载于该文件。请索取导出时的原始 zip 文件。",
     browserEntries: `本页面最多打开 ${ENTRIES} 个条目。请使用“muniment verify”核验此证据包。`,
     browserAnswer: `本页面最多读取 ${ANSWER_MIB} MiB 的查询结果。请使用“muniment verify”核验此证据包。`,
   },

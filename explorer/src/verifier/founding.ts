@@ -4,7 +4,7 @@ import { blake3 } from "@noble/hashes/blake3.js";
 
 import { afterKeyword, linesOf, parseDecimal, parseText, utf8 } from "./bytes";
 import { malformed } from "./failure";
-import { MEMBERS_MAX, MEMBERS_TITLE, parseMemberList } from "./members";
+import { MEMBERS_TITLE, parseMemberList } from "./members";
 import { checkDistinctNodes, parseNode } from "./node";
 import type { LedgerNode } from "./node";
 import { parseOrigin } from "./note";
@@ -12,6 +12,7 @@ import { isSuiteName } from "./suite";
 import type { Trust } from "./trust";
 
 const TITLE = "muniment/v1/founding";
+const FOUNDERS_MAX = 16;
 
 export interface Founding {
   /** The ledger, with epoch 0 alone. */
@@ -29,7 +30,7 @@ export function parseFounding(bytes: Uint8Array): Founding {
     if (version < 2n) malformed("the founding file states a rules version below 2");
   }
   const count = Math.ceil(lines.length / 2);
-  if (count > MEMBERS_MAX) malformed(`the ledger has over ${MEMBERS_MAX} founders`);
+  if (count > FOUNDERS_MAX) malformed(`the ledger has over ${FOUNDERS_MAX} founders`);
   const founders = Array.from({ length: count }, (_, at) => {
     const node = parseNode(lines[2 * at] ?? "", lines[2 * at + 1], { origin, suite });
     const isInOrder = node.member.bureau === at + 1 && node.member.nodeId === BigInt(at + 1);

@@ -21,7 +21,7 @@ import { TREE_SIZE_MAX } from "./tree";
 import type { TreeHead } from "./tree";
 
 export const MEMBERS_TITLE = "muniment/v1/members";
-export const MEMBERS_MAX = 16;
+const MEMBERS_MAX = 32;
 
 const LOG_KEY_TYPE = Uint8Array.of(0x01);
 const C2SP_COSIGNING_TYPE = Uint8Array.of(0x04);

@@ -1,8 +1,8 @@
 // A roster: all member lists of a ledger, proven from its founding file.
 
-import { afterKeyword, fromUtf8, linesOf, parseBase64, parseDecimal, utf8 } from "./bytes";
+import { afterKeyword, equal, fromUtf8, linesOf, parseBase64, parseDecimal, utf8 } from "./bytes";
 import { parseCheckpoint } from "./checkpoint";
-import { follow } from "./epochs";
+import { checkLedger, follow } from "./epochs";
 import type { Handover } from "./epochs";
 import { attempt, malformed, Refusal, tampered } from "./failure";
 import type { Result } from "./failure";
@@ -30,7 +30,7 @@ function tidied(bytes: Uint8Array): string {
   return lines.map((line) => `${fromUtf8(trimmed(utf8(line))) ?? ""}\n`).join("");
 }
 
-/** Any fault of a handover, even a later format, leaves the next epoch unproven. */
+/** Any fault of a handover's line or checkpoint, even a later format, leaves the next epoch unproven. */
 function inHandover<T>(checks: () => T): T {
   try {
     return checks();
@@ -47,6 +47,19 @@ function parseHandoverLine(values: string): Handover {
     members: parseBase64(members, "a handover's member list"),
     checkpoint: parseCheckpoint(parseBase64(note, "a handover's checkpoint")),
   };
+}
+
+/** Only a member list of a later format, or with too many members, makes a handover undecidable. */
+function followOne(trust: Trust, handover: Handover): Trust {
+  const { checkpoint } = handover;
+  const next = trust.newest.epoch + 1n;
+  if (checkpoint.epoch < next) tampered("the handovers do not ascend");
+  if (checkpoint.epoch > next) tampered(`the handover to epoch ${next} is missing`);
+  inHandover(() => {
+    checkLedger(checkpoint, trust);
+  });
+
+  return follow(trust, [handover]);
 }
 
 /** Checks that a list's members are known nodes. `owners` has the bureau of each earlier trust domain. */
@@ -84,8 +97,7 @@ function parse(bytes: Uint8Array): Roster {
   checkInvited(trust.newest, nodes, owners);
   while (lines[at]?.startsWith("handover ")) {
     const handover = inHandover(() => parseHandoverLine(next("handover")));
-    if (handover.checkpoint.epoch <= trust.newest.epoch) tampered("the handovers do not ascend");
-    trust = inHandover(() => follow(trust, [handover]));
+    trust = followOne(trust, handover);
     checkInvited(trust.newest, nodes, owners);
     handovers.push(handover);
   }
@@ -99,4 +111,13 @@ function parse(bytes: Uint8Array): Roster {
 /** Verifies a roster, or a founding file as the roster of epoch 0. */
 export function readRoster(bytes: Uint8Array): Result<Roster> {
   return attempt(() => parse(bytes));
+}
+
+/** Whether `longer` has the founding file of `shorter`, and begins with all its member lists. */
+export function extendsRoster(longer: Roster, shorter: Roster): boolean {
+  const isShared = ({ digest }: MemberList, at: number): boolean => {
+    const list = longer.trust.epochs[at];
+    return list !== undefined && equal(list.digest, digest);
+  };
+  return equal(longer.trust.ledgerId, shorter.trust.ledgerId) && shorter.trust.epochs.every(isShared);
 }

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import type { Locator, Page } from "@playwright/test";
 
 import { forge } from "../support/forgery";
+import { VERIFIER } from "../support/packages";
 import { muniment } from "../support/programs";
 import { RECEIPTS } from "../verifier/support";
 import { card, choose, expect, fact, printedPages, test, upload } from "./fixtures";
@@ -81,11 +82,11 @@ test("a receipt's certificate shows where its handovers start, and the submitter
   expect(await printedPages(page)).toBe(1);
 });
 
-test("the keys of sixteen members fit on one page", async ({ page, sample }) => {
-  const codes = Array.from({ length: 16 }, (_, position) => `bureau-${position + 10}`);
+test("the keys of 32 members fit on one page", async ({ page }) => {
+  const codes = Array.from({ length: 32 }, (_, position) => `bureau-${position + 10}`);
   const { trust, answer } = forge(JSON.stringify(RECEIPTS.sm3.trust), codes);
-  await page.goto(sample.offline);
+  await page.goto(VERIFIER);
   await choose(page, upload("answer.txt", answer), upload("trust.json", trust));
-  await expect(fact(page, "bureau-25")).toBeVisible();
+  await expect(fact(page, "bureau-41")).toBeVisible();
   expect(await printedPages(page)).toBe(1);
 });

@@ -15,11 +15,11 @@ const ISSUER = "Hefei Market Regulation Department";
 async function asInProvince(page: Page): Promise<void> {
   await page.route("**/api/reconcile", async (route) => {
     const report = (await (await route.fetch()).json()) as Reconciliation;
-    const pairs = Array.from({ length: 17 * 17 }, (_, at) => {
+    const pairs = Array.from({ length: 32 * 32 }, (_, at) => {
       const volume = { exchanges: 9_000_000 + at, served: 9_000_000 + at };
       return {
-        provider: 1 + (at % 17),
-        consumer: 1 + Math.floor(at / 17),
+        provider: 1 + (at % 32),
+        consumer: 1 + Math.floor(at / 32),
         ...volume,
         data_sets: [{ name: `dataset:set-${at}`, ...volume }],
       };

@@ -5,6 +5,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { audit } from "../support/audit";
+import { GrownLedger } from "../support/grown-ledger";
 import { filesIn, relisted, storedDir, unzipped, VERIFIER, without, zipped } from "../support/packages";
 import type { Files } from "../support/packages";
 import { muniment } from "../support/programs";
@@ -225,4 +226,33 @@ test("the page says what it undid and did not check, and how to zip a folder", a
   await expect(page.getByRole("article")).toContainText("Copying changed the line ends of 1 file");
   await page.getByRole("button", { name: "中文" }).click();
   await expect(page.getByRole("article")).toContainText("有 1 个文件在复制时被改变了换行符");
+});
+
+test("a package of 32 members needs `roster-all`, and one of 33 a newer page", async ({ page }) => {
+  const ledger = new GrownLedger([16, 32, 33]);
+  const files = relisted({
+    MANIFEST: Buffer.from("SHA256"),
+    roster: ledger.roster(0),
+    answer: ledger.answer(1),
+    "receipts/0.txt": ledger.receipt(1, { hasHandovers: false }),
+  });
+  const check = async (chosen: Files): Promise<void> => {
+    const trust = upload("trust.json", Buffer.from(ledger.trustFile(0)));
+    await choose(page, upload("case.zip", await zipped(chosen)), trust);
+  };
+  await page.goto(VERIFIER);
+
+  await check({ ...files, "roster-all": ledger.roster(1) });
+  await expect(fact(page, "Cosigned by")).toContainText("bureau-32");
+  await expect(page.getByRole("article")).not.toContainText("roster-all");
+
+  await check({ ...files, "roster-all": ledger.roster(2) });
+  await expect(page.getByRole("alert")).toContainText("longer than this page can read");
+
+  await check(files);
+  await expect(page.getByRole("alert")).toContainText(HEADLINES[5]);
+  await expect(page.getByRole("alert")).toContainText("The file “roster-all” is missing.");
+
+  await page.getByRole("button", { name: "中文" }).click();
+  await expect(page.getByRole("alert")).toContainText("缺少文件“roster-all”");
 });

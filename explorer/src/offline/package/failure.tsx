@@ -2,6 +2,7 @@
 
 import type { JSX } from "preact";
 
+import { isRosterPath } from "../../package";
 import type { Fault } from "../../package";
 import { COMMON_TEXT } from "../../text/common";
 import { OFFLINE_TEXT } from "../../text/offline";
@@ -24,7 +25,8 @@ function useExplanation({ problem, file }: Fault): string {
   const [text, common] = [useText(PACKAGE_TEXT), useText(COMMON_TEXT)];
   const [problems, steps] = [useText(PROBLEM_TEXT), useText(STEP_TEXT)];
   if (typeof problem === "string") return problems[problem];
-  return file === "roster" ? text.badRoster : common.notConfirmed + steps[problem.step][1];
+  if (!isRosterPath(file)) return common.notConfirmed + steps[problem.step][1];
+  return problem.outcome === "undecidable" ? text.laterRoster : text.badRoster;
 }
 
 export function PackageFailure({ fault, zip, trustSha256 }: Props): JSX.Element {
