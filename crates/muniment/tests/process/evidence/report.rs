@@ -136,7 +136,7 @@ fn a_data_set_has_the_title_that_its_providers_bureau_had_openly_given_it() {
 
     // The holder adds the rival's entry, which is then shown as the rival's record, and gives no title.
     let script = format!("cd case; muniment receipt get {rivals} >receipts/{rivals}.txt; {RECOMPUTE}");
-    court.run("wuhu", &script).expect_code(0);
+    court.run("hefei", &script).expect_code(0);
     court.verify("case --ledger-id $LEDGER_ID --report report.html").expect_code(0);
     let page = court.page();
     let titled = "<td><bdi>出生医学证明&lt;b&gt;</bdi> <small class=\"code\"><bdi>dataset:births</bdi>";
