@@ -85,7 +85,12 @@ impl Running {
         let client = &context.client;
         // Call only this bureau's members. Verdicts, counts and party lists come without proofs, so another
         // bureau could falsify them, and it should not see this gateway's requests.
-        client.keep_to_own_bureau();
+        if !client.keep_to_trusted_bureau() {
+            let what = "a bureau without a member must choose the one whose verdicts its bridge accepts: give the \
+                        bridge a context with one --endpoint, such as your city's member";
+            return Err(ConfigError::at("context", what));
+        }
+
         let base = Import::new(client.trust().ledger_id, context.bureau, BTreeMap::new(), now);
         for (name, source) in &sources {
             with_tag_keys(client, source, Arc::new(base.clone()))

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::trust::{TRUST_BYTES_MAX, TrustFile};
@@ -42,6 +42,7 @@ struct Inner {
     bureau: Option<BureauNumber>,
     state_dir: Option<PathBuf>,
     clock_offset_ms: AtomicI64,
+    has_short_receipts: AtomicBool,
 }
 
 impl std::fmt::Debug for Client {
@@ -97,6 +98,7 @@ impl Client {
                 bureau: options.bureau,
                 state_dir: options.state_dir.clone(),
                 clock_offset_ms: AtomicI64::new(0),
+                has_short_receipts: AtomicBool::new(false),
             }),
         })
     }
@@ -113,6 +115,38 @@ impl Client {
         if !self.inner.caller.dialler.is_outside() {
             self.keep_to_own_bureau();
         }
+    }
+
+    /// From now on, the receipts of this client and its clones omit the handovers that its trust file makes
+    /// unnecessary. Keep that file with them: an older one cannot decide about such a receipt.
+    pub fn request_short_receipts(&self) {
+        self.inner.has_short_receipts.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether [`Self::request_short_receipts`] was called, or the client's context has `short_receipts`.
+    #[must_use]
+    pub fn has_short_receipts(&self) -> bool {
+        self.inner.has_short_receipts.load(Ordering::Relaxed)
+    }
+
+    /// The epoch up to which receipts need no handovers. It is the trust file's, never one that was learned
+    /// since, or a stored receipt would not verify with that file.
+    pub(crate) fn trusted_epoch(&self) -> u64 {
+        let last = self.trust().epochs.last().filter(|_| self.has_short_receipts());
+        last.map_or(0, |list| list.epoch)
+    }
+
+    /// As [`Self::keep_to_own_bureau`], but a bureau without a member relies on its only endpoint. False if
+    /// such a bureau has several, any of which could then falsify a response.
+    #[must_use]
+    pub fn keep_to_trusted_bureau(&self) -> bool {
+        let caller = &self.inner.caller;
+        if caller.dialler.is_outside() {
+            return caller.members.len() == 1;
+        }
+
+        self.keep_to_own_bureau();
+        true
     }
 
     /// The trust file as it was read. [`Self::current_trust`] also has the epochs that were verified since.

@@ -51,6 +51,9 @@ pub struct Context {
     /// The bureau in whose name records are submitted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bureau: Option<u32>,
+    /// Whether receipts omit the handovers up to the trust file's last epoch.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub short_receipts: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -138,10 +141,15 @@ impl Context {
 
     /// A client with these options, and with the context's admission key if it has one.
     pub fn client(&self, file: &Path, options: &Options) -> Result<Client, OptionsError> {
-        match &self.admission_key {
-            Some(key) => Client::with_admission_key(options, &resolve(file, key)),
-            None => Client::new(options),
+        let client = match &self.admission_key {
+            Some(key) => Client::with_admission_key(options, &resolve(file, key))?,
+            None => Client::new(options)?,
+        };
+
+        if self.short_receipts {
+            client.request_short_receipts();
         }
+        Ok(client)
     }
 }
 

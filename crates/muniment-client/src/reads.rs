@@ -173,7 +173,11 @@ impl Client {
     /// Fetches a leaf's receipt without verifying it, and returns it with the member's address.
     pub(crate) async fn receipt_text(&self, leaf: LeafIndex) -> Result<(String, Bytes), Error> {
         const CALL: &str = "GetReceipt";
-        let request = v1::GetReceiptRequest { leaf_index: leaf.0, pinned_size: self.pins().size_hint().0 };
+        let request = v1::GetReceiptRequest {
+            leaf_index: leaf.0,
+            pinned_size: self.pins().size_hint().0,
+            trusted_epoch: self.trusted_epoch(),
+        };
         let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
             ledger.get_receipt(request).await
         });

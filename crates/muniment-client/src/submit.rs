@@ -103,6 +103,7 @@ impl Client {
             wait_for: v1::Level::from(wait_for).into(),
             admission: Bytes::new(),
             pinned_size: if wait_for == Level::Cosigned { self.pins().size_hint().0 } else { 0 },
+            trusted_epoch: self.trusted_epoch(),
         };
         let reply =
             self.call(CALL, self.write_purpose(prepared.request_id), request, |mut ledger, mut request| {

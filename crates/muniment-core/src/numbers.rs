@@ -146,8 +146,17 @@ impl RulesVersion {
     pub const FOLLOW_UP: Self = Self(4);
     /// The first version under which a licence can have several terms and joint holders.
     pub const LICENCE_TERMS: Self = Self(5);
+    /// The first version under which a ledger can have more than 16 members.
+    pub const LONG_LISTS: Self = Self(5);
     /// The newest version that this build knows.
     pub const NEWEST: Self = Self::LICENCE_TERMS;
+
+    /// The most members that this version admits. It is frozen with the version, so it does not follow what
+    /// a build can read.
+    #[must_use]
+    pub const fn members_max(self) -> usize {
+        if self.0 < Self::LONG_LISTS.0 { 16 } else { 32 }
+    }
 }
 
 impl RequestId {

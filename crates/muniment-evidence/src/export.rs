@@ -27,7 +27,7 @@ use self::selection::Selection;
 use self::stamps::Stamps;
 use crate::package::entry::Entry;
 use crate::package::writer::Writer;
-use crate::{Authorities, Basis, Package, Progress};
+use crate::{Authorities, Basis, Package, Progress, package};
 
 const README: &str = include_str!("export/README.txt");
 /// How many records or receipts are fetched at once.
@@ -65,6 +65,8 @@ pub struct Options<'a> {
     pub stamps_by: BureauNumber,
     /// Which of its tokens are used.
     pub tokens: Tokens<'a>,
+    /// Whether the records' receipts omit their handovers, as the others always do.
+    pub short_receipts: bool,
     /// Called after each step.
     pub progress: &'a dyn Fn(Progress),
 }
@@ -104,15 +106,25 @@ pub async fn export(
     // It is read last, so that it has the epoch of every checkpoint.
     let mut roster = client.roster_with(options.freshness).await?;
     roster.drop_open_invitations(None);
+
+    // The roster proves the member lists. Scripts may take a record's receipt out of its package, so that one
+    // keeps its handovers. It does not on a ledger that has outgrown the verifiers of those scripts.
+    let keeps_handovers = !options.short_receipts && !roster.has_long_list();
     let fetch = async |leaf: LeafIndex| {
         let checkpoint =
             stamps.covering(leaf).with_context(|| format!("no cosigned checkpoint covers leaf {leaf}"))?;
         let text = Box::pin(client.receipt_under(leaf, checkpoint, &roster)).await?.text;
-        anyhow::Ok((
-            leaf,
-            if selection.stubs_only.contains(&leaf) { without_body(client, &text)?.into() } else { text },
-        ))
+        let mut receipt = Receipt::decode(&text)?;
+
+        if !keeps_handovers || !selection.leaves.contains_key(&leaf) {
+            receipt.handovers.clear();
+        }
+        if selection.stubs_only.contains(&leaf) {
+            withhold_body(client, &mut receipt)?;
+        }
+        anyhow::Ok((leaf, receipt.encode()))
     };
+
     // Names get no stamps of their own, which would be the ledger's oldest.
     let leaves: BTreeSet<LeafIndex> = names.into_iter().chain(leaves).collect();
     let mut receipts = stream::iter(leaves.iter().copied()).map(fetch).buffered(CONCURRENCY).enumerate();
@@ -121,7 +133,7 @@ pub async fn export(
         let (leaf, text) = receipt?;
         writer.write(Entry::Receipt(leaf), &text)?;
     }
-    writer.write(Entry::Roster, &roster.encode())?;
+    package::roster::write(&mut writer, &roster)?;
     writer.write(Entry::Readme, README.as_bytes())?;
     let authorities = if let Tokens::Under(authorities) = options.tokens { Some(authorities) } else { None };
     let trust = client.current_trust();
@@ -132,12 +144,12 @@ pub async fn export(
     Ok((package, warnings))
 }
 
-/// A receipt that proves only its stub.
-fn without_body(client: &Client, text: &[u8]) -> anyhow::Result<Vec<u8>> {
-    let (trust, mut receipt) = (client.trust(), Receipt::decode(text)?);
+/// Makes a receipt prove only its stub.
+fn withhold_body(client: &Client, receipt: &mut Receipt) -> anyhow::Result<()> {
+    let trust = client.trust();
     let checked = receipt.leaf.check(trust.suite, &trust.ledger_id)?;
     receipt.leaf.withhold(&checked);
-    Ok(receipt.encode())
+    Ok(())
 }
 
 /// Reads the wanted records, and saves their answer if they have one.

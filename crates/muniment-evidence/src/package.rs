@@ -9,6 +9,7 @@ pub(crate) mod follow_up;
 mod listing;
 pub(crate) mod manifest;
 pub(crate) mod parties;
+pub(crate) mod roster;
 mod verifier;
 pub(crate) mod writer;
 mod zip;

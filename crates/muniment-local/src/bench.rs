@@ -5,6 +5,7 @@
 mod copies;
 mod disk;
 mod distance;
+mod joining;
 mod library;
 mod load;
 mod mix;
@@ -24,7 +25,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use clap::Args;
-use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser as _};
+use clap::builder::ArgPredicate;
 use muniment_core::Suite;
 use muniment_io::{UsageError, console};
 
@@ -60,9 +61,9 @@ pub struct BenchArguments {
     /// members in different cities. Makes 0 the default of --leaves.
     #[arg(long, value_name = "MS", value_parser = clap::value_parser!(u64).range(1..=100))]
     round_trip: Option<u64>,
-    /// Number of members.
+    /// Number of members, 3 to 17. The seventeenth joins before the first workload.
     #[arg(long, value_name = "NUMBER", default_value_t = 3)]
-    #[arg(value_parser = PossibleValuesParser::new(["3", "5"]).try_map(|number| number.parse::<u8>()))]
+    #[arg(value_parser = clap::value_parser!(u8).range(3..=17))]
     members: u8,
     /// Measurement time per workload, in seconds.
     #[arg(long, value_name = "SECONDS", default_value_t = 7, value_parser = clap::value_parser!(u64).range(1..=600))]
@@ -156,6 +157,10 @@ async fn measure(
     for member in 0..processes.len() {
         processes.start(member)?;
     }
+    let founders: Vec<usize> = (0..processes.founding.founders.len()).collect();
+    processes.leader(&founders, READY_TIMEOUT).await?;
+    Box::pin(joining::complete(processes)).await.context("add the seventeenth member")?;
+
     let members: Vec<usize> = (0..processes.len()).collect();
     let leader = processes.leader(&members, READY_TIMEOUT).await?;
     report.idle_rss_bytes = resource_usage::rss(processes)?;

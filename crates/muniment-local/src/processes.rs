@@ -10,6 +10,8 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, bail};
 use muniment_client::{Authority, Client, IdentityFiles, Options, RetryPolicy};
 use muniment_core::founding::Founding;
+use muniment_core::invitation::{Invitation, NodeEntry};
+use muniment_core::roster::Roster;
 use muniment_core::trust::TrustFile;
 use muniment_core::{BureauNumber, Suite};
 use muniment_io::UsageError;
@@ -27,6 +29,10 @@ pub struct Processes {
     dir: PathBuf,
     /// The ledger's founding file.
     pub founding: Founding,
+    /// The founders, and then the node of [`Self::invitation`].
+    pub nodes: Vec<NodeEntry>,
+    /// The invitation of a seventeenth member, which the founders have yet to approve in a new ledger.
+    pub invitation: Option<Invitation>,
     members: Vec<Option<Child>>,
     /// The code of each member, which names its directory.
     codes: Vec<String>,
@@ -81,12 +87,18 @@ impl Processes {
         let file = dir.join("founding");
         let bytes = fs::read(&file).with_context(|| format!("read {}", file.display()))?;
         let founding = Founding::decode(&bytes).with_context(|| format!("read {}", file.display()))?;
-        let members = founding.founders.iter().map(|_| None).collect();
-        let codes = founding.founders.iter().map(|founder| founder.code.clone()).collect();
+
+        let invitation = read_invitation(dir)?;
+        let nodes: Vec<NodeEntry> =
+            founding.founders.iter().chain(invitation.as_ref().map(Invitation::node)).cloned().collect();
+        let members = nodes.iter().map(|_| None).collect();
+        let codes = nodes.iter().map(|node| node.code.clone()).collect();
         Ok(Self {
             program,
             dir: dir.to_owned(),
             founding,
+            nodes,
+            invitation,
             members,
             codes,
             settings: &[],
@@ -112,7 +124,7 @@ impl Processes {
     /// When there is none.
     pub fn free_port(&self) -> anyhow::Result<TcpListener> {
         let port = |address: &str| address.rsplit(':').next()?.parse::<u16>().ok();
-        let highest = self.founding.founders.iter().filter_map(|it| port(&it.contact.peer_address)).max();
+        let highest = self.nodes.iter().filter_map(|it| port(&it.contact.peer_address)).max();
         let mut candidates = highest.unwrap_or_default().saturating_add(2)..=u16::MAX;
         candidates.find_map(|port| TcpListener::bind(("127.0.0.1", port)).ok()).context("find a free port")
     }
@@ -164,7 +176,7 @@ impl Processes {
 
     /// The bureau's number.
     pub fn bureau(&self, member: usize) -> BureauNumber {
-        self.founding.founders[member].number
+        self.nodes[member].number
     }
 
     /// Starts a member, which appends its log to `munimentd.log`.
@@ -209,7 +221,7 @@ impl Processes {
     }
 
     fn peer_addresses_setting(&self, member: usize) -> Option<String> {
-        let all = self.founding.founders.iter().zip(&self.peer_addresses).enumerate();
+        let all = self.nodes.iter().zip(&self.peer_addresses).enumerate();
         let others: Vec<String> = all
             .filter(|(position, _)| *position != member)
             .map(|(_, (founder, address))| format!("{}={address}", founder.node_id.0))
@@ -330,9 +342,9 @@ impl Processes {
             let response = client.statistics(Freshness::Linearizable).await;
             let header = response.as_ref().ok().and_then(|response| response.header.as_ref());
             if let Some(leader) = header.and_then(|header| header.leader.as_ref()) {
-                let founders = &self.founding.founders;
-                let position = founders.iter().position(|founder| founder.node_id.0 == leader.node_id);
-                return position.context("the leader is no founder");
+                let nodes = &self.nodes;
+                let position = nodes.iter().position(|node| node.node_id.0 == leader.node_id);
+                return position.context("the leader has joined since the files were made");
             }
             if Instant::now() > deadline {
                 response.context("ask for the leader")?;
@@ -353,18 +365,18 @@ impl Processes {
 
     /// The options of such a client, with the certificate named `certificate`.
     pub fn client_options(&self, bureau: usize, members: &[usize], certificate: &str) -> Options {
-        let founders = &self.founding.founders;
-        let endpoints = members.iter().map(|member| founders[*member].contact.client_address.clone());
+        let nodes = &self.nodes;
+        let endpoints = members.iter().map(|member| nodes[*member].contact.client_address.clone());
         let dir = self.bureau_dir(bureau);
         let identity = IdentityFiles {
             certificate: dir.join(format!("{certificate}.pem")),
             key: dir.join(format!("{certificate}.key")),
         };
         let authority = |member: usize| Authority {
-            trust_domain: Some(founders[member].contact.trust_domain.clone()),
+            trust_domain: Some(nodes[member].contact.trust_domain.clone()),
             ca: self.bureau_dir(member).join("ca.pem"),
         };
-        let authorities = (0..founders.len()).map(authority).collect();
+        let authorities = (0..nodes.len()).map(authority).collect();
         let mut options = Options::new(endpoints.collect(), identity, authorities, self.trust_file());
         options.bureau = Some(self.bureau(bureau));
         options
@@ -379,6 +391,18 @@ impl Drop for Processes {
             drop(child.wait());
         }
     }
+}
+
+/// Reads the invitation that `munimentd dev` writes for a seventeenth member, which is the province's.
+fn read_invitation(dir: &Path) -> anyhow::Result<Option<Invitation>> {
+    let file = dir.join("anhui/invitation");
+    if !file.exists() {
+        return Ok(None);
+    }
+
+    let reading = || format!("read {}", file.display());
+    let roster = Roster::decode(&fs::read(&file).with_context(reading)?).with_context(reading)?;
+    Ok(roster.open_additions().next().cloned())
 }
 
 fn append(file: &Path) -> anyhow::Result<File> {

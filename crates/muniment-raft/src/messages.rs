@@ -171,8 +171,10 @@ pub(crate) struct SealMark {
 pub(crate) enum SealTask {
     /// The log has a seal mark at this size.
     Mark(SealMark),
-    /// A peer sent signatures. The response has those that this node holds.
-    Signatures(SignedBody, Option<oneshot::Sender<SignedBody>>),
+    /// A peer sent signatures, or none. The response may have those that this node holds.
+    Request(NodeId, SignedBody, oneshot::Sender<SignedBody>),
+    /// A peer responded with signatures.
+    Response(SignedBody),
     /// Resend the signatures that have not led to a checkpoint yet.
     Tick,
     /// A peer reported that this node signed this body before losing its log. The time is in Unix seconds.

@@ -1,5 +1,6 @@
 //! Starts one member of a ledger. This file is long because it alone connects all parts of a node.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -245,6 +246,8 @@ impl<R: Environment> Parts<R> {
             last_intent,
             postponed: None,
             signed: None,
+            heard: BTreeMap::new(),
+            stalled_at: None,
             intent_unproven: last_intent.is_some(),
             may_lack_intents: self.reads.tail.may_lack_intents(),
         };

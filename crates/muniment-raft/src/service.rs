@@ -55,7 +55,7 @@ impl<R: Environment> Service<R> {
                 Self::raft_message(&core, kind, from, &mut reader).await
             }
             Ok(Kind::Submit) => Self::submit(&core, from, &mut reader, &message).await,
-            Ok(Kind::Cosignature) => Self::cosignature(&core, &mut reader).await,
+            Ok(Kind::Cosignature) => Self::cosignature(&core, from, &mut reader).await,
             Ok(Kind::RootPrefix) => Self::root_prefix(&core, &mut reader),
             Ok(Kind::Snapshot) => Self::snapshot(&core, from, &mut reader).await,
             Ok(Kind::Derived) => Self::state_digest(&core, &mut reader).await,
@@ -153,11 +153,15 @@ impl<R: Environment> Service<R> {
         Ok(Some(peer::encode_submit_response(&result)))
     }
 
-    async fn cosignature(core: &Core<R>, reader: &mut Reader<'_>) -> Result<Option<Bytes>, CodecError> {
+    async fn cosignature(
+        core: &Core<R>,
+        from: NodeId,
+        reader: &mut Reader<'_>,
+    ) -> Result<Option<Bytes>, CodecError> {
         let signed = peer::read_signed_body(reader)?;
         reader.end()?;
         let (sender, response) = oneshot::channel();
-        if core.workers.seals.send(SealTask::Signatures(signed, Some(sender))).is_err() {
+        if core.workers.seals.send(SealTask::Request(from, signed, sender)).is_err() {
             return Ok(None);
         }
         Ok(response.await.ok().map(|signed| {

@@ -48,7 +48,7 @@ pub(crate) async fn gossip<R: Environment>(
                     && !signed.body.is_empty()
                 {
                     // Fails only if the node has stopped.
-                    drop(seals.send(SealTask::Signatures(signed, None)));
+                    drop(seals.send(SealTask::Response(signed)));
                 }
             });
         }

@@ -42,17 +42,28 @@ fn kind(mut record: &[u8]) -> Option<Kind> {
     }
 }
 
-/// The reserve that each bureau has used under this leader, since the disks last had space.
+/// The reserve that each member's bureau has used under this leader, since the disks last had space. All
+/// bureaus without a member are under `None`: there may be hundreds, and a share for each would exceed the
+/// reserve.
 #[derive(Default)]
-pub(crate) struct Allowances(Mutex<BTreeMap<BureauNumber, u64>>);
+pub(crate) struct Allowances(Mutex<BTreeMap<Option<BureauNumber>, u64>>);
 
 impl Allowances {
-    /// Counts a submission, unless it exceeds the bureau's equal share of a quarter of the reserve.
-    pub(crate) fn take(&self, bureau: BureauNumber, bytes: u64, reserve: u64, members: usize) -> bool {
+    /// Counts a submission, unless it exceeds an equal share of a quarter of the reserve. `member` is the
+    /// submitter, if it has a member.
+    pub(crate) fn take(
+        &self,
+        member: Option<BureauNumber>,
+        bytes: u64,
+        reserve: u64,
+        members: usize,
+    ) -> bool {
         let mut all = self.0.lock();
-        let used = all.entry(bureau).or_default();
+        let used = all.entry(member).or_default();
         let after = used.saturating_add(OVERHEAD_BYTES + COPIES * bytes);
-        let fits = after <= SHARE_BYTES_MAX.min(reserve / 4 / members.max(1) as u64);
+
+        let shares = members as u64 + 1;
+        let fits = after <= SHARE_BYTES_MAX.min(reserve / 4 / shares);
         if fits {
             *used = after;
         }
@@ -91,10 +102,27 @@ mod tests {
     #[test]
     fn a_bureau_cannot_use_up_the_share_of_another() {
         let allowances = Allowances::default();
-        let take = |bureau| allowances.take(BureauNumber(bureau), 1_024, 4 * 3 * 2 * 8_192, 3);
+        let take = |bureau| allowances.take(Some(BureauNumber(bureau)), 1_024, 4 * 4 * 2 * 8_192, 3);
         assert_eq!([take(1), take(1), take(1), take(2)], [true, true, false, true]);
         allowances.renew();
         assert!(take(1));
-        assert!(!allowances.take(BureauNumber(3), 1 << 20, 1 << 40, 3));
+        assert!(!allowances.take(Some(BureauNumber(3)), 1 << 20, 1 << 40, 3));
+    }
+
+    #[test]
+    fn all_shares_together_stay_within_a_quarter_of_the_reserve() {
+        let allowances = Allowances::default();
+        let reserve = 4 << 20;
+        let members = (1..=17).map(|number| Some(BureauNumber(number)));
+        let without_member = std::iter::repeat_n(None, 104);
+
+        let mut used = 0;
+        for submitter in members.chain(without_member) {
+            while allowances.take(submitter, 1_024, reserve, 17) {
+                used += 8_192;
+            }
+        }
+
+        assert!((reserve / 5..=reserve / 4).contains(&used), "{used}");
     }
 }

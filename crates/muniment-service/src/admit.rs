@@ -116,6 +116,10 @@ fn check_import_position(service: &Service, record: &records::Record) -> Result<
 
 /// Refuses a record that is not for the caller's role.
 fn check_role(caller: &Caller, kind: Kind, record: &records::Record) -> Result<(), FieldError> {
+    if caller.revokes_itself(record) {
+        return Ok(());
+    }
+
     let (role, field) = (caller.role, || format!("record.{}", kind.row().name));
     if rights::is_for_administrators(kind)
         && let Some((reason, detail)) = caller.lacks_admin()

@@ -2,6 +2,8 @@
 
 use std::net::SocketAddr;
 
+use muniment_core::v1::Record;
+use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Hash, Reason};
 use muniment_peer::tls::{ConnectionInfo, Role};
 
@@ -44,6 +46,16 @@ impl Caller {
     /// The SHA-256 of an outside caller's certificate.
     pub(crate) fn outside_certificate(&self) -> Option<Hash> {
         hash_of(self.name.strip_prefix(OUTSIDE_PREFIX)?)
+    }
+
+    /// Whether a record revokes this caller's outside certificate, at once. A bureau without a member has no
+    /// administrator, and a thief gains nothing by this. The record must name the bureau, which makes it public.
+    pub(crate) fn revokes_itself(&self, record: &Record) -> bool {
+        let Some(Body::CertificateRevoked(revoked)) = &record.body else { return false };
+
+        let is_own = self.outside_certificate().is_some_and(|own| own.0[..] == revoked.fingerprint[..]);
+        let is_plain = revoked.effective_ms == 0 && record.stream.is_none();
+        is_own && is_plain && revoked.bureau == self.bureau.0
     }
 
     /// Why this caller cannot act as an administrator: the reason, and the end of the error message.

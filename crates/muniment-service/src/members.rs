@@ -5,14 +5,19 @@ use std::time::Duration;
 use muniment_core::handover::Handover;
 use muniment_core::invitation::{Invitation, JoinRequest, NodeEntry};
 use muniment_core::roster::Standing;
+use muniment_core::v1::Record;
+use muniment_core::v1::record::Body;
 use muniment_core::{Reason, RulesVersion};
 use muniment_ledger::state::entities::Node;
+use muniment_ledger::state::object::Proposals;
 use muniment_proto::admin::v1 as admin;
 use muniment_proto::field_error::FieldError;
 use muniment_proto::header::Freshness;
 use muniment_proto::v1;
-use muniment_raft::NodeReport;
+use muniment_raft::{LedgerView, NodeReport};
+use prost::Message as _;
 
+use crate::read::blocking;
 use crate::refused::{ApiResult, Refused};
 use crate::request_validator::Call;
 use crate::service::Service;
@@ -90,11 +95,25 @@ pub(crate) async fn draft_invitation(
         let message = "members can join from rules version 2: run `muniment cluster upgrade` first";
         return Err(Refused::new(Reason::DecisionRefused, message));
     }
-    let invitation = muniment_ledger::rules::draft_invitation(&view.state, join);
-    Ok(admin::DraftInvitationResponse {
-        header: Some(service.header_at(view.size)),
-        invitation: invitation.to_string().into(),
-    })
+
+    let header = Some(service.header_at(view.size));
+    let draft =
+        move || Ok(muniment_ledger::rules::draft_invitation(&view.state, join, &pending_bodies(&view)?));
+    Ok(admin::DraftInvitationResponse { header, invitation: blocking(draft).await?.to_string().into() })
+}
+
+/// The bodies of the proposals that wait for a majority. The state has only their digests.
+fn pending_bodies(view: &LedgerView) -> ApiResult<Vec<Body>> {
+    let now = view.state.head().accepted_at.max(Service::now());
+    let known = view.state.get::<Proposals>(&()).cloned().unwrap_or_else(Proposals::none).recent(now);
+    let pending = known.0.iter().filter(|proposal| proposal.adopted.is_none());
+
+    let mut bodies = Vec::new();
+    for first in pending.filter_map(|proposal| proposal.approvals.first()) {
+        let (_, bytes) = view.files.record(first.leaf)?;
+        bodies.extend(Record::decode(&bytes[..]).ok().and_then(|record| record.body));
+    }
+    Ok(bodies)
 }
 
 pub(crate) fn member(service: &Service, node: &NodeEntry) -> admin::Member {

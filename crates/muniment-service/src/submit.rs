@@ -29,6 +29,7 @@ pub(crate) async fn submit(
     request: v1::SubmitRequest,
 ) -> ApiResult<v1::SubmitResponse> {
     let (pinned_size, mut consistency) = (request.pinned_size, Vec::new());
+    let trusted_epoch = request.trusted_epoch;
     let submission = Submission::try_from(request)?;
     let (id, wait_for) = (submission.request_id, submission.wait_for);
     let outcome = write(service, &call.caller, submission, |_| "record".to_owned(), call.deadline).await?;
@@ -42,7 +43,7 @@ pub(crate) async fn submit(
         && let Some(Place { leaf, .. }) = place
         && service.wait_cosigned(needed(first, outcome.size), call.deadline).await
     {
-        match proofs::make_receipt(service, leaf).await {
+        match proofs::make_receipt(service, leaf, trusted_epoch).await {
             Ok(proven) => {
                 submitted.level = Level::Cosigned;
                 submitted.receipt = proven.text.into();

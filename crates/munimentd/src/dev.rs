@@ -7,6 +7,7 @@ mod auditor;
 mod bureau;
 mod consoles;
 mod contexts;
+mod joining;
 mod sample;
 mod submit;
 
@@ -17,6 +18,7 @@ use std::sync::Arc;
 use anyhow::{Context as _, bail};
 use clap::Args;
 use muniment_core::Suite;
+use muniment_core::founding::FOUNDERS_MAX;
 use muniment_core::v1::Role;
 use muniment_service::StartCheck;
 use tokio::runtime::Handle;
@@ -34,8 +36,9 @@ use consoles::Console;
 /// Arguments of `munimentd dev`.
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// Number of members, 1 to 7.
-    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=7))]
+    /// Number of members, 1 to 17. The seventeenth is no founder, and joins at the first start. With
+    /// --files-only, the founders must invite it.
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=17))]
     nodes: u8,
     /// Keep the ledger in this directory, and resume it if it exists. By default a temporary directory is
     /// used and deleted on exit.
@@ -47,7 +50,7 @@ pub(crate) struct Arguments {
     /// Create the files of a new ledger and exit. Run its members with `munimentd serve`.
     #[arg(long, requires = "data")]
     files_only: bool,
-    /// Make the last bureau an auditor, by a majority's records, and add the context `auditor` for it.
+    /// Make the last founder an auditor, by a majority's records, and add the context `auditor` for it.
     #[arg(long, conflicts_with = "files_only")]
     auditor: bool,
     /// Fill an empty ledger with a month of synthetic traffic, some of it misuse, and with replies and cases.
@@ -112,19 +115,27 @@ async fn serve(dir: &Path, bureaus: &[Bureau], arguments: &Arguments) -> anyhow:
         let started = RunningMember::start(&bureau.config()?, start_check).await;
         members.push(started.with_context(|| format!("cannot start the member of {}", bureau.city.name))?);
     }
-    for member in &members {
+
+    let founders = &bureaus[..bureaus.len().min(FOUNDERS_MAX)];
+    for member in &members[..founders.len()] {
         member.wait_running().await?;
     }
-    if let Some(last) = bureaus.last().filter(|_| has_auditor) {
-        let nodes: Vec<_> = members.iter().map(RunningMember::handle).collect();
+
+    let nodes: Vec<_> = members[..founders.len()].iter().map(RunningMember::handle).collect();
+    if let Some(last) = founders.last().filter(|_| has_auditor) {
         let has_sample = wants_sample && sample::may_fill(&nodes).await?;
         let roles: &[Role] = if has_sample { &[Role::Auditor, Role::Supervisor] } else { &[Role::Auditor] };
         auditor::appoint(&nodes, last.city.name, roles).await.context("cannot appoint the auditor")?;
         contexts::add_auditor(dir, last.city.code)?;
         if has_sample {
-            sample::fill(&nodes, bureaus).await.context("cannot add the sample")?;
+            sample::fill(&nodes, founders).await.context("cannot add the sample")?;
         }
     }
+    if let Some(last) = members.get(FOUNDERS_MAX) {
+        joining::join(&nodes, last.handle()).await.context("the seventeenth member cannot join")?;
+        last.wait_running().await?;
+    }
+
     let shown = bureaus.iter().filter(|_| arguments.console);
     let consoles = shown.map(|it| Console::start(dir, it.city.code)).collect::<anyhow::Result<Vec<_>>>()?;
     print_instructions(dir, bureaus, (&members, &consoles), has_auditor)
@@ -171,7 +182,7 @@ fn print_instructions(
     writeln!(out, "  {call} muniment.v1.LedgerService/GetStatistics")?;
     writeln!(out, "  {call} muniment.v1.LedgerService/GetCheckpoint")?;
     if !consoles.is_empty() {
-        writeln!(out, "\nOpen a bureau's console in a browser. The last bureau is the supervisor:\n")?;
+        writeln!(out, "\nOpen a bureau's console in a browser. The last founder is the supervisor:\n")?;
     }
     for (bureau, console) in bureaus.iter().zip(consoles) {
         writeln!(out, "  {:<8} {}", bureau.city.name, console.address.trim_end())?;

@@ -10,7 +10,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use clap::Args;
 use muniment_core::contact::Contact;
-use muniment_core::founding::{Founder, Founding};
+use muniment_core::founding::{FOUNDERS_MAX, Founder, Founding};
 use muniment_core::identifier::Identifier;
 use muniment_core::invitation::{JoinRequest, NodeEntry};
 use muniment_core::note::VerifierKey;
@@ -101,7 +101,8 @@ pub(crate) struct FoundingArguments {
     /// The rules version with which the ledger starts. Use an earlier one only if a founder's build needs it.
     #[arg(long, default_value_t = RulesVersion::NEWEST.0, value_parser = clap::value_parser!(u8).range(1..=i64::from(RulesVersion::NEWEST.0)))]
     pub(crate) rules: u8,
-    /// The founder files. Their order assigns the node IDs and bureau numbers, starting at 1.
+    /// The founder files. Their order assigns the node IDs and bureau numbers, starting at 1. There
+    /// are at most 16; further bureaus join by invitation.
     #[arg(required = true)]
     pub(crate) founders: Vec<PathBuf>,
 }
@@ -198,6 +199,14 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<NewKeys> {
 
 /// Writes a founding file and its trust file. Returns the ledger ID as text.
 pub(crate) fn assemble(arguments: &FoundingArguments) -> anyhow::Result<String> {
+    let count = arguments.founders.len();
+    if count > FOUNDERS_MAX {
+        bail!(
+            "{count} founder files, but a ledger has at most {FOUNDERS_MAX} founders; found it with that many, \
+             and add the others with `muniment member invite --over-16`"
+        );
+    }
+
     let founders: anyhow::Result<Vec<Founder>> = arguments
         .founders
         .iter()

@@ -33,16 +33,12 @@ export async function readPackageRoster(contents: Contents): Promise<PackageRost
   return { ...whole, path: ROSTER_ALL.path };
 }
 
-/** Whether a checkpoint lies beyond the place where an honest exporter cut `roster`, and `roster-all` is absent. */
-function needsRosterAll(
-  { path, trust }: PackageRoster,
-  { members, knownEpochs }: VerifiedCheckpoint,
-): boolean {
-  const last = trust.newest.epoch;
-  const next = knownEpochs.find(({ epoch }) => epoch === last + 1n);
-  const wasCut = next !== undefined && next.members.length > UNCUT_MEMBERS_MAX;
+/** Whether `roster-all` may have had this epoch. Members join one at a time, so a cut roster ends with 16. */
+function needsRosterAll({ trust }: PackageRoster, epoch: bigint): boolean {
+  const longest = Math.max(...trust.epochs.map(({ members }) => members.length));
+  const mayBeCut = longest === UNCUT_MEMBERS_MAX && trust.newest.members.length === longest;
 
-  return path === ROSTER.path && wasCut && members.epoch > last;
+  return mayBeCut && epoch > trust.newest.epoch;
 }
 
 /** Requires that a checkpoint's members are in the roster, so that all keys follow from the ledger ID. */
@@ -51,5 +47,5 @@ export function checkInRoster(roster: PackageRoster, checkpoint: VerifiedCheckpo
   const list = roster.trust.epochs[Number(epoch)];
   if (list && equal(list.digest, digest)) return;
 
-  fail(needsRosterAll(roster, checkpoint) ? "noRosterAll" : "unknownSigners", path, `epoch ${epoch}`);
+  fail(needsRosterAll(roster, epoch) ? "noRosterAll" : "unknownSigners", path, `epoch ${epoch}`);
 }

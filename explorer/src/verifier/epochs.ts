@@ -19,8 +19,6 @@ export interface Handover {
 export interface VerifiedCheckpoint extends Checkpoint {
   /** The members of its epoch, with their quorum. */
   readonly members: MemberList;
-  /** The lists that were known when it was verified: the trusted ones, and those that its handovers proved. */
-  readonly knownEpochs: readonly MemberList[];
   /** Ascending by bureau. */
   readonly cosigners: readonly Cosigner[];
   /** The second, since 1970, by whose end every leaf of the tree existed. */
@@ -113,7 +111,6 @@ export function checkCosigned(
   const verified = {
     ...checkpoint,
     members,
-    knownEpochs: known.epochs,
     cosigners,
     existedNoLaterThanS: existedNoLaterThan(cosigners, members),
     restsOnOldKeys: !isCurrent && members.last?.size !== checkpoint.size,

@@ -164,7 +164,6 @@ test("a roster that ends anywhere else before the signers is tampered", async ()
   const cases = [
     cut({ answer, roster: ledger.roster(OF_3) }),
     cut({ answer, roster: ledger.roster(OF_32) }),
-    { ...cut({ answer }), "roster-all": ledger.roster(OF_16) },
     { ...cut({ answer }), "roster-all": ledger.roster(OF_17) },
   ];
   for (const files of cases) expect(await endingOf(files)).toBe("3 unknownSigners answer");

@@ -242,7 +242,7 @@ impl Checkpoint {
         let mut ascending: Vec<u64> = times.iter().map(|(_, time)| *time).collect();
         ascending.sort_unstable();
         let needed = members.q.min(members.f.max(1) + 1);
-        let at = usize::try_from(needed - 1).expect("at most 16 members");
+        let at = usize::try_from(needed - 1).expect("at most 32 members");
         let existed_no_later_than_s = ascending[at];
         Ok(CosignedAt { times, existed_no_later_than_s })
     }

@@ -8,7 +8,7 @@ use thiserror::Error;
 use crate::encoding::lines::{LineError, Lines, from_base64, to_base64};
 use crate::keys::{PUBLIC_KEY_LENGTH, PublicKey};
 
-/// The maximum number of signatures in a note, as in Go's `sumdb/note`. It leaves room for sixteen members to
+/// The maximum number of signatures in a note, as in Go's `sumdb/note`. It leaves room for 32 members to
 /// add a key of another algorithm each.
 pub const NOTE_LINES_MAX: usize = 100;
 /// The maximum size of a note, as in Go's `sumdb/note`. Signatures of future algorithms have up to 50 KB.

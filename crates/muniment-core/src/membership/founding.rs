@@ -10,9 +10,13 @@ use crate::encoding::lines::{LineError, Lines, decimal};
 use crate::format_8001::{self, EXPORT_ADVICE};
 use crate::identifier::Identifier;
 use crate::keys::PUBLIC_KEY_LENGTH;
-use crate::members::{MEMBERS_MAX, Member, MemberList, MembersError, quorum};
+use crate::members::{Member, MemberList, MembersError, SHORT_LIST_MAX, quorum};
 use crate::note::{KeyType, VerifierKey};
 use crate::{BureauNumber, LedgerId, NodeId, RulesVersion, Suite, TreeSize};
+
+/// The most founders. Earlier releases would call a larger founding file malformed, so further bureaus join
+/// by invitation.
+pub const FOUNDERS_MAX: usize = SHORT_LIST_MAX;
 
 const TEXT_BYTES_MAX: usize = 256 * 1024;
 /// Scheme of the identifiers that name founders by their codes: `bureau:hefei`.
@@ -70,6 +74,9 @@ pub enum FoundingError {
     /// The founders do not form a valid member list.
     #[error("founding file: {0}")]
     Members(#[from] MembersError),
+    /// More than [`FOUNDERS_MAX`] founders.
+    #[error("founding file: it has more than {FOUNDERS_MAX} founders")]
+    TooManyFounders,
     /// Numbers or node ids are not 1..n.
     #[error("founding file: founder {position} must have bureau number and node id {position}")]
     Numbering {
@@ -109,6 +116,10 @@ impl Founding {
     /// # Errors
     /// [`FoundingError`] names the founder.
     pub fn validate(&self) -> Result<(), FoundingError> {
+        if self.founders.len() > FOUNDERS_MAX {
+            return Err(FoundingError::TooManyFounders);
+        }
+
         for (founder, position) in self.founders.iter().zip(1_u32..) {
             if founder.number.0 != position || founder.node_id.0 != u64::from(position) {
                 return Err(FoundingError::Numbering { position });
@@ -185,8 +196,8 @@ impl Founding {
         }
         let mut founders = Vec::new();
         while lines.peek().is_some() {
-            if founders.len() == MEMBERS_MAX {
-                return Err(MembersError::Count(MEMBERS_MAX + 1).into());
+            if founders.len() == FOUNDERS_MAX {
+                return Err(FoundingError::TooManyFounders);
             }
             let words = lines.words(
                 "number, code, region, official code or -, node id, cosigning key, admission key, log key or -",
@@ -220,7 +231,7 @@ impl Founding {
     #[must_use]
     pub fn members(&self) -> MemberList {
         // Clamping is safe: a list with too many founders fails validation anyway.
-        let (q, f) = quorum(u32::try_from(self.founders.len().min(MEMBERS_MAX)).expect("at most 16"));
+        let (q, f) = quorum(u32::try_from(self.founders.len().min(FOUNDERS_MAX)).expect("at most 16"));
         let members = self.founders.iter().map(Founder::member).collect();
         MemberList { origin: self.origin.clone(), epoch: 0, from: TreeSize(0), q, f, members }
     }

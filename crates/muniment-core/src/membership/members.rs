@@ -11,8 +11,12 @@ use crate::note::{KeyType, Line, VerifierKey, is_code, is_origin};
 use crate::tree::TREE_SIZE_MAX;
 use crate::{BureauNumber, Hash, NodeId, Suite, TreeSize};
 
-/// The maximum number of members. Their signatures must fit in one note.
-pub const MEMBERS_MAX: usize = 16;
+/// The most members in a list that this build reads. Their signatures must fit in one note. The rules have
+/// their own limit, which depends on their version.
+pub const MEMBERS_MAX: usize = 32;
+
+/// The most members in a list that releases up to 0.4.0 read. To them, a longer list is of a later format.
+pub const SHORT_LIST_MAX: usize = 16;
 
 /// One bureau's voting node and its keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -307,6 +311,12 @@ impl MemberList {
         members.sort_by_key(|member| member.number);
         let (q, f) = quorum(u32::try_from(members.len()).unwrap_or(0));
         Self { origin: self.origin.clone(), epoch: self.epoch + 1, from, q, f, members }
+    }
+
+    /// Whether the list has more than [`SHORT_LIST_MAX`] members.
+    #[must_use]
+    pub const fn is_long(&self) -> bool {
+        self.members.len() > SHORT_LIST_MAX
     }
 
     /// The IDs of the members' nodes.

@@ -196,6 +196,32 @@ impl Roster {
         Ok(())
     }
 
+    /// The part of the roster before its first [long](MemberList::is_long) list. `None` if it has none.
+    #[must_use]
+    pub fn before_long_lists(&self) -> Option<Self> {
+        let first_long = self.lists.iter().position(MemberList::is_long)?;
+
+        // The founders' list is never long.
+        let mut part = self.clone();
+        part.lists.truncate(first_long);
+        part.handovers.truncate(first_long - 1);
+        part.completed = part.epoch();
+        part.drop_open_invitations(None);
+        Some(part)
+    }
+
+    /// Whether any of its member lists is [long](MemberList::is_long).
+    #[must_use]
+    pub fn has_long_list(&self) -> bool {
+        self.lists.iter().any(MemberList::is_long)
+    }
+
+    /// The open invitations that would enlarge the ledger, which are those that replace no node.
+    pub fn open_additions(&self) -> impl Iterator<Item = &Invitation> {
+        let is_open = |invitation: &&Invitation| !self.was_member(invitation.node().node_id);
+        self.invitations.values().filter(is_open).filter(|invitation| invitation.replaces().is_none())
+    }
+
     /// The member list that signs a tree size, as far as this roster reaches.
     #[must_use]
     pub fn members_at(&self, size: TreeSize) -> &MemberList {

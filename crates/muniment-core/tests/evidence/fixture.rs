@@ -32,7 +32,8 @@ impl Bureau {
     /// The bureau with this number, from which its keys are derived.
     pub(crate) fn new(suite: Suite, number: u32) -> Self {
         let names = ["hefei", "bozhou", "wuhu", "anqing", "bengbu", "chuzhou", "fuyang", "huaibei"];
-        let code = names[usize::try_from(number - 1).expect("small") % names.len()].to_owned();
+        let name = names.get(usize::try_from(number - 1).expect("small"));
+        let code = name.map_or_else(|| format!("b{number}"), |name| (*name).to_owned());
         let seed = |role| seed(role, number);
         Self {
             number: BureauNumber(number),

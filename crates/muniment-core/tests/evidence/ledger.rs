@@ -68,6 +68,22 @@ impl Ledger {
         ledger
     }
 
+    /// The sample, with a third epoch of this many members, and an access of the last one as leaf 11.
+    pub(crate) fn grown(suite: Suite, count: u32) -> Self {
+        let mut ledger = Self::sample(suite);
+        ledger.admit(1, vec![access(&ledger, 1, 9)]);
+        ledger.bureaus = bureaus(suite, count);
+
+        let members = ledger.bureaus.iter().map(|bureau| bureau.founder(suite).member()).collect();
+        let ((q, f), from) = (quorum(count), ledger.size());
+        let list = MemberList { origin: ledger.founding.origin.clone(), epoch: 2, from, q, f, members };
+        ledger.epochs.push(list.clone());
+        ledger.handovers.push(Handover { members: list.encode(), checkpoint: ledger.checkpoint(from) });
+
+        ledger.admit(count, vec![access(&ledger, count, 10)]);
+        ledger
+    }
+
     pub(crate) fn trust(&self) -> TrustFile {
         TrustFile::of_founding(&self.founding)
     }

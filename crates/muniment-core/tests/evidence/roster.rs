@@ -2,6 +2,7 @@
 
 use std::sync::LazyLock;
 
+use muniment_core::founding::{Founding, FoundingError};
 use muniment_core::handover::Handover;
 use muniment_core::invitation::{Invitation, InvitationError, JoinRequest, TEXT_BYTES_MAX};
 use muniment_core::members::MemberList;
@@ -40,6 +41,31 @@ fn sample(suite: Suite) -> Roster {
     let left = joined.changed(Some(NodeId(1)), None, TreeSize(9));
     roster.hand_over(handover(suite, &left, &all)).expect("signed by all");
     roster
+}
+
+#[test]
+fn the_part_before_long_lists_is_the_roster_of_that_time() {
+    let (suite, all) = (Suite::Blake3, bureaus(Suite::Blake3, 17));
+    assert_eq!(founding(suite, &all).validate(), Err(FoundingError::TooManyFounders));
+    assert_eq!(Founding::decode(&founding(suite, &all).encode()), Err(FoundingError::TooManyFounders));
+
+    let mut roster = Roster::from(founding(suite, &all[..15]));
+    let mut earlier = Vec::new();
+    for bureau in &all[15..] {
+        assert_eq!(roster.before_long_lists(), None);
+        roster.complete(roster.epoch());
+        earlier.push(roster.clone());
+
+        let node = bureau.founder(suite);
+        let request = JoinRequest::sign(ORIGIN, suite, node.clone(), &bureau.admission).unwrap();
+        roster.invite(Invitation::new(request, node.number, node.node_id, None)).unwrap();
+        let list = roster.members().changed(None, Some(node.member()), TreeSize(node.node_id.0));
+        roster.hand_over(handover(suite, &list, &all)).unwrap();
+    }
+
+    let shrunk = roster.members().changed(Some(NodeId(1)), None, TreeSize(99));
+    roster.hand_over(handover(suite, &shrunk, &all)).unwrap();
+    assert_eq!(roster.before_long_lists(), earlier.pop());
 }
 
 #[test]

@@ -60,7 +60,7 @@ pub(crate) const CHANGES: &[Change] = &[
         r.handovers[0].members = l.epochs[0].encode();
     }),
     change("handover to more members than there can be today", Step::Handover, Undecidable, |_, r| {
-        r.handovers[0].members.extend(b"x\n".repeat(14));
+        r.handovers[0].members.extend(b"x\n".repeat(30));
     }),
     change("handover of q of one epoch only", Step::Handover, Tampered, |_, r| {
         r.handovers[0].checkpoint.lines.retain(|line| !line.name.ends_with("wuhu"));

@@ -14,8 +14,9 @@ use crate::Bureaus;
 use crate::package::bureaus::NAMING;
 use crate::package::manifest::RECEIPTS_MAX;
 
-/// Returns the approvals of the parties' titles, and of each bureau's registration and current name, and the
-/// data sets' catalogue entries. Warns of bureaus without a name.
+/// Returns the approvals of the parties' titles, and of the registration and current name of each bureau
+/// concerned, and the data sets' catalogue entries. Warns of bureaus without a name. One that only signs gets
+/// none, because each name takes a majority's receipts.
 pub(super) async fn collect(
     client: &Client,
     options: &Options<'_>,
@@ -48,11 +49,10 @@ pub(super) async fn collect(
     let codes = bureaus.codes(&roster);
     let parties = selection.parties.iter().filter_map(|party| codes.get(party));
     let concerned: BTreeSet<BureauNumber> = selection.leaves.values().chain(parties).copied().collect();
-    let members = roster.lists().iter().flat_map(|list| &list.members).map(|member| member.number);
     let (mut leaves, mut unnamed) = (BTreeSet::new(), Vec::new());
     leaves.extend(bureaus.titles.values().flat_map(|title| &title.leaves));
     // Number 0 is the ledger itself.
-    for bureau in members.chain(concerned.iter().copied()).filter(|it| it.0 != 0).collect::<BTreeSet<_>>() {
+    for bureau in concerned.into_iter().filter(|bureau| bureau.0 != 0) {
         let mut own = bureaus.agreements.iter().filter(|it| it.bureau == bureau);
         let state = match client.bureau_state(bureau, options.freshness).await {
             Err(error) if error.reason() == Some(Reason::NotFound) => continue,
@@ -63,7 +63,7 @@ pub(super) async fn collect(
             Some(current) => {
                 leaves.extend(registration.into_iter().chain([current]).flat_map(|it| &it.leaves))
             }
-            None => unnamed.extend(concerned.contains(&bureau).then(|| bureau.to_string())),
+            None => unnamed.push(bureau.to_string()),
         }
     }
     if selection.leaves.len() + leaves.len() > RECEIPTS_MAX {

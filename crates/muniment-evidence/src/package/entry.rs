@@ -18,6 +18,8 @@ pub(crate) enum Entry {
     Readme,
     Answer,
     Roster,
+    /// The whole roster, if `Roster` ends before a long member list.
+    WholeRoster,
     Receipt(LeafIndex),
     Note(TreeSize),
     Token(TreeSize),
@@ -35,8 +37,14 @@ impl Entry {
         let number = path.split(['/', '.']).nth(1).and_then(|it| it.parse().ok()).unwrap_or(0);
         let (leaf, size) = (LeafIndex(number), TreeSize(number));
         let numbered = [Self::Receipt(leaf), Self::Note(size), Self::Token(size), Self::Opaque(size)];
-        let fixed = [Self::Manifest, Self::Readme, Self::Answer, Self::Roster];
+        let fixed = [Self::Manifest, Self::Readme, Self::Answer, Self::Roster, Self::WholeRoster];
         numbered.into_iter().chain(fixed).find(|entry| entry.to_string().eq_ignore_ascii_case(path))
+    }
+
+    /// Whether the manifest lists it. Earlier releases refuse a manifest with a name that they do not know, and
+    /// the whole roster needs no digest, because it follows from the ledger ID.
+    pub(crate) const fn is_listed(self) -> bool {
+        !matches!(self, Self::Manifest | Self::WholeRoster)
     }
 
     pub(crate) const fn bytes_max(self) -> usize {
@@ -44,7 +52,7 @@ impl Entry {
             Self::Manifest => 8 * 1024 * 1024,
             Self::Readme => 64 * 1024,
             Self::Answer => 1024 * 1024 * 1024,
-            Self::Roster => ROSTER_BYTES_MAX,
+            Self::Roster | Self::WholeRoster => ROSTER_BYTES_MAX,
             Self::Receipt(_) => RECEIPT_BYTES_MAX,
             Self::Note(_) | Self::Token(_) | Self::Opaque(_) => ANCHOR_BYTES_MAX,
         }
@@ -59,6 +67,7 @@ impl fmt::Display for Entry {
             Self::Readme => f.write_str("README.txt"),
             Self::Answer => f.write_str("answer"),
             Self::Roster => f.write_str("roster"),
+            Self::WholeRoster => f.write_str("roster-all"),
             Self::Receipt(leaf) => write!(f, "{RECEIPTS}/{leaf}.txt"),
             Self::Note(size) => write!(f, "{STAMPS}/{size}.note"),
             Self::Token(size) => write!(f, "{STAMPS}/{size}.tst"),

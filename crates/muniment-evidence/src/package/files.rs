@@ -80,7 +80,7 @@ impl Files {
         let copied = read(&*source, Entry::Manifest).map_err(|fault| fault.in_file(Entry::Manifest))?;
         let text = restored(&copied)?;
         let manifest = Manifest::parse(&text).map_err(|fault| fault.in_file(Entry::Manifest))?;
-        let is_added = |entry: &Entry| *entry != Entry::Manifest && !manifest.has(*entry);
+        let is_added = |entry: &Entry| entry.is_listed() && !manifest.has(*entry);
         if let Some(added) = source.entries().into_iter().find(is_added) {
             return Err(Fault::tampered("MANIFEST does not list it, so it was added").in_file(added));
         }
@@ -110,6 +110,12 @@ impl Files {
             }
         });
         checked.map_err(|fault| fault.in_file(entry))
+    }
+
+    /// Reads a file that the manifest does not list, if the package has it.
+    pub(crate) fn read_unlisted(&self, entry: Entry) -> Result<Option<Vec<u8>>, Fault> {
+        let is_present = self.source.entries().contains(&entry);
+        is_present.then(|| read(&*self.source, entry)).transpose().map_err(|fault| fault.in_file(entry))
     }
 
     /// As [`Self::read`], for a text that may not fit in memory. The reader must accept any line ends.

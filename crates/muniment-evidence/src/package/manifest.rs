@@ -39,7 +39,7 @@ impl Manifest {
                 .filter(|(_, digest)| is_digest(digest))
                 .ok_or_else(|| refuse(format!("expected `{tag} (FILE) = DIGEST`")))?;
             let entry = Entry::parse(path)
-                .filter(|entry| *entry != Entry::Manifest)
+                .filter(|entry| entry.is_listed())
                 .ok_or_else(|| refuse(format!("\"{path:.80}\" is not a file that a package lists")))?;
             if manifest.digests.insert(entry, digest.to_ascii_lowercase()).is_some() {
                 return Err(refuse(format!("{entry} is listed twice")));
@@ -96,7 +96,9 @@ mod tests {
     fn only_the_names_of_a_package_are_accepted_and_each_once() {
         let paths =
             ["../x", "/etc/hostname", "receipts/../roster", "./roster", "receipts/01.txt", "MANIFEST"];
-        for path in paths.into_iter().chain(["receipts/+1.txt", "stamps/1.txt", "receipts/1.txt/", ""]) {
+        for path in
+            paths.into_iter().chain(["receipts/+1.txt", "stamps/1.txt", "receipts/1.txt/", "", "roster-all"])
+        {
             let fault = Manifest::parse((line("roster") + &line(path)).as_bytes()).unwrap_err();
             assert!(fault.reason.starts_with("line 2: ") && fault.reason.contains("not a file"), "{fault}");
         }

@@ -10,7 +10,6 @@ use muniment_core::answer::file::FileVerifier;
 use muniment_core::checkpoint::CosignedAt;
 use muniment_core::leaf::Content;
 use muniment_core::members::MemberList;
-use muniment_core::roster::{Roster, RosterError};
 use muniment_core::signatures::HeldSignatures;
 use muniment_core::trust::TrustFile;
 use muniment_core::v1::record::Body;
@@ -24,7 +23,7 @@ use super::entry::Entry;
 use super::files::Files;
 use super::manifest::RECORDS_MAX;
 use super::parties::parties;
-use super::{Basis, Bureaus, Package, Row, Stamping};
+use super::{Basis, Bureaus, Package, Row, Stamping, roster};
 use crate::token::check_opaque;
 use crate::{Authorities, Fault, Progress, Token, read_answer_lines};
 
@@ -46,8 +45,8 @@ impl Package {
         progress: &dyn Fn(Progress),
     ) -> Result<Self, Fault> {
         let files = Files::open(path)?;
-        let roster = read_roster(&files)?;
-        let (trust, known_epoch) = trust(&roster, basis).map_err(|fault| fault.in_file(Entry::Roster))?;
+        let (roster, source) = roster::read(&files)?;
+        let (trust, known_epoch) = roster::trust(&roster, basis).map_err(|fault| fault.in_file(source))?;
         let mut package = Self {
             files,
             receipts: ReceiptVerifier::new(trust, HeldSignatures::default()),
@@ -97,12 +96,7 @@ impl Package {
 
     /// Requires that a checkpoint's signers are in the roster, so that all keys follow from the ledger ID.
     fn check_signers(&mut self, members: &MemberList, rests_on_old_keys: bool) -> Result<(), Fault> {
-        if !self.roster.lists().contains(members) {
-            let epoch = members.epoch;
-            return Err(Fault::tampered(format_args!(
-                "the roster lacks its signers, those of epoch {epoch}"
-            )));
-        }
+        roster::check_has(&self.roster, members)?;
         self.rests_on_old_keys |= rests_on_old_keys || members.epoch > self.known_epoch;
         Ok(())
     }
@@ -235,38 +229,6 @@ impl Package {
         }
         Ok(())
     }
-}
-
-fn read_roster(files: &Files) -> Result<Roster, Fault> {
-    let roster = Roster::decode(&files.read(Entry::Roster)?);
-    roster.map_err(|error| match error {
-        RosterError::Handover(_) | RosterError::Uninvited(_) | RosterError::ForeignDomain(_) => {
-            Fault::tampered(error)
-        }
-        RosterError::Founding(_) => Fault::malformed(error).in_file(Entry::Roster),
-        _ => Fault::malformed(error),
-    })
-}
-
-/// The keys of all epochs up to the roster's last, and the last epoch that the user's own source names.
-fn trust(roster: &Roster, basis: Basis<'_>) -> Result<(TrustFile, u64), Fault> {
-    let (expected, mut trust) = match basis {
-        Basis::LedgerId(id) => (id, TrustFile::of_founding(roster.founding())),
-        Basis::Trust(trust) => (trust.ledger_id, trust.clone()),
-    };
-    let found = roster.founding().ledger_id();
-    if found != expected {
-        return Err(Fault::undecidable(format_args!("it belongs to ledger {found}, not to {expected}")));
-    }
-    let differs = |list: &&MemberList| trust.epoch(list.epoch).is_some_and(|known| known != *list);
-    if let Some(MemberList { epoch, .. }) = roster.lists().iter().find(differs) {
-        return Err(Fault::tampered(format_args!(
-            "its members of epoch {epoch} differ from the trust file's"
-        )));
-    }
-    let known_epoch = trust.epochs.last().map_or(0, |list| list.epoch);
-    trust.follow(roster.handovers_to(roster.epoch())).map_err(Fault::tampered)?;
-    Ok((trust, known_epoch))
 }
 
 fn read_answer(file: impl Read, trust: &TrustFile, matches: &mut Matches) -> Result<AnswerVerifier, Fault> {

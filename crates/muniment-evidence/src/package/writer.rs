@@ -23,6 +23,8 @@ pub(crate) struct Writer {
     draft: TempDir,
     target: PathBuf,
     manifest: Manifest,
+    /// The files that the manifest does not list.
+    unlisted: Vec<Entry>,
 }
 
 impl Writer {
@@ -39,7 +41,7 @@ impl Writer {
         for folder in FOLDERS {
             fs::create_dir(draft.path().join(folder)).with_context(|| format!("write {name}"))?;
         }
-        Ok(Self { draft, target: target.to_owned(), manifest: Manifest::new(suite) })
+        Ok(Self { draft, target: target.to_owned(), manifest: Manifest::new(suite), unlisted: Vec::new() })
     }
 
     /// Adds bytes to the end of a file. [`Self::list`] must follow the last.
@@ -58,7 +60,12 @@ impl Writer {
 
     pub(crate) fn write(&mut self, entry: Entry, bytes: &[u8]) -> anyhow::Result<()> {
         self.append(entry, bytes)?;
-        self.manifest.insert(entry, &self.manifest.algorithm.hash(bytes));
+
+        if entry.is_listed() {
+            self.manifest.insert(entry, &self.manifest.algorithm.hash(bytes));
+        } else {
+            self.unlisted.push(entry);
+        }
         Ok(())
     }
 
@@ -69,6 +76,7 @@ impl Writer {
             let write = || {
                 let file = File::options().write(true).create_new(true).mode(0o600).open(self.package())?;
                 let entries = [Entry::Manifest].into_iter().chain(self.manifest.entries());
+                let entries = entries.chain(self.unlisted.iter().copied());
                 zip::write(BufWriter::new(file), entries, |entry| File::open(self.path(entry)))
             };
             write().with_context(|| format!("write {}", self.target.display()))?;

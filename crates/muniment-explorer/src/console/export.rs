@@ -120,7 +120,14 @@ async fn write(console: &Console, request: &Request) -> anyhow::Result<Exported>
     };
     let (target, stamps_by) =
         (dir.path().join("package.zip"), request.stamps_by.map_or(console.bureau, BureauNumber));
-    let options = Options { target: &target, freshness, stamps_by, tokens: Tokens::Any, progress: &|_| () };
+    let options = Options {
+        target: &target,
+        freshness,
+        stamps_by,
+        tokens: Tokens::Any,
+        short_receipts: client.has_short_receipts(),
+        progress: &|_| (),
+    };
     let exported = Box::pin(muniment_evidence::export(client, wanted, &options)).await;
     let (package, lacking) =
         exported.map_err(|error| error.downcast::<QueryError>().map_or_else(|other| other, failure))?;

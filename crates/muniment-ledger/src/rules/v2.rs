@@ -1,5 +1,6 @@
 //! Rules version 2: version 1, with membership changes and the flags A09 to A11, C01, L01, L02, T03 and V01.
 
+mod draft;
 mod envelope;
 pub(super) mod licence;
 mod membership;
@@ -10,7 +11,7 @@ use muniment_core::invitation::MembershipDocument;
 use muniment_core::v1::record::Body;
 use muniment_core::{Nature, RulesVersion, UnixMillis, Verdict};
 
-pub use self::membership::draft_invitation;
+pub use self::draft::draft_invitation;
 use super::v1::governance::check_member;
 use super::v1::{V1, proposal, time};
 use super::v5;

@@ -1,5 +1,5 @@
-//! Rules version 5: version 4, with licences that have several terms and joint holders, and with
-//! accesses that are appended only if their exchange ID is free.
+//! Rules version 5: version 4, with licences that have several terms and joint holders, with
+//! accesses that are appended only if their exchange ID is free, and with up to 32 members.
 //!
 //! From this version on, the code of versions 1 and 2 leaves licences to [`licence`].
 

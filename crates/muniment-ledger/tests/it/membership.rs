@@ -34,7 +34,7 @@ fn entry(code: &str, keys: u32) -> NodeEntry {
 
 fn draft(scene: &Scene, node: NodeEntry, keys: u32) -> Invitation {
     let request = JoinRequest::sign(ORIGIN, SUITE, node, &admission_key(keys)).unwrap();
-    draft_invitation(&scene.ledger.view(), request)
+    draft_invitation(&scene.ledger.view(), request, &[])
 }
 
 fn invite(invitation: &Invitation) -> Body {

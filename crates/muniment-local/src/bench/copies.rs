@@ -91,7 +91,7 @@ pub(super) async fn measure(
     let mut options = processes.client_options(member, &[member], "client");
     (options.endpoints, options.deadline, options.retry.wait_for_ready) = (vec![address], TIMEOUT, true);
     let (replica, writer) = (Client::new(&options)?, processes.client(member, &[member])?);
-    let records = Records::new(&writer, &processes.founding.founders[member].region, record_bytes, u64::MAX)?;
+    let records = Records::new(&writer, &processes.nodes[member].region, record_bytes, u64::MAX)?;
     let lags = lags(&writer, &replica, &records, window).await?;
     Ok(CopiesRow {
         bytes,

@@ -34,7 +34,7 @@ pub(super) struct Latency {
 pub(super) fn separate(processes: &mut Processes, set_ms: u64) -> anyhow::Result<(Vec<Relay>, RoundTrip)> {
     let round_trip = Duration::from_millis(set_ms);
     let mut relays = Vec::new();
-    for founder in &processes.founding.founders {
+    for founder in &processes.nodes {
         let address = &founder.contact.peer_address;
         let target = address.parse().with_context(|| format!("read the peer address {address}"))?;
         relays.push(Relay::start(target, round_trip).context("start a relay")?);

@@ -47,7 +47,7 @@ pub(super) async fn run(
     let mut command = Command::new(name);
     command.args(arguments).arg("callers").arg(processes.dir().join("contexts.toml"));
     command.arg(if level == Level::Cosigned { "receipt" } else { "commit" });
-    let context = |member: usize| &processes.founding.founders[member].code;
+    let context = |member: usize| &processes.nodes[member].code;
     for (&member, count) in workers {
         let record = access(processes, member, plan.record_bytes).await?;
         let file = processes.dir().join(format!("{}.record", context(member)));
@@ -92,7 +92,7 @@ fn parse(line: &str) -> Option<(&str, Duration, Duration)> {
 /// Makes a grant, and returns an access that cites it, as a service would pass it to its library.
 async fn access(processes: &Processes, member: usize, bytes: usize) -> anyhow::Result<Record> {
     let (client, run) = (processes.client(member, &[member])?, getrandom::u64()?);
-    let records = Records::new(&client, &processes.founding.founders[member].region, bytes, run)?;
+    let records = Records::new(&client, &processes.nodes[member].region, bytes, run)?;
     let Record { region, actor, body, .. } = Mix::prepare(&client, Arc::new(records), run).await?.access(0);
     Ok(Record { region, actor, body, ..Record::default() })
 }

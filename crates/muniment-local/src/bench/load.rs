@@ -250,7 +250,7 @@ async fn callers(
     for (&member, connection) in members.iter().zip(0..) {
         // A node signs for its own bureau's clients only, so each bureau's clients call its own node.
         let client = processes.client(member, &[member])?;
-        let region = &processes.founding.founders[member].region;
+        let region = &processes.nodes[member].region;
         let run = u64::from_be_bytes(run).wrapping_add(connection);
         let records = Arc::new(Records::new(&client, region, record_bytes, run)?);
         let mix = if load.is_mix() {

@@ -93,7 +93,7 @@ async fn fill(
     numbers: Range<u64>,
     daily: u64,
 ) -> anyhow::Result<()> {
-    let names = [0, 1].map(|at| format!("bureau:{}", processes.founding.founders[at].code));
+    let names = [0, 1].map(|at| format!("bureau:{}", processes.nodes[at].code));
     let batches =
         numbers.clone().step_by(usize::try_from(BATCH)?).map(|first| first..numbers.end.min(first + BATCH));
     let sides = batches.flat_map(|batch| {

@@ -66,7 +66,7 @@ pub(super) async fn measure(
     record_bytes: usize,
 ) -> anyhow::Result<TreeRow> {
     let client = processes.client(leader, &[leader])?;
-    let records = Records::new(&client, &processes.founding.founders[leader].region, record_bytes, leaves)?;
+    let records = Records::new(&client, &processes.nodes[leader].region, record_bytes, leaves)?;
     let missing = leaves.saturating_sub(tree_size(&client).await?);
     let records = Arc::new(records.with_rare(MATCHES, missing));
     let halfway = fill(&client, Arc::clone(&records), leaves - missing / 2).await?;

@@ -2,4 +2,5 @@
 
 pub(crate) mod driver;
 pub(crate) mod obstacles;
+mod room;
 pub(crate) mod roster_exchange;

@@ -6,6 +6,7 @@ use muniment_core::roster::Standing;
 use muniment_core::v1::record::Body;
 use muniment_core::{NodeId, TreeSize};
 
+use crate::change::room;
 use crate::environment::Environment;
 use crate::health::quorum;
 use crate::peers::membership::Members;
@@ -52,10 +53,14 @@ pub(crate) fn node_reports<R: Environment>(core: &Core<R>) -> Vec<NodeReport> {
 pub(crate) fn objection<R: Environment>(core: &Core<R>, body: &Body) -> Option<String> {
     let document = MembershipDocument::of(body);
     // Every submitted record passes here.
-    if document.is_none() && !matches!(body, Body::MemberAdmitted(_) | Body::MemberRemoved(_)) {
+    let is_checked =
+        matches!(body, Body::MemberAdmitted(_) | Body::MemberRemoved(_) | Body::RuleSetAdopted(_));
+    if document.is_none() && !is_checked {
         return None;
     }
+
     let members = core.membership.now();
+    let rules = core.published.view().state.head().rules;
     let list = members.in_force();
     match (body, document) {
         (Body::MemberAdmitted(_), _) | (_, Some(MembershipDocument::Completion(_))) => {
@@ -66,8 +71,11 @@ pub(crate) fn objection<R: Environment>(core: &Core<R>, body: &Body) -> Option<S
             missing_quorum(core, list, &list.changed(Some(leaving), None, list.from), None)
         }
         (_, Some(MembershipDocument::Invitation(text))) => {
-            missing_quorum_with(core, list, &Invitation::decode(text).ok()?)
+            let invitation = Invitation::decode(text).ok()?;
+            room::taken_by_invitations(&members, rules, &invitation)
+                .or_else(|| missing_quorum_with(core, list, &invitation))
         }
+        (Body::RuleSetAdopted(adopted), _) => room::surplus_before_adoption(&members, rules, adopted.rules),
         _ => None,
     }
 }
@@ -78,6 +86,10 @@ pub(crate) fn admission_obstacle<R: Environment>(
     invitation: &Invitation,
 ) -> Option<String> {
     let (node, list) = (invitation.node(), members.in_force());
+    if let Some(full) = room::full_list(list, core.published.view().state.head().rules, invitation) {
+        return Some(full);
+    }
+
     let Some(size) = size_of(core, node.node_id) else {
         return Some(why_silent(core, node.node_id));
     };

@@ -27,6 +27,9 @@ const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// When another data directory helps. An older copy also lacks durable state, perhaps some that this one has.
 const RESTORE_ADVICE: &str = "if the data directory that this member last ran with still exists, stop the member and restore it; \
      never use an older copy or another member's directory";
+/// A new node ID has made no promises, so its node waits for no particular member.
+const REPLACE_ADVICE: &str = "stop this member, and have another bureau run `muniment member replace` with its keys/join-request: \
+     the replacement needs only a signing quorum";
 
 /// Moves the node to `Running` once a leader has confirmed everything that its log held or had lost, and all
 /// of it is applied. A node that rejoins after a rollback goes through this again.
@@ -122,7 +125,7 @@ fn rollback_reason<R: Environment>(core: &Core<R>) -> String {
     format!(
         "{}; it neither votes nor signs until all other members confirm their durable state: {awaited}. \
          Start those members and leave this one running: it rejoins automatically, even from an empty \
-         disk. Only if one of them stays down: {RESTORE_ADVICE}",
+         disk. Only if one of them stays down: {RESTORE_ADVICE}. Otherwise {REPLACE_ADVICE}",
         responses.lost_state.clone().unwrap_or_default(),
     )
 }

@@ -64,7 +64,8 @@ const OUTCOMES_MAX: u32 = 2_048;
 /// The longest wait that a leader may ask for. A bucket refills in a second, and the largest batch at the
 /// lowest rate takes an hour.
 const RETRY_AFTER_MAX_MICROS: u64 = 3_600_000_000;
-const SIGNATURES_MAX: u32 = 32;
+/// Room for a full member list, a node that leaves it, and a log key.
+const SIGNATURES_MAX: u32 = 64;
 
 impl Kind {
     pub(crate) fn read(reader: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -278,7 +279,8 @@ fn read_refusal(reader: &mut Reader<'_>) -> Result<Refusal, CodecError> {
 }
 
 /// A checkpoint body with signatures over it: a cosignature request, or the response to one.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The default is the empty body, which says nothing.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct SignedBody {
     /// The checkpoint's text.
     pub(crate) body: String,

@@ -21,7 +21,7 @@ use crate::wait::wait_until;
 /// The most sizes kept while they await signatures or this node's tree. The smallest are dropped first.
 const SIZES_MAX: usize = 256;
 /// Messages kept for one size that this node has not reached.
-const WAITING_MAX: usize = 32;
+const WAITING_MAX: usize = 64;
 
 /// The newest cosigned checkpoint and this node's signed size, for readers. Cheap to clone.
 #[derive(Clone, Default)]

@@ -22,10 +22,24 @@ use crate::seal::admission_proof::{ReceiptError, admission_proof};
 pub struct ProvenReceipt {
     /// The receipt.
     pub receipt: Receipt,
-    /// Its text: the bytes that were verified.
+    /// Its text.
     pub text: Vec<u8>,
     /// The record, decoded; none for what the ledger writes itself.
     pub record: Option<v1::Record>,
+}
+
+impl ProvenReceipt {
+    /// Omits the handovers up to `trusted_epoch`. A verifier whose trust file has that epoch skips them.
+    pub fn shorten(&mut self, trusted_epoch: u64) {
+        let handovers = &mut self.receipt.handovers;
+        let known =
+            handovers.partition_point(|handover| handover.checkpoint.body.members_epoch <= trusted_epoch);
+
+        if known > 0 {
+            handovers.drain(..known);
+            self.text = self.receipt.encode();
+        }
+    }
 }
 
 /// Assembles a receipt and verifies it. One that fails raises an alarm.

@@ -1,13 +1,14 @@
 //! Forms the checkpoint at exactly the marked size, stores the intent, signs, and collects cosignatures.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use muniment_core::checkpoint::{Checkpoint, CheckpointBody};
-use muniment_core::{Hash, TreeSize};
+use muniment_core::{Hash, NodeId, TreeSize};
 use muniment_store::StorageError;
 use muniment_store::ledger::Checkpoints;
 use muniment_store::raft_log::Intent;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::mpsc;
 
 use crate::alarm::AlarmCode;
 use crate::apply::published::Published;
@@ -45,6 +46,10 @@ pub(crate) struct SealWorker<R: Environment> {
     pub(crate) postponed: Option<SealMark>,
     /// The newest mark that this node signed.
     pub(crate) signed: Option<SealMark>,
+    /// The largest size for which each peer has sent signatures.
+    pub(crate) heard: BTreeMap<NodeId, TreeSize>,
+    /// The cosigned size at the last tick, if leaves were waiting for a checkpoint then.
+    pub(crate) stalled_at: Option<TreeSize>,
     /// Whether the last intent is from before this start and has not been compared with the tree yet.
     pub(crate) intent_unproven: bool,
     /// Whether this node, when it started, may have signed more than its log says.
@@ -60,7 +65,12 @@ impl<R: Environment> SealWorker<R> {
                 match task {
                     // A node that is behind skips to the newest mark.
                     SealTask::Mark(mark) => newest_mark = Some(mark),
-                    SealTask::Signatures(signed, response) => self.receive_and_respond(&signed, response),
+                    SealTask::Request(peer, signed, response) => {
+                        self.receive_from_peer(&signed);
+                        // The peer may have stopped waiting.
+                        drop(response.send(self.response_to(peer, &signed)));
+                    }
+                    SealTask::Response(signed) => self.receive_from_peer(&signed),
                     SealTask::Tick => {
                         newest_mark = newest_mark.or(self.postponed.take());
                         self.resend();
@@ -203,27 +213,32 @@ impl<R: Environment> SealWorker<R> {
         self.membership.suite().hash(&[body.to_text().as_bytes()])
     }
 
-    fn receive_and_respond(&mut self, signed: &SignedBody, response: Option<oneshot::Sender<SignedBody>>) {
+    fn receive_from_peer(&mut self, signed: &SignedBody) {
         // Form nothing from damaged files, and write nothing beside them. Peers will resend their signatures.
         if !signed.body.is_empty() && !self.is_damaged() {
             self.receive(signed);
         }
-        if let Some(response) = response {
-            // The peer may have stopped waiting.
-            drop(response.send(self.response_to(signed)));
-        }
     }
 
     /// The newest checkpoint if it is as large as `signed`, or else this node's signatures for that size.
-    fn response_to(&self, signed: &SignedBody) -> SignedBody {
+    ///
+    /// A peer's first signature for a size gets the empty body: the other signers send it theirs anyway, and
+    /// a checkpoint in each of n(n - 1) responses would make traffic grow with the cube of the members.
+    fn response_to(&mut self, peer: NodeId, signed: &SignedBody) -> SignedBody {
         let size = CheckpointBody::parse(&signed.body).map_or(TreeSize(0), |body| body.size);
+
+        let heard = self.heard.entry(peer).or_insert(TreeSize(0));
+        if size > *heard {
+            *heard = size;
+            return SignedBody::default();
+        }
+
         let newest = self.cosigned.latest().filter(|checkpoint| checkpoint.body.size >= size);
         let newest = newest.map(|checkpoint| SignedBody {
             body: checkpoint.body.to_text(),
             signatures: checkpoint.lines.clone(),
         });
-        let nothing = || SignedBody { body: String::new(), signatures: Vec::new() };
-        newest.or_else(|| self.board.signed_body(size)).unwrap_or_else(nothing)
+        newest.or_else(|| self.board.signed_body(size)).unwrap_or_default()
     }
 
     fn receive(&mut self, signed: &SignedBody) {
@@ -282,14 +297,17 @@ impl<R: Environment> SealWorker<R> {
         }
     }
 
-    /// Resends this node's signatures while the newest leaves are not cosigned. Messages get lost, and a node
-    /// that was away learns from the responses what it missed.
+    /// Resends this node's signatures if the newest leaves have waited for a whole tick, and it brought no new
+    /// checkpoint. Messages get lost, and a node that was away learns from the responses what it missed.
     fn resend(&mut self) {
-        if self.cosigned.size() >= self.published.view().size {
-            return;
+        let cosigned = self.cosigned.size();
+        let is_waiting = cosigned < self.published.view().size;
+        let before = std::mem::replace(&mut self.stalled_at, is_waiting.then_some(cosigned));
+
+        let is_stalled = is_waiting && before == Some(cosigned);
+        if is_stalled {
+            let signed = self.board.signed_body(self.cosigned.signed_size());
+            drop(self.gossip.send(signed.unwrap_or_default()));
         }
-        let signed = self.board.signed_body(self.cosigned.signed_size());
-        let nothing = || SignedBody { body: String::new(), signatures: Vec::new() };
-        drop(self.gossip.send(signed.unwrap_or_else(nothing)));
     }
 }

@@ -121,7 +121,8 @@ pub(crate) fn admit<R: Environment>(core: &Core<R>, offer: Offer<'_>) -> Result<
     }
     let spare_bytes = own.spare_bytes.min(quorum.spare_bytes);
     let may_use_reserve = |bureau| {
-        core.space.allowances.take(bureau, bytes as u64, core.space.reserve_bytes(), core.membership.voters())
+        let member = core.membership.now().list().by_number(bureau).map(|member| member.number);
+        core.space.allowances.take(member, bytes as u64, core.space.reserve_bytes(), core.membership.voters())
     };
     if spare_bytes >= BATCH_BYTES_MAX as u64 {
         core.space.allowances.renew();

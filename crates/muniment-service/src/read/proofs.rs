@@ -34,7 +34,8 @@ pub(crate) async fn get_receipt(
     if !service.wait_cosigned(TreeSize::after(leaf), call.deadline).await {
         return Err(not_cosigned(TreeSize::after(leaf)));
     }
-    let ProvenReceipt { mut receipt, mut text, record } = make_receipt(service, leaf).await?;
+    let ProvenReceipt { mut receipt, mut text, record } =
+        make_receipt(service, leaf, request.trusted_epoch).await?;
     let (own_view, index, caller) = (Arc::clone(&view), service.index.clone(), call.caller.reader());
     let may_read = blocking(move || {
         LeafReader { view: &own_view, index: &index, caller, decode: false }.may_read(leaf, record.as_ref())
@@ -62,12 +63,19 @@ pub(crate) fn consistency(service: &Service, pinned_size: u64, to: &Checkpoint) 
     service.receipt_proofs.leading_to((service.suite(), &view.files), TreeSize(pinned_size), to.body.size)
 }
 
-/// Builds the receipt of a leaf that a cosigned checkpoint covers.
-pub(crate) async fn make_receipt(service: &Service, leaf: LeafIndex) -> Result<ProvenReceipt, ReceiptError> {
+/// Builds the receipt of a leaf that a cosigned checkpoint covers, with the handovers after `trusted_epoch`.
+pub(crate) async fn make_receipt(
+    service: &Service,
+    leaf: LeafIndex,
+    trusted_epoch: u64,
+) -> Result<ProvenReceipt, ReceiptError> {
     let started = Instant::now();
     let receipt = service.node.receipt(leaf).await;
     service.metrics.observe_receipt(started.elapsed());
-    receipt
+
+    let mut receipt = receipt?;
+    receipt.shorten(trusted_epoch);
+    Ok(receipt)
 }
 
 #[instrument(name = "proof.inclusion", skip_all, fields(leaf = request.leaf_index, size = request.tree_size))]

@@ -92,7 +92,8 @@ async fn others_get_the_same_leaf_and_a_receipt_that_verifies_without_the_body()
         assert_eq!(found.withheld, !may_read, "bureau {bureau}");
         assert_eq!(found.content.is_some() && found.record.is_some(), may_read, "bureau {bureau}");
         assert_eq!(found.record_digest.len(), if may_read { 0 } else { 32 });
-        let receipt = reader.get_receipt(v1::GetReceiptRequest { leaf_index: leaf, pinned_size: 0 }).await;
+        let receipt =
+            reader.get_receipt(v1::GetReceiptRequest { leaf_index: leaf, ..Default::default() }).await;
         let receipt = receipt.expect("it is cosigned").into_inner();
         assert_eq!(receipt.withheld, !may_read, "bureau {bureau}");
         let verification = verify(&receipt.receipt, &trust);
@@ -101,7 +102,7 @@ async fn others_get_the_same_leaf_and_a_receipt_that_verifies_without_the_body()
         let has_body = matches!(decoded.leaf.content, muniment_core::leaf::Content::Open { .. });
         assert_eq!(has_body, may_read, "bureau {bureau}");
     }
-    let unknown = client.get_receipt(v1::GetReceiptRequest { leaf_index: 99, pinned_size: 0 }).await;
+    let unknown = client.get_receipt(v1::GetReceiptRequest { leaf_index: 99, ..Default::default() }).await;
     assert_eq!(reason(unknown), "NOT_FOUND");
     cluster.stop().await;
 }

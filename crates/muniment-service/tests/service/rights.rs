@@ -37,7 +37,7 @@ async fn readable(client: &mut Ledger) -> Vec<u64> {
         let withheld = [
             client.get_record(got).await.unwrap().into_inner().record.unwrap().withheld,
             client
-                .get_receipt(v1::GetReceiptRequest { leaf_index, pinned_size: 0 })
+                .get_receipt(v1::GetReceiptRequest { leaf_index, ..Default::default() })
                 .await
                 .unwrap()
                 .into_inner()

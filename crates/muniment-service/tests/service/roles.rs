@@ -234,7 +234,7 @@ async fn served(client: &mut Ledger) -> Vec<(Stub, bool)> {
     for ((record, answered), watched) in listed.iter().zip(answered).zip(watched) {
         let leaf_index = record.leaf_index;
         let got = v1::GetRecordRequest { name: Some(Name::LeafIndex(leaf_index)), ..Default::default() };
-        let receipt = v1::GetReceiptRequest { leaf_index, pinned_size: 0 };
+        let receipt = v1::GetReceiptRequest { leaf_index, ..Default::default() };
         let withheld = [
             client.get_record(got).await.unwrap().into_inner().record.unwrap().withheld,
             client.get_receipt(receipt).await.unwrap().into_inner().withheld,

@@ -83,6 +83,10 @@ pub(crate) struct SetArguments {
     /// Number of the bureau that submits records.
     #[arg(long, value_name = "NUMBER")]
     bureau: Option<u32>,
+    /// Whether receipts omit the handovers up to the trust file's last epoch. They are then a few kB, but an
+    /// older trust file cannot verify them. Default: false.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    short_receipts: Option<bool>,
 }
 
 /// Arguments of `muniment context use`.
@@ -163,6 +167,7 @@ fn set(mut contexts: Contexts, file: &Path, arguments: SetArguments) -> anyhow::
         admission_key: arguments.admission_key.map(absolute).or_else(|| old?.admission_key.clone()),
         stream_key: stream_key.clone().or_else(|| old?.stream_key.clone()),
         bureau: arguments.bureau.or_else(|| old.and_then(|old| old.bureau)),
+        short_receipts: arguments.short_receipts.or(old.map(|old| old.short_receipts)).unwrap_or(false),
     };
     if let Some(founding) = &arguments.founding {
         founders::add(&mut context, file, founding)?;
@@ -228,6 +233,7 @@ fn show(name: &str, context: &Context, arguments: &ShowArguments) -> anyhow::Res
     if let Some(bureau) = context.bureau {
         lines.push(("bureau", bureau.to_string()));
     }
+    lines.extend(context.short_receipts.then(|| ("receipts", "short".to_owned())));
     print_one(arguments.output, &lines, &json!({"name": name, "context": context}))?;
     Ok(Exit::Ok)
 }

@@ -23,7 +23,7 @@ pub(crate) enum EvidenceCommand {
     ///
     /// Select the records as for `muniment query`, or with --leaf. The package also gets their corrections,
     /// the grants that they cite, the changes of those grants, the decisions about licences whose use is
-    /// flagged, their replies and cases, and the bureaus' official names. Each receipt is made under the
+    /// flagged, their replies and cases, and the official names of the bureaus concerned. Each receipt is made under the
     /// first time-stamped checkpoint that covers it. `muniment verify PACKAGE` checks it.
     ///
     /// With --stale, one node's copy is exported, such as the archive of a lost ledger. Nothing then proves
@@ -52,6 +52,10 @@ pub(crate) struct ExportArguments {
     /// Use only the time stamps that were recorded with `muniment anchor --opaque`, without verifying them.
     #[arg(long, conflicts_with = "tsa_ca")]
     opaque: bool,
+    /// Omit the handovers from the records' receipts. One that is taken out of the package then needs a current
+    /// trust file. This is the default if the context has short receipts, or the ledger has had over 16 members.
+    #[arg(long)]
+    short_receipts: bool,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
@@ -80,7 +84,9 @@ pub(super) async fn run(client: &Client, command: EvidenceCommand) -> anyhow::Re
     };
     let bar = Bar::new();
     let (target, freshness) = (&arguments.target, stale::freshness());
-    let options = Options { target, freshness, stamps_by, tokens, progress: &|it| bar.show(it) };
+    let short_receipts = arguments.short_receipts || client.has_short_receipts();
+    let options =
+        Options { target, freshness, stamps_by, tokens, short_receipts, progress: &|it| bar.show(it) };
     let exported = Box::pin(export(client, wanted, &options)).await;
     drop(bar);
     let (package, skipped) = exported.map_err(|error| {

@@ -1,5 +1,6 @@
 //! `muniment member`: bureaus join, leave and replace their nodes.
 
+mod growth;
 mod list;
 mod pending;
 mod sync;
@@ -16,6 +17,7 @@ use muniment_core::v1::MemberRemoved;
 use muniment_core::v1::record::Body;
 use muniment_io::{UsageError, console};
 
+pub(super) use self::growth::Growth;
 pub(super) use self::list::member_lists;
 use super::party::change::left_behind;
 use super::proposal;
@@ -33,7 +35,12 @@ pub(crate) enum MemberCommand {
     ///
     /// The other bureaus run `muniment proposal approve`. Once a majority has approved, the new node catches
     /// up and becomes a voter by itself.
-    Invite(InviteArguments),
+    Invite {
+        #[command(flatten)]
+        arguments: InviteArguments,
+        #[command(flatten)]
+        growth: Growth,
+    },
     /// Propose a new node in place of a bureau's member: for lost keys, new keys or a new CA.
     ///
     /// The old node stays a member until the new one has caught up.
@@ -98,8 +105,8 @@ pub(crate) async fn run(
 ) -> anyhow::Result<Exit> {
     match command {
         MemberCommand::List(arguments) => list::run(client, &arguments).await,
-        MemberCommand::Invite(arguments) => invite(client, arguments, false).await,
-        MemberCommand::Replace(arguments) => invite(client, arguments, true).await,
+        MemberCommand::Invite { arguments, growth } => invite(client, arguments, Some(growth)).await,
+        MemberCommand::Replace(arguments) => invite(client, arguments, None).await,
         MemberCommand::Remove(arguments) => remove(client, arguments, Standing::Member).await,
         MemberCommand::Cancel(arguments) => remove(client, arguments, Standing::Invited).await,
         MemberCommand::Sync(arguments) => sync::run(connection, client, arguments).await,
@@ -111,7 +118,9 @@ pub(crate) async fn run(
     }
 }
 
-async fn invite(client: &Client, arguments: InviteArguments, replaces: bool) -> anyhow::Result<Exit> {
+/// Proposes an invitation. Without `growth`, it is a replacement.
+async fn invite(client: &Client, arguments: InviteArguments, growth: Option<Growth>) -> anyhow::Result<Exit> {
+    let replaces = growth.is_none();
     let request = read_request(client, &arguments.request)?;
     let invitation = client.draft_invitation(&request).await?;
     let code = &request.node().code;
@@ -127,6 +136,12 @@ async fn invite(client: &Client, arguments: InviteArguments, replaces: bool) -> 
             UsageError(format!("{code} is already invited, as node {}: {remedy}", open.node_id)).into()
         );
     }
+
+    let body = MembershipDocument::Invitation(invitation.to_string().as_bytes()).to_body();
+    if let Some(growth) = growth {
+        Box::pin(growth.check(client, &body)).await?;
+    }
+
     roster.invite(invitation.clone())?;
     let file = arguments.out.unwrap_or_else(|| format!("{code}.invitation").into());
     let writing = || format!("write {}", file.display());
@@ -134,7 +149,6 @@ async fn invite(client: &Client, arguments: InviteArguments, replaces: bool) -> 
     // file is left unchanged.
     let mut draft = OutputFile::Roster.create(&file)?;
     draft.write_all(&roster.encode()).with_context(writing)?;
-    let body = MembershipDocument::Invitation(invitation.to_string().as_bytes()).to_body();
     let proposed = proposal::submit(client, body, arguments.output).await;
     if !proposed.as_ref().is_err_and(|error| matches!(Exit::of(error), Exit::Conflict | Exit::NotPermitted)) {
         draft.finish().with_context(writing)?;

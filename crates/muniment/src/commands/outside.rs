@@ -5,6 +5,7 @@ pub(super) mod request;
 
 use std::path::PathBuf;
 
+use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use muniment_client::Client;
 use muniment_core::roster::Roster;
@@ -14,12 +15,15 @@ use muniment_core::{BureauNumber, LeafIndex, Reason};
 use muniment_io::{UsageError, now, utc};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
+use muniment_proto::submission::Level;
+use serde_json::json;
 
 pub(crate) use self::create::run as create;
 use self::request::Request;
 use super::{key, proposal};
 use crate::exit::{Exit, Missing};
 use crate::options::OutputFormat;
+use crate::rows::print_one;
 
 /// Commands of `muniment outside`.
 #[derive(Debug, Subcommand)]
@@ -40,10 +44,10 @@ pub(crate) enum ProposeCommand {
     ///
     /// The other bureaus confirm the fingerprint with the requester too, and run `muniment proposal approve`.
     Admit(AdmitArguments),
-    /// Propose to revoke an outside certificate and its admission key. Requires an administrator's
-    /// certificate.
+    /// Revoke an outside certificate and its admission key.
     ///
-    /// Once a majority has approved, the members close its connections. A revocation cannot be undone.
+    /// With that certificate itself, it takes effect at once. With an administrator's, it is a proposal. The
+    /// members then close its connections. A revocation cannot be undone.
     Revoke(RevokeArguments),
 }
 
@@ -131,7 +135,37 @@ async fn revoke(client: &Client, arguments: RevokeArguments) -> anyhow::Result<E
     // Without a time, it takes effect with the last approval.
     let revoked =
         CertificateRevoked { fingerprint: bound.fingerprint, bureau: bound.bureau, reason, effective_ms: 0 };
+    if client.bureau() == Some(BureauNumber(revoked.bureau)) {
+        return revoke_own(client, revoked, output).await;
+    }
     proposal::submit(client, Body::CertificateRevoked(revoked), output).await
+}
+
+/// Revokes the caller's own certificate. It reads nothing afterwards, because members would refuse that.
+async fn revoke_own(
+    client: &Client,
+    revoked: CertificateRevoked,
+    output: OutputFormat,
+) -> anyhow::Result<Exit> {
+    let submitted = proposal::submit_body(client, Body::CertificateRevoked(revoked), Level::Committed).await;
+    let submitted = submitted.map_err(|error| {
+        let is_of_other_certificate = error.reason() == Some(Reason::NotPermitted);
+        let error = anyhow::Error::from(error);
+        if is_of_other_certificate {
+            error.context(
+                "an outside certificate can revoke only itself, and only at a member of release 0.5.0 or later: \
+                 use the context that has this certificate, or ask a member's administrator",
+            )
+        } else {
+            error
+        }
+    })?;
+
+    let leaf = submitted.place.context("the response has no leaf index")?.leaf;
+    let state = format!("in effect since leaf {leaf}");
+    let json = json!({"leaf": leaf.0, "state": state, "proposal": null});
+    print_one(output, &[("leaf", leaf.to_string()), ("state", state)], &json)?;
+    Ok(Exit::Ok)
 }
 
 /// Members refuse the outside certificates of a bureau that could once bind certificates alone.

@@ -1,5 +1,7 @@
 //! `muniment proposal`: majority decisions of the members' bureaus about the ledger itself.
 
+mod approve;
+
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use muniment_client::{Client, Error, LedgerRecord, Submitted};
@@ -18,11 +20,10 @@ use muniment_sharing::calendar::Exceptions;
 use serde_json::{Value, json};
 
 use super::party::change::Change;
-use super::rules_notice::{self, Consent};
-use super::{calendar, view};
+use super::{calendar, rules_notice, view};
 use crate::cli::RowsFormat;
 use crate::commands::stale;
-use crate::exit::{Exit, Missing, Settled};
+use crate::exit::{Exit, Missing};
 use crate::options::OutputFormat;
 use crate::rows::{Rows, print_one};
 
@@ -34,14 +35,11 @@ pub(crate) enum ProposalCommand {
     List(ListArguments),
     /// Show a proposal's content and approvals.
     Show(ProposalArguments),
-    /// Approve a proposal by submitting the same body as this bureau. Requires an administrator's
-    /// certificate.
-    Approve {
-        #[command(flatten)]
-        arguments: ProposalArguments,
-        #[command(flatten)]
-        consent: Consent,
-    },
+    /// Approve proposals by submitting the same bodies as this bureau. Requires an administrator's certificate.
+    ///
+    /// With several leaves, it tries each, prints a row for each, and exits with the code of the first that
+    /// failed. One that is in effect already is then no failure.
+    Approve(approve::ApproveArguments),
     /// Withdraw this bureau's pending proposal or approval. Requires an administrator's certificate.
     Withdraw(ProposalArguments),
 }
@@ -81,19 +79,7 @@ pub(crate) async fn run(client: &Client, command: ProposalCommand) -> anyhow::Re
             found.note_changed_days(client).await?;
             Ok(exit)
         }
-        ProposalCommand::Approve { arguments, consent } => {
-            let found = ProposalDetails::of(client, arguments.leaf).await?;
-            if found.proposal.adopted_leaf_index.is_some() {
-                return Err(Settled(state(&found.proposal, found.needed)).into());
-            }
-            found.note_changed_days(client).await?;
-
-            let body = found.record.record.and_then(|record| record.body);
-            if let Some(notice) = body.as_ref().and_then(rules_notice::of_proposal) {
-                consent.obtain(notice)?;
-            }
-            submit(client, body.context("the proposal has no body")?, arguments.output).await
-        }
+        ProposalCommand::Approve(arguments) => Box::pin(approve::run(client, &arguments)).await,
         ProposalCommand::Withdraw(arguments) => {
             let found = ProposalDetails::of(client, arguments.leaf).await?;
             let own = client.bureau().map(|bureau| bureau.0);
@@ -257,6 +243,24 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
 
 /// Submits a record about the ledger, and prints the proposal's resulting state.
 pub(super) async fn submit(client: &Client, body: Body, output: OutputFormat) -> anyhow::Result<Exit> {
+    vote(client, body).await?.print(output)
+}
+
+/// A record about the ledger that was submitted, and the state of its proposal.
+struct Vote {
+    leaf: LeafIndex,
+    state: String,
+    json: Value,
+}
+
+impl Vote {
+    fn print(self, output: OutputFormat) -> anyhow::Result<Exit> {
+        print_one(output, &[("leaf", self.leaf.to_string()), ("state", self.state)], &self.json)?;
+        Ok(Exit::Ok)
+    }
+}
+
+async fn vote(client: &Client, body: Body) -> anyhow::Result<Vote> {
     // Do not wait for cosignatures on a membership change: it may be what restores the signing quorum.
     let is_about_members = MembershipDocument::of(&body).is_some() || matches!(body, Body::MemberRemoved(_));
     let level = if is_about_members { Level::Committed } else { Level::Cosigned };
@@ -271,8 +275,7 @@ pub(super) async fn submit(client: &Client, body: Body, output: OutputFormat) ->
         "state": state,
         "proposal": proposal.map(|proposal| to_json(proposal, known.needed)),
     });
-    print_one(output, &[("leaf", leaf.to_string()), ("state", state.clone())], &json)?;
-    Ok(Exit::Ok)
+    Ok(Vote { leaf, state, json })
 }
 
 /// Submits a record that has only a body and the current time.

@@ -2,13 +2,12 @@
 
 use anyhow::{Context as _, ensure};
 use muniment_core::BureauNumber;
-use muniment_core::record::SCHEMA_VERSION;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{BureauUpdated, Record, Role, Time};
+use muniment_core::v1::{BureauUpdated, Role};
 use muniment_ledger::state::entities::Bureau;
-use muniment_raft::{Environment as _, Handle, SystemEnvironment};
+use muniment_raft::{Handle, SystemEnvironment};
 
-use super::submit::submit;
+use super::submit::approve;
 
 /// Gives the last founder some roles. `members` are the founders' nodes.
 pub(super) async fn appoint(
@@ -35,8 +34,6 @@ pub(super) async fn update(
     number: BureauNumber,
     change: impl Fn(&mut BureauUpdated),
 ) -> anyhow::Result<()> {
-    let roster = members.first().context("a member")?.roster();
-    let founding = roster.founding();
     let pending = async || {
         let view = members[0].read_index().await?;
         let Bureau { name, region, level, roles, .. } =
@@ -47,17 +44,9 @@ pub(super) async fn update(
         change(&mut changed);
         anyhow::Ok((changed != entry).then_some(changed))
     };
-    for (member, founder) in members.iter().zip(&founding.founders) {
+    for member in members {
         let Some(updated) = pending().await? else { return Ok(()) };
-        let record = Record {
-            schema_version: SCHEMA_VERSION,
-            ledger_id: founding.ledger_id().0.to_vec(),
-            submitter: founder.number.0,
-            occurred_at: Some(Time::at(SystemEnvironment.now())),
-            body: Some(Body::BureauUpdated(updated)),
-            ..Record::default()
-        };
-        submit(member, &[record]).await?;
+        approve(member, Body::BureauUpdated(updated)).await?;
     }
     ensure!(pending().await?.is_none(), "the founders are no majority of this ledger's members");
     Ok(())

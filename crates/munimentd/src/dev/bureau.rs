@@ -5,11 +5,12 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use anyhow::Context as _;
+use muniment_core::founding::FOUNDERS_MAX;
 use muniment_core::identifier::credit_code_check;
 use muniment_core::{NodeId, RulesVersion, Suite};
 use socket2::{Domain, Socket, Type};
 
-use super::contexts;
+use super::{contexts, joining};
 use muniment_peer::tls::SpiffeId;
 
 use crate::config::{Config, Form, Layers};
@@ -33,8 +34,8 @@ pub(super) struct City {
     region: &'static str,
 }
 
-/// The bureaus by number, from 1.
-pub(super) const BUREAUS: [City; 7] = [
+/// The bureaus by number, from 1: Anhui's 16 cities, and the province's own.
+pub(super) const BUREAUS: [City; 17] = [
     City { name: "Hefei", code: "hefei", region: "340100" },
     City { name: "Bozhou", code: "bozhou", region: "341600" },
     City { name: "Wuhu", code: "wuhu", region: "340200" },
@@ -42,6 +43,16 @@ pub(super) const BUREAUS: [City; 7] = [
     City { name: "Bengbu", code: "bengbu", region: "340300" },
     City { name: "Chuzhou", code: "chuzhou", region: "341100" },
     City { name: "Fuyang", code: "fuyang", region: "341200" },
+    City { name: "Huainan", code: "huainan", region: "340400" },
+    City { name: "Ma'anshan", code: "maanshan", region: "340500" },
+    City { name: "Huaibei", code: "huaibei", region: "340600" },
+    City { name: "Tongling", code: "tongling", region: "340700" },
+    City { name: "Huangshan", code: "huangshan", region: "341000" },
+    City { name: "Suzhou", code: "suzhou", region: "341300" },
+    City { name: "Lu'an", code: "luan", region: "341500" },
+    City { name: "Chizhou", code: "chizhou", region: "341700" },
+    City { name: "Xuancheng", code: "xuancheng", region: "341800" },
+    City { name: "Anhui", code: "anhui", region: "340000" },
 ];
 
 impl City {
@@ -94,7 +105,8 @@ impl Bureau {
     }
 }
 
-/// Creates every bureau's CA, certificates and keys, the founding file, and each member's configuration.
+/// Creates every bureau's CA, certificates and keys, the founding file, and each member's configuration. A
+/// bureau beyond the most founders gets an invitation file instead, which they have yet to approve.
 pub(super) fn create_ledger_files(root: &Path, bureaus: &[Bureau], suite: Suite) -> anyhow::Result<()> {
     let mut ports = free_ports(bureaus.len() * 3)?.into_iter();
     let mut port = || ports.next().context("a free port");
@@ -127,14 +139,22 @@ pub(super) fn create_ledger_files(root: &Path, bureaus: &[Bureau], suite: Suite)
             out: keys.clone(),
             reuse: false,
         })?;
-        founders.push(keys.join("founder.toml"));
+
+        let is_founder = founders.len() < FOUNDERS_MAX;
+        founders.extend(is_founder.then(|| keys.join("founder.toml")));
+        let roster = if is_founder { founding.clone() } else { joining::invitation_file(bureau) };
         let listen = [client, peer, internal].map(|port| format!("127.0.0.1:{port}"));
-        write(&bureau.config_file(), member_config::text(&bureau.dir, &founding, NodeId(node), listen)?)?;
+        write(&bureau.config_file(), member_config::text(&bureau.dir, &roster, NodeId(node), listen)?)?;
     }
     let arguments =
         FoundingArguments { origin, suite, out: founding, rules: RulesVersion::NEWEST.0, founders };
     assemble(&arguments)?;
-    contexts::write(root, crate::founding::read(&arguments.out)?.founding())
+
+    let mut roster = crate::founding::read(&arguments.out)?;
+    if let Some(last) = bureaus.get(FOUNDERS_MAX) {
+        joining::write_invitation(last, &mut roster)?;
+    }
+    contexts::write(root, &roster)
 }
 
 fn certify(bureau: &Bureau) -> anyhow::Result<()> {

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use muniment_core::founding::Founding;
+use muniment_core::roster::Roster;
 use toml::{Table, Value};
 
 use crate::setup::contexts::{FILE, text};
@@ -15,13 +15,9 @@ pub(super) fn file(root: &Path) -> PathBuf {
 
 /// Writes `contexts.toml`, with a service context and an operator context for each bureau. Each lists all
 /// members, the bureau's own first. Paths are relative to the file, so that the directory can be moved.
-pub(super) fn write(root: &Path, founding: &Founding) -> anyhow::Result<()> {
-    let text = text(
-        &founding.founders,
-        &founding.founders,
-        |code| format!("{code}/"),
-        |code| format!("{code}/ca.pem"),
-    );
+pub(super) fn write(root: &Path, roster: &Roster) -> anyhow::Result<()> {
+    let nodes: Vec<_> = roster.nodes().cloned().collect();
+    let text = text(&nodes, &nodes, |code| format!("{code}/"), |code| format!("{code}/ca.pem"));
     let path = file(root);
     fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))
 }

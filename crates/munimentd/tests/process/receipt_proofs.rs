@@ -79,7 +79,7 @@ async fn a_receipt_also_brings_the_proof_from_a_pin_that_advanced_during_the_cal
     let channel = ledger.dialler(0, 0).channel().await.unwrap();
     let mut raw = v1::ledger_service_client::LedgerServiceClient::new(channel);
     let mut starts = async |pinned_size| {
-        let request = v1::GetReceiptRequest { leaf_index: 0, pinned_size };
+        let request = v1::GetReceiptRequest { leaf_index: 0, pinned_size, trusted_epoch: 0 };
         let proofs = raw.get_receipt(request).await.unwrap().into_inner().consistency;
         assert!(proofs.iter().all(|it| it.to_size == sizes[5]));
         proofs.iter().map(|it| it.from_size).collect::<Vec<_>>()

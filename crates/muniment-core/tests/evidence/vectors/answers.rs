@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use crate::fixture::ORIGIN;
 use crate::ledger::Ledger;
 
-/// A page of these leaves that the first two bureaus sign, whether or not it is true.
+/// A page of these leaves that a quorum signs, whether or not it is true.
 fn page(ledger: &Ledger, question: &Question, range: std::ops::Range<u64>, leaves: &[u64]) -> AnswerPage {
     let (suite, size, root) = (ledger.suite, ledger.size(), ledger.tree().root());
     let leaves: Vec<LeafIndex> = leaves.iter().copied().map(LeafIndex).collect();
@@ -34,7 +34,7 @@ fn page(ledger: &Ledger, question: &Question, range: std::ops::Range<u64>, leave
     let hashes = TreeAt { suite, tree: Tree::Ledger, size }.multiproof(ledger.tree(), &leaves).unwrap();
     AnswerPage {
         statement: statement.encode(),
-        signatures: ledger.bureaus[..2].iter().map(sign).collect(),
+        signatures: ledger.bureaus[..ledger.epochs.last().unwrap().q as usize].iter().map(sign).collect(),
         records: leaves.iter().map(record).collect(),
         hashes: hashes.iter().filter(|_| !leaves.is_empty()).map(|hash| hash.0.to_vec()).collect(),
     }
@@ -85,6 +85,13 @@ fn honest(ledger: &Ledger) -> Vec<Case> {
         ("three pages", text(&head(ledger, &question), &pages.each_ref()), "", 0),
         ("a withheld match of a question on stubs", text(&head(ledger, &by_stub), &[&stubs]), "", 0),
     ]
+}
+
+/// An answer of the sample's ledger, after it has grown to `count` members.
+fn grown(what: &'static str, count: u32, step: &'static str, exit: u8) -> Case {
+    let (ledger, question) = (Ledger::grown(Suite::Blake3, count), question());
+    let only = page(&ledger, &question, 0..ledger.size().0, &[1, 9]);
+    (what, text(&head(&ledger, &question), &[&only]), step, exit)
 }
 
 fn dishonest(ledger: &Ledger) -> Vec<Case> {
@@ -172,6 +179,7 @@ pub(super) fn answer() -> Value {
         if suite == Suite::Blake3 {
             cases.extend(dishonest(&ledger));
             cases.extend(edges(&ledger));
+            cases.extend([grown("32 members", 32, "", 0), grown("33 members", 33, "handover", 5)]);
         }
         let mut describe = |(what, text, step, exit): Case| {
             let verified = verify(text.as_bytes(), &ledger.trust());

@@ -154,6 +154,7 @@ pub(super) fn receipt() -> Value {
         let mut withheld = ledger.receipt(4, TreeSize(7));
         withhold(ledger, &mut withheld);
         let (with_client, _) = with_client(ledger.suite, 1, |_| ());
+        let longest = (ledger.suite == Suite::Blake3).then(|| Ledger::grown(ledger.suite, 32));
         let verified: Value = [
             ("record of bureau 2", ledger.receipt(4, TreeSize(7))),
             ("the same, body withheld", withheld),
@@ -166,6 +167,7 @@ pub(super) fn receipt() -> Value {
         .filter(|(name, _)| {
             ledger.suite != Suite::Sm3 || name.starts_with("record of bureau") || *name == BASE
         })
+        .chain(longest.map(|grown| ("record under 32 members", grown.receipt(11, grown.size()))))
         .map(|(name, receipt)| {
             let proven = verify(&receipt.encode(), &trust).proven.expect(name);
             json!({
@@ -192,6 +194,18 @@ pub(super) fn receipt() -> Value {
             case["inserted"].as_str().is_some_and(|text| text.len() <= inserted_max(ledger.suite))
         };
         tampered.retain(small);
+        if ledger.suite == Suite::Blake3 {
+            let later = Ledger::grown(ledger.suite, 33);
+            let text = later.receipt(11, later.size()).to_string();
+            tampered.push(tampering(
+                &trust,
+                "33 members",
+                &base,
+                &text,
+                Step::Handover,
+                Outcome::Undecidable,
+            ));
+        }
         json!({
             "trust": serde_json::from_str::<Value>(&trust.to_json()).expect("JSON"),
             "verified": verified,
@@ -267,9 +281,9 @@ fn odd_trust_files(text: &str) -> Vec<(&'static str, String, u8)> {
         ("a null log key", blake3.replacen("\"bureau\"", r#""log_key": null, "bureau""#, 1), 2),
         ("an epoch from the largest size", from(1 << 62), 0),
         ("an epoch from beyond the largest size", from((1 << 62) + 1), 2),
-        ("16 members, some invalid", members(12), 2),
-        ("17 members, some invalid", members(13), 5),
-        ("17 members after an invalid epoch", members(13).replacen("\"epochs\": [", "\"epochs\": [1,", 1), 5),
+        ("32 members, some invalid", members(28), 2),
+        ("33 members, some invalid", members(29), 5),
+        ("33 members after an invalid epoch", members(29).replacen("\"epochs\": [", "\"epochs\": [1,", 1), 5),
     ]
 }
 

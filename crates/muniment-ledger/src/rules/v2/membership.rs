@@ -2,39 +2,24 @@
 
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::handover::Handover;
-use muniment_core::invitation::{Invitation, JoinRequest, NodeEntry};
-use muniment_core::members::{MEMBERS_MAX, MemberList};
-use muniment_core::{BureauNumber, NodeId, TreeSize, v1};
+use muniment_core::invitation::{Invitation, NodeEntry};
+use muniment_core::members::MemberList;
+use muniment_core::{BureauNumber, NodeId, RulesVersion, TreeSize, v1};
 
 use crate::applied::Rejection;
 use crate::judge::Effects;
 use crate::rules::v1::refuse;
+use crate::state::LedgerState;
 use crate::state::changes::Changes;
 use crate::state::entities::{AdmissionKey, Bureau, Node};
 use crate::state::object::BureauCode;
-use crate::state::{LedgerState, StateView};
 
 /// No node is invited once the stored changes reach this size: receipts and rosters must carry them in 4 MiB.
 const CHANGES_BYTES_MAX: usize = 2 * 1024 * 1024;
+/// The most open invitations.
+const OPEN_MAX: usize = 16;
 /// The field that has an invitation or a completion.
 const DOCUMENT: &str = "policy_adopted.document";
-
-/// The invitation for a join request: the next unused node ID, and its bureau's number or the next unused
-/// one. It replaces that bureau's member, if there is one.
-#[must_use]
-pub fn draft_invitation(state: &StateView, request: JoinRequest) -> Invitation {
-    let known = request.node().identifiers().find_map(|name| state.get::<BureauCode>(&name).cloned());
-    let mut bureau = known.as_ref().map_or(BureauNumber(1), |BureauCode(number)| *number);
-    while known.is_none() && state.get::<Bureau>(&bureau).is_some() {
-        bureau.0 += 1;
-    }
-    let mut node_id = NodeId(1);
-    while state.get::<Node>(&node_id).is_some() {
-        node_id.0 += 1;
-    }
-    let replaces = state.members().by_number(bureau).map(|member| member.node_id);
-    Invitation::new(request, bureau, node_id, replaces)
-}
 
 /// An invitation registers the node, and its bureau if that is new. The member list does not change.
 pub(super) fn invited(
@@ -58,7 +43,7 @@ pub(super) fn invited(
     if open.iter().any(|other| other.number == node.number) {
         return refused("invites a bureau that already has an invited node: cancel that invitation first");
     }
-    if open.len() == MEMBERS_MAX {
+    if open.len() == OPEN_MAX {
         return refused("finds too many open invitations: cancel one first");
     }
     let shares_identity = |other: &NodeEntry| {
@@ -163,8 +148,24 @@ fn with_node(state: &LedgerState, invitation: &Invitation) -> Result<MemberList,
         return Err("has an admission key that was used before: create new keys".to_owned());
     }
     let members = members.changed(invitation.replaces(), Some(node.member()), earliest_start(state));
+    check_room(&members, state.head().rules)?;
     members.validate().map_err(|error| format!("gives an invalid member list: {error}"))?;
     Ok(members)
+}
+
+/// Refuses a list that is longer than the rules in force allow, even if this build can read it.
+fn check_room(members: &MemberList, rules: RulesVersion) -> Result<(), String> {
+    let most = rules.members_max();
+    if members.members.len() <= most {
+        return Ok(());
+    }
+
+    let remedy = if most < RulesVersion::NEWEST.members_max() {
+        "run `muniment cluster upgrade` first"
+    } else {
+        "let the bureau take part without a member"
+    };
+    Err(format!("finds no room: rules version {} allows {most} members; {remedy}", rules.0))
 }
 
 /// Registers a node's bureau unless it is known, and gives it the node's identifiers.

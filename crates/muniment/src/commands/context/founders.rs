@@ -6,6 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use muniment_core::BureauNumber;
 use muniment_core::contact::Contact;
 use muniment_core::invitation::NodeEntry;
 use muniment_core::pem;
@@ -94,7 +95,7 @@ pub(in crate::commands) fn add_members(
     {
         context.endpoints.insert(0, own.contact.client_address.clone());
     }
-    for NodeEntry { number, contact, .. } in members {
+    for NodeEntry { number, contact, .. } in &members {
         if own.is_none_or(|own| own.number != *number) && !context.endpoints.contains(&contact.client_address)
         {
             context.endpoints.push(contact.client_address.clone());
@@ -103,7 +104,24 @@ pub(in crate::commands) fn add_members(
             context.authorities.push(save_authority(file, roster, contact)?);
         }
     }
+
+    if outside.is_some() {
+        spread(&mut context.endpoints, &members, bureau);
+    }
     Ok(())
+}
+
+/// Rotates the members' endpoints by the number of a bureau without a member, so that such bureaus do not all
+/// call the first founder. A list with any other address was chosen by hand, and keeps its order.
+fn spread(endpoints: &mut Vec<String>, members: &[&NodeEntry], bureau: BureauNumber) {
+    let mut rotated: Vec<String> =
+        members.iter().map(|member| member.contact.client_address.clone()).collect();
+    let is_chosen_by_hand = endpoints.iter().any(|endpoint| !rotated.contains(endpoint));
+
+    if !is_chosen_by_hand {
+        rotated.rotate_left(bureau.0 as usize % members.len());
+        *endpoints = rotated;
+    }
 }
 
 /// The directory for a ledger's CAs and addresses, relative to the contexts file.

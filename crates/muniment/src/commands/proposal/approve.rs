@@ -1,0 +1,86 @@
+//! `muniment proposal approve`.
+
+use anyhow::Context as _;
+use clap::Args;
+use muniment_client::Client;
+use serde_json::json;
+
+use super::{ProposalDetails, Vote, state, vote};
+use crate::cli::RowsFormat;
+use crate::commands::member::Growth;
+use crate::commands::rules_notice::{self, Consent};
+use crate::exit::{Exit, Settled};
+use crate::failure;
+use crate::options::OutputFormat;
+use crate::rows::Rows;
+
+/// Arguments of `muniment proposal approve`.
+#[derive(Debug, Args)]
+pub(crate) struct ApproveArguments {
+    /// Leaf index of each proposal, or of any of its approvals.
+    #[arg(value_name = "LEAF", required = true)]
+    leaves: Vec<u64>,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+    output: OutputFormat,
+    #[command(flatten)]
+    consent: Consent,
+    #[command(flatten)]
+    growth: Growth,
+}
+
+pub(super) async fn run(client: &Client, arguments: &ApproveArguments) -> anyhow::Result<Exit> {
+    if let [leaf] = arguments.leaves[..] {
+        return Box::pin(approve(client, leaf, arguments)).await?.print(arguments.output);
+    }
+
+    let mut rows = Rows::new(&["proposal", "approval", "state"]);
+    let mut first_failure = None;
+
+    for &leaf in &arguments.leaves {
+        let (approval, state, mut json) = match Box::pin(approve(client, leaf, arguments)).await {
+            Ok(vote) => (vote.leaf.to_string(), vote.state, vote.json),
+            Err(error) => {
+                let (state, exit) = unsubmitted(&error);
+                first_failure = first_failure.or(exit);
+
+                let json = json!({"leaf": null, "state": state, "proposal": null, "failed": exit.is_some()});
+                (String::new(), state, json)
+            }
+        };
+
+        json["argument"] = leaf.into();
+        json["failed"] = json["failed"].as_bool().unwrap_or(false).into();
+        rows.push(vec![leaf.to_string(), approval, state], json);
+    }
+
+    rows.print(match arguments.output {
+        OutputFormat::Table => RowsFormat::Table,
+        OutputFormat::Json => RowsFormat::Json,
+    })?;
+    Ok(first_failure.unwrap_or(Exit::Ok))
+}
+
+/// The state of a proposal that got no approval, and the exit code if that is a failure.
+fn unsubmitted(error: &anyhow::Error) -> (String, Option<Exit>) {
+    match error.downcast_ref() {
+        Some(Settled(state)) => (state.clone(), None),
+        None => (format!("failed: {}", failure::message(error)), Some(Exit::of(error))),
+    }
+}
+
+async fn approve(client: &Client, leaf: u64, arguments: &ApproveArguments) -> anyhow::Result<Vote> {
+    let found = ProposalDetails::of(client, leaf).await?;
+    if found.proposal.adopted_leaf_index.is_some() {
+        return Err(Settled(state(&found.proposal, found.needed)).into());
+    }
+    found.note_changed_days(client).await?;
+
+    let body = found.record.record.and_then(|record| record.body).context("the proposal has no body")?;
+    if let Some(notice) = rules_notice::of_proposal(&body) {
+        arguments.consent.obtain(notice)?;
+    }
+    Box::pin(arguments.growth.check(client, &body)).await?;
+
+    vote(client, body).await
+}
