@@ -12,6 +12,7 @@ mod faulty_members;
 mod inputs;
 mod install_crash;
 mod intercept;
+mod large_ledgers;
 mod layers;
 mod leadership;
 mod load;

@@ -119,6 +119,15 @@ fn licence_terms(root: &Path) -> Result<Outcome, String> {
     Ok(unittest(root, python, &["test_licence_terms"], &tools::long_programs()?, &paths))
 }
 
+/// So many processes on one machine need a release build.
+pub(crate) fn large_ledger(root: &Path) -> Outcome {
+    let check = || {
+        let paths = [("MUNIMENT_RELEASED", release::programs("62ff261a")?)];
+        Ok(unittest(root, "python3", &["test_large_ledger"], &tools::release_programs()?, &paths))
+    };
+    check().unwrap_or_else(|error: String| Outcome::broken(&error))
+}
+
 pub(crate) fn format_8001(root: &Path) -> Outcome {
     let programs = format_8001::export().and_then(|_| release::programs(format_8001::COMMIT));
     python(root, &["test_export_8001"], "MUNIMENT_RELEASED", programs)

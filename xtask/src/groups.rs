@@ -90,6 +90,7 @@ pub(crate) const GROUPS: &[Group] = &[
             "soak",
             "province-long",
             "upgrade",
+            "large-ledger",
             "format-8001",
             "package",
             "spring",

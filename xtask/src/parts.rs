@@ -129,6 +129,7 @@ pub(crate) const PARTS: &[Part] = &[
     part("compat-clients", compat::libraries, "releases' Go and Java programs with the current libraries")
         .system(DATABASES),
     part("upgrade", compat::upgrade, "a rolling upgrade from each release under load"),
+    part("large-ledger", compat::large_ledger, "16 to 32 real members, in a release build, beside 0.4.0"),
     part("format-8001", compat::format_8001, "export and verify ledgers written by commit 30fe4a2"),
     part("archive", compat::archive, "the archive's contents, and its examples against its libraries")
         .local(&[PYTHON])

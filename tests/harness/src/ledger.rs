@@ -13,16 +13,13 @@ use muniment_raft::{NodeKeys, Submission, Wait};
 /// The origin of every ledger here.
 pub const ORIGIN: &str = "anhui.example/ledger/2026";
 
-/// The most bureaus of a ledger here.
-pub const BUREAUS_MAX: u32 = 8;
+/// The bureaus that have a city's code. Later ones have a number in theirs.
+pub const CITIES: u32 = 8;
 
-const CODES: [&str; BUREAUS_MAX as usize] =
+const CODES: [&str; CITIES as usize] =
     ["hefei", "bozhou", "wuhu", "anqing", "bengbu", "chuzhou", "fuyang", "huaibei"];
 
 /// The founding file of bureaus 1 to `n`, one node each.
-///
-/// # Panics
-/// For more than eight bureaus.
 #[must_use]
 pub fn founding(suite: Suite, n: u32) -> Founding {
     let founders = (1..=n).map(|number| node_entry(number, &keys(suite, number))).collect();
@@ -52,7 +49,7 @@ pub fn node_keys(suite: Suite, number: u32, serial: u32) -> NodeKeys {
 pub fn node_entry(number: u32, keys: &NodeKeys) -> Founder {
     Founder {
         number: BureauNumber(number),
-        code: code(number).to_owned(),
+        code: code(number),
         region: format!("gbt2260:34{number:02}00"),
         official_code: None,
         node_id: NodeId(u64::from(number)),
@@ -61,7 +58,7 @@ pub fn node_entry(number: u32, keys: &NodeKeys) -> Founder {
         log_key: keys.log.as_ref().map(|key| key.verifier_key().clone()),
         contact: Contact {
             ca_certificate: [&[0x30, 4], &number.to_be_bytes()[..]].concat(),
-            ..contact(code(number))
+            ..contact(&code(number))
         },
     }
 }
@@ -77,8 +74,9 @@ pub fn contact(code: &str) -> Contact {
     }
 }
 
-fn code(number: u32) -> &'static str {
-    CODES[usize::try_from(number - 1).expect("a small number")]
+fn code(number: u32) -> String {
+    let city = CODES.get(usize::try_from(number - 1).expect("a small number"));
+    city.map_or_else(|| format!("bureau-{number}"), |city| (*city).to_owned())
 }
 
 fn seed(number: u32, role: u8) -> [u8; 32] {

@@ -53,6 +53,7 @@ mod outside;
 mod parties;
 mod personal_numbers;
 mod proposals;
+mod province;
 mod queries;
 mod records;
 mod recovery;

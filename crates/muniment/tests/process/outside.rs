@@ -347,7 +347,11 @@ fn an_auditor_follows_membership_changes_and_a_former_member_is_no_outsider() {
 
     run(&bureaus, block("sync")).expect_code(0);
     let context = json(&run(&bureaus, "muniment context show -o json"));
-    assert_eq!(context["context"]["endpoints"], json!(members.map(|code| address(&bureaus, code))));
+    assert_eq!(
+        context["context"]["endpoints"],
+        json!(["bozhou", "fuyang", "hefei"].map(|code| address(&bureaus, code))),
+        "rotated by bureau 100"
+    );
     run(&bureaus, block("compare")).expect_code(0);
     fs::copy(bureaus.at("roster"), bureaus.at("founding")).unwrap();
     for code in members {

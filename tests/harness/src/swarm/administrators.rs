@@ -13,7 +13,7 @@ use muniment_ledger::state::entities::Node;
 use muniment_raft::Wait;
 use tokio::sync::RwLock;
 
-use crate::ledger::BUREAUS_MAX;
+use crate::ledger::CITIES;
 use crate::random::Random;
 use crate::swarm::history::Event;
 use crate::swarm::machine::{now, sleep};
@@ -84,7 +84,7 @@ impl Administrators {
         let cluster = Arc::clone(&self.sender.cluster);
         let list = cluster.roster().members().clone();
         let Some(member) = self.random.pick(&list.members) else { return Ok(()) };
-        let mut outsiders = (1..=BUREAUS_MAX).map(BureauNumber).filter(|it| list.by_number(*it).is_none());
+        let mut outsiders = (1..=CITIES).map(BureauNumber).filter(|it| list.by_number(*it).is_none());
         let leader = cluster.leaders().pop().and_then(|(node, _)| list.by_node_id(node));
         match (change, outsiders.next(), leader) {
             (Change::Join, Some(bureau), _) if list.members.len() < 6 => {

@@ -29,6 +29,19 @@ where
     F: Future,
     F::Output: Send + 'static,
 {
+    bounded_by(RUN_MAX, seed, future)
+}
+
+/// As [`bounded`], with another limit on the wall clock.
+pub fn bounded_by<F>(
+    limit: Duration,
+    seed: u64,
+    future: impl FnOnce() -> F + Send + 'static,
+) -> Ended<F::Output>
+where
+    F: Future,
+    F::Output: Send + 'static,
+{
     let panics = Panics::default();
     let (sender, receiver) = channel();
     let watched = panics.clone();
@@ -46,9 +59,9 @@ where
     if let Err(error) = spawned {
         return Ended { result: Err(format!("no thread: {error}")), panics: Vec::new() };
     }
-    let result = receiver.recv_timeout(RUN_MAX).unwrap_or_else(|error| match error {
+    let result = receiver.recv_timeout(limit).unwrap_or_else(|error| match error {
         RecvTimeoutError::Disconnected => Err("the run vanished".to_owned()),
-        RecvTimeoutError::Timeout => Err(format!("no end after {RUN_MAX:?}")),
+        RecvTimeoutError::Timeout => Err(format!("no end after {limit:?}")),
     });
     Ended { result, panics: panics.messages() }
 }

@@ -22,7 +22,7 @@ pub struct Bureaus {
 }
 
 impl Bureaus {
-    /// `count` bureaus, 1 to 8.
+    /// `count` bureaus, 1 to 16.
     #[must_use]
     pub fn new(suite: Suite, count: u32) -> Self {
         let founding = ledger::founding(suite, count);

@@ -74,7 +74,8 @@ impl SimCluster {
     /// A cluster whose machines are off.
     #[must_use]
     pub fn new(setup: Setup, random: &Random) -> Arc<Self> {
-        let bureaus = Bureaus::new(setup.suite, setup.voters);
+        let mut bureaus = Bureaus::new(setup.suite, setup.voters);
+        bureaus.founding.rules = setup.first_rules;
         let landed = Landed::default();
         let links = SimLinks::new(random.fork(1), setup.network_delay, landed.clone());
         let roster = Roster::from(bureaus.founding.clone());

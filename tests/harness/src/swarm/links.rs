@@ -11,6 +11,7 @@ use crate::network::{Links, Message, Transit};
 use crate::random::Random;
 use crate::swarm::landed::{FaultKind, Landed};
 use crate::swarm::machine::now;
+use crate::swarm::machine_transport::COSIGNATURE;
 
 /// The current faults of the links.
 #[derive(Clone, Debug, Default)]
@@ -23,6 +24,8 @@ pub struct LinkFaults {
     pub delay: Duration,
     /// The bandwidth of each link in each direction. `None` means unlimited.
     pub bytes_per_second: Option<u64>,
+    /// A node that gets no signatures, except in responses.
+    pub misses_signatures: Option<NodeId>,
 }
 
 /// Links with the delay of a local network, seeded jitter, and faults.
@@ -38,6 +41,7 @@ struct State {
     random: Random,
     base: Duration,
     lost: u64,
+    sent_bytes: usize,
     /// The time until which each slow link is busy with earlier messages.
     busy: BTreeMap<(NodeId, NodeId), Duration>,
     /// When the last message sent over a slow link arrives, even if that link has become fast again.
@@ -68,6 +72,7 @@ impl SimLinks {
             random,
             base,
             lost: 0,
+            sent_bytes: 0,
             busy: BTreeMap::new(),
             drained_at: Duration::ZERO,
         };
@@ -85,6 +90,12 @@ impl SimLinks {
         change(&mut self.state.lock().faults);
     }
 
+    /// The bytes of all messages so far.
+    #[must_use]
+    pub fn sent_bytes(&self) -> usize {
+        self.state.lock().sent_bytes
+    }
+
     /// Messages lost so far.
     #[must_use]
     pub fn lost(&self) -> u64 {
@@ -96,8 +107,12 @@ impl Links for SimLinks {
     fn transit(&self, from: NodeId, to: NodeId, message: Message<'_>) -> Transit {
         let mut state = self.state.lock();
         let (Message::Request(bytes) | Message::Response(bytes)) = message;
+        state.sent_bytes += bytes.len();
+
         let loss_percent = state.faults.loss_percent;
-        let is_cut = state.faults.cut.contains(&(from, to));
+        let is_signature = matches!(message, Message::Request([COSIGNATURE, ..]));
+        let is_missed = is_signature && state.faults.misses_signatures == Some(to);
+        let is_cut = is_missed || state.faults.cut.contains(&(from, to));
         if is_cut || state.random.chance(loss_percent) {
             self.landed.note(if is_cut { FaultKind::CutLink } else { FaultKind::LostMessage });
             state.lost += 1;

@@ -18,7 +18,7 @@ use crate::swarm::machine::{Machine, now};
 
 /// First byte of a request for a vote, and of a cosignature (`Kind` in muniment-raft's `peer_messages.rs`).
 const VOTE: u8 = 2;
-const COSIGNATURE: u8 = 8;
+pub(crate) const COSIGNATURE: u8 = 8;
 
 /// A transport that records the node's vote requests and signatures, so that the checker sees them even if no
 /// peer stored them.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use muniment_core::{NodeId, Suite};
+use muniment_core::{NodeId, RulesVersion, Suite};
 use muniment_ledger::judge::Rules;
 use muniment_raft::{Limits, Notary, OwnState, Timings};
 
@@ -23,6 +23,8 @@ pub struct Setup {
     pub voters: u32,
     /// Hash suite.
     pub suite: Suite,
+    /// The rules version of the founding file.
+    pub first_rules: RulesVersion,
     /// Which flushes reach the disks.
     pub flushing: Flushing,
     /// Whether a crash loses everything unsynced in the Raft log. Otherwise the seed decides what survives.
@@ -51,6 +53,7 @@ impl Setup {
         Self {
             voters,
             suite: Suite::Blake3,
+            first_rules: RulesVersion::NEWEST,
             flushing: Flushing::Honest,
             loses_unsynced_log: false,
             rules: None,

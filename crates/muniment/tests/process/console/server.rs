@@ -102,6 +102,11 @@ impl Console {
             muniment --config $CODE/console/contexts.toml context set console --trust trust.json --founding founding \\
               --certificate $CODE/clients/console.pem --key $CODE/clients/console.key --state $CODE/console/state";
         bureaus.run(code, &format!("ROLE={role}\n{files}")).expect_code(0);
+        Self::serve(bureaus, code, options)
+    }
+
+    /// The directory `CODE/console` must have the keys, and a contexts file with the context `console`.
+    pub(super) fn serve(bureaus: &Bureaus, code: &str, options: &str) -> Self {
         let (dir, staff) =
             (bureaus.at(&format!("{code}/console")), ROLES.map(|it| format!("{} = [{it:?}]\n", subject(it))));
         let settings = "contexts = 'contexts.toml'\ncontext = 'console'\nsocket = 'socket'\nkeys = 'keys'\n\
@@ -111,6 +116,7 @@ impl Console {
             code,
             &format!("exec muniment --deadline 15 explore --serve $CODE/console/console.toml {options}"),
         );
+        serve.env("XDG_STATE_HOME", dir.join("state"));
         let (process, line) = Process::start(serve.stderr(File::create(dir.join("log")).unwrap()));
         let console = Self { dir, _process: process };
         assert!(line.starts_with("listening on"), "{}", console.log());
