@@ -58,6 +58,8 @@ pub(crate) struct Dialler {
     limit: Duration,
     /// The bytes to send before waiting for the server's first frame.
     greeting: &'static [u8],
+    /// Whether its connection carries only one request for revocation lists.
+    is_for_lists: bool,
     failures: Mutex<Failures>,
 }
 
@@ -104,11 +106,26 @@ impl Dialler {
         trust: Arc<Trust>,
         limit: Duration,
     ) -> Self {
-        Self { address, server_name, config, trust, limit, greeting: &[], failures: Mutex::default() }
+        Self {
+            address,
+            server_name,
+            config,
+            trust,
+            limit,
+            greeting: &[],
+            is_for_lists: false,
+            failures: Mutex::default(),
+        }
     }
 
     pub(crate) fn for_client_port(self) -> Self {
         Self { greeting: PREFACE, ..self }
+    }
+
+    /// Makes it dial for one request for revocation lists, with a `config` that ignores their expiry. That
+    /// connection is neither logged nor registered with [`Trust`], which would refuse it.
+    pub(crate) fn for_lists(self, config: Arc<ClientConfig>) -> Self {
+        Self { config, is_for_lists: true, ..self }
     }
 
     /// Dials, or fails at once during the back-off after a failure, because the caller does its own waiting.
@@ -119,7 +136,9 @@ impl Dialler {
             return Err(DialError::Pausing(Box::new(error.clone())));
         }
         let dialled = attempt(self.limit, self.connect()).await;
-        self.record_outcome(dialled.as_ref().err());
+        if !self.is_for_lists {
+            self.record_outcome(dialled.as_ref().err());
+        }
         dialled
     }
 
@@ -147,11 +166,8 @@ impl Dialler {
         }
         let (_, session) = stream.get_ref();
         let chain = session.peer_certificates().unwrap_or_default();
-        let (_, guard) = self.trust.enter(chain, Purpose::Server)?;
-        Ok(TokioIo::new(AfterPreface {
-            stream: Guarded::new(stream, Some(guard)),
-            sent: self.greeting.len(),
-        }))
+        let guard = if self.is_for_lists { None } else { Some(self.trust.enter(chain, Purpose::Server)?.1) };
+        Ok(TokioIo::new(AfterPreface { stream: Guarded::new(stream, guard), sent: self.greeting.len() }))
     }
 
     /// Updates the back-off. Of consecutive failures, only the first is logged.

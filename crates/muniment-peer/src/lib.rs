@@ -1,7 +1,8 @@
 //! The transport between Muniment's nodes, and the mutual TLS of every port.
 //!
 //! Owns: the authentication of connections ([`tls`]), the Raft transport over gRPC ([`GrpcTransport`]), the
-//! server of port 7444 ([`PeerServer`]), and the runtime that both run on ([`PeerRuntime`]).
+//! server of port 7444 ([`PeerServer`]), the runtime that both run on ([`PeerRuntime`]), and the fetching of
+//! newer revocation lists ([`ListFetcher`]).
 //!
 //! Guarantees: a certificate represents a bureau only if that bureau's CA issued it; a revoked certificate
 //! loses its open connections; a message arrives only if it is from the node that it names, in this ledger.
@@ -13,6 +14,8 @@
 mod closable_requests;
 mod dial;
 mod lanes;
+mod list_fetcher;
+mod list_store;
 mod member_link;
 mod peer_probe;
 mod peers;
@@ -26,6 +29,8 @@ pub mod tls;
 mod transport;
 
 pub use lanes::LaneLimits;
+pub use list_fetcher::{ListFetcher, ListSource};
+pub use list_store::ListStore;
 pub use member_link::{ForwardError, MemberLink, MemberLinkOptions};
 pub use peer_probe::{PeerProbe, ProbeResult};
 pub use peers::{Advertised, Peer, Peers};

@@ -10,8 +10,8 @@ use futures::future::BoxFuture;
 use muniment_core::LedgerId;
 use muniment_core::invitation::NodeEntry;
 use muniment_core::roster::Roster;
-use muniment_proto::peer::v1::FetchRequest;
 use muniment_proto::peer::v1::feed_service_client::FeedServiceClient;
+use muniment_proto::peer::v1::{FetchNewerListsRequest, FetchRequest, ListVersion, SignedList};
 use muniment_raft::{Feed, Lane};
 use thiserror::Error;
 use tokio::runtime::Handle;
@@ -25,7 +25,7 @@ use crate::FRAME_BYTES_MAX;
 use crate::dial::DialError;
 use crate::tls::{Credentials, SpiffeId, Trust};
 use crate::transport::{
-    TransportError, TransportTimings, channel, description, dialler_of, timed_out, with_causes,
+    TransportError, TransportTimings, channel, description, dialler_of, list_dialler, timed_out, with_causes,
 };
 
 const CALL_MAX: Duration = Duration::from_secs(30);
@@ -50,8 +50,10 @@ pub struct MemberLinkOptions<'a> {
 #[derive(Debug)]
 pub struct MemberLink {
     ledger_id: LedgerId,
+    member: NodeEntry,
     address: String,
     trust: Arc<Trust>,
+    credentials: Arc<Credentials>,
     feed: FeedServiceClient<Channel>,
     calls: Channel,
     runtime: Handle,
@@ -87,12 +89,32 @@ impl MemberLink {
         let feed = feed.max_decoding_message_size(FRAME_BYTES_MAX);
         Ok(Arc::new(Self {
             ledger_id,
+            member: member.clone(),
             address: address.to_owned(),
             trust: Arc::clone(trust),
+            credentials: Arc::clone(credentials),
             feed,
             calls,
             runtime,
         }))
+    }
+
+    /// Asks the member for the revocation lists that are newer than `versions`, even if its own has expired here.
+    pub(crate) async fn newer_lists(&self, versions: Vec<ListVersion>) -> Result<Vec<SignedList>, String> {
+        let Self { member, address, trust, credentials, .. } = self;
+        let mut feed = self.feed.clone();
+        if trust.has_expired_list(member.number) {
+            let name = SpiffeId::node(&member.contact.trust_domain, &member.code);
+            let timings = TransportTimings::default();
+            let dialler = list_dialler((member.node_id, &name, address), trust, credentials, &timings);
+            let (endpoint, dialler) = dialler.map_err(|error| error.to_string())?;
+            feed =
+                FeedServiceClient::new(channel((endpoint, dialler.for_client_port()), &timings, Lane::Bulk));
+        }
+
+        let call = feed.fetch_newer_lists(FetchNewerListsRequest { versions });
+        let response = timeout(CALL_MAX, call).await.map_err(|_| timed_out(CALL_MAX))?;
+        Ok(response.map_err(|status| description(&status))?.into_inner().lists)
     }
 
     /// Forwards a gRPC call to the member unchanged, including streams.

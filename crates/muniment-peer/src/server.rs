@@ -129,7 +129,8 @@ impl PeerServer {
         let address = listener.local_addr().map_err(fault)?;
         let (stop, stopped) = watch::channel(false);
         let cutters = Arc::new(Mutex::new(Vec::new()));
-        let mut incoming = accept(listener, config, trust, None, options.accept, &*options.supervisor);
+        let mut incoming =
+            accept(listener, config, Arc::clone(&trust), None, options.accept, &*options.supervisor);
         let (port, closed) = (incoming.port(), incoming.closed());
         let listed = Arc::clone(&cutters);
         let incoming = incoming.inspect(move |connection| {
@@ -140,7 +141,7 @@ impl PeerServer {
             }
         });
         let lanes = Lanes::new(&options.lanes);
-        let handler = Handler { ledger_id, me, peers, service, lanes, stopped: stopped.clone() };
+        let handler = Handler { ledger_id, me, peers, trust, service, lanes, stopped: stopped.clone() };
         let server = Server::builder()
             .initial_stream_window_size(STREAM_WINDOW)
             .initial_connection_window_size(CONNECTION_WINDOW)
@@ -207,6 +208,7 @@ struct Handler {
     ledger_id: LedgerId,
     me: NodeId,
     peers: Arc<Peers>,
+    trust: Arc<Trust>,
     service: Arc<dyn PeerService>,
     lanes: Lanes,
     stopped: watch::Receiver<bool>,
@@ -306,6 +308,19 @@ impl Rpc for Handler {
             fault.take().map(Err)
         });
         Ok(Response::new(responses.chain(end.filter_map(std::future::ready)).boxed()))
+    }
+
+    async fn get_newer_lists(
+        &self,
+        request: Request<pb::GetNewerListsRequest>,
+    ) -> Result<Response<pb::GetNewerListsResponse>, Status> {
+        let message = request.get_ref();
+        let from = self.sender(bearer(&request).as_deref(), message.route.as_ref());
+        let from = from.map_err(|refused| self.refuse(&request, refused))?;
+
+        let is_removed = self.peers.get(from).is_none_or(|peer| peer.standing == Standing::Removed);
+        let lists = if is_removed { Vec::new() } else { self.trust.newer_lists(&message.versions) };
+        Ok(Response::new(pb::GetNewerListsResponse { lists }))
     }
 }
 

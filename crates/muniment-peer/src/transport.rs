@@ -20,12 +20,13 @@ use tokio::runtime::Handle;
 use tokio::time::timeout;
 use tonic::Streaming;
 use tonic::transport::{Channel, Endpoint};
+use webpki::ExpirationPolicy;
 
 use crate::closable_requests::ClosableRequests;
 use crate::dial::Dialler;
 use crate::peer_probe::PeerProbe;
 use crate::peers::{Advertised, Peer, Peers};
-use crate::tls::{Credentials, SpiffeId, Trust, client_config};
+use crate::tls::{Credentials, SpiffeId, Trust, client_config, client_config_by};
 use crate::{FRAME_BYTES_MAX, MESSAGE_BYTES_MAX};
 
 /// The most bytes in flight on one bulk stream. It allows 80 MB/s on a link with a round trip of 100 ms.
@@ -139,6 +140,43 @@ impl GrpcTransport {
         PeerProbe::new(self.options.clone())
     }
 
+    /// The other member that follows `last` in the order of node IDs, cyclically. It starts after this node, so
+    /// that the members do not all ask the same one.
+    pub(crate) fn member_after(&self, last: Option<NodeId>) -> Option<NodeId> {
+        let me = self.options.me;
+        let last = last.unwrap_or(me);
+
+        let all = self.options.peers.all().into_iter();
+        let others = all.filter(|(id, peer)| *id != me && peer.standing == Standing::Member);
+        others.map(|(id, _)| id).min_by_key(|id| (*id <= last, *id))
+    }
+
+    /// Asks a peer for the revocation lists that are newer than `versions`, even if its own has expired here.
+    pub(crate) async fn newer_lists(
+        &self,
+        to: NodeId,
+        versions: Vec<pb::ListVersion>,
+    ) -> Result<Vec<pb::SignedList>, String> {
+        let TransportOptions { peers, trust, credentials, timings, .. } = &self.options;
+        let request = pb::GetNewerListsRequest { route: Some(self.route_to(to)), versions };
+        let ask = |mut client: Client, request| async move {
+            // The response can be as large as a stream's messages.
+            let limit = timings.stream_response;
+            let response =
+                timeout(limit, client.get_newer_lists(request)).await.map_err(|_| timed_out(limit))?;
+            Ok(response.map_err(|status| description(&status))?.into_inner().lists)
+        };
+
+        let usual = self.client(to, Lane::Bulk).map_err(|unreachable| unreachable.reason)?;
+        let lists = ask(usual, request.clone()).await;
+        let refused = peers.get(to).filter(|peer| lists.is_err() && trust.has_expired_list(peer.bureau));
+        let Some(peer) = refused else { return lists };
+
+        let dialler = list_dialler((to, &peer.id, &peer.address), trust, credentials, timings);
+        let channel = channel(dialler.map_err(|error| error.to_string())?, timings, Lane::Bulk);
+        ask(PeerServiceClient::new(channel), request).await
+    }
+
     fn client(&self, to: NodeId, lane: Lane) -> Result<Client, Unreachable> {
         let unreachable = |reason: String| Unreachable { to, reason };
         let peer = self.options.peers.get(to).filter(|_| to != self.options.me);
@@ -196,6 +234,20 @@ pub(crate) fn dialler_of(
     let server_name = ServerName::try_from(host).map_err(|_| fault())?;
     let config = client_config(trust, credentials, name.clone())?;
     Ok((endpoint, Dialler::new(address.to_owned(), server_name, config, Arc::clone(trust), timings.dial)))
+}
+
+/// Like [`dialler_of`], for one request for revocation lists. It accepts a node whose list has expired here, or
+/// a node whose lists have all expired could never renew them. That gives a thief of the node's key nothing,
+/// because the request has no secret and the lists are signed.
+pub(crate) fn list_dialler(
+    (node, name, address): (NodeId, &SpiffeId, &str),
+    trust: &Arc<Trust>,
+    credentials: &Arc<Credentials>,
+    timings: &TransportTimings,
+) -> Result<(Endpoint, Dialler), TransportError> {
+    let (endpoint, dialler) = dialler_of((node, name, address), trust, credentials, timings)?;
+    let config = client_config_by(ExpirationPolicy::Ignore, trust, credentials, name.clone())?;
+    Ok((endpoint, dialler.for_lists(config)))
 }
 
 fn connection(

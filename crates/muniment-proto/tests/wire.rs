@@ -5,7 +5,9 @@ use std::net::SocketAddr;
 use muniment_core::{LedgerId, NodeId, Reason};
 use muniment_proto::peer::v1::peer_service_client::PeerServiceClient;
 use muniment_proto::peer::v1::peer_service_server::{PeerService, PeerServiceServer};
-use muniment_proto::peer::v1::{AppendRequest, AppendResponse, CallRequest, CallResponse};
+use muniment_proto::peer::v1::{
+    AppendRequest, AppendResponse, CallRequest, CallResponse, GetNewerListsRequest, GetNewerListsResponse,
+};
 use muniment_proto::route::Route;
 use muniment_proto::{ErrorReport, metadata};
 use tonic::codec::Streaming;
@@ -42,6 +44,13 @@ impl PeerService for Echo {
         &self,
         _: Request<Streaming<AppendRequest>>,
     ) -> Result<Response<Self::AppendStream>, Status> {
+        Err(muniment_proto::status(Reason::Halted, "this node only echoes"))
+    }
+
+    async fn get_newer_lists(
+        &self,
+        _: Request<GetNewerListsRequest>,
+    ) -> Result<Response<GetNewerListsResponse>, Status> {
         Err(muniment_proto::status(Reason::Halted, "this node only echoes"))
     }
 }

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use muniment_core::Reason;
 use muniment_proto::field_error::FieldError;
 use muniment_proto::peer::v1::feed_service_server::FeedService;
-use muniment_proto::peer::v1::{FetchRequest, FetchResponse};
+use muniment_proto::peer::v1::{
+    FetchNewerListsRequest, FetchNewerListsResponse, FetchRequest, FetchResponse,
+};
 use muniment_raft::FeedError;
 use tonic::{Request, Response, Status};
 
@@ -20,6 +22,15 @@ impl FeedService for FeedApi {
     async fn fetch(&self, request: Request<FetchRequest>) -> Result<Response<FetchResponse>, Status> {
         call_of(&request)?;
         result(fetch(&self.0, request.into_inner()).await)
+    }
+
+    async fn fetch_newer_lists(
+        &self,
+        request: Request<FetchNewerListsRequest>,
+    ) -> Result<Response<FetchNewerListsResponse>, Status> {
+        call_of(&request)?;
+        let lists = self.0.restart.trust.newer_lists(&request.get_ref().versions);
+        Ok(Response::new(FetchNewerListsResponse { lists }))
     }
 }
 

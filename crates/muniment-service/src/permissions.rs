@@ -70,6 +70,7 @@ const TABLE: &[(&str, Access)] = &[
     ("/muniment.admin.v1.ClusterService/ListMembers", Access::Admins),
     ("/muniment.admin.v1.ClusterService/DraftInvitation", Access::Admins),
     ("/muniment.peer.v1.FeedService/Fetch", Access::OwnNodes),
+    ("/muniment.peer.v1.FeedService/FetchNewerLists", Access::OwnNodes),
     ("/grpc.health.v1.Health/Check", Access::Anybody),
     ("/grpc.health.v1.Health/Watch", Access::Anybody),
     ("/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Access::Anybody),

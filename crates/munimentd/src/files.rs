@@ -9,8 +9,10 @@ use std::path::{self, Path};
 use std::sync::Arc;
 
 use anyhow::Context as _;
+use muniment_core::BureauNumber;
 use muniment_core::founding::Founder;
 use muniment_core::roster::{Roster, Standing};
+use muniment_peer::ListStore;
 use muniment_peer::tls::{Credentials, ExpectedIdentity, Purpose, SpiffeId, Trust, out_of_date};
 use muniment_raft::{Limits, NodeKeys, stored_roster};
 use muniment_store::FileDisk;
@@ -51,6 +53,7 @@ impl Files {
         let keys = secrets::load(&config.keys, &founding.origin, &founder.code, founding.suite)?;
         secrets::check_keys(&keys, founder)?;
         let trust = Trust::with_lists(&roster, &config.crls)?;
+        ListStore::open(&config.data).restore(&trust);
         // Check the peer port first, so that the error for a shared certificate lists all required usages.
         let peer = credentials(&config.peer, &trust, founder, &[Purpose::Server, Purpose::Client])?;
         let client = credentials(&config.client, &trust, founder, &[Purpose::Server])?;
@@ -91,21 +94,27 @@ impl Files {
 
 /// What an operator should know about revocation lists that do not prevent a start.
 pub(crate) fn list_remarks(trust: &Trust) -> Vec<String> {
+    list_remarks_of(trust, None)
+}
+
+/// Like [`list_remarks`]. If `only` names a bureau, the other bureaus' lists may have expired.
+fn list_remarks_of(trust: &Trust, only: Option<BureauNumber>) -> Vec<String> {
     let now = UnixTime::now().as_secs();
     let terms = trust.revocation_validities().into_iter();
+    let terms = terms.filter(|(bureau, _)| only.is_none_or(|only| only == *bureau));
     let expired = terms.filter(|(_, term)| u64::try_from(term.end).is_ok_and(|end| end < now));
     let expired = expired.map(|(bureau, _)| {
         format!(
-            "a revocation list of bureau {bureau} has expired, so certificates of its CA are refused; \
-             put a new list in `crls`, or remove the list if that CA is retired"
+            "a revocation list of bureau {bureau} has expired, so certificates of its CA are refused until \
+             a newer one is fetched; put one in `crls`, or remove the list if that CA is retired"
         )
     });
     trust.revocation_remarks().into_iter().chain(expired).collect()
 }
 
-/// Prints [`list_remarks`] to standard error, for commands that have no log.
-pub(crate) fn warn_of_lists(trust: &Trust) {
-    for remark in list_remarks(trust) {
+/// Prints [`list_remarks_of`] to standard error, for commands that have no log.
+pub(crate) fn warn_of_lists(trust: &Trust, only: Option<BureauNumber>) {
+    for remark in list_remarks_of(trust, only) {
         drop(writeln!(io::stderr(), "munimentd: warning: {remark}"));
     }
 }

@@ -65,7 +65,7 @@ pub(crate) fn run(config: &Config, arguments: &InitArguments) -> anyhow::Result<
         return Ok(None);
     }
     let Files { roster, trust, .. } = Files::read(config)?;
-    files::warn_of_lists(&trust);
+    files::warn_of_lists(&trust, None);
     if arguments.first && roster.invitation(config.node).is_some() {
         bail!("node {} joins a ledger that is already running; omit `--first`", config.node);
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use muniment_core::invitation::NodeEntry;
 use muniment_core::roster::{Roster, Standing};
 use muniment_peer::tls::{Credentials, ExpectedIdentity, Purpose, SpiffeId, Trust};
-use muniment_peer::{MemberLink, MemberLinkOptions};
+use muniment_peer::{ListStore, MemberLink, MemberLinkOptions};
 use muniment_raft::stored_roster;
 use muniment_store::FileDisk;
 use tokio::runtime::Handle;
@@ -27,23 +27,24 @@ pub(crate) struct LinkFiles {
 impl LinkFiles {
     /// For a replica, whose directory may know later members. It must have the replicas' certificate.
     pub(crate) fn of_replica(config: &LinkConfig, data: &Path) -> anyhow::Result<Self> {
-        Self::read(config, read_roster(config, Some(data))?, false, &[Purpose::Server, Purpose::Client])
+        Self::read(config, Some(data), false, &[Purpose::Server, Purpose::Client])
     }
 
     /// For a backup, which may have its own certificate, the replicas' or the member's.
     pub(crate) fn of_backup(config: &LinkConfig) -> anyhow::Result<Self> {
-        let link =
-            Self::read(config, read_roster(config, config.data.as_deref())?, true, &[Purpose::Client])?;
-        files::warn_of_lists(&link.trust);
+        let link = Self::read(config, config.data.as_deref(), true, &[Purpose::Client])?;
+        // A backup checks only its member's certificate, and does not fetch the other bureaus' newer lists.
+        files::warn_of_lists(&link.trust, Some(link.member.number));
         Ok(link)
     }
 
     fn read(
         config: &LinkConfig,
-        roster: Roster,
+        data: Option<&Path>,
         is_backup: bool,
         purposes: &'static [Purpose],
     ) -> anyhow::Result<Self> {
+        let roster = read_roster(config, data)?;
         let configured = founding::node_of(&roster, config.node)?;
         let is_successor = |node: &&NodeEntry| {
             node.number == configured.number && roster.standing(node.node_id) == Some(Standing::Member)
@@ -51,6 +52,9 @@ impl LinkFiles {
         let is_removed = roster.standing(config.node) == Some(Standing::Removed);
         let member = roster.nodes().find(is_successor).filter(|_| is_removed).unwrap_or(configured).clone();
         let trust = Trust::with_lists(&roster, &config.crls)?;
+        if let Some(data) = data {
+            ListStore::open(data).restore(&trust);
+        }
         let (domain, code) = (&member.contact.trust_domain, &member.code);
         let chain = Credentials::load(&config.certificate, &config.key)?.chain();
         let (replica, backup) = (SpiffeId::replica(domain, code), SpiffeId::backup(domain, code));

@@ -7,6 +7,7 @@ use rustls::crypto::CryptoProvider;
 use rustls::server::NoServerSessionStorage;
 use rustls::version::TLS13;
 use rustls::{ClientConfig, ServerConfig};
+use webpki::ExpirationPolicy;
 
 use super::credentials::Credentials;
 use super::identity::SpiffeId;
@@ -87,7 +88,17 @@ pub fn client_config(
     credentials: &Arc<Credentials>,
     expected: SpiffeId,
 ) -> Result<Arc<ClientConfig>, rustls::Error> {
-    let verifier = Arc::new(NodeVerifier::new(Arc::clone(trust), expected));
+    client_config_by(ExpirationPolicy::Enforce, trust, credentials, expected)
+}
+
+/// Like [`client_config`], but `lists` decides whether an expired revocation list refuses the server.
+pub(crate) fn client_config_by(
+    lists: ExpirationPolicy,
+    trust: &Arc<Trust>,
+    credentials: &Arc<Credentials>,
+    expected: SpiffeId,
+) -> Result<Arc<ClientConfig>, rustls::Error> {
+    let verifier = Arc::new(NodeVerifier::new(Arc::clone(trust), expected, lists));
     let resolver = Arc::clone(credentials);
     let mut config = ClientConfig::builder_with_provider(provider())
         .with_protocol_versions(&[&TLS13])?

@@ -1,10 +1,14 @@
 //! A bureau's certificate revocation lists (RFC 5280 5).
 
+mod fetched;
+mod issuers;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use bytes::Bytes;
 use muniment_core::pem;
 use rustls_pki_types::pem::PemObject as _;
 use rustls_pki_types::{CertificateDer, CertificateRevocationListDer};
@@ -17,6 +21,8 @@ use x509_parser::num_bigint::BigUint;
 use x509_parser::revocation_list::CertificateRevocationList;
 use x509_parser::time::ASN1Time;
 use x509_parser::{parse_x509_certificate, parse_x509_crl};
+
+pub(super) use fetched::VerifiedList;
 
 const AUTHORITY_KEY_IDENTIFIER: Oid<'static> = oid!(2.5.29.35);
 const ISSUING_DISTRIBUTION_POINT: Oid<'static> = oid!(2.5.29.28);
@@ -82,7 +88,7 @@ enum Signer<'a> {
     SameName,
 }
 
-/// The lists of one CA: the newest of each scope that this process has read.
+/// The lists of one CA: the newest of each scope that this process has read or fetched.
 ///
 /// Lists are accepted individually, not by file. Otherwise one stale or missing list would block another in
 /// that file, which may revoke a stolen certificate.
@@ -91,13 +97,15 @@ pub(super) struct RevocationLists(BTreeMap<Scope, ScopeLists>);
 
 #[derive(Clone, Debug)]
 struct ScopeLists {
-    /// The primary list, which chains are verified against.
+    /// The primary list in the files. Chains are verified against it, unless a fetched one is newer.
     list: Arc<RevocationList>,
     /// Other lists that are not clearly older by both date and number: the CA's clock was put back, its
     /// counter restarted, or the newest list had expired when read. All of their revocations apply.
     others: Vec<Arc<RevocationList>>,
     /// Whether the files still have a list of this scope. If not, its revocations last until a restart.
     is_in_files: bool,
+    /// The lists from other nodes that the primary one does not supersede, oldest first.
+    fetched: Vec<Arc<RevocationList>>,
 }
 
 /// The certificates that a list covers: its issuer's name, and the extensions that identify the signing key
@@ -107,10 +115,15 @@ type Scope = (Vec<u8>, [Vec<u8>; 2]);
 #[derive(Debug)]
 struct RevocationList {
     list: CertRevocationList<'static>,
+    /// The list as it was signed.
+    der: Bytes,
+    /// The certificates of the intermediate CAs that came with a fetched list.
+    issuers: Vec<Bytes>,
     /// The issuer's name, for messages.
     issuer: String,
     /// Identifies the list when it is read again.
     signature: Vec<u8>,
+    /// Empty for a fetched list.
     file: PathBuf,
     /// The ID of the key that signed it.
     key: Option<Vec<u8>>,
@@ -118,6 +131,8 @@ struct RevocationList {
     age: (i64, BigUint),
     /// Whether it was dated in the future, so that `age` has the time at which it was read.
     was_ahead: bool,
+    /// The date that it states, in seconds since 1970.
+    issued: i64,
     end: Option<i64>,
 }
 
@@ -148,7 +163,11 @@ impl RevocationLists {
             .collect();
         for (scope, found) in found {
             let entry = match current.0.get(&scope) {
-                Some(used) => used.merge(found, &mut findings.faults),
+                Some(used) => {
+                    let mut merged = used.merge(found, &mut findings.faults);
+                    merged.set_fetched(&used.fetched);
+                    merged
+                }
                 None => ScopeLists::new(found),
             };
             lists.insert(scope, entry);
@@ -175,19 +194,19 @@ impl RevocationLists {
         let rank = |entry: &ScopeLists| keys.iter().position(|key| entry.list.key.as_ref() == Some(key));
         let mut lists: Vec<_> = self.0.values().collect();
         lists.sort_by_key(|entry| (rank(entry).unwrap_or(usize::MAX), !entry.is_in_files));
-        lists.into_iter().map(|entry| &entry.list.list).collect()
+        lists.into_iter().map(|entry| &entry.in_use().list).collect()
     }
 
-    /// Whether a list other than the primary one revokes a certificate. `issuer` is DER, and `serial` is raw.
+    /// Whether a list other than the one in use revokes a certificate. `issuer` is DER, and `serial` is raw.
     pub(super) fn has_revoked(&self, issuer: &[u8], serial: &[u8]) -> bool {
         let of_issuer = self.0.iter().filter(|((name, _), _)| name == issuer).map(|(_, entry)| entry);
-        let mut others = of_issuer.flat_map(|entry| &entry.others);
+        let mut others = of_issuer.flat_map(ScopeLists::also_applied);
         others.any(|other| matches!(other.list.find_serial(serial), Ok(Some(_))))
     }
 
-    /// The validity periods of all lists in the files that have an expiry time.
+    /// The validity periods of the lists in use that have an expiry time, for the scopes in the files.
     pub(super) fn validities(&self) -> impl Iterator<Item = ListValidity> {
-        let lists = self.0.values().filter(|entry| entry.is_in_files).map(|entry| &entry.list);
+        let lists = self.0.values().filter(|entry| entry.is_in_files).map(ScopeLists::in_use);
         lists.filter_map(|list| Some(ListValidity { end: list.end?, issued: list.age.0 }))
     }
 }
@@ -344,12 +363,15 @@ fn usable(
     let (issuer, signature) = (list.issuer().to_string(), list.signature_value.data.to_vec());
     let found = RevocationList {
         list: owned.into(),
+        der: Bytes::copy_from_slice(der),
+        issuers: Vec::new(),
         issuer,
         signature,
         file: file.to_owned(),
         key,
         age,
         was_ahead,
+        issued,
         end,
     };
     Ok((scope, found))
@@ -361,7 +383,8 @@ impl ScopeLists {
         let mut lists: Vec<_> = found.into_iter().map(Arc::new).collect();
         let newest = (1..lists.len())
             .fold(0, |newest, at| if lists[newest].is_newer_than(&lists[at]) { newest } else { at });
-        Self { list: lists.swap_remove(newest), others: Vec::new(), is_in_files: true }.with_others(lists)
+        let list = lists.swap_remove(newest);
+        Self { list, others: Vec::new(), is_in_files: true, fetched: Vec::new() }.with_others(lists)
     }
 
     /// Adds the lists that are not clearly older than the primary one.
@@ -381,14 +404,12 @@ impl ScopeLists {
     fn merge(&self, found: Vec<RevocationList>, faults: &mut Vec<RevocationError>) -> Self {
         let found = Self::new(found);
         let (new, used) = (&found.list, &self.list);
-        let has_expired =
-            |list: &RevocationList| list.end.is_some_and(|end| end < ASN1Time::now().timestamp());
         let both = "certificates revoked by either are refused";
         let reason = if used.is_newer_than(new) && used.is_clearly_newer_than(new) {
             format!("is older than list {}, which stays in use", used.age.1)
         } else if used.is_newer_than(new) {
             format!("is dated before list {}, which stays in use: {both}", used.age.1)
-        } else if has_expired(new) && !has_expired(used) {
+        } else if new.has_expired() && !used.has_expired() {
             format!("has expired, so the current list stays in use: {both}")
         } else {
             let Self { list, others, .. } = self.clone();
@@ -402,6 +423,10 @@ impl ScopeLists {
 }
 
 impl RevocationList {
+    fn has_expired(&self) -> bool {
+        self.end.is_some_and(|end| end < ASN1Time::now().timestamp())
+    }
+
     /// Whether it was issued after `other`. Using an older list would make revoked certificates valid again.
     /// A CA that lost its database restarts its numbers, so the date decides. If a date was in the future,
     /// the number counts too.

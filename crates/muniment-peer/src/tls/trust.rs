@@ -1,5 +1,6 @@
 //! Maps each bureau to its CA, and verifies certificate chains.
 
+mod exchange;
 mod lists;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -328,7 +329,7 @@ impl Trust {
         self.verify_by(ExpirationPolicy::Ignore, chain, purpose, now)
     }
 
-    fn verify_by(
+    pub(super) fn verify_by(
         &self,
         lists: ExpirationPolicy,
         chain: &[CertificateDer<'_>],
@@ -452,6 +453,13 @@ impl Trust {
     pub fn cut_expired(&self, now: UnixTime) -> usize {
         let due = self.open.bearers().into_iter().filter(|bearer| bearer.take_expired(now));
         due.filter(|bearer| self.cut_unless_valid(bearer, now)).count()
+    }
+
+    /// Cuts every open connection whose certificate is no longer valid, and returns how many.
+    fn cut_invalid(&self) -> usize {
+        let now = UnixTime::now();
+        let named = self.open.bearers().into_iter().filter(|bearer| !bearer.chain.is_empty());
+        named.filter(|bearer| self.cut_unless_valid(bearer, now)).count()
     }
 
     fn cut_unless_valid(&self, bearer: &Bearer, now: UnixTime) -> bool {

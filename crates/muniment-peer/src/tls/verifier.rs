@@ -11,6 +11,7 @@ use rustls::{
     SignatureScheme,
 };
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
+use webpki::ExpirationPolicy;
 
 use super::config::{ServerPolicy, provider};
 use super::identity::SpiffeId;
@@ -29,6 +30,7 @@ pub(super) struct ClientVerifier {
 pub(super) struct NodeVerifier {
     trust: Arc<Trust>,
     expected: SpiffeId,
+    lists: ExpirationPolicy,
     algorithms: WebPkiSupportedAlgorithms,
 }
 
@@ -39,8 +41,8 @@ impl ClientVerifier {
 }
 
 impl NodeVerifier {
-    pub(super) fn new(trust: Arc<Trust>, expected: SpiffeId) -> Self {
-        Self { trust, expected, algorithms: provider().signature_verification_algorithms }
+    pub(super) fn new(trust: Arc<Trust>, expected: SpiffeId, lists: ExpirationPolicy) -> Self {
+        Self { trust, expected, lists, algorithms: provider().signature_verification_algorithms }
     }
 }
 
@@ -106,7 +108,8 @@ impl ServerCertVerifier for NodeVerifier {
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         let chain = chain(end_entity, intermediates);
-        let found = self.trust.verify(&chain, Purpose::Server, now).map_err(alert)?.spiffe_id();
+        let found =
+            self.trust.verify_by(self.lists, &chain, Purpose::Server, now).map_err(alert)?.spiffe_id();
         if found != self.expected {
             return Err(alert(Refusal::OtherNode { expected: self.expected.clone(), found }));
         }

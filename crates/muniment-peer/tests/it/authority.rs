@@ -10,6 +10,8 @@ use rcgen::{
     ExtendedKeyUsagePurpose, IsCa, Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose, RevokedCertParams, SanType,
     SerialNumber, date_time_ymd,
 };
+use x509_parser::extensions::ParsedExtension;
+use x509_parser::parse_x509_crl;
 
 /// The next serial number, shared by all CAs.
 static SERIAL: AtomicU64 = AtomicU64::new(1);
@@ -118,6 +120,17 @@ impl Authority {
         let key = KeyPair::generate().expect("a key");
         let certificate = params.signed_by(&key, &self.issuer).expect("a certificate").pem();
         (Self { issuer: Issuer::new(params, key), certificate: Vec::new() }, certificate)
+    }
+
+    /// The ID of its key, as its lists state it.
+    pub(crate) fn key_id(&self) -> Vec<u8> {
+        let list = self.revocation_list(1, 2100, &[]);
+        let (_, list) = parse_x509_crl(list.der()).expect("a list");
+        let id = list.extensions().iter().find_map(|extension| match extension.parsed_extension() {
+            ParsedExtension::AuthorityKeyIdentifier(authority) => authority.key_identifier.as_ref(),
+            _ => None,
+        });
+        id.expect("it names its key").0.to_vec()
     }
 
     /// A revocation list in PEM, valid until the start of the year `until`.

@@ -243,12 +243,16 @@ impl Bench {
         issued: &Issued,
         address: SocketAddr,
     ) -> PeerServiceClient<Channel> {
+        PeerServiceClient::new(self.raw_channel(issued, address).await).max_encoding_message_size(usize::MAX)
+    }
+
+    /// One connection to node 1, which is never dialled again.
+    pub(crate) async fn raw_channel(&self, issued: &Issued, address: SocketAddr) -> Channel {
         let mut dialled = Some(TokioIo::new(self.dial(issued, address).await));
         let endpoint = Endpoint::from_static("https://liar.invalid");
-        let channel = endpoint.connect_with_connector_lazy(tower::service_fn(move |_| {
+        endpoint.connect_with_connector_lazy(tower::service_fn(move |_| {
             std::future::ready(dialled.take().ok_or(std::io::Error::other("dialled once")))
-        }));
-        PeerServiceClient::new(channel).max_encoding_message_size(usize::MAX)
+        }))
     }
 
     pub(crate) fn ledger_id(&self) -> LedgerId {

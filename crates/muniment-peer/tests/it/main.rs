@@ -4,6 +4,7 @@ mod accepting;
 mod authority;
 mod bench;
 mod cluster;
+mod fetched_lists;
 mod hostile;
 mod lists;
 mod misuse;

@@ -9,8 +9,8 @@ use anyhow::Context as _;
 use muniment_core::NodeId;
 use muniment_peer::tls::{AcceptOptions, Credentials, FileWatch, Trust};
 use muniment_peer::{
-    GrpcTransport, LaneLimits, PeerProbe, PeerRuntime, PeerServer, PeerServerOptions, TransportOptions,
-    TransportTimings,
+    GrpcTransport, LaneLimits, ListFetcher, ListSource, PeerProbe, PeerRuntime, PeerServer,
+    PeerServerOptions, TransportOptions, TransportTimings,
 };
 use muniment_raft::{Handle, Node, NodeState, Options, OwnState, SystemEnvironment};
 use muniment_service::{ObservedPort, RunningServer, Server, ServerOptions, ServerTls, StartCheck};
@@ -139,6 +139,8 @@ impl RunningMember {
         let bootstrapping = tokio::spawn(handle.guard("ledger bootstrap", bootstrapping));
         let introducing = transport.peer_probe().run(Arc::clone(&peer));
         runtime.handle().spawn(handle.guard("certificate probe", introducing));
+        let fetcher = ListFetcher::new(ListSource::Peers(transport), Arc::clone(&trust), config.data.clone());
+        runtime.handle().spawn(handle.guard("fetching revocation lists", fetcher.run()));
         let credentials = [client, peer];
         let watch = FileWatch::start(&trust, &credentials, &handle);
         Ok(Self { handle, public, peer: server, runtime, trust, credentials, bootstrapping, _watch: watch })

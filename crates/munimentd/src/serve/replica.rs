@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use muniment_copies::{Replica, ReplicaOptions};
-use muniment_peer::PeerProbe;
 use muniment_peer::tls::{Credentials, FileWatch, Trust};
+use muniment_peer::{ListFetcher, ListSource, PeerProbe};
 use muniment_raft::{Feed, NodeState};
 use muniment_service::{Node, RunningServer, Server, ServerOptions, ServerTls};
 
@@ -40,7 +40,7 @@ impl RunningReplica {
         };
         let replica = tokio::task::spawn_blocking(|| Replica::start(options)).await??;
         let public = Server::start(ServerOptions {
-            node: Node::Replica(replica.clone(), link),
+            node: Node::Replica(replica.clone(), link.clone()),
             lookup_dir: Some(config.data.join("lookup")),
             limits: config.service.clone(),
             tls: ServerTls {
@@ -60,6 +60,10 @@ impl RunningReplica {
         .await?;
         let (client, internal) = (public.public_address, public.internal_address);
         tracing::info!(member = member.node_id.0, offline = is_offline, %client, %internal, "serving");
+        if let Some(link) = link {
+            let fetcher = ListFetcher::new(ListSource::Member(link), Arc::clone(&trust), config.data.clone());
+            tokio::spawn(replica.guard("fetching revocation lists", fetcher.run()));
+        }
         let credentials = [credentials];
         let watch = FileWatch::start(&trust, &credentials, &replica);
         Ok(Self { replica, public, trust, credentials, _watch: watch })

@@ -52,7 +52,8 @@ pub(super) fn run(dir: &Path, revoked: &[PathBuf], days: u16) -> anyhow::Result<
         lines.extend(enable(&config, &dir, &name)?);
     }
     lines.push(
-        "send it to the other bureaus, and to replicas on other machines\n\
+        "if it is your first list, send it to the other bureaus, and to replicas on other machines\n\
+         their nodes fetch later lists from your member, from release 0.5.0 on\n\
          renew it before it expires, or they refuse all your certificates"
             .to_owned(),
     );

@@ -14,6 +14,7 @@ mod dev;
 mod dialler;
 mod environment;
 mod failover;
+mod fetched_lists;
 mod flood;
 mod fsck;
 mod full_disk;

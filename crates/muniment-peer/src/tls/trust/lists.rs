@@ -97,9 +97,7 @@ impl Trust {
         let remarks = Arc::new(remarks.iter().map(ToString::to_string).collect::<BTreeSet<_>>());
         let before = self.lists.remarks.swap(Arc::clone(&remarks));
         remarks.difference(&before).for_each(|remark| tracing::warn!("{remark}"));
-        let now = UnixTime::now();
-        let named = self.open.bearers().into_iter().filter(|bearer| !bearer.chain.is_empty());
-        let cut = named.filter(|bearer| self.cut_unless_valid(bearer, now)).count();
+        let cut = self.cut_invalid();
         if faults.is_empty() { Ok(cut) } else { Err(RevocationErrors(faults)) }
     }
 
@@ -252,7 +250,7 @@ impl Bureau {
         }
     }
 
-    fn ca(&self) -> X509Certificate<'_> {
+    pub(super) fn ca(&self) -> X509Certificate<'_> {
         parse_x509_certificate(&self.about.ca_certificate).expect("it was parsed when it was opened").1
     }
 

@@ -1,0 +1,144 @@
+//! Offers the revocation lists of a [`Trust`] to other nodes, and accepts newer ones from them.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use muniment_core::BureauNumber;
+use muniment_proto::peer::v1::{ListVersion, SignedList};
+use prost::Message as _;
+use x509_parser::time::ASN1Time;
+
+use super::{Bureau, Trust};
+use crate::tls::revocation::VerifiedList;
+
+/// The most bytes of lists in one response. The caller gets the others with its next request.
+const RESPONSE_BYTES_MAX: usize = 3 * 1024 * 1024;
+/// The longest CRL number (RFC 5280 5.2.3).
+const NUMBER_BYTES_MAX: usize = 20;
+
+impl Trust {
+    /// The version of the newest list of each scope that this process checks.
+    #[must_use]
+    pub fn list_versions(&self) -> Vec<ListVersion> {
+        let mut versions = Vec::new();
+        for bureau in self.bureaus.load().iter() {
+            let lists = bureau.revocations.load();
+            versions.extend(lists.scopes(&bureau.about.ca_certificate).map(|scope| scope.version()));
+        }
+        versions
+    }
+
+    /// The valid lists that are newer than another node's [`Trust::list_versions`].
+    #[must_use]
+    pub fn newer_lists(&self, versions: &[ListVersion]) -> Vec<SignedList> {
+        let versions = versions.iter().filter(|version| version.number.len() <= NUMBER_BYTES_MAX);
+        let mut versions: BTreeMap<_, _> = versions.map(|version| (&version.scope[..], version)).collect();
+
+        let mut newer = Vec::new();
+        for bureau in self.bureaus.load().iter() {
+            let lists = bureau.revocations.load();
+            let issuers = || bureau.issuers.lock().iter().cloned().collect();
+            for scope in lists.scopes(&bureau.about.ca_certificate) {
+                let version = versions.remove(&scope.id[..]);
+                newer.extend(version.and_then(|version| scope.newer_than(version, &bureau.ca(), issuers)));
+            }
+        }
+
+        // Smallest first, so that large lists which the caller refuses cannot keep out the others.
+        newer.sort_by_key(SignedList::encoded_len);
+        let mut bytes = 0;
+        newer.retain(|list| {
+            bytes += list.encoded_len();
+            bytes <= RESPONSE_BYTES_MAX
+        });
+        newer
+    }
+
+    /// Uses those of another node's lists that are authentic, valid and newer, and cuts the connections whose
+    /// certificates they revoke. Call it where blocking is allowed.
+    ///
+    /// Returns a description of each list that is not authentic. One that is merely not newer is skipped, because
+    /// an honest node can send it if this process has just read a file, or if their clocks differ.
+    pub fn accept_lists(&self, lists: &[SignedList]) -> Vec<String> {
+        // One list for each scope, which bounds the work that a response can cause.
+        let by_scope: BTreeMap<_, _> = lists.iter().map(|list| (&list.scope[..], list)).collect();
+        let (verified, refusals) =
+            self.verify_lists(|scope| by_scope.get(scope).copied().into_iter().collect());
+
+        let _guard = self.reloading.lock();
+        let mut is_renewed = false;
+        for (bureau, list) in verified {
+            if bureau.revocations.load().is_renewed_by(&list) {
+                bureau.add_fetched(&list);
+                is_renewed = true;
+                tracing::info!(
+                    bureau = bureau.about.code,
+                    list = list.name(),
+                    "fetched a newer revocation list"
+                );
+            }
+        }
+
+        if is_renewed {
+            self.cut_invalid();
+        }
+        refusals
+    }
+
+    /// Whether a bureau's certificates may be refused only because one of its lists has expired.
+    pub(crate) fn has_expired_list(&self, bureau: BureauNumber) -> bool {
+        let now = ASN1Time::now().timestamp();
+        self.revocation_validities().iter().any(|(owner, validity)| *owner == bureau && validity.end <= now)
+    }
+
+    /// The fetched lists that the files do not supersede.
+    pub(crate) fn fetched_lists(&self) -> Vec<SignedList> {
+        let mut fetched = Vec::new();
+        for bureau in self.bureaus.load().iter() {
+            let lists = bureau.revocations.load();
+            lists.scopes(&bureau.about.ca_certificate).for_each(|scope| fetched.extend(scope.fetched()));
+        }
+        fetched
+    }
+
+    /// Adds the [`Trust::fetched_lists`] of an earlier run, if they are authentic. Their dates are not checked:
+    /// a list that has expired since then still revokes.
+    pub(crate) fn restore_lists(&self, lists: &[SignedList]) {
+        let (verified, _) =
+            self.verify_lists(|scope| lists.iter().filter(|list| list.scope == scope).collect());
+
+        let _guard = self.reloading.lock();
+        verified.iter().for_each(|(bureau, list)| bureau.add_fetched(list));
+    }
+
+    /// Verifies the lists that `of_scope` returns for each scope's ID, and describes those that fail.
+    fn verify_lists<'a>(
+        &self,
+        of_scope: impl Fn(&[u8]) -> Vec<&'a SignedList>,
+    ) -> (Vec<(Arc<Bureau>, VerifiedList)>, Vec<String>) {
+        let mut verified = Vec::new();
+        let mut refusals = Vec::new();
+
+        for bureau in self.bureaus.load_full().iter() {
+            let lists = bureau.revocations.load_full();
+            for scope in lists.scopes(&bureau.about.ca_certificate) {
+                for list in of_scope(&scope.id) {
+                    match scope.verify(list, &bureau.ca()) {
+                        Ok(list) => verified.push((Arc::clone(bureau), list)),
+                        Err(reason) => {
+                            refusals.push(format!("a list for bureau {}: {reason}", bureau.about.code))
+                        }
+                    }
+                }
+            }
+        }
+        (verified, refusals)
+    }
+}
+
+impl Bureau {
+    /// The caller must hold `Trust::reloading`.
+    fn add_fetched(&self, list: &VerifiedList) {
+        self.revocations.store(Arc::new(self.revocations.load().with_fetched(list)));
+    }
+}
