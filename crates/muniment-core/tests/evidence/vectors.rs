@@ -16,8 +16,8 @@ use serde::Serialize as _;
 use serde_json::{Value, json};
 
 /// The maximum total size of the vectors, so that people can review them. The four cases with 32 or 33 members
-/// take 64 KiB of it.
-const BYTES_MAX: usize = 320 * 1024;
+/// take 80 KiB of it.
+const BYTES_MAX: usize = 336 * 1024;
 
 fn directory() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../tests/vectors")
