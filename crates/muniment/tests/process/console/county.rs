@@ -75,15 +75,12 @@ fn the_bridge_checks_and_records(bureaus: &Bureaus, grant: u64) {
     at_county(bureaus, &format!("{member}\n{}", block(PAGE, "bridge"))).expect_code(0);
     let mut bridge =
         bureaus.shell("feixi", &format!("{SETTINGS}\nexec muniment --context gateway bridge bridge.toml"));
-    let _bridge = Process(bridge.stderr(File::create(bureaus.at("feixi.log")).unwrap()).spawn().unwrap());
+    let _bridge = Process::start(bridge.stderr(File::create(bureaus.at("feixi.log")).unwrap()));
 
     let [intake, check, _] = bureaus.ports("feixi");
     let checked = |user: &str| {
-        status_of(
-            check,
-            &format!("GET /v1/check/api/births HTTP/1.1\r\nX-User: {user}\r\nX-Purpose: care\r\n"),
-            "",
-        )
+        let headers = format!("X-Forwarded-Uri: /births\r\nX-User: {user}\r\nX-Purpose: care\r\n");
+        status_of(check, &format!("GET /v1/check/api/births HTTP/1.1\r\n{headers}"), "")
     };
     wait_until("the grant is allowed", || checked("bozhou").is_some_and(|status| status / 100 == 2));
     assert_eq!(checked("wuhu"), Some(403));
@@ -134,7 +131,7 @@ fn a_county_without_a_member_runs_a_console_and_a_bridge_and_revokes_its_certifi
     let entry = json!({"title": "Births", "share_class": "CONDITIONAL", "condition": "", "personal_data": false,
         "items": [{"code": "date", "name": "Date"}]});
     console.write("approver", "publish", &json!({"code": "births", "entry": entry}));
-    let applied = printed(&bureaus, "bozhou", "application submit dataset:births --purpose care --item date");
+    let applied = printed(&bureaus, "bozhou", "application submit --data-set dataset:births --purpose care --item date");
     let grant = console.write("approver", "approve", &json!({"application": applied["leaf"], "terms": {}}));
     let given: Value = console.call("reader", "grants", &json!({"provider": 100})).ok();
     assert_eq!(list(&given["grants"]).len(), 1, "{given}");
