@@ -1,7 +1,7 @@
 //! Polls other nodes for newer revocation lists.
 //!
-//! A member asks the other members in turn, not only a list's bureau. A list therefore spreads from any member
-//! at which it is installed, also while its bureau's member is down.
+//! A member asks the other members in turn, not only a list's bureau. A list therefore spreads from any
+//! member at which it is installed, also while its bureau's member is down.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -70,8 +70,8 @@ impl ListFetcher {
         }
     }
 
-    /// Asks the next node. A failure counts as no lists: other calls report an unreachable node, and releases up
-    /// to 0.4.0 do not know the request.
+    /// Asks the next node. A failure counts as no lists: other calls report an unreachable node, and releases
+    /// up to 0.4.0 do not know the request.
     async fn fetch(&mut self) -> Vec<SignedList> {
         let versions = self.trust.list_versions();
         if versions.is_empty() {

@@ -12,8 +12,8 @@ use crate::tls::Trust;
 const FILE: &str = "REVOCATIONS";
 const FILE_BYTES_MAX: usize = 256 * 1024 * 1024;
 
-/// The fetched lists on disk. The file is only a cache: each list is verified again when it is read, and what is
-/// lost is fetched again.
+/// The fetched lists on disk. The file is only a cache: each list is verified again when it is read, and what
+/// is lost is fetched again.
 #[derive(Debug)]
 pub struct ListStore {
     file: PathBuf,

@@ -99,7 +99,8 @@ impl MemberLink {
         }))
     }
 
-    /// Asks the member for the revocation lists that are newer than `versions`, even if its own has expired here.
+    /// Asks the member for the revocation lists that are newer than `versions`, even if its own has expired
+    /// here.
     pub(crate) async fn newer_lists(&self, versions: Vec<ListVersion>) -> Result<Vec<SignedList>, String> {
         let Self { member, address, trust, credentials, .. } = self;
         let mut feed = self.feed.clone();

@@ -140,8 +140,8 @@ impl GrpcTransport {
         PeerProbe::new(self.options.clone())
     }
 
-    /// The other member that follows `last` in the order of node IDs, cyclically. It starts after this node, so
-    /// that the members do not all ask the same one.
+    /// The other member that follows `last` in the order of node IDs, cyclically. It starts after this node,
+    /// so that the members do not all ask the same one.
     pub(crate) fn member_after(&self, last: Option<NodeId>) -> Option<NodeId> {
         let me = self.options.me;
         let last = last.unwrap_or(me);
@@ -236,9 +236,9 @@ pub(crate) fn dialler_of(
     Ok((endpoint, Dialler::new(address.to_owned(), server_name, config, Arc::clone(trust), timings.dial)))
 }
 
-/// Like [`dialler_of`], for one request for revocation lists. It accepts a node whose list has expired here, or
-/// a node whose lists have all expired could never renew them. That gives a thief of the node's key nothing,
-/// because the request has no secret and the lists are signed.
+/// Like [`dialler_of`], for one request for revocation lists. It accepts a node whose list has expired here,
+/// or a node whose lists have all expired could never renew them. That gives a thief of the node's key
+/// nothing, because the request has no secret and the lists are signed.
 pub(crate) fn list_dialler(
     (node, name, address): (NodeId, &SpiffeId, &str),
     trust: &Arc<Trust>,

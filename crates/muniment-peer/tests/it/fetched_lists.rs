@@ -273,8 +273,8 @@ async fn a_node_fetches_from_a_peer_whose_list_has_expired_but_sends_it_nothing_
     eventually("it fetches the list", || expiries(&trust) == [YEAR_2100]).await;
 }
 
-/// A member of release 0.4.0 is asked again and again, on the connection that also carries Raft's entries. The
-/// server closes a connection after 64 stream errors, so an unknown method must not count as one.
+/// A member of release 0.4.0 is asked again and again, on the connection that also carries Raft's entries.
+/// The server closes a connection after 64 stream errors, so an unknown method must not count as one.
 #[tokio::test]
 async fn calls_of_an_unknown_method_do_not_end_a_connection() {
     let bench = Bench::new();

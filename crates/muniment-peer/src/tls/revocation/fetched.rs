@@ -1,8 +1,8 @@
 //! The lists that this process has fetched from other nodes, and how they rank against those in its files.
 //!
 //! The files alone decide which scopes are checked, and under which key. A fetched list can only renew one of
-//! those. So a node that relays genuine lists cannot make this process start to check a bureau, or change which
-//! certificates are covered.
+//! those. So a node that relays genuine lists cannot make this process start to check a bureau, or change
+//! which certificates are covered.
 
 use std::iter::once;
 use std::path::Path;
@@ -101,9 +101,9 @@ impl HeldScope<'_> {
         self.lists.fetched.iter().map(|list| self.signed(list))
     }
 
-    /// Checks that a list has this scope, and that the key of the list in the files signed it. That key must be
-    /// `ca`'s, or that of an intermediate CA below it. Another intermediate CA could copy the name and the key
-    /// ID, but its list would make every certificate of the scope invalid.
+    /// Checks that a list has this scope, and that the key of the list in the files signed it. That key must
+    /// be `ca`'s, or that of an intermediate CA below it. Another intermediate CA could copy the name and the
+    /// key ID, but its list would make every certificate of the scope invalid.
     pub(in crate::tls) fn verify(
         &self,
         signed: &SignedList,
@@ -146,8 +146,8 @@ impl VerifiedList {
 }
 
 impl ScopeLists {
-    /// The list that chains are verified against: the newest that has not expired or, if all have, the newest.
-    /// So a short-lived fetched list does not cut a bureau off while the list in the files is valid.
+    /// The list that chains are verified against: the newest that has not expired or, if all have, the
+    /// newest. So a short-lived fetched list does not cut a bureau off while the list in the files is valid.
     pub(super) fn in_use(&self) -> &RevocationList {
         let valid = self.candidates().filter(|list| !list.has_expired());
         valid.reduce(newer).unwrap_or_else(|| self.newest())

@@ -57,8 +57,8 @@ impl Trust {
     /// Uses those of another node's lists that are authentic, valid and newer, and cuts the connections whose
     /// certificates they revoke. Call it where blocking is allowed.
     ///
-    /// Returns a description of each list that is not authentic. One that is merely not newer is skipped, because
-    /// an honest node can send it if this process has just read a file, or if their clocks differ.
+    /// Returns a description of each list that is not authentic. One that is merely not newer is skipped,
+    /// because an honest node can send it if this process has just read a file, or if their clocks differ.
     pub fn accept_lists(&self, lists: &[SignedList]) -> Vec<String> {
         // One list for each scope, which bounds the work that a response can cause.
         let by_scope: BTreeMap<_, _> = lists.iter().map(|list| (&list.scope[..], list)).collect();
@@ -101,8 +101,8 @@ impl Trust {
         fetched
     }
 
-    /// Adds the [`Trust::fetched_lists`] of an earlier run, if they are authentic. Their dates are not checked:
-    /// a list that has expired since then still revokes.
+    /// Adds the [`Trust::fetched_lists`] of an earlier run, if they are authentic. Their dates are not
+    /// checked: a list that has expired since then still revokes.
     pub(crate) fn restore_lists(&self, lists: &[SignedList]) {
         let (verified, _) =
             self.verify_lists(|scope| lists.iter().filter(|list| list.scope == scope).collect());
