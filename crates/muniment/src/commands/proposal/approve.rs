@@ -38,19 +38,21 @@ pub(super) async fn run(client: &Client, arguments: &ApproveArguments) -> anyhow
     let mut first_failure = None;
 
     for &leaf in &arguments.leaves {
-        let (approval, state, mut json) = match Box::pin(approve(client, leaf, arguments)).await {
+        let approved = Box::pin(approve(client, leaf, arguments)).await;
+        let exit = approved.as_ref().err().filter(|error| !error.is::<Settled>()).map(Exit::of);
+        first_failure = first_failure.or(exit);
+
+        let (approval, state, mut json) = match approved {
             Ok(vote) => (vote.leaf.to_string(), vote.state, vote.json),
             Err(error) => {
-                let (state, exit) = unsubmitted(&error);
-                first_failure = first_failure.or(exit);
-
-                let json = json!({"leaf": null, "state": state, "proposal": null, "failed": exit.is_some()});
+                let state = unsubmitted(&error);
+                let json = json!({"leaf": null, "state": state, "proposal": null});
                 (String::new(), state, json)
             }
         };
 
         json["argument"] = leaf.into();
-        json["failed"] = json["failed"].as_bool().unwrap_or(false).into();
+        json["failed"] = exit.is_some().into();
         rows.push(vec![leaf.to_string(), approval, state], json);
     }
 
@@ -61,11 +63,11 @@ pub(super) async fn run(client: &Client, arguments: &ApproveArguments) -> anyhow
     Ok(first_failure.unwrap_or(Exit::Ok))
 }
 
-/// The state of a proposal that got no approval, and the exit code if that is a failure.
-fn unsubmitted(error: &anyhow::Error) -> (String, Option<Exit>) {
+/// The state of a proposal that got no approval.
+fn unsubmitted(error: &anyhow::Error) -> String {
     match error.downcast_ref() {
-        Some(Settled(state)) => (state.clone(), None),
-        None => (format!("failed: {}", failure::message(error)), Some(Exit::of(error))),
+        Some(Settled(state)) => state.clone(),
+        None => format!("failed: {}", failure::message(error)),
     }
 }
 
