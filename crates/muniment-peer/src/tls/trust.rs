@@ -254,7 +254,11 @@ impl Trust {
 
     /// Trusts the CAs of a later roster, and cuts the connections that depend on a CA that has left.
     pub fn set_roster(&self, roster: &Roster) {
-        self.set_authorities(roster, |new, all| self.load_lists_of_new(new, all));
+        self.set_authorities(roster, |new, all| {
+            self.load_lists_of_new(new, all);
+            // A renewed CA certificate has the old key. With only the files, it would accept what fetched lists revoke.
+            new.restore(&self.fetched_lists());
+        });
     }
 
     /// `prepare` is called with each new CA and the full set, before that CA verifies any certificate.

@@ -98,6 +98,15 @@ impl Authority {
         Self { issuer: Issuer::new(params, key), certificate }
     }
 
+    /// The same CA of this name, with a new certificate for its key.
+    pub(crate) fn renewed(&self, name: &str) -> Self {
+        let wanted = Wanted { uris: Vec::new(), common_name: name.to_owned(), ..Wanted::named("") };
+        let params = Wanted { usages: Vec::new(), is_ca: true, years: (2021, 2101), ..wanted }.params(1);
+        let key = KeyPair::from_pem(&self.issuer.key().serialize_pem()).expect("a key");
+        let certificate = params.self_signed(&key).expect("a certificate").der().to_vec();
+        Self { issuer: Issuer::new(params, key), certificate }
+    }
+
     pub(crate) fn issue(&self, wanted: &Wanted) -> Issued {
         let serial = SERIAL.fetch_add(1, Ordering::SeqCst);
         let key = KeyPair::generate().expect("a key");

@@ -15,6 +15,7 @@ use rustls_pki_types::pem::PemObject as _;
 
 use crate::authority::{Authority, Issued, Wanted, in_seconds};
 use crate::bench::{Bench, eventually};
+use crate::rosters::with_invitation;
 
 /// The start of 2090, 2095 and 2100, in seconds since 1970.
 const YEAR_2090: i64 = 3_786_912_000;
@@ -176,6 +177,39 @@ fn a_list_of_an_intermediate_ca_needs_a_chain_and_the_key_of_the_installed_list(
     let third = holding(&bench, &expired);
     assert_eq!(fetch(&third, &restarted(&bench, &trust, &expired)), 1);
     assert!(is_revoked(&bench, &third, &thief) && !is_revoked(&bench, &third, &honest));
+}
+
+#[test]
+fn a_padded_certificate_does_not_keep_a_list_from_being_passed_on() {
+    let bench = Bench::new();
+    let own = bench.authority(2);
+    let [trust, replica] = [1, 2].map(|_| holding(&bench, &own.revoke(1, 2090, &[])));
+
+    // The certificate is a sequence with a length of two bytes.
+    let content = [&own.certificate[4..], &vec![0; 7 << 19]].concat();
+    let length = u32::try_from(content.len()).unwrap().to_be_bytes();
+    let padded = [&[0x30, 0x83], &length[1..], &content].concat();
+
+    let mut lists = holding(&bench, &own.revoke(2, 2095, &[])).newer_lists(&trust.list_versions());
+    lists[0].issuers.push(padded.into());
+    assert_eq!(trust.accept_lists(&lists), [""; 0]);
+
+    assert_eq!(fetch(&replica, &trust), 1);
+}
+
+#[test]
+fn a_renewed_ca_certificate_lifts_no_fetched_revocation() {
+    let bench = Bench::new();
+    let own = bench.authority(2);
+    let thief = bench.node(2);
+    let trust = holding(&bench, &own.revoke(1, 2090, &[]));
+    offer(&trust, &own.revocation_list(2, 2095, &[thief.serial]), &[]);
+
+    let renewed = own.renewed(&bench.founding.founders[1].code);
+    trust.set_roster(&with_invitation(&bench, 2, &renewed).0);
+
+    assert!(is_revoked(&bench, &trust, &thief));
+    assert_eq!(expiries(&trust), [YEAR_2095; 2]);
 }
 
 #[test]

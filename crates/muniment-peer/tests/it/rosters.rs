@@ -15,7 +15,7 @@ use crate::bench::Bench;
 
 /// Returns a roster that invites node 4 with this CA, as a new bureau or to replace a founder, and a function
 /// that issues that node's certificates.
-fn with_invitation(
+pub(crate) fn with_invitation(
     bench: &Bench,
     number: u32,
     authority: &Authority,

@@ -38,9 +38,9 @@ pub(in crate::tls) struct HeldScope<'a> {
 }
 
 impl RevocationLists {
-    /// The scopes that are checked. `ca_certificate` is that of the bureau, in DER.
-    pub(in crate::tls) fn scopes(&self, ca_certificate: &[u8]) -> impl Iterator<Item = HeldScope<'_>> {
-        self.0.iter().map(|(scope, lists)| HeldScope { id: scope_id(ca_certificate, scope), scope, lists })
+    /// The scopes that are checked. `ca` is the bureau's.
+    pub(in crate::tls) fn scopes(&self, ca: &X509Certificate<'_>) -> Vec<HeldScope<'_>> {
+        self.0.iter().map(|(scope, lists)| HeldScope { id: scope_id(ca, scope), scope, lists }).collect()
     }
 
     /// Whether a list is valid now, and newer than all of its scope.
@@ -191,9 +191,10 @@ fn newer<'a>(first: &'a RevocationList, second: &'a RevocationList) -> &'a Revoc
     if second.is_newer_than(first) { second } else { first }
 }
 
-fn scope_id(ca_certificate: &[u8], (issuer, [key, subset]): &Scope) -> Bytes {
+/// It depends on the CA's name and key, not on its certificate, which a replacement may renew.
+fn scope_id(ca: &X509Certificate<'_>, (issuer, [key, subset]): &Scope) -> Bytes {
     let mut hash = Sha256::new();
-    for part in [ca_certificate, issuer, key, subset] {
+    for part in [ca.subject().as_raw(), ca.public_key().raw, issuer, key, subset] {
         hash.update((part.len() as u64).to_be_bytes());
         hash.update(part);
     }

@@ -9,6 +9,9 @@ use x509_parser::parse_x509_certificate;
 
 /// The most certificates with one list. It bounds the signatures that a sender can make a node check.
 const ISSUERS_MAX: usize = 8;
+/// The largest such certificate. Its signature does not cover bytes that a relay appends inside it, and a padded
+/// one would make its list too large to pass on.
+const ISSUER_BYTES_MAX: usize = 16 * 1024;
 
 /// Selects the certificates that have the name `issuer`, and those of the CAs above them. All are DER.
 pub(super) fn above(issuer: &[u8], known: &[Vec<u8>]) -> Vec<Bytes> {
@@ -49,7 +52,8 @@ pub(super) fn proven<'a>(
 
 fn parse_ca(der: &[u8]) -> Option<(&[u8], X509Certificate<'_>)> {
     let (rest, certificate) = parse_x509_certificate(der).ok()?;
-    (rest.is_empty() && certificate.is_ca()).then_some((der, certificate))
+    let is_plain = rest.is_empty() && der.len() <= ISSUER_BYTES_MAX;
+    (is_plain && certificate.is_ca()).then_some((der, certificate))
 }
 
 fn has_issued(issuer: &X509Certificate<'_>, certificate: &X509Certificate<'_>) -> bool {

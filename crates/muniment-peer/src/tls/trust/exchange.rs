@@ -9,7 +9,7 @@ use prost::Message as _;
 use x509_parser::time::ASN1Time;
 
 use super::{Bureau, Trust};
-use crate::tls::revocation::VerifiedList;
+use crate::tls::revocation::{HeldScope, VerifiedList};
 
 /// The most bytes of lists in one response. The caller gets the others with its next request.
 const RESPONSE_BYTES_MAX: usize = 3 * 1024 * 1024;
@@ -23,7 +23,7 @@ impl Trust {
         let mut versions = Vec::new();
         for bureau in self.bureaus.load().iter() {
             let lists = bureau.revocations.load();
-            versions.extend(lists.scopes(&bureau.about.ca_certificate).map(|scope| scope.version()));
+            versions.extend(lists.scopes(&bureau.ca()).iter().map(HeldScope::version));
         }
         versions
     }
@@ -38,7 +38,7 @@ impl Trust {
         for bureau in self.bureaus.load().iter() {
             let lists = bureau.revocations.load();
             let issuers = || bureau.issuers.lock().iter().cloned().collect();
-            for scope in lists.scopes(&bureau.about.ca_certificate) {
+            for scope in lists.scopes(&bureau.ca()) {
                 let version = versions.remove(&scope.id[..]);
                 newer.extend(version.and_then(|version| scope.newer_than(version, &bureau.ca(), issuers)));
             }
@@ -62,8 +62,7 @@ impl Trust {
     pub fn accept_lists(&self, lists: &[SignedList]) -> Vec<String> {
         // One list for each scope, which bounds the work that a response can cause.
         let by_scope: BTreeMap<_, _> = lists.iter().map(|list| (&list.scope[..], list)).collect();
-        let (verified, refusals) =
-            self.verify_lists(|scope| by_scope.get(scope).copied().into_iter().collect());
+        let (verified, refusals) = self.verify_lists(&by_scope);
 
         let _guard = self.reloading.lock();
         let mut is_renewed = false;
@@ -96,7 +95,7 @@ impl Trust {
         let mut fetched = Vec::new();
         for bureau in self.bureaus.load().iter() {
             let lists = bureau.revocations.load();
-            lists.scopes(&bureau.about.ca_certificate).for_each(|scope| fetched.extend(scope.fetched()));
+            lists.scopes(&bureau.ca()).iter().for_each(|scope| fetched.extend(scope.fetched()));
         }
         fetched
     }
@@ -104,25 +103,22 @@ impl Trust {
     /// Adds the [`Trust::fetched_lists`] of an earlier run, if they are authentic. Their dates are not
     /// checked: a list that has expired since then still revokes.
     pub(crate) fn restore_lists(&self, lists: &[SignedList]) {
-        let (verified, _) =
-            self.verify_lists(|scope| lists.iter().filter(|list| list.scope == scope).collect());
-
         let _guard = self.reloading.lock();
-        verified.iter().for_each(|(bureau, list)| bureau.add_fetched(list));
+        self.bureaus.load().iter().for_each(|bureau| bureau.restore(lists));
     }
 
-    /// Verifies the lists that `of_scope` returns for each scope's ID, and describes those that fail.
-    fn verify_lists<'a>(
+    /// Verifies the list for each scope's ID, and describes those that fail.
+    fn verify_lists(
         &self,
-        of_scope: impl Fn(&[u8]) -> Vec<&'a SignedList>,
+        by_scope: &BTreeMap<&[u8], &SignedList>,
     ) -> (Vec<(Arc<Bureau>, VerifiedList)>, Vec<String>) {
         let mut verified = Vec::new();
         let mut refusals = Vec::new();
 
         for bureau in self.bureaus.load_full().iter() {
             let lists = bureau.revocations.load_full();
-            for scope in lists.scopes(&bureau.about.ca_certificate) {
-                for list in of_scope(&scope.id) {
+            for scope in lists.scopes(&bureau.ca()) {
+                if let Some(list) = by_scope.get(&scope.id[..]) {
                     match scope.verify(list, &bureau.ca()) {
                         Ok(list) => verified.push((Arc::clone(bureau), list)),
                         Err(reason) => {
@@ -137,6 +133,16 @@ impl Trust {
 }
 
 impl Bureau {
+    /// Adds those of the fetched lists that are its own and authentic. The caller must hold `Trust::reloading`.
+    pub(super) fn restore(&self, fetched: &[SignedList]) {
+        let (ca, lists) = (self.ca(), self.revocations.load_full());
+
+        for scope in lists.scopes(&ca) {
+            let own = fetched.iter().filter(|list| list.scope == scope.id);
+            own.filter_map(|list| scope.verify(list, &ca).ok()).for_each(|list| self.add_fetched(&list));
+        }
+    }
+
     /// The caller must hold `Trust::reloading`.
     fn add_fetched(&self, list: &VerifiedList) {
         self.revocations.store(Arc::new(self.revocations.load().with_fetched(list)));

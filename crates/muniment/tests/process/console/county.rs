@@ -131,7 +131,11 @@ fn a_county_without_a_member_runs_a_console_and_a_bridge_and_revokes_its_certifi
     let entry = json!({"title": "Births", "share_class": "CONDITIONAL", "condition": "", "personal_data": false,
         "items": [{"code": "date", "name": "Date"}]});
     console.write("approver", "publish", &json!({"code": "births", "entry": entry}));
-    let applied = printed(&bureaus, "bozhou", "application submit --data-set dataset:births --purpose care --item date");
+    let applied = printed(
+        &bureaus,
+        "bozhou",
+        "application submit --data-set dataset:births --purpose care --item date",
+    );
     let grant = console.write("approver", "approve", &json!({"application": applied["leaf"], "terms": {}}));
     let given: Value = console.call("reader", "grants", &json!({"provider": 100})).ok();
     assert_eq!(list(&given["grants"]).len(), 1, "{given}");
