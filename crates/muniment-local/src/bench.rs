@@ -43,6 +43,8 @@ const UNLIMITED: &[&str] = &["rate.records_per_second=1000000000", "rate.bytes_p
 /// The same, with the Raft timing that operators must set above [`LAN_ROUND_TRIP_MAX_MS`].
 const UNLIMITED_WAN: &[&str] = &[UNLIMITED[0], UNLIMITED[1], "network=wan"];
 const LAN_ROUND_TRIP_MAX_MS: u64 = 10;
+/// More members on one machine delay each other's heartbeats under load, so they get that timing too.
+const LAN_MEMBERS_MAX: u8 = 5;
 
 /// Arguments of `muniment bench`.
 #[derive(Debug, Args)]
@@ -113,7 +115,8 @@ pub fn run(arguments: &BenchArguments, reconcile: Reconcile) -> anyhow::Result<R
     let mut processes =
         Processes::bootstrap_with(program, &scratch.path, Suite::from(arguments.suite), arguments.members)?;
     let is_wide = arguments.round_trip.is_some_and(|ms| ms > LAN_ROUND_TRIP_MAX_MS);
-    processes.settings = if is_wide { UNLIMITED_WAN } else { UNLIMITED };
+    let is_crowded = arguments.members > LAN_MEMBERS_MAX;
+    processes.settings = if is_wide || is_crowded { UNLIMITED_WAN } else { UNLIMITED };
     let separated = arguments.round_trip.map(|ms| distance::separate(&mut processes, ms));
     let (_relays, round_trip) = separated.transpose()?.unzip();
     let mut report = Report::new(device, arguments.record_bytes, arguments.members, &scratch.path)?;

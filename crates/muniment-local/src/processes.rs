@@ -38,7 +38,7 @@ pub struct Processes {
     codes: Vec<String>,
     /// Overrides of the members' configuration files, as `KEY=VALUE`.
     pub settings: &'static [&'static str],
-    /// Where the other members call each founder, by position. If empty, they call its own peer port.
+    /// Where the other members call each node, by position. If empty, they call its own peer port.
     pub peer_addresses: Vec<SocketAddr>,
 }
 
@@ -198,6 +198,7 @@ impl Processes {
             .args(["serve", "--config"])
             .arg(dir.join("munimentd.toml"))
             .args(self.settings.iter().flat_map(|setting| ["--set", setting]))
+            .args(self.advertise_setting(member).iter().flat_map(|setting| ["--set", setting]))
             .args(self.peer_addresses_setting(member).iter().flat_map(|setting| ["--set", setting]))
             .stdin(Stdio::null())
             .stdout(Stdio::null())
@@ -220,8 +221,14 @@ impl Processes {
         self.members[member].take()
     }
 
+    /// `peer.addresses` cannot name a node that has yet to be invited, so that node announces its address itself.
+    fn advertise_setting(&self, member: usize) -> Option<String> {
+        let address = self.peer_addresses.get(member).filter(|_| member >= self.founding.founders.len())?;
+        Some(format!("peer.advertise={address}"))
+    }
+
     fn peer_addresses_setting(&self, member: usize) -> Option<String> {
-        let all = self.nodes.iter().zip(&self.peer_addresses).enumerate();
+        let all = self.founding.founders.iter().zip(&self.peer_addresses).enumerate();
         let others: Vec<String> = all
             .filter(|(position, _)| *position != member)
             .map(|(_, (founder, address))| format!("{}={address}", founder.node_id.0))
