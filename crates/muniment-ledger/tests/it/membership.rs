@@ -76,6 +76,25 @@ fn writes(scene: &mut Scene, bureau: u32, keys: u32) -> bool {
 }
 
 #[test]
+fn a_draft_avoids_the_numbers_of_pending_proposals_and_copies_none() {
+    let view = scene().ledger.view();
+    let request =
+        |code, keys| JoinRequest::sign(ORIGIN, SUITE, entry(code, keys), &admission_key(keys)).unwrap();
+    let numbers = |code, keys, pending: &[Body]| {
+        let drafted = draft_invitation(&view, request(code, keys), pending);
+        (drafted.node().number.0, drafted.node().node_id.0)
+    };
+
+    let honest = invite(&draft_invitation(&view, request("fuyang", 4), &[]));
+    let planted =
+        invite(&Invitation::new(request("anqing", 5), BureauNumber(u32::MAX), NodeId(u64::MAX), None));
+    let pending = [honest, planted];
+
+    assert_eq!(numbers("fuyang", 4, &pending), (4, 4));
+    assert_eq!(numbers("anqing", 5, &pending), (5, 5));
+}
+
+#[test]
 fn a_bureau_joins_by_majority_and_changes_follow_one_another() {
     let mut scene = scene();
     let invitation = draft(&scene, entry("fuyang", 4), 4);

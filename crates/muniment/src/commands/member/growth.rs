@@ -41,9 +41,10 @@ impl Growth {
             return Ok(());
         }
         Err(UsageError(format!(
-            "nothing was submitted: with the invited and the proposed bureaus, the ledger would have {} members. \
-             Clients and verifiers before release 0.5.0 stop at more than {SHORT_LIST_MAX}, and shrinking again \
-             does not undo that. Upgrade every one of them first, in all bureaus, and then add --over-16",
+            "nothing was submitted: with the invited and the proposed bureaus, the ledger would have {} members: see \
+             `muniment member list`. Clients and verifiers before release 0.5.0 stop at more than {SHORT_LIST_MAX}, \
+             and shrinking again does not undo that. Upgrade every one of them first, in all bureaus, and then add \
+             --over-16",
             codes.len()
         ))
         .into())
