@@ -146,6 +146,7 @@ class LargeLedger:
         wait_until(f"{len(self.members)} members are settled", is_settled, PATIENCE_S)
 
     def leader(self) -> str:
-        statuses = json.loads(self.muniment(f"{self.members[0]}-admin", "cluster", "status", "-ojson", code=None).stdout)
+        printed = self.muniment(f"{self.members[0]}-admin", "cluster", "status", "-ojson", code=None)
+        statuses = json.loads(printed.stdout)
         leader = next(row["status"]["node"]["leader_id"] for row in statuses if row.get("status"))
         return str(next(node["bureau"] for node in self.nodes() if node["node"] == int(leader)))

@@ -100,7 +100,7 @@ class Growth(LargeLedgerTest):
             self.assertEqual(self.verify("17-picked", trust=trust), UNDECIDABLE)
 
     def survive_faults(self):
-        """One member is away throughout. Another loses its disk and is replaced. Then the leader and three more fail."""
+        """One member stays away. Another loses its disk and is replaced. Then the leader and three more fail."""
         away, lost = city(16), city(15)
         self.ledger.kill(away, lost)
         shutil.rmtree(self.home / lost / "data")
@@ -196,7 +196,8 @@ class MixedBuilds(LargeLedgerTest):
         self.ledger.start_invited(lost)
         self.ledger.wait_healthy()
 
-        results = [self.ledger.muniment(f"{code}-admin", "cluster", "upgrade", code=None) for code in self.ledger.members]
+        admins = [f"{code}-admin" for code in self.ledger.members]
+        results = [self.ledger.muniment(admin, "cluster", "upgrade", code=None) for admin in admins]
         self.assertIn(f"through the invitations of {surplus}", results[-1].stderr)
 
         self.ledger.approve([self.ledger.decide(FIRST, "member", "cancel", surplus)["leaf"]])
