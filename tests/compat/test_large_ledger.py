@@ -4,8 +4,9 @@ import json
 import shutil
 import unittest
 
-from cluster import directory, run, scratch, wait_until
 from large_ledger import PATIENCE_S, LargeLedger, cities, city
+
+from cluster import directory, run, scratch, wait_until
 
 PROGRAMS, RELEASED = directory("MUNIMENT_PROGRAMS"), directory("MUNIMENT_RELEASED")
 FIRST = city(1)
