@@ -53,7 +53,7 @@ def read(path: Path) -> str:
 def crates(features: str, standard_texts: Path) -> Iterator[Package]:
     """The crates that are linked into the programs. Macros and build scripts are not."""
     options = ["--locked", "--features", features]
-    programs = ["--package=muniment", "--package=munimentd"]
+    programs = ["--package=muniment", "--package=munimentd", "--package=muniment-export"]
     tree = output(CARGO, "tree", *options, *programs, "--edges=normal,no-proc-macro", "--prefix=none")
     linked = {tuple(line.split()[:2]) for line in tree.splitlines()}
     metadata = json.loads(output(CARGO, "metadata", *options, "--format-version=1", "--filter-platform=host-tuple"))

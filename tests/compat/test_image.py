@@ -34,6 +34,11 @@ class Image(unittest.TestCase):
         commit = f" ({label['revision']})" if label["revision"] else ""
         self.assertEqual(version, f"munimentd {label['version']}{commit}\n")
 
+    def test_every_program_runs(self):
+        for program in ("muniment", "munimentd", "muniment-export"):
+            version = self.inside(f"/usr/bin/{program}", "--version").stdout
+            self.assertEqual(version.split()[:2], [program, WORKSPACE["version"]])
+
     def test_it_lists_the_system_packages_too(self):
         purls, notices = assert_lists_third_parties(self, self.root / "usr" / DOC)
         system = {re.match(r"pkg:deb/\w+/([^@]+)@", purl)[1] for purl in purls if purl.startswith("pkg:deb/")}

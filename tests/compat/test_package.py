@@ -36,7 +36,7 @@ def assert_lists_third_parties(test, doc):
 
     names = {name for name, _ in listed}
     # One of each program, one of release builds, and one that only another crate brings.
-    test.assertLessEqual({"openraft", "indicatif", "tikv-jemalloc-sys", "ring", "rust-std"}, names)
+    test.assertLessEqual({"openraft", "indicatif", "parquet", "tikv-jemalloc-sys", "ring", "rust-std"}, names)
     test.assertFalse(names & {"proptest", "criterion", "protox", "esbuild"}, "these are not shipped")
     scripts = json.loads((ROOT / "explorer/package.json").read_text())["dependencies"]
     test.assertLessEqual(set(scripts.items()), set(listed))
@@ -54,12 +54,12 @@ def assert_lists_third_parties(test, doc):
 
 
 class Archive(unittest.TestCase):
-    """What the archive holds. CI checks this with unoptimised programs."""
+    """What the archive holds. CI checks this with the programs of the long tests."""
 
     def test_it_has_programs_man_pages_completions_mappings_and_manifests(self):
         top = unpack(self)
         self.assertTrue(top.name.startswith(f"muniment-{WORKSPACE['version']}-"), top.name)
-        for program in ("muniment", "munimentd"):
+        for program in ("muniment", "munimentd", "muniment-export"):
             self.assertIn(program, run([top / "bin" / program, "--version"]).stdout)
             self.assertIn(f".TH {program} 1", (top / f"share/man/man1/{program}.1").read_text())
             for script in (

@@ -43,7 +43,7 @@ pub(crate) fn pack(programs: &Path, out: &Path) -> Result<PathBuf, String> {
     let name = format!("muniment-{VERSION}-{os}-{arch}");
     let staged = out.join(&name);
     files::empty_dir(&staged)?;
-    for program in tools::PROGRAMS {
+    for program in tools::SHIPPED_PROGRAMS {
         let path = staged.join("bin").join(program);
         files::copy(&programs.join(program), &path)?;
         part::succeed(Command::new("strip").arg(&path))?;

@@ -1,4 +1,4 @@
-//! The container image: both programs, the libraries that they load, the time zones and the licences.
+//! The container image: the programs, the libraries that they load, the time zones and the licences.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -65,7 +65,7 @@ fn commit(programs: &Path) -> Result<String, String> {
 fn stage(programs: &Path, root: &Path) -> Result<(), String> {
     files::remove_dir(root)?;
     let mut system_files = vec![stage_zones(root)?];
-    for name in tools::PROGRAMS {
+    for name in tools::SHIPPED_PROGRAMS {
         let (from, to) = (programs.join(name), root.join("usr/bin").join(name));
         files::copy(&from, &to)?;
         part::succeed(Command::new("strip").arg(&to))?;
