@@ -386,14 +386,14 @@ spec:
         # the node exporter.
         - alert: MunimentJobFailing
           expr: |-
-            max_over_time(node_systemd_unit_state{name=~"muniment-(backup|timestamp).service", state="failed"}[30m]) == 1
-            or kube_cronjob_status_last_schedule_time{cronjob=~"muniment-(backup|timestamp)"}
+            max_over_time(node_systemd_unit_state{name=~"muniment-(backup|export|timestamp).service", state="failed"}[30m]) == 1
+            or kube_cronjob_status_last_schedule_time{cronjob=~"muniment-(backup|export|timestamp)"}
               - (kube_cronjob_status_last_successful_time or kube_cronjob_created) > 36 * 3600
           for: 3h
           labels:
             severity: ticket
           annotations:
-            summary: The job {{ or $labels.name $labels.cronjob }} fails. The off-site backup or the time stamps may be out of date.
+            summary: The job {{ or $labels.name $labels.cronjob }} fails. The off-site backup, the export or the time stamps may be out of date.
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentJobFailing.md
 
         # The job runs every hour. A ledger that was never stamped raises nothing. Any bureau can record an anchor, so

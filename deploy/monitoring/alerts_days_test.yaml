@@ -79,6 +79,12 @@ tests:
         values: 0x240
       - series: node_systemd_unit_state{name="muniment-backup.service", state="failed", instance="failed unit"}
         values: 0x100 1x140
+      - series: kube_cronjob_status_last_schedule_time{cronjob="muniment-export", instance="stale export"}
+        values: 0+3600x240
+      - series: kube_cronjob_status_last_successful_time{cronjob="muniment-export", instance="stale export"}
+        values: 0+3600x100 360000x140
+      - series: node_systemd_unit_state{name="muniment-export.service", state="failed", instance="failed export"}
+        values: 0x100 1x140
     promql_expr_test:
       - expr: group by (alertname, severity, instance) (count_over_time(ALERTS{alertstate="firing"}[10d]))
         eval_time: 240h
@@ -90,3 +96,5 @@ tests:
           - {labels: '{alertname="MunimentDiskFilling", severity="ticket", instance="filling"}', value: 1}
           - {labels: '{alertname="MunimentJobFailing", severity="ticket", instance="never uploaded"}', value: 1}
           - {labels: '{alertname="MunimentJobFailing", severity="ticket", instance="failed unit"}', value: 1}
+          - {labels: '{alertname="MunimentJobFailing", severity="ticket", instance="stale export"}', value: 1}
+          - {labels: '{alertname="MunimentJobFailing", severity="ticket", instance="failed export"}', value: 1}

@@ -82,6 +82,7 @@ class Deployed:
 
         self.assertEqual([file for file, content in kept.items() if file.read_bytes() != content], [])
         self.assertEqual(generated - generated_files(own), set())
+        self.assertEqual([file for file in generated_files(own) if "export" in file.name], [])
         self.assertNotEqual(certificate.read_text(), old_certificate)
         proxy = own / "deploy/generated" / f"{console}-proxy/oauth2-proxy.toml"
         self.assertIn('cookie_expire = "30m"', proxy.read_text(), "the operator's setting")

@@ -107,6 +107,15 @@ class Overlay:
 
         self.assertEqual(self.dialled_ports(), listed | {1001, 1002, 8444})
 
+    def test_the_export_is_added_only_on_request(self) -> None:
+        self.deploy()
+        self.assertNotIn("export", json.dumps(self.manifest()))
+
+        self.deploy("--export")
+        components = [Path(component).name for component in self.manifest()["components"]]
+        self.assertGreater(components.index("export"), components.index("networkpolicy"), "it patches the policies")
+        self.assertIn("muniment-export-client", [secret["name"] for secret in self.manifest()["secretGenerator"]])
+
     def test_all_copies_of_the_ledger_grow(self) -> None:
         self.assertIn("Grow the volumes", self.deploy("--storage", "1Ti").stdout)
         self.assertNotIn("Grow the volumes", self.deploy().stdout)

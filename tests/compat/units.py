@@ -66,7 +66,7 @@ class Units:
         commands = []
         for line in self._values(unit, "ExecStart(?:Pre)?"):
             program, *arguments = line.removeprefix("/usr/local/bin/").split()
-            if program in ("muniment", "munimentd"):
+            if program in ("muniment", "munimentd", "muniment-export"):
                 commands.append([str(self.cluster.programs / program), *arguments])
             # That script calls only restic.
             elif program != "muniment-offsite.sh":

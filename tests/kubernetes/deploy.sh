@@ -127,6 +127,21 @@ doctor() {
   [ "$(grep --count 'the last one was 0 hours ago' doctor.log)" = 2 ]
   kubectl --namespace hefei exec muniment-0 -- /usr/bin/munimentd doctor
 }
+adds_export() {
+  typed_from export.md deploy hefei
+  kubectl apply --kustomize hefei/deploy
+  # A scheduled run would compete with this one for the lock.
+  kubectl --namespace hefei patch cronjob muniment-export --patch 'spec: {suspend: true}'
+
+  typed_from export.md run hefei
+  kubectl --namespace hefei wait job/first-export --for condition=Complete --timeout 4m ||
+    { kubectl --namespace hefei logs job/first-export; return 1; }
+}
+admits_analyst() {
+  typed_from export.md analyst hefei
+  kubectl --namespace hefei wait pod/analyst --for 'jsonpath={.status.phase}=Succeeded' --timeout 2m ||
+    { kubectl --namespace hefei logs analyst; return 1; }
+}
 adds_console() {
   local store=(buildah --storage-driver vfs --root "$work/proxy/store" --runroot "$work/proxy/run") tag=localhost/oauth2-proxy:test address
   mkdir --parents proxy/root/bin
@@ -233,6 +248,8 @@ check "the backup job uploads a backup that verifies" backs_up
 check "the doctor finds no problem" doctor
 check "the volumes grow without a restart, and the overlay applies again" grows
 check "  and the member is restored onto the larger size" restores_larger
+check "the export's job runs" adds_export
+check "  and a pod of another user verifies its files" admits_analyst
 check "the console runs behind its proxy" adds_console
 check "  in the bureau's time zone" has_time_zone
 check "  and a new secret restarts it, and leaves no old Secret" replaces_secrets

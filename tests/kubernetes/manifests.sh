@@ -119,6 +119,7 @@ pods = {
     "member": specs["StatefulSet", "muniment"]["template"],
     "replica": specs["StatefulSet", "muniment-replica"]["template"],
     "backup": specs["CronJob", "muniment-backup"]["jobTemplate"]["spec"]["template"],
+    "export": specs["CronJob", "muniment-export"]["jobTemplate"]["spec"]["template"],
     "bridge": specs["StatefulSet", "muniment-bridge"]["template"],
     "watcher": specs["Deployment", "muniment-watcher"]["template"],
     "console": specs["Deployment", "muniment-console"]["template"],
@@ -138,7 +139,7 @@ for selector, expected in [
     (specs["PodDisruptionBudget", "muniment"]["selector"], {"member"}),
     (specs["PodDisruptionBudget", "muniment-replica"]["selector"], {"replica"}),
     (specs["NetworkPolicy", "muniment"]["podSelector"], {"member"}),
-    (specs["NetworkPolicy", "muniment-replica"]["podSelector"], {"replica", "backup", "watcher"}),
+    (specs["NetworkPolicy", "muniment-replica"]["podSelector"], {"replica", "backup", "export", "watcher"}),
     ({"matchLabels": specs["Service", "muniment-bridge"]["selector"]}, {"bridge"}),
     (specs["NetworkPolicy", "muniment-bridge"]["podSelector"], {"bridge"}),
     ({"matchLabels": specs["Service", "muniment-console"]["selector"]}, {"console"}),
@@ -157,6 +158,11 @@ for name in "replica", "backup":
     secrets = [volume["secret"] for volume in pods[name]["spec"]["volumes"] if "secret" in volume]
     expected = [certificate["secretName"], *(["muniment-restic"] if name == "backup" else [])]
     assert secrets == [{"secretName": secret, "defaultMode": 0o400} for secret in expected], f"the {name} mounts {secrets}"
+
+export = pods["export"]["spec"]
+secrets = [volume["secret"]["secretName"] for volume in export["volumes"] if "secret" in volume]
+assert secrets == ["muniment-export-client"], f"the export mounts {secrets}"
+assert export["securityContext"]["fsGroupChangePolicy"] == "OnRootMismatch", "each run opens the store to the analysts' group"
 
 for name in "member", "replica":
     assert "startupProbe" in pods[name]["spec"]["containers"][0], f"a {name} that starts slowly is killed"
@@ -243,7 +249,7 @@ sed 's|/usr/local/bin/muniment-timestamp.sh|/bin/true|' "$root/deploy/timestamp/
 cp "$root/deploy/timestamp/muniment-timestamp.timer" "$work"
 check "systemd knows every word of the time-stamp timer" systemd-analyze verify --recursive-errors=no "$work"/muniment-timestamp.{service,timer}
 check "  and its service is exposed by 1.2 of 10 at most" exposed "$work/muniment-timestamp.service"
-for unit in muniment-{replica,watcher,backup,console}.service; do
+for unit in muniment-{replica,watcher,backup,console,export}.service; do
   sed 's|/usr/local/bin/[^ ]*|/bin/true|' "$root/deploy/systemd/$unit" >"$work/$unit"
   check "systemd knows every word of $unit" systemd-analyze verify --recursive-errors=no "$work/$unit"
   check "  which is exposed by 1.2 of 10 at most" exposed "$work/$unit"
@@ -252,7 +258,9 @@ unit=muniment-console-proxy.service
 sed 's|/usr/local/bin/[^ ]*|/bin/true|' "$root/deploy/systemd/$unit" >"$work/$unit"
 check "systemd knows every word of $unit" systemd-analyze verify --recursive-errors=no "$work/$unit"
 check "  which may open port 443, and is exposed by 1.6 of 10 at most" exposed "$work/$unit" 16
-cp "$root/deploy/systemd/muniment-backup.timer" "$work"
-check "systemd knows every word of the backup's timer" systemd-analyze verify --recursive-errors=no "$work/muniment-backup.timer"
+for unit in muniment-{backup,export}.timer; do
+  cp "$root/deploy/systemd/$unit" "$work"
+  check "systemd knows every word of $unit" systemd-analyze verify --recursive-errors=no "$work/$unit"
+done
 echo "manifests: $passed passed, $failed failed"
 [ "$failed" = 0 ]

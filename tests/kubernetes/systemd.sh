@@ -2,7 +2,7 @@
 # A founder's member on a server with systemd, by the committed unit and the commands of docs/operate. The server is this machine's
 # root under a layer that is thrown away, in namespaces of its own, with a real systemd as process 1. It has no network but loopback.
 #
-#   systemd.sh PROGRAMS    a directory with munimentd and muniment
+#   systemd.sh PROGRAMS    a directory with munimentd, muniment and muniment-export
 # shellcheck disable=SC2016 # other shells and programs expand these
 set -euo pipefail
 # Whatever is mounted from here on is gone with this process.
@@ -47,7 +47,7 @@ make_disk() {
   # Nothing of this machine's own starts there, and none of its disks is mounted.
   rm -rf "$disk"/etc/{crypttab,fstab,init.d,rc?.d} "$disk"/etc/systemd/system/*
   tr --delete - </proc/sys/kernel/random/uuid >"$disk/etc/machine-id"
-  install "$programs"/{muniment,munimentd} "$disk/usr/local/bin/"
+  install "$programs"/{muniment,munimentd,muniment-export} "$disk/usr/local/bin/"
   cp --recursive "$root/deploy/systemd" "$disk/srv/deploy"
   mkdir "$disk/srv/founding" "$disk$home"
   {
@@ -279,6 +279,27 @@ jobs_run() {
     munimentd setup save hefei; munimentd doctor hefei | tee /dev/stderr | grep --count "the last one was 0 hours ago" | grep 2
     restic --repo /srv/vault/ledger --password-file hefei/restic/ledger.password snapshots | grep "^1 snapshots"'
 }
+adds_export() {
+  typed export.md deploy && server sh "$home/hefei/deploy/generated/install.sh" muniment-export &&
+    server systemctl is-active muniment-export.timer || return 1
+
+  typed export.md run-server || { server journalctl --unit muniment-export --lines 20; return 1; }
+}
+as_analyst() { server runuser --user analyst -- "$@"; }
+admits_analyst() {
+  local state=/var/lib/muniment-export secret
+  echo ANALYST=analyst >>"$disk$home/member.env"
+  server useradd analyst && server install --mode 644 "$home/hefei/trust.json" /srv/trust.json &&
+    ! as_analyst ls "$state/parquet" || return 1
+
+  typed export.md analyst-server && as_analyst muniment-export verify "$state/parquet" --trust /srv/trust.json &&
+    as_analyst find "$state/parquet" -name '*.parquet' | grep . &&
+    ! as_analyst find "$state/parquet" -writable -or -not -readable | grep . || return 1
+
+  for secret in "$state/store" /etc/muniment-export/tls.key; do
+    server test -e "$secret" && ! as_analyst test -r "$secret" || return 1
+  done
+}
 # As after a restore on a machine where the job's user has another number.
 takes_over_repository() { server chown --recursive root /srv/vault/ledger && server systemctl start muniment-backup; }
 # The mount stands in for NFS with root_squash: one file cannot be given away.
@@ -357,6 +378,8 @@ else
   echo "SKIPPED: the console needs oauth2-proxy, which cargo xtask installs with micromamba"
 fi
 check "  the jobs stamp and back up, and the doctor finds no problem" jobs_run
+check "  it adds the export, whose job runs" adds_export
+check "  an analyst reads the export, but not its store or its key" admits_analyst
 check "  the backup takes over a repository of another user" takes_over_repository
 check "  and runs even if it cannot" survives_failed_chown
 check "  it fails on a lost repository, until setup creates one" notices_lost_repository

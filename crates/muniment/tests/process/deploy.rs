@@ -3,6 +3,7 @@
 
 mod console_choices;
 mod doctor;
+mod export;
 mod lost_machine;
 mod repositories;
 mod tickets;
@@ -19,7 +20,7 @@ use crate::muniment::Ended;
 const EVERYTHING: &str = "AWS_ACCESS_KEY_ID=id AWS_SECRET_ACCESS_KEY=secret \
     OAUTH2_PROXY_CLIENT_SECRET=secret munimentd setup deploy hefei \
     --to kubernetes --image registry.example:5000/muniment:1 --backups s3:http://127.0.0.1:9/bucket \
-    --stamps http://127.0.0.1:9/ --stamps-ca hefei/ca.pem --replica --watcher --bridge audit.toml \
+    --stamps http://127.0.0.1:9/ --stamps-ca hefei/ca.pem --replica --watcher --export --bridge audit.toml \
     --console https://console.example:8444 --console-issuer https://127.0.0.1:9/oidc --proxy-image proxy:1 \
     --console-certificate hefei/client.pem --console-key hefei/client.key";
 const AGAIN: &str = "munimentd setup deploy hefei";

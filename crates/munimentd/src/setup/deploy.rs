@@ -215,6 +215,7 @@ impl Bureau<'_> {
             (plan.replica, Wanted::replica(&self.own, &replica)),
             (plan.backups.is_some(), Wanted::backup(&self.own)),
             (plan.watcher, Wanted::service("watcher", Role::Reader, &[])),
+            (plan.export, Wanted::service("export", Role::Reader, &[])),
             (plan.stamps.is_some(), Wanted::service("timestamp", Role::Stamper, &[])),
             (bridge::is_in(self.dir), Wanted::service("bridge", Role::Reporter, &[&intake])),
             (console::is_in(self.dir), Wanted::service("console", console_role, &[])),

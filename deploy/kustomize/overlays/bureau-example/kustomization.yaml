@@ -24,6 +24,7 @@ components:
   # - ../../components/console # see docs/operate/console.md
   # - ../../components/watcher-store # after `watcher`; see docs/operate/README.md
   # - ../../components/console-store # after `console`
+  # - ../../components/export # see docs/operate/export.md
 images:
   - name: muniment
     newName: registry.example/muniment # your registry

@@ -166,6 +166,12 @@ fn services(bureau: &Bureau<'_>, overlay: &mut Overlay) -> anyhow::Result<()> {
         overlay.restarting_secret("muniment-watcher", "muniment-watcher-client", context);
     }
 
+    if bureau.plan.export {
+        let context = bureau.context("export", &endpoint(bureau), "/var/lib/muniment/client", None)?;
+        overlay.component("export");
+        overlay.mount(SECRET, "muniment-export-client", context);
+    }
+
     if bridge::is_in(bureau.dir) {
         let layout = Layout {
             state: "/var/lib/muniment/bridge",

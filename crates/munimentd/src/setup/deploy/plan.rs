@@ -70,6 +70,11 @@ pub(crate) struct Plan {
     /// Add the watcher, which raises alerts about findings and cases.
     #[arg(long)]
     pub(crate) watcher: bool,
+    /// Add an hourly export of the ledger and its findings to Parquet, by `muniment-export`.
+    #[arg(long)]
+    // Unless chosen, it is left out of the file, which a release without this option can then read.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) export: bool,
     /// Add daily encrypted backups, in the restic repository PLACE/ledger. PLACE is s3:https://HOST/BUCKET,
     /// or with systemd a directory. S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment.
     #[arg(long, value_name = "PLACE")]
@@ -118,6 +123,7 @@ impl Plan {
             replica: self.replica || self.replica_address.is_some() || earlier.replica,
             replica_address: self.replica_address.or(earlier.replica_address),
             watcher: self.watcher || earlier.watcher,
+            export: self.export || earlier.export,
             backups: self.backups.or(earlier.backups),
             keys_repository: self.keys_repository.or(earlier.keys_repository),
             stamps: self.stamps.or(earlier.stamps),

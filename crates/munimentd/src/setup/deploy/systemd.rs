@@ -41,6 +41,9 @@ pub(super) fn files(bureau: &Bureau<'_>, out: &Path) -> anyhow::Result<(Files, S
     if plan.watcher {
         add(&mut files, "muniment-watcher", context("watcher")?);
     }
+    if plan.export {
+        add(&mut files, "muniment-export", context("export")?);
+    }
     if let Some(url) = &plan.stamps {
         let mut own = context("timestamp")?;
         own.copy(STAMPS_CA, &bureau.dir.join(STAMPS_CA))?;
