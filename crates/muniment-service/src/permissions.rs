@@ -156,7 +156,7 @@ mod tests {
         assert_eq!(access_of("/muniment.v1.LedgerService/submit"), None);
         let reads = methods().filter(|method| is_read(method));
         assert!(reads.eq(methods().filter(|method| {
-            ["Get", "List", "Find", "Count", "Query", "CheckAccess", "EncodeRecord"]
+            ["/Get", "/List", "/Find", "/Count", "/Query", "/CheckAccess", "/EncodeRecord"]
                 .iter()
                 .any(|read| method.contains(read))
                 && !method.starts_with("/muniment.admin.")
