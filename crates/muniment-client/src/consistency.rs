@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use futures::future::{Either, join, join_all, select};
 use muniment_core::checkpoint::{Checkpoint, CheckpointBody};
-use muniment_core::{Reason, TreeSize};
+use muniment_core::{Hash, Reason, TreeSize};
 use muniment_proto::proof::ConsistencyProof;
 use muniment_proto::{metadata, v1};
 use tokio::sync::{Notify, OwnedMutexGuard};
@@ -202,7 +202,24 @@ impl Client {
         if offered.is_some_and(|path| self.verifier().consistency(older, newer, &path).is_ok()) {
             return Ok(());
         }
-        self.prove(pinned, older, newer).await
+        self.prove(pinned, older, newer).await.map(drop)
+    }
+
+    /// The verified proof that a tree is a prefix of a checkpoint's. It is empty if they are equal.
+    ///
+    /// # Errors
+    /// [`Error`]; [`EvidenceError::Forked`](crate::EvidenceError::Forked) if it is no prefix.
+    pub async fn consistency_proof(
+        &self,
+        size: TreeSize,
+        root: Hash,
+        checkpoint: &CheckpointBody,
+    ) -> Result<Vec<Hash>, Error> {
+        let older = CheckpointBody { size, root, ..checkpoint.clone() };
+        if older == *checkpoint {
+            return Ok(Vec::new());
+        }
+        self.prove(&older, &older, checkpoint).await
     }
 
     /// Proves that the tree of `older` is a prefix of that of `newer`; one of the two is `pinned`.
@@ -211,10 +228,10 @@ impl Client {
         pinned: &CheckpointBody,
         older: &CheckpointBody,
         newer: &CheckpointBody,
-    ) -> Result<(), Error> {
+    ) -> Result<Vec<Hash>, Error> {
         const CALL: &str = "GetConsistencyProof";
         if older.size.0 == 0 {
-            return Ok(());
+            return Ok(Vec::new());
         }
         let offered = if pinned == newer { older } else { newer };
         // An invalid proof may be one member's fault, so try another member before reporting a fork.
@@ -235,7 +252,7 @@ impl Client {
                 .map_err(|fault| malformed(CALL, &member.address, fault))?;
             let sizes_match = proof.from == older.size && proof.to == newer.size;
             match self.verifier().consistency(older, newer, &proof.path) {
-                Ok(()) if sizes_match => return Ok(()),
+                Ok(()) if sizes_match => return Ok(proof.path),
                 Ok(()) => "the proof is for other sizes".clone_into(&mut why),
                 Err(error) => why = error.to_string(),
             }
@@ -259,7 +276,7 @@ impl Client {
     /// Checks that the ledger's tree is still at least as large as the pin.
     pub(crate) async fn check_pin(&self) -> Result<(), Error> {
         match self.pin().await? {
-            Some(pinned) => self.prove(&pinned.body, &pinned.body, &pinned.body).await,
+            Some(pinned) => self.prove(&pinned.body, &pinned.body, &pinned.body).await.map(drop),
             None => Ok(()),
         }
     }

@@ -104,7 +104,10 @@ pub(crate) fn directory_of(file: &Path) -> &Path {
 
 /// Flushes a directory where that is possible. A user may be allowed to write to a directory but not to open
 /// it, and some network file systems cannot flush one.
-pub(crate) fn sync_directory(dir: &Path) -> io::Result<()> {
+///
+/// # Errors
+/// If the disk fails.
+pub fn sync_directory(dir: &Path) -> io::Result<()> {
     use io::ErrorKind::{InvalidInput, PermissionDenied, Unsupported};
     match File::open(dir).and_then(|dir| dir.sync_all()) {
         Err(error) if matches!(error.kind(), PermissionDenied | InvalidInput | Unsupported) => Ok(()),

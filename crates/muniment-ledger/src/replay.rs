@@ -1,5 +1,6 @@
 //! Rejudges a ledger for audits, leaf by leaf, since evidence files keep neither batches nor refused records.
 
+use muniment_core::members::MemberList;
 use muniment_core::roster::Roster;
 use muniment_core::v1::record::Body;
 use muniment_core::{Flag, HashInputs, Kind, LeafIndex, RulesVersion, Stub, TreeSize, Verdict, v1};
@@ -52,6 +53,15 @@ pub struct Submitted<'a> {
     pub digest: &'a muniment_core::Hash,
 }
 
+/// What begins at the end of the last leaf's batch. A state dump omits it.
+#[derive(Clone, Debug, Default)]
+pub struct Upcoming {
+    /// The next member list.
+    pub members: Option<MemberList>,
+    /// The next rules version.
+    pub rules: Option<RulesVersion>,
+}
+
 /// The state after the leaves so far.
 #[derive(Clone, Debug)]
 pub struct Replay {
@@ -64,8 +74,24 @@ impl Replay {
     /// The state before the first leaf.
     #[must_use]
     pub fn new(roster: &Roster) -> Self {
+        Self::resume(roster, Ledger::found(roster.founding()), Upcoming::default())
+    }
+
+    /// Continues a replay from the restored dump of its [`Self::view`], and its [`Self::upcoming`].
+    #[must_use]
+    pub fn resume(roster: &Roster, mut ledger: Ledger, upcoming: Upcoming) -> Self {
+        ledger.state.next_members = upcoming.members;
+        ledger.state.next_rules = upcoming.rules;
+
         let epochs = roster.lists().iter().map(|list| list.from).collect();
-        Self { ledger: Ledger::found(roster.founding()), epochs }
+        Self { ledger, epochs }
+    }
+
+    /// What has been decided, but has not begun.
+    #[must_use]
+    pub fn upcoming(&self) -> Upcoming {
+        let state = &self.ledger.state;
+        Upcoming { members: state.next_members.clone(), rules: state.next_rules }
     }
 
     /// Lets the state move objects to an empty store, so that it need not fit in memory.

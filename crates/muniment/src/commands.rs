@@ -81,6 +81,7 @@ pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<E
         return tag::print(arguments);
     }
     let is_import = matches!(command, Command::Record(RecordCommand::Import(_)));
+    let saves_on_interrupt = matches!(command, Command::Audit(_));
     let only_reads = stale::applies_to(&command);
     if connection.stale {
         stale::allow(&command)?;
@@ -96,7 +97,7 @@ pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<E
             // Poll the command first, so that one which handles Ctrl-C itself can report on it.
             biased;
             result = subcommand(connection, &client, &import_key, command) => result,
-            _ = tokio::signal::ctrl_c() => Ok(Exit::Interrupted),
+            _ = tokio::signal::ctrl_c(), if !saves_on_interrupt => Ok(Exit::Interrupted),
         }
     });
     // A read of standard input can't be cancelled, and is not waited for.

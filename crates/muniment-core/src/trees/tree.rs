@@ -76,6 +76,19 @@ impl Frontier {
         Ok(Self { suite, tree, size: size.0, peaks })
     }
 
+    /// The tree that had these [`Self::peaks`]. `None` if their number does not fit the size.
+    #[must_use]
+    pub fn from_peaks(suite: Suite, tree: Tree, size: TreeSize, peaks: Vec<Hash>) -> Option<Self> {
+        let fits = size.0 <= TREE_SIZE_MAX && peaks.len() == size.0.count_ones() as usize;
+        fits.then_some(Self { suite, tree, size: size.0, peaks })
+    }
+
+    /// The roots of its complete subtrees, largest first.
+    #[must_use]
+    pub fn peaks(&self) -> &[Hash] {
+        &self.peaks
+    }
+
     /// Number of leaves.
     #[must_use]
     pub const fn size(&self) -> TreeSize {

@@ -2,17 +2,18 @@
 
 mod auditor;
 mod directory;
+mod network;
+mod progress;
+mod report;
+mod state_file;
 
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use futures::TryStreamExt as _;
-use muniment_client::{Client, ListOptions};
 
-use super::stale;
-use crate::exit::Exit;
+pub(super) use self::directory::run as of_directory;
+pub(super) use self::network::run as of_network;
 use crate::options::OutputFormat;
-use auditor::Auditor;
 
 /// Commands of `muniment audit`.
 #[derive(Debug, Subcommand)]
@@ -39,7 +40,16 @@ pub(crate) struct AuditArguments {
     /// A saved answer, whose matches are recomputed without any index. May be repeated.
     #[arg(long = "answer", value_name = "FILE")]
     answers: Vec<PathBuf>,
-    /// Where to keep a large state meanwhile; the default is the system's temporary directory.
+    /// Continue the audit whose state is in this directory, and save it there. The first run creates it.
+    ///
+    /// The state is saved at the end, when the audit is interrupted, and about every ten minutes. Whoever can
+    /// write to the directory can falsify later results.
+    #[arg(long, value_name = "DIR", conflicts_with = "dir")]
+    state: Option<PathBuf>,
+    /// Also save the state each time that so many leaves have been audited.
+    #[arg(long, value_name = "LEAVES", requires = "state", value_parser = clap::value_parser!(u64).range(1..))]
+    save_every: Option<u64>,
+    /// Where to keep a large state meanwhile; the default is --state, or the system's temporary directory.
     #[arg(long, value_name = "DIR")]
     work_dir: Option<PathBuf>,
     /// Memory for changed objects before they move to the work directory; up to three times as much is used.
@@ -48,24 +58,4 @@ pub(crate) struct AuditArguments {
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
-}
-
-pub(super) use directory::run as of_directory;
-
-/// Audits what the members serve, up to their latest checkpoint.
-pub(super) async fn of_network(client: &Client, arguments: &AuditArguments) -> anyhow::Result<Exit> {
-    let size = client.statistics(stale::freshness()).await?.header.map_or(0, |header| header.tree_size);
-    let least = (size > 0 && !stale::is_allowed()).then_some(muniment_core::TreeSize(size));
-    let checkpoint = Box::pin(client.checkpoint(least)).await?;
-    let size = checkpoint.body.size;
-    let mut auditor = Auditor::new(client.roster_with(stale::freshness()).await?, size, arguments)?;
-    auditor.add_checkpoint("the latest checkpoint", &checkpoint);
-    let options =
-        ListOptions { until: Some(size.next_leaf()), page_size: Some(1_000), ..stale::list_options() };
-    let mut records = std::pin::pin!(client.list(options));
-    while let Some(found) = records.try_next().await? {
-        auditor.leaf(&found.stub, &found.content, found.record.as_ref(), &found.record_digest);
-    }
-    auditor.not_recomputed("submitters' signatures: only data directories and receipts have them");
-    auditor.finish(arguments.output)
 }

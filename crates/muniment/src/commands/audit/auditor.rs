@@ -6,7 +6,9 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::sync::Arc;
 
+use anyhow::{Context as _, ensure};
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
+use muniment_client::{Class, Client};
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::leaf::Content;
 use muniment_core::receipt::{RECEIPT_BYTES_MAX, Receipt};
@@ -18,133 +20,237 @@ use muniment_ledger::StateView;
 use muniment_ledger::replay::{Replay, Submitted};
 use muniment_state::{StateDir, StateOptions};
 use muniment_store::FileDisk;
-use serde::Serialize;
 
 use super::AuditArguments;
+use super::progress::{NamedCheckpoint, Progress, SavedAnswer};
+use super::report::{Deviations, Report};
+use super::state_file::{Saved, StateFile};
 use crate::commands::listing::print_json;
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::verify::{answer, read_cleaned};
 
-/// The most deviations that are listed. Later ones are only counted.
-const LISTED_MAX: usize = 100;
 /// Without a terminal, a progress line is printed each time this many leaves have been audited.
 const PROGRESS_LEAVES: u64 = 1_000_000;
-
-/// A verified saved answer, with the matches that the audit has not reached yet.
-struct SavedAnswer {
-    name: String,
-    question: v1::Question,
-    size: TreeSize,
-    leaves: BTreeSet<LeafIndex>,
-}
-
-#[derive(Default, Serialize)]
-struct Report {
-    outcome: &'static str,
-    leaves: u64,
-    /// The size of the largest checkpoint that matches the recomputed tree.
-    cosigned: u64,
-    checkpoints: u64,
-    verdicts: u64,
-    answers: usize,
-    /// The number of submitters' signatures, if they were verified.
-    admissions: Option<u64>,
-    deviation_count: usize,
-    deviations: Vec<String>,
-    not_recomputed: Vec<String>,
-}
 
 pub(super) struct Auditor {
     roster: Roster,
     tree: Frontier,
     replay: Replay,
+    progress: Progress,
     /// False from the first leaf that cannot be judged: later verdicts may depend on it.
     is_judging: bool,
     /// The roots that valid checkpoints state, by size, with their sources.
     expected: BTreeMap<TreeSize, Vec<(String, Hash)>>,
-    answers: Vec<SavedAnswer>,
+    /// Those that no leaf's verdict shows. A later run finds them again.
+    deviations: Deviations,
     report: Report,
     bar: ProgressBar,
     /// Holds the replay's object store, so it is dropped after that.
     _work_dir: tempfile::TempDir,
 }
 
+fn work_dir(arguments: &AuditArguments, state: Option<&StateFile>) -> Result<tempfile::TempDir, UsageError> {
+    let chosen = arguments.work_dir.clone().or_else(|| state.map(StateFile::work_dir));
+    let parent = chosen.unwrap_or_else(std::env::temp_dir);
+
+    let created = tempfile::Builder::new()
+        .prefix("muniment-audit-")
+        .permissions(Permissions::from_mode(0o700))
+        .tempdir_in(&parent);
+    created.map_err(|error| {
+        UsageError(format!(
+            "cannot write to {}: {error}; name another directory with --work-dir",
+            parent.display()
+        ))
+    })
+}
+
 impl Auditor {
-    /// Starts an audit of `size` leaves, and reads the checkpoints and answers given in `arguments`.
-    pub(super) fn new(roster: Roster, size: TreeSize, arguments: &AuditArguments) -> anyhow::Result<Self> {
-        let style = ProgressStyle::with_template("auditing {wide_bar} {pos} of {len} leaves, {eta} left")?;
-        let parent = arguments.work_dir.clone().unwrap_or_else(std::env::temp_dir);
-        let work_dir = tempfile::Builder::new()
-            .prefix("muniment-audit-")
-            .permissions(Permissions::from_mode(0o700))
-            .tempdir_in(&parent);
-        let work_dir = work_dir.map_err(|error| {
-            UsageError(format!(
-                "cannot write to {}: {error}; name another directory with --work-dir",
-                parent.display()
-            ))
-        })?;
-        let state_dir =
+    /// Starts or resumes an audit of `size` leaves, and reads the checkpoints and answers given in `arguments`.
+    pub(super) fn new(
+        roster: Roster,
+        size: TreeSize,
+        arguments: &AuditArguments,
+        state: Option<&StateFile>,
+    ) -> anyhow::Result<Self> {
+        let work_dir = work_dir(arguments, state)?;
+        let objects =
             StateDir::new(Arc::new(FileDisk), work_dir.path(), StateOptions::new(arguments.spill_bytes));
-        let mut auditor = Self {
-            _work_dir: work_dir,
+
+        let saved = state.map(|state| state.load(&roster, &objects)).transpose()?.flatten();
+        let Saved { tree, replay, mut progress } = saved.unwrap_or_else(|| Saved {
             tree: Frontier::new(roster.founding().suite, Tree::Ledger),
-            replay: Replay::new(&roster).with_storage(state_dir.storage()),
+            replay: Replay::new(&roster).with_storage(objects.storage()),
+            progress: Progress::default(),
+        });
+        let unmatched = std::mem::take(&mut progress.unmatched);
+
+        let style = ProgressStyle::with_template("auditing {wide_bar} {pos} of {len} leaves, {eta} left")?;
+        let bar = ProgressBar::new(size.0).with_style(style).with_position(tree.size().0);
+        bar.reset_eta();
+
+        let mut auditor = Self {
+            report: Report {
+                verdicts: tree.size().0,
+                earlier_runs: progress.runs.clone(),
+                ..Report::default()
+            },
+            roster,
+            tree,
+            replay,
+            progress,
             is_judging: true,
             expected: BTreeMap::new(),
-            answers: Vec::new(),
-            report: Report::default(),
-            bar: ProgressBar::new(size.0).with_style(style).with_finish(ProgressFinish::AndClear),
-            roster,
+            deviations: Deviations::default(),
+            bar: bar.with_finish(ProgressFinish::AndClear),
+            _work_dir: work_dir,
         };
-        for path in &arguments.checkpoints {
-            let text = read_cleaned(path, RECEIPT_BYTES_MAX)?;
-            let checkpoint =
-                Receipt::decode(&text).map(|it| it.checkpoint).or_else(|_| Checkpoint::parse(&text));
-            let neither = |_| UsageError(format!("{} is neither a receipt nor a checkpoint", path.display()));
-            auditor.add_checkpoint(&path.display().to_string(), &checkpoint.map_err(neither)?);
+        auditor.add_files(arguments)?;
+
+        for earlier in unmatched {
+            let is_given = auditor.progress.unmatched.iter().any(|given| given.is_like(&earlier));
+            if !is_given {
+                auditor.add_given(&earlier.name, &earlier.checkpoint);
+            }
         }
-        arguments.answers.iter().try_for_each(|path| auditor.add_answer(path))?;
         Ok(auditor)
     }
 
+    fn add_files(&mut self, arguments: &AuditArguments) -> anyhow::Result<()> {
+        for path in &arguments.checkpoints {
+            let text = read_cleaned(path, RECEIPT_BYTES_MAX)?;
+            let checkpoint = Receipt::decode(&text)
+                .map(|receipt| receipt.checkpoint)
+                .or_else(|_| Checkpoint::parse(&text));
+            let neither = |_| UsageError(format!("{} is neither a receipt nor a checkpoint", path.display()));
+            self.add_given(&path.display().to_string(), &checkpoint.map_err(neither)?);
+        }
+        arguments.answers.iter().try_for_each(|path| self.add_answer(path))
+    }
+
     fn add_answer(&mut self, path: &Path) -> anyhow::Result<()> {
-        let (name, mut leaves) = (path.display().to_string(), BTreeSet::new());
+        let name = path.display().to_string();
+        let mut leaves = BTreeSet::new();
         let verified = answer::read(path, &self.roster.trust_file(), |leaf, _| {
-            leaves.insert(leaf.index);
+            leaves.insert(leaf.index.0);
             Ok(())
         });
-        match verified? {
-            Ok(verified) => {
-                let checkpoint = &verified.checkpoint().checkpoint;
-                self.add_checkpoint(&name, checkpoint);
-                let (question, size) = (verified.question().clone(), checkpoint.body.size);
-                self.answers.push(SavedAnswer { name, question, size, leaves });
-            }
+
+        let verified = match verified? {
+            Ok(verified) => verified,
             Err(failure) if Exit::of_outcome(failure.outcome) == Exit::Tampered => {
-                self.deviation(format!("{name}: {failure}"));
+                self.deviations.add(0, format!("{name}: {failure}"));
+                return Ok(());
             }
             Err(failure) => return Err(UsageError(format!("{name}: {failure}")).into()),
+        };
+        let checkpoint = &verified.checkpoint().checkpoint;
+        self.add_given(&name, checkpoint);
+
+        let answer = SavedAnswer::new(name, verified.question().clone(), checkpoint.body.size.0, leaves);
+        if self.next().0 == 0 {
+            self.progress.answers.push(answer);
+        } else if self.progress.answers.iter().all(|known| known.digest != answer.digest) {
+            let remedy = "recomputing it needs every leaf, so run an audit without --state";
+            return Err(UsageError(format!(
+                "{} was not part of this audit's first run: {remedy}",
+                answer.name
+            ))
+            .into());
         }
         Ok(())
     }
 
-    /// Verifies a checkpoint's signatures. Its root is compared when the audit reaches its size.
-    pub(super) fn add_checkpoint(&mut self, name: &str, checkpoint: &Checkpoint) {
-        let body = &checkpoint.body;
-        match checkpoint.verify(self.roster.members_at(body.size)) {
-            Ok(_) if body.size.0 == 0 => {}
-            Ok(_) => self.expected.entry(body.size).or_default().push((name.to_owned(), body.root)),
-            Err(error) => self.deviation(format!("{name}, of {} leaves: {error}", body.size)),
+    /// Adds a checkpoint from the user. If it is valid, the state keeps it until the ledger is seen to contain it.
+    fn add_given(&mut self, name: &str, checkpoint: &Checkpoint) {
+        if self.add_checkpoint(name, checkpoint) {
+            self.progress
+                .unmatched
+                .push(NamedCheckpoint { name: name.to_owned(), checkpoint: checkpoint.clone() });
         }
     }
 
-    pub(super) fn deviation(&mut self, what: String) {
-        self.report.deviation_count += 1;
-        if self.report.deviations.len() < LISTED_MAX {
-            self.report.deviations.push(what);
+    /// Verifies a checkpoint's signatures, and returns whether its root will be compared.
+    pub(super) fn add_checkpoint(&mut self, name: &str, checkpoint: &Checkpoint) -> bool {
+        let body = &checkpoint.body;
+        if let Err(error) = checkpoint.verify(self.roster.members_at(body.size)) {
+            self.deviations.add(0, format!("{name}, of {} leaves: {error}", body.size));
+            return false;
         }
+
+        let has_leaves = body.size.0 > 0;
+        if has_leaves {
+            self.expected.entry(body.size).or_default().push((name.to_owned(), body.root));
+        }
+        has_leaves
+    }
+
+    /// Proves that the ledger continues what earlier runs have audited, and compares the checkpoints within that.
+    pub(super) async fn compare_history(
+        &mut self,
+        client: &Client,
+        latest: &Checkpoint,
+    ) -> anyhow::Result<()> {
+        let Some(earlier) = self.progress.covered_by.replace(latest.to_note()) else { return Ok(()) };
+        let confirmed = client.confirm_checkpoint(&Checkpoint::parse(earlier.as_bytes())?).await;
+        confirmed.context("the ledger must contain the leaves that earlier runs have audited")?;
+        ensure!(
+            latest.body.size >= self.tree.size(),
+            "the member gave a checkpoint from before the last run: try again, or ask another member"
+        );
+
+        let ahead = self.expected.split_off(&TreeSize::after(self.next()));
+        for (size, sources) in std::mem::replace(&mut self.expected, ahead) {
+            for (name, root) in sources {
+                let is_contained = self.has_had_root(client, latest, size, root).await?;
+                self.note_comparison(&name, size, root, is_contained);
+            }
+        }
+        Ok(())
+    }
+
+    async fn has_had_root(
+        &self,
+        client: &Client,
+        latest: &Checkpoint,
+        size: TreeSize,
+        root: Hash,
+    ) -> anyhow::Result<bool> {
+        if size == self.tree.size() {
+            return Ok(root == self.tree.root());
+        }
+
+        match client.consistency_proof(size, root, &latest.body).await {
+            Ok(_) => Ok(true),
+            Err(error) if error.class() == Class::Tampered => Ok(false),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    fn note_comparison(&mut self, name: &str, size: TreeSize, root: Hash, is_equal: bool) {
+        if is_equal {
+            self.report.cosigned = size.0;
+            self.report.checkpoints += 1;
+            self.progress.unmatched.retain(|given| !given.states(size, root));
+        } else {
+            let what = format!("{name}: the first {size} leaves do not give its cosigned root");
+            self.deviations.add(size.0, what);
+        }
+    }
+
+    /// Saves the state, unless a leaf could not be judged. Returns whether it did.
+    pub(super) fn save(&mut self, state: &StateFile) -> anyhow::Result<bool> {
+        let is_worth_saving = self.is_judging && self.next().0 > 0;
+        if is_worth_saving {
+            self.progress.note_run(self.next().0);
+            state.save(&self.roster, &self.tree, &self.replay, &self.progress)?;
+        }
+        Ok(is_worth_saving)
+    }
+
+    pub(super) fn deviation(&mut self, what: String) {
+        self.deviations.add(self.next().0, what);
     }
 
     pub(super) fn not_recomputed(&mut self, what: impl Into<String>) {
@@ -204,16 +310,16 @@ impl Auditor {
         self.report.verdicts += 1;
         let mut found: Vec<String> =
             judged.err().map(|it| format!("leaf {leaf}: {it}")).into_iter().collect();
-        for answer in self.answers.iter_mut().filter(|answer| leaf.0 < answer.size.0) {
+        for answer in self.progress.answers.iter_mut().filter(|answer| leaf.0 < answer.size) {
             let matches = answer.question.matches(stub, submitted.map(|submitted| submitted.record));
-            if matches && !answer.leaves.remove(&leaf) {
+            if matches && !answer.leaves.remove(&leaf.0) {
                 found.push(format!(
                     "leaf {leaf}: it matches the question of {}, whose signers left it out",
                     answer.name
                 ));
             }
         }
-        found.into_iter().for_each(|what| self.deviation(what));
+        found.into_iter().for_each(|what| self.progress.deviations.add(leaf.0, what));
     }
 
     /// Adds the next leaf to the tree, and compares the checkpoints of that size.
@@ -221,11 +327,7 @@ impl Auditor {
         self.tree.push(self.roster.founding().suite.leaf(Tree::Ledger, stub), |_, _, _| {});
         let size = self.tree.size();
         for (name, root) in self.expected.remove(&size).unwrap_or_default() {
-            if root == self.tree.root() {
-                (self.report.cosigned, self.report.checkpoints) = (size.0, self.report.checkpoints + 1);
-            } else {
-                self.deviation(format!("{name}: the first {size} leaves do not give its cosigned root"));
-            }
+            self.note_comparison(&name, size, root, root == self.tree.root());
         }
         self.bar.inc(1);
         if self.bar.is_hidden() && size.0.is_multiple_of(PROGRESS_LEAVES) {
@@ -254,37 +356,21 @@ impl Auditor {
         self.not_recomputed(
             "state digests, which cover refused records and Raft positions; their signers attest them",
         );
-        let (outcome, exit) = match (self.report.deviation_count, self.is_judging) {
+
+        let deviation_count = self.deviations.count + self.progress.deviations.count;
+        let deviations = self.deviations.listed_with(self.progress.deviations);
+        let (outcome, exit) = match (deviation_count, self.is_judging) {
             (0, true) => ("no deviation", Exit::Ok),
             (0, false) => ("incomplete", Exit::Undecidable),
             _ => ("deviation", Exit::Tampered),
         };
-        let answers = self.answers.iter().filter(|answer| self.is_judging && answer.size.0 <= leaves).count();
-        let report = Report { outcome, leaves, answers, ..self.report };
+        let answers =
+            self.progress.answers.iter().filter(|answer| self.is_judging && answer.size <= leaves).count();
+        let report = Report { outcome, leaves, answers, deviation_count, deviations, ..self.report };
         match output {
             OutputFormat::Json => print_json(&report)?,
             OutputFormat::Table => report.print()?,
         }
         Ok(exit)
-    }
-}
-
-impl Report {
-    fn print(&self) -> std::io::Result<()> {
-        let Self { leaves, cosigned, checkpoints, verdicts, answers, deviation_count, .. } = self;
-        let mut lines = vec![
-            ("leaves", format!("{leaves} hashed, {cosigned} of them cosigned")),
-            ("checkpoints", format!("{checkpoints} verified")),
-            ("verdicts", format!("{verdicts} recomputed")),
-        ];
-        lines.extend(self.admissions.map(|count| ("admissions", format!("{count} verified"))));
-        lines.extend((*answers > 0).then(|| ("answers", format!("{answers} recomputed"))));
-        lines.extend(self.not_recomputed.iter().map(|what| ("not recomputed", what.clone())));
-        lines.extend(self.deviations.iter().map(|what| ("DEVIATION", what.clone())));
-        lines.iter().try_for_each(|(name, value)| console::result(format_args!("{name:<15} {value}")))?;
-        match deviation_count {
-            0 | 1 => console::result(self.outcome),
-            _ => console::result(format_args!("{deviation_count} deviations")),
-        }
     }
 }

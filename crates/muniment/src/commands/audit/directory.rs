@@ -43,7 +43,7 @@ pub(in crate::commands) fn run(dir: &Path, arguments: &AuditArguments) -> anyhow
     let merged = stored.map_or(Ok(()), |stored| roster.merge(&stored?));
     let opened = open_to_read(&dir.join("ledger"), &identity);
     let size = opened.as_ref().map_or(TreeSize(0), |(files, _)| files.size());
-    let mut auditor = Auditor::new(roster, size, arguments)?;
+    let mut auditor = Auditor::new(roster, size, arguments, None)?;
     if let Err(error) = merged {
         auditor.deviation(format!("MEMBERS: {error}"));
     }
@@ -78,7 +78,9 @@ fn replay(
     }
     for stored in sizes.into_iter().filter(|stored| *stored <= size) {
         match Checkpoint::parse(&notes.at_or_above(stored)?.unwrap_or_default().1) {
-            Ok(checkpoint) => auditor.add_checkpoint("a stored checkpoint", &checkpoint),
+            Ok(checkpoint) => {
+                auditor.add_checkpoint("a stored checkpoint", &checkpoint);
+            }
             Err(error) => auditor.deviation(format!("the stored checkpoint of {stored} leaves: {error}")),
         }
     }
