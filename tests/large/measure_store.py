@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from comparison import rounded
+from export_reader import measure_export
 from harness import ROOT, run
 from measure_large import positive
 from province_ledger import AUDITOR, CITY, ProvinceLedger, Traffic
@@ -36,13 +37,13 @@ def parse_options(arguments: Sequence[str] | None = None) -> argparse.Namespace:
         type=Path,
         default=os.environ.get("MUNIMENT_PROGRAMS"),
         metavar="DIR",
-        help="use muniment, munimentd and store_bench from there, instead of building them",
+        help="use the programs and store_bench from there, instead of building them",
     )
     add(
         "--only",
-        choices=("load", "direct", *DEFAULT_PARTS),
+        choices=("load", "direct", "export", *DEFAULT_PARTS),
         action="append",
-        help="take only this part; may be repeated (default: all but direct)",
+        help="take only this part; may be repeated (default: all but direct and export)",
     )
     add("--reader", choices=(AUDITOR, CITY), action="append", help="measure only this bureau")
     add("--rounds", type=positive, default=3, help="repeats of each read (default: %(default)s)")
@@ -124,6 +125,8 @@ def measure(part: str, reader: StoreReader) -> None:
             reader.reads()
         case "direct":
             reader.reads()
+        case "export":
+            measure_export(reader)
         case "reply":
             reader.reply()
 

@@ -74,7 +74,7 @@ class StoreReader:
     def first_fill(self) -> None:
         leaves = self.ledger.size()
         plain_leaves = min(leaves, PLAIN_LEAVES_MAX)
-        plain_rate = plain_leaves / self._time_step("list", plain_leaves).seconds
+        plain_rate = plain_leaves / self.time_step("list", plain_leaves).seconds
 
         shutil.rmtree(self.store, ignore_errors=True)
         cost = self.catch_up()
@@ -102,7 +102,7 @@ class StoreReader:
         self.catch_up()
         model = self.store
         self.store = model.with_name(f"generated-{self.context}")
-        self._time_step("stretch", model, self.store, self.ledger.days.stop - days, self.ledger.days.stop, factor)
+        self.time_step("stretch", model, self.store, self.ledger.days.stop - days, self.ledger.days.stop, factor)
 
         # The explorer's own follower would replace the generated results.
         with (self.store / "follower.lock").open() as lock:
@@ -222,7 +222,7 @@ class StoreReader:
                 raise AssertionError(Path(errors.name).read_text()) from error
             return cost, Path(errors.name).read_text()
 
-    def _time_step(self, *words: object) -> Cost:
+    def time_step(self, *words: object) -> Cost:
         arguments = ["ledger/moved.toml", self.context, *map(str, words)]
         return timed([self.ledger.programs / "store_bench", *arguments], self.ledger.home, subprocess.DEVNULL)
 

@@ -22,7 +22,7 @@ class SmallRun(unittest.TestCase):
         self.assertEqual((table[AUDITOR][title], table[CITY][title]), (auditor, city), title)
 
     def test_a_real_ledger(self) -> None:
-        parts = [f"--only={part}" for part in ("fill", "reads", "direct", "reply")]
+        parts = [f"--only={part}" for part in ("fill", "reads", "direct", "export", "reply")]
         tables = self.measure("--records=9600", "--days=2", *parts)
 
         for table in (tables["reads"], tables["direct"]):
@@ -30,6 +30,7 @@ class SmallRun(unittest.TestCase):
             self.check(table, "Home, exchanges", 4800, 3200)
             self.check(table, "Inbox, unanswered findings", 16, 16)
         self.check(tables["reply"], "Findings that it answered", 1, 1)
+        self.check(tables["export"], "Files of records", 3, 3)
 
     def test_generated_days_with_a_silent_city(self) -> None:
         table = self.measure("--records=48000", "--year-days=50", "--only=year-silent")["year-silent"]

@@ -10,7 +10,7 @@ use crate::part::{self, Outcome};
 use crate::{applications, clients, dist, example, files, format_8001, outbox, release, tools, verifier};
 
 /// The Python package that reads released manifests, and its module.
-const YAML: (&str, &str) = ("PyYAML==6.0.3", "yaml");
+pub(crate) const YAML: (&str, &str) = ("PyYAML==6.0.3", "yaml");
 
 /// Every release's stored ledger opens. This needs only the two programs, and Python's standard library.
 pub(crate) fn stored(root: &Path) -> Outcome {
@@ -60,11 +60,13 @@ pub(crate) fn libraries(root: &Path) -> Outcome {
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
-/// The contents of an archive with unoptimised programs, and its examples built against its libraries.
+/// The contents of an archive with the long profile's programs, and its examples built against its libraries.
 pub(crate) fn archive(root: &Path) -> Outcome {
     let check = || {
-        let (archive, unpacked) =
-            (dist::pack(&tools::tests()?, &root.join("target/dist-debug"))?, files::Scratch::new("archive")?);
+        let (archive, unpacked) = (
+            dist::pack(&tools::long_programs()?, &root.join("target/dist-debug"))?,
+            files::Scratch::new("archive")?,
+        );
         let mut tar = Command::new("tar");
         part::succeed(tar.args(["--strip-components=1", "-xf"]).arg(&archive).current_dir(unpacked.path()))?;
         let examples = Language::ALL.map(|language| {

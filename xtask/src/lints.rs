@@ -7,7 +7,7 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::part::{self, Outcome};
-use crate::{fuzz, third_party, tools};
+use crate::{analytics, fuzz, third_party, tools};
 
 /// Files that are older than their language's linter.
 const UNLINTED: &str = include_str!("../unlinted.txt");
@@ -78,7 +78,7 @@ fn python(root: &Path) -> Result<Outcome, String> {
     let sources: Vec<String> = all.iter().filter(|path| !is_test(path)).cloned().collect();
     let (ruff, mypy) = (tools::python_tool(root, "ruff")?, tools::python_tool(root, "mypy")?);
     // mypy reads the types of what the scripts import.
-    tools::python(root, &[third_party::CYCLONEDX])?;
+    tools::python(root, &[third_party::CYCLONEDX, analytics::DUCKDB])?;
     Ok(on(root, &ruff, &["check", "--quiet"], &all)
         .and(on(root, &ruff, &["format", "--diff", "--quiet"], &all))
         .and(on(root, &mypy, &["--strict", "--cache-dir=target/mypy"], &sources)))

@@ -6,6 +6,7 @@
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line speaks on its streams")]
 
 mod advisories;
+mod analytics;
 mod applications;
 mod bench;
 mod clients;

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use crate::part::Outcome;
 use crate::{
-    advisories, applications, bench, clients, codegen, compat, explorer, gateway, kubernetes, lints,
-    monitoring, outbox, pages, province, rust, scenarios, site, tools, verifier, version,
+    advisories, analytics, applications, bench, clients, codegen, compat, explorer, gateway, kubernetes,
+    lints, monitoring, outbox, pages, province, rust, scenarios, site, tools, verifier, version,
 };
 
 /// A part that can be run by its name.
@@ -110,7 +110,13 @@ pub(crate) const PARTS: &[Part] = &[
         .local(&["Traefik"])
         .system(&["nginx", "syslog-ng", "faketime"]),
     part("store-bench", bench::store::test, "a small run of `bench store`, for its counts")
+        .local(&[PYTHON])
         .system(&["faketime"]),
+    part("export", analytics::export, "the Parquet export in DuckDB, and kills of it and of the audit")
+        .local(&[PYTHON]),
+    part("spark", analytics::spark, "the export's queries on a Spark cluster; needs micromamba")
+        .local(&[PYTHON, "Spark"])
+        .system(&[JAVA]),
     part("monitoring", monitoring::test, "the alerts about findings and cases").local(&["Prometheus"]),
     part("web", explorer::browser, "the explorer, the console and the verifier in Chromium")
         .local(&[NPM, "oauth2-proxy", "Glewlwyd"])

@@ -49,7 +49,8 @@ pub(crate) fn slow(root: &Path) -> Outcome {
 
 /// The examples in documentation, which nextest does not run.
 pub(crate) fn doctests(_: &Path) -> Outcome {
-    part::check(&mut tools::cargo(&["test", "--workspace", "--doc", "--no-fail-fast", "--quiet"]))
+    let mut cargo = tools::cargo(&["test", "--workspace", tools::WITHOUT_EXPORTER]);
+    part::check(cargo.args(["--doc", "--no-fail-fast", "--quiet"]))
 }
 
 /// The tests of members that can share the machine.

@@ -10,6 +10,8 @@ use crate::{files, third_party};
 
 /// Names of the programs, and of their packages.
 pub(crate) const PROGRAMS: [&str; 2] = ["munimentd", "muniment"];
+/// The programs of the archive and the image. The default build lacks the exporter.
+pub(crate) const SHIPPED_PROGRAMS: [&str; 3] = ["munimentd", "muniment", "muniment-export"];
 /// The Cargo profile of the archive, the image and the benchmarks.
 pub(crate) const RELEASE_PROFILE: &str = "optimised";
 /// Cargo features of the programs that operators run.
@@ -17,12 +19,18 @@ pub(crate) const RELEASE_FEATURES: &str = "munimentd/jemalloc";
 /// The Cargo profile of the tests that put members under load.
 pub(crate) const LONG_PROFILE: &str = "long";
 
+pub(crate) const WITHOUT_EXPORTER: &str = "--exclude=muniment-export";
 /// What is compiled in the dev profile. Another selection would have other features, and compile half of
 /// everything again.
-pub(crate) const QUICK_TARGETS: &[&str] = &["--workspace", "--locked", "--bins", "--tests"];
+pub(crate) const QUICK_TARGETS: &[&str] = &["--workspace", WITHOUT_EXPORTER, "--locked", "--bins", "--tests"];
 /// The packages of the long profile: those of the programs, and of the tests of `cluster`, `cli` and `soak`.
-pub(crate) const LONG_PACKAGES: &[&str] =
-    &["--package=munimentd", "--package=muniment", "--package=muniment-findings", "--package=muniment-tests"];
+pub(crate) const LONG_PACKAGES: &[&str] = &[
+    "--package=munimentd",
+    "--package=muniment",
+    "--package=muniment-export",
+    "--package=muniment-findings",
+    "--package=muniment-tests",
+];
 
 /// Programs that come from Python packages, with those packages.
 const PYTHON_TOOLS: [(&str, &str); 6] = [
@@ -224,7 +232,7 @@ pub(crate) fn release_programs() -> Result<PathBuf, String> {
 pub(crate) fn release_build(targets: &[&str]) -> Result<PathBuf, String> {
     let mut cargo =
         cargo(&["build", "--profile", RELEASE_PROFILE, "--locked", "--features", RELEASE_FEATURES]);
-    part::succeed(cargo.args(PROGRAMS.map(|name| format!("--package={name}"))).args(targets))?;
+    part::succeed(cargo.args(SHIPPED_PROGRAMS.map(|name| format!("--package={name}"))).args(targets))?;
     Ok(built()?.with_file_name(RELEASE_PROFILE))
 }
 

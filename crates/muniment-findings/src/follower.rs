@@ -37,7 +37,6 @@ use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use self::rows::Rows;
 pub use self::schedule::Cause;
 use self::state::Memory;
-pub use self::withheld::WronglyWithheld;
 use crate::context::Context;
 use crate::corrections::Corrections;
 use crate::follow_up::FollowUp;
@@ -180,7 +179,8 @@ impl Follower {
     /// be cancelled, and the process killed, at any time.
     ///
     /// # Errors
-    /// If a call or the disk fails, or with [`WronglyWithheld`]. The published results then stay as they were.
+    /// If a call or the disk fails, or with [`WronglyWithheld`](crate::WronglyWithheld). The published
+    /// results then stay as they were.
     pub async fn catch_up(&mut self, ledger: &dyn Followed, progress: Report<'_>) -> anyhow::Result<Round> {
         let attempt = Box::pin(self.round(ledger, progress)).await;
         let Some(Unusable(reason)) = attempt.as_ref().err().and_then(anyhow::Error::downcast_ref) else {

@@ -19,6 +19,7 @@ mod context;
 mod corrections;
 mod editions;
 mod exchanges;
+mod extract;
 mod figures;
 mod finding;
 mod follow_up;
@@ -41,6 +42,7 @@ mod store;
 mod sum;
 mod view;
 mod waiting;
+mod withholding;
 pub mod words;
 
 use std::ops::Range;
@@ -50,12 +52,13 @@ use muniment_core::UnixMillis;
 pub use cases::AwaitingCase;
 pub use corrections::{CorrectableField, Corrected, Corrections, FieldType, KnownReport, repetition_key};
 pub use exchanges::{By, Line};
+pub use extract::{CurrentRecord, Extract, ReadRights};
 pub use figures::{Audience, Figures, Section, Table};
 pub use finding::{
     Decided, Duplicate, Finding, FindingType, LatePaperwork, Reason, Ruling, ShownBy, Standing, State,
 };
 pub use follow_up::{Case, CaseMark, CaseState, Closing, Doubt, Replied, Reply};
-pub use follower::{Cause, Follower, Progress, Round, WronglyWithheld};
+pub use follower::{Cause, Follower, Progress, Round};
 pub use grants::{state_at, stated_state_at};
 pub use names::{Bureau, Bureaus, Parties};
 pub use read::{
@@ -64,9 +67,10 @@ pub use read::{
 };
 pub use refusal::Refusal;
 pub use replying::{Draft, Replying, check_rules};
-pub use store::{Followed, Lag, Need, Notify, Store, WithStore};
+pub use store::{DayList, DayRow, Followed, Lag, Need, Notify, Store, WithStore};
 pub use view::{Remark, View, Voice};
 pub use waiting::{RECENT_DAYS, Waiting};
+pub use withholding::{Withholding, WronglyWithheld};
 
 /// A day, in milliseconds.
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;

@@ -69,7 +69,7 @@ fn cannot_tell<'a>(periods: impl IntoIterator<Item = &'a Totals>) -> Option<Stri
 struct Array<'a, K, M>(&'a RefCell<Spool<K, M>>, &'a Bureaus);
 
 /// An element of such an array.
-trait Element {
+pub(crate) trait Element {
     fn json<'a>(&'a self, bureaus: &'a Bureaus) -> impl Serialize;
 }
 

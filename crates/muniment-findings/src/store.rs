@@ -5,6 +5,7 @@
 mod cases;
 mod counts;
 mod day_file;
+mod day_rows;
 mod directory;
 mod followed;
 mod head;
@@ -23,6 +24,7 @@ pub(crate) use self::cases::StoredCases;
 pub(crate) use self::counts::{Counts, HOUR_MS, Parts};
 pub(crate) use self::day_file::{Blob, DayResults};
 use self::day_file::{DayFiles, DayIndex};
+pub use self::day_rows::{DayList, DayRow};
 pub(crate) use self::directory::StoreDir;
 pub use self::followed::Followed;
 pub(crate) use self::followed::Present;

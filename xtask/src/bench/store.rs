@@ -3,12 +3,13 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use crate::analytics::DUCKDB;
 use crate::part::Outcome;
 use crate::{compat, tools};
 
 /// It builds the programs only if these options need them.
 pub(crate) fn measure(root: &Path, options: &[&str]) -> Result<Command, String> {
-    let mut python = Command::new("python3");
+    let mut python = Command::new(tools::python(root, &[DUCKDB])?);
     python.arg("-uB").arg(root.join("tests/large/measure_store.py")).env("PYTHONPATH", modules(root)?);
     if options.contains(&"--help") || options.contains(&"-h") {
         return Ok(python);
@@ -25,13 +26,14 @@ pub(crate) fn test(root: &Path) -> Outcome {
     let run = || {
         install_faketime()?;
         let paths = [("PYTHONPATH", modules(root)?)];
-        Ok(compat::unittest(root, "python3", &["test_store_bench"], &tools::long_programs()?, &paths))
+        let python = tools::python(root, &[DUCKDB])?;
+        Ok(compat::unittest(root, python, &["test_store_bench"], &tools::long_programs()?, &paths))
     };
     run().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
 fn modules(root: &Path) -> Result<PathBuf, String> {
-    let dirs = ["tests/large", "tests/gateway", "tests/compat"].map(|dir| root.join(dir));
+    let dirs = ["tests/large", "tests/export", "tests/gateway", "tests/compat"].map(|dir| root.join(dir));
     std::env::join_paths(dirs).map(PathBuf::from).map_err(|error| error.to_string())
 }
 

@@ -10,13 +10,14 @@ use muniment_core::terms::cited;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{Kind, LeafIndex};
 
-use super::rights::{by_names, stated_terms};
+use super::rights::stated_terms;
 use super::rows::Shelf;
 use super::state::Memory;
 use super::{BATCH_BYTES, BATCH_RECORDS, Scene, Unusable, length_of};
 use crate::licences::LICENCE_DECISIONS;
 use crate::packed::packed;
 use crate::read::{is_permitted, of_kinds, scan_until, sort_of_report};
+use crate::withholding::by_names;
 
 /// Fetched records wait in the table in parts of so many consecutive leaves.
 const PART_LEAVES: u64 = 4_096;

@@ -9,9 +9,8 @@ use anyhow::ensure;
 use muniment_client::LedgerRecord;
 use muniment_core::LeafIndex;
 use muniment_core::parties::Entry;
-use muniment_core::question::VALUES_MAX;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{AuthorisationGranted, Question, Record};
+use muniment_core::v1::{AuthorisationGranted, Record};
 
 use super::rows::Shelf;
 use super::schedule::Cause;
@@ -215,15 +214,4 @@ impl Memory {
         changed.into_iter().for_each(|(text, name)| self.set_name(text, name));
         Ok(has_changes)
     }
-}
-
-/// The questions for the matches of `within` that have one of some names as provider or consumer.
-pub(super) fn by_names(names: &BTreeSet<String>, within: &Question) -> Vec<Question> {
-    let mut questions = Vec::new();
-
-    for names in Vec::from_iter(names.iter().cloned()).chunks(VALUES_MAX) {
-        questions.push(Question { providers: names.to_vec(), ..within.clone() });
-        questions.push(Question { consumers: names.to_vec(), ..within.clone() });
-    }
-    questions
 }

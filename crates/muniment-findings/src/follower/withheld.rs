@@ -7,12 +7,9 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_client::LedgerRecord;
 use muniment_core::LeafIndex;
 use muniment_core::leaf::Content;
-use muniment_core::limits::IDENTIFIER_BYTES_MAX;
-use muniment_core::parties::Entry;
-use muniment_core::v1::{Period, Question};
+use muniment_core::v1::Question;
 
 use super::Scene;
-use super::rights::by_names;
 use super::rows::Shelf;
 use super::schedule::Cause;
 use super::state::Memory;
@@ -20,11 +17,7 @@ use crate::DAY_MS;
 use crate::exchanges::{Days, SPAN_DAYS_MAX, Withheld};
 use crate::packed::packed;
 use crate::read::{CONCURRENCY, on_days, scan_until, sort_of_report};
-
-/// A member has withheld a record that the caller may read.
-#[derive(Clone, Copy, Debug, thiserror::Error)]
-#[error("the member withheld leaf {0}, which your bureau may read: if that persists, follow another member")]
-pub struct WronglyWithheld(pub LeafIndex);
+use crate::withholding::{Withholding, WronglyWithheld};
 
 /// Ends a scan at its first useful match.
 #[derive(Debug, thiserror::Error)]
@@ -199,41 +192,11 @@ impl Memory {
         scene: &Scene<'_>,
         records: &[LedgerRecord],
     ) -> anyhow::Result<()> {
-        let withheld = Vec::from_iter(records.iter().filter(|found| found.is_withheld()));
-        let Some((first, last)) = withheld.first().zip(withheld.last()) else { return Ok(()) };
+        let mut withholding = Withholding::default();
+        records.iter().for_each(|found| withholding.add(found));
 
-        if let Some(own) =
-            withheld.iter().find(|found| scene.reads_all || found.stub.submitter == scene.bureau)
-        {
-            return Err(WronglyWithheld(own.leaf).into());
-        }
-
-        // No question has a prefix, so the names that have been seen stand for it. A correction can state any length.
-        let exact = self.state.rights.entries.iter().filter(|entry| Entry(entry).prefix().is_none());
-        let is_askable = |name: &&String| scene.owns(name) && name.len() <= IDENTIFIER_BYTES_MAX;
-        let names = exact.chain(self.names.keys()).filter(is_askable).cloned().collect();
-
-        let distinct = |field: fn(&&LedgerRecord) -> u32| {
-            Vec::from_iter(BTreeSet::from_iter(withheld.iter().map(field)))
-        };
-        let mut within = Question {
-            kinds: distinct(|found| found.stub.kind.into()),
-            submitters: distinct(|found| found.stub.submitter.0),
-            accepted: Some(Period { from_ms: first.stub.accepted_at.0, to_ms: last.stub.accepted_at.0 + 1 }),
-            ..Question::default()
-        };
-        if within.check().is_err() {
-            within = Question { accepted: within.accepted, ..Question::default() };
-        }
-
-        let mut compare = |found: &LedgerRecord| {
-            let was_withheld = withheld.binary_search_by_key(&found.leaf, |listed| listed.leaf).is_ok();
-            ensure!(found.is_withheld() || !was_withheld, WronglyWithheld(found.leaf));
-            Ok(())
-        };
-        for question in by_names(&names, &within) {
-            scene.ledger.scan(question, &mut compare).await?;
-        }
-        Ok(())
+        let names = self.state.rights.entries.iter().chain(self.names.keys()).filter(|name| scene.owns(name));
+        let names = Vec::from_iter(names);
+        withholding.check(scene.ledger, scene.reads_all, &names).await
     }
 }

@@ -61,6 +61,23 @@ impl Reader<'_> {
         self.reports_with(&ids, BTreeSet::new(), BTreeSet::from([found.leaf]), visit).await
     }
 
+    /// Visits the reports that state the exchange ID of one of these records. Those include all their copies.
+    pub(crate) async fn reports_stating_ids_of(
+        &self,
+        records: &[LedgerRecord],
+        visit: Visit<'_>,
+    ) -> anyhow::Result<()> {
+        let statements = records.iter().filter_map(|found| Statement::of(found.record.as_ref()?));
+
+        let mut ids = WantedIds::default();
+        for statement in statements.filter(|statement| !statement.exchange.is_empty()) {
+            for scope in self.scopes(&statement) {
+                ids.0.entry(scope).or_default().insert(statement.exchange.to_owned());
+            }
+        }
+        self.scan_ids(&ids, visit).await
+    }
+
     /// Returns whether the record has an ID.
     pub(super) fn want_id_of(&self, found: &LedgerRecord, ids: &mut WantedIds) -> bool {
         let current = self.context.corrected_record(found);
@@ -120,15 +137,20 @@ impl Reader<'_> {
             if has_id && known.insert(found.leaf) { visit(found) } else { Ok(()) }
         };
 
-        for (scope, spellings) in &ids.0 {
-            for batch in Vec::from_iter(spellings.clone()).chunks(VALUES_MAX) {
-                let question = scope.question(batch);
-                is_permitted(scan_until(self.source, question, self.basis.end, &mut visit_new).await)?;
-            }
-        }
+        self.scan_ids(ids, &mut visit_new).await?;
 
         further.extend(self.corrected_to(ids));
         Self::get_each(self.source, further, &mut visit_new).await
+    }
+
+    async fn scan_ids(&self, ids: &WantedIds, visit: Visit<'_>) -> anyhow::Result<()> {
+        for (scope, spellings) in &ids.0 {
+            for batch in Vec::from_iter(spellings.clone()).chunks(VALUES_MAX) {
+                let question = scope.question(batch);
+                is_permitted(scan_until(self.source, question, self.basis.end, &mut *visit).await)?;
+            }
+        }
+        Ok(())
     }
 
     /// The leaves that a correction gives one of the IDs. Corrected values have no index.

@@ -109,8 +109,9 @@ impl Present {
             Ok(basis) => basis.end.filter(|_| !ledger.may_be_stale()),
             Err(error) if is_not_found(&error) => return Ok(None),
             Err(error) if is_not_permitted(&error) => {
-                return Err(error
-                    .context("a store needs a certificate with the role reader, console, client or admin"));
+                return Err(error.context(
+                    "a store or an export needs a certificate with the role reader, console, client or admin",
+                ));
             }
             Err(error) => return Err(error),
         };

@@ -60,6 +60,15 @@ impl<L: Followed> WithStore<L> {
         };
         Ok(Self { ledger, store })
     }
+
+    /// As [`Self::open`], for a caller that cannot read the ledger directly instead.
+    ///
+    /// # Errors
+    /// If the store cannot be used.
+    pub async fn required(ledger: L, dir: &Path, need: Need) -> anyhow::Result<Self> {
+        let store = Box::pin(Store::open(&ledger, StoreDir::new(dir), need, Arc::new(|_| {}))).await?;
+        Ok(Self { ledger, store })
+    }
 }
 
 pub(super) fn direct_notice(reason: &anyhow::Error) -> String {

@@ -1,5 +1,7 @@
 //! `muniment audit run`, over the network and on data directories.
 
+mod resumed;
+
 use std::fs;
 use std::path::Path;
 use std::sync::Arc;
@@ -7,7 +9,10 @@ use std::sync::Arc;
 use muniment_core::digest::content_digest;
 use muniment_core::leaf::leaf_terms_digest;
 use muniment_core::{LeafIndex, Stub, Verdict, record};
-use muniment_store::ledger::{AppendBatch, AppendLeaf, RecoveryPointMeta, open, open_closed, open_to_read};
+use muniment_store::ledger::{
+    AppendBatch, AppendLeaf, RecoveryPoint, RecoveryPointMeta, StateDump, View, open, open_closed,
+    open_to_read,
+};
 use muniment_store::{FileDisk, Identity};
 use serde_json::{Value, json};
 
@@ -53,8 +58,9 @@ fn every_verdict_of_the_demo_is_recomputed_from_a_directory() {
     );
 }
 
-/// Clears one leaf's flags in a directory's evidence, and updates every checksum and hash to match.
-fn clear_flags(data: &Path, changed: u64) {
+/// Writes a directory's evidence again, with every checksum and hash to match. It can clear one leaf's flags, and
+/// add a state dump.
+fn rewrite(data: &Path, cleared: Option<u64>, dump: impl Fn(&View, &RecoveryPoint) -> Option<Vec<u8>>) {
     let identity = Identity::load(&FileDisk, data).unwrap().unwrap();
     let (suite, dir, honest) = (identity.suite, data.join("ledger"), data.join("honest"));
     fs::rename(&dir, &honest).unwrap();
@@ -64,7 +70,7 @@ fn clear_flags(data: &Path, changed: u64) {
         let (mut stub, (blind, bytes)) =
             (Stub::decode(&files.stub(leaf).unwrap()).unwrap(), files.record(leaf).unwrap());
         let record_digest = files.leaf_address(leaf).unwrap().record_digest;
-        if leaf.0 == changed {
+        if Some(leaf.0) == cleared {
             stub.verdict = Verdict::NONE;
             let terms = leaf_terms_digest(suite, &stub, &blind, Some(&record::decode(&bytes, None).unwrap()));
             stub.content = content_digest(suite, &record_digest, &terms.unwrap());
@@ -76,8 +82,9 @@ fn clear_flags(data: &Path, changed: u64) {
         writer.append(&AppendBatch { admissions: &[&kept], leaves: &[leaf] }).unwrap();
     }
     let point = open_closed(Arc::new(FileDisk), &honest, &identity).unwrap().point;
+    let dump = dump(&files, &point).map(|bytes| -> StateDump { Box::new(move |write| write(&bytes)) });
     let meta = RecoveryPointMeta { position: point.position.unwrap(), membership: point.membership };
-    writer.prepare_recovery_point(meta, None).unwrap().run().unwrap();
+    writer.prepare_recovery_point(meta, dump).unwrap().run().unwrap();
     fs::remove_dir_all(honest).unwrap();
 }
 
@@ -92,7 +99,7 @@ fn a_changed_verdict_is_reported_although_all_checksums_were_repaired() {
     };
     let honest = json(&audit("--checkpoint receipt -o json").expect_code(0));
     assert_eq!([&honest["cosigned"], &honest["admissions"], &honest["deviation_count"]], [3, 3, 0]);
-    clear_flags(&bureaus.at("hefei/data"), 1);
+    rewrite(&bureaus.at("hefei/data"), Some(1), |_, _| None);
     bureaus.run("hefei", "munimentd fsck hefei/data").expect_code(0);
     let found = audit("").expect_code(3).stdout;
     assert!(found.contains("leaf 1: its flags are [], but the rules give [A01]"), "{found}");

@@ -1,4 +1,4 @@
-//! `muniment finding watch --store` publishes nothing that rests on a member's lie.
+//! The follower, the export and the audit publish nothing that rests on a member's lie.
 
 use std::path::Path;
 use std::process::Command;
@@ -30,15 +30,22 @@ fn context(ledger: &Ledger, endpoint: String) -> Context {
         authorities: authorities.collect(),
         trust: options.trust_file,
         state: Some("state".into()),
-        store: Some("store".into()),
         bureau: Some(1),
         ..Context::default()
     }
 }
 
-/// Fills a new store through a member that alters its lists. Returns stderr.
+/// A command, and the file that it writes on success.
+type Reader = (&'static [&'static str], &'static str);
+
+const FOLLOWER: Reader = (&["muniment", "finding", "watch", "--once", "--store=store"], "store/HEAD");
+const EXPORT: Reader = (&["muniment-export", "export"], "export/records");
+const AUDIT: Reader = (&["muniment", "audit", "run", "--state=audit"], "audit/audit.state");
+
+/// Reads the ledger through a member that alters its lists. Returns stderr.
 async fn follow(
     ledger: &Ledger,
+    (words, result): Reader,
     expected_code: i32,
     lie: impl Fn(&mut Vec<StoredRecord>) + Send + Sync + 'static,
 ) -> String {
@@ -53,13 +60,13 @@ async fn follow(
     let contexts = [("hefei".to_owned(), context(ledger, endpoint.await))].into();
     Contexts { current: Some("hefei".to_owned()), contexts }.write(&file).unwrap();
 
-    let mut command = Command::new(Path::new(env!("CARGO_BIN_EXE_munimentd")).with_file_name("muniment"));
-    command.arg("--config").arg(file).args(["finding", "watch", "--once"]);
+    let mut command = Command::new(Path::new(env!("CARGO_BIN_EXE_munimentd")).with_file_name(words[0]));
+    command.arg("--config").arg(file).args(&words[1..]).current_dir(dir.path());
     let output = tokio::task::block_in_place(|| command.output()).expect("the whole workspace is built");
 
     let stderr = String::from_utf8(output.stderr).unwrap();
     assert_eq!(output.status.code(), Some(expected_code), "{stderr}");
-    assert_eq!(dir.path().join("store/HEAD").exists(), expected_code == 0, "{stderr}");
+    assert_eq!(dir.path().join(result).exists(), expected_code == 0, "{stderr}");
     stderr
 }
 
@@ -76,9 +83,13 @@ async fn an_omitted_altered_or_wrongly_withheld_leaf_is_detected() {
     let position = usize::try_from(target.0).unwrap();
     ledger.submit(&ledger.client(0), 3, Level::Cosigned).await;
 
-    follow(&ledger, 3, move |records| drop(records.remove(position))).await;
-    follow(&ledger, 3, |records| drop(records.pop())).await;
-    follow(&ledger, 3, move |records| records[position].content = records[0].content.clone()).await;
+    for reader in [FOLLOWER, EXPORT, AUDIT] {
+        follow(&ledger, reader, 0, |_| {}).await;
+        follow(&ledger, reader, 3, move |records| drop(records.remove(position))).await;
+        follow(&ledger, reader, 3, |records| drop(records.pop())).await;
+        follow(&ledger, reader, 3, move |records| records[position].content = records[0].content.clone())
+            .await;
+    }
 
     // What Wuhu gets has a valid proof.
     let for_wuhu = ledger.client(2).get(RecordName::Leaf(target), Freshness::Linearizable).await.unwrap();
@@ -90,8 +101,11 @@ async fn an_omitted_altered_or_wrongly_withheld_leaf_is_detected() {
         stored.record_digest = record_digest.0.to_vec().into();
         stored.terms_digest = terms_digest.0.to_vec().into();
     };
-    let refused = follow(&ledger, 3, withhold).await;
-    assert!(refused.contains(&format!("the member withheld leaf {target}")), "{refused}");
+    for reader in [FOLLOWER, EXPORT] {
+        let refused = follow(&ledger, reader, 3, withhold).await;
+        assert!(refused.contains(&format!("the member withheld leaf {target}")), "{refused}");
+    }
+    follow(&ledger, AUDIT, 5, withhold).await;
 
     // An honest member does so once, if the bureau gains a right during the round.
     let is_first = AtomicBool::new(true);
@@ -100,5 +114,5 @@ async fn an_omitted_altered_or_wrongly_withheld_leaf_is_detected() {
             withhold(records);
         }
     };
-    follow(&ledger, 0, withhold_once).await;
+    follow(&ledger, FOLLOWER, 0, withhold_once).await;
 }

@@ -1,0 +1,98 @@
+//! Merges newly corrected records into the table `corrected`, and rewrites only the files that they belong to.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use muniment_core::LeafIndex;
+use muniment_findings::{CurrentRecord, Extract};
+
+use crate::columnar::{Cell, Row, RowWriter, read_rows};
+use crate::directory::{ExportDir, damaged};
+use crate::exporter::{Exporter, FILE_LEAVES};
+use crate::manifest::Derived;
+use crate::tables::records::{Rows, corrected_columns, leaf_of};
+
+/// Rows without their tree size, by leaf.
+pub(crate) type CorrectedRows = BTreeMap<u64, Row<'static>>;
+
+/// The rows that the corrections among some leaves have changed.
+pub(crate) async fn corrected_rows(
+    extract: &Extract<'_>,
+    rows: &Rows,
+    leaves: Range<u64>,
+) -> anyhow::Result<CorrectedRows> {
+    let mut changed = CorrectedRows::new();
+    let mut add = |record: CurrentRecord<'_>| {
+        changed.extend(rows.current(&record)?.map(|row| (record.stated.leaf.0, row)));
+        Ok(())
+    };
+
+    extract
+        .corrected(LeafIndex(leaves.start)..LeafIndex(leaves.end), rows.has_confidential, &mut add)
+        .await?;
+    Ok(changed)
+}
+
+impl ExportDir {
+    /// The rows in one file of `corrected`, which need not exist.
+    pub(crate) fn read_corrected(&self, path: &str) -> anyhow::Result<CorrectedRows> {
+        let Some(digest) = self.derived.files.get(path) else { return Ok(CorrectedRows::new()) };
+        let file = self.open_file(path, digest)?;
+
+        let read = || {
+            let columns = corrected_columns();
+            let mut rows = CorrectedRows::new();
+
+            for row in read_rows(file, &columns, &columns[..columns.len() - 1])? {
+                let row = row?;
+                let leaf = leaf_of(&row)?;
+                anyhow::ensure!(
+                    path_of(leaf) == path && rows.insert(leaf, row).is_none(),
+                    "leaf {leaf} is misplaced"
+                );
+            }
+            Ok(rows)
+        };
+        read().map_err(|error| damaged(path, error))
+    }
+}
+
+fn path_of(leaf: u64) -> String {
+    format!("corrected/{:012}.parquet", leaf - leaf % FILE_LEAVES)
+}
+
+impl Exporter<'_> {
+    pub(super) async fn write_corrected(
+        &self,
+        extract: &Extract<'_>,
+        derived: &mut Derived,
+    ) -> anyhow::Result<()> {
+        let leaves = derived.tree_size..extract.end().0;
+        let mut by_file = BTreeMap::<String, CorrectedRows>::new();
+
+        // Engines cannot read a table that has no file.
+        if leaves.start == 0 {
+            by_file.entry(path_of(0)).or_default();
+        }
+
+        let mut new_parts = self.dir.parts.iter().filter(|part| part.tree_size > leaves.start);
+        if new_parts.any(|part| part.counts.corrections > 0) {
+            for (leaf, row) in corrected_rows(extract, &self.rows, leaves.clone()).await? {
+                by_file.entry(path_of(leaf)).or_default().insert(leaf, row);
+            }
+        }
+
+        for (path, changed) in by_file {
+            let mut rows = self.dir.read_corrected(&path)?;
+            rows.extend(changed);
+
+            let mut writer = RowWriter::new(self.dir.stage()?, &corrected_columns())?;
+            for mut row in rows.into_values() {
+                row.push(Cell::Number(leaves.end));
+                writer.push(&row)?;
+            }
+            self.keep(&path, writer.finish()?, derived)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,30 @@
+//! The tests in `tests/export`, which read the Parquet export with real engines.
+
+use std::path::{Path, PathBuf};
+
+use crate::part::Outcome;
+use crate::{compat, tools};
+
+/// The Python package, and its module.
+pub(crate) const DUCKDB: (&str, &str) = ("duckdb==2.0.1", "duckdb");
+
+pub(crate) fn export(root: &Path) -> Outcome {
+    let modules = ["test_guide", "test_contents", "test_faults", "test_kills", "test_scheduled_export"];
+    unittest(root, &modules, None).unwrap_or_else(|error| Outcome::broken(&error))
+}
+
+pub(crate) fn spark(root: &Path) -> Outcome {
+    let run = || {
+        tools::java()?;
+        unittest(root, &["test_spark"], tools::conda(root, "spark", &["pyspark=4.1.2", "python=3.12"])?)
+    };
+    run().unwrap_or_else(|error| Outcome::broken(&error))
+}
+
+fn unittest(root: &Path, modules: &[&str], spark: Option<PathBuf>) -> Result<Outcome, String> {
+    let python = tools::python(root, &[DUCKDB, compat::YAML])?;
+    let mut paths = vec![("PYTHONPATH", root.join("tests/export"))];
+    paths.extend(spark.map(|prefix| ("MUNIMENT_SPARK", prefix)));
+
+    Ok(compat::unittest(root, python, modules, &tools::long_programs()?, &paths))
+}
