@@ -2,7 +2,7 @@
 
 import unittest
 
-from engines import DuckDb
+from engines import QUERIES, DuckDb
 from exported_ledger import ExportedLedger, access, tag
 
 from cluster import event
@@ -93,5 +93,38 @@ class Contents(unittest.TestCase):
         self.assertIn("right to read", ledger.export("bozhou", "export", "--store=store-bozhou").stderr)
         self.assertIn("withheld in only one", ledger.export("bozhou", "verify", "export", "--online", code=5).stderr)
 
-        owners = self.exported("bozhou", "again").rows("SELECT party, bureau_name FROM owners ORDER BY 1")
-        self.assertEqual(owners, [("bureau:hefei", "hefei"), ("org:bozhou-police", "bozhou")])
+        self.assertEqual(self.exported("bozhou", "again").rows(QUERIES["sharing"]), [("hefei", None, "hefei", 1)])
+
+    def test_past_exchanges_stay_with_the_bureau_that_had_the_name(self):
+        ledger = self.ledger
+        for bureau in ("bozhou", "wuhu"):
+            ledger.approve(ledger.json("hefei-admin", "party", "add", bureau, "org:police"))
+            ledger.write("hefei", access(bureau, consumer="org:police"))
+            ledger.approve(ledger.json("hefei-admin", "party", "remove", bureau, "org:police"))
+
+        sharing = self.exported("hefei", "export").rows(QUERIES["sharing"])
+        self.assertEqual(sharing, [("hefei", "bozhou", "hefei", 1), ("hefei", "wuhu", "hefei", 1)])
+
+    def test_no_confidential_half_or_correction_hides_a_finding(self):
+        ledger = self.ledger
+        for exchange, visibility in (("a", HIDDEN), ("b", {})):
+            report = access(exchange, outcome="OUTCOME_SUCCEEDED")
+            ledger.write("hefei", report)
+            report["access_executed"]["side"] = "SIDE_CONSUMER"
+            ledger.correct("bozhou", ledger.write("bozhou", report | visibility), "nonsense", "x", **HIDDEN)
+
+        findings = self.exported("auditor", "export").rows(QUERIES["findings"])
+        self.assertEqual(findings, self.exported("auditor", "all", "--include=confidential").rows(QUERIES["findings"]))
+        self.assertEqual(sum(row[-1] for row in findings if row[0] == "bozhou"), 2)
+
+    def test_becoming_a_processor_fails_no_verification(self):
+        ledger = self.ledger
+        ledger.muniment("hefei", "catalogue", "publish", "dataset:births", "--title=Births")
+        grant = ledger.json("hefei", "authorisation", "grant", "--to=wuhu", "--data-set=dataset:births")["leaf"]
+        used = ledger.write("hefei", access("a", consumer="bureau:wuhu", authorisation={"index": grant}))
+        ledger.correct("hefei", used, "rows", "2")
+        ledger.export("bozhou", "export")
+
+        ledger.muniment("hefei", "authorisation", "amend", str(grant), "--processor=bozhou")
+        self.assertIn("have become readable", ledger.export("bozhou", "verify", "export", "--online").stdout)
+        self.assertIn("right to read", ledger.export("bozhou", "export").stderr)

@@ -78,7 +78,7 @@ class Files(unittest.TestCase):
         self.assert_refused("derived.json is damaged")
 
         (self.export / "_manifest/derived.json").unlink()
-        for table in ("corrected", "bureaus", "parties"):
+        for table in ("corrected", "bureaus"):
             shutil.rmtree(self.export / table)
         self.ledger.export("hefei", self.export)
         self.ledger.export("hefei", "verify", self.export, "--online")
@@ -103,6 +103,18 @@ class Files(unittest.TestCase):
         self.replace_in_last_file(stub[-12:], bytes(12))
         self.assertIn("do not give the cosigned root", self.ledger.verify(self.export, code=3).stderr)
 
+    def test_a_changed_footer_shows_offline(self):
+        self.replace_in_last_file(b"(build 1)", b"(build 2)")
+        self.assertIn("its footer", self.ledger.verify(self.export, code=3).stderr)
+
+    def test_no_corrected_row_overrides_what_a_stub_proves(self):
+        path = "corrected/000000000000.parquet"
+        file = self.export / path
+        file.write_bytes(file.read_bytes().replace(b"access_executed", b"access_executeX"))
+
+        forge(self.export / "_manifest/derived.json", lambda content: content["files"].update({path: digest(file)}))
+        self.assertIn("column kind", self.ledger.verify(self.export, code=3).stderr)
+
     def test_a_checkpoint_needs_its_quorum(self):
         def keep_one_signature(content):
             body, signatures = content["checkpoint"].split("\n\n")
@@ -118,6 +130,7 @@ class Files(unittest.TestCase):
 
         self.assertIn("export of bureau 1", self.ledger.export("bozhou", self.export, code=2).stderr)
         self.assertIn("is no export", self.ledger.export("hefei", "ledger", code=2).stderr)
+        self.assertIn("is an export", self.ledger.muniment("auditor", "audit", "run", "--state=copy", code=2).stderr)
         self.assertIn("keep it elsewhere", self.ledger.export("hefei", "copy", "--store=copy/store", code=2).stderr)
         self.ledger.verify(self.export)
 
@@ -144,7 +157,7 @@ class Files(unittest.TestCase):
         self.addCleanup(run, ["umount", small])
 
         self.assertIn("free some space", self.ledger.export("hefei", small / "e", "--file-leaves=200", code=1).stderr)
-        self.assertIn("INCOMPLETE", self.ledger.verify(small / "e").stdout)
+        self.assertIn("leaves are whole", self.ledger.verify(small / "e", code=5).stderr)
         audit = ["audit", "run", "--state=small/state"]
         self.assertIn("check the free space", self.ledger.muniment("auditor", *audit, code=1).stderr)
 

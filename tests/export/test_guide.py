@@ -7,7 +7,7 @@ from collections import Counter
 from engines import BLOCKS, QUERIES, DuckDb
 from exported_ledger import ExportedLedger, access
 
-from cluster import ENVIRONMENT, run
+from cluster import BUREAUS, ENVIRONMENT, run
 
 LARGEST = 2**64 - 1
 
@@ -47,18 +47,17 @@ class CityInDuckDb(unittest.TestCase):
 
     def test_sharing_is_that_of_the_reconciliation(self):
         exchanges = self.ledger.json(self.context, "report", "reconcile", "--all", "--no-store")["exchanges"]
-        owners = dict(self.engine.rows("SELECT party, bureau_name FROM owners"))
+        owners = {row["name"]: BUREAUS[row["bureau"] - 1] for row in self.ledger.json(self.context, "party", "list")}
+        owners |= {f"bureau:{code}": code for code in BUREAUS}
 
         expected = Counter()
         for exchange in exchanges:
-            own = [
-                report for report in exchange["reports"] if report["side"] == "provider" and report["voice"] == "own"
-            ]
-            if exchange["kind"] == "access" and own:
-                expected[own[0]["submitter_name"], owners.get(exchange["consumer"])] += 1
+            reporters = [report["submitter_name"] for report in exchange["reports"] if report["side"] == "provider"]
+            if exchange["kind"] == "access" and reporters:
+                expected[owners.get(exchange["provider"]), owners.get(exchange["consumer"]), reporters[0]] += 1
 
         self.assertGreater(len(expected), 2)
-        self.assertEqual({row[:2]: row[2] for row in self.engine.rows(QUERIES["sharing"])}, expected)
+        self.assertEqual({row[:3]: row[3] for row in self.engine.rows(QUERIES["sharing"])}, expected)
 
     def test_the_busy_night_is_found(self):
         found = [(row[0], *row[4:]) for row in self.engine.rows(QUERIES["nights"]) if row[1] == "system:owl"]

@@ -13,7 +13,7 @@ from large_ledger import LargeLedger
 from cluster import BUREAUS, ENVIRONMENT, directory, run, scratch
 
 PROGRAMS = directory("MUNIMENT_PROGRAMS")
-TABLES = ("records", "corrected", "bureaus", "parties", "findings", "unmatched")
+TABLES = ("records", "corrected", "bureaus", "findings", "unmatched")
 EXPORTER = [PROGRAMS / "muniment-export", "--config=bozhou/contexts.toml", "--deadline=90"]
 AUDIT = ["audit", "run", "--spill-bytes=4096"]
 KILLS = 50

@@ -123,7 +123,7 @@ impl Exporter<'_> {
         found: &LedgerRecord,
         extract: &Extract<'_>,
     ) -> anyhow::Result<()> {
-        part.writer.push(&self.rows.stated(found)?)?;
+        part.writer.push(&self.rows.stated(found, extract)?)?;
         part.tree.push(found.stub.encode());
         part.withholding.add(found);
 

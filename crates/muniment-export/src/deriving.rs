@@ -11,12 +11,12 @@ use muniment_findings::{Extract, Store};
 
 use self::confidential::ConfidentialLeaves;
 pub(crate) use self::corrected::{CorrectedRows, corrected_rows};
-use crate::columnar::{Column, Row, RowWriter};
+use crate::columnar::RowWriter;
 use crate::directory::Staged;
 use crate::exporter::Exporter;
 use crate::manifest::{Derived, VIEWS};
 use crate::tables::lists::{LIST_TABLES, ListTable};
-use crate::tables::{date, names, views};
+use crate::tables::{bureaus, date, views};
 
 impl Exporter<'_> {
     pub(crate) async fn derive(
@@ -30,7 +30,8 @@ impl Exporter<'_> {
 
         if derived.tree_size < extract.end().0 {
             Box::pin(self.write_corrected(extract, &mut derived)).await?;
-            self.write_names(extract, &mut derived)?;
+            self.write_bureaus(extract, &mut derived)?;
+            self.write_views(&mut derived)?;
             derived.tree_size = extract.end().0;
         }
         if let Some(store) = store {
@@ -45,19 +46,13 @@ impl Exporter<'_> {
         Ok(())
     }
 
-    fn stage_rows(&self, columns: &[Column], rows: &[Row<'_>]) -> anyhow::Result<Staged> {
-        let mut writer = RowWriter::new(self.dir.stage()?, columns)?;
-        rows.iter().try_for_each(|row| writer.push(row))?;
-        writer.finish()
+    fn write_bureaus(&self, extract: &Extract<'_>, derived: &mut Derived) -> anyhow::Result<()> {
+        let mut writer = RowWriter::new(self.dir.stage()?, &bureaus::COLUMNS)?;
+        bureaus::rows(extract).iter().try_for_each(|row| writer.push(row))?;
+        self.keep("bureaus/all.parquet", writer.finish()?, derived)
     }
 
-    fn write_names(&self, extract: &Extract<'_>, derived: &mut Derived) -> anyhow::Result<()> {
-        let bureaus = self.stage_rows(&names::BUREAUS, &names::bureaus(extract))?;
-        self.keep("bureaus/all.parquet", bureaus, derived)?;
-
-        let parties = self.stage_rows(&names::PARTIES, &names::parties(extract))?;
-        self.keep("parties/all.parquet", parties, derived)?;
-
+    fn write_views(&self, derived: &mut Derived) -> anyhow::Result<()> {
         let mut statements = self.dir.stage()?;
         statements.write_all(views().as_bytes())?;
         self.keep(VIEWS, statements, derived)
@@ -109,8 +104,8 @@ impl Exporter<'_> {
         let mut writer = RowWriter::new(self.dir.stage()?, &table.columns())?;
 
         store.each_row(table.list, day, &mut |listed| {
-            let is_confidential = confidential.has_any(&listed.leaves)?;
-            writer.push(&table.row(&listed, store.lag().tree_size, is_confidential, &self.options.include))
+            let secrecy = confidential.secrecy_of(&listed.leaves)?;
+            writer.push(&table.row(&listed, store.lag().tree_size, secrecy, &self.options.include))
         })?;
         writer.finish()
     }

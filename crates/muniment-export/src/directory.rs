@@ -18,7 +18,7 @@ use muniment_core::roster::{ROSTER_BYTES_MAX, Roster};
 use muniment_io::draft::sync_directory;
 use muniment_io::{UsageError, read_small};
 
-pub(crate) use self::staged::Staged;
+pub(crate) use self::staged::{Staged, read_strictly};
 use crate::Fault;
 use crate::manifest::{Derived, FileDigest, Manifest, Part};
 use crate::tables::TABLES;
@@ -156,7 +156,7 @@ impl ExportDir {
                     dirs.push(path);
                 } else if !files.contains_key(&path) && !is_ignored_by_engines(&name) {
                     bail!(Fault::Changed(format!(
-                        "{path} is in no manifest, but engines would read it: remove it"
+                        "{path} is in no manifest, but engines may read it: remove it"
                     )));
                 }
             }
@@ -258,7 +258,10 @@ fn check_lock(locked: Result<(), TryLockError>) -> anyhow::Result<()> {
 }
 
 pub(crate) fn changed(path: &str, what: &str) -> anyhow::Error {
-    Fault::Changed(format!("{path} {what}: restore it from a copy, or export into a new directory")).into()
+    Fault::Changed(format!(
+        "{path} {what}: restore it from a copy, or see \"Repair\" in docs/reference/export.md"
+    ))
+    .into()
 }
 
 /// The error for a file whose content cannot be used.

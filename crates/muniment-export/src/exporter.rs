@@ -73,6 +73,12 @@ pub async fn export(
         ensure!(!is_inside, UsageError("the store has what an export omits: keep it elsewhere".to_owned()));
     }
 
+    if dir.to_string_lossy().contains('=') {
+        observer.warning(
+            "DuckDB takes NAME=VALUE in a path as a column's value: read it from a path without `=`",
+        );
+    }
+
     let dir = ExportDir::claim(dir)?;
     let exporter = Exporter {
         ledger: proven(client),

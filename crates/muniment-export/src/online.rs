@@ -1,27 +1,29 @@
 //! Compares an export's bodies with the ledger.
 
-use std::collections::BTreeSet;
-
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, bail, ensure};
 use futures::TryStreamExt as _;
-use muniment_client::Client;
+use muniment_client::{Client, LedgerRecord};
 use muniment_core::LeafIndex;
 use muniment_findings::{Extract, Followed as _, Ledger};
 
 use crate::Fault;
-use crate::columnar::{Cell, read_rows};
+use crate::columnar::{Cell, Row, read_rows};
 use crate::deriving::{CorrectedRows, corrected_rows};
-use crate::directory::{changed, damaged};
+use crate::directory::damaged;
 use crate::exporter::proven;
 use crate::manifest::{Identity, Part};
-use crate::tables::records::{COLUMNS, Rows, WITHHELD};
+use crate::tables::records::{COLUMNS, OWNERS, Rows, WITHHELD};
 use crate::verifier::{Verified, Verifier, check_columns};
 
-/// The leaves that only one of the export and the ledger withholds.
-#[derive(Default)]
-struct Incomparable {
-    first: Option<LeafIndex>,
-    count: u64,
+struct Comparison<'a> {
+    extract: Extract<'a>,
+    rows: Rows,
+    expected_corrected: CorrectedRows,
+    exported_corrected: CorrectedRows,
+    last_revealing: Option<LeafIndex>,
+    readable_since: u64,
+    /// The first leaf with a difference that a majority's later decision could have caused.
+    doubtful: Option<LeafIndex>,
 }
 
 impl Verifier<'_> {
@@ -39,28 +41,33 @@ impl Verifier<'_> {
         let ledger = proven(client);
         let extract = Extract::open(&ledger).await?.context("the ledger is empty")?;
         let rows = Rows::new(&last.identity.include)?;
+        let mut comparison = Comparison {
+            expected_corrected: Box::pin(corrected_rows(&extract, &rows, 0..verified.tree_size)).await?,
+            exported_corrected: self.dir.all_corrected()?,
+            last_revealing: extract.last_revealing().await?,
+            readable_since: 0,
+            doubtful: None,
+            extract,
+            rows,
+        };
 
-        let mut incomparable = Incomparable::default();
         for part in &self.dir.parts {
-            self.compare_part(part, ledger, &rows, &mut incomparable).await?;
+            self.compare_part(part, ledger, &mut comparison).await?;
         }
-        if let Incomparable { first: Some(first), count } = incomparable {
+        if let Some(leaf) = comparison.doubtful {
             bail!(Fault::Undecidable(format!(
-                "{count} leaves, from leaf {first} on, are withheld in only one of the export and the ledger. Either \
-                 your bureau's rights have changed, or they were wrongly withheld: export into a new directory"
+                "leaf {leaf} is withheld in only one of the export and the ledger, or its parties have other \
+                 owners. Either rights have changed since, or the export is wrong: export into a new directory"
             )));
         }
-
-        Box::pin(self.compare_corrected(&extract, &rows)).await?;
-        Ok(Verified { rests_on_old_keys: false, ..verified })
+        Ok(Verified { rests_on_old_keys: false, readable_since: comparison.readable_since, ..verified })
     }
 
     async fn compare_part(
         &self,
         part: &Part,
         ledger: Ledger<'_>,
-        rows: &Rows,
-        incomparable: &mut Incomparable,
+        comparison: &mut Comparison<'_>,
     ) -> anyhow::Result<()> {
         let path = part.path();
         let mut exported = read_rows(self.dir.open_file(&path, &part.file)?, &COLUMNS, &COLUMNS)?;
@@ -68,38 +75,67 @@ impl Verifier<'_> {
 
         while let Some(page) = pages.try_next().await? {
             for (found, row) in page.iter().zip(&mut exported) {
-                let row = row.map_err(|error| damaged(&path, error))?;
-
-                if row[WITHHELD] == Cell::Boolean(found.is_withheld()) {
-                    check_columns(found.leaf, &row, &rows.stated(found)?)
-                        .map_err(|error| damaged(&path, error))?;
-                } else {
-                    incomparable.first.get_or_insert(found.leaf);
-                    incomparable.count += 1;
-                }
+                comparison.compare(found, row?, part)?;
             }
-
             if let Some(last) = page.last() {
                 self.observer.progress("leaves compared", last.leaf.0 + 1, self.dir.tree_size());
             }
         }
 
-        anyhow::ensure!(exported.next().is_none(), "the member's list ended early: try again");
+        ensure!(exported.next().is_none(), "the member's list ended early: try again");
         Ok(())
     }
+}
 
-    async fn compare_corrected(&self, extract: &Extract<'_>, rows: &Rows) -> anyhow::Result<()> {
-        let expected = corrected_rows(extract, rows, 0..self.dir.derived.tree_size).await?;
+impl Comparison<'_> {
+    fn compare(&mut self, found: &LedgerRecord, row: Row<'_>, part: &Part) -> anyhow::Result<()> {
+        let leaf = found.leaf;
+        let is_comparable = row[WITHHELD] == Cell::Boolean(found.is_withheld());
 
-        let mut exported = CorrectedRows::new();
-        for path in self.dir.derived.files.keys().filter(|path| path.starts_with("corrected/")) {
-            exported.extend(self.dir.read_corrected(path)?);
+        if is_comparable {
+            let compared =
+                compare_rows(leaf, row, &self.rows.stated(found, &self.extract)?, &mut self.doubtful);
+            compared.map_err(|error| damaged(&part.path(), error))?;
+        } else if self.may_have_been_revealed(found, part) {
+            self.readable_since += 1;
+        } else {
+            self.doubtful.get_or_insert(leaf);
+            return Ok(());
         }
 
-        let leaves = BTreeSet::from_iter(expected.keys().chain(exported.keys()));
-        match leaves.into_iter().find(|leaf| expected.get(leaf) != exported.get(leaf)) {
-            Some(leaf) => Err(changed("corrected", &format!("differs from the ledger for leaf {leaf}"))),
-            None => Ok(()),
+        let compared = match (self.exported_corrected.remove(&leaf.0), self.expected_corrected.get(&leaf.0)) {
+            (Some(row), Some(expected)) => compare_rows(leaf, row, expected, &mut self.doubtful),
+            (Some(_), None) => Err(anyhow::anyhow!("leaf {leaf} has no correction")),
+            (None, Some(_)) if is_comparable => Err(anyhow::anyhow!("it lacks leaf {leaf}")),
+            (None, _) => Ok(()),
+        };
+        compared.map_err(|error| damaged("corrected", error))
+    }
+
+    /// Any grantor can make the bureau its processor. That must neither fail the check, nor excuse a hidden report
+    /// in the bureau's own names.
+    fn may_have_been_revealed(&self, found: &LedgerRecord, part: &Part) -> bool {
+        let has_later_cause = self.last_revealing >= Some(LeafIndex(part.tree_size));
+        let is_about_others = |record| self.extract.own_names_in(record).next().is_none();
+
+        has_later_cause && found.record.as_ref().is_some_and(is_about_others)
+    }
+}
+
+/// Reinstating a bureau, or registering one under a listed name, changes the owners in earlier records.
+fn compare_rows<'a>(
+    leaf: LeafIndex,
+    mut row: Row<'a>,
+    expected: &[Cell<'a>],
+    doubtful: &mut Option<LeafIndex>,
+) -> anyhow::Result<()> {
+    for owner in OWNERS {
+        if std::mem::replace(&mut row[owner], expected[owner].clone()) != expected[owner] {
+            doubtful.get_or_insert(leaf);
         }
     }
+
+    check_columns(leaf, &row, expected)?;
+    ensure!(row[COLUMNS.len()..] == expected[COLUMNS.len()..], "leaf {leaf} names another correction");
+    Ok(())
 }

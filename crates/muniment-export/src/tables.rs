@@ -1,16 +1,16 @@
 //! The tables' columns and rows (`docs/reference/export.md`).
 
 mod body;
+pub(crate) mod bureaus;
 pub(crate) mod lists;
-pub(crate) mod names;
 pub(crate) mod records;
 
 pub use self::body::other_fields;
 
 /// Each table is a directory.
-pub(crate) const TABLES: [&str; 6] = ["records", "corrected", "bureaus", "parties", "findings", "unmatched"];
+pub(crate) const TABLES: [&str; 5] = ["records", "corrected", "bureaus", "findings", "unmatched"];
 
-/// The statements of `views.sql`, which DuckDB and Spark both understand.
+/// The statements of `views.sql`, which DuckDB and Spark both understand. They belong to the schema version.
 pub(crate) fn views() -> String {
     let columns = records::COLUMNS.map(|(name, _)| name).join(", ");
     include_str!("tables/views.sql").replace("{columns}", &columns)

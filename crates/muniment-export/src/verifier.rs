@@ -11,10 +11,11 @@ use muniment_core::{LeafIndex, Stub};
 use muniment_io::UsageError;
 
 use crate::appending::GrowingTree;
-use crate::columnar::{Cell, read_rows};
-use crate::directory::{ExportDir, changed, damaged};
+use crate::columnar::Cell;
+use crate::deriving::CorrectedRows;
+use crate::directory::{ExportDir, changed, damaged, read_strictly};
 use crate::manifest::{Part, VIEWS};
-use crate::tables::records::{COLUMNS, STUB, WITHHELD, stub_row};
+use crate::tables::records::{COLUMNS, OCCURRED_AT, STUB, WITHHELD, stub_row};
 use crate::tables::views;
 use crate::{DAY_MS, Fault, Observer};
 
@@ -37,8 +38,8 @@ pub struct Verified {
     pub withheld: u64,
     /// When the ledger accepted the last one.
     pub last_accepted_at_ms: u64,
-    /// The tree size that the table `corrected` covers. It is smaller after an interrupted run.
-    pub corrected_tree_size: u64,
+    /// How many withheld leaves an amendment or new rules have since made readable. It is counted only online.
+    pub readable_since: u64,
     /// Whether the last checkpoint's epoch is not the trust file's latest. Keys that have since left the
     /// ledger could then have forged it.
     pub rests_on_old_keys: bool,
@@ -76,11 +77,11 @@ impl<'a> Verifier<'a> {
         let mut verified = Verified {
             ledger_id: identity.ledger_id.clone(),
             bureau: identity.bureau,
-            corrected_tree_size: self.dir.derived.tree_size,
             ..Verified::default()
         };
         self.check_derived()?;
 
+        let corrected = self.dir.all_corrected()?;
         let roster = self.dir.roster()?;
         let mut previous = None;
         for part in &self.dir.parts {
@@ -89,9 +90,17 @@ impl<'a> Verifier<'a> {
 
             let file = self.dir.open_file(&path, &part.file)?;
             let tree = GrowingTree::after(trust.suite, previous.replace(part))?;
-            check_rows(file, part, tree, &mut verified).map_err(|error| damaged(&path, error))?;
+            check_rows(file, part, tree, &corrected, &mut verified).map_err(|error| damaged(&path, error))?;
 
             self.observer.progress("leaves verified", part.tree_size, self.dir.tree_size());
+        }
+
+        let covered = self.dir.derived.tree_size;
+        if covered < verified.tree_size {
+            let whole = format!("its {} leaves are whole", verified.tree_size);
+            bail!(Fault::Undecidable(format!(
+                "{whole}, but corrections from leaf {covered} on are missing: run the export again"
+            )));
         }
         Ok(verified)
     }
@@ -128,9 +137,14 @@ fn check_signatures(part: &Part, roster: &Roster, trust: &TrustFile) -> anyhow::
     Ok(valid.rests_on_old_keys)
 }
 
-fn check_rows(file: File, part: &Part, mut tree: GrowingTree, verified: &mut Verified) -> anyhow::Result<()> {
-    for row in read_rows(file, &COLUMNS, &COLUMNS[..=WITHHELD])? {
-        let row = row?;
+fn check_rows(
+    file: File,
+    part: &Part,
+    mut tree: GrowingTree,
+    corrected: &CorrectedRows,
+    verified: &mut Verified,
+) -> anyhow::Result<()> {
+    read_strictly(file, &part.file, &COLUMNS, |row| {
         let leaf = LeafIndex(verified.tree_size);
 
         let Cell::Bytes(bytes) = &row[STUB] else { bail!("leaf {leaf} has no stub") };
@@ -138,21 +152,36 @@ fn check_rows(file: File, part: &Part, mut tree: GrowingTree, verified: &mut Ver
         let stub = Stub::decode(&bytes)?;
         let is_withheld = row[WITHHELD] == Cell::Boolean(true);
 
-        check_columns(leaf, &row, &stub_row(leaf, &stub, is_withheld)?)?;
+        let from_stub = if is_withheld { &row[..] } else { &row[..=WITHHELD] };
+        check_columns(leaf, from_stub, &stub_row(leaf, &stub, is_withheld)?)?;
         ensure!(stub.accepted_at.0 / DAY_MS == part.accepted_day, "leaf {leaf} belongs to another day");
 
         let is_readable = part.reads_all || stub.submitter.0 == part.identity.bureau;
         ensure!(!is_withheld || !is_readable, "leaf {leaf} is withheld, although the bureau may read it");
 
+        if let Some(current) = corrected.get(&leaf.0) {
+            check_corrected(leaf, current, &stub).map_err(|error| damaged("corrected", error))?;
+        }
+
         tree.push(bytes);
         verified.tree_size += 1;
         verified.withheld += u64::from(is_withheld);
         verified.last_accepted_at_ms = stub.accepted_at.0;
-    }
+        Ok(())
+    })?;
 
     let cosigned = part.tree(part.checkpoint()?.body.suite)?;
     ensure!(tree.finish() == cosigned, "its stubs do not give the cosigned root");
     Ok(())
+}
+
+/// Of the stub's columns, a correction changes only the claimed time.
+fn check_corrected(leaf: LeafIndex, row: &[Cell<'_>], stub: &Stub) -> anyhow::Result<()> {
+    let mut expected = stub_row(leaf, stub, false)?;
+    expected[OCCURRED_AT] = row[OCCURRED_AT].clone();
+
+    ensure!(row[COLUMNS.len()] == Cell::Number(stub.accepted_at.0 / DAY_MS), "leaf {leaf} has another day");
+    check_columns(leaf, &row[..=WITHHELD], &expected)
 }
 
 /// Compares the columns that both rows have.

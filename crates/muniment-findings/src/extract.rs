@@ -67,15 +67,18 @@ impl<'a> Extract<'a> {
         &self.present.governed.bureaus
     }
 
-    /// Who owns each name.
+    /// The bureau that answers for a name in the record at `leaf`, as in the reports.
     #[must_use]
-    pub const fn parties(&self) -> &Parties {
+    pub fn owner_at(&self, name: &str, leaf: LeafIndex) -> Option<BureauNumber> {
+        self.present.governed.owners.owner_at(name, leaf)
+    }
+
+    const fn parties(&self) -> &Parties {
         &self.present.governed.owners.today
     }
 
     /// The names and prefixes that a bureau owns.
-    #[must_use]
-    pub fn names_of(&self, bureau: BureauNumber) -> BTreeSet<String> {
+    fn names_of(&self, bureau: BureauNumber) -> BTreeSet<String> {
         let parties = self.parties();
         let own_names = parties.of(bureau).into_iter().flat_map(|known| known.own_names.clone());
 
@@ -107,6 +110,23 @@ impl<'a> Extract<'a> {
             }
             _ => false,
         }
+    }
+
+    /// The latest record that [may reveal](Self::may_reveal) earlier ones.
+    ///
+    /// # Errors
+    /// If a call fails.
+    pub async fn last_revealing(&self) -> anyhow::Result<Option<LeafIndex>> {
+        let mut last = None;
+        let mut note = |found: &LedgerRecord| {
+            if found.record.as_ref().is_some_and(|record| self.may_reveal(record)) {
+                last = Some(found.leaf);
+            }
+            Ok(())
+        };
+
+        self.ledger.scan(of_kinds(&[Kind::AuthorisationAmended, Kind::RuleSetAdopted]), &mut note).await?;
+        Ok(last)
     }
 
     fn reads_by(&self, name: &str) -> bool {

@@ -1,4 +1,6 @@
 //! Collects rows by column, and writes them as row groups.
+//!
+//! Equal rows must give equal bytes in every release of a schema version, because `verify` writes them again.
 
 use std::io::Write;
 use std::sync::Arc;
@@ -14,6 +16,8 @@ use parquet::file::writer::{SerializedColumnWriter, SerializedFileWriter};
 
 use super::{Cell, Column, Type, schema};
 
+/// In the form that Spark parses. The number is the schema version's.
+const CREATED_BY: &str = "muniment-export version 1.0.0 (build 1)";
 /// A row group ends at so many rows, or at so many bytes of memory.
 const GROUP_ROWS: usize = 65_536;
 const GROUP_BYTES: usize = 48 << 20;
@@ -35,6 +39,7 @@ pub(crate) struct RowWriter<W: Write + Send> {
 impl<W: Write + Send> RowWriter<W> {
     pub(crate) fn new(out: W, columns: &[Column]) -> anyhow::Result<Self> {
         let mut properties = WriterProperties::builder()
+            .set_created_by(CREATED_BY.to_owned())
             .set_compression(Compression::SNAPPY)
             .set_dictionary_page_size_limit(DICTIONARY_BYTES)
             .set_statistics_enabled(EnabledStatistics::None);

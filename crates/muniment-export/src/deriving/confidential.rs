@@ -9,6 +9,7 @@ use muniment_findings::Extract;
 use crate::columnar::{Cell, read_rows};
 use crate::directory::ExportDir;
 use crate::manifest::Part;
+use crate::tables::lists::Secrecy;
 use crate::tables::records::{COLUMNS, CONFIDENTIAL};
 
 /// The leaves that are confidential, or have a confidential correction.
@@ -28,13 +29,18 @@ impl<'a> ConfidentialLeaves<'a> {
         Ok(Self { dir, corrected, bits: BTreeMap::new() })
     }
 
-    pub(super) fn has_any(&mut self, leaves: &[u64]) -> anyhow::Result<bool> {
-        for leaf in leaves {
-            if self.corrected.contains(&LeafIndex(*leaf)) || self.is_confidential(*leaf)? {
-                return Ok(true);
-            }
+    pub(super) fn secrecy_of(&mut self, reports: &[u64]) -> anyhow::Result<Secrecy> {
+        let mut confidential = 0;
+        for leaf in reports {
+            confidential += usize::from(self.is_confidential(*leaf)?);
         }
-        Ok(false)
+        let is_corrected = reports.iter().any(|leaf| self.corrected.contains(&LeafIndex(*leaf)));
+
+        Ok(match confidential {
+            0 if !is_corrected => Secrecy::None,
+            _ if confidential < reports.len() => Secrecy::Partial,
+            _ => Secrecy::Whole,
+        })
     }
 
     fn is_confidential(&mut self, leaf: u64) -> anyhow::Result<bool> {

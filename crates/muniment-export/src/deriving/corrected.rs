@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use anyhow::ensure;
 use muniment_core::LeafIndex;
 use muniment_findings::{CurrentRecord, Extract};
 
-use crate::columnar::{Cell, Row, RowWriter, read_rows};
-use crate::directory::{ExportDir, damaged};
+use crate::columnar::{Cell, Row, RowWriter};
+use crate::directory::{ExportDir, damaged, read_strictly};
 use crate::exporter::{Exporter, FILE_LEAVES};
 use crate::manifest::Derived;
 use crate::tables::records::{Rows, corrected_columns, leaf_of};
@@ -23,7 +24,7 @@ pub(crate) async fn corrected_rows(
 ) -> anyhow::Result<CorrectedRows> {
     let mut changed = CorrectedRows::new();
     let mut add = |record: CurrentRecord<'_>| {
-        changed.extend(rows.current(&record)?.map(|row| (record.stated.leaf.0, row)));
+        changed.extend(rows.current(&record, extract)?.map(|row| (record.stated.leaf.0, row)));
         Ok(())
     };
 
@@ -39,21 +40,25 @@ impl ExportDir {
         let Some(digest) = self.derived.files.get(path) else { return Ok(CorrectedRows::new()) };
         let file = self.open_file(path, digest)?;
 
-        let read = || {
-            let columns = corrected_columns();
-            let mut rows = CorrectedRows::new();
+        let mut rows = CorrectedRows::new();
+        let read = read_strictly(file, digest, &corrected_columns(), |mut row| {
+            row.pop();
+            let leaf = leaf_of(&row)?;
+            let is_in_place = path_of(leaf) == path && leaf < self.derived.tree_size;
 
-            for row in read_rows(file, &columns, &columns[..columns.len() - 1])? {
-                let row = row?;
-                let leaf = leaf_of(&row)?;
-                anyhow::ensure!(
-                    path_of(leaf) == path && rows.insert(leaf, row).is_none(),
-                    "leaf {leaf} is misplaced"
-                );
-            }
-            Ok(rows)
-        };
-        read().map_err(|error| damaged(path, error))
+            ensure!(is_in_place && rows.insert(leaf, row).is_none(), "leaf {leaf} is misplaced");
+            Ok(())
+        });
+        read.map(|()| rows).map_err(|error| damaged(path, error))
+    }
+
+    /// The rows in all files of `corrected`.
+    pub(crate) fn all_corrected(&self) -> anyhow::Result<CorrectedRows> {
+        let mut rows = CorrectedRows::new();
+        for path in self.derived.files.keys().filter(|path| path.starts_with("corrected/")) {
+            rows.extend(self.read_corrected(path)?);
+        }
+        Ok(rows)
     }
 }
 

@@ -1,4 +1,4 @@
-//! A file in `_tmp/`, which is hashed while it is written.
+//! Files that are hashed while they are written.
 
 use std::fs::{File, Permissions};
 use std::io::{self, Seek as _, Write};
@@ -10,6 +10,7 @@ use muniment_io::draft::Readers;
 use ring::digest::{Context, SHA256};
 use tempfile::NamedTempFile;
 
+use crate::columnar::{Column, Row, RowWriter, read_rows};
 use crate::manifest::FileDigest;
 
 pub(crate) struct Hashing<W> {
@@ -63,4 +64,23 @@ pub(super) fn digest_of(file: &mut File) -> io::Result<FileDigest> {
     io::copy(file, &mut hashing)?;
     file.rewind()?;
     Ok(hashing.digest())
+}
+
+/// Visits a file's rows, and checks that writing them again gives the same file. Engines skip rows by ranges and
+/// filters in the footer, and only this shows that none of those was changed.
+pub(crate) fn read_strictly(
+    file: File,
+    digest: &FileDigest,
+    columns: &[Column],
+    mut visit: impl FnMut(Row<'static>) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
+    let mut again = RowWriter::new(Hashing::new(io::sink()), columns)?;
+    for row in read_rows(file, columns, columns)? {
+        let row = row?;
+        again.push(&row)?;
+        visit(row)?;
+    }
+
+    anyhow::ensure!(again.finish()?.digest() == *digest, "its footer or encoding is not the exporter's");
+    Ok(())
 }

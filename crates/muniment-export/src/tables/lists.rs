@@ -6,7 +6,27 @@ use serde_json::Value;
 use crate::columnar::{Cell, Column, Row, Type};
 use crate::sensitive::{Included, Sensitive};
 
-/// All that a confidential row has, unless those are included.
+/// How much of what a row rests on is confidential.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Secrecy {
+    None,
+    /// One of its reports is open. Another report, or a correction, is confidential.
+    Partial,
+    Whole,
+}
+
+impl Secrecy {
+    /// Any bureau can add a confidential half to an exchange, which must not hide a finding against it.
+    fn shows(self, column: &str) -> bool {
+        match column {
+            "type" | "state" | "state_uncertain" | "reason" | "source" | "awaits_reply" => true,
+            "status" | "kind" | "moved" => true,
+            "bureau" | "data_of" | "claimant" => self != Self::Whole,
+            _ => self == Self::None,
+        }
+    }
+}
+
 const FIRST_COLUMNS: [Column; 4] = [
     ("leaf", Type::Integer),
     ("tree_size", Type::Integer),
@@ -80,22 +100,21 @@ impl ListTable {
         &self,
         listed: &'a DayRow,
         tree_size: u64,
-        is_confidential: bool,
+        secrecy: Secrecy,
         included: &Included,
     ) -> Row<'a> {
         let mut row = vec![
             Cell::Number(listed.leaves[0]),
             Cell::Number(tree_size),
-            Cell::Boolean(is_confidential),
+            Cell::Boolean(secrecy != Secrecy::None),
             Cell::Boolean(listed.is_counted),
         ];
-        if is_confidential && !included.contains(&Sensitive::Confidential) {
-            return row;
-        }
 
+        let kept = if included.contains(&Sensitive::Confidential) { Secrecy::None } else { secrecy };
         let is_of_licence = listed.json["kind"] == "licence_used";
         for (name, _, pointer) in self.further {
             let is_exported = match *name {
+                _ if !kept.shows(name) => false,
                 "data_set" => !is_of_licence,
                 "licence" => is_of_licence && included.contains(&Sensitive::Licences),
                 _ => true,

@@ -4,8 +4,8 @@ use anyhow::Context as _;
 use muniment_client::LedgerRecord;
 use muniment_core::leaf::Content;
 use muniment_core::{LeafIndex, RulesVersion, Stub};
-use muniment_findings::CurrentRecord;
 use muniment_findings::words::{flags, kind_name};
+use muniment_findings::{CurrentRecord, Extract};
 use prost::Message as _;
 
 use super::body::Layout;
@@ -13,7 +13,7 @@ use crate::columnar::{Cell, Column, Row, Type};
 use crate::sensitive::{Included, Sensitive};
 use crate::{DAY_MS, Fault};
 
-pub(crate) const COLUMNS: [Column; 28] = [
+pub(crate) const COLUMNS: [Column; 30] = [
     ("leaf", Type::Integer),
     ("stub", Type::Bytes),
     ("kind", Type::Text),
@@ -29,6 +29,8 @@ pub(crate) const COLUMNS: [Column; 28] = [
     ("exchange", Type::Text),
     ("provider", Type::Text),
     ("consumer", Type::Text),
+    ("provider_bureau", Type::Integer),
+    ("consumer_bureau", Type::Integer),
     ("data_set", Type::Text),
     ("licence", Type::Text),
     ("authorisation", Type::Count),
@@ -46,9 +48,11 @@ pub(crate) const COLUMNS: [Column; 28] = [
 
 /// Positions in [`COLUMNS`]. Those after `WITHHELD` come from the body.
 pub(crate) const STUB: usize = 1;
-const OCCURRED_AT: usize = 5;
+pub(crate) const OCCURRED_AT: usize = 5;
 pub(crate) const CONFIDENTIAL: usize = 8;
 pub(crate) const WITHHELD: usize = 9;
+const PARTIES: [usize; 2] = [13, 14];
+pub(crate) const OWNERS: [usize; 2] = [15, 16];
 
 pub(crate) fn corrected_columns() -> Vec<Column> {
     let further =
@@ -110,19 +114,28 @@ impl Rows {
         found.record.is_some() && (self.has_confidential || !found.stub.confidential)
     }
 
-    pub(crate) fn stated<'a>(&'a self, found: &'a LedgerRecord) -> anyhow::Result<Row<'a>> {
+    pub(crate) fn stated<'a>(
+        &'a self,
+        found: &'a LedgerRecord,
+        extract: &Extract<'_>,
+    ) -> anyhow::Result<Row<'a>> {
         let mut row = stub_row(found.leaf, &found.stub, found.is_withheld())?;
 
         if let Content::Open { record, .. } = &found.content
             && self.exports_body(found)
         {
             self.layout.fill(record, &mut row).with_context(|| format!("read leaf {}", found.leaf))?;
+            add_owners(&mut row, found.leaf, extract)?;
         }
         Ok(row)
     }
 
     /// A row of `corrected`, without its tree size. `None` if the body is not exported.
-    pub(crate) fn current(&self, record: &CurrentRecord<'_>) -> anyhow::Result<Option<Row<'static>>> {
+    pub(crate) fn current(
+        &self,
+        record: &CurrentRecord<'_>,
+        extract: &Extract<'_>,
+    ) -> anyhow::Result<Option<Row<'static>>> {
         let CurrentRecord { stated, current, corrected_by } = record;
         if !self.exports_body(stated) {
             return Ok(None);
@@ -131,10 +144,22 @@ impl Rows {
         let bytes = current.encode_to_vec();
         let mut row = stub_row(stated.leaf, &stated.stub, false)?;
         self.layout.fill(&bytes, &mut row).with_context(|| format!("correct leaf {}", stated.leaf))?;
+        add_owners(&mut row, stated.leaf, extract)?;
 
         row[OCCURRED_AT] = Cell::Number(current.occurred_at.unwrap_or_default().from_ms);
         row.push(Cell::Number(stated.stub.accepted_at.0 / DAY_MS));
         row.push(Cell::Number(corrected_by.0));
         Ok(Some(row.into_iter().map(Cell::into_owned).collect()))
     }
+}
+
+fn add_owners(row: &mut [Cell<'_>], leaf: LeafIndex, extract: &Extract<'_>) -> anyhow::Result<()> {
+    for (party, owner) in PARTIES.into_iter().zip(OWNERS) {
+        if let Cell::Bytes(name) = &row[party]
+            && let Some(bureau) = extract.owner_at(str::from_utf8(name)?, leaf)
+        {
+            row[owner] = Cell::Number(bureau.0.into());
+        }
+    }
+    Ok(())
 }

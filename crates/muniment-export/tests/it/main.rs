@@ -4,6 +4,7 @@
 
 mod fields;
 mod manifests;
+mod stored;
 
 use proptest::test_runner::{Config, RngSeed};
 

@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use proptest::sample::Index;
 use serde_json::json;
 
-const PART: &str = include_str!("part.json");
+const PART: &str = include_str!("stored/export/_manifest/000000000000.json");
 
 #[test]
 fn an_editor_may_change_line_ends_and_add_a_byte_order_mark() {

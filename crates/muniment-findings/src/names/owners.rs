@@ -100,9 +100,18 @@ impl Owners {
             [at_claimed, at_leaf, self.today.owner(&name)].iter().flatten().map(|it| it.0).collect();
         owners.dedup();
         let first_name = self.today.names_of(&name).first().filter(|first| **first != name).cloned();
-        let owner = at_leaf.filter(|it| self.joined.get(it).is_none_or(|joined| *joined < leaf));
+        let owner = at_leaf.filter(|owner| self.has_joined(*owner, leaf));
         let [owner, owner_then] = [owner, at_claimed].map(|bureau| bureau.map(|it| it.0));
         Party { name, first_name, owners, was_open: at_leaf.is_none(), owner_then, owner }
+    }
+
+    /// The [`Party::owner`] of a name in the record at `leaf`.
+    pub(crate) fn owner_at(&self, name: &str, leaf: LeafIndex) -> Option<BureauNumber> {
+        self.names_at(leaf).owner(name).filter(|owner| self.has_joined(*owner, leaf))
+    }
+
+    fn has_joined(&self, bureau: BureauNumber, leaf: LeafIndex) -> bool {
+        self.joined.get(&bureau).is_none_or(|joined| *joined < leaf)
     }
 
     /// The names as the rules saw them at a leaf.

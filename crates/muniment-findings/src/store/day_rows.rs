@@ -83,11 +83,8 @@ impl Store {
 }
 
 fn leaves_of(finding: &Finding) -> Vec<u64> {
-    let decisions = finding.acceptance.iter().chain(&finding.closing);
-
     let mut leaves = vec![finding.leaf];
     leaves.extend(finding.other_leaf);
     leaves.extend(finding.duplicate.map(|duplicate| duplicate.of));
-    leaves.extend(decisions.map(|decision| decision.leaf));
     leaves
 }

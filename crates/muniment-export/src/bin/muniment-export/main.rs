@@ -108,7 +108,7 @@ fn print_verified(cli: &Cli, verified: &Verified, is_online: bool) -> anyhow::Re
         return Ok(console::result(format_args!("{json:#}"))?);
     }
 
-    let Verified { ledger_id, bureau, tree_size, withheld, corrected_tree_size, .. } = verified;
+    let Verified { ledger_id, bureau, tree_size, withheld, readable_since, .. } = verified;
     let unproven = if is_online {
         "the tables other than records and corrected"
     } else {
@@ -120,10 +120,10 @@ fn print_verified(cli: &Cli, verified: &Verified, is_online: bool) -> anyhow::Re
         ("last accepted", time(UnixMillis(verified.last_accepted_at_ms))),
         ("not proven", unproven.to_owned()),
     ];
-    if corrected_tree_size < tree_size {
+    if *readable_since > 0 {
         lines.push((
-            "INCOMPLETE",
-            format!("corrections from leaf {corrected_tree_size} on: run the export again"),
+            "note",
+            format!("{readable_since} withheld leaves have become readable; a new export has them"),
         ));
     }
     if verified.rests_on_old_keys {

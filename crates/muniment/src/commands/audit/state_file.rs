@@ -51,6 +51,15 @@ impl StateFile {
         let unusable = || format!("cannot keep the audit's state in {}", dir.display());
         DirBuilder::new().recursive(true).mode(0o700).create(dir).with_context(unusable)?;
 
+        let is_export = dir.join("_manifest").exists();
+        ensure!(
+            !is_export,
+            UsageError(format!(
+                "{} is an export, which analysts read: name a private directory",
+                dir.display()
+            ))
+        );
+
         let lock = muniment_io::state_dir::open_lock(&dir.join(LOCK)).with_context(unusable)?;
         match lock.try_lock() {
             Err(TryLockError::WouldBlock) => bail!("another audit is using {}: wait for it", dir.display()),
