@@ -196,7 +196,7 @@ fn one_bureau_alone_changes_nothing_and_an_unused_invitation_costs_nothing() {
     bureaus.wait_healthy("hefei", &FOUNDERS);
     bureaus.kill("fuyang");
 
-    // A rival proposal for the same node ID, which can never take effect once Fuyang has that ID.
+    // A second proposal, which gets the next node ID and no approval.
     bureaus.run("anqing", block(MEMBERS, "new")).expect_code(0);
     bureaus.decide("wuhu", "muniment member invite anqing/keys/join-request");
     // The same invitation from a second bureau is its approval.
@@ -216,7 +216,11 @@ fn one_bureau_alone_changes_nothing_and_an_unused_invitation_costs_nothing() {
     assert_proposed(&bureaus, "cancellation", "member_removed", "cancel the invitation of fuyang (node 4)");
     bureaus.start("bozhou");
     bureaus.wait_healthy("hefei", &FOUNDERS);
-    assert_eq!(bureaus.nodes("hefei").len(), 3, "the rival proposal is not listed");
+    let [_, _, _, waiting] = &bureaus.nodes("hefei")[..] else { panic!("only Anqing's proposal is left") };
+    assert_eq!(
+        json!([waiting["bureau"], waiting["node"], waiting["state"]]),
+        json!(["anqing", 5, "proposed"])
+    );
     let request = fs::read_to_string(bureaus.at("fuyang/keys/join-request")).unwrap();
     fs::write(bureaus.at("changed"), request.replace("341200", "341300")).unwrap();
     for (file, why) in [("changed", "signature is invalid"), ("fuyang/keys/founder.toml", "line 1")] {

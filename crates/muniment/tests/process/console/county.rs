@@ -98,7 +98,7 @@ fn the_bridge_checks_and_records(bureaus: &Bureaus, grant: u64) {
     let accesses = printed(bureaus, "bozhou", "record list --kind access_executed");
     let [access] = list(&accesses) else { panic!("{accesses}") };
     assert_eq!([&access["submitter"], &access["flags"]], [&json!(100), &json!([])], "{access}");
-    assert_eq!(access["record"]["access_executed"]["authorisation"]["index"], grant.to_string(), "{access}");
+    assert_eq!(access["record"]["access_executed"]["authorisation"]["index"], grant, "{access}");
 }
 
 fn it_revokes_only_its_own_certificate(bureaus: &Bureaus, own: u64) {

@@ -89,7 +89,8 @@ fn the_first_page_lists_the_records_and_names_bureaus_only_as_a_majority_did() {
     );
 
     // Approvals that were asked for are records like any other.
-    let selected = court.run("hefei", &format!("muniment evidence export one --leaf {real} -o json"));
+    let approvals = format!("--leaf {real} --leaf {}", current[1]);
+    let selected = court.run("hefei", &format!("muniment evidence export one {approvals} -o json"));
     assert!(selected.expect_code(0).stdout.contains("proves_name"));
     assert!(
         court.verify("one --ledger-id $LEDGER_ID").expect_code(0).stdout.contains("receipts    2 records")
