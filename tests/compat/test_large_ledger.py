@@ -34,7 +34,7 @@ class Growth(LargeLedgerTest):
     def evidence(self, name, code=FIRST):
         """Makes each form of evidence for a new record."""
         leaf = self.write(code, "--receipt", f"{name}.receipt")
-        question = ["--exchange", f"exchange-{self.exchanges}"]
+        question = ["--provider", f"bureau:{code}", "--exchange", f"exchange-{self.exchanges}"]
 
         self.ledger.muniment(code, "query", *question, "--save", f"{name}.answer")
         self.ledger.muniment(code, "evidence", "export", f"{name}.zip", *question)

@@ -52,6 +52,14 @@ async fn request_roster<R: Environment>(core: Arc<Core<R>>, peer: NodeId) {
     let call = core.transport.call(peer, Lane::Bulk, request.into());
     let response = R::Runtime::timeout(core.timings.peer_call * 5, call).await;
     let Some(text) = response.ok().and_then(Result::ok).filter(|text| !text.is_empty()) else { return };
+
+    // All peers send the same news, and a roster of 32 members has a thousand signatures. Verifying each copy would
+    // hold up heartbeats. A peer that knows still more says so when it is asked again.
+    let has_learned_meanwhile = reach(&core.membership.now().roster) > (epoch, completed);
+    if has_learned_meanwhile {
+        return core.membership.note_behind();
+    }
+
     if let Err(error) = Roster::decode(&text).and_then(|roster| core.membership.merge(&roster)) {
         let text = format!("refused the roster of node {peer} ({error}); investigate that member");
         core.lifecycle.alarm(AlarmCode::PeerMessageRefused, text);
