@@ -118,7 +118,7 @@ func TestAChangeToAnUnpackedFileReachesTheLastStepOnceItIsSignedAgain(t *testing
 			if original, err := trust.VerifyReceipt(file); err != nil || original.Record == nil {
 				continue
 			}
-			file = changed(changed(file, "exchange-gateway", "portal"), "\n3 wuhu 3 ", "\n3 wuhu 30 ")
+			file = changed(changed(file, "exchange-gateway", "portal"), "\n3 wuhu 3 ", "\n3 wuhu 300 ")
 			if _, err := trust.VerifyReceipt(file); outcomeOf(t, err).Step != StepContent {
 				t.Errorf("got %v for a changed receipt", err)
 			}

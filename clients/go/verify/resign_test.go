@@ -20,7 +20,7 @@ import (
 // crates/muniment-core/tests/evidence/fixture.rs.
 var vectorKeys = func() map[Hash]ed25519.PrivateKey {
 	seeds := [][]byte{bytes.Repeat([]byte{0x77}, ed25519.SeedSize)} // A client's.
-	for bureau := range byte(4) {
+	for bureau := range byte(32) {
 		for role := range byte(3) {
 			seeds = append(seeds, append([]byte{0, 0, 0, bureau + 1}, bytes.Repeat([]byte{role + 1}, 28)...))
 		}
@@ -138,24 +138,28 @@ func (r resigner) admission(admission *munimentv1.AdmissionProof, record Hash) {
 
 // checkpoint renews the handovers to a checkpoint, and returns its own new note.
 func (r resigner) checkpoint(c *Checkpoint, handovers []*munimentv1.Handover) []byte {
+	signers := r.epochs[0].members
 	for _, h := range handovers {
+		if list, err := parseMemberList(string(h.Members), r.suite); err == nil {
+			signers = slices.Concat(signers, list.members)
+		}
 		if own, err := parseCheckpoint(string(h.Checkpoint)); err == nil {
 			own.membersDigest = r.suite.Sum(h.Members)
-			if h.Checkpoint = r.note(own); own.Epoch == c.Epoch {
+			if h.Checkpoint = resignedNote(own, signers); own.Epoch == c.Epoch {
 				c.membersDigest = own.membersDigest
 			}
 		}
 	}
-	return r.note(c)
+	return resignedNote(c, signers)
 }
 
-func (r resigner) note(c *Checkpoint) []byte {
+func resignedNote(c *Checkpoint, signers []member) []byte {
 	encode, lines := base64.StdEncoding.EncodeToString, splitLines(c.body)
 	lines[2], lines[len(lines)-1] = encode(c.Root[:]), fmt.Sprintf("members %d %s", c.Epoch, encode(c.membersDigest[:]))
 	body := strings.Join(lines, "\n") + "\n"
 	note := []byte(body + "\n")
 	for _, line := range c.signatures {
-		for _, member := range r.epochs[0].members {
+		for _, member := range signers {
 			for _, key := range member.keys {
 				if key.signer == line.signer {
 					signLine(line.value, key, body)

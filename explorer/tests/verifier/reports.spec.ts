@@ -13,11 +13,11 @@ test("no cell of a CSV file is a formula, and all other text is kept", () => {
   const texts = ["合肥市", 'a "b", c', "two\nlines", "a;=1", "a=1", ""];
   const { name, content } = csvFile(
     "a",
-    { headings: ["=h"], rows: [...formulas, ...texts].map((it) => [it]) },
+    () => ({ headings: ["=h"], rows: [...formulas, ...texts].map((it) => [it]) }),
     [],
   );
   expect(name).toBe("a.csv");
-  expect(parseCsv(content).map((row) => row["'=h"])).toEqual([...formulas.map((it) => `'${it}`), ...texts]);
+  expect(parseCsv(content()).map((row) => row["'=h"])).toEqual([...formulas.map((it) => `'${it}`), ...texts]);
 });
 
 test("the pilot's trend ignores claims, and a change that may be chance", () => {
