@@ -19,6 +19,8 @@ ADDED_TO_PACKAGE = {
     ("62ff261a", "opaque"): [32, 33, 36, 37, 38, 39],
     ("62ff261a", "question"): [38, 39],
 }
+# The approvals of Wuhu's name, which a new package leaves out where that bureau only signs.
+NAMES_OF_SIGNERS = {("62ff261a", stored): [12, 13] for stored in ("leaves", "opaque")}
 
 
 class Unchanged(fixture.SharedLedger):
@@ -212,7 +214,8 @@ class Since03(fixture.SharedLedger):
 
             added = ADDED_TO_PACKAGE.get((self.release.name, stored), [])
             kept = [record for record in current["records"] if record["leaf"] not in added]
-            self.assertEqual(kept, released["records"], stored)
+            dropped = NAMES_OF_SIGNERS.get((self.release.name, stored), [])
+            self.assertEqual(kept, [record for record in released["records"] if record["leaf"] not in dropped], stored)
             gained = {record["leaf"]: record["matches"] for record in current["records"] if record not in kept}
             self.assertEqual(gained, dict.fromkeys(added, False), stored)
 

@@ -40,7 +40,8 @@ pub(crate) fn quick(root: &Path) -> Outcome {
 
 /// The tests that are too slow for the quick group, in binaries that no other part runs.
 pub(crate) fn slow(root: &Path) -> Outcome {
-    let others = "not (default() | binary(process) | binary_id(muniment-tests::it) | package(xtask))";
+    let others = "not (default() | binary(process) | binary_id(muniment-tests::it) \
+        | binary_id(muniment-findings::it) | package(xtask))";
 
     let mut nextest = Nextest::new("quick", QUICK_TARGETS).filter(others);
     nextest.options.extend(["--ignore-default-filter", "--status-level=pass"]);

@@ -25,7 +25,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use clap::Args;
-use clap::builder::ArgPredicate;
+use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser as _};
 use muniment_core::Suite;
 use muniment_io::{UsageError, console};
 
@@ -45,6 +45,9 @@ const UNLIMITED_WAN: &[&str] = &[UNLIMITED[0], UNLIMITED[1], "network=wan"];
 const LAN_ROUND_TRIP_MAX_MS: u64 = 10;
 /// More members on one machine delay each other's heartbeats under load, so they get that timing too.
 const LAN_MEMBERS_MAX: u8 = 5;
+/// The help and the completions list them.
+const MEMBER_COUNTS: [&str; 15] =
+    ["3", "4", "5", "6", "7", "8", "9", "10", "11", "12", "13", "14", "15", "16", "17"];
 
 /// Arguments of `muniment bench`.
 #[derive(Debug, Args)]
@@ -65,7 +68,7 @@ pub struct BenchArguments {
     round_trip: Option<u64>,
     /// Number of members, 3 to 17. The seventeenth joins before the first workload.
     #[arg(long, value_name = "NUMBER", default_value_t = 3)]
-    #[arg(value_parser = clap::value_parser!(u8).range(3..=17))]
+    #[arg(value_parser = PossibleValuesParser::new(MEMBER_COUNTS).try_map(|number| number.parse::<u8>()))]
     members: u8,
     /// Measurement time per workload, in seconds.
     #[arg(long, value_name = "SECONDS", default_value_t = 7, value_parser = clap::value_parser!(u64).range(1..=600))]
