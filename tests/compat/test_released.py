@@ -20,7 +20,7 @@ ADDED_TO_PACKAGE = {
     ("62ff261a", "question"): [38, 39],
 }
 # The approvals of Wuhu's name, which a new package leaves out where that bureau only signs.
-NAMES_OF_SIGNERS = {("62ff261a", stored): [12, 13] for stored in ("leaves", "opaque")}
+NAMES_OF_SIGNERS = {("62ff261a", stored): [12, 13] for stored in ("leaves", "opaque", "cases.zip")}
 
 
 class Unchanged(fixture.SharedLedger):
