@@ -41,7 +41,11 @@ pub(crate) fn apply(ledger: &mut Ledger, at: EntryPosition, batch: &VerifiedBatc
         }
         Ok((header, parts)) => {
             run.begin(header, raft_term);
-            run.ledger.state.prefetch(parts.iter().flat_map(VerifiedPart::records));
+
+            let records = parts.iter().flat_map(VerifiedPart::records);
+            run.applied.leaves.reserve(records.clone().count());
+            run.ledger.state.prefetch(records);
+
             for (part, content) in (0..).zip(parts) {
                 let outcome = match &content.0 {
                     VerifiedContent::Admission(admission) => {

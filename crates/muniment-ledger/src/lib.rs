@@ -7,8 +7,8 @@
 //! node, at any time, whatever views are held. Bad input is a typed refusal. A rule that fails flags its
 //! record and stops nothing. A failed read of the object store is an error, and never a result.
 //!
-//! Must never: do I/O of its own, read a clock, the environment or configuration, make random numbers, run
-//! async code, or let the order of a hash map, the number of threads or a float affect a result.
+//! Must never: do I/O of its own, read a clock, the environment or configuration, run async code, or let
+//! the seed or the order of a hash table, the number of threads or a float affect a result.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
 

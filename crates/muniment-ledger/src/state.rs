@@ -13,6 +13,7 @@ mod encode;
 pub mod entities;
 pub mod exchanges;
 pub mod history;
+mod journal;
 pub mod layout;
 pub mod licence_terms;
 mod loaded;

@@ -5,6 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
+use std::time::{Duration, Instant};
 use std::{fmt, io, thread};
 
 use muniment_core::LogIndex;
@@ -20,7 +21,9 @@ use crate::engine::{Engine, Table, TableSnapshot};
 const POSITION_KEY: [u8; 2] = [0xff; 2];
 /// Fewer reads than this do not repay starting a thread.
 const READS_PER_THREAD_MIN: usize = 8;
-/// Nor does freeing fewer bytes than this.
+/// A read that takes this long has probably waited for the disk.
+const SLOW_READ: Duration = Duration::from_micros(100);
+/// Freeing fewer bytes than this does not repay starting a thread.
 const FREED_BYTES_MIN: u64 = 4 * 1024 * 1024;
 
 /// How far a store has come. It is written atomically with the objects.
@@ -209,16 +212,29 @@ impl StoreSnapshot for Snapshot {
 
     fn in_parallel(&self, count: usize, read: &(dyn Fn(usize) + Sync)) {
         let next = AtomicUsize::new(0);
-        let work = || {
+        let numbers = || {
             let numbers = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
-            numbers.take_while(|number| *number < count).for_each(read);
+            numbers.take_while(|number| *number < count)
         };
+        let help = || numbers().for_each(read);
+
+        // Most reads are served from memory, and cost less than starting a thread. So each slow one starts one.
+        let mut threads_left =
+            self.store.engine.read_threads().min(count / READS_PER_THREAD_MIN).saturating_sub(1);
         thread::scope(|scope| {
-            for _ in 1..self.store.engine.read_threads().min(count / READS_PER_THREAD_MIN) {
-                // If a thread cannot start, the others do its work.
-                thread::Builder::new().name("muniment-prefetch".to_owned()).spawn_scoped(scope, work).ok();
+            for number in numbers() {
+                let started = Instant::now();
+                read(number);
+
+                if threads_left > 0 && started.elapsed() >= SLOW_READ {
+                    threads_left -= 1;
+                    // If a thread cannot start, the others do its work.
+                    thread::Builder::new()
+                        .name("muniment-prefetch".to_owned())
+                        .spawn_scoped(scope, help)
+                        .ok();
+                }
             }
-            work();
         });
     }
 }

@@ -2,9 +2,12 @@
 
 #![expect(clippy::disallowed_types, reason = "a cache of an immutable snapshot changes no result")]
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use muniment_core::Suite;
+
+use super::cells::bucket_of;
 use super::object::{Object, memory_bytes};
 use super::store::{BUCKET_BYTES, Store, StoreFault, StoreSnapshot, Visit, store_key};
 
@@ -15,13 +18,14 @@ pub(super) const GENERATION_BYTES: u64 = 16 * 1024 * 1024;
 /// invalidated.
 #[derive(Debug)]
 pub(super) struct Base {
+    suite: Suite,
     pub(super) snapshot: Arc<dyn StoreSnapshot>,
     store: Arc<dyn Store>,
     cache: Mutex<Cache>,
 }
 
 /// Objects and absences by encoded key.
-type Generation = BTreeMap<Box<[u8]>, Option<Arc<Object>>>;
+type Generation = HashMap<Box<[u8]>, Option<Arc<Object>>>;
 
 /// When the young generation is full, it replaces the old one. Whatever is used moves to the young one.
 #[derive(Debug, Default)]
@@ -40,11 +44,11 @@ impl Drop for Base {
 }
 
 impl Base {
-    pub(super) fn new(store: &Arc<dyn Store>, snapshot: Arc<dyn StoreSnapshot>) -> Self {
-        Self { snapshot, store: Arc::clone(store), cache: Mutex::default() }
+    pub(super) fn new(suite: Suite, store: &Arc<dyn Store>, snapshot: Arc<dyn StoreSnapshot>) -> Self {
+        Self { suite, snapshot, store: Arc::clone(store), cache: Mutex::default() }
     }
 
-    pub(super) fn get(&self, bucket: usize, key: &[u8]) -> Result<Option<Arc<Object>>, StoreFault> {
+    pub(super) fn get(&self, key: &[u8]) -> Result<Option<Arc<Object>>, StoreFault> {
         // The fault may be that the content is wrong, so it also ends the use of the cache.
         self.store.fault().map_or(Ok(()), Err)?;
         let old = {
@@ -57,7 +61,7 @@ impl Base {
         let found = match old {
             Some(found) => found,
             None => {
-                let value = self.snapshot.get(&store_key(bucket, key))?;
+                let value = self.snapshot.get(&store_key(bucket_of(self.suite, key), key))?;
                 value.map(|value| self.decode(key, &value)).transpose()?.map(Arc::new)
             }
         };

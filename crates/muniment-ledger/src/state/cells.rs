@@ -1,4 +1,4 @@
-//! A table of objects in memory, in 4,096 buckets of small copy-on-write cells.
+//! The table of the resident objects, in 4,096 buckets of small copy-on-write cells.
 //!
 //! A view shares every cell with the state that it was taken from. The next change of a cell copies only that
 //! cell and the two tables above it, a few hundred pointers. So apply never waits for a view.
@@ -37,7 +37,7 @@ pub(crate) struct Cells {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct CellId {
-    pub(crate) bucket: usize,
+    bucket: usize,
     cell: usize,
 }
 

@@ -97,8 +97,15 @@ impl Windowed<'_> {
 #[derive(Default)]
 struct Bucket {
     bytes: Vec<u8>,
-    /// The range of each object's key, and the end of its value.
-    objects: Vec<(Range<usize>, usize)>,
+    objects: Vec<Encoded>,
+}
+
+/// Where an object is in its [`Bucket`].
+struct Encoded {
+    key: Range<usize>,
+    value_end: usize,
+    /// The first eight bytes of the key, padded with NUL bytes. They decide most comparisons.
+    key_start: u64,
 }
 
 impl Bucket {
@@ -110,24 +117,29 @@ impl Bucket {
     fn add(&mut self, put_key: impl FnOnce(&mut Vec<u8>), put_value: impl FnOnce(&mut Vec<u8>)) {
         let key = put_block(&mut self.bytes, put_key);
         let value = put_block(&mut self.bytes, put_value);
-        self.objects.push((key, value.end));
+
+        let mut key_start = [0; 8];
+        let length = key.len().min(key_start.len());
+        key_start[..length].copy_from_slice(&self.bytes[key.start..key.start + length]);
+        self.objects.push(Encoded { key, value_end: value.end, key_start: u64::from_be_bytes(key_start) });
     }
 
     fn sort(&mut self) {
         let Self { bytes, objects } = self;
-        objects.sort_unstable_by(|(a, _), (b, _)| bytes[a.clone()].cmp(&bytes[b.clone()]));
+        let key = |object: &Encoded| &bytes[object.key.clone()];
+        objects.sort_unstable_by(|a, b| a.key_start.cmp(&b.key_start).then_with(|| key(a).cmp(key(b))));
     }
 
     /// Passes on each encoded object, ascending by key, with those of the store that memory does not replace.
     fn merge<E: From<StoreFault>>(&self, stored: Option<(&Base, usize)>, each: Sink<'_, E>) -> Result<(), E> {
-        let encoded = |(key, end): &(Range<usize>, usize)| &self.bytes[key.start - BLOCK_HEAD..*end];
+        let encoded = |object: &Encoded| &self.bytes[object.key.start - BLOCK_HEAD..object.value_end];
         let mut own = self.objects.iter().peekable();
         if let Some((base, bucket)) = stored {
             let (mut result, mut object) = (Ok(()), Vec::new());
             let mut take = |key: &[u8], value: &[u8]| {
-                while let Some(next) = own.next_if(|(own, _)| self.bytes[own.clone()] <= *key) {
+                while let Some(next) = own.next_if(|own| self.bytes[own.key.clone()] <= *key) {
                     each(encoded(next))?;
-                    if self.bytes[next.0.clone()] == *key {
+                    if self.bytes[next.key.clone()] == *key {
                         return Ok(());
                     }
                 }
@@ -232,22 +244,12 @@ impl StateView {
         let singletons = self.singletons();
         let (mut objects, mut buffer) = (Bucket::default(), Vec::new());
         for first in (0..BUCKETS).step_by(GATHERED_BUCKETS) {
-            let group = first..first + GATHERED_BUCKETS;
-            let is_here = |number: u16| group.contains(&usize::from(number));
-            let mut gathered = Vec::with_capacity(buckets.iter().filter(|number| is_here(**number)).count());
-            gathered
-                .extend(buckets.iter().copied().zip(self.windowed()).filter(|(number, _)| is_here(*number)));
-            gathered.sort_unstable_by_key(|(number, _)| *number);
-            let mut left = gathered.as_slice();
-            for bucket in group.clone() {
-                let end = left.partition_point(|(number, _)| usize::from(*number) == bucket);
-                let (here, rest) = left.split_at(end);
-                left = rest;
+            for (bucket, here) in (first..).zip(self.gather(&buckets, first)) {
                 objects.clear();
                 for (key, object) in self.objects.in_memory(bucket) {
                     objects.add(|out| out.extend_from_slice(key), |out| object.put(out));
                 }
-                for (_, object) in here {
+                for object in &here {
                     objects.add(|out| object.put_key(out), |out| object.put_value(out));
                 }
                 for (_, key, value) in singletons.iter().filter(|(number, ..)| *number == bucket) {
@@ -269,12 +271,36 @@ impl StateView {
     /// The bucket of each of the windows' objects, in the windows' order.
     fn windowed_buckets(&self) -> Vec<u16> {
         let mut key = Vec::new();
-        let number = |object: Windowed<'_>| {
+        let mut number = |object: Windowed<'_>| {
             key.clear();
             object.put_key(&mut key);
             u16::try_from(bucket_of(self.suite, &key)).expect("a bucket's number has 12 bits")
         };
-        self.windowed().map(number).collect()
+
+        let requests = self.requests.entries().map(|(key, request)| number(Windowed::Request(key, request)));
+        let mut buckets: Vec<u16> = requests.collect();
+        // A side's number is no part of its key.
+        buckets.extend(self.exchanges.buckets(|side| number(Windowed::Exchange(0, side))));
+        buckets
+    }
+
+    /// The windows' objects in each of the [`GATHERED_BUCKETS`] buckets from `first` on.
+    fn gather(&self, buckets: &[u16], first: usize) -> Vec<Vec<Windowed<'_>>> {
+        let position =
+            |bucket: &u16| usize::from(*bucket).checked_sub(first).filter(|at| *at < GATHERED_BUCKETS);
+
+        let mut counts = vec![0; GATHERED_BUCKETS];
+        for at in buckets.iter().filter_map(position) {
+            counts[at] += 1;
+        }
+
+        let mut gathered: Vec<Vec<_>> = counts.into_iter().map(Vec::with_capacity).collect();
+        for (bucket, object) in buckets.iter().zip(self.windowed()) {
+            if let Some(at) = position(bucket) {
+                gathered[at].push(object);
+            }
+        }
+        gathered
     }
 
     /// The bucket, key and value of the head and of the member list.

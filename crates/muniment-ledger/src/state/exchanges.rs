@@ -3,8 +3,10 @@
 //! A chunked log keeps them in arrival order, so a view is cheap and the oldest is dropped first. An index,
 //! used only by apply and rebuildable from the log, finds a side by name. Only the log holds full names.
 
+#![expect(clippy::disallowed_types, reason = "a chunk's buckets follow from its sides")]
+
 use std::collections::VecDeque;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use hashbrown::HashTable;
 
@@ -45,8 +47,15 @@ pub struct ExchangeLog {
     oldest: u64,
     /// Number of the first side of the first chunk.
     first: u64,
-    full: Arc<VecDeque<Arc<[SideReport]>>>,
+    full: Arc<VecDeque<Arc<Chunk>>>,
     tail: Arc<Vec<SideReport>>,
+}
+
+#[derive(Debug)]
+struct Chunk {
+    sides: Vec<SideReport>,
+    /// Their buckets in a dump. A side is in several dumps, and only the first hashes its key.
+    buckets: OnceLock<Box<[u16]>>,
 }
 
 /// An entry of the index. It includes a prefix of the name, so that rehashing a million entries need not read
@@ -78,8 +87,22 @@ impl ExchangeLog {
 
     /// The sides remembered, ascending by number.
     pub(crate) fn entries(&self) -> impl Iterator<Item = (u64, &SideReport)> {
-        let sides = self.full.iter().flat_map(|chunk| chunk.iter()).chain(self.tail.iter());
+        let sides = self.full.iter().flat_map(|chunk| &chunk.sides).chain(self.tail.iter());
         (self.first..).zip(sides).skip_while(|(number, _)| *number < self.oldest)
+    }
+
+    /// The bucket of each of the [`Self::entries`]. `bucket_of` must be the same function in every call.
+    pub(super) fn buckets(&self, mut bucket_of: impl FnMut(&SideReport) -> u16) -> Vec<u16> {
+        let mut buckets = Vec::new();
+        for chunk in self.full.iter() {
+            let of_chunk = chunk.buckets.get_or_init(|| chunk.sides.iter().map(&mut bucket_of).collect());
+            buckets.extend_from_slice(of_chunk);
+        }
+        buckets.extend(self.tail.iter().map(bucket_of));
+
+        let evicted = usize::try_from(self.oldest - self.first).expect("less than a chunk");
+        buckets.drain(..evicted);
+        buckets
     }
 
     fn get(&self, number: u64) -> Option<&SideReport> {
@@ -87,7 +110,7 @@ impl ExchangeLog {
         let chunk = usize::try_from(offset / CHUNK).ok()?;
         let position = usize::try_from(offset % CHUNK).ok()?;
         match self.full.get(chunk) {
-            Some(sides) => sides.get(position),
+            Some(chunk) => chunk.sides.get(position),
             None if chunk == self.full.len() => self.tail.get(position),
             None => None,
         }
@@ -104,8 +127,9 @@ impl ExchangeLog {
         let tail = Arc::make_mut(&mut self.tail);
         tail.push(side);
         if count(tail.len()) == CHUNK {
-            let full = std::mem::take(tail).into();
-            Arc::make_mut(&mut self.full).push_back(full);
+            let mut sides = std::mem::take(tail);
+            sides.shrink_to_fit();
+            Arc::make_mut(&mut self.full).push_back(Arc::new(Chunk { sides, buckets: OnceLock::new() }));
         }
     }
 
@@ -234,6 +258,10 @@ mod tests {
             let from = (first + inserted).saturating_sub(sides_max).max(first);
             let numbers: Vec<u64> = view.entries().map(|(number, _)| number).collect();
             assert_eq!(numbers, (from..first + inserted).collect::<Vec<_>>(), "after {inserted}");
+
+            let bucket_of = |side: &SideReport| u16::from_be_bytes([side.name[6], side.name[7]]);
+            let buckets: Vec<u16> = view.entries().map(|(_, side)| bucket_of(side)).collect();
+            assert_eq!(view.buckets(bucket_of), buckets, "after {inserted}");
         }
     }
 

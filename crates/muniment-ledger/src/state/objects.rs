@@ -8,8 +8,9 @@ use muniment_core::{LogIndex, Suite};
 
 use super::base::Base;
 use super::cells::{CellId, Cells};
+use super::journal::Journal;
 use super::loaded::Loaded;
-use super::object::{Entity, Object, Resident, encode_key, is_stored, memory_bytes};
+use super::object::{Entity, Object, Resident, encode_key, is_stored};
 use super::spill::Spill;
 use super::store::{Storage, Store, StoreFault, StoreSnapshot};
 
@@ -22,8 +23,7 @@ const SPILLS_IN_MEMORY_MAX: u64 = 3;
 pub(crate) struct Objects {
     pub(super) suite: Suite,
     resident: Cells,
-    changed: Cells,
-    changed_bytes: u64,
+    changed: Journal,
     pub(super) spill: Option<Arc<Spill>>,
     pub(super) base: Option<Arc<Base>>,
     /// Without it, all objects stay in memory.
@@ -41,8 +41,9 @@ pub(crate) struct Located<E> {
 impl Objects {
     #[must_use]
     pub(crate) fn new(suite: Suite) -> Self {
-        let (resident, changed) = (Cells::new(), Cells::new());
-        Self { suite, resident, changed, changed_bytes: 0, spill: None, base: None, storage: None }
+        let resident = Cells::new();
+        let changed = Journal::new(suite);
+        Self { suite, resident, changed, spill: None, base: None, storage: None }
     }
 
     #[must_use]
@@ -54,20 +55,20 @@ impl Objects {
     /// An object of any type. `loaded` keeps it if it comes from the store, and records a fault.
     pub(super) fn load<'a, E: Entity>(&'a self, key: &E::Key, loaded: &'a Loaded) -> Option<&'a E> {
         let key = encode_key::<E>(key);
-        let cell_id = CellId::of(self.suite, &key);
         if !is_stored(E::PREFIX) {
-            return self.resident.get(cell_id, &key).and_then(E::of);
+            return self.resident.get(CellId::of(self.suite, &key), &key).and_then(E::of);
         }
+
         let from_store = || {
             let base = self.base.as_ref()?;
-            loaded.get_or_load(&key, || base.get(cell_id.bucket, &key))
+            loaded.get_or_load(&key, || base.get(&key))
         };
-        self.unspilled(cell_id, &key).or_else(from_store).and_then(E::of)
+        self.unspilled(&key).or_else(from_store).and_then(E::of)
     }
 
     /// An object of a stored type, if memory has a newer version than the store.
-    pub(super) fn unspilled(&self, cell_id: CellId, key: &[u8]) -> Option<&Object> {
-        self.changed.get(cell_id, key).or_else(|| self.spill.as_ref()?.cells.get(cell_id, key))
+    pub(super) fn unspilled(&self, key: &[u8]) -> Option<&Object> {
+        self.changed.get(key).or_else(|| self.spill.as_ref()?.objects.get(key))
     }
 
     /// Finds the cell of a key, whether or not its object exists.
@@ -87,15 +88,13 @@ impl Objects {
 
     /// Sets the object of an encoded key, and returns whether it is a new resident one.
     pub(crate) fn put_encoded(&mut self, key: &[u8], object: Object) -> bool {
-        let cell_id = CellId::of(self.suite, key);
-        if !is_stored(key[0]) {
-            return self.resident.cell_mut(cell_id).insert(key.into(), Arc::new(object)).is_none();
+        if is_stored(key[0]) {
+            self.changed.put(key, object);
+            return false;
         }
-        self.changed_bytes += memory_bytes(key, Some(&object));
-        if let Some(replaced) = self.changed.cell_mut(cell_id).insert(key.into(), Arc::new(object)) {
-            self.changed_bytes -= memory_bytes(key, Some(&replaced));
-        }
-        false
+
+        let cell = self.resident.cell_mut(CellId::of(self.suite, key));
+        cell.insert(key.into(), Arc::new(object)).is_none()
     }
 
     pub(crate) fn remove<E: Resident>(&mut self, key: &E::Key) {
@@ -117,7 +116,7 @@ impl Objects {
 
     /// The keys and objects of one bucket that are in memory, ascending by key.
     pub(super) fn in_memory(&self, bucket: usize) -> Vec<(&[u8], &Object)> {
-        let spilling = self.spill.iter().flat_map(|spill| spill.cells.bucket(bucket));
+        let spilling = self.spill.iter().flat_map(|spill| spill.objects.bucket(bucket));
         let mut objects: Vec<_> =
             self.resident.bucket(bucket).chain(self.changed.bucket(bucket)).chain(spilling).collect();
         // The sort is stable, so the newer of two versions is kept.
@@ -128,7 +127,7 @@ impl Objects {
 
     /// The memory of the objects that the store does not have yet.
     pub(super) fn unspilled_bytes(&self) -> u64 {
-        self.changed_bytes + self.spill.as_ref().map_or(0, |spill| spill.bytes)
+        self.changed.bytes() + self.spill.as_ref().map_or(0, |spill| spill.objects.bytes())
     }
 
     pub(crate) fn store(&self) -> Option<&Arc<dyn Store>> {
@@ -139,23 +138,21 @@ impl Objects {
     }
 
     pub(crate) fn is_spill_due(&self) -> bool {
-        self.storage.as_ref().is_some_and(|storage| self.changed_bytes >= storage.spill_bytes)
+        self.storage.as_ref().is_some_and(|storage| self.changed.bytes() >= storage.spill_bytes)
     }
 
     /// Sets the changed objects aside for the store, after waiting for the previous spill.
     pub(crate) fn begin_spill(&mut self, upto: Option<LogIndex>) -> Result<Option<Arc<Spill>>, StoreFault> {
         self.end_spill()?;
         let Some(Storage { store, .. }) = &self.storage else { return Ok(None) };
-        let changed =
-            (std::mem::replace(&mut self.changed, Cells::new()), std::mem::take(&mut self.changed_bytes));
-        self.spill = Some(Arc::new(Spill::new(changed, store, upto)));
+        self.spill = Some(Arc::new(Spill::new(self.changed.take(), store, upto)));
         Ok(self.spill.clone())
     }
 
     /// Drops the objects of a spill from memory, after running it or waiting for it.
     pub(crate) fn end_spill(&mut self) -> Result<(), StoreFault> {
         if let Some(spill) = &self.spill {
-            self.base = Some(Arc::new(Base::new(&spill.store, spill.ingest().clone()?)));
+            self.base = Some(Arc::new(Base::new(self.suite, &spill.store, spill.ingest().clone()?)));
             self.spill = None;
         }
         Ok(())
@@ -184,7 +181,8 @@ impl Objects {
 
     /// Continues with a store that has the objects that memory lacks.
     pub(crate) fn attach(&mut self, storage: Storage, snapshot: Option<Arc<dyn StoreSnapshot>>) {
-        self.base = snapshot.map(|snapshot| Arc::new(Base::new(&storage.store, snapshot)));
+        self.base = snapshot.map(|snapshot| Arc::new(Base::new(self.suite, &storage.store, snapshot)));
+        self.changed.free_through(&storage.store);
         self.storage = Some(storage);
     }
 }

@@ -12,7 +12,6 @@ use muniment_core::{BureauNumber, LeafIndex, RulesVersion, v1};
 
 use super::LedgerState;
 use super::base::{Base, GENERATION_BYTES};
-use super::cells::CellId;
 use super::counted::{CountedSide, ExchangeRows, FirstReport, QuotaRows};
 use super::entities::{Authorisation, CatalogueEntry, Certificate, Licence};
 use super::exchanges::SideReport;
@@ -37,13 +36,12 @@ impl LedgerState {
     }
 
     fn warm(&self, base: &Base, mut wanted: Vec<Wanted>) {
-        let cell_of = |key: &[u8]| CellId::of(self.suite, key);
-        let is_warm = |key: &[u8]| base.is_cached(key) || self.objects.unspilled(cell_of(key), key).is_some();
+        let is_warm = |key: &[u8]| base.is_cached(key) || self.objects.unspilled(key).is_some();
         wanted.retain(|(key, _)| !is_warm(key));
         let bytes = AtomicU64::new(0);
         // A fault is permanent, so the record that needs the object gets it again.
         let load = |key: &[u8]| {
-            let found = base.get(cell_of(key).bucket, key).ok().flatten();
+            let found = base.get(key).ok().flatten();
             bytes.fetch_add(memory_bytes(key, found.as_deref()), Ordering::Relaxed);
             found.is_some()
         };
@@ -87,14 +85,11 @@ impl LedgerState {
     /// Does not use [`Self::get`], which would hold every grant of the batch in memory.
     fn has_quota(&self, base: &Base, grant: LeafIndex) -> bool {
         let key = encode_key::<Authorisation>(&grant);
-        let cell = CellId::of(self.suite, &key);
         let has_quota =
             |object: &Object| Authorisation::of(object).is_some_and(|it| it.quota_start().is_some());
-        match self.objects.unspilled(cell, &key) {
+        match self.objects.unspilled(&key) {
             Some(object) => has_quota(object),
-            None => {
-                base.is_cached(&key) && matches!(base.get(cell.bucket, &key), Ok(Some(it)) if has_quota(&it))
-            }
+            None => base.is_cached(&key) && matches!(base.get(&key), Ok(Some(it)) if has_quota(&it)),
         }
     }
 

@@ -6,8 +6,8 @@ use std::sync::{Arc, OnceLock};
 
 use muniment_core::LogIndex;
 
-use super::cells::{BUCKETS, Cells};
-use super::object::Object;
+use super::cells::BUCKETS;
+use super::journal::Journal;
 use super::store::{Store, StoreFault, StoreSnapshot, store_key};
 
 type Ingested = Result<Arc<dyn StoreSnapshot>, StoreFault>;
@@ -15,16 +15,15 @@ type Ingested = Result<Arc<dyn StoreSnapshot>, StoreFault>;
 /// The objects that had changed when a spill began. The state reads them here until the store has them.
 #[derive(Debug)]
 pub struct Spill {
-    pub(super) cells: Cells,
-    pub(super) bytes: u64,
+    pub(super) objects: Journal,
     pub(super) store: Arc<dyn Store>,
     upto: Option<LogIndex>,
     ingested: OnceLock<Ingested>,
 }
 
 impl Spill {
-    pub(super) fn new((cells, bytes): (Cells, u64), store: &Arc<dyn Store>, upto: Option<LogIndex>) -> Self {
-        Self { cells, bytes, store: Arc::clone(store), upto, ingested: OnceLock::new() }
+    pub(super) fn new(objects: Journal, store: &Arc<dyn Store>, upto: Option<LogIndex>) -> Self {
+        Self { objects, store: Arc::clone(store), upto, ingested: OnceLock::new() }
     }
 
     /// Writes the objects to the store, on any thread. The store records a fault.
@@ -36,9 +35,7 @@ impl Spill {
     pub(super) fn ingest(&self) -> &Ingested {
         self.ingested.get_or_init(|| {
             let mut objects = (0..BUCKETS).flat_map(|bucket| {
-                let mut objects: Vec<(&[u8], &Object)> = self.cells.bucket(bucket).collect();
-                objects.sort_unstable_by_key(|(key, _)| *key);
-                objects.into_iter().map(move |(key, object)| {
+                self.objects.bucket(bucket).into_iter().map(move |(key, object)| {
                     let mut value = Vec::with_capacity(96);
                     object.put(&mut value);
                     (store_key(bucket, key), value)
@@ -50,11 +47,5 @@ impl Spill {
 
     pub(super) fn has_ended(&self) -> bool {
         self.ingested.get().is_some()
-    }
-}
-
-impl Drop for Spill {
-    fn drop(&mut self) {
-        self.store.free(Box::new(std::mem::replace(&mut self.cells, Cells::new())), self.bytes);
     }
 }

@@ -71,7 +71,7 @@ pub struct Storage {
     /// The store. No other state may write to it.
     pub store: Arc<dyn Store>,
     /// The memory of changed objects at which a spill is due. They never take much more than three times
-    /// this.
+    /// this, and their replaced versions half as much again.
     pub spill_bytes: u64,
 }
 

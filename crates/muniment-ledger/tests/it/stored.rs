@@ -194,6 +194,22 @@ fn the_last_view_of_a_spill_leaves_freeing_it_to_the_store() {
 }
 
 #[test]
+fn the_last_view_of_an_outgrown_list_of_changes_leaves_freeing_it_to_the_store() {
+    let (mut log, store) = (Log::new(), MemoryStore::default());
+    log.submit(HEFEI, (0..100).map(issue));
+    let (mut ledger, _) = log.follow(&store, u64::MAX);
+    let view = ledger.view();
+    let bytes = view.unspilled_bytes();
+
+    log.submit(HEFEI, (100..200).map(issue));
+    apply(&mut ledger, 2, &log.entries[1].0).unwrap();
+    assert_eq!(store.0.freed_bytes.load(Relaxed), 0);
+
+    drop(view);
+    assert!(store.0.freed_bytes.load(Relaxed) >= bytes);
+}
+
+#[test]
 fn the_earlier_reports_of_a_batch_s_exchanges_are_prefetched() {
     let (mut log, store) = (Log::new(), MemoryStore::default());
     log.submit(HEFEI, [published(DATA_SET)]);

@@ -7,5 +7,6 @@ mod damage;
 #[expect(dead_code, reason = "shared with the ledger's tests")]
 mod fixture;
 mod member;
+mod prefetch;
 mod space;
 mod starts;
