@@ -84,8 +84,12 @@ pub fn spellings(raw: &str) -> Result<Vec<String>, IdentifierError> {
     }
 }
 
-/// Encodes white space, controls, and each character at which `is_reserved` holds for the rest of the text.
+/// Encodes white space, controls, and each `%` or `/` at which `is_reserved` holds for the rest of the text.
 fn escape_where(text: &str, is_reserved: impl Fn(&str) -> bool) -> String {
+    if text.bytes().all(|byte| byte.is_ascii_graphic() && !matches!(byte, b'%' | b'/')) {
+        return text.to_owned();
+    }
+
     let mut escaped = String::with_capacity(text.len());
     for (at, character) in text.char_indices() {
         if character.is_whitespace() || character.is_control() || is_reserved(&text[at..]) {

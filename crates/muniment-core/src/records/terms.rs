@@ -11,15 +11,13 @@ pub use field::Field;
 pub use memo::TermMemo;
 use table::Terms;
 
-use crate::limits::{IDENTIFIER_BYTES_MAX, TERMS_MAX};
+use crate::limits::TERMS_MAX;
 use crate::record::is_confidential;
 use crate::v1::Record;
 use crate::{Hash, Kind, LeafIndex, Suite, Verdict};
 
 /// The domain label of a term key, ending with a NUL byte.
 const LABEL: &[u8] = b"muniment/v1/term\0";
-/// Label, field number and the longest value.
-const INPUT_BYTES_MAX: usize = LABEL.len() + 1 + IDENTIFIER_BYTES_MAX;
 
 /// One index term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -90,16 +88,7 @@ impl<'a> Term<'a> {
 /// `H("muniment/v1/term" 00 field value)`: the key of an index term in the index.
 #[must_use]
 pub fn term_key(suite: Suite, field: Field, value: &[u8]) -> Hash {
-    let length = LABEL.len() + 1 + value.len();
-    if length > INPUT_BYTES_MAX {
-        return suite.hash(&[LABEL, &[field.number()], value]);
-    }
-    // One contiguous input is hashed several times faster than three parts.
-    let mut input = [0; INPUT_BYTES_MAX];
-    input[..LABEL.len()].copy_from_slice(LABEL);
-    input[LABEL.len()] = field.number();
-    input[LABEL.len() + 1..length].copy_from_slice(value);
-    suite.hash(&[&input[..length]])
+    suite.hash(&[LABEL, &[field.number()], value])
 }
 
 /// The index terms of a record, without its flags, in a fixed order. The field limits ensure at most

@@ -118,6 +118,18 @@ impl HashSuite for Blake3 {
         if let [whole] = parts {
             return Hash(blake3::hash(whole).into());
         }
+
+        // A short input is hashed several times faster in one piece.
+        if parts.iter().map(|part| part.len()).sum::<usize>() <= blake3::CHUNK_LEN {
+            let mut input = [0; blake3::CHUNK_LEN];
+            let mut length = 0;
+            for part in parts {
+                input[length..length + part.len()].copy_from_slice(part);
+                length += part.len();
+            }
+            return Hash(blake3::hash(&input[..length]).into());
+        }
+
         let mut hasher = blake3::Hasher::new();
         for part in parts {
             hasher.update(part);
@@ -306,6 +318,16 @@ mod tests {
         let (leaf, node) = (Hash(leaf).to_string(), Hash(node).to_string());
         assert_eq!(leaf, "2d38efb325437cc1bfe80a5c59f891f324029e6526f1b45a6b2ac70be0075046");
         assert_eq!(node, "eb0765d813975a36609c28a60d5b3f0cb2184836c798ef949dd490675c22b8f8");
+    }
+
+    #[test]
+    fn parts_of_any_length_have_the_hash_of_their_concatenation() {
+        let bytes: Vec<u8> = (0..=u8::MAX).cycle().take(2 * blake3::CHUNK_LEN).collect();
+        for length in 0..=bytes.len() {
+            let (first, second) = bytes[..length].split_at(length / 3);
+            let expected = Hash(blake3::hash(&bytes[..length]).into());
+            assert_eq!(Suite::Blake3.hash(&[first, &[], second]), expected, "{length}");
+        }
     }
 
     #[test]

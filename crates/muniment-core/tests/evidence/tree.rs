@@ -299,6 +299,29 @@ proptest! {
 }
 
 #[test]
+fn a_multiproof_of_adjacent_leaves_depends_on_each_of_them() {
+    for suite in Suite::ALL {
+        // Whole trees, a tree's incomplete right edge, and ranges that begin and end within subtrees.
+        for (size, range) in [(16, 0..16), (53, 0..53), (53, 32..53), (100, 15..65), (100, 17..47)] {
+            let leaves = leaves(suite, size);
+            let root = naive_root(suite, &leaves);
+            let wanted = Vec::from_iter(range.clone());
+            let proof = naive_multiproof(suite, 0, &leaves, &wanted);
+            let verify = |claimed: &[_]| at(suite, size).verify_multiproof(claimed, &proof, root);
+
+            let claimed = Vec::from_iter(range.clone().map(|leaf| (index(leaf), leaves[leaf])));
+            assert_eq!(verify(&claimed), Ok(()), "{suite}: {range:?} of {size}");
+
+            for position in 0..claimed.len() {
+                let mut other = claimed.clone();
+                other[position].1.0[0] ^= 1;
+                assert_eq!(verify(&other), Err(ProofError::Root), "{suite}: {range:?} of {size}");
+            }
+        }
+    }
+}
+
+#[test]
 fn a_path_proves_only_one_leaf_at_one_index_and_size() {
     for suite in Suite::ALL {
         let leaves = leaves(suite, 33);

@@ -2,8 +2,11 @@
 
 use thiserror::Error;
 
-use crate::tree::{TREE_SIZE_MAX, TreeAt, split};
+use crate::tree::{TREE_SIZE_MAX, TreeAt, root_of, split};
 use crate::{Hash, LeafIndex, TreeSize};
+
+/// A subtree with this many leaves, all of them given, is faster to hash level by level.
+const BULK_LEAVES_MIN: usize = 16;
 
 /// Why a proof is refused.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -185,6 +188,9 @@ impl TreeAt {
         match leaves {
             [] => hashes.next().copied(),
             [(_, leaf)] if b - a == 1 => Some(*leaf),
+            _ if leaves.len() >= BULK_LEAVES_MIN && leaves.len() as u64 == b - a => {
+                Some(root_of(self.suite, self.tree, leaves.iter().map(|(_, leaf)| *leaf)))
+            }
             _ => {
                 let middle = a + split(b - a);
                 let (left, right) = leaves.split_at(leaves.partition_point(|(index, _)| index.0 < middle));

@@ -155,15 +155,7 @@ impl Keys {
 
     fn hash_value(&self, field: u8, value: &[u8]) -> Hashed {
         let value = &value[..value.len().min(IDENTIFIER_BYTES_MAX)];
-        let length = SECRET_BYTES + 1 + value.len();
-
-        // One contiguous input is hashed several times faster than three parts.
-        let mut input = [0; SECRET_BYTES + 1 + IDENTIFIER_BYTES_MAX];
-        input[..SECRET_BYTES].copy_from_slice(&self.secret);
-        input[SECRET_BYTES] = field;
-        input[SECRET_BYTES + 1..length].copy_from_slice(value);
-
-        let Hash(hash) = Suite::Blake3.hash(&[&input[..length]]);
+        let Hash(hash) = Suite::Blake3.hash(&[&self.secret, &[field], value]);
         Hashed(u64::from_be_bytes(hash.as_chunks().0[0]))
     }
 }

@@ -37,7 +37,7 @@ impl Times {
 }
 
 /// Consecutive leaves that have a key. A block has at most 2^16 leaves.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug)]
 struct Run {
     key: u32,
     first: u16,
@@ -100,7 +100,9 @@ fn push(bucket: &mut Vec<Run>, key: u32, offset: u16) {
 
 /// For each key: its four bytes, the length of its list, and the list, as runs of consecutive offsets.
 fn encode(mut bucket: Vec<Run>) -> Vec<u8> {
-    bucket.sort_unstable();
+    bucket.sort_unstable_by_key(|run| {
+        u64::from(run.key) << 32 | u64::from(run.first) << 16 | u64::from(run.last)
+    });
     let (mut row, mut list) = (Vec::new(), Vec::new());
     for postings in bucket.chunk_by(|a, b| a.key == b.key) {
         let mut next = 0;
