@@ -3,8 +3,10 @@
 use std::ops::Range;
 
 use muniment_core::digest::{content_digest, record_digest};
-use muniment_core::leaf::leaf_terms_digest;
-use muniment_core::{Blind, BureauNumber, Hash, Kind, LeafIndex, Reason, Stub, UnixMillis, v1 as records};
+use muniment_core::leaf::{CheckedLeaf, OpenLeaf, check_each, leaf_terms_digest};
+use muniment_core::{
+    Blind, BureauNumber, Hash, Kind, LeafIndex, LedgerId, Reason, Stub, UnixMillis, v1 as records,
+};
 use muniment_ledger::{Leaves, may_read_among};
 use muniment_peer::tls::Role;
 use muniment_proto::v1;
@@ -27,7 +29,7 @@ pub(crate) struct LeafReader<'a> {
 struct Body {
     blind: Blind,
     bytes: Vec<u8>,
-    record: Option<records::Record>,
+    record: Option<Box<records::Record>>,
     record_digest: Hash,
     terms_digest: Hash,
 }
@@ -54,15 +56,52 @@ impl<'a> LeafReader<'a> {
         Stub::decode(&bytes).map_err(|error| unreadable(leaf, &error.to_string()))
     }
 
+    /// The leaves of a range with their stubs, each verified against the tree.
+    pub(crate) fn stubs(&self, leaves: Range<LeafIndex>) -> ApiResult<Vec<(LeafIndex, Stub)>> {
+        let decode = |(leaf, bytes): (LeafIndex, [u8; Stub::LENGTH])| match Stub::decode(&bytes) {
+            Ok(stub) => Ok((leaf, stub)),
+            Err(error) => Err(unreadable(leaf, &error.to_string())),
+        };
+
+        let indexes = (leaves.start.0..).map(LeafIndex);
+        indexes.zip(self.view.files.stubs(leaves)?).map(decode).collect()
+    }
+
     /// The leaf, with its body if the caller may read it.
     pub(crate) fn stored(&self, leaf: LeafIndex, stub: &Stub) -> ApiResult<v1::StoredRecord> {
-        let body = self.body(leaf, stub)?;
+        self.served(leaf, stub, self.body(leaf, stub)?)
+    }
+
+    /// As [`Self::stored`] for adjacent leaves, at most `CHUNK_LEAVES`. They are read and hashed together.
+    pub(crate) fn stored_adjacent(
+        &self,
+        ledger_id: &LedgerId,
+        leaves: &[(LeafIndex, Stub)],
+    ) -> ApiResult<impl Iterator<Item = ApiResult<v1::StoredRecord>>> {
+        let first = leaves.first().map_or(LeafIndex(0), |(leaf, _)| *leaf);
+        let mut contents = Vec::with_capacity(leaves.len());
+        let keep = |blind, bytes: &[u8]| contents.push((blind, bytes.to_vec()));
+        self.view.files.each_record(first..LeafIndex(first.0 + leaves.len() as u64), keep)?;
+
+        let stubs: Vec<_> = leaves.iter().map(|(_, stub)| stub.encode()).collect();
+        let open =
+            stubs.iter().zip(&contents).map(|(stub, (blind, record))| OpenLeaf { stub, blind, record });
+        let checked = check_each(self.view.state.suite(), ledger_id, &Vec::from_iter(open), Box::new);
+
+        Ok(leaves.iter().zip(contents).zip(checked).map(|(((leaf, stub), (blind, bytes)), checked)| {
+            let checked = checked.map_err(|error| unreadable(*leaf, &error.to_string()))?;
+            let CheckedLeaf { record, record_digest, terms_digest, .. } = checked;
+            self.served(*leaf, stub, Body { blind, bytes, record, record_digest, terms_digest })
+        }))
+    }
+
+    fn served(&self, leaf: LeafIndex, stub: &Stub, body: Body) -> ApiResult<v1::StoredRecord> {
         let stored = v1::StoredRecord::of_stub(leaf, stub);
-        if !self.may_read(leaf, body.record.as_ref())? {
+        if !self.may_read(leaf, body.record.as_deref())? {
             return Ok(stored.withheld(&body.record_digest, &body.terms_digest));
         }
         let mut stored = stored.with_body(&body.blind, body.bytes.into());
-        stored.record = body.record.filter(|_| self.decode);
+        stored.record = body.record.filter(|_| self.decode).map(|record| *record);
         Ok(stored)
     }
 
@@ -72,7 +111,7 @@ impl<'a> LeafReader<'a> {
 
         let stub = self.stub(leaf)?;
         let body = self.body(leaf, &stub)?;
-        let content = if self.may_read(leaf, body.record.as_ref())? {
+        let content = if self.may_read(leaf, body.record.as_deref())? {
             Content::Open(records::OpenRecord { blind: body.blind.0.to_vec(), record: body.bytes })
         } else {
             let [record_digest, terms_digest] =
@@ -131,7 +170,7 @@ impl<'a> LeafReader<'a> {
         if content_digest(suite, &record_digest, &terms_digest) != stub.content {
             return Err(unreadable(leaf, "its record does not match its stub"));
         }
-        Ok(Body { blind, bytes, record, record_digest, terms_digest })
+        Ok(Body { blind, bytes, record: record.map(Box::new), record_digest, terms_digest })
     }
 }
 
@@ -143,7 +182,7 @@ impl Leaves for LeafReader<'_> {
     }
 
     fn record(&self, leaf: LeafIndex, stub: &Stub) -> ApiResult<Option<records::Record>> {
-        Ok(self.body(leaf, stub)?.record)
+        Ok(self.body(leaf, stub)?.record.map(|record| *record))
     }
 
     fn is_issued_before(&self, used: &records::LicenceUsed, leaf: LeafIndex) -> ApiResult<bool> {

@@ -57,8 +57,7 @@ pub(crate) async fn watch_records(
         }
     }
     catch_up_with_checkpoints(service).await;
-    let scan =
-        Scan { index: service.index.clone(), caller: call.caller.reader(), filter, decode: request.decode };
+    let scan = Scan::new(service, call, filter, request.decode);
     let (outbox, stream) = outbox(1);
     let watch = Watch { service: Arc::clone(service), caller: call.caller.clone(), scan, next, _slot: slot };
     tokio::spawn(watch.run(outbox));

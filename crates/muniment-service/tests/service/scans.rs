@@ -73,6 +73,95 @@ async fn paging_continues_at_any_member_with_the_first_page_s_size() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn pages_that_end_by_count_or_by_size_have_each_record_as_it_is_read_alone() {
+    let cluster = Cluster::start().await;
+    let ledger_id = cluster.ledger_id();
+    let mut client = cluster.client(1, 1).await;
+    let large = |_| {
+        let mut record = access(&ledger_id, 1);
+        let Some(Body::AccessExecuted(access)) = &mut record.body else { unreachable!("it is an access") };
+        access.items = (0..60).map(|item| format!("item-{item:02}-{}", "x".repeat(50))).collect();
+        record
+    };
+
+    // Two retention classes, withheld records, and then more than a page's bytes.
+    write(&mut client, &grant_records(&ledger_id)).await;
+    write(&mut client, &(0..20).map(|_| access(&ledger_id, 1)).collect::<Vec<_>>()).await;
+    write(&mut cluster.client(2, 2).await, &[access(&ledger_id, 2), access(&ledger_id, 2)]).await;
+    for _ in 0..2 {
+        write(&mut client, &(0..170).map(large).collect::<Vec<_>>()).await;
+    }
+
+    let mut alone = Vec::new();
+    for leaf in 0..364 {
+        let name = Some(v1::get_record_request::Name::LeafIndex(leaf));
+        let request = v1::GetRecordRequest { name, ..v1::GetRecordRequest::default() };
+        alone.extend(client.get_record(request).await.expect("it exists").into_inner().record);
+    }
+
+    let all = v1::ListRecordsRequest { page_size: 1_000, ..v1::ListRecordsRequest::default() };
+    let first = client.list_records(all.clone()).await.expect("a page").into_inner().records;
+    let bytes: usize = first.iter().map(prost::Message::encoded_len).sum();
+    let next_bytes = prost::Message::encoded_len(&alone[first.len()]);
+    assert!((bytes..bytes + next_bytes).contains(&(1024 * 1024)), "{bytes} bytes");
+
+    for page_size in [7, 150, 1_000] {
+        let listed = pages(&cluster, v1::ListRecordsRequest { page_size, ..all.clone() }).await;
+        assert!(listed == alone, "pages of {page_size}");
+    }
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_a_list_s_first_page_needs_a_majority() {
+    let mut cluster = Cluster::start().await;
+    let ledger_id = cluster.ledger_id();
+    let mut client = cluster.client(1, 1).await;
+    write(&mut client, &[access(&ledger_id, 1), access(&ledger_id, 1)]).await;
+    let request = v1::ListRecordsRequest { page_size: 1, ..v1::ListRecordsRequest::default() };
+    let first = client.list_records(request.clone()).await.expect("a page").into_inner();
+
+    cluster.stop_member(2).await;
+    cluster.stop_member(3).await;
+
+    let next = v1::ListRecordsRequest { page_token: first.next_page_token, ..request };
+    let second = client.list_records(next).await.expect("a page").into_inner();
+    assert_eq!((second.records[0].leaf_index, second.pinned_size), (1, 2));
+    assert!(second.proof.is_some());
+    cluster.stop().await;
+}
+
+#[cfg(target_os = "linux")]
+#[tokio::test(flavor = "multi_thread")]
+#[expect(clippy::print_stdout, reason = "a skipped test says so")]
+async fn a_list_reads_adjacent_leaves_together() {
+    const RECORDS: usize = 1_500;
+    if std::env::var_os("NEXTEST").is_none() {
+        println!("SKIPPED: it counts the reads of its process, so it needs nextest");
+        return;
+    }
+    let read_calls = || {
+        let counts = std::fs::read_to_string("/proc/self/io").expect("Linux has it");
+        let calls = counts.lines().find_map(|line| line.strip_prefix("syscr: "));
+        calls.and_then(|calls| calls.parse::<usize>().ok()).expect("it is a number")
+    };
+
+    let cluster = Cluster::start().await;
+    let ledger_id = cluster.ledger_id();
+    let mut client = cluster.client(1, 1).await;
+    write(&mut client, &(0..RECORDS).map(|_| access(&ledger_id, 1)).collect::<Vec<_>>()).await;
+
+    let before = read_calls();
+    let request = v1::ListRecordsRequest { page_size: 1_000, ..v1::ListRecordsRequest::default() };
+    assert_eq!(pages(&cluster, request).await.len(), RECORDS);
+
+    // A leaf that is read alone takes four.
+    let calls = read_calls() - before;
+    assert!(calls < RECORDS, "{calls} read calls");
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_watch_delivers_every_sealed_leaf_once_and_resumes_at_another_member() {
     let mut cluster = Cluster::start().await;
     let ledger_id = cluster.ledger_id();

@@ -86,6 +86,36 @@ impl<'a> Candidates<'a> {
         LeafIndex(self.found.front().or(waiting).unwrap_or(&self.rest).start)
     }
 
+    /// The next candidate with those that follow it directly, at most `count` in all.
+    pub(crate) fn next_adjacent(&mut self, count: usize) -> Option<Range<LeafIndex>> {
+        while !self.has_worked_enough() {
+            if let Some(run) = self.found.front_mut() {
+                if run.is_empty() {
+                    self.found.pop_front();
+                    continue;
+                }
+
+                let first = run.start;
+                let count = (count as u64).min(run.end - first).min(SCAN_LEAVES_MAX - self.returned);
+                run.start += count;
+                self.returned += count;
+                return Some(LeafIndex(first)..LeafIndex(run.start));
+            }
+
+            match (self.contents.clone(), self.waiting.pop()) {
+                (Some(contents), Some(visit)) => {
+                    let started = Instant::now();
+                    self.visit(&contents, visit);
+                    self.visiting += started.elapsed();
+                }
+                _ if self.rest.is_empty() => break,
+                (Some(contents), None) => self.enter_rest(&contents),
+                (None, _) => self.accept_rest(),
+            }
+        }
+        None
+    }
+
     /// Takes up the next part of the range: the stored blocks, the newest block, or what is not indexed yet.
     fn enter_rest(&mut self, contents: &Contents) {
         let newest = contents.terms.block();
@@ -161,27 +191,6 @@ impl Iterator for Candidates<'_> {
     type Item = LeafIndex;
 
     fn next(&mut self) -> Option<LeafIndex> {
-        while !self.has_worked_enough() {
-            if let Some(run) = self.found.front_mut() {
-                if let Some(leaf) = run.next() {
-                    self.returned += 1;
-                    return Some(LeafIndex(leaf));
-                }
-                self.found.pop_front();
-                continue;
-            }
-
-            match (self.contents.clone(), self.waiting.pop()) {
-                (Some(contents), Some(visit)) => {
-                    let started = Instant::now();
-                    self.visit(&contents, visit);
-                    self.visiting += started.elapsed();
-                }
-                _ if self.rest.is_empty() => break,
-                (Some(contents), None) => self.enter_rest(&contents),
-                (None, _) => self.accept_rest(),
-            }
-        }
-        None
+        self.next_adjacent(1).map(|leaves| leaves.start)
     }
 }
