@@ -36,6 +36,7 @@ pub(crate) struct Reader {
     /// The channel that takes batches of records to the writer.
     pub(crate) records: mpsc::Sender<Vec<Prepared>>,
     pub(crate) batch: Vec<Prepared>,
+    pub(crate) batch_bytes: usize,
     pub(crate) sent: Sender<Sent>,
     pub(crate) spool: Spool,
     pub(crate) quotas: Quotas,
@@ -132,8 +133,9 @@ pub fn no_rows_message(file: &Path, rows: &Rows) -> Option<String> {
 /// The most bad rows to hold back until their positions are known.
 const HELD_MAX: usize = 256;
 
-/// The number of records in a batch. Sending them singly would wake the writer for each.
-pub(crate) const BATCH_RECORDS: usize = 256;
+/// A batch is sent when its records have this many bytes. Each becomes at least one Raft entry, whose fixed cost
+/// is that of about a hundred records.
+const BATCH_BYTES: usize = 256 * 1024;
 
 /// Why a row was not written, and what to do.
 const AMBIGUOUS_ROW: &str = "the row has no ID and matches a record in the ledger: pass `--equal-rows same` if it is the same \
@@ -373,9 +375,10 @@ impl Reader {
                 text,
                 position_line: self.recogniser.position_line(origin),
             };
+            self.batch_bytes += prepared.record.bytes.len();
             self.batch.push(prepared);
             let is_stopped =
-                self.sent.send(sent).is_err() || self.batch.len() >= BATCH_RECORDS && self.flush().is_err();
+                self.sent.send(sent).is_err() || self.batch_bytes >= BATCH_BYTES && self.flush().is_err();
             if is_stopped {
                 return Ok(Err(Stopped));
             }
@@ -384,6 +387,7 @@ impl Reader {
     }
 
     fn flush(&mut self) -> Result<(), Stopped> {
+        self.batch_bytes = 0;
         match std::mem::take(&mut self.batch) {
             batch if batch.is_empty() => Ok(()),
             batch => block_on(self.records.send(batch)).map_err(|_| Stopped),

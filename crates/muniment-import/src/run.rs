@@ -15,13 +15,13 @@ use crate::history::History;
 use crate::input_file::InputFile;
 use crate::key_check::{open_key, open_unchecked_key};
 use crate::problems::Problems;
-use crate::reader::{BATCH_RECORDS, Counts, Reader, Sent};
+use crate::reader::{Counts, Reader, Sent};
 use crate::recognise::{ReadBack, Recogniser};
 use crate::spool::Spool;
 use crate::wanted::Wanted;
 use crate::{ImportLock, Job, Observer, Owners, Progress, Quotas, Report, licences, taken_over};
 
-const READ_AHEAD_ROWS: usize = 1_024;
+const READ_AHEAD_BATCHES: usize = 4;
 
 /// The totals of the ledger's responses.
 #[derive(Default)]
@@ -70,7 +70,7 @@ pub async fn run(
     let making = || format!("create files in {}", dir.display());
     let problems = Problems::new(Arc::clone(&observer), job.rejects.clone(), dir).with_context(making)?;
     let (problems, strict) = (Arc::new(Mutex::new(problems)), job.strict);
-    let (records, prepared) = mpsc::channel(READ_AHEAD_ROWS / BATCH_RECORDS);
+    let (records, prepared) = mpsc::channel(READ_AHEAD_BATCHES);
     let (sent, sent_rows) = std::sync::mpsc::channel();
     let reader = Reader {
         client: client.clone(),
@@ -82,6 +82,7 @@ pub async fn run(
         problems: Arc::clone(&problems),
         records,
         batch: Vec::new(),
+        batch_bytes: 0,
         sent,
         spool: Spool::new(dir),
         quotas: Quotas::default(),

@@ -82,8 +82,10 @@ impl Checked {
     /// `None` if the text is not a check's result. Unknown keys are skipped, so that a check can add some.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
-        let value = |key: &str| text.split('&').find_map(|pair| pair.strip_prefix(key)?.strip_prefix('='));
+        let pairs: Vec<(&str, &str)> = text.split('&').filter_map(|pair| pair.split_once('=')).collect();
+        let value = |wanted: &str| pairs.iter().find(|(key, _)| *key == wanted).map(|(_, value)| *value);
         let number = |key| value(key).map(str::parse::<u64>).transpose().ok();
+
         let decision = Decision::ALL.into_iter().find(|it| Some(it.name()) == value("decision"))?;
         let reason = value("reason").unwrap_or_default();
         let is_plain = reason.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'+');

@@ -2,7 +2,9 @@
 //! and Docker's `json-file` (`{"log":"<part of a line>","stream":"<stdout|stderr>","time":"<time>"}`).
 
 use std::borrow::Cow;
+use std::sync::LazyLock;
 
+use memchr::memmem::Finder;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
@@ -100,15 +102,20 @@ struct DockerLine<'a> {
     _attrs: IgnoredAny,
 }
 
+/// Every line of Docker's has this, unless it is written with escapes.
+static STREAM_KEY: LazyLock<Finder<'_>> = LazyLock::new(|| Finder::new(br#""stream""#));
+
 /// The minimum size of the parts into which Docker splits a long line.
 const DOCKER_PART_BYTES: usize = 16 * 1024;
 
 /// Extracts a line from Docker's JSON object, or returns `None` if the line is not such an object.
 pub(crate) fn docker(line: &[u8]) -> Option<Part<'_>> {
     // Return early, so that the parser does not build an error for every line of other logs.
-    if !line.trim_ascii_start().starts_with(b"{") {
+    let may_name_stream = || STREAM_KEY.find(line).is_some() || memchr::memchr(b'\\', line).is_some();
+    if !line.trim_ascii_start().starts_with(b"{") || !may_name_stream() {
         return None;
     }
+
     let DockerLine { log, stream, time, .. } = serde_json::from_slice(line).ok()?;
     let text = bytes(log);
     // Only the last part has the line ending. A short part without one is the last line of a program that
@@ -152,6 +159,8 @@ mod tests {
             format!(r#"{{"log":"{log}","stream":"stderr"{more},"time":"2026-12-16T01:30:01.2Z"}}"#)
         };
         check(docker(line("GET /a", "").as_bytes()), Stream::Stderr, false, "GET /a");
+        let escaped = line("GET /a", "").replace("stream", r"\u0073tream");
+        check(docker(escaped.as_bytes()), Stream::Stderr, false, "GET /a");
         let long = "a".repeat(DOCKER_PART_BYTES);
         check(docker(line(&long, "").as_bytes()), Stream::Stderr, true, &long);
         check(

@@ -49,6 +49,15 @@ impl Fields {
         changed
     }
 
+    /// A copy of the row with only the values that these paths lead through.
+    pub(crate) fn only(&self, paths: &[String]) -> Self {
+        let all = self.values.as_object().into_iter().flatten();
+        let wanted = all.filter(|(name, _)| paths.iter().any(|path| remaining_path(path, name).is_some()));
+
+        let values = wanted.map(|(name, value)| (name.clone(), value.clone())).collect();
+        Self { values: Value::Object(values), ..*self }
+    }
+
     /// The value at a path such as `user.username`, `agent.0.name` or `agent.requestor=true.name`, unless it
     /// is absent: null, empty or blank.
     pub(crate) fn get(&self, path: &str) -> Option<&Value> {
@@ -126,14 +135,13 @@ pub(crate) fn find<'a>(value: &'a Value, path: &str) -> Option<&'a Value> {
 
 /// Returns an object's field, or a list's item: by position from 0, or the first that matches `field=value`.
 fn step<'a>(value: &'a Value, name: &str) -> Option<&'a Value> {
-    match (value, name.split_once('=')) {
-        (Value::Object(fields), _) => fields.get(name),
-        (Value::Array(items), None) => items.get(name.parse::<usize>().ok()?),
-        (Value::Array(items), Some((field, text))) => items
-            .iter()
-            .find(|item| find(item, field).and_then(scalar_text).is_some_and(|found| found == text)),
-        _ => None,
-    }
+    let Value::Array(items) = value else {
+        // An object has only the few fields that a mapping reads, and most of their names differ in length.
+        return value.as_object()?.iter().find(|(own, _)| *own == name).map(|(_, field)| field);
+    };
+    let Some((field, text)) = name.split_once('=') else { return items.get(name.parse::<usize>().ok()?) };
+
+    items.iter().find(|item| find(item, field).and_then(scalar_text).is_some_and(|found| found == text))
 }
 
 /// Returns a scalar as text, or `None` for null, lists and objects.
@@ -171,17 +179,21 @@ fn extract(raw: &RawValue, wanted: &[&str], depth: u8) -> Option<Value> {
             items.into_iter().map(|raw| extract(raw, &wanted, depth)).collect()
         }
         b'-' | b'0'..=b'9' => Some(Value::from(text)),
+        b'"' if !text.contains('\\') => Some(Value::from(text.strip_prefix('"')?.strip_suffix('"')?)),
         _ => serde_json::from_str(text).ok(),
     }
 }
 
 /// Returns the remainder of each path that leads through the field `name`.
 fn remaining_paths<'a>(paths: &[&'a str], name: &str) -> Vec<&'a str> {
-    let rest = |path: &&'a str| match path.strip_prefix(name)? {
+    paths.iter().filter_map(|path| remaining_path(path, name)).collect()
+}
+
+fn remaining_path<'a>(path: &'a str, name: &str) -> Option<&'a str> {
+    match path.strip_prefix(name)? {
         "" => Some(""),
         rest => rest.strip_prefix('.'),
-    };
-    paths.iter().filter_map(rest).collect()
+    }
 }
 
 /// Replaces lone surrogates (such as `\ud83d`) by question marks. JavaScript writes them when it truncates a
@@ -231,7 +243,7 @@ impl<'de> Visitor<'de> for Wanted<'_> {
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
         let mut fields = BTreeMap::new();
         while let Some(name) = map.next_key::<String>()? {
-            if remaining_paths(self.0, &name).is_empty() {
+            if self.0.iter().all(|path| remaining_path(path, &name).is_none()) {
                 map.next_value::<IgnoredAny>()?;
             } else if fields.insert(name, map.next_value()?).is_some() {
                 return Err(A::Error::custom("duplicate field"));
@@ -268,7 +280,8 @@ pub(crate) fn object(line: &[u8], wanted: &[String], spelling: Spelling) -> Resu
     let value = |(name, raw): (String, &RawValue)| {
         let column = 1 + raw.get().as_ptr().addr() - text.as_ptr().addr();
         let what = "an unreadable value";
-        let remaining_paths = remaining_paths(&wanted, &name);
+        let has_parts = raw.get().starts_with(['{', '[']);
+        let remaining_paths = if has_parts { remaining_paths(&wanted, &name) } else { Vec::new() };
         Ok((name, extract(raw, &remaining_paths, DEPTH_MAX).ok_or(RowFault::NotAnObject { what, column })?))
     };
     let mut values: Map<String, Value> = found.into_iter().map(value).collect::<Result<_, RowFault>>()?;

@@ -107,7 +107,7 @@ impl Lines {
 /// Returns the length of the first line with its ending, or `None` if it has none. A line feed may still
 /// follow a final carriage return.
 fn length(text: &[u8], cr_ends_line: bool) -> Option<usize> {
-    let end = text.iter().position(|byte| *byte == b'\n' || cr_ends_line && *byte == b'\r')?;
+    let end = if cr_ends_line { memchr::memchr2(b'\n', b'\r', text) } else { memchr::memchr(b'\n', text) }?;
     Some(end + if text[end..].starts_with(b"\r\n") { 2 } else { 1 })
 }
 

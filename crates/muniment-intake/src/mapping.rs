@@ -287,11 +287,15 @@ impl Mapping {
                     return None;
                 }
                 rule.apply(fields, import, None, &mut record, &mut notes).ok()?;
+
+                let depends_on_rest = notes.checked.is_some();
+                if notes.is_respelled || depends_on_rest {
+                    return None;
+                }
             }
-            let depends_on_rest = notes.checked.is_some();
-            (!notes.is_respelled && !depends_on_rest).then_some(record)
+            Some(record)
         };
-        self.each.is_none() && changed_part(self).is_some_and(|part| changed_part(newer) == Some(part))
+        self.each.is_none() && changed_part(newer).is_some_and(|part| changed_part(self) == Some(part))
     }
 
     /// The citations that must be given before a file can be read.

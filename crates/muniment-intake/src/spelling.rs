@@ -24,6 +24,7 @@ impl Spelling {
     /// Spells a row's value. One that starts with a slash is a path.
     pub(crate) fn value(self, raw: &str) -> Cow<'_, str> {
         match self {
+            _ if is_simple(raw) => raw.into(),
             Self::Current => match spelling::text(raw.trim_end_matches(PADDING)) {
                 path if path.starts_with('/') => spelling::text(&decode_path(&path)).into_owned().into(),
                 text => text,
@@ -38,6 +39,10 @@ impl Spelling {
 
     /// Whether a row's value is the text that a mapping compares it with, which may be escaped as in the log.
     pub(crate) fn equals(self, value: &str, compared: &str) -> bool {
+        if is_simple(compared) {
+            return value == compared;
+        }
+
         value == self.value(compared)
             || self == Self::Current && !is_plain(compared) && value == logged(compared, true)
     }
@@ -57,6 +62,11 @@ impl Spelling {
 /// Whether every spelling leaves a text as it is.
 pub(crate) fn is_plain(text: &str) -> bool {
     !text.contains(['%', '\\', PADDING]) && spelling::text(text) == text
+}
+
+/// A quick test that most texts pass, and that implies [`is_plain`].
+fn is_simple(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_graphic() && !matches!(byte, b'%' | b'\\'))
 }
 
 /// A value of a text log, in the current spelling.

@@ -289,7 +289,7 @@ impl Source {
         condition.chain(origin).chain(refused).chain(self.each.clone()).collect()
     }
 
-    /// The row with its values as this source reads them. `None` if it reads them as they are.
+    /// The row's values that this source reads, as it reads them. `None` if it reads them as they are.
     pub(super) fn converted(&self, fields: &Fields) -> Option<Fields> {
         let convert = |raw: &str| {
             // Form encoders write a space as `+`. Every encoder escapes a real one.
@@ -298,7 +298,7 @@ impl Source {
             let text = if is_encoded { decode_path(&spaced) } else { raw.into() };
             if self.lowercases { text.to_lowercase() } else { text.into_owned() }
         };
-        (self.decodes || self.lowercases).then(|| fields.changed(&convert))
+        (self.decodes || self.lowercases).then(|| fields.only(&self.reads()).changed(&convert))
     }
 
     fn value<'a>(&'a self, fields: &'a Fields, import: &Import) -> Result<Cow<'a, Value>, Fault> {
@@ -445,7 +445,8 @@ fn filled(template: &Template, fields: &Fields) -> Result<Value, Fault> {
 
 fn text(value: &Value) -> Result<Cow<'_, str>, RowFault> {
     let text = scalar_text(value).ok_or(RowFault::WrongType { expected: "text, a number, true or false" })?;
-    if text.contains('\u{fffd}') { Err(RowFault::LostCharacter) } else { Ok(text) }
+    let has_lost_character = !text.is_ascii() && text.contains('\u{fffd}');
+    if has_lost_character { Err(RowFault::LostCharacter) } else { Ok(text) }
 }
 
 fn number(value: &Value) -> Result<u64, RowFault> {

@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use chrono::format::{Fixed, Item, Numeric, Parsed, StrftimeItems, parse};
 use chrono::{
     DateTime, Datelike as _, Days, FixedOffset, MappedLocalTime, Months, NaiveDate, NaiveDateTime, NaiveTime,
-    TimeDelta, TimeZone as _, Timelike as _, Utc,
+    Offset as _, TimeDelta, TimeZone as _, Timelike as _, Utc,
 };
 use chrono_tz::Tz;
 use muniment_core::UnixMillis;
@@ -188,7 +188,7 @@ impl TimeRule {
             }
         };
         let precision = self.precision.unwrap_or(precision);
-        let zone = self.zone.unwrap_or(Zone::Named(Tz::UTC));
+        let zone = self.zone.unwrap_or(Zone::Offset(Utc.fix()));
         let expected = match number {
             Some(_) => "a time from 1970 to the year 9999; check `unit` in the mapping",
             None => "a time from 1970 to the year 9999; correct it, or check `pattern` in the mapping",
@@ -293,7 +293,7 @@ impl Precision {
         let local = time.naive_local();
         let midnight = local.date().and_time(NaiveTime::MIN);
         let (from, until) = match self {
-            Self::Millisecond => (local, local),
+            Self::Millisecond => return Some((time, time)),
             Self::Second => {
                 let from = local.with_nanosecond(0)?;
                 (from, from.checked_add_signed(TimeDelta::seconds(1))?)
