@@ -102,7 +102,7 @@ class Installed(unittest.TestCase):
         """Installs the last commit. Only compiled dependencies are shared with the checkout."""
         home = scratch(self)
         commit = run(["git", "rev-parse", "HEAD"], ROOT).stdout.strip()
-        source = ["--git", ROOT.as_uri(), "--rev", commit, "--locked", "muniment", "munimentd"]
+        source = ["--git", ROOT.as_uri(), "--rev", commit, "--locked", "--features=jemalloc", "muniment", "munimentd"]
         places = ["--root", home, "--target-dir", ROOT / "target"]
         run([os.environ.get("CARGO", "cargo"), "install", *source, *places], home)
         self.assertIn(f"({commit[:12]})", run([home / "bin/munimentd", "--version"]).stdout)

@@ -15,7 +15,7 @@ pub(crate) const SHIPPED_PROGRAMS: [&str; 3] = ["munimentd", "muniment", "munime
 /// The Cargo profile of the archive, the image and the benchmarks.
 pub(crate) const RELEASE_PROFILE: &str = "optimised";
 /// Cargo features of the programs that operators run.
-pub(crate) const RELEASE_FEATURES: &str = "munimentd/jemalloc";
+pub(crate) const RELEASE_FEATURES: &str = "munimentd/jemalloc,muniment/jemalloc";
 /// The Cargo profile of the tests that put members under load.
 pub(crate) const LONG_PROFILE: &str = "long";
 

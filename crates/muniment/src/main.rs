@@ -32,6 +32,10 @@ use clap::FromArgMatches as _;
 use cli::{Cli, Command};
 use commands::outside::OutsideCommand;
 
+#[cfg(feature = "jemalloc")]
+#[global_allocator]
+static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
+
 fn main() -> ExitCode {
     let Cli { connection, command } =
         Cli::from_arg_matches(&help::command().get_matches()).unwrap_or_else(|error| error.exit());
