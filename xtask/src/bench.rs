@@ -3,6 +3,7 @@
 
 mod cities;
 pub(crate) mod clients;
+mod filled;
 mod library;
 mod options;
 mod plot;
@@ -40,17 +41,17 @@ struct Load {
 
 const RATE: (&str, &str) = ("records_per_s", "records/s");
 const MEDIAN: (&str, &str) = ("p50_ms", "ms");
+const MIX: &str = "mix-256x8";
+const ETCD_BATCHES: [&str; 2] = ["8", "128"];
 const fn callers_64(title: &'static str, name: &'static str, library: Library) -> Load {
     Load { title, name, library: Some(library), etcd: ["64", "1"], figure: RATE }
 }
-const LOADS: [Load; 8] = [
-    Load {
-        title: "Batches, 8 callers, Rust",
-        name: "batch-256x8",
-        library: None,
-        etcd: ["8", "128"],
-        figure: RATE,
-    },
+const fn batches(title: &'static str, name: &'static str) -> Load {
+    Load { title, name, library: None, etcd: ETCD_BATCHES, figure: RATE }
+}
+const LOADS: [Load; 9] = [
+    batches("Batches of the mix, 8 callers, Rust", MIX),
+    batches("Plain batches, 8 callers, Rust", "batch-256x8"),
     Load {
         title: "Median latency, 1 caller, Go",
         name: "single-1",
@@ -66,7 +67,7 @@ const LOADS: [Load; 8] = [
     callers_64("64 callers, with receipts, Java", "cosigned-64", Library::Java),
 ];
 /// The plot has the first loads.
-const PLOTTED: usize = 4;
+const PLOTTED: usize = 5;
 
 /// The results of one load in each round: Muniment's figure, and etcd's.
 type Pairs = Vec<[f64; 2]>;
@@ -79,6 +80,7 @@ pub(crate) fn run(options: &Options) -> Result<(), String> {
             Part::Cities => cities::compare(&bench, cities::CITIES, options.rounds)?,
             Part::Distances => cities::compare(&bench, cities::DISTANCES, options.rounds)?,
             Part::Loopback => loopback(&bench, options.rounds)?,
+            Part::Filled => filled::compare(&bench, options.rounds)?,
             Part::Receipts => receipts(&bench)?,
         }
     }

@@ -7,11 +7,12 @@ use super::library::Library;
 pub(crate) const USAGE: &str = "usage: cargo xtask bench [NAME...] [--rounds NUMBER] [--programs DIR] [--library NAME]...
        cargo xtask bench NAME [OPTIONS]
 
-These compare Muniment with etcd, and print Markdown tables. They need Go and Java. Without a name, all four run.
+These compare Muniment with etcd, and print Markdown tables. They need Go and Java. Without a name, all five run.
 
   cities      three members with a round trip of 30 ms between them
   distances   the same with 5 ms, with 60 ms, and with five members
   loopback    three members with no delay; rewrites docs/etcd.svg
+  filled      batches in a ledger of three million records; needs 20 GB of disk
   receipts    the time to make a receipt in a large ledger; Muniment alone, and once
 
   --rounds NUMBER   how often each system runs each load, 1 to 99 (default: 5)
@@ -49,13 +50,15 @@ pub(super) enum Part {
     Cities,
     Distances,
     Loopback,
+    Filled,
     Receipts,
 }
 
-const PARTS: [(&str, Part); 4] = [
+const PARTS: [(&str, Part); 5] = [
     ("cities", Part::Cities),
     ("distances", Part::Distances),
     ("loopback", Part::Loopback),
+    ("filled", Part::Filled),
     ("receipts", Part::Receipts),
 ];
 
@@ -116,7 +119,7 @@ mod tests {
     #[test]
     fn cities_come_first_and_a_part_can_be_chosen() {
         let all = Options::parse(&[]).unwrap();
-        assert_eq!((all.parts[0], all.parts.len(), all.rounds), (Part::Cities, 4, 5));
+        assert_eq!((all.parts[0], all.parts.len(), all.rounds), (Part::Cities, 5, 5));
         let chosen = Options {
             parts: vec![Part::Loopback],
             rounds: 3,

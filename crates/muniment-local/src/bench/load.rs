@@ -95,6 +95,8 @@ pub(super) struct Row {
     pub(super) load_cpu_us: f64,
     /// Bytes that a node wrote per byte of records, averaged over the nodes.
     pub(super) written_ratio: f64,
+    /// The most memory that a node has had since its start, in bytes.
+    pub(super) peak_rss_bytes: u64,
     /// With a round trip between the members, the calls at the leader.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) at_leader: Option<Latency>,
@@ -185,6 +187,7 @@ pub(super) async fn run(
         node_cpu_us: tenths(after.0.cpu.saturating_sub(before.0.cpu).as_secs_f64() * 1e6 / records / nodes),
         load_cpu_us: tenths(after.1.saturating_sub(before.1).as_secs_f64() * 1e6 / records),
         written_ratio: tenths(written / nodes / records / as_f64(u64::try_from(plan.record_bytes)?)),
+        peak_rss_bytes: cost::peak_rss(processes)?.into_iter().max().unwrap_or_default(),
         at_leader: plan.round_trip.and_then(|round_trip| round_trip.latency(&at_leader)),
         at_followers: plan.round_trip.and_then(|round_trip| round_trip.latency(&at_followers)),
     })

@@ -55,6 +55,7 @@ fn a_short_run_gives_consistent_figures_and_leaves_nothing_behind() {
     assert!(calls * times[0] <= 2_000.0 && calls * times[2] >= 500.0, "{load}");
     assert!(number(load, "node_cpu_us") > 1.0 && number(load, "load_cpu_us") > 1.0, "{load}");
     assert!(number(load, "written_ratio") >= 1.0, "every byte is written at least once: {load}");
+    assert!((4e6..512e6).contains(&number(load, "peak_rss_bytes")), "{load}");
     let tree = &report["tree"];
     assert!(number(tree, "leaves") >= 3_000.0, "{tree}");
     // A receipt is built within its call, so building it takes less time than the call.
