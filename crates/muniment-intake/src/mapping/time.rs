@@ -195,6 +195,8 @@ impl TimeRule {
         };
         let (from, until) = ms
             .and_then(DateTime::from_timestamp_millis)
+            // Near the limits of chrono's range, the local time would overflow.
+            .filter(|time| (1970..=10_000).contains(&time.year()))
             .and_then(|time| {
                 let (from, _) = precision.span(time, zone)?;
                 let (_, until) = precision.span(time.checked_add_signed(or_later)?, zone)?;
@@ -354,4 +356,18 @@ fn milliseconds((whole, billionths): (i128, i128), unit_ns: u64) -> Option<i64> 
     let unit_ns = i128::from(unit_ns);
     let ns = whole.checked_mul(unit_ns)? + billionths * unit_ns / 1_000_000_000;
     i64::try_from(ns.div_euclid(1_000_000)).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_last_time_that_chrono_has_is_out_of_range_in_a_zone_ahead_of_utc() {
+        let zone = FixedOffset::east_opt(8 * 3_600).map(Zone::Offset);
+        let rule = TimeRule { unit_ns: Some(1_000_000), zone, ..TimeRule::default() };
+        let last = Value::from(DateTime::<Utc>::MAX_UTC.timestamp_millis());
+
+        assert!(matches!(rule.read(&last, UnixMillis(0)), Err(RowFault::OutOfRange { .. })));
+    }
 }

@@ -10,7 +10,7 @@ use muniment_core::{LeafIndex, LedgerId, TreeSize};
 use muniment_ledger::Scope;
 use muniment_proto::record_filter::{PageToken, RecordFilter, page_size};
 use muniment_proto::{identifiers, v1};
-use muniment_raft::LedgerView;
+use muniment_raft::{LedgerView, NodeState};
 use prost::Message as _;
 use tracing::instrument;
 
@@ -104,7 +104,10 @@ fn view_with_cosigned(service: &Service, size: TreeSize) -> Option<Arc<LedgerVie
     let view = service.node.view().ok()?;
     let cosigned = service.node.cosigned()?.body.size;
 
-    (size <= view.size && size <= cosigned).then_some(view)
+    let has_leaves = size <= view.size && size <= cosigned;
+    // A halted node's state may contradict what the others signed.
+    let is_running = service.node.lifecycle().state() == NodeState::Running;
+    (has_leaves && is_running).then_some(view)
 }
 
 /// Proves ascending records under the latest cosigned checkpoint, after a short wait for one that covers all.

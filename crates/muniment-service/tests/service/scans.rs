@@ -5,6 +5,7 @@ use std::time::Duration;
 use muniment_core::v1::record::Body;
 use muniment_core::{Flag, v1 as records};
 use muniment_proto::v1;
+use muniment_raft::AlarmCode;
 use tonic::Code;
 
 use crate::cluster::{Cluster, Ledger};
@@ -125,9 +126,12 @@ async fn only_a_list_s_first_page_needs_a_majority() {
     cluster.stop_member(3).await;
 
     let next = v1::ListRecordsRequest { page_token: first.next_page_token, ..request };
-    let second = client.list_records(next).await.expect("a page").into_inner();
+    let second = client.list_records(next.clone()).await.expect("a page").into_inner();
     assert_eq!((second.records[0].leaf_index, second.pinned_size), (1, 2));
     assert!(second.proof.is_some());
+
+    cluster.node(1).lifecycle().halt(AlarmCode::TreeDiverged, "a test halts it".to_owned());
+    assert_eq!(client.list_records(next).await.expect_err("it has halted").code(), Code::Unavailable);
     cluster.stop().await;
 }
 

@@ -650,7 +650,8 @@ type ListRecordsRequest struct {
 	// The `next_page_token` of the previous page. All other fields except `page_size` and `stale_ok` must be
 	// unchanged (INVALID_REQUEST). Any member accepts the token. It does not expire and grants no access.
 	PageToken string `protobuf:"bytes,6,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	// Allows a stale read. If absent, the read is linearizable.
+	// Allows a stale read. If absent, the first page is linearizable. Later pages have the leaves of its tree
+	// size, with the read rights that the node knows by then.
 	StaleOk       *StaleOk `protobuf:"bytes,7,opt,name=stale_ok,json=staleOk,proto3" json:"stale_ok,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
