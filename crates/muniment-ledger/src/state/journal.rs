@@ -18,7 +18,7 @@ use muniment_core::Suite;
 use smallvec::SmallVec;
 
 use super::cells::{BUCKETS, bucket_of};
-use super::object::{Object, memory_bytes};
+use super::object::{Object, memory_bytes, shared_bytes};
 use super::store::Store;
 
 const CAPACITY_MIN: usize = 256;
@@ -136,6 +136,8 @@ impl Journal {
 
         let bucket = replaced.map_or_else(|| bucket_of(self.suite, key), |entry| entry.bucket);
         let replaced_bytes = replaced.map_or(0, |entry| memory_bytes(&entry.key, Some(&entry.object)));
+        // If this counted as replaced, each change of a large grant could move the whole list.
+        let still_used_bytes = replaced.map_or(0, |entry| shared_bytes(&entry.object));
         let bytes = memory_bytes(key, Some(&object));
 
         let mut entry = Arc::new(Entry { key: SmallVec::from_slice(key), hash, bucket, object });
@@ -146,7 +148,7 @@ impl Journal {
 
         self.length += 1;
         self.bytes = self.bytes + bytes - replaced_bytes;
-        self.replaced_bytes += replaced_bytes;
+        self.replaced_bytes += replaced_bytes - still_used_bytes;
         self.list.bytes.store(self.bytes + self.replaced_bytes, Ordering::Relaxed);
 
         if self.replaced_bytes > REPLACED_BYTES_ALLOWED.max(self.bytes / 2) {

@@ -264,6 +264,12 @@ pub(super) fn memory_bytes(key: &[u8], object: Option<&Object>) -> u64 {
     (SLOT_BYTES + ALLOCATION_BYTES + key.len() + own) as u64
 }
 
+/// The part of [`memory_bytes`] that an object shares with the one that replaces it.
+pub(super) fn shared_bytes(object: &Object) -> u64 {
+    let versions = Authorisation::of(object).map_or(&[][..], |grant| &grant.versions);
+    versions.iter().map(Layout::heap_bytes).sum::<usize>() as u64
+}
+
 /// Encodes an object's key, after its type's prefix.
 #[must_use]
 pub(crate) fn encode_key<E: Entity>(key: &E::Key) -> Vec<u8> {

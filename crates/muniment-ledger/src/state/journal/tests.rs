@@ -1,12 +1,14 @@
 use std::collections::BTreeMap;
 use std::sync::mpsc;
 
-use muniment_core::LeafIndex;
+use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
 use super::*;
 use crate::state::counted::FirstReport;
+use crate::state::entities::{Authorisation, AuthorisationVersion};
+use crate::state::period::Period;
 
 const SUITE: Suite = Suite::Blake3;
 
@@ -84,6 +86,37 @@ fn replaced_versions_are_freed_even_if_the_list_has_room() {
     let version_bytes = memory_bytes(&key(0), Some(&object(0)));
     assert!(journal.length as u64 * version_bytes <= REPLACED_BYTES_ALLOWED + version_bytes);
     assert_eq!(journal.get(&key(0)), Some(&object(49_999)));
+}
+
+#[test]
+fn changing_a_large_grant_does_not_move_the_list() {
+    let version = AuthorisationVersion {
+        leaf: LeafIndex(1),
+        accepted_at: UnixMillis(1),
+        effective: UnixMillis(1),
+        valid: Period::ALWAYS,
+        processor: String::new(),
+        data_sets: Vec::new(),
+        items: vec!["x".repeat(100_000)],
+        purposes: Vec::new(),
+        quota_rows: 0,
+        onward_allowed: false,
+    };
+    let grant = Object::Authorisation(Authorisation {
+        submitter: BureauNumber(1),
+        grantor: "org:a".to_owned(),
+        grantee: "org:b".to_owned(),
+        applicant: None,
+        versions: vec![Arc::new(version); 50],
+        suspensions: Vec::new(),
+        revoked_from: None,
+    });
+
+    let mut journal = Journal::new(SUITE);
+    let view = journal.clone();
+    (0..100).for_each(|_| journal.put(&key(0), grant.clone()));
+
+    assert!(Arc::ptr_eq(&view.list, &journal.list));
 }
 
 #[test]
