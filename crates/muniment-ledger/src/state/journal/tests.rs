@@ -102,12 +102,13 @@ fn changing_a_large_grant_does_not_move_the_list() {
         quota_rows: 0,
         onward_allowed: false,
     };
+    let version = Arc::new(version);
     let grant = Object::Authorisation(Authorisation {
         submitter: BureauNumber(1),
         grantor: "org:a".to_owned(),
         grantee: "org:b".to_owned(),
         applicant: None,
-        versions: vec![Arc::new(version); 50],
+        versions: vec![version; 50],
         suspensions: Vec::new(),
         revoked_from: None,
     });
