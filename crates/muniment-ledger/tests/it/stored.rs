@@ -195,7 +195,8 @@ fn the_last_view_of_a_spill_leaves_freeing_it_to_the_store() {
 
 #[test]
 fn the_last_view_of_an_outgrown_list_of_changes_leaves_freeing_it_to_the_store() {
-    let (mut log, store) = (Log::new(), MemoryStore::default());
+    let mut log = Log::new();
+    let store = MemoryStore::default();
     log.submit(HEFEI, (0..100).map(issue));
     let (mut ledger, _) = log.follow(&store, u64::MAX);
     let view = ledger.view();
