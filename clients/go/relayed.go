@@ -15,11 +15,17 @@ import (
 	"muniment.example/muniment/verify"
 )
 
+var errSeveralMembers = errors.New("muniment: a relay with an outside certificate takes one member's word, " +
+	"but has several endpoints: give it a context of its own, with the one member that you trust")
+
 func init() {
 	relayed.Adopt = func(client any) relayed.Ledger {
 		c := client.(*Client)
-		c.admissionKey = nil // With it, writes would go to other bureaus' members too.
-		return relayedLedger{c}
+		ledger := relayedLedger{c}
+		if !ledger.hasChosenMember() {
+			c.admissionKey = nil // With it, writes would go to other bureaus' members too.
+		}
+		return ledger
 	}
 	relayed.WithRequestID = func(id [16]byte) any {
 		return SubmitOption(func(w *write) { w.fixedID = &id })
@@ -28,6 +34,11 @@ func init() {
 
 // A relayedLedger implements [relayed.Ledger].
 type relayedLedger struct{ client *Client }
+
+// hasChosenMember reports whether a bureau without a member has named one that it trusts in place of its own.
+func (l relayedLedger) hasChosenMember() bool {
+	return l.client.pool.Identity.IsOutside() && len(l.client.pool.Members) == 1
+}
 
 // prepare puts fields 1 to 3 before the row's bytes. These are the lowest numbers, so the result is canonical.
 func (l relayedLedger) prepare(record relayed.Record) *prepared {
@@ -45,7 +56,11 @@ func (l relayedLedger) readOwn(
 	ctx context.Context, method string, request proto.Message, into response,
 ) (origin, error) {
 	r := l.client.reading(method)
-	r.ownOnly = true
+	r.ownOnly = !l.hasChosenMember()
+	if r.ownOnly && l.client.pool.Identity.IsOutside() {
+		return origin{}, errSeveralMembers
+	}
+
 	return r.do(ctx, func(ctx context.Context, conn *transport.Conn) error {
 		return l.client.invoke(ctx, conn, method, request, into)
 	})

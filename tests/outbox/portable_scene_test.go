@@ -29,6 +29,8 @@ type portableScene struct {
 	server
 	dialect, contexts string
 	client            *muniment.Client
+	// relayContext is the context of its relays.
+	relayContext string
 	// system is the actor of the scene's records, which are named in their actor's terminal.
 	system, dataSet string
 	// grant is the leaf of the authorisation that the scene's accesses cite.
@@ -52,7 +54,7 @@ func onBothDatabases(t *testing.T, test func(t *testing.T, s *portableScene)) {
 func newPortableScene(t testing.TB, dialect, contexts string) *portableScene {
 	const table = "muniment_outbox_rows"
 	s := &portableScene{
-		dialect: dialect, contexts: contexts, client: newClient(t, contexts, "hefei"),
+		dialect: dialect, contexts: contexts, client: newClient(t, contexts, "hefei"), relayContext: "hefei",
 		system: "system:" + letters(), dataSet: "dataset:" + letters(), relays: map[string]*process{},
 	}
 	createUser := "CREATE USER %s PASSWORD '%s'"
@@ -116,7 +118,7 @@ func (s *portableScene) insert(record []byte) string {
 
 func (s *portableScene) startRelay(language string, edits ...string) {
 	command := driver(language, s.dialect, "relay", s.address(language, "relay"),
-		editContexts(s.t, s.contexts, edits...), "hefei")
+		editContexts(s.t, s.contexts, edits...), s.relayContext)
 	if language == "java" {
 		command.Env = append(command.Env, "OUTBOX_POOL="+s.nextPool())
 	}
@@ -160,8 +162,8 @@ func (s *portableScene) only(running ...string) {
 // localRelay returns a relay for this process.
 func (s *portableScene) localRelay(options ...muniment.Option) outbox.Relay {
 	return outbox.Relay{
-		DB: s.DB, Table: tables[s.dialect], Config: loadConfig(s.t, s.contexts, "hefei"), Options: options,
-		Log: slog.New(slog.NewTextHandler(s.t.Output(), nil)), Monitor: new(outbox.Monitor),
+		DB: s.DB, Table: tables[s.dialect], Config: loadConfig(s.t, s.contexts, s.relayContext),
+		Options: options, Log: slog.New(slog.NewTextHandler(s.t.Output(), nil)), Monitor: new(outbox.Monitor),
 	}
 }
 

@@ -19,16 +19,22 @@ import muniment.v1.Header.ResponseHeader;
 /**
  * A relay's calls of one method, side by side. Unlike a {@link Pipeline}, each request may have a
  * refusal of its own, and only the bureau's own nodes are called: NOT_FOUND and the ledger's time
- * have no proof, and a lie about either would cause a duplicate. Used by one thread.
+ * have no proof, and a lie about either would cause a duplicate. A bureau without a node must name
+ * the one member that it trusts instead. Used by one thread.
  */
 final class OutboxCalls<Q, T> {
   private final Cluster cluster;
   private final MethodDescriptor<Q, T> method;
-  private final List<Q> requests;
+  private final List<Request<Q>> requests;
   private final Function<T, ResponseHeader> header;
   private final Attempts attempts;
   private final List<Outcome<T>> outcomes;
   private final Queue<Integer> unanswered = new PriorityQueue<>();
+
+  /** Makes a request for each try, because the client's own signature expires. */
+  interface Request<Q> {
+    Q build(boolean isSigned);
+  }
 
   /** A response, or a refusal that another try would get too. The other one is null. */
   record Outcome<T>(T response, RefusedException refusal) {}
@@ -36,37 +42,52 @@ final class OutboxCalls<Q, T> {
   OutboxCalls(
       MunimentClient client,
       MethodDescriptor<Q, T> method,
-      List<Q> requests,
+      List<Request<Q>> requests,
       Function<T, ResponseHeader> header) {
     this.cluster = client.session().cluster();
     this.method = method;
     this.requests = requests;
     this.header = header;
-    // An unsigned write goes to another bureau's node only if no endpoint is the bureau's own.
-    attempts = Attempts.ofWrite(cluster, method, client.deadline(), false);
+    if (cluster.isOutsider()) {
+      attempts = client.session().writes().attempts(method, client.deadline());
+    } else {
+      // An unsigned write goes to another bureau's node only if no endpoint is the bureau's own.
+      attempts = Attempts.ofWrite(cluster, method, client.deadline(), false);
+    }
     outcomes = new ArrayList<>(Collections.nCopies(requests.size(), null));
     for (int i = 0; i < requests.size(); i++) {
       unanswered.add(i);
     }
   }
 
-  /** Returns one outcome for each request, in order. A retry sends the identical request. */
+  /** Returns one outcome for each request, in order. A retry has the same id and record. */
   List<Outcome<T>> run() {
     return attempts.run(this::runAt).message();
   }
 
-  private List<Outcome<T>> runAt(Connection connection) {
-    if (!connection.isOwn()) {
+  private void requireTrusted(Connection connection) {
+    if (cluster.isOutsider() && cluster.members().size() > 1) {
+      throw new ConfigurationException(
+          "a relay with an outside certificate takes one member's word, but has several endpoints:"
+              + " give it a context of its own, with the one member that you trust");
+    }
+    if (!cluster.isOutsider() && !connection.isOwn()) {
       throw new ConfigurationException(
           "no endpoint is a node of the relay's own bureau: add one to its context");
     }
+  }
+
+  private List<Outcome<T>> runAt(Connection connection) {
+    requireTrusted(connection);
+
     Queue<Call> inFlight = new ArrayDeque<>();
     while (!unanswered.isEmpty()) {
       Call call = new Call(unanswered.remove());
+      Q request = requests.get(call.index).build(attempts.signsFor(connection));
       ClientCall<Q, T> started = attempts.newCall(connection, method);
       started.start(call, new Metadata());
       started.request(1);
-      started.sendMessage(requests.get(call.index));
+      started.sendMessage(request);
       started.halfClose();
       inFlight.add(call);
     }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import muniment.client.OutboxCalls.Outcome;
+import muniment.client.OutboxCalls.Request;
 import muniment.v1.LedgerServiceGrpc;
 import muniment.v1.Read.GetRecordRequest;
 import muniment.v1.Read.GetRecordResponse;
@@ -18,7 +19,6 @@ import muniment.v1.Read.ListRecordsRequest;
 import muniment.v1.Read.ListRecordsResponse;
 import muniment.v1.Read.StoredRecord;
 import muniment.v1.RecordOuterClass.Record;
-import muniment.v1.Submit.NewRecord;
 import muniment.v1.Submit.SubmitRequest;
 import muniment.v1.Submit.SubmitResponse;
 import muniment.verifier.Leaf;
@@ -43,9 +43,9 @@ final class OutboxLedger {
 
   /** Returns the unproven leaves of those digests that the ledger has, by linearizable reads. */
   Map<ByteString, Long> find(List<ByteString> digests) {
-    List<GetRecordRequest> requests = new ArrayList<>();
+    List<Request<GetRecordRequest>> requests = new ArrayList<>();
     for (ByteString digest : digests) {
-      requests.add(GetRecordRequest.newBuilder().setRecordDigest(digest).build());
+      requests.add(isSigned -> GetRecordRequest.newBuilder().setRecordDigest(digest).build());
     }
     var method = LedgerServiceGrpc.getGetRecordMethod();
     var outcomes = new OutboxCalls<>(client, method, requests, GetRecordResponse::getHeader).run();
@@ -66,14 +66,25 @@ final class OutboxLedger {
    * another relay may group differently, and a member commits the items of {@code SubmitStream} one
    * by one unless they have a stream.
    */
-  List<Outcome<SubmitResponse>> submit(List<NewRecord> records, OutboxWindow window) {
-    List<SubmitRequest> requests = new ArrayList<>();
-    for (NewRecord record : records) {
-      ByteString id = window.requestId(record.getBlind());
-      requests.add(SubmitRequest.newBuilder().setRequestId(id).setRecord(record).build());
+  List<Outcome<SubmitResponse>> submit(List<Prepared> records, OutboxWindow window) {
+    List<Request<SubmitRequest>> requests = new ArrayList<>();
+    for (Prepared record : records) {
+      ByteString id = window.requestId(record.encoded().getBlind());
+      requests.add(isSigned -> request(id, record, isSigned));
     }
     var method = LedgerServiceGrpc.getSubmitMethod();
     return new OutboxCalls<>(client, method, requests, SubmitResponse::getHeader).run();
+  }
+
+  private SubmitRequest request(ByteString id, Prepared record, boolean isSigned) {
+    Submission submission = new Submission(id, List.of(record));
+    ByteString admission = client.session().writes().admission(isSigned, List.of(submission));
+
+    return SubmitRequest.newBuilder()
+        .setRequestId(id)
+        .setRecord(record.encoded())
+        .setAdmission(admission)
+        .build();
   }
 
   /**

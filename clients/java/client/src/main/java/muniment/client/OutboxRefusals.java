@@ -5,7 +5,6 @@ import muniment.client.records.AccessExecuted;
 import muniment.client.records.Actor;
 import muniment.client.records.LedgerRecord;
 import muniment.client.records.Side;
-import muniment.v1.Submit.NewRecord;
 
 /** Decides whether a refusal sets one row aside, or makes all rows wait. */
 final class OutboxRefusals {
@@ -64,10 +63,9 @@ final class OutboxRefusals {
    * looks at the request id only after the caller's rights.
    */
   private static boolean mayWrite(MunimentClient client) {
-    NewRecord encoded =
-        client.session().writes().prepare(List.of(probe())).slots.get(0).record.encoded();
+    Prepared probe = client.session().writes().prepare(List.of(probe())).slots.get(0).record;
     RefusedException refusal =
-        new OutboxLedger(client).submit(List.of(encoded), OutboxWindow.at(0)).get(0).refusal();
+        new OutboxLedger(client).submit(List.of(probe), OutboxWindow.at(0)).get(0).refusal();
     return refusal != null && refusal.reason() == Reason.EXPIRED;
   }
 }

@@ -31,7 +31,7 @@ public final class OutboxRelay implements AutoCloseable {
   /**
    * Starts a relay for the table of an {@link OutboxDialect}. It runs, and keeps the JVM running,
    * until it is closed. It sends only through nodes of its own bureau, and waits while they are
-   * down.
+   * down. With an outside certificate, its only endpoint takes their place.
    *
    * @param database a connection pool
    * @param builder for the relay's own client

@@ -167,8 +167,7 @@ final class OutboxRowSender implements OutboxSender {
     for (int next = 0; next < items.size() && common == null && !end.isExpired(); ) {
       List<Item> group = groupAt(items, next);
       next += group.size();
-      List<NewRecord> records =
-          group.stream().map(item -> item.record().encoded()).collect(toUnmodifiableList());
+      List<Prepared> records = group.stream().map(Item::record).collect(toUnmodifiableList());
       Iterator<Item> sent = group.iterator();
       for (Outcome<SubmitResponse> outcome : ledger.submit(records, window)) {
         Item item = sent.next();
