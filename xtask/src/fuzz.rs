@@ -14,29 +14,50 @@ pub(crate) const USAGE: &str = "usage: cargo xtask fuzz [TARGET...] [--seconds N
 
 Runs all targets, or those named. Each continues with the corpus of its last run, in target/fuzz/.
 
-  records    canonical records against prost; field limits, identifiers and spellings
-  receipts   receipts, conflict files and saved answers; then the Python and TypeScript verifiers on that corpus
-  rosters    trust files, rosters, founding files, join requests and notes; then Python on those trust files
-  packages   evidence packages, their zip files, and time-stamp tokens
-  peers      messages between nodes, and batches
-  backups    snapshot manifests and backups
-  rows       mappings, and logs in every format
-  bodies     the bodies that shippers post to the bridge
-  zips       the names and attributes in a package's zip file, against what other programs would unpack
-  dumps      partial state dumps, with their object store
-  tables     CSV tables, and the bridge's routes and accounts
-  replies    the texts of replies, cases and corrections, and the findings that follow
-  console    the console's requests, up to their first call to the ledger
-  go         every fuzz test in clients/go/verify; or name one, such as FuzzReceipt
+  records     canonical records against prost; field limits, identifiers and spellings
+  receipts    receipts, conflict files and saved answers; then the Python and TypeScript verifiers on that corpus
+  rosters     trust files, rosters, founding files, join requests and notes; then Python on those trust files
+  packages    evidence packages, their zip files, and time-stamp tokens
+  peers       messages between nodes, and batches
+  backups     snapshot manifests and backups
+  rows        mappings, and logs in every format
+  bodies      the bodies that shippers post to the bridge
+  zips        the names and attributes in a package's zip file, against what other programs would unpack
+  dumps       partial state dumps, with their object store
+  tables      CSV tables, and the bridge's routes and accounts
+  replies     the texts of replies, cases and corrections, and the findings that follow
+  console     the console's requests, up to their first call to the ledger
+  roster-all  the file of that name in a package, for a ledger that has had over 16 members
+  stores      the files that a follower publishes, with correct checksums, and the reports from them
+  followers   a follower that starts on damaged files, or on other rows in its table
+  audits      the state of a resumed audit, and the next run's use of it
+  exports     the manifests of a Parquet export
+  go          every fuzz test in clients/go/verify; or name one, such as FuzzReceipt
 
   --seconds N    how long each target runs (default: 300)
   --jobs N       how many targets run at once, each on one core (default: 1)
   --replay FILE  run a Rust target on one input";
 
 /// The programs of `fuzz/Cargo.toml`.
-pub(crate) const TARGETS: [&str; 13] = [
-    "records", "receipts", "rosters", "packages", "peers", "backups", "rows", "bodies", "zips", "dumps",
-    "tables", "replies", "console",
+pub(crate) const TARGETS: [&str; 18] = [
+    "records",
+    "receipts",
+    "rosters",
+    "packages",
+    "peers",
+    "backups",
+    "rows",
+    "bodies",
+    "zips",
+    "dumps",
+    "tables",
+    "replies",
+    "console",
+    "roster-all",
+    "stores",
+    "followers",
+    "audits",
+    "exports",
 ];
 const CARGO_FUZZ_VERSION: &str = "0.13.2";
 const GO_PACKAGE: &str = "./verify";
@@ -140,12 +161,12 @@ impl<'a> Fuzzer<'a> {
     fn build(root: &'a Path, options: &Options<'_>) -> Result<Self, String> {
         let dir = root.join("target/fuzz");
         let host = part::output(tools::like_cargo("rustc").args(["--print", "host-tuple"]))?;
-        if !options.rust.is_empty() {
+        for name in &options.rust {
             let mut build = tools::like_cargo(tools::cargo_tool(root, "cargo-fuzz", CARGO_FUZZ_VERSION)?);
             // Fuzz the versions of dependencies that the product has.
             files::copy(&root.join("Cargo.lock"), &root.join("fuzz/Cargo.lock"))?;
             // Sanitizers need a nightly compiler, and the project has no unsafe code.
-            build.args(["fuzz", "build", "--dev", "--sanitizer=none", "--target", host.trim()]);
+            build.args(["fuzz", "build", name, "--dev", "--sanitizer=none", "--target", host.trim()]);
             build.arg("--target-dir").arg(dir.join("build"));
             part::succeed(build.env("RUSTC_WRAPPER", root.join("fuzz/rustc-wrapper")))?;
         }

@@ -20,10 +20,11 @@ pub(crate) fn format(root: &Path) -> Outcome {
     part::check(&mut tools::cargo(&["fmt", "--all", "--check"])).and(part::check(apart.current_dir(root)))
 }
 
-/// Clippy.
+/// Clippy, also on the fuzz target that only a feature includes.
 pub(crate) fn rust(_: &Path) -> Outcome {
-    let clippy = ["clippy", "--workspace", "--all-targets", "--quiet", "--", "-D", "warnings"];
-    part::check(&mut tools::cargo(&clippy))
+    let mut clippy =
+        tools::cargo(&["clippy", "--workspace", "--all-targets", "--features=muniment-fuzz/export"]);
+    part::check(clippy.args(["--quiet", "--", "-D", "warnings"]))
 }
 
 /// Rustdoc checks whole crates, so its warnings are sorted by file afterwards.

@@ -94,3 +94,12 @@ pub(crate) fn literals(dir: &Path) -> Vec<String> {
     words.dedup();
     words
 }
+
+/// Requires a target's entry point, which the workspace does not compile, to be the usual one.
+#[cfg(test)]
+pub(crate) fn check_entry_point(module: &str, target: &str) {
+    let entry = text(&format!("fuzz/targets/{}.rs", module.replace('_', "-")));
+
+    assert!(entry.contains(&format!("init: muniment_fuzz::start::<muniment_fuzz::{target}>(),")));
+    assert!(entry.contains("|input: &[u8]| muniment_fuzz::run(input)"));
+}

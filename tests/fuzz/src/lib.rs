@@ -2,21 +2,30 @@
 //!
 //! A check panics if the code under test breaks a promise, so the ordinary tests can run it too.
 
+mod audits;
 mod backups;
 mod bodies;
 mod console;
 mod dumps;
+mod edits;
+#[cfg(feature = "export")]
+mod exports;
 mod fixtures;
+mod followers;
 mod frames;
+mod history;
 mod logs;
 mod packages;
 mod peers;
 mod receipts;
 mod records;
 mod replies;
+mod roster_all;
 mod rosters;
 mod rows;
+mod stores;
 mod tables;
+mod target;
 mod zips;
 
 /// The ledger in memory on which `muniment-findings` is tested.
@@ -29,6 +38,14 @@ mod findings {
     pub(crate) mod traffic;
 }
 
+/// The ledger with known keys on which `muniment-core` is tested.
+#[path = "../../../crates/muniment-core/tests/evidence"]
+#[allow(dead_code, reason = "it is test code, of which only a part is needed")]
+mod signed {
+    pub(crate) mod fixture;
+    pub(crate) mod ledger;
+}
+
 use std::cell::OnceCell;
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -37,59 +54,32 @@ use std::path::{Path, PathBuf};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use muniment_core::{Suite, hex};
+use prost::encoding::encode_varint;
 use serde_json::json;
 
+pub use crate::audits::Audits;
 pub use crate::backups::Backups;
 pub use crate::bodies::Bodies;
 pub use crate::console::Console;
 pub use crate::dumps::Dumps;
+#[cfg(feature = "export")]
+pub use crate::exports::Exports;
 use crate::findings::{invariants, model, samples, traffic};
+pub use crate::followers::Followers;
 pub use crate::packages::Packages;
 pub use crate::peers::Peers;
 pub use crate::receipts::Receipts;
 pub use crate::records::Records;
 pub use crate::replies::Replies;
+pub use crate::roster_all::RosterAll;
 pub use crate::rosters::Rosters;
 pub use crate::rows::Rows;
+use crate::signed::{fixture, ledger};
+pub use crate::stores::Stores;
 pub use crate::tables::Tables;
+use crate::target::check_seeds;
+pub use crate::target::{Case, Target};
 pub use crate::zips::Zips;
-
-/// Some related parsers, with the properties that must hold for any input.
-pub trait Target {
-    /// Loads the fixtures.
-    fn new() -> Self
-    where
-        Self: Sized;
-
-    /// Inputs that the parsers accept.
-    fn valid_seeds(&self) -> Vec<Vec<u8>>;
-
-    /// Inputs that they refuse.
-    fn invalid_seeds(&self) -> Vec<Vec<u8>>;
-
-    /// Words for the fuzzer to insert. Without a sanitizer, it cannot learn them from comparisons.
-    fn words(&self) -> Vec<String> {
-        Vec::new()
-    }
-
-    /// Panics if a property does not hold. Returns whether the input was accepted.
-    fn check(&self, input: &[u8]) -> bool;
-
-    /// The input as a case for the other verifiers, if they can read it.
-    fn case(&self, _input: &[u8]) -> Option<Case> {
-        None
-    }
-}
-
-/// A file and the Rust verifier's result, as `tests/verifier/check.py` reads them.
-pub struct Case {
-    /// The name of its file of cases.
-    group: String,
-    trust: String,
-    file: Vec<u8>,
-    exit_code: u8,
-    step: Option<&'static str>,
-}
 
 thread_local! {
     /// The running target, and the directory for its cases.
@@ -128,42 +118,36 @@ pub fn run(input: &[u8]) {
     });
 }
 
-fn check_seeds(target: &dyn Target) {
-    for (seeds, is_valid) in [(target.valid_seeds(), true), (target.invalid_seeds(), false)] {
-        assert!(!seeds.is_empty());
-        for (number, seed) in seeds.iter().enumerate() {
-            assert_eq!(target.check(seed), is_valid, "seed {number}: {}", seed.escape_ascii());
-        }
-    }
-}
-
 fn write_seeds(target: &dyn Target, dir: &Path) {
     for (number, seed) in [target.valid_seeds(), target.invalid_seeds()].concat().iter().enumerate() {
         fs::write(dir.join(format!("seeds/{number}")), seed).expect("the directory is writable");
     }
-    let words = target.words().into_iter().map(String::into_bytes).chain(frames::marks());
+    let words =
+        target.words().into_iter().map(String::into_bytes).chain(frames::marks()).chain(large_varints());
     let escaped = |word: Vec<u8>| word.iter().map(|byte| format!("\\x{byte:02x}")).collect::<String>();
     let dictionary: String = words.map(|word| format!("\"{}\"\n", escaped(word))).collect();
     fs::write(dir.join("dictionary"), dictionary).expect("the directory is writable");
+}
+
+/// Changes of single bytes seldom make a varint longer.
+fn large_varints() -> [Vec<u8>; 4] {
+    [u32::MAX.into(), 1 << 40, u64::MAX / 2, u64::MAX].map(|number| {
+        let mut varint = Vec::new();
+        encode_varint(number, &mut varint);
+        varint
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// Also requires the target's entry point, which the workspace does not compile, to be the usual one.
-    fn check_target<T: Target>(name: &str) {
-        check_seeds(&T::new());
-        let entry = fixtures::text(&format!("fuzz/targets/{}.rs", name.to_lowercase()));
-        let start = format!("init: muniment_fuzz::start::<muniment_fuzz::{name}>(),");
-        assert!(entry.contains(&start) && entry.contains("|input: &[u8]| muniment_fuzz::run(input)"));
-    }
-
     macro_rules! seeds_pass {
         ($($test:ident: $target:ident),*) => {$(
             #[test]
             fn $test() {
-                check_target::<crate::$target>(stringify!($target));
+                check_seeds(&<crate::$target>::new());
+                fixtures::check_entry_point(stringify!($test), stringify!($target));
             }
         )*};
     }
@@ -171,6 +155,7 @@ mod tests {
     seeds_pass!(
         records: Records, receipts: Receipts, rosters: Rosters, packages: Packages,
         peers: Peers, backups: Backups, rows: Rows, bodies: Bodies,
-        zips: Zips, dumps: Dumps, tables: Tables, replies: Replies, console: Console
+        zips: Zips, dumps: Dumps, tables: Tables, replies: Replies, console: Console,
+        roster_all: RosterAll, stores: Stores, followers: Followers, audits: Audits
     );
 }

@@ -3,9 +3,7 @@
 mod auditor;
 mod directory;
 mod network;
-mod progress;
 mod report;
-mod state_file;
 
 use std::path::PathBuf;
 

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, ensure};
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
+use muniment_audit::{Deviations, NamedCheckpoint, Progress, Saved, SavedAnswer, StateFile};
 use muniment_client::{Class, Client};
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::leaf::Content;
@@ -22,14 +23,13 @@ use muniment_state::{StateDir, StateOptions};
 use muniment_store::FileDisk;
 
 use super::AuditArguments;
-use super::progress::{NamedCheckpoint, Progress, SavedAnswer};
-use super::report::{Deviations, Report};
-use super::state_file::{Saved, StateFile};
+use super::report::Report;
 use crate::commands::listing::print_json;
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::verify::{answer, read_cleaned};
 
+const BUILD: &str = env!("MUNIMENT_BUILD_VERSION");
 /// Without a terminal, a progress line is printed each time this many leaves have been audited.
 const PROGRESS_LEAVES: u64 = 1_000_000;
 
@@ -243,7 +243,7 @@ impl Auditor {
     pub(super) fn save(&mut self, state: &StateFile) -> anyhow::Result<bool> {
         let is_worth_saving = self.is_judging && self.next().0 > 0;
         if is_worth_saving {
-            self.progress.note_run(self.next().0);
+            self.progress.note_run(self.next().0, BUILD);
             state.save(&self.roster, &self.tree, &self.replay, &self.progress)?;
         }
         Ok(is_worth_saving)

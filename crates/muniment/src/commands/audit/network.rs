@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::ensure;
 use futures::TryStreamExt as _;
+use muniment_audit::StateFile;
 use muniment_client::{Client, ListOptions};
 use muniment_core::{LeafIndex, TreeSize};
 use muniment_io::{UsageError, console};
@@ -11,7 +12,6 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use super::AuditArguments;
 use super::auditor::Auditor;
-use super::state_file::StateFile;
 use crate::commands::stale;
 use crate::exit::Exit;
 

@@ -9,74 +9,102 @@ use prost::Message as _;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::report::{Deviations, Runs};
+use crate::Deviations;
 
-const BUILD: &str = env!("MUNIMENT_BUILD_VERSION");
-
-#[derive(Clone, Default, Serialize, Deserialize)]
-pub(super) struct Progress {
-    pub(super) runs: Vec<Runs>,
+/// What the runs so far have found, and what they have left to compare.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Progress {
+    /// In the order of their leaves.
+    pub runs: Vec<Runs>,
     /// The note of a checkpoint that covers all audited leaves.
-    pub(super) covered_by: Option<String>,
+    pub covered_by: Option<String>,
     /// Those of the audited leaves.
-    pub(super) deviations: Deviations,
+    pub deviations: Deviations,
     /// The user's valid checkpoints that the audit has not reached, or that the ledger contradicts.
-    pub(super) unmatched: Vec<NamedCheckpoint>,
-    pub(super) answers: Vec<SavedAnswer>,
+    pub unmatched: Vec<NamedCheckpoint>,
+    /// Those that the first run was given.
+    pub answers: Vec<SavedAnswer>,
 }
 
 impl Progress {
-    /// Notes that this build has now audited up to a tree size.
-    pub(super) fn note_run(&mut self, size: u64) {
+    /// Notes that a build has now audited up to a tree size.
+    pub fn note_run(&mut self, size: u64, build: &str) {
         let first_leaf = self.runs.last().map_or(0, |runs| runs.last_leaf + 1);
         if size <= first_leaf {
             return;
         }
 
         let now_ms = muniment_io::now().0;
-        let earlier = self.runs.pop_if(|runs| runs.build == BUILD);
+        let earlier = self.runs.pop_if(|runs| runs.build == build);
         self.runs.push(Runs {
             first_leaf: earlier.as_ref().map_or(first_leaf, |runs| runs.first_leaf),
             last_leaf: size - 1,
             first_saved_at_ms: earlier.map_or(now_ms, |runs| runs.first_saved_at_ms),
             last_saved_at_ms: now_ms,
-            build: BUILD.to_owned(),
+            build: build.to_owned(),
         });
     }
 }
 
-#[derive(Clone, Serialize, Deserialize)]
-pub(super) struct NamedCheckpoint {
-    pub(super) name: String,
+/// The leaves that consecutive runs of one build have audited.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Runs {
+    /// The first of those leaves.
+    pub first_leaf: u64,
+    /// The last of them.
+    pub last_leaf: u64,
+    /// When the first of those runs saved the state.
+    pub first_saved_at_ms: u64,
+    /// When the last of them did.
+    pub last_saved_at_ms: u64,
+    /// The build's version.
+    pub build: String,
+}
+
+/// A checkpoint from the user.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct NamedCheckpoint {
+    /// The file that it came from.
+    pub name: String,
+    /// Its signatures have been verified.
     #[serde(serialize_with = "write_checkpoint", deserialize_with = "read_checkpoint")]
-    pub(super) checkpoint: Checkpoint,
+    pub checkpoint: Checkpoint,
 }
 
 impl NamedCheckpoint {
-    pub(super) fn states(&self, size: TreeSize, root: Hash) -> bool {
+    /// Whether it is a checkpoint of this tree.
+    #[must_use]
+    pub fn states(&self, size: TreeSize, root: Hash) -> bool {
         self.checkpoint.body.size == size && self.checkpoint.body.root == root
     }
 
-    pub(super) fn is_like(&self, other: &Self) -> bool {
+    /// Whether they differ at most in their names and signatures.
+    #[must_use]
+    pub fn is_like(&self, other: &Self) -> bool {
         self.checkpoint.body == other.checkpoint.body
     }
 }
 
 /// A verified saved answer.
-#[derive(Clone, Serialize, Deserialize)]
-pub(super) struct SavedAnswer {
-    pub(super) name: String,
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct SavedAnswer {
+    /// The file that it came from.
+    pub name: String,
     /// Recognises it in a later run, whatever its file is called then.
-    pub(super) digest: [u8; 32],
+    pub digest: [u8; 32],
+    /// What it answers.
     #[serde(serialize_with = "write_question", deserialize_with = "read_question")]
-    pub(super) question: Question,
-    pub(super) size: u64,
+    pub question: Question,
+    /// The tree size that it covers.
+    pub size: u64,
     /// The matches that the audit has not reached yet.
-    pub(super) leaves: BTreeSet<u64>,
+    pub leaves: BTreeSet<u64>,
 }
 
 impl SavedAnswer {
-    pub(super) fn new(name: String, question: Question, size: u64, leaves: BTreeSet<u64>) -> Self {
+    /// An answer of which no match has been reached.
+    #[must_use]
+    pub fn new(name: String, question: Question, size: u64, leaves: BTreeSet<u64>) -> Self {
         let asked = question.encode_length_delimited_to_vec();
         let matches = Vec::from_iter(leaves.iter().flat_map(|leaf| leaf.to_be_bytes()));
         let digest = Suite::Sha256.hash(&[&asked, &size.to_be_bytes(), &matches]).0;
