@@ -7,7 +7,6 @@ from collections.abc import Hashable, Iterable
 
 from consortium import DAY_S, SUPERVISOR
 from harness import ROOT, Json, run, wait_until
-from registry import CITIZENS
 from stage import Stage, rfc3339
 from truth import Action, Exchange, Finding
 
@@ -19,6 +18,12 @@ GOVERNANCE = re.compile("bureau_|certificate_|member_|vocabulary_|rule_set_|poli
 KNOWN_FIELDS = {
     "access_executed": ("side", "exchange", "provider", "consumer", "data_set", "purpose", "outcome"),
     "annotated": ("note",),
+    "application_withdrawn": ("application",),
+    "authorisation_amended": ("authorisation",),
+    "authorisation_denied": ("application",),
+    "authorisation_granted": ("grantee", "data_sets"),
+    "catalogue_published": ("data_set", "provider"),
+    "sharing_applied": ("applicant", "data_sets"),
     "case_opened": ("leaves",),
     "case_closed": ("finding",),
 }
@@ -41,6 +46,11 @@ class Audit:
         self.names = {number: name for name, number in self.ledger.numbers.items()}
         self.by_leaf: dict[int, Action] = {}
         self.differences: list[str] = []
+        # Direct reads leave out the unrelated traffic, which is earlier.
+        self.since = f"--since={self.day(-90)}"
+
+    def day(self, from_today: int) -> str:
+        return rfc3339(self.ledger.now_ms() + 1000 * DAY_S * from_today)[:10]
 
     def compare(self, what: str, true: Iterable[Hashable], said: Iterable[Hashable]) -> None:
         true, said = Counter(true), Counter(said)
@@ -60,7 +70,7 @@ class Audit:
         """Every action is in the ledger once, with its flags, and nothing else is. This finds the actions' leaves."""
         true = [identity(it.bureau, it.kind, it.at_ms, it.body) for it in self.truth.actions]
         rows: dict[str, list[Json]] = defaultdict(list)
-        size = 0
+        size = self.truth.first_leaf()
 
         def have_arrived() -> bool:
             nonlocal size
@@ -104,8 +114,9 @@ class Audit:
             body["exchange"] = body["exchange"][:32]
         return identity(bureau, kind, None, body)
 
-    def _listed(self, context: str, *options: str) -> Iterable[tuple[str, Finding]]:
-        for row in self.ledger.json(context, "finding", "list", *options):
+    def listed(self, rows: Iterable[Json]) -> Iterable[tuple[str, Finding]]:
+        """The rows of `finding list`, as the truth states them."""
+        for row in rows:
             paperwork = row["late_paperwork"]
             finding = Finding(
                 bureau=self.names.get(row["bureau"]),
@@ -116,38 +127,43 @@ class Audit:
             )
             yield self.named(row["leaf"]), finding
 
-    def findings(self) -> None:
-        """The supervisor's list, and each bureau's inbox."""
-        true = [(self.named(it.leaf), finding) for it in self.truth.actions for finding in it.findings]
-        self.compare("the supervisor's list", true, self._listed(SUPERVISOR, "--all"))
+    def inbox(self, bureau: str) -> list[tuple[str, Finding]]:
+        """The truth of a bureau's list. The supervisor's has all findings."""
+        if bureau == SUPERVISOR:
+            return [(self.named(it.leaf), finding) for it in self.truth.actions for finding in it.findings]
+        return [(self.named(it.leaf), finding) for it, finding in self.truth.inbox(bureau)]
 
-        true = [(self.named(it.leaf), finding) for it in self.truth.actions for finding in it.in_inbox or it.findings]
-        for bureau in self.ledger.bureaus:
-            self.compare(f"{bureau}'s inbox", (it for it in true if it[1].bureau == bureau), self._listed(bureau))
+    def findings(self) -> None:
+        """The supervisor's list and each bureau's inbox, without a store."""
+        rows = self.ledger.json(SUPERVISOR, "finding", "list", "--all", self.since)
+        self.compare("the supervisor's list", self.inbox(SUPERVISOR), self.listed(rows))
+
+        for bureau in self.ledger.offices:
+            rows = self.ledger.json(bureau, "finding", "list", self.since)
+            self.compare(f"{bureau}'s inbox", self.inbox(bureau), self.listed(rows))
 
     def reports(self) -> None:
-        report = self.ledger.json(SUPERVISOR, "report", "reconcile", "--all")
-        self._lines("the supervisor's reconciliation", report, None)
-        self._figures("the reconciliation", report)
-        for bureau in self.ledger.bureaus:
-            own = self.ledger.json(bureau, "report", "reconcile", "--all", "--involving", bureau)
-            self._lines(f"{bureau}'s reconciliation", own, bureau)
-        early, start, end = (rfc3339(self.ledger.now_ms() + 1000 * DAY_S * days)[:10] for days in (-90, -45, 2))
-        periods = [f"--before={early}..{start}", f"--after={start}..{end}"]
-        self._figures("the effectiveness", self.ledger.json(SUPERVISOR, "report", "effectiveness", *periods)["after"])
+        """The reports without a store."""
+        report = self.ledger.json(SUPERVISOR, "report", "reconcile", "--all", self.since)
+        self.lines("the supervisor's reconciliation", self.truth.exchanges, report["exchanges"])
+        self.figures("the reconciliation", report)
 
-    def _lines(self, what: str, report: Json, bureau: str | None) -> None:
-        def involves(line: Exchange) -> bool:
-            return bureau in (None, line.provider) or bureau == line.consumer and line.status != "third_party"
+        for bureau in self.ledger.offices:
+            own = self.ledger.json(bureau, "report", "reconcile", "--all", "--involving", bureau, self.since)
+            true = [it for it in self.truth.exchanges if it.involves(bureau)]
+            self.lines(f"{bureau}'s reconciliation", true, own["exchanges"])
 
-        true = filter(involves, self.truth.exchanges)
+        periods = [f"--before={self.day(-90)}..{self.day(-45)}", f"--after={self.day(-45)}..{self.day(2)}"]
+        self.figures("the effectiveness", self.ledger.json(SUPERVISOR, "report", "effectiveness", *periods)["after"])
+
+    def lines(self, what: str, true: Iterable[Exchange], said: Iterable[Json]) -> None:
         self.compare(
             what,
             ((it.status, *sorted(self.named(half.leaf) for half in it.reports)) for it in true),
-            ((it["status"], *sorted(self.named(half["leaf"]) for half in it["reports"])) for it in report["exchanges"]),
+            ((it["status"], *sorted(self.named(half["leaf"]) for half in it["reports"])) for it in said),
         )
 
-    def _figures(self, what: str, report: Json) -> None:
+    def figures(self, what: str, report: Json) -> None:
         said: Counter[Hashable] = Counter({name: count for name, count in report["pilot"].items()})
         for row in report["states"]:
             said.update({(self.names.get(row["bureau"]), row["type"], name): row[name] for name in STATES})
@@ -160,18 +176,6 @@ class Audit:
             pair = self.names.get(row["claimant"]), self.names.get(row["bureau"])
             said.update({(*pair, row["type"], answer): row[answer] for answer in ANSWERS})
         self.compare(what, self.truth.figures(), said.elements())
-
-    def citizens(self) -> None:
-        for bureau in self.ledger.bureaus:
-            said = []
-            for person in CITIZENS:
-                usage = self.ledger.json(
-                    bureau, "tag", "usage", f"--keys=ledger/{bureau}/tag-keys", stdin=f"cn-id:{person}"
-                )
-                for it in usage["uses"]:
-                    said.append((self.named(it["leaf"]), (person, it["current"]["used_by"], it["current"]["what"])))
-            true = ((self.named(it.leaf), it.use) for it in self.truth.actions if it.use and it.bureau == bureau)
-            self.compare(f"the citizens' lists at {bureau}", true, said)
 
     def export(self, provider: str) -> None:
         """Stamps the ledger, and exports the accesses that name a provider."""

@@ -11,8 +11,10 @@ from harness import PATIENCE_S, Json, Ledger, event, wait_until, with_clock
 
 FOUNDERS = ("hefei", "bozhou", "wuhu", "fuyang")
 NEWCOMER = "chuzhou"
-# The name of its context. It has no member.
+# These two have no member, and connect with outside certificates.
 SUPERVISOR = "supervisor"
+COUNTY = "feixi"
+SHARING_ROLES = ["ROLE_PROVIDER", "ROLE_CONSUMER"]
 ORIGIN = "anhui.example/ledger/province"
 DAY_S = 86_400
 FIRST_YEAR = 2024
@@ -24,9 +26,15 @@ class Consortium(Ledger):
         (home / "ledger/contexts.toml").touch()
         super().__init__(home, programs)
         self.suite = suite
-        self.numbers = {SUPERVISOR: 100}
+        self.numbers: dict[str, int] = {}
+        self.has_newest_rules = False
         # The programs and the further settings of each member.
         self.builds: dict[str, tuple[Path, Sequence[str]]] = {}
+
+    @property
+    def offices(self) -> list[str]:
+        """The bureaus that share data, with or without a member."""
+        return [*self.bureaus, COUNTY]
 
     def environment(self) -> Mapping[str, str]:
         return with_clock(self.offset_s)
@@ -42,13 +50,16 @@ class Consortium(Ledger):
     def machine(self, bureau: str) -> Path:
         return self.home / "ledger" / bureau
 
+    def office(self, bureau: str) -> Path:
+        return self.home / "offices" / bureau
+
     def config(self, bureau: str) -> str:
         return f"--config={self.machine(bureau)}/munimentd.toml"
 
-    def found(self) -> None:
-        """Starts the founders' members under rules version 3."""
+    def found(self, rules: int) -> None:
+        """Starts the founders' members, which admit the supervisor and the county."""
         founders = [self._create(bureau) / "founder.toml" for bureau in FOUNDERS]
-        options = ["--origin", ORIGIN, "--suite", self.suite, "--rules=3", "--out=ledger/founding"]
+        options = ["--origin", ORIGIN, "--suite", self.suite, f"--rules={rules}", "--out=ledger/founding"]
         self.munimentd("founding", *options, *founders)
         for bureau in FOUNDERS:
             self._finish(bureau, "--founding=ledger/founding", *(["--first"] if bureau == FOUNDERS[0] else []))
@@ -59,7 +70,9 @@ class Consortium(Ledger):
             self._open_office(bureau, number)
         for bureau in FOUNDERS:
             self._assign_names(bureau)
-        self._appoint_supervisor()
+
+        self.admit_without_member(SUPERVISOR, 100, ["ROLE_SUPERVISOR"])
+        self._admit_county()
 
     def join(self, bureau: str) -> None:
         self.approve(self.change_members("hefei-admin", "member", "invite", self._create(bureau) / "join-request"))
@@ -88,14 +101,19 @@ class Consortium(Ledger):
 
     def _open_office(self, bureau: str, number: int) -> None:
         self.numbers[bureau] = number
-        office = self.home / "offices" / bureau
+        office = self.office(bureau)
         office.mkdir(parents=True)
         for name in ("trust.json", "founding", "ca.pem"):
             shutil.copy(self.machine(bureau) / name, office)
         self._install(bureau, "client", bureau)
         self._install(bureau, "admin", f"{bureau}-admin")
         self.issue(bureau, "service")
-        self.muniment(bureau, "tag", "keys", self.machine(bureau) / "tag-keys", f"--from={FIRST_YEAR}")
+
+    def create_tag_keys(self, bureau: str) -> None:
+        """The office has a copy, for the time in which the machine is lost."""
+        keys = self.machine(bureau) / "tag-keys"
+        self.muniment(bureau, "tag", "keys", keys, f"--from={FIRST_YEAR}")
+        shutil.copytree(keys, self.office(bureau) / "tag-keys")
 
     def issue(self, bureau: str, name: str, *options: str) -> None:
         """Issues or renews a certificate, for the context `BUREAU-NAME`."""
@@ -103,7 +121,7 @@ class Consortium(Ledger):
         self._install(bureau, f"clients/{name}", f"{bureau}-{name}")
 
     def _install(self, bureau: str, certificate: str, context: str) -> None:
-        office = self.home / "offices" / bureau
+        office = self.office(bureau)
         pem, key = (shutil.copy(self.machine(bureau) / f"{certificate}.{end}", office) for end in ("pem", "key"))
         options = [f"--certificate={pem}", f"--key={key}", f"--trust={office}/trust.json", f"--state={office}/state"]
         options += [f"--endpoint={self.addresses[bureau]['client']}", f"--founding={office}/founding"]
@@ -111,15 +129,37 @@ class Consortium(Ledger):
 
     def _assign_names(self, bureau: str) -> None:
         names = [f"org:{bureau}", *(f"{scheme}:{bureau}-*" for scheme in ("org", "http", "dataset"))]
-        self.approve(self.json("hefei-admin", "party", "add", bureau, *names))
+        self.approve(self.json("hefei-admin", "party", "add", str(self.numbers[bureau]), *names))
 
-    def _appoint_supervisor(self) -> None:
-        office = {"number": self.numbers[SUPERVISOR], "code": "gov:audit", "name": "Audit", "region": "gbt2260:340000"}
-        record = event("bureau_registered", office | {"roles": ["ROLE_SUPERVISOR"]})
-        self.approve(self.submit("hefei-admin", record | {"occurred_at": {"from_ms": self.now_ms()}}))
-        request = self.json(SUPERVISOR, "outside", "request", "--founding=ledger/founding", "--bureau=100")
-        self.muniment(SUPERVISOR, "context", "set", SUPERVISOR, f"--state={self.home}/offices/{SUPERVISOR}")
-        self.admit_outside(request)
+    def admit_without_member(self, bureau: str, number: int, roles: list[str]) -> None:
+        """Registers a body, and admits the certificate of its new context."""
+        self.numbers[bureau] = number
+        entry = {"number": number, "code": f"gov:{bureau}", "name": bureau, "region": "gbt2260:340000", "roles": roles}
+        record = event("bureau_registered", entry, occurred_at={"from_ms": self.now_ms()})
+        self.approve(self.submit("hefei-admin", record))
+
+        office = self.office(bureau)
+        office.mkdir()
+        options = ["--founding=ledger/founding", f"--bureau={number}", f"--out={office}/outside"]
+        request = self.json(bureau, "outside", "request", *options)
+        self.muniment(bureau, "context", "set", bureau, f"--state={office}/state")
+
+        options = [f"--bureau={number}", "--fingerprint", request["fingerprint"]]
+        self.approve(self.json("hefei-admin", "outside", "admit", request["request"], *options))
+
+    def _admit_county(self) -> None:
+        """Its relay has the same certificate as its staff, and calls only Hefei's member."""
+        self.admit_without_member(COUNTY, 101, SHARING_ROLES)
+        self._assign_names(COUNTY)
+        self.machine(COUNTY).mkdir()
+
+        service = f"{COUNTY}-service"
+        office = self.office(COUNTY)
+        options = ["--founding=ledger/founding", f"--trust={office}/trust.json", f"--state={office}/state"]
+        options += [f"--certificate={office}/outside.pem", f"--key={office}/outside.key"]
+        options += [f"--admission-key={office}/outside.admission.key"]
+        self.muniment(COUNTY, "context", "set", service, *options)
+        self.muniment(COUNTY, "context", "set", service, f"--endpoint={self.addresses['hefei']['client']}")
 
     def approve(self, proposal: Json) -> Json:
         """Three bureaus are a majority of four, and of five."""
@@ -133,9 +173,13 @@ class Consortium(Ledger):
             return "rules version 5 is in force" in said[-1]
 
         wait_until("the bureaus adopt the rules", is_in_force)
+        self.has_newest_rules = True
 
     def skip_days(self, days: int) -> None:
+        self.move_clocks(self.offset_s + days * DAY_S)
+
+    def move_clocks(self, offset_s: int) -> None:
         """Restarts all members with later clocks."""
         self.stop_all()
-        self.offset_s += days * DAY_S
+        self.offset_s = offset_s
         self.start_all()

@@ -222,9 +222,9 @@ def corrected(scene: Scene, type: str, wrong: Action) -> Finding:
     return claim(type, scene.consumer, scene.provider).corrected()
 
 
-def covered_afterwards(scene: Scene, exchange: Exchange, flag: str) -> list[Action]:
+def covered_afterwards(scene: Scene, exchange: Exchange, flag: str, type: str = "outside_grant") -> list[Action]:
     """The reports of a use for which the grantor's paperwork will come late."""
-    for report in exchange.shown_by_both("outside_grant", flag):
+    for report in exchange.shown_by_both(type, flag):
         report.findings = [finding.covered(by=scene.provider) for finding in report.findings]
     return exchange.reports
 

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from central import ROUTES
 from consortium import FOUNDERS
+from followers import Followers
 from harness import ENVIRONMENT, PATIENCE_S, ROOT, run, wait_until
 from portal import Portal
 from registry import KEEPER
@@ -17,7 +18,8 @@ from licences import store_bytes
 
 
 class Incidents:
-    def __init__(self, traffic: Traffic) -> None:
+    def __init__(self, traffic: Traffic, followers: Followers) -> None:
+        self.followers = followers
         self.traffic, self.stage, self.ledger = traffic, traffic.stage, traffic.stage.ledger
         self.random = random.Random(f"incidents {traffic.seed}")
 
@@ -33,6 +35,7 @@ class Incidents:
             self.lose_the_quorum,
             self.freeze_a_member,
             self.kill_relays_and_bridges,
+            self.kill_the_followers,
             self.rotate_logs_without_a_shipper,
             self.restore_a_database,
             self.revoke_certificates,
@@ -100,6 +103,11 @@ class Incidents:
             self.portal.replace_grant(self.random.choice(list(ROUTES)))
             gateway.bridge.start()
 
+    def kill_the_followers(self) -> None:
+        self.followers.kill()
+        self._let_work_go_on()
+        self.followers.start()
+
     def rotate_logs_without_a_shipper(self) -> None:
         """The nightly import adds the lost rows, while the shipper sends those in its buffer."""
         self.portal.central.bridge.kill()
@@ -152,7 +160,7 @@ class Incidents:
         shutil.rmtree(office)
 
         ledger.munimentd("setup", "save", machine)
-        password = shutil.copy(machine / "restic/keys.password", ledger.home / "offices" / bureau)
+        password = shutil.copy(machine / "restic/keys.password", ledger.office(bureau))
         ledger.munimentd("backup", "create", backup, f"--config={machine}/backup/munimentd.toml")
         restic = ENVIRONMENT | {"RESTIC_CACHE_DIR": f"{ledger.home}/restic", "RESTIC_REPOSITORY": f"{vault}/ledger"}
         restic |= {"RESTIC_PASSWORD_FILE": f"{machine}/restic/ledger.password"}

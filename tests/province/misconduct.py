@@ -1,10 +1,11 @@
 """Planted misuses, a rival's lies, and what staff and the supervisor do about them."""
 
+from applications import refuse
 from consortium import SUPERVISOR
 from harness import Json
 from registry import CITIZENS, KEEPER, REVOKED
 from stage import Scene, Steps, Story, year
-from truth import Action, Exchange, claim
+from truth import Action, Case, Exchange, claim
 
 RIVAL = "fuyang"
 ANSWERS = {"accept": "accepted", "explain": "explained", "deny": "denied"}
@@ -44,6 +45,7 @@ def try_case(scene: Scene, action: Action, type: str, outcome: str) -> None:
             Action(scene.name, SUPERVISOR, "case_closed", {"finding": text}),
         ]
         action.follow_up += map(scene.stage.truth.add, written)
+        scene.stage.truth.cases.append(Case(scene.consumer, written[0], outcome))
 
         settle(action, type, reason=outcome, answer="denied")
         if outcome == "upheld":
@@ -91,6 +93,14 @@ def used_during_a_suspension(scene: Scene) -> Steps:
 
 def used_without_a_grant(scene: Scene) -> None:
     scene.send(*scene.exchange(authorisation=None).shown_by_both("outside_grant", "A01"))
+
+
+def used_after_a_refusal(scene: Scene) -> Steps:
+    data_set = yield from refuse(scene)
+
+    provided, consumed = scene.exchange(authorisation=None, data_set=data_set).shown_by_both("outside_grant", "A01")
+    scene.send(provided, consumed)
+    reply(scene, consumed, "outside_grant", "deny", duplicate=provided)
 
 
 def quota_exceeded(scene: Scene) -> Steps:
@@ -195,6 +205,7 @@ MISUSES: list[Story] = [
     used_for_another_purpose,
     used_during_a_suspension,
     used_without_a_grant,
+    used_after_a_refusal,
     quota_exceeded,
     misuse_concealed,
     revoked_licence_used,

@@ -8,11 +8,16 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
+import applications
 import honest
+import issuers
 import postgres
+import unrelated
 from audit import Audit
-from consortium import DAY_S, FOUNDERS, NEWCOMER, SUPERVISOR, Consortium
+from bureau_audit import BureauAudit
+from consortium import COUNTY, DAY_S, NEWCOMER, SUPERVISOR, Consortium
 from databases import Database, MariaDb
+from followers import Followers
 from harness import wait_until
 from incidents import Incidents
 from misconduct import LIES, MISUSES, RIVAL
@@ -31,7 +36,9 @@ SERVICES = {
     "wuhu": ("go", ""),
     "fuyang": ("go", "postgresql"),
     NEWCOMER: ("go", "mysql"),
+    COUNTY: ("go", "postgresql"),
 }
+STORIES = honest.STORIES | {story.__name__: story for story in applications.STORIES + issuers.STORIES}
 DEFAULT_SPILL_BYTES = 64 << 20
 
 
@@ -40,6 +47,8 @@ class Plan:
     seed: int
     # The programs with which the ledger starts.
     first_programs: Path
+    first_rules: int
+    unrelated_records: int
     licences: int
     # The honest stories that begin with each incident.
     stories: int
@@ -58,13 +67,16 @@ class Province:
         self.mariadb = MariaDb(self.clients.callback, home / "mariadb", self.ledger.free_address())
         self.postgres = self.clients.enter_context(postgres.server(directory("MUNIMENT_POSTGRES_BIN")))
         self.stage = Stage(self.ledger, plan.licences)
+        self.clients.callback(self.stage.clerks.shutdown, wait=False, cancel_futures=True)
+        self.followers = Followers(self.clients.callback, self.ledger)
         self.traffic = Traffic(self.stage, plan.seed)
-        self.incidents = Incidents(self.traffic)
+        self.incidents = Incidents(self.traffic, self.followers)
         self.random = self.incidents.random
-        self.stories = itertools.cycle(self.random.sample(list(honest.STORIES.items()), len(honest.STORIES)))
+        self.stories = itertools.cycle(self.random.sample(list(STORIES.items()), len(STORIES)))
 
     def run(self) -> None:
-        for act in (self.found, self.work_honestly, self.audit_honest_work, self.work_with_a_rival, self.go_to_court):
+        honest_acts = [self.found, self.enrol, self.work_honestly, self.audit_honest_work]
+        for act in [*honest_acts, self.work_with_a_rival, self.audit_undecided, self.decide, self.go_to_court]:
             self.announce(act)
             act()
         truth = self.stage.truth
@@ -75,16 +87,20 @@ class Province:
         print(f"seed {self.plan.seed}, {time.monotonic() - self.began:3.0f} s: {step.__name__}", flush=True)
 
     def found(self) -> None:
+        self.ledger.offset_s = unrelated.first_offset_s()
+        self.ledger.found(self.plan.first_rules)
+        unrelated.fill(self.ledger, self.plan.unrelated_records)
+
+    def enrol(self) -> None:
         """This is three days ago, because Go programs cannot be given a later clock."""
-        self.ledger.offset_s = -3 * DAY_S
-        self.ledger.found()
-        for bureau in FOUNDERS:
+        self.ledger.move_clocks(-3 * DAY_S)
+        for bureau in self.ledger.offices:
             self.stage.enrol(bureau)
         scene = Scene(self.stage, "first access", ("hefei", "bozhou"))
         prompt, late = scene.exchange().reports
         self.stage.submit(prompt, "--receipt=first.receipt")
         self.ledger.skip_days(3)
-        for bureau in FOUNDERS:
+        for bureau in self.ledger.offices:
             self.start_service(bureau)
         late.flags, late.findings = {"T01"}, [own("form", late.bureau)]
         scene.send(late)
@@ -97,6 +113,7 @@ class Province:
     def upgrade(self) -> None:
         spill_bytes = min(DEFAULT_SPILL_BYTES, 100 * self.plan.licences)
         self.incidents.upgrade(directory("MUNIMENT_PROGRAMS"), f"state.spill_bytes={spill_bytes}")
+        self.followers.start()
 
     def start_the_gateways(self) -> None:
         self.traffic.portal = Portal(self.clients.callback, self.stage)
@@ -105,6 +122,7 @@ class Province:
         self.ledger.join(NEWCOMER)
         self.stage.enrol(NEWCOMER)
         self.start_service(NEWCOMER)
+        self.followers.start()
 
     def during(self, incident: Callable[[], object]) -> None:
         self.announce(incident)
@@ -131,6 +149,10 @@ class Province:
         audit.compare("the truth", [], (it for it in planted if it.state != "cleared"))
         audit.conclude()
 
+        # The later exports must add to these.
+        for bureau in self.followers.readers:
+            self.followers.export(bureau)
+
     def work_with_a_rival(self) -> None:
         portal = self.incidents.portal
         for incident in self.random.sample(self.incidents.accidents(), self.plan.dishonest_rounds):
@@ -141,15 +163,39 @@ class Province:
         self.traffic.finish()
         portal.check_backends()
 
+    def audit_undecided(self) -> None:
+        """Every misuse and lie is open, and none is established by itself, however long it waits."""
+        audit = Audit(self.stage)
+        audit.records()
+        self.followers.kill()
+        self.clients.close()
+        self.ledger.skip_days(2)
+
+        self.followers.catch_up()
+        for bureau in self.followers.readers:
+            BureauAudit(audit, self.followers, bureau).inbox()
+
+        states = {finding.state for _, finding in audit.inbox(SUPERVISOR)}
+        audit.compare("the truth's list of states", ["open", "cleared"], states)
+        audit.conclude()
+
+    def decide(self) -> None:
+        for write in self.stage.paperwork:
+            write()
+
+        audit = Audit(self.stage)
+        for check in (audit.records, audit.findings, audit.reports):
+            check()
+
+        self.followers.catch_up()
+        for bureau in self.followers.readers:
+            BureauAudit(audit, self.followers, bureau).check_all()
+        audit.conclude()
+
     def go_to_court(self) -> None:
         audit = Audit(self.stage)
         audit.records()
-        self.clients.close()
-        self.ledger.skip_days(2)
-        for write in self.stage.paperwork:
-            write()
-        for check in (audit.records, audit.findings, audit.reports, audit.citizens, audit.follow_up):
-            check()
+        audit.follow_up()
         audit.export(f"org:{RIVAL}")
         self.ledger.muniment(SUPERVISOR, "checkpoint", "compare")
         self.ledger.muniment(SUPERVISOR, "audit", "run", "--checkpoint=first.receipt")

@@ -3,19 +3,23 @@
 A story is a generator that acts through the bureaus' services, and yields whenever it must wait.
 """
 
+import json
 import random
 import time
 from collections.abc import Callable, Generator, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
 
 from consortium import DAY_S, Consortium
-from harness import Json
+from harness import PATIENCE_S, Json
 from registry import CITIZENS, ISSUER, Registry
 from service import Service
 from truth import Action, Exchange, Truth
 
 Steps = Iterator[None]
 SIDES = ("SIDE_PROVIDER", "SIDE_CONSUMER")
+# An exit code.
+DONE_ALREADY = 7
 
 
 def year(at_ms: int) -> int:
@@ -43,6 +47,8 @@ class Stage:
         self.awaited: set[str] = set()
         # What staff do at the command line, once the services have finished.
         self.paperwork: list[Callable[[], object]] = []
+        # They run the stories' commands, which may wait for an incident's end.
+        self.clerks = ThreadPoolExecutor(max_workers=2)
 
     def submit(self, action: Action, *options: str) -> Action:
         """Records an action at the command line."""
@@ -51,6 +57,7 @@ class Stage:
 
     def enrol(self, bureau: str) -> None:
         """Publishes a bureau's data set, and exchanges grants with the bureaus that have enrolled before."""
+        self.ledger.create_tag_keys(bureau)
         now, others = self.ledger.now_ms(), sorted({it for it, _, _ in self.tags})
         self.submit(Action("enrol", bureau, "catalogue_published", entry(bureau, f"dataset:{bureau}-residents"), now))
         for pair in [it for other in others for it in ((bureau, other), (other, bureau))]:
@@ -102,6 +109,28 @@ class Scene:
         while unsent := {it.bureau for it in actions if it.leaf is None}:
             self.stage.awaited |= unsent
             yield
+
+    def command(self, bureau: str, *arguments: str, stdin: str = "", code: int = 0) -> Generator[None, None, Json]:
+        """Has a clerk run a command, once the newest rules are in force, and returns its output."""
+        ledger = self.stage.ledger
+        while not ledger.has_newest_rules:
+            yield
+
+        options = ["--output=json", f"--deadline={10 * PATIENCE_S}"]
+        running = self.stage.clerks.submit(ledger.muniment, bureau, *arguments, *options, stdin=stdin, code=code)
+        while not running.done():
+            yield
+
+        return json.loads(running.result().stdout or "null")
+
+    def enter(self, action: Action, *arguments: str, stdin: str = "") -> Steps:
+        """Records an action with a command. Half the time, the clerk then repeats it by mistake."""
+        written = yield from self.command(action.bureau, *arguments, stdin=stdin)
+        action.leaf = written["leaf"]
+        self.stage.truth.add(action)
+
+        if self.random.randrange(2):
+            yield from self.command(action.bureau, *arguments, stdin=stdin, code=DONE_ALREADY)
 
     def later(self) -> Steps:
         """Half the time, waits for the next incident."""
@@ -165,8 +194,8 @@ class Scene:
         while licence in self.stage.registry.outdated:
             yield
 
-    def licence_use(self, licence: str, mode: str = "SHOWN") -> Action:
-        names = {"licence": licence, "issuer": ISSUER, "relying": f"org:{self.consumer}-office"}
+    def licence_use(self, licence: str, mode: str = "SHOWN", issuer: str = ISSUER) -> Action:
+        names = {"licence": licence, "issuer": issuer, "relying": f"org:{self.consumer}-office"}
         return self.action(self.consumer, "licence_used", **names, matter=self.identifier(), mode=f"LICENCE_USE_{mode}")
 
 

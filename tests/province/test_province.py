@@ -7,8 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from honest import STORIES
-from province import Plan, Province
+from province import STORIES, Plan, Province
 
 from cluster import directory
 
@@ -27,12 +26,14 @@ def number(variable, default):
 
 class Short(unittest.TestCase):
     def test_the_ledger_agrees_with_the_truth(self):
-        programs = directory("MUNIMENT_RELEASED")
-        play(Plan(number("MUNIMENT_SEED", 0), programs, licences=500, stories=6, dishonest_rounds=1))
+        sizes = {"unrelated_records": 2_000, "licences": 500, "stories": 6, "dishonest_rounds": 1}
+        play(Plan(number("MUNIMENT_SEED", 0), directory("MUNIMENT_RELEASED"), first_rules=3, **sizes))
 
 
 class Long(unittest.TestCase):
     def test_the_ledger_agrees_with_the_truth(self):
-        programs, licences = directory("MUNIMENT_RELEASED"), number("MUNIMENT_LICENCES", 20_000)
-        for seed in range(number("MUNIMENT_SEED", 1), number("MUNIMENT_SEED", 5) + 1):
-            play(Plan(seed, programs, licences, stories=len(STORIES), dishonest_rounds=3))
+        sizes = {"unrelated_records": number("MUNIMENT_UNRELATED", 1_000_000)}
+        sizes |= {"licences": number("MUNIMENT_LICENCES", 20_000), "stories": len(STORIES), "dishonest_rounds": 3}
+
+        for seed in range(number("MUNIMENT_SEED", 1), number("MUNIMENT_SEED", 3) + 1):
+            play(Plan(seed, directory("MUNIMENT_RELEASED"), first_rules=4, **sizes))

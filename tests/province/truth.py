@@ -34,13 +34,21 @@ class Finding(NamedTuple):
     def covered(self, by: str | None) -> "Finding":
         return self.corrected()._replace(reason="covered_afterwards", covered_by=by)
 
+    def is_counted(self) -> bool:
+        return self.type != "form" and not self.is_duplicate
+
+    def states(self) -> Iterator[Hashable]:
+        """The columns of a report's `states` in which it counts."""
+        if self.is_counted():
+            yield self.bureau, self.type, self.state
+        if self.is_counted() and self.state == "cleared":
+            yield self.bureau, self.type, self.reason
+
     def figures_by_state(self) -> Iterator[Hashable]:
-        if self.type == "form" or self.is_duplicate:
+        if not self.is_counted():
             return
 
-        yield self.bureau, self.type, self.state
-        if self.state == "cleared":
-            yield self.bureau, self.type, self.reason
+        yield from self.states()
         if self.covered_by:
             yield self.covered_by, "late_paperwork"
 
@@ -108,6 +116,14 @@ class Exchange:
     status: str = "matched"
     reports: list[Action] = field(default_factory=list)
 
+    def involves(self, bureau: str) -> bool:
+        """A report in another's name involves only the bureau that submitted it."""
+        is_own_use = bureau == self.consumer and self.status != "third_party"
+        return bureau == self.provider or is_own_use
+
+    def is_served(self) -> bool:
+        return any(it.body.get("outcome") not in ("OUTCOME_REFUSED", "OUTCOME_FAILED") for it in self.reports)
+
     def shown_by_both(self, type: str, flag: str) -> list[Action]:
         """Its reports, when both truthfully state a use that has no cover."""
         provided, consumed = self.reports
@@ -121,13 +137,47 @@ class Exchange:
 
 
 @dataclass
+class Application:
+    provider: str
+    applicant: str
+    action: Action
+    state: str = "waiting"
+
+
+class Case(NamedTuple):
+    accused: str
+    opening: Action
+    outcome: str
+
+
+class LicenceUse(NamedTuple):
+    """An entry of a citizen's list at the licence's issuer, which another bureau has reported."""
+
+    issuer: str
+    holder: str
+    action: Action
+
+
+@dataclass
 class Truth:
     actions: list[Action] = field(default_factory=list)
     exchanges: list[Exchange] = field(default_factory=list)
+    applications: list[Application] = field(default_factory=list)
+    cases: list[Case] = field(default_factory=list)
+    licence_uses: list[LicenceUse] = field(default_factory=list)
 
     def add(self, action: Action) -> Action:
         self.actions.append(action)
         return action
+
+    def first_leaf(self) -> int:
+        """The leaves before it are the founding and the unrelated traffic."""
+        return int(self.actions[0].cited()["index"])
+
+    def inbox(self, bureau: str) -> list[tuple[Action, Finding]]:
+        """The findings that concern a bureau, as it may see them."""
+        found = [(action, it) for action in self.actions for it in action.in_inbox or action.findings]
+        return [(action, finding) for action, finding in found if finding.bureau == bureau]
 
     def figures(self) -> Iterator[Hashable]:
         """The name of a report's figure, for each time that it must count."""

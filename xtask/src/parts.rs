@@ -121,9 +121,11 @@ pub(crate) const PARTS: &[Part] = &[
     part("web", explorer::browser, "the explorer, the console and the verifier in Chromium")
         .local(&[NPM, "oauth2-proxy", "Glewlwyd"])
         .system(&["Chromium", "Glewlwyd's libraries"]),
-    part("province", province::short, "five bureaus with gateways and faults, against a known truth")
+    part("province", province::short, "six bureaus with gateways and faults, against a known truth")
+        .local(&[PYTHON])
         .system(PROVINCE),
-    part("province-long", province::long, "five larger runs of `province`, which start on release 0.3.0")
+    part("province-long", province::long, "three runs of `province` on a large ledger of release 0.4.0")
+        .local(&[PYTHON])
         .system(PROVINCE),
     part("spring", applications::others, "the Java libraries on Java 11, and with more of Spring Boot")
         .local(&["Java 11"])

@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use crate::part::Outcome;
-use crate::{clients, compat, gateway, outbox, release, tools};
+use crate::{analytics, clients, compat, gateway, outbox, release, tools};
 
-/// Release 0.3.0.
-const RELEASE: &str = "cbd94cdc";
+/// Release 0.4.0.
+const RELEASE: &str = "62ff261a";
 
 /// One small run, which starts on the current programs because building the release takes longer than it.
 pub(crate) fn short(root: &Path) -> Outcome {
@@ -22,18 +22,17 @@ fn run(root: &Path, class: &str, first_programs: Result<PathBuf, String>) -> Res
     outbox::debian_programs()?;
     gateway::servers()?;
     tools::restic()?;
-    let modules = std::env::join_paths(["tests/province", "tests/gateway"].map(|dir| root.join(dir)));
+    let python = tools::python(root, &[analytics::DUCKDB])?;
+
+    let modules = ["tests/province", "tests/gateway", "tests/export"];
+    let modules = std::env::join_paths(modules.map(|dir| root.join(dir)));
     let paths = [
         ("PYTHONPATH", modules.map_err(|error| error.to_string())?.into()),
         ("MUNIMENT_RELEASED", first_programs?),
         ("MUNIMENT_CLASSPATH", clients::java_dependencies(root, "tests")?.into()),
         ("MUNIMENT_POSTGRES_BIN", outbox::postgres()?),
     ];
-    Ok(compat::unittest(
-        root,
-        "python3",
-        &[&format!("test_province.{class}")],
-        &tools::long_programs()?,
-        &paths,
-    ))
+
+    let test = format!("test_province.{class}");
+    Ok(compat::unittest(root, python, &[&test], &tools::long_programs()?, &paths))
 }
