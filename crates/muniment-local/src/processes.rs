@@ -1,10 +1,10 @@
 //! Runs a ledger's members as local processes, for `demo`, `bench` and tests.
 //! `munimentd dev --files-only` creates their files, and `munimentd serve` runs each one.
 
-use std::fs::{self, File, OpenOptions};
-use std::net::{SocketAddr, TcpListener};
+use std::fs;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
@@ -16,11 +16,11 @@ use muniment_core::trust::TrustFile;
 use muniment_core::{BureauNumber, Suite};
 use muniment_io::UsageError;
 use muniment_proto::header::Freshness;
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 
-/// How long a process may take to exit after SIGTERM. A graceful stop takes at most 25 s.
-const STOP_TIMEOUT: Duration = Duration::from_secs(30);
-/// The interval for polling a process that is exiting, or a ledger without a leader.
+use crate::{LogFile, Process};
+
+/// The interval for polling a ledger without a leader.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The members, by position in the founding file. Dropping it kills any that are running.
@@ -33,7 +33,7 @@ pub struct Processes {
     pub nodes: Vec<NodeEntry>,
     /// The invitation of a seventeenth member, which the founders have yet to approve in a new ledger.
     pub invitation: Option<Invitation>,
-    members: Vec<Option<Child>>,
+    members: Vec<Option<Process>>,
     /// The code of each member, which names its directory.
     codes: Vec<String>,
     /// Overrides of the members' configuration files, as `KEY=VALUE`.
@@ -118,33 +118,14 @@ impl Processes {
         self.len() - 1
     }
 
-    /// Binds a free loopback port just above the founders', and so well below the ephemeral range.
-    ///
-    /// # Errors
-    /// When there is none.
-    pub fn free_port(&self) -> anyhow::Result<TcpListener> {
-        let port = |address: &str| address.rsplit(':').next()?.parse::<u16>().ok();
-        let highest = self.nodes.iter().filter_map(|it| port(&it.contact.peer_address)).max();
-        let mut candidates = highest.unwrap_or_default().saturating_add(2)..=u16::MAX;
-        candidates.find_map(|port| TcpListener::bind(("127.0.0.1", port)).ok()).context("find a free port")
-    }
-
     /// Waits until a member exits by itself, and returns the last line of its log.
     ///
     /// # Errors
     /// When it does not in time.
     pub fn wait_exit(&mut self, member: usize, timeout: Duration) -> anyhow::Result<String> {
-        let (child, deadline) =
-            (self.members[member].as_mut().context("it is not running")?, Instant::now() + timeout);
-        while child.try_wait().context("poll a member's process")?.is_none() {
-            if Instant::now() > deadline {
-                bail!("{} did not exit within {timeout:?}", self.codes[member]);
-            }
-            std::thread::sleep(POLL_INTERVAL);
-        }
-        self.members[member] = None;
-        let log =
-            fs::read_to_string(self.bureau_dir(member).join("munimentd.log")).context("read its log")?;
+        self.take(member)?.wait_exit(timeout).with_context(|| self.failed_to("wait for", member))?;
+
+        let log = self.log(member).read()?;
         Ok(log.lines().last().unwrap_or_default().to_owned())
     }
 
@@ -174,6 +155,11 @@ impl Processes {
         self.bureau_dir(member).join("data")
     }
 
+    /// The member's log.
+    pub fn log(&self, member: usize) -> LogFile {
+        LogFile(self.bureau_dir(member).join("munimentd.log"))
+    }
+
     /// The bureau's number.
     pub fn bureau(&self, member: usize) -> BureauNumber {
         self.nodes[member].number
@@ -193,16 +179,16 @@ impl Processes {
     /// # Errors
     /// When its log can't be opened.
     pub fn serve_command(&self, member: usize) -> anyhow::Result<Command> {
-        let (dir, mut serve) = (self.bureau_dir(member), Command::new(&self.program));
+        let mut serve = Command::new(&self.program);
         serve
             .args(["serve", "--config"])
-            .arg(dir.join("munimentd.toml"))
+            .arg(self.bureau_dir(member).join("munimentd.toml"))
             .args(self.settings.iter().flat_map(|setting| ["--set", setting]))
             .args(self.advertise_setting(member).iter().flat_map(|setting| ["--set", setting]))
             .args(self.peer_addresses_setting(member).iter().flat_map(|setting| ["--set", setting]))
             .stdin(Stdio::null())
             .stdout(Stdio::null())
-            .stderr(append(&dir.join("munimentd.log"))?);
+            .stderr(self.log(member).append()?);
         Ok(serve)
     }
 
@@ -211,14 +197,16 @@ impl Processes {
     /// # Errors
     /// When the program can't be run.
     pub fn start_as(&mut self, member: usize, command: &mut Command) -> anyhow::Result<()> {
-        let child = command.spawn().with_context(|| format!("run {}", command.get_program().display()))?;
-        self.members[member] = Some(child);
+        self.members[member] = Some(Process::spawn(command)?);
         Ok(())
     }
 
-    /// Hands over the process of a member that was started. The caller must wait for it.
-    pub fn take(&mut self, member: usize) -> Option<Child> {
-        self.members[member].take()
+    /// Hands over a member's process.
+    ///
+    /// # Errors
+    /// If it was not started.
+    pub fn take(&mut self, member: usize) -> anyhow::Result<Process> {
+        self.members[member].take().context("the member is not running")
     }
 
     /// `peer.addresses` cannot name a node that has yet to be invited, so that node announces its address itself.
@@ -244,7 +232,7 @@ impl Processes {
         let (dir, position) = (self.bureau_dir(member), self.add(&self.codes[member].clone()));
         let mut replica = self.replica_command(member, data, &["replica"]);
         replica.args(["--set", &format!("client.listen={listen}"), "--set", "internal.listen=127.0.0.1:0"]);
-        self.start_as(position, replica.stderr(append(&dir.join("replica.log"))?))?;
+        self.start_as(position, replica.stderr(LogFile(dir.join("replica.log")).append()?))?;
         Ok(position)
     }
 
@@ -263,7 +251,7 @@ impl Processes {
 
     /// The member's process ID, if it is running.
     pub fn pid(&self, member: usize) -> Option<u32> {
-        self.members[member].as_ref().map(Child::id)
+        self.members[member].as_ref().map(Process::id)
     }
 
     /// Stops a member gracefully (SIGTERM).
@@ -271,9 +259,16 @@ impl Processes {
     /// # Errors
     /// If it does not exit in time, or exits with an error.
     pub fn stop(&mut self, member: usize) -> anyhow::Result<()> {
-        let child = self.take_running(member)?;
-        let signalled = terminate(&child);
-        self.wait_stopped(member, child, signalled)
+        self.take(member)?.stop().with_context(|| self.failed_to("stop", member))
+    }
+
+    /// Sends a signal to a member.
+    ///
+    /// # Errors
+    /// If it is not running.
+    pub fn signal(&mut self, member: usize, signal: Signal) -> anyhow::Result<()> {
+        let process = self.members[member].as_mut().context("the member is not running")?;
+        process.signal(signal).with_context(|| self.failed_to("signal", member))
     }
 
     /// Stops all running members gracefully. All are signalled first, so that none waits for exited peers.
@@ -281,37 +276,17 @@ impl Processes {
     /// # Errors
     /// The first error, as for [`Self::stop`].
     pub fn stop_all(&mut self) -> anyhow::Result<()> {
-        let mut stopping = Vec::new();
-        for member in 0..self.len() {
-            if self.pid(member).is_some() {
-                let child = self.take_running(member)?;
-                let signalled = terminate(&child);
-                stopping.push((member, child, signalled));
-            }
+        let running: Vec<usize> = (0..self.len()).filter(|member| self.pid(*member).is_some()).collect();
+        for &member in &running {
+            self.signal(member, Signal::TERM)?;
         }
+
         let mut all = Ok(());
-        for (member, child, signalled) in stopping {
-            let stopped = self.wait_stopped(member, child, signalled);
-            all = all.and(stopped);
+        for member in running {
+            let stopped = self.take(member)?.wait_success();
+            all = all.and(stopped.with_context(|| self.failed_to("stop", member)));
         }
         all
-    }
-
-    /// Waits for a member to exit after SIGTERM, and kills it if that fails.
-    fn wait_stopped(
-        &self,
-        member: usize,
-        mut child: Child,
-        signalled: anyhow::Result<()>,
-    ) -> anyhow::Result<()> {
-        let stopped = signalled.and_then(|()| wait_success(&mut child));
-        if stopped.is_err() {
-            // The child is no longer in `members`, so `drop` would not kill it.
-            drop(child.kill());
-            drop(child.wait());
-        }
-        let log = self.bureau_dir(member).join("munimentd.log");
-        stopped.with_context(|| format!("stop a member; its log is {}", log.display()))
     }
 
     /// Kills a member without warning (SIGKILL).
@@ -319,19 +294,11 @@ impl Processes {
     /// # Errors
     /// If it is not running.
     pub fn kill(&mut self, member: usize) -> anyhow::Result<()> {
-        let mut child = self.take_running(member)?;
-        child.kill().context("send SIGKILL")?;
-        child.wait().context("wait for a killed member to exit")?;
-        Ok(())
+        self.take(member)?.kill().with_context(|| self.failed_to("kill", member))
     }
 
-    fn take_running(&mut self, member: usize) -> anyhow::Result<Child> {
-        let log = self.bureau_dir(member).join("munimentd.log");
-        let mut child = self.members[member].take().context("the member is not running")?;
-        match child.try_wait().context("poll a member's process")? {
-            None => Ok(child),
-            Some(status) => bail!("the member exited unexpectedly: {status}; see its log {}", log.display()),
-        }
+    fn failed_to(&self, action: &str, member: usize) -> String {
+        format!("{action} a member; its log is {}", self.log(member).0.display())
     }
 
     /// Returns the leader, as `members` report it.
@@ -390,16 +357,6 @@ impl Processes {
     }
 }
 
-impl Drop for Processes {
-    fn drop(&mut self) {
-        for child in self.members.iter_mut().flatten() {
-            // It may already have exited.
-            drop(child.kill());
-            drop(child.wait());
-        }
-    }
-}
-
 /// Reads the invitation that `munimentd dev` writes for a seventeenth member, which is the province's.
 fn read_invitation(dir: &Path) -> anyhow::Result<Option<Invitation>> {
     let file = dir.join("anhui/invitation");
@@ -410,29 +367,6 @@ fn read_invitation(dir: &Path) -> anyhow::Result<Option<Invitation>> {
     let reading = || format!("read {}", file.display());
     let roster = Roster::decode(&fs::read(&file).with_context(reading)?).with_context(reading)?;
     Ok(roster.open_additions().next().cloned())
-}
-
-fn append(file: &Path) -> anyhow::Result<File> {
-    let opened = OpenOptions::new().create(true).append(true).open(file);
-    opened.with_context(|| format!("write {}", file.display()))
-}
-
-/// Sends SIGTERM.
-fn terminate(child: &Child) -> anyhow::Result<()> {
-    let pid = i32::try_from(child.id()).ok().and_then(Pid::from_raw).context("a process id")?;
-    kill_process(pid, Signal::TERM).context("send SIGTERM")
-}
-
-fn wait_success(child: &mut Child) -> anyhow::Result<()> {
-    let deadline = Instant::now() + STOP_TIMEOUT;
-    loop {
-        match child.try_wait().context("wait for a member to exit")? {
-            Some(status) if status.success() => return Ok(()),
-            Some(status) => bail!("it exited with {status}"),
-            None if Instant::now() > deadline => bail!("it did not exit within {STOP_TIMEOUT:?} of SIGTERM"),
-            None => std::thread::sleep(POLL_INTERVAL),
-        }
-    }
 }
 
 /// Finds `munimentd`, which is installed beside this program.

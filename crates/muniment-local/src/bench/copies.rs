@@ -20,7 +20,7 @@ use super::disk::ms;
 use super::load::quantile;
 use super::records::Records;
 use super::tree::{mib, settle};
-use crate::Processes;
+use crate::{PortBlock, Processes};
 
 /// One batch of [`BATCH`] records is sent per interval, which makes 1,500 records a second.
 const BATCH_INTERVAL: Duration = Duration::from_millis(10);
@@ -86,7 +86,8 @@ pub(super) async fn measure(
     let verify_s = timed(Command::new(processes.program()).args(["backup", "verify"]).arg(&backup))?;
     let restore_s = timed(backup_command(&["backup", "restore", "--replica"]).arg(&backup))?;
 
-    let address = processes.free_port()?.local_addr()?.to_string();
+    let mut ports = PortBlock::reserve()?;
+    let address = format!("127.0.0.1:{}", ports.next_free()?);
     processes.start_replica(member, &data, &address)?;
     let mut options = processes.client_options(member, &[member], "client");
     (options.endpoints, options.deadline, options.retry.wait_for_ready) = (vec![address], TIMEOUT, true);

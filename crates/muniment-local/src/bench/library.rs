@@ -8,8 +8,7 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::io::{BufRead as _, BufReader};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
@@ -22,18 +21,7 @@ use super::load::{Measured, Plan};
 use super::mix::Mix;
 use super::records::Records;
 use super::resource_usage as cost;
-use crate::Processes;
-
-/// Kills the program if the benchmark fails.
-struct Program(Child);
-
-impl Drop for Program {
-    fn drop(&mut self) {
-        // It has usually exited.
-        drop(self.0.kill());
-        drop(self.0.wait());
-    }
-}
+use crate::{Process, Processes};
 
 /// Runs this many workers at each member.
 pub(super) async fn run(
@@ -54,22 +42,19 @@ pub(super) async fn run(
         std::fs::write(&file, record.encode_to_vec()).with_context(|| format!("write {}", file.display()))?;
         command.arg(format!("{}={count}", context(member)));
     }
-    let started = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
-    let mut program = Program(started.with_context(|| format!("run {}", name.display()))?);
-    let mut lines = BufReader::new(program.0.stdout.take().context("the program has no output")?).lines();
-    ensure!(lines.next().transpose()?.as_deref() == Some("ready"), "{} did not start", name.display());
+    let mut program = Process::spawn(command.stdin(Stdio::piped()).stdout(Stdio::piped()))?;
+    ensure!(program.read_line()?.as_deref() == Some("ready"), "{} did not start", name.display());
 
-    let pid = program.0.id().to_string();
+    let pid = program.id().to_string();
     let sample = || anyhow::Ok((SystemTime::now(), (cost::usage(processes)?, cost::cpu(&pid)?)));
     tokio::time::sleep(plan.warm_up).await;
     let (from, before) = sample()?;
     tokio::time::sleep(plan.window).await;
     let (until, after) = sample()?;
-    drop(program.0.stdin.take());
+    drop(program.stdin.take());
 
     let mut measured = Measured { before, after, ..Measured::default() };
-    for line in lines {
-        let line = line?;
+    while let Some(line) = program.read_line()? {
         let (called, ended, took) = parse(&line).with_context(|| format!("{line:?} describes no call"))?;
         if (from..until).contains(&(SystemTime::UNIX_EPOCH + ended)) {
             let is_at_leader = called == context(leader);
@@ -77,8 +62,7 @@ pub(super) async fn run(
             measured.records += 1;
         }
     }
-    let status = program.0.wait()?;
-    ensure!(status.success(), "{} failed: {status}", name.display());
+    program.wait_success().with_context(|| format!("{} failed", name.display()))?;
     Ok(measured)
 }
 

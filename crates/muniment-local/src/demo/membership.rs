@@ -4,7 +4,6 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
@@ -18,7 +17,7 @@ use serde_json::Value;
 
 use super::failover::{self, Load};
 use super::stage::{Stage, TIMEOUT};
-use crate::Processes;
+use crate::{PortBlock, Processes};
 
 const HEFEI: usize = 0;
 const BOZHOU: usize = 1;
@@ -29,6 +28,8 @@ const ACKS_PER_STEP: u64 = 20;
 struct Scene<'a> {
     stage: &'a mut Stage,
     processes: Processes,
+    /// For Fuyang's member.
+    ports: PortBlock,
     dir: PathBuf,
     /// Hefei's client, which keeps the initial trust file throughout.
     client: Client,
@@ -57,7 +58,7 @@ pub(super) async fn join_and_leave(stage: &mut Stage) -> anyhow::Result<()> {
         .narrator
         .say(format_args!("a second ledger in {}; Hefei writes to it throughout", dir.display()))?;
 
-    let mut scene = Scene { stage, processes, dir, client, load };
+    let mut scene = Scene { stage, processes, ports: PortBlock::reserve()?, dir, client, load };
     let changed = scene.change().await;
     scene.load.is_stopped.store(true, Ordering::SeqCst);
     let acknowledged = caller.await.context("the caller ended early")?;
@@ -113,10 +114,9 @@ impl Scene<'_> {
     }
 
     fn invite(&mut self) -> anyhow::Result<()> {
-        let listeners: Vec<TcpListener> =
-            (0..3).map(|_| self.processes.free_port()).collect::<Result<_, _>>()?;
-        let ports: Vec<String> =
-            listeners.iter().map(|port| Ok(port.local_addr()?.to_string())).collect::<anyhow::Result<_>>()?;
+        let mut free_address = || self.ports.next_free().map(|port| format!("127.0.0.1:{port}"));
+        let ports = [free_address()?, free_address()?, free_address()?];
+
         let founding = &self.processes.founding;
         let ledger = ["--origin", &founding.origin, "--suite", founding.suite.name()];
         let bureau =

@@ -85,7 +85,7 @@ impl Stage {
             match client.statistics(Freshness::Linearizable).await {
                 Ok(_) => return Ok(()),
                 Err(error) if Instant::now() > deadline => {
-                    let log = self.processes.bureau_dir(member).join("munimentd.log");
+                    let log = self.processes.log(member).0;
                     let what =
                         format!("{} does not respond; see its log {}", self.name(member), log.display());
                     return Err(anyhow::Error::from(error).context(what));

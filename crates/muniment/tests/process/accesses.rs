@@ -94,7 +94,6 @@ fn both_sides_reports_match_and_a_repeated_command_writes_nothing() {
     let large = format!("{RECORD} --purpose care --rows 200 --exchange");
     assert_eq!(scene.judged("bozhou", &format!("{large} x --outcome failed")), json!([1, []]));
     assert_eq!(scene.judged("bozhou", &format!("{large} y")), json!([1, ["A09"]]));
-    scene.0.stop();
 }
 
 #[test]
@@ -111,7 +110,6 @@ fn simultaneous_commands_write_one_report() {
 
     assert_eq!(codes, [0, 7, 7, 7].map(Some));
     assert_eq!(scene.access_count(), 1);
-    scene.0.stop();
 }
 
 #[test]
@@ -150,7 +148,6 @@ fn likely_mistakes_are_refused_but_every_fact_can_be_recorded() {
     ] {
         assert_eq!(scene.judged(caller, &format!("{RECORD} --exchange {options}")), expected, "{options}");
     }
-    scene.0.stop();
 }
 
 #[test]
@@ -174,7 +171,6 @@ fn a_report_after_the_event_is_judged_at_the_time_of_the_access() {
     // Dated now, the second report would leave both without their other half.
     scene.says("wuhu", &format!("{record} old --at {}", day(-5)), 0, "T01: ");
     scene.says("hefei", &format!("{record} old --consumer wuhu"), 2, "is dated");
-    scene.0.stop();
 }
 
 #[test]
@@ -186,7 +182,6 @@ fn a_check_of_a_future_day_says_whether_the_grant_would_cover_it() {
     assert!(
         !scene.run("bozhou", &format!("{check} marketing")).expect_code(7).stdout.contains("would cover")
     );
-    scene.0.stop();
 }
 
 #[test]
@@ -210,7 +205,6 @@ fn full_names_cite_nothing_unasked_and_serve_limited_certificates() {
         scene.says(caller, &record, 7, "recorded already");
     }
     scene.run("hefei/checker", &record.replace("one", "two")).expect_code(6);
-    scene.0.stop();
 }
 
 #[test]
@@ -238,7 +232,6 @@ fn a_confidential_grant_names_the_provider_and_keeps_its_uses_confidential() {
     assert_eq!(recorded["record"]["access_executed"]["provider"], "bureau:hefei");
     assert_eq!(recorded["record"]["supervisor"], 3);
     scene.says("bozhou", "access record --data-set suspects --exchange one", 7, "recorded already");
-    scene.0.stop();
 }
 
 #[test]
@@ -256,5 +249,4 @@ fn a_bureau_is_not_flagged_for_leaving_out_its_department() {
     for caller in ["bozhou", "hefei"] {
         assert_eq!(scene.judged(caller, &format!("{record} --consumer clinic")), json!([grant, []]));
     }
-    scene.0.stop();
 }

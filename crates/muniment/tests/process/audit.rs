@@ -35,7 +35,6 @@ fn a_network_audit_is_complete_for_an_auditor_and_reports_what_others_cannot_rec
     assert!(part["not_recomputed"][0].as_str().unwrap().contains("from leaf 3 on: it is withheld"), "{part}");
     let running = run(&ledger, "auditor", "audit run --dir hefei/data --founding founding").expect_code(2);
     assert!(running.stderr.contains("is in use"), "{}", running.stderr);
-    ledger.stop();
 }
 
 #[test]

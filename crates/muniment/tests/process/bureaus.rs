@@ -1,11 +1,11 @@
 //! Bureaus created by `munimentd setup`, their members, and a writer that records its acknowledgements.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
+use std::fs;
 use std::io::{Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command};
+use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
@@ -17,9 +17,9 @@ use muniment_core::roster::Roster;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Actor, Outcome, Record, Side, Time};
 use muniment_core::{Hash, LeafIndex, UnixMillis};
+use muniment_local::{LogFile, PortBlock, Process};
 use muniment_proto::submission::Level;
 use parking_lot::Mutex;
-use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 use crate::ledger::{json, munimentd, now_ms};
@@ -30,7 +30,7 @@ pub(crate) const MEMBERS: &str = include_str!("../../../../docs/operate/members.
 pub(crate) const RECOVERY: &str = include_str!("../../../../docs/operate/recovery.md");
 pub(crate) const REPLICAS: &str = include_str!("../../../../docs/operate/replicas.md");
 pub(crate) const FOUNDERS: [&str; 3] = ["hefei", "bozhou", "wuhu"];
-const TIMEOUT: Duration = Duration::from_secs(90);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Returns the shell block with this label from a page of the manual.
 pub(crate) fn block(page: &'static str, label: &str) -> &'static str {
@@ -59,34 +59,26 @@ pub(crate) struct Bureaus {
     pub(crate) root: tempfile::TempDir,
     /// Peer, client and internal port of each bureau.
     ports: Mutex<BTreeMap<String, [u16; 3]>>,
-    /// Reserves the 50 ports above it against other tests, which run in other processes.
-    reservation: TcpListener,
-    next_port: Mutex<u16>,
-    members: BTreeMap<String, Child>,
+    port_block: Mutex<PortBlock>,
+    members: BTreeMap<String, Process>,
 }
 
 impl Drop for Bureaus {
     fn drop(&mut self) {
-        for member in self.members.values_mut() {
-            drop(member.kill());
-            drop(member.wait());
-        }
+        // The members must end before their files are removed.
+        self.members.clear();
+
         for code in self.ports.lock().keys().filter(|_| thread::panicking()) {
-            let log = self.log(code);
-            let last: Vec<&str> = log.lines().rev().take(25).collect();
-            crate::muniment::print_note(&format!("--- {code}, newest first\n{}", last.join("\n")));
+            self.log_file(code).print_end();
         }
     }
 }
 
 impl Bureaus {
-    /// The ports are below those that `munimentd dev` and outgoing connections use.
     pub(crate) fn new() -> Self {
-        let mut firsts = (2_000..10_000).step_by(50);
-        let reservation = firsts.find_map(|port| TcpListener::bind(("127.0.0.1", port)).ok()).unwrap();
-        let next_port = Mutex::new(reservation.local_addr().unwrap().port() + 1);
         let root = tempfile::tempdir().unwrap();
-        Self { root, ports: Mutex::default(), reservation, next_port, members: BTreeMap::new() }
+        let port_block = Mutex::new(PortBlock::reserve().unwrap());
+        Self { root, ports: Mutex::default(), port_block, members: BTreeMap::new() }
     }
 
     /// A running ledger of these founders. `options` are for `munimentd founding`.
@@ -128,13 +120,7 @@ impl Bureaus {
     }
 
     pub(crate) fn ports(&self, code: &str) -> [u16; 3] {
-        let next = || {
-            let mut next = self.next_port.lock();
-            let end = self.reservation.local_addr().unwrap().port() + 50;
-            let port = (*next..end).find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok()).unwrap();
-            *next = port + 1;
-            port
-        };
+        let next = || self.port_block.lock().next_free().unwrap();
         *self.ports.lock().entry(code.to_owned()).or_insert_with(|| [next(), next(), next()])
     }
 
@@ -200,9 +186,9 @@ impl Bureaus {
 
     /// Starts a bureau's command as a process. `name` identifies the process and its log.
     fn spawn(&mut self, name: &str, code: &str, command: &str) {
-        let log = File::options().create(true).append(true).open(self.at(&format!("{name}.log"))).unwrap();
         let mut shell = self.shell(code, &format!("exec {command}"));
-        let process = shell.env_remove("RUST_LOG").stderr(log).spawn().unwrap();
+        shell.env_remove("RUST_LOG").stderr(self.log_file(name).append().unwrap());
+        let process = Process::spawn(&mut shell).unwrap();
         assert!(self.members.insert(name.to_owned(), process).is_none(), "{name} runs already");
     }
 
@@ -261,9 +247,7 @@ impl Bureaus {
     }
 
     pub(crate) fn stop(&mut self, name: &str) {
-        let mut process = self.members.remove(name).unwrap();
-        kill_process(Pid::from_child(&process), Signal::TERM).unwrap();
-        assert!(process.wait().unwrap().success(), "{}", self.log(name));
+        self.members.remove(name).unwrap().stop().expect(name);
     }
 
     /// Kills a member, and deletes its data directory.
@@ -273,24 +257,25 @@ impl Bureaus {
     }
 
     pub(crate) fn kill(&mut self, code: &str) {
-        let mut member = self.members.remove(code).unwrap();
-        assert_eq!(member.try_wait().unwrap(), None, "{code} has exited");
-        member.kill().unwrap();
-        member.wait().unwrap();
+        self.members.remove(code).unwrap().kill().expect(code);
     }
 
     /// Waits until a member exits by itself, and returns the last line of its log.
     pub(crate) fn wait_exit(&mut self, code: &str) -> String {
-        let member = self.members.get_mut(code).unwrap();
-        wait_until(&format!("{code} exits"), || member.try_wait().unwrap().is_some());
+        let status = self.members.remove(code).unwrap().wait_exit(TIMEOUT).expect(code);
+
         let last_line = self.log(code).lines().last().unwrap().to_owned();
         let expected = if last_line.contains("MEMBER_REMOVED") { 3 } else { 1 };
-        assert_eq!(self.members.remove(code).unwrap().wait().unwrap().code(), Some(expected), "{last_line}");
+        assert_eq!(status.code(), Some(expected), "{last_line}");
         last_line
     }
 
     pub(crate) fn log(&self, code: &str) -> String {
-        fs::read_to_string(self.at(&format!("{code}.log"))).unwrap_or_default()
+        self.log_file(code).read().unwrap_or_default()
+    }
+
+    fn log_file(&self, name: &str) -> LogFile {
+        LogFile(self.at(&format!("{name}.log")))
     }
 
     /// The rows of `member list`; none while no member responds.

@@ -7,15 +7,14 @@ mod sharing;
 mod store;
 
 use std::fs;
-use std::io::{BufRead as _, BufReader};
 use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::{Command, Stdio};
 
-use rustix::process::{Pid, Signal, kill_process};
+use muniment_local::Process;
 use serde_json::{Value, json};
 
-use self::server::{Console, OWN_PAGE, Process, ROLES, post, subject};
+use self::server::{Console, OWN_PAGE, ROLES, post, start_server, subject};
 use crate::bureaus::{Bureaus, FOUNDERS, block, wait_until};
 use crate::invariants::list;
 use crate::ledger::{json, munimentd, now_ms};
@@ -181,7 +180,7 @@ fn only_a_console_writes_and_never_as_an_administrator() {
     assert!(refused(serve).contains("the role `admin`"));
 
     let (_explorer, address) =
-        Process::start(&mut bureaus.shell("hefei", "exec muniment --config hefei/contexts.toml explore"));
+        start_server(&mut bureaus.shell("hefei", "exec muniment --config hefei/contexts.toml explore"));
     assert_eq!(on_loopback(&address, "context").ok()["console"], Value::Null);
     for route in WRITES.map(|it| it.0).into_iter().chain(["confirm", "Submit", "SubmitBatch"]) {
         assert_eq!(on_loopback(&address, route).status, 404, "{route}");
@@ -203,21 +202,19 @@ fn on_loopback(address: &str, route: &str) -> server::Response {
 fn one_command_shows_each_bureaus_console_on_the_sample() {
     // Another test can take a port between its choice and its use.
     let start = |_| {
-        let mut dev = Process(
-            Command::new(munimentd()).args(["dev", "--console"]).stdout(Stdio::piped()).spawn().unwrap(),
-        );
-        let lines = BufReader::new(dev.0.stdout.as_mut().unwrap()).lines().map(Result::unwrap);
-        let lines =
-            lines.take_while(|line| line != "Ctrl-C ends it.").filter(|line| line.contains("#token="));
-        let addresses = Vec::from_iter(lines.map(|line| line.rsplit(' ').next().unwrap().to_owned()));
-        (!addresses.is_empty()).then_some((dev, addresses))
+        let mut command = Command::new(munimentd());
+        let mut dev = Process::spawn(command.args(["dev", "--console"]).stdout(Stdio::piped())).unwrap();
+        dev.wait_for_dev_ledger().ok().map(|lines| (dev, lines))
     };
-    let (mut dev, addresses) = (0..3).find_map(start).unwrap();
+    let (dev, lines) = (0..3).find_map(start).unwrap();
+
+    let addresses =
+        Vec::from_iter(lines.iter().flat_map(|line| line.split(' ')).filter(|word| word.contains("#token=")));
     let shown =
         Vec::from_iter(addresses.iter().map(|it| [on_loopback(it, "context"), on_loopback(it, "cases")]));
     let without_token = on_loopback(&format!("{}0", addresses[0]), "confirm").status;
-    kill_process(Pid::from_child(&dev.0), Signal::TERM).unwrap();
-    assert!(dev.0.wait().unwrap().success());
+    dev.stop().unwrap();
+
     assert_eq!((shown.len(), without_token), (3, 401));
     assert!(shown.iter().all(|[context, _]| context.ok()["console"]["roles"] == json!(ROLES)));
     assert!(!list(&shown[2][1].ok()["cases"]).is_empty());

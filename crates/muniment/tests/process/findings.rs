@@ -92,6 +92,5 @@ fn the_invariants_hold_on_a_running_ledger() {
             running.submit(bureau, &roles(now_ms(), AUDITOR, &["ROLE_SUPERVISOR"])).unwrap();
         }
         invariants::check(seed, now_ms(), &mut running);
-        running.0.stop();
     }
 }

@@ -1,11 +1,12 @@
 //! An import that leaves out a row reports it, and never exits with code 0.
 
 use std::fs::{self, File};
-use std::io::{BufRead as _, BufReader, Write as _};
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
+use muniment_local::Process;
 use serde_json::json;
 
 use crate::import::{Logs, MAPPING, blank_log, row, rows};
@@ -81,7 +82,6 @@ fn rows_that_the_ledger_refuses_are_reported_and_saved_and_the_others_are_import
     assert_eq!(json(&import(&rejects).expect_code(0))["appended"], 2);
     let whole = logs.write("whole.jsonl", rows("taken", 0..4));
     assert_eq!(json(&import(&whole).expect_code(0))["duplicates"], 4);
-    ledger.stop();
 }
 
 #[test]
@@ -131,18 +131,13 @@ fn logs_that_are_joined_newest_first_and_piped_are_imported_once() {
 
 /// Runs a one-member ledger in `dir` while `work` runs. The directory is kept.
 fn while_running(dir: &Path, work: impl FnOnce()) {
-    let mut ledger = Command::new("sh")
-        .args(["-c", r#""$0" dev --nodes 1 --data "$1" & exec >&-; read -r gone; kill $!; wait"#])
-        .args([munimentd().as_path(), dir])
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::null())
-        .spawn()
-        .unwrap();
-    let mut lines = BufReader::new(ledger.stdout.take().unwrap()).lines();
-    assert!(lines.any(|line| line.unwrap() == "Ctrl-C ends it."), "the ledger is up");
+    let mut dev = Command::new(munimentd());
+    dev.args(["dev", "--nodes", "1", "--data"]).arg(dir).stdout(Stdio::piped()).stderr(Stdio::null());
+    let mut ledger = Process::spawn(&mut dev).unwrap();
+    ledger.wait_for_dev_ledger().unwrap();
+
     work();
-    ledger.wait().unwrap();
+    ledger.stop().unwrap();
 }
 
 /// A restored ledger may grow past what the importer has read. Rows that it lost must not count as present.

@@ -62,7 +62,6 @@ fn another_key_stops_until_the_earlier_one_is_back_or_the_user_accepts_it() {
         remove_state(machine);
         assert_eq!(appended(import(&ledger, machine, log, &[])), 0);
     }
-    ledger.stop();
 }
 
 #[test]
@@ -81,5 +80,4 @@ fn rows_with_ids_need_no_key_but_a_lost_key_is_replaced_only_with_new_key() {
     let withheld = row("withheld:imitated", 0);
     assert_eq!(appended(import(&ledger, "second", (MAPPING, &withheld), &[])), 1);
     import(&ledger, "third", (MAPPING, &withheld), &[]).expect_code(2);
-    ledger.stop();
 }

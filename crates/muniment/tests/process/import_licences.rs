@@ -165,7 +165,6 @@ fn uses_are_judged_as_the_registry_says_and_later_exports_add_ends() {
     let destroy = ["tag", "destroy", "keys", "--year", "2024"];
     ended(ledger.command("hefei").args(destroy).current_dir(&ledger.dir)).expect_code(0);
     assert_eq!(expect(&import(&[row("new", REVOKED), row("newer", VALID)]), [1, 0, 0, 0, 1]), 1);
-    ledger.stop();
 }
 
 #[test]
@@ -188,7 +187,6 @@ fn a_suspension_that_the_registry_lifts_early_ends() {
         expect(&import(rest), [0, 1, 0, 0, 0]);
     }
     expect(&import(SUSPENDED), [0, 0, 1, 0, 0]);
-    ledger.stop();
 }
 
 #[test]
@@ -232,7 +230,6 @@ fn a_newer_export_lifts_the_suspensions_that_it_lacks_and_an_older_one_is_refuse
     // A newer export can list the same suspensions again.
     assert_eq!(expect(&import(&old, Some(now_ms())), [3, 1, 0, 0, 0]), 4);
     assert!(is_flagged(&ledger, "lifted", now_ms()));
-    ledger.stop();
 }
 
 #[test]
@@ -290,7 +287,6 @@ fn a_renewal_is_recorded_and_an_older_row_does_not_undo_it() {
     assert!(!is_flagged(&ledger, "early", now_ms()));
     let [in_2091, in_2093] = [3_830_000_000_000, 3_900_000_000_000];
     assert_eq!([in_2091, in_2093].map(|at| status(&ledger, "early", at)), ["expired", "valid"]);
-    ledger.stop();
 }
 
 #[test]
@@ -338,7 +334,6 @@ fn a_row_that_contradicts_the_ledger_is_a_conflict() {
     let without_key = contexts.replace("state/hefei\"", "state/new\"\nimport_key = \"new.key\"");
     fs::write(ledger.config(), without_key).unwrap();
     assert!(import(&rows, &[]).expect_code(2).stderr.contains("copy the key that imported them"));
-    ledger.stop();
 }
 
 #[test]
@@ -374,7 +369,6 @@ fn an_unclear_row_or_mapping_is_rejected_with_a_remedy() {
         let stderr = run(&ledger, &mapping().replace(from, to), &rows, &[]).expect_code(2).stderr;
         assert!(stderr.contains(text), "{stderr}");
     }
-    ledger.stop();
 }
 
 #[test]
@@ -396,7 +390,6 @@ fn a_killed_import_leaves_no_revoked_licence_valid_and_is_resumed() {
 
     assert_eq!(["n899", "n900"].map(|number| status(&ledger, number, now_ms())), ["revoked", "unknown"]);
     assert_eq!(expect(&run(&ledger, mapping(), &rows, &[]), [100, 900, 0, 0, 0]), 300);
-    ledger.stop();
 }
 
 #[test]
@@ -426,8 +419,6 @@ fn an_unchanged_registry_is_not_listed_again_unless_its_table_is_unusable() {
         fs::write(&table, unusable).unwrap();
         assert_eq!(import(&rows[1_080..], [0, 20, 0, 0, 0]), 4);
     }
-
-    ledger.stop();
 }
 
 #[test]
@@ -454,7 +445,4 @@ fn a_table_of_another_ledger_or_from_a_certificate_with_fewer_rights_is_rebuilt(
     expect(&run(&other, mapping(), &[row("other", VALID)], &[]), [1, 0, 0, 0, 0]);
     fs::copy(table(&ledger), table(&other)).unwrap();
     expect(&run(&other, mapping(), &rows, &[]), [1, 0, 0, 0, 0]);
-
-    other.stop();
-    ledger.stop();
 }

@@ -104,7 +104,6 @@ fn a_small_import_lists_no_history_even_without_its_state_or_with_a_new_key() {
     expect_small(&|| first.import_piped(&log("piped"), || ()));
     expect_small(&|| second.import(&log("other-key"), &[]));
     expect_small(&|| second.import(&log("new-key"), &["--new-key"]));
-    ledger.stop();
 }
 
 #[test]
@@ -135,7 +134,6 @@ fn lookups_and_the_cache_recognise_each_others_rows() {
 
     let list = ["record", "list", "--flag", "S01", "--flag", "S02", "--flag", "S04", "-o", "json"];
     assert_eq!(json(&ledger.run("hefei", &list).expect_code(0)), json!([]));
-    ledger.stop();
 }
 
 /// The rows of a killed import can also commit after the next one has looked them up.
@@ -148,7 +146,6 @@ fn a_row_that_is_written_after_the_import_began_is_not_written_again() {
 
     let race = || drop(expect(second.import(&rows("raced", 0..5), &[]), 5, 0));
     expect(first.import_piped(&rows("raced", 0..8), race), 3, 5);
-    ledger.stop();
 }
 
 #[test]
@@ -169,6 +166,4 @@ fn a_small_import_does_not_make_an_unchecked_key_pass_for_the_earlier_one() {
         fs::remove_dir_all(&first.state).unwrap();
         expect(first.import(&keyed, &[]), 0, 1);
     }
-
-    ledger.stop();
 }

@@ -125,7 +125,6 @@ fn xroad_exchanges_under_one_message_id_are_distinguished() {
         json(&run(&ledger, "auditor", "report reconcile -o json").expect_code(0))["counts"]["matched"],
         20
     );
-    ledger.stop();
 }
 
 #[test]

@@ -280,5 +280,4 @@ fn honest_traffic_gets_no_flag_and_is_found_by_its_names_and_misuse_is_flagged()
         number("MUNIMENT_SEED").map_or(0..number("MUNIMENT_SEEDS").unwrap_or(3), |seed| seed..seed + 1);
     let ledger = audited();
     seeds.for_each(|seed| Traffic::new(&ledger, seed).check());
-    ledger.stop();
 }

@@ -60,7 +60,6 @@ fn a_bound_key_lets_a_context_write_through_another_member() {
         .expect_code(0);
     ledger.submit("wuhu", &access("apart"));
     ledger.run("wuhu-admin", &["key", "revoke", "--certificate", &certificate]).expect_code(0);
-    ledger.stop();
 }
 
 #[test]

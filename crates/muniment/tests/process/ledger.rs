@@ -1,24 +1,37 @@
 //! Real ledgers for the tests of this binary: `munimentd dev` with three members.
 
-use std::io::{BufRead as _, BufReader, Write as _};
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::OnceLock;
+use std::time::Duration;
 
+use muniment_local::Process;
 use serde_json::Value;
 
 use crate::muniment::{Ended, ended};
 
-/// Runs the ledger until its stdin closes, then stops it and removes its files, however this process exits.
-/// The shell closes its own stdout, so that the reader notices if the ledger fails to start.
-const LEDGER_SCRIPT: &str =
-    r#""$0" dev --data "$1" --nodes $2 & exec >&-; read -r gone; kill $!; wait; rm -rf "$1""#;
+/// Runs the ledger until its stdin names a signal or closes, and then removes its files, however this process
+/// exits. The shell closes its own stdout, so that the reader notices if the ledger fails to start.
+const LEDGER_SCRIPT: &str = r#""$0" dev --data "$1" --nodes $2 & exec >&-
+    read -r signal; kill -s ${signal:-KILL} $!; wait; rm -rf "$1""#;
+/// In a graceful stop, the members stop one after another.
+const STOP_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// A running `munimentd dev` ledger.
+/// A running `munimentd dev` ledger. Dropping it kills the ledger and removes its files.
 pub(crate) struct Ledger {
     pub(crate) dir: PathBuf,
     /// The shell script, which exits when its stdin closes. `None` if another process runs the ledger.
-    process: Option<Child>,
+    process: Option<Process>,
+}
+
+impl Drop for Ledger {
+    fn drop(&mut self) {
+        let Some(mut script) = self.process.take() else { return };
+        drop(script.stdin.take());
+        let ended = script.wait_exit(STOP_TIMEOUT);
+        assert!(ended.is_ok() || std::thread::panicking(), "the ledger does not stop");
+    }
 }
 
 /// The path of `munimentd`. Builds it, unless Cargo put it beside this binary to test the whole workspace.
@@ -61,28 +74,20 @@ impl Ledger {
 
     fn try_start(count: &str) -> Option<Self> {
         let dir = tempfile::tempdir().expect("a directory").keep();
-        let mut process = Command::new("sh")
-            .args(["-c", LEDGER_SCRIPT])
-            .args([munimentd().as_os_str(), dir.as_os_str(), count.as_ref()])
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::null())
-            .spawn()
-            .expect("sh runs");
-        let lines = BufReader::new(process.stdout.take().expect("its output")).lines();
-        let mut lines = lines.map(|line| line.expect("output is text"));
-        let is_up = lines.any(|line| line == "Ctrl-C ends it.");
+        let mut script = Command::new("sh");
+        script.args(["-c", LEDGER_SCRIPT]).arg(munimentd()).arg(&dir).arg(count);
+        script.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
+
+        let mut process = Process::spawn(&mut script).expect("sh runs");
+        let is_up = process.wait_for_dev_ledger().is_ok();
         let ledger = Self { dir, process: Some(process) };
-        if is_up {
-            return Some(ledger);
-        }
-        ledger.stop();
-        None
+        is_up.then_some(ledger)
     }
 
-    /// Stops the ledger and removes its files.
-    pub(crate) fn stop(self) {
-        self.process.expect("it is not shared").wait().expect("it ends");
+    /// Stops the ledger gracefully.
+    pub(crate) fn stop(mut self) {
+        let script = self.process.as_mut().expect("it is not shared");
+        writeln!(script.stdin.as_mut().expect("it is piped"), "TERM").expect("the script runs");
     }
 
     pub(crate) fn config(&self) -> PathBuf {

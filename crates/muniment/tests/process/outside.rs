@@ -3,15 +3,16 @@
 use std::fs::{self, File};
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use muniment_core::keys::SigningKey;
 use muniment_core::{BureauNumber, Hash, LedgerId, Suite, possession};
+use muniment_local::Process;
 use serde_json::{Value, json};
 
-use crate::bureaus::{Bureaus, FOUNDERS, MEMBERS, REPLICAS, wait_until};
+use crate::bureaus::{Bureaus, FOUNDERS, MEMBERS, REPLICAS, TIMEOUT, wait_until};
 use crate::ledger::{json, now_ms};
 use crate::muniment::Ended;
 
@@ -41,26 +42,11 @@ fn run(bureaus: &Bureaus, script: &str) -> Ended {
     crate::muniment::ended(&mut shell(bureaus, script))
 }
 
-/// A process with its output in a file. It is killed when the test ends.
-struct Background(Child);
-
-impl Background {
-    fn start(bureaus: &Bureaus, command: &str, output: &str) -> Self {
-        let mut shell = shell(bureaus, &format!("exec {command}"));
-        shell.stdin(Stdio::piped()).stdout(File::create(bureaus.at(output)).unwrap()).stderr(Stdio::null());
-        Self(shell.spawn().unwrap())
-    }
-
-    fn wait(&mut self) {
-        wait_until("the connection is closed", || self.0.try_wait().unwrap().is_some());
-    }
-}
-
-impl Drop for Background {
-    fn drop(&mut self) {
-        drop(self.0.kill());
-        drop(self.0.wait());
-    }
+/// Starts a command of the auditor, with its output in a file.
+fn start(bureaus: &Bureaus, command: &str, output: &str) -> Process {
+    let mut shell = shell(bureaus, &format!("exec {command}"));
+    shell.stdin(Stdio::piped()).stdout(File::create(bureaus.at(output)).unwrap()).stderr(Stdio::null());
+    Process::spawn(&mut shell).unwrap()
 }
 
 fn address(bureaus: &Bureaus, name: &str) -> String {
@@ -88,12 +74,12 @@ fn assert_refused(ended: Ended, why: &str) {
 }
 
 /// Sends a call without a message to Hefei's member, and returns its gRPC status and the open connection.
-fn call(bureaus: &Bureaus, prefix: &str, path: &str, headers: &str) -> (String, Background) {
+fn call(bureaus: &Bureaus, prefix: &str, path: &str, headers: &str) -> (String, Process) {
     let files = format!("-cert {prefix}.pem -key {prefix}.key");
     let command = format!("openssl s_client -quiet -connect {} {files}", address(bureaus, "hefei"));
-    let mut client = Background::start(bureaus, &command, "response");
+    let mut client = start(bureaus, &command, "response");
     let head = format!("POST {path} HTTP/1.1\r\nHost: test\r\nContent-Length: 0\r\n{headers}\r\n");
-    client.0.stdin.as_mut().unwrap().write_all(head.as_bytes()).unwrap();
+    client.stdin.as_mut().unwrap().write_all(head.as_bytes()).unwrap();
     let response = || fs::read_to_string(bureaus.at("response")).unwrap();
     wait_until("the response", || response().contains("\r\n\r\n"));
     let status = response().lines().find_map(|line| Some(line.strip_prefix("grpc-status: ")?.to_owned()));
@@ -230,7 +216,7 @@ fn a_majority_renews_and_revokes_at_members_and_replicas() {
 
     let old = certificate_digest(&bureaus, "outside").to_string();
     let revocation = propose(&bureaus, &format!("LEAF={admitted}\n{}", block("revoke")));
-    let mut watch = Background::start(&bureaus, "muniment record watch", "watched");
+    let watch = start(&bureaus, "muniment record watch", "watched");
     let watched =
         || fs::read_to_string(bureaus.at("watched")).unwrap().matches("certificate_revoked").count();
     wait_until("the watch has the proposal", || watched() == 1);
@@ -242,12 +228,12 @@ fn a_majority_renews_and_revokes_at_members_and_replicas() {
     let trace = "4bf92f3577b34da6a3ce929d0e0e4736";
     call(&bureaus, "outside", QUERY, &format!("traceparent: 00-{trace}-00f067aa0ba902b7-01\r\n"));
     wait_until("the refusal is logged", || bureaus.log("hefei").contains(&format!("trace_id={trace}")));
-    assert_eq!(idle.0.try_wait().unwrap(), None);
+    assert_eq!(idle.exit_status().unwrap(), None);
 
     assert!(approve(&bureaus, &revocation).contains(&format!("revoke certificate {} of Audit", &old[..16])));
-    idle.wait();
+    idle.wait_exit(TIMEOUT).expect("the connection is closed");
     wait_until("the log has the reason", || bureaus.log("hefei").contains("closed an open connection"));
-    watch.wait();
+    watch.wait_exit(TIMEOUT).expect("the connection is closed");
     assert_eq!(watched(), 1, "nothing is sent from the revocation on");
     assert_eq!(forwarded(), "16");
     let listed = bureaus.admin("wuhu", block("list")).expect_code(0).stdout;

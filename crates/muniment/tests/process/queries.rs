@@ -183,5 +183,4 @@ fn reports_classify_each_exchange_and_compare_two_periods() {
         json!({"alone": 2, "differs": 3})
     );
     assert!(run(&ledger, "auditor", &format!("{command} -o csv")).stdout.contains("\nmismatched,1,0,"));
-    ledger.stop();
 }

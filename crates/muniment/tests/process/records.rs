@@ -452,7 +452,6 @@ fn a_drain_refuses_where_no_majority_would_be_left() {
         "{}",
         output.stderr
     );
-    ledger.stop();
 }
 
 /// An operator's context often lists only one member. `--wait` must keep waiting while that member restarts.

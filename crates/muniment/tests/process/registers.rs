@@ -33,7 +33,6 @@ fn the_nhs_releases_are_judged_against_their_agreements() {
         query(&ledger, "--kind authorisation_granted --accepted").iter().map(releases).collect();
     assert_eq!(counts, [98, 13, 27]);
     assert_eq!(query(&ledger, "--flag A01").len(), 2);
-    ledger.stop();
 }
 
 #[test]
@@ -89,5 +88,4 @@ fn a_register_is_recorded_once_however_it_grows() {
     ]);
     assert_eq!(import(&ledger, "agreements"), [1, 0, 0, 0]);
     assert_eq!(import(&ledger, "releases"), [2, 2, 0, 0], "new rows cite the grant that was valid then");
-    ledger.stop();
 }

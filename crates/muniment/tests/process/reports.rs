@@ -70,7 +70,6 @@ fn x_road_halves_that_were_imported_under_different_ids_are_not_missing() {
     let found = reconcile(&ledger, "auditor", "");
     assert_eq!(counts(&found), json!({"ambiguous": 29, "one_sided": 1}));
     assert_eq!(by_bureau(&found["totals"], &["missing"]), json!([["bozhou", 1], ["hefei", 0]]));
-    ledger.stop();
 }
 
 /// Hefei imports the producers' rows. Bozhou imports the clients', without 46 and with one that failed.
@@ -130,7 +129,6 @@ fn check_x_road(rows: Vec<Value>) {
         }
     }
     check("hefei", false);
-    ledger.stop();
 }
 
 #[test]
@@ -179,7 +177,6 @@ fn a_third_bureau_neither_frames_nor_confirms_a_side_and_a_correction_settles_a_
         (&day["day"], &by_bureau(day, &["missing"])[0]),
         (&json!("2026-03-10"), &json!(["bozhou", 1]))
     );
-    ledger.stop();
 }
 
 #[test]
@@ -243,5 +240,4 @@ fn a_period_has_each_exchange_that_begins_in_it_and_finds_the_other_half_outside
     );
     // Any bureau may select by occurrence time only in whole days, and only through a report.
     run(&ledger, "bozhou", "query --since 2026-03-10 --until 2026-03-11").expect_code(6);
-    ledger.stop();
 }

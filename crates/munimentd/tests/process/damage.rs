@@ -215,7 +215,7 @@ async fn a_member_rejoins_after_damage_to_its_local_files() {
     assert_eq!(cosigned_by(&ledger, 0, 20).await, numbers([0, 2]));
     ledger.stop(&[0, 2]).await;
     fsck(&data);
-    let log = fs::read_to_string(ledger.bureau_dir(2).join("munimentd.log")).expect("it is there");
+    let log = ledger.log(2);
     let unrelated = log
         .lines()
         .find(|line| line.contains("ERROR") && !line.contains(AlarmCode::LocalFileRecovered.as_str()));

@@ -53,7 +53,7 @@ async fn a_log_that_nobody_reads_blocks_nothing_and_its_dropped_lines_are_counte
 #[tokio::test(flavor = "multi_thread")]
 async fn a_load_balancer_s_probe_is_no_fault_and_its_misconfiguration_is_named() {
     let ledger = Ledger::bootstrap().await;
-    let log = || fs::read_to_string(ledger.bureau_dir(0).join("munimentd.log")).expect("a log");
+    let log = || ledger.log(0);
     let peer = ledger.founding.founders[0].contact.peer_address.clone();
     for (address, sent, expected, port) in [
         (ledger.endpoint(0), "GET / HTTP/1.1\r\n\r\n", "it sent HTTP without TLS", ""),

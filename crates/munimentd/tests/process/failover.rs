@@ -123,11 +123,9 @@ async fn a_watch_whose_member_is_killed_goes_on_at_another_at_the_next_leaf() {
 async fn a_member_that_is_gone_does_not_fill_the_others_logs() {
     let mut ledger = Ledger::bootstrap().await;
     let leader = ledger.leader().await;
-    let log = ledger.bureau_dir(leader).join("munimentd.log");
-    let lines = || std::fs::read_to_string(&log).expect("it has a log").lines().count();
-    let before = lines();
+    let before = ledger.log(leader).lines().count();
     ledger.kill((leader + 1) % 3);
     tokio::time::sleep(Duration::from_secs(10)).await;
-    let after = lines();
+    let after = ledger.log(leader).lines().count();
     assert!((1..30).contains(&(after - before)), "{} lines in 10 s", after - before);
 }

@@ -2,8 +2,9 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
+use muniment_local::Process;
 use muniment_peer::tls::Credentials;
 use muniment_proto::submission::Level;
 use muniment_proto::v1::GetStatisticsRequest;
@@ -18,15 +19,6 @@ const YEAR_2090: f64 = 3_786_912_000.0;
 const YEAR_2095: f64 = 3_944_678_400.0;
 const YEAR_2100: f64 = 4_102_444_800.0;
 const EXPIRED: &str = "has expired";
-
-/// A replica's process, which is killed on drop.
-struct Replica(Child);
-
-impl Drop for Replica {
-    fn drop(&mut self) {
-        self.0.kill().and_then(|()| self.0.wait()).expect("it is ours");
-    }
-}
 
 impl Ledger {
     /// Gives a member the directory `crls`, and returns it.
@@ -175,6 +167,6 @@ async fn a_replica_whose_lists_have_expired_fetches_its_member_s() {
     let has_expired = || printed(command(&["config", "check", "--replica"])).contains(EXPIRED);
     assert!(has_expired());
 
-    let _replica = Replica(command(&["replica"]).spawn().expect("munimentd runs"));
+    let _replica = Process::spawn(&mut command(&["replica"])).expect("munimentd runs");
     until(async || (!has_expired()).then_some(())).await;
 }

@@ -98,8 +98,8 @@ async fn connection(dialler: &Dialler, template: &records::Record, is_over: &Ato
 }
 
 /// Lowers the priority of every thread of a process. Threads that it starts later inherit that.
-fn lower_priority(process: Pid) {
-    let threads = std::fs::read_dir(format!("/proc/{}/task", process.as_raw_nonzero())).expect("it runs");
+fn lower_priority(process: u32) {
+    let threads = std::fs::read_dir(format!("/proc/{process}/task")).expect("it runs");
     for thread in threads {
         let id = thread.expect("a thread").file_name().into_string().ok().and_then(|id| id.parse().ok());
         // A thread that has exited meanwhile can be ignored.

@@ -107,7 +107,7 @@ pub(crate) async fn raft_terms(ledger: &Ledger) -> [f64; 3] {
 /// Checks that each member's peak memory is within the limit.
 pub(crate) fn check_memory(ledger: &Ledger) {
     for member in 0..3 {
-        let pid = ledger.pid(member).as_raw_nonzero();
+        let pid = ledger.pid(member);
         let status = std::fs::read_to_string(format!("/proc/{pid}/status")).expect("it runs");
         let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).expect("Linux says so");
         let kib: u64 = line.trim().trim_end_matches(" kB").parse().expect("a number");

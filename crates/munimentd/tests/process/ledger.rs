@@ -15,14 +15,12 @@ use muniment_local::Processes;
 use muniment_proto::admin::v1::{GetStatusResponse, NodeStatus};
 use muniment_proto::submission::Level;
 use muniment_raft::AlarmCode;
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use tokio::net::TcpSocket;
 use tokio::sync::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 pub(crate) const CODES: [&str; 3] = ["hefei", "bozhou", "wuhu"];
-/// The number of lines of each member's log that a failed test prints.
-const LOG_LINES: usize = 15;
 
 /// Lets a test that counts or measures run without the other tests of this binary.
 static MACHINE: RwLock<()> = RwLock::const_new(());
@@ -33,7 +31,7 @@ enum MachineGuard {
     Alone { _held: RwLockWriteGuard<'static, ()> },
 }
 
-/// The members' processes, which are killed on drop. Each logs to `munimentd.log` in its bureau's directory.
+/// The members' processes, which are killed on drop. A failed test prints the end of their logs.
 pub(crate) struct Ledger {
     /// First, so that the members end before their files are removed.
     processes: Processes,
@@ -47,9 +45,7 @@ pub(crate) struct Ledger {
 impl Drop for Ledger {
     fn drop(&mut self) {
         for member in (0..3).filter(|_| std::thread::panicking()) {
-            let log = std::fs::read_to_string(self.bureau_dir(member).join("munimentd.log"));
-            let last: Vec<&str> = log.iter().flat_map(|log| log.lines().rev().take(LOG_LINES)).collect();
-            print_notice(&format!("--- {}, newest first\n{}", CODES[member], last.join("\n")));
+            self.processes.log(member).print_end();
         }
     }
 }
@@ -151,17 +147,17 @@ impl Ledger {
         self.processes.start_as(member, command).expect("munimentd runs");
     }
 
+    /// Kills a member, unless it has exited by itself.
     pub(crate) fn kill(&mut self, member: usize) {
-        let mut child = self.processes.take(member).expect("it runs");
-        child.kill().expect("it is ours");
-        child.wait().expect("it ends");
+        drop(self.processes.take(member).expect("it was started"));
     }
 
-    pub(crate) fn signal(&self, member: usize, signal: Signal) {
-        let pid = self.pid(member);
-        kill_process(pid, signal).expect("it is ours");
+    pub(crate) fn signal(&mut self, member: usize, signal: Signal) {
+        self.processes.signal(member, signal).expect("it runs");
+
         // On a busy machine, other threads go on serving until the one that got the signal runs.
-        let (status, deadline) = (format!("/proc/{}/status", pid.as_raw_nonzero()), Instant::now() + TIMEOUT);
+        let status = format!("/proc/{}/status", self.pid(member));
+        let deadline = Instant::now() + TIMEOUT;
         while signal == Signal::STOP
             && !std::fs::read_to_string(&status).expect("it exists").contains("State:\tT")
         {
@@ -170,9 +166,8 @@ impl Ledger {
         }
     }
 
-    pub(crate) fn pid(&self, member: usize) -> Pid {
-        let pid = self.processes.pid(member).expect("it runs");
-        Pid::from_raw(i32::try_from(pid).expect("a process id")).expect("not zero")
+    pub(crate) fn pid(&self, member: usize) -> u32 {
+        self.processes.pid(member).expect("it runs")
     }
 
     /// Stops members gracefully with SIGTERM, all at once.
@@ -188,10 +183,12 @@ impl Ledger {
 
     /// Waits for a member that was signalled, or has failed, to exit.
     pub(crate) async fn wait_exit(&mut self, member: usize) -> ExitStatus {
-        let mut child = self.processes.take(member).expect("it runs");
-        let ended = until(async || child.try_wait().expect("it is ours")).await;
-        drop(child);
-        ended
+        let mut process = self.processes.take(member).expect("it was started");
+        until(async || process.exit_status().expect("it is ours")).await
+    }
+
+    pub(crate) fn log(&self, member: usize) -> String {
+        self.processes.log(member).read().expect("it was started")
     }
 
     pub(crate) fn bureau_dir(&self, member: usize) -> PathBuf {
@@ -203,7 +200,7 @@ impl Ledger {
     }
 
     pub(crate) fn data_dir(&self, member: usize) -> PathBuf {
-        self.bureau_dir(member).join("data")
+        self.processes.data_dir(member)
     }
 
     pub(crate) fn trust(&self) -> TrustFile {

@@ -49,7 +49,7 @@ async fn a_member_without_a_majority_says_since_when_and_who_is_missing() {
 /// After a member freezes, its last health report must not make either of the other two look safe to stop.
 #[tokio::test(flavor = "multi_thread")]
 async fn no_member_may_be_stopped_from_the_moment_at_which_another_one_freezes() {
-    let ledger = Ledger::bootstrap().await;
+    let mut ledger = Ledger::bootstrap().await;
     let leader = ledger.leader().await;
     for frozen in [leader, (leader + 1) % 3] {
         let others = [(frozen + 1) % 3, (frozen + 2) % 3];
@@ -69,7 +69,7 @@ async fn no_member_may_be_stopped_from_the_moment_at_which_another_one_freezes()
 /// After a pause it must report neither a lost majority nor a leader that backdates records.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_that_was_paused_accuses_nobody() {
-    let ledger = Ledger::bootstrap().await;
+    let mut ledger = Ledger::bootstrap().await;
     let leader = ledger.leader().await;
     let paused = (leader + 1) % 3;
     ledger.signal(paused, rustix::process::Signal::STOP);

@@ -174,10 +174,8 @@ fn an_inconsistent_configuration_is_reported_before_a_port_is_opened() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_directory_for_another_founding_file_is_reinitialised_unless_it_was_used() {
     let (mut early, mut ledger) = (Ledger::create(), Ledger::create());
-    let log = early.bureau_dir(2).join("munimentd.log");
     early.start(2);
-    until(async || std::fs::read_to_string(&log).is_ok_and(|log| log.contains("serving")).then_some(()))
-        .await;
+    until(async || early.log(2).contains("serving").then_some(())).await;
     early.stop(&[2]).await;
     let data = format!("data={}", early.data_dir(2).display());
     let run = |subcommand: &[&str]| {
@@ -253,10 +251,7 @@ async fn a_ledger_is_bootstrapped_by_an_operator_s_command_and_never_by_a_start(
 async fn a_founder_that_was_restarted_while_it_waited_still_bootstraps_the_ledger() {
     let mut ledger = Ledger::create();
     ledger.start(0);
-    let log = ledger.bureau_dir(0).join("munimentd.log");
-    let waits =
-        || std::fs::read_to_string(&log).is_ok_and(|log| log.contains("once all members are reachable"));
-    until(async || waits().then_some(())).await;
+    until(async || ledger.log(0).contains("once all members are reachable").then_some(())).await;
     ledger.stop(&[0]).await;
     ledger.start_all();
     ledger.submit(&ledger.client(0), 1, Level::Cosigned).await;

@@ -116,7 +116,7 @@ async fn every_record_is_written_once_when_the_own_member_is_killed_and_writes_r
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_hanging_member_is_bypassed_and_a_refused_key_is_reported_and_can_be_replaced() {
-    let ledger = Ledger::bootstrap().await;
+    let mut ledger = Ledger::bootstrap().await;
     let own = (ledger.leader().await + 1) % 3;
     let bound_at = bind(&ledger, own, 1).await;
     let unbound = write_key(&ledger, 2);

@@ -1,6 +1,6 @@
 //! Members whose flushes take long, or never end. A library that is preloaded into each process delays them.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
@@ -98,11 +98,10 @@ async fn a_member_whose_flush_hangs_exits_and_logs_why() {
     let mut ledger = bootstrap(&[]).await;
     delay(&ledger, &[2], 3_600_000);
     ledger.submit(&ledger.client(0), 20, Level::Cosigned).await;
-    let path = ledger.bureau_dir(2).join("munimentd.log");
-    let log = || fs::read_to_string(&path).expect("it has a log");
     let failure = "a flush of the Raft log did not finish";
-    until(async || log().contains(failure).then_some(())).await;
+    until(async || ledger.log(2).contains(failure).then_some(())).await;
     let ended = tokio::time::timeout(Duration::from_secs(30), ledger.wait_exit(2)).await;
     assert!(!ended.expect("a stop takes 25 s at most").success());
-    assert!(log().lines().last().is_some_and(|last| last.contains(failure)), "{}", log());
+    let log = ledger.log(2);
+    assert!(log.lines().last().is_some_and(|last| last.contains(failure)), "{log}");
 }

@@ -93,7 +93,7 @@ async fn a_member_fetches_a_snapshot_over_one_megabit_per_second_and_reports_pro
     let samples = watch(&ledger, last).await;
     let took = started.elapsed();
 
-    let log = std::fs::read_to_string(ledger.bureau_dir(AWAY).join("munimentd.log")).expect("it has a log");
+    let log = ledger.log(AWAY);
     assert!(log.contains("too far behind for log replication"), "it did not come by files: {log}");
     let bytes =
         samples.iter().map(|progress| progress.bytes).max().expect("its status showed that it fetched");

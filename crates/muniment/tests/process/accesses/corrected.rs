@@ -38,7 +38,6 @@ fn a_new_report_is_compared_with_corrected_values() {
         7,
         "receipt get",
     );
-    scene.0.stop();
 }
 
 #[test]
@@ -53,7 +52,6 @@ fn a_reporter_cannot_repeat_an_access_whose_id_was_corrected() {
 
     scene.json("bozhou/reporter", &format!("{repeated} --as-typed"));
     assert_eq!(scene.access_count(), 2);
-    scene.0.stop();
 }
 
 #[test]
@@ -86,7 +84,6 @@ fn a_corrected_data_set_names_the_commands_for_its_provider_and_grant() {
     scene.json("wuhu", other_side);
     scene.says("bozhou", "report reconcile -o json", 0, r#""matched": 1"#);
     scene.says("bozhou", &format!("{correct} authorisation none"), 0, "not stated");
-    scene.0.stop();
 }
 
 #[test]
@@ -109,5 +106,4 @@ fn a_corrected_time_is_the_typed_span_or_is_refused() {
 
     let repeated = format!("{RECORD} --purpose care --exchange two --at {old} --as-typed");
     scene.says("bozhou", &repeated, 7, "before its correction");
-    scene.0.stop();
 }

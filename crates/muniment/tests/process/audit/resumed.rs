@@ -5,12 +5,13 @@ use std::fs;
 use muniment_core::founding::Founding;
 use muniment_core::{LeafIndex, Stub};
 use muniment_ledger::Ledger;
+use muniment_local::Process;
 use muniment_store::ledger::{RecoveryPoint, View};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use serde_json::Value;
 
 use super::rewrite;
-use crate::bureaus::{Bureaus, wait_until};
+use crate::bureaus::{Bureaus, TIMEOUT, wait_until};
 use crate::ledger::json;
 use crate::muniment::{Ended, copy_dir};
 
@@ -176,10 +177,10 @@ fn an_interrupted_audit_saves_its_state() {
 
         let command =
             "exec muniment --config hefei/contexts.toml audit run --state state --save-every 7 2>log";
-        let mut audit = bureaus.shell("hefei", command).spawn().unwrap();
+        let mut audit = Process::spawn(&mut bureaus.shell("hefei", command)).unwrap();
         wait_until("it has saved", || saved() != before);
-        kill_process(Pid::from_child(&audit), signal).unwrap();
-        assert_eq!(audit.wait().unwrap().code(), Some(130));
+        audit.signal(signal).unwrap();
+        assert_eq!(audit.wait_exit(TIMEOUT).unwrap().code(), Some(130));
     }
 
     let next = resume(&bureaus, "", 0)["earlier_runs"][0]["last_leaf"].as_u64().unwrap() + 1;

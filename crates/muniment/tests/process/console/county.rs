@@ -7,7 +7,7 @@ use std::net::TcpStream;
 use serde_json::{Value, json};
 
 use super::printed;
-use super::server::{Console, Process};
+use super::server::{Console, start_server};
 use crate::bureaus::{Bureaus, FOUNDERS, block, wait_until};
 use crate::invariants::list;
 use crate::ledger::{json, now_ms};
@@ -75,7 +75,7 @@ fn the_bridge_checks_and_records(bureaus: &Bureaus, grant: u64) {
     at_county(bureaus, &format!("{member}\n{}", block(PAGE, "bridge"))).expect_code(0);
     let mut bridge =
         bureaus.shell("feixi", &format!("{SETTINGS}\nexec muniment --context gateway bridge bridge.toml"));
-    let _bridge = Process::start(bridge.stderr(File::create(bureaus.at("feixi.log")).unwrap()));
+    let _bridge = start_server(bridge.stderr(File::create(bureaus.at("feixi.log")).unwrap()));
 
     let [intake, check, _] = bureaus.ports("feixi");
     let checked = |user: &str| {

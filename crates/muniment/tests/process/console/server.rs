@@ -1,11 +1,12 @@
 //! A console as a process, called as its proxy would call it.
 
 use std::fs::{self, File};
-use std::io::{BufRead as _, BufReader, Read, Write};
+use std::io::{Read, Write};
 use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
+use muniment_local::Process;
 use serde_json::Value;
 
 use crate::bureaus::Bureaus;
@@ -62,22 +63,11 @@ pub(super) fn post(mut stream: impl Read + Write, route: &str, headers: &str, bo
     }
 }
 
-/// A process that is killed when it is dropped.
-pub(super) struct Process(pub(super) Child);
-
-impl Process {
-    /// Also returns the first line that it prints.
-    pub(super) fn start(command: &mut Command) -> (Self, String) {
-        let (mut process, mut line) = (Self(command.stdout(Stdio::piped()).spawn().unwrap()), String::new());
-        BufReader::new(process.0.stdout.as_mut().unwrap()).read_line(&mut line).unwrap();
-        (process, line)
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        drop(self.0.kill().and_then(|()| self.0.wait()));
-    }
+/// Also returns the first line that the server prints, which is empty if it fails to start.
+pub(super) fn start_server(command: &mut Command) -> (Process, String) {
+    let mut process = Process::spawn(command.stdout(Stdio::piped())).unwrap();
+    let line = process.read_line().unwrap().unwrap_or_default();
+    (process, line)
 }
 
 pub(super) struct Console {
@@ -117,7 +107,7 @@ impl Console {
             &format!("exec muniment --deadline 15 explore --serve $CODE/console/console.toml {options}"),
         );
         serve.env("XDG_STATE_HOME", dir.join("state"));
-        let (process, line) = Process::start(serve.stderr(File::create(dir.join("log")).unwrap()));
+        let (process, line) = start_server(serve.stderr(File::create(dir.join("log")).unwrap()));
         let console = Self { dir, _process: process };
         assert!(line.starts_with("listening on"), "{}", console.log());
         console

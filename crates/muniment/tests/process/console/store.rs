@@ -7,7 +7,7 @@ use std::net::TcpStream;
 use muniment_findings::Follower;
 use serde_json::{Value, json};
 
-use super::server::{Console, Process};
+use super::server::{Console, start_server};
 use super::{claim, on_loopback};
 use crate::bureaus::{Bureaus, wait_until};
 use crate::samples::with;
@@ -63,8 +63,7 @@ fn a_console_takes_over_a_store_and_replies_from_it() {
 fn only_the_explorer_of_a_large_ledger_keeps_a_store_unasked() {
     const EXPLORE: &str = "exec muniment --config hefei/contexts.toml explore";
     let bureaus = Bureaus::bootstrap(&["hefei"], "");
-    let explore =
-        |options: &str| Process::start(&mut bureaus.shell("hefei", &format!("{EXPLORE} {options}")));
+    let explore = |options: &str| start_server(&mut bureaus.shell("hefei", &format!("{EXPLORE} {options}")));
     claim(&bureaus, "a");
 
     let mistyped = bureaus.run("hefei", &format!("{EXPLORE} --store hefei")).expect_code(2);
@@ -72,7 +71,7 @@ fn only_the_explorer_of_a_large_ledger_keeps_a_store_unasked() {
 
     let console = Console::start(&bureaus, "hefei");
     let log = File::create(bureaus.at("log")).unwrap();
-    let (_explorer, address) = Process::start(bureaus.shell("hefei", EXPLORE).stderr(log));
+    let (_explorer, address) = start_server(bureaus.shell("hefei", EXPLORE).stderr(log));
     assert_eq!(on_loopback(&address, "findings").ok()["basis"]["store"], Value::Null);
     assert!(!has_store(&bureaus, "hefei/state/hefei"));
 

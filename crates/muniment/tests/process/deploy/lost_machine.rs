@@ -5,12 +5,13 @@ use std::fs;
 use std::net::TcpStream;
 use std::ops::Range;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
 use muniment_core::Suite;
 use muniment_core::v1::anchor::Anchored;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Anchor, Record};
+use muniment_local::Process;
 use serde_json::json;
 
 use super::{assert_has, contents, deploy_running, run};
@@ -30,18 +31,9 @@ const TEXT: &str = "dataset:in-plain-words";
 const MIB: f64 = 1_048_576.0;
 const BATCH_BYTES: f64 = MIB / 2.0;
 
-/// SeaweedFS on loopback. Wuhu's CA stands in for the private CA of a storage provider.
-struct Storage(Child);
-
-impl Drop for Storage {
-    fn drop(&mut self) {
-        drop(self.0.kill());
-        drop(self.0.wait());
-    }
-}
-
+/// Starts SeaweedFS on loopback. Wuhu's CA stands in for the private CA of a storage provider.
 /// Returns the value of `--backups`. Everything that is stored there ends up in `storage/`.
-fn storage(bureaus: &Bureaus) -> (String, Option<Storage>) {
+fn storage(bureaus: &Bureaus) -> (String, Option<Process>) {
     fs::create_dir(bureaus.at("storage")).unwrap();
     if !Path::new(WEED).exists() {
         print_note("SKIPPED: S3 IS NOT TESTED, SINCE SEAWEEDFS IS NOT INSTALLED");
@@ -63,7 +55,8 @@ fn storage(bureaus: &Bureaus) -> (String, Option<Storage>) {
         let [http, grpc, _] = bureaus.ports(part);
         weed.args([format!("-{part}.port={http}"), format!("-{part}.port.grpc={grpc}")]);
     }
-    let (storage, port) = (Storage(weed.spawn().unwrap()), bureaus.ports("s3")[0]);
+    let storage = Process::spawn(&mut weed).unwrap();
+    let port = bureaus.ports("s3")[0];
     wait_until("S3 listens", || TcpStream::connect(("127.0.0.1", port)).is_ok());
     (format!("s3:https://127.0.0.1:{port}/hefei"), Some(storage))
 }

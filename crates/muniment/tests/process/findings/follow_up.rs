@@ -83,7 +83,6 @@ fn one_record_denies_a_flood_and_only_the_claimant_reads_it() {
         "{page}"
     );
     assert!(!page.contains(&format!("flood-{}", FLOOD - 1)), "the reply's target is only a stub");
-    ledger.stop();
 }
 
 #[test]
@@ -140,7 +139,6 @@ fn the_accused_reads_and_answers_its_case_but_no_other() {
         assert!(page.contains(words), "{words}: {page}");
     }
     assert!(!page.contains("Secret"), "{page}");
-    ledger.stop();
 }
 
 #[test]
@@ -177,7 +175,6 @@ fn a_plain_list_points_the_provider_and_the_decider_to_their_findings() {
         let shown = run(&ledger, "bozhou", command).expect_code(0).stdout;
         assert!(shown.contains(expected), "{command}: {shown}");
     }
-    ledger.stop();
 }
 
 /// Opens a case against Bozhou, and closes it. Returns both leaves.
@@ -215,7 +212,6 @@ fn a_case_s_package_has_its_records_with_their_background_and_later_cases() {
         let leaves: Vec<u64> = (reports[0]..=dismissed[1]).filter(has_receipt).collect();
         assert_eq!(leaves, [&reports[..], &upheld, &dismissed].concat());
     }
-    ledger.stop();
 }
 
 #[test]
@@ -243,7 +239,6 @@ fn the_provider_is_told_once_that_a_supervisor_may_have_decided() {
         }
     }
     assert!(report(&ledger, "court", &json!(leaf)).contains("A supervisor may have decided"));
-    ledger.stop();
 }
 
 #[test]
@@ -259,7 +254,6 @@ fn a_quota_is_shown_with_its_rows_and_follows_a_correction() {
         let shown = run(&ledger, "hefei", &command).expect_code(0).stdout;
         assert!(shown.contains("provider 4, consumer 0; quota 100 for each"), "{shown}");
     }
-    ledger.stop();
 }
 
 #[test]
@@ -279,7 +273,6 @@ fn the_watcher_succeeds_on_an_empty_ledger() {
     });
     watcher.kill().unwrap();
     watcher.wait().unwrap();
-    ledger.stop();
 }
 
 #[test]
@@ -292,5 +285,4 @@ fn the_provider_learns_that_an_accepted_finding_was_dismissed_but_not_why() {
     let listed = printed(&ledger, "hefei", "finding list --of-our-data");
     assert_eq!(listed[0]["reason"], "dismissed");
     assert!(is_withheld(&ledger, "hefei", &json!(closing)));
-    ledger.stop();
 }

@@ -40,6 +40,4 @@ fn an_inbox_leaves_out_the_reports_of_others_unless_a_question_is_refused() {
     report("early", "bureau:bozhou", cites(cited));
     while grant() < cited {}
     check("from 4 records (2 withheld), ");
-
-    ledger.stop();
 }

@@ -68,7 +68,6 @@ fn a_search_by_flag_lists_a_record_that_is_flagged_only_after_correction() {
         assert!(notes.contains(&format!("no part of the answer: leaf {uncovered}\n")), "{notes}");
     }
     assert!(!notes("--flag A03").contains("after correction"));
-    ledger.stop();
 }
 
 #[test]
@@ -95,7 +94,6 @@ fn a_record_shows_a_decision_about_the_other_side_s_report() {
             }
         }
     }
-    ledger.stop();
 }
 
 #[test]
@@ -123,7 +121,6 @@ fn a_package_has_the_other_report_and_the_late_grant_with_its_application() {
         assert!(explained.contains(&words), "{explained}");
     }
     assert!(!explained.contains("A02"), "{explained}");
-    ledger.stop();
 }
 
 #[test]
@@ -139,5 +136,4 @@ fn the_court_report_names_a_third_party_only_if_the_package_shows_the_owner() {
         assert_eq!(page.contains("Third party: it reports for"), is_third_party, "{page}");
         assert_eq!(page.contains("by the party lists in this package"), is_by_list, "{page}");
     }
-    ledger.stop();
 }

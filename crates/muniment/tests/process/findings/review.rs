@@ -68,5 +68,4 @@ fn a_review_of_105_grants_shows_amended_terms_last_uses_and_marks() {
     );
     let table = run(&ledger, "hefei", "authorisation review").expect_code(0);
     assert!(table.stdout.contains("14 of 50") && table.stderr.contains("NOT PROVEN"), "{}", table.stdout);
-    ledger.stop();
 }

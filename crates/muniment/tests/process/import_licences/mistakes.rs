@@ -91,7 +91,6 @@ fn a_later_start_is_taken_back_and_the_licence_can_be_revoked() {
 
         night(&ledger, &[FIRST.revoked()]);
         assert_eq!(status_now(&ledger, "a"), "revoked");
-        ledger.stop();
     }
 }
 
@@ -110,7 +109,6 @@ fn a_future_term_that_is_removed_or_revoked_leaves_the_current_one() {
     assert_eq!(status(&ledger, "a", IN_2081), "valid");
     night(&ledger, &[FIRST.revoked()]);
     assert_eq!(status(&ledger, "a", IN_2081), "revoked");
-    ledger.stop();
 }
 
 #[test]
@@ -122,7 +120,6 @@ fn a_future_term_that_is_listed_alone_can_be_postponed() {
         night(&ledger, &[row]);
 
         assert_eq!([IN_2081, IN_2093].map(|at| status(&ledger, "a", at)), ["not_yet_valid", "valid"]);
-        ledger.stop();
     }
 }
 
@@ -134,7 +131,6 @@ fn a_future_term_that_no_listed_row_can_drop_is_a_conflict() {
 
     expect_conflict(&ledger, &[second], "list the current term too");
     night(&ledger, &[FIRST, second]);
-    ledger.stop();
 }
 
 #[test]
@@ -158,7 +154,6 @@ fn a_future_term_from_another_system_is_dropped_by_an_issue_that_starts_now() {
     issue(json!({"from_ms": now_ms()}));
     night(&ledger, &rows);
     assert_eq!(status(&ledger, "a", IN_2093), "valid");
-    ledger.stop();
 }
 
 #[test]
@@ -169,7 +164,6 @@ fn a_cancelled_renewal_whose_start_has_passed_is_a_conflict() {
 
     night(&ledger, &[FIRST.revoked(), LATER.revoked()]);
     assert_eq!(status_now(&ledger, "a"), "revoked");
-    ledger.stop();
 }
 
 #[test]
@@ -188,7 +182,6 @@ fn a_future_term_from_another_system_is_a_conflict_until_it_is_ended() {
     submit(&ledger, "hefei", ("licence_revoked", revocation), now_ms());
     night(&ledger, &[FIRST.revoked()]);
     assert_eq!(status(&ledger, "a", IN_2093), "revoked");
-    ledger.stop();
 }
 
 /// The state of the finding about each use.
@@ -217,7 +210,6 @@ fn a_past_term_that_comes_late_covers_only_its_own_time() {
     assert_eq!(finding_states(&ledger, [lawful, in_gap]), ["cleared", "open"]);
     assert_eq!([2, 3].map(|holder| uses_of(&ledger, &resident(holder))), [[lawful]; 2]);
     assert_eq!(uses_of(&ledger, &resident(1)), [in_gap, today]);
-    ledger.stop();
 }
 
 #[test]
@@ -234,7 +226,6 @@ fn a_past_term_can_be_extended_or_followed_late_but_keeps_its_holders() {
 
         assert_eq!(expect(&night(&ledger, &[late, LATER]), [1, 1, 0, 0, 0]), 1);
         assert_eq!(status(&ledger, "a", AUGUST_2024), "valid");
-        ledger.stop();
     }
 }
 
@@ -258,7 +249,6 @@ fn a_renewal_that_comes_with_its_end_excuses_no_use_since_the_export() {
         assert_eq!(finding_states(&ledger, uses), ["open", "open"]);
         assert_ne!(status(&ledger, "a", exported), "valid");
         assert_eq!(status(&ledger, "a", exported - 86_400_000), "valid");
-        ledger.stop();
     }
 }
 
@@ -287,7 +277,6 @@ fn a_restored_state_directory_lets_no_old_export_undo_a_newer_one() {
             assert_eq!(json(&import(&ledger, old, exported))["records"], 0);
         }
         assert_eq!(json(&night(&ledger, new))["records"], 0);
-        ledger.stop();
     }
 }
 
@@ -299,7 +288,6 @@ fn an_expired_licence_that_is_marked_invalid_can_be_extended() {
 
     night(&ledger, &[FIRST]);
     assert_eq!(status_now(&ledger, "a"), "valid");
-    ledger.stop();
 }
 
 #[test]
@@ -313,7 +301,6 @@ fn a_new_term_follows_a_transfer_and_a_revocation() {
 
     night(&ledger, &[FIRST.sold().revoked(), LATER.sold()]);
     assert_eq!([while_revoked, now_ms()].map(|at| status(&ledger, "a", at)), ["revoked", "valid"]);
-    ledger.stop();
 }
 
 #[test]
@@ -331,7 +318,6 @@ fn a_renewal_that_is_still_suspended_excuses_no_use() {
 
         night(&ledger, &rows(renewal));
         assert_eq!([exported, now_ms()].map(|at| status(&ledger, "a", at)), ["suspended", "valid"]);
-        ledger.stop();
     }
 }
 
@@ -342,5 +328,4 @@ fn two_licences_with_one_number_are_a_conflict() {
     expect_conflict(&ledger, &[FIRST, other], "differ in both holder and type");
 
     night(&ledger, &[FIRST.revoked(), other]);
-    ledger.stop();
 }

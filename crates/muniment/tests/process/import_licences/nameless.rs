@@ -28,7 +28,6 @@ fn a_joint_holder_whose_row_has_no_number_keeps_the_licence() {
     assert_eq!(uses_of(&ledger, &partner), [used]);
 
     assert_eq!(expect(&export(&ledger, &renewal("a"), &[]), [2, 0, 0, 0, 0]), 2);
-    ledger.stop();
 }
 
 #[test]
@@ -50,7 +49,6 @@ fn a_cancelled_term_revokes_nothing_while_a_row_without_a_number_may_renew_it() 
 
     expect(&import("sold"), [3, 0, 0, 0, 0]);
     assert_eq!(numbers.map(|number| status_now(&ledger, number)), ["valid", "revoked", "revoked"]);
-    ledger.stop();
 }
 
 #[test]
@@ -77,5 +75,4 @@ fn the_readable_fields_of_a_bad_row_rule_licences_out() {
         let imported = import(&(row(number, REVOKED) + &bad_row)).expect_code(2);
         assert_eq!(status_now(&ledger, number), expected, "{number}: {}", imported.stderr);
     }
-    ledger.stop();
 }

@@ -158,5 +158,4 @@ fn checks_and_holders_lists_agree_with_the_registry_after_each_export() {
     }
 
     assert_eq!(scene.events, BTreeSet::from(EVENTS));
-    scene.ledger.stop();
 }

@@ -63,7 +63,6 @@ fn the_newest_term_counts_in_any_order() {
     let late_report = report_use(&ledger, "last", JUNE_2024_MS);
     assert_eq!(status(&ledger, "last", JUNE_2024_MS), "valid");
     assert_eq!([HOLDER, &buyer].map(|holder| uses_of(&ledger, holder)), [vec![late_report], vec![]]);
-    ledger.stop();
 }
 
 #[test]
@@ -102,7 +101,6 @@ fn a_licence_changes_hands_type_and_end_and_can_still_be_revoked() {
 
     assert_eq!(expect(&export(&ledger, &changed(REVOKED), &[]), [3, 0, 0, 0, 0]), 3);
     assert_eq!(numbers.map(|number| status_now(&ledger, number)), ["revoked"; 3]);
-    ledger.stop();
 }
 
 #[test]
@@ -115,7 +113,6 @@ fn a_cancelled_row_is_superseded_by_another_holders_row_with_the_same_start() {
     assert_eq!(expect(&export(&ledger, &rows, &[]), [2, 0, 0, 0, 0]), 2);
     assert_eq!(expect(&export(&ledger, &rows, &[]), [0, 2, 0, 0, 0]), 0);
     assert_eq!(numbers.map(|number| status_now(&ledger, number)), ["valid"; 2]);
-    ledger.stop();
 }
 
 #[test]
@@ -129,7 +126,6 @@ fn a_backlog_of_exports_is_followed_in_order() {
 
     let used = report_use(&ledger, "a", JUNE_2024_MS);
     assert_eq!(holders.map(|holder| uses_of(&ledger, &holder)), [vec![], vec![used], vec![]]);
-    ledger.stop();
 }
 
 #[test]
@@ -152,7 +148,6 @@ fn joint_holders_are_read_from_one_value_or_a_row_each() {
 
     let cut = export(&ledger, &[held("joined", &format!("{HOLDER}^"), VALID)], &[]);
     expect_line(&cut, 2, "none of them empty");
-    ledger.stop();
 }
 
 #[test]
@@ -188,7 +183,6 @@ fn bad_or_missing_rows_neither_revoke_a_licence_nor_remove_a_holder() {
     let unclear = export(&ledger, &[row("a", VALID), row("a", REVOKED)], &[]);
     assert_eq!(expect(&unclear, [0, 0, 2, 0, 0]), 0);
     assert_eq!(expect(&export(&ledger, &vec![row("a", VALID); 1_001], &[]), [0, 0, 1_001, 0, 0]), 0);
-    ledger.stop();
 }
 
 #[test]
@@ -207,7 +201,6 @@ fn a_new_term_does_not_cancel_a_decision_from_after_the_export() {
     let imported = run(&ledger, mapping(), &rows, &["--exported", &exported.to_string()]);
     assert_eq!(expect(&imported, [0, 0, 2, 0, 0]), 0);
     assert_eq!(numbers.map(|number| status_now(&ledger, number)), ["suspended"; 2]);
-    ledger.stop();
 }
 
 #[test]
@@ -236,7 +229,6 @@ fn a_dry_run_counts_the_licences_that_would_be_revoked() {
 
     // Neither its records nor its time were kept.
     expect(&run(&ledger, mapping(), &rows[..2], &[]), [2, 0, 0, 0, 0]);
-    ledger.stop();
 }
 
 #[test]
@@ -268,7 +260,6 @@ fn the_national_layout_of_permits_is_built_in() {
         assert_eq!(expect(&import(text), [1, 4, 0, 0, 0]), 1);
         assert_eq!(status("YS-19"), expected);
     }
-    ledger.stop();
 }
 
 #[test]
@@ -302,7 +293,6 @@ fn permits_with_status_codes_are_refused_until_the_coding_is_chosen() {
 
     expect(&import(&older, "cn-permits-0-valid"), [5, 0, 0, 0, 0]);
     assert_eq!(statuses(), ["valid", "revoked", "valid", "valid"]);
-    ledger.stop();
 }
 
 /// As [`export`], but the column `status_from` has the start, which may be far ahead.
@@ -344,7 +334,6 @@ fn the_current_term_changes_after_a_future_one_was_recorded() {
     for at in [JUNE_2024_MS, in_2093] {
         assert_eq!(numbers.map(|number| status(&ledger, number, at)), ["valid"; 3]);
     }
-    ledger.stop();
 }
 
 #[test]
@@ -365,5 +354,4 @@ fn a_start_that_was_mistyped_far_ahead_blocks_no_term() {
 
     let uses = [JUNE_2024_MS, now_ms()].map(|at| [report_use(&ledger, "a", at)]);
     assert_eq!([HOLDER, &buyer].map(|holder| uses_of(&ledger, holder)), uses);
-    ledger.stop();
 }

@@ -4,14 +4,13 @@ use std::fs::{self, File};
 use std::io::Write as _;
 use std::net::TcpStream;
 use std::path::PathBuf;
-use std::process::Child;
 
-use rustix::process::{Pid, Signal, kill_process};
+use muniment_local::Process;
 
 use crate::bureaus::{Bureaus, MEMBERS, block, wait_until};
 
 pub(super) struct Watcher {
-    process: Child,
+    process: Process,
     log: PathBuf,
 }
 
@@ -21,7 +20,8 @@ impl Watcher {
         let context = block(MEMBERS, "context");
         let script = format!("{context}\nexec muniment finding watch --store $CODE/store {options} 2>&1");
 
-        let process = bureaus.shell(code, &script).stdout(File::create(&log).unwrap()).spawn().unwrap();
+        let process =
+            Process::spawn(bureaus.shell(code, &script).stdout(File::create(&log).unwrap())).unwrap();
         Self { process, log }
     }
 
@@ -46,22 +46,16 @@ impl Watcher {
         Some(std::io::read_to_string(stream).unwrap())
     }
 
-    pub(super) fn terminate(mut self) {
-        kill_process(Pid::from_child(&self.process), Signal::TERM).unwrap();
-        assert!(self.process.wait().unwrap().success(), "{}", self.log());
+    pub(super) fn terminate(self) {
+        let stopped = self.process.stop();
+        stopped.expect(&fs::read_to_string(&self.log).unwrap());
     }
 
     /// Returns its log.
-    pub(super) fn kill(mut self) -> String {
-        self.process.kill().unwrap();
-        assert_eq!(self.process.wait().unwrap().code(), None, "{}", self.log());
-        self.log()
-    }
-}
-
-impl Drop for Watcher {
-    fn drop(&mut self) {
-        drop(self.process.kill());
-        drop(self.process.wait());
+    pub(super) fn kill(self) -> String {
+        let killed = self.process.kill();
+        let log = fs::read_to_string(&self.log).unwrap();
+        killed.expect(&log);
+        log
     }
 }

@@ -92,7 +92,6 @@ fn adding_tags_to_a_mapping_repeats_no_row_and_loses_no_person() {
     check_reconciliation(&ledger);
     assert!(has_identifier(&ledger.dir.join("again")));
     assert!(!has_identifier(&ledger.dir.join("hefei")) && !has_identifier(&ledger.dir.join("bozhou")));
-    ledger.stop();
 }
 
 /// The consumer reports an exchange under its own keys.
@@ -159,7 +158,6 @@ fn damaged_resident_numbers_and_cells_with_two_persons_are_refused() {
     let found =
         json(&run(&ledger, "hefei", "tag usage --keys hefei.keys --exact -o json", &earlier).expect_code(0));
     assert_eq!(column(&found["uses"], "leaf"), json!([leaf]));
-    ledger.stop();
 }
 
 #[test]
@@ -209,5 +207,4 @@ fn a_replaced_key_finds_the_uses_from_before_and_after_and_repeats_no_row() {
     );
     run(&ledger, "hefei", "tag destroy hefei.keys --year 2024", "").expect_code(0);
     assert!(["2024.key", "2024-4.key"].iter().all(|name| !ledger.dir.join("hefei.keys").join(name).exists()));
-    ledger.stop();
 }

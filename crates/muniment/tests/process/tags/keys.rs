@@ -109,7 +109,6 @@ fn a_key_is_never_created_again_and_a_search_never_skips_a_year_silently() {
     create_keys(&ledger, "hefei");
     assert_eq!(column(&usage(&ledger, "hefei", PERSON)["not_covered"], "code")[1], "destroyed_key");
     check_input(&ledger);
-    ledger.stop();
 }
 
 fn check_input(ledger: &Ledger) {

@@ -98,5 +98,4 @@ fn uses_in_another_city_reach_the_holder_and_a_late_term_clears_them_for_every_r
         ledger.submit("hefei", &correction);
     }
     assert_states(&ledger, &[(between_terms, "open"), (in_next_term, "cleared")]);
-    ledger.stop();
 }

@@ -46,5 +46,4 @@ fn the_commands_of_the_page_on_subjects_work_as_printed() {
     for code in column(&after["not_covered"], "code").as_array().unwrap() {
         assert!(PAGE.contains(&format!("`{}`", code.as_str().unwrap())), "{code}");
     }
-    ledger.stop();
 }

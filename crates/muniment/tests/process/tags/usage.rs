@@ -150,7 +150,6 @@ fn usage_lists_each_use_of_a_persons_data_once() {
     {
         assert!(table.contains(part), "{part}: {table}");
     }
-    ledger.stop();
 }
 
 #[test]
@@ -179,5 +178,4 @@ fn a_corrected_tag_moves_a_use_to_the_right_person() {
     let [right, wrong] = [PERSON, "ee:2"].map(|person| usage(&scene.ledger, "hefei", person)["uses"].clone());
     assert_eq!([column(&right, "leaf"), column(&wrong, "leaf")], [json!([moved, used]), json!([kept])]);
     assert_eq!([&right[0]["purpose"], &right[0]["current"]["purpose"]], ["", "care"]);
-    scene.ledger.stop();
 }
