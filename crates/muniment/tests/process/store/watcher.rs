@@ -48,7 +48,8 @@ impl Watcher {
 
     pub(super) fn terminate(self) {
         let stopped = self.process.stop();
-        stopped.expect(&fs::read_to_string(&self.log).unwrap());
+        let log = fs::read_to_string(&self.log).unwrap();
+        stopped.expect(&log);
     }
 
     /// Returns its log.
