@@ -173,11 +173,13 @@ fn the_holder_and_the_members_are_warned_before_a_certificate_expires() {
 
     let admit = |request: &str, prefix: &str| {
         let fingerprint = field(&run(&bureaus, request).expect_code(0), "fingerprint");
-        approve(&bureaus, &propose_admission(&bureaus, prefix, &fingerprint));
+        let leaf = propose_admission(&bureaus, prefix, &fingerprint);
+        approve(&bureaus, &leaf);
         wait_served(&bureaus, "hefei", prefix);
+        leaf
     };
 
-    admit(&block("request").replace("1095", "20"), "outside");
+    let old = admit(&block("request").replace("1095", "20"), "outside");
     assert!(run(&bureaus, READ).expect_code(0).stderr.contains("outside.pem expires at"));
     bureaus.wait_page("wuhu", "/metrics", EXPIRY);
     let report = bureaus.run("wuhu", "munimentd doctor wuhu").stdout;
@@ -189,6 +191,12 @@ fn the_holder_and_the_members_are_warned_before_a_certificate_expires() {
     assert!(
         !run(&bureaus, &format!("{}\n{READ}", block("switch"))).expect_code(0).stderr.contains("expires")
     );
+
+    run(&bureaus, &format!("LEAF={old}\n{}", block("retire"))).expect_code(0);
+    wait_until("the old certificate is refused", || {
+        run_at(&bureaus, &address(&bureaus, "hefei"), "outside", READ).code == 6
+    });
+    run(&bureaus, READ).expect_code(0);
 }
 
 #[test]
