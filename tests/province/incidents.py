@@ -42,6 +42,11 @@ class Incidents:
             self.lose_a_machine,
         ]
 
+    def is_outage(self, incident: Callable[[], object]) -> bool:
+        """Whether it stops a member."""
+        kills = [self.import_the_registry, self.kill_the_leader, self.lose_the_quorum, self.lose_a_machine]
+        return incident in [*kills, self.freeze_a_member]
+
     def _let_work_go_on(self, actions: int = 30) -> None:
         count = len(self.stage.truth.actions) + actions
         wait_until("the bureaus act", lambda: len(self.stage.truth.actions) >= count)

@@ -127,7 +127,9 @@ class Province:
     def during(self, incident: Callable[[], object]) -> None:
         self.announce(incident)
         self.traffic.add(dict(itertools.islice(self.stories, self.plan.stories)))
-        with self.traffic.flowing():
+
+        clerks_wait = self.stage.desk if self.incidents.is_outage(incident) else contextlib.nullcontext()
+        with self.traffic.flowing(), clerks_wait:
             incident()
 
     def work_honestly(self) -> None:

@@ -5,13 +5,14 @@ A story is a generator that acts through the bureaus' services, and yields whene
 
 import json
 import random
+import threading
 import time
 from collections.abc import Callable, Generator, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
 
 from consortium import DAY_S, Consortium
-from harness import PATIENCE_S, Json
+from harness import Json
 from registry import CITIZENS, ISSUER, Registry
 from service import Service
 from truth import Action, Exchange, Truth
@@ -47,8 +48,10 @@ class Stage:
         self.awaited: set[str] = set()
         # What staff do at the command line, once the services have finished.
         self.paperwork: list[Callable[[], object]] = []
-        # They run the stories' commands, which may wait for an incident's end.
-        self.clerks = ThreadPoolExecutor(max_workers=2)
+        # Runs the stories' commands, one at a time.
+        self.clerks = ThreadPoolExecutor(max_workers=1)
+        # Held during a command and during an outage, in which a command could end with an unknown outcome.
+        self.desk = threading.Lock()
 
     def submit(self, action: Action, *options: str) -> Action:
         """Records an action at the command line."""
@@ -116,12 +119,15 @@ class Scene:
         while not ledger.has_newest_rules:
             yield
 
-        options = ["--output=json", f"--deadline={10 * PATIENCE_S}"]
-        running = self.stage.clerks.submit(ledger.muniment, bureau, *arguments, *options, stdin=stdin, code=code)
+        def run() -> str:
+            with self.stage.desk:
+                return ledger.muniment(bureau, *arguments, "--output=json", stdin=stdin, code=code).stdout
+
+        running = self.stage.clerks.submit(run)
         while not running.done():
             yield
 
-        return json.loads(running.result().stdout or "null")
+        return json.loads(running.result() or "null")
 
     def enter(self, action: Action, *arguments: str, stdin: str = "") -> Steps:
         """Records an action with a command. Half the time, the clerk then repeats it by mistake."""
