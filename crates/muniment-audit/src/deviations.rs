@@ -23,6 +23,11 @@ impl Deviations {
         }
     }
 
+    /// Whether the count includes the listed ones, and further ones can be added to it.
+    pub(crate) fn is_possible(&self) -> bool {
+        (self.listed.len()..usize::MAX / 2).contains(&self.count)
+    }
+
     /// The first texts of both, in the order in which an audit from leaf 0 meets them.
     #[must_use]
     pub fn listed_with(mut self, others: Self) -> Vec<String> {

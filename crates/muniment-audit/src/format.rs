@@ -76,8 +76,11 @@ pub fn read(mut file: impl Read + Seek, roster: &Roster, objects: &StateDir) -> 
     let header: Header = serde_json::from_slice(&next_line()??)?;
 
     let ledger = objects.restore(roster.founding(), Some(content))?;
+    let size = ledger.state().head().size;
+    ensure!(header.progress.is_possible_at(size), "its runs or its count of deviations are impossible");
+
     let peaks = header.peaks.into_iter().map(Hash).collect();
-    let tree = Frontier::from_peaks(roster.founding().suite, Tree::Ledger, ledger.state().head().size, peaks);
+    let tree = Frontier::from_peaks(roster.founding().suite, Tree::Ledger, size, peaks);
 
     let upcoming = Upcoming {
         members: header.next_members.as_deref().map(MemberList::decode).transpose()?,

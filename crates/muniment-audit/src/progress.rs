@@ -27,6 +27,11 @@ pub struct Progress {
 }
 
 impl Progress {
+    /// Whether an audit of so many leaves can have made it.
+    pub(crate) fn is_possible_at(&self, size: TreeSize) -> bool {
+        self.runs.iter().all(|runs| runs.last_leaf < size.0) && self.deviations.is_possible()
+    }
+
     /// Notes that a build has now audited up to a tree size.
     pub fn note_run(&mut self, size: u64, build: &str) {
         let first_leaf = self.runs.last().map_or(0, |runs| runs.last_leaf + 1);

@@ -14,7 +14,7 @@ mod totals;
 mod traffic;
 
 pub(crate) use claims::{Claims, deadlines, is_due};
-pub(crate) use days::{DaySet, Days, SPAN_DAYS_MAX, margin_ms};
+pub(crate) use days::{DaySet, Days, SPAN_DAYS_MAX, is_possible_day, margin_ms};
 pub(crate) use exchange::{Exchange, Status};
 pub use lines::Line;
 pub(crate) use other_ids::applies_to as may_have_other_id;

@@ -21,7 +21,7 @@ pub(crate) fn by_local_day<T: Sum + Clone + Default>(quarters: &ByQuarter<T>) ->
     let mut days = BTreeMap::<NaiveDate, T>::new();
 
     for (quarter, counts) in quarters {
-        let day = local(UnixMillis(quarter * QUARTER_MS)).map(|start| start.date_naive());
+        let day = local(UnixMillis(quarter.saturating_mul(QUARTER_MS))).map(|start| start.date_naive());
         days.entry(day.unwrap_or_default()).or_default().merge(counts.clone(), Sign::Plus);
     }
     days

@@ -1,4 +1,7 @@
 //! A compact encoding for a store's own files. It has no field numbers, because no other build reads them.
+//!
+//! A checksum shows only that bytes are as they were written. So a value that no follower can have written is refused
+//! here, and the code that uses it needs no further checks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,6 +11,9 @@ use prost::encoding::{decode_varint, encode_varint};
 
 use crate::finding::{FindingType, Reason};
 use crate::follow_up::{CaseState, Doubt};
+
+/// No count or length comes near this. Sums and percentages of such numbers do not overflow.
+const COUNT_MAX: u64 = 1 << 40;
 
 pub(crate) trait Packed: Sized {
     fn pack(&self, bytes: &mut Vec<u8>);
@@ -26,16 +32,17 @@ pub(crate) trait Packed: Sized {
     }
 }
 
-/// Implements [`Packed`] for a struct. All its fields must be named.
+/// Implements [`Packed`] for a struct. All its fields must be named. A function after `if` says which values are
+/// possible.
 macro_rules! packed {
-    ($name:ty { $($field:tt),+ }) => {
+    ($name:ty { $($field:tt),+ } $(if $is_possible:path)?) => {
         impl $crate::packed::Packed for $name {
             fn pack(&self, bytes: &mut Vec<u8>) {
                 $($crate::packed::Packed::pack(&self.$field, bytes);)+
             }
 
             fn unpack(bytes: &mut &[u8]) -> Option<Self> {
-                Some(Self { $($field: $crate::packed::Packed::unpack(bytes)?),+ })
+                Some(Self { $($field: $crate::packed::Packed::unpack(bytes)?),+ })$(.filter($is_possible))?
             }
         }
     };
@@ -58,7 +65,7 @@ macro_rules! as_number {
     )+};
 }
 
-as_number!(u8 as u8, u32 as u32, u64 as u64, usize as usize, bool as u8);
+as_number!(u8 as u8, u32 as u32, u64 as u64, bool as u8);
 as_number!(
     Answer as i32,
     CaseState as i32,
@@ -69,6 +76,16 @@ as_number!(
 );
 packed!(LeafIndex { 0 });
 packed!(UnixMillis { 0 });
+
+impl Packed for usize {
+    fn pack(&self, bytes: &mut Vec<u8>) {
+        (*self as u64).pack(bytes);
+    }
+
+    fn unpack(bytes: &mut &[u8]) -> Option<Self> {
+        u64::unpack(bytes).filter(|count| *count <= COUNT_MAX)?.try_into().ok()
+    }
+}
 
 impl Packed for Flag {
     fn pack(&self, bytes: &mut Vec<u8>) {

@@ -84,6 +84,26 @@ fn from_bytes(file: &[u8]) -> Result<Saved, String> {
     read(Cursor::new(file), &ROSTER, &objects).map_err(|error| error.to_string())
 }
 
+#[test]
+fn runs_beyond_the_tree_and_a_wrong_count_of_deviations_are_refused() {
+    let changes: [fn(&mut Progress); 4] = [
+        |progress| progress.runs[0].last_leaf = 3,
+        |progress| progress.runs[0].last_leaf = u64::MAX,
+        |progress| progress.deviations.count = 0,
+        |progress| progress.deviations.count = usize::MAX,
+    ];
+
+    for change in changes {
+        let mut progress = Progress::default();
+        progress.note_run(3, "a build");
+        progress.deviations.add(1, "a deviation".to_owned());
+        change(&mut progress);
+
+        let error = from_bytes(&to_bytes(&audited(3, false, progress))).unwrap_err();
+        assert!(error.contains("impossible"), "{error}");
+    }
+}
+
 proptest! {
     #![proptest_config(ProptestConfig {
         cases: 16,

@@ -12,6 +12,14 @@ use crate::packed::packed;
 /// The most days by which a claimed time ends after the day on which it begins.
 pub(crate) const SPAN_DAYS_MAX: u64 = CLAIMED_TIME_MS / DAY_MS;
 
+/// Claimed times end long before this day, and its milliseconds do not overflow.
+const DAY_MAX: u64 = u32::MAX as u64;
+
+/// Whether a record can claim a day that was read from a store.
+pub(crate) const fn is_possible_day(day: u64) -> bool {
+    day <= DAY_MAX
+}
+
 /// The largest time difference searched between two reports. Clocks differ; a delivery is acknowledged later.
 pub(crate) const fn margin_ms(is_delivery: bool) -> u64 {
     if is_delivery { CLAIMED_TIME_MS } else { DAY_MS }
@@ -24,11 +32,20 @@ pub(crate) struct Days {
     pub(crate) last: u64,
 }
 
-packed!(Days { first, last });
+packed!(Days { first, last } if Self::is_ordered);
 
 impl Days {
     pub(crate) const fn one(day: u64) -> Self {
         Self { first: day, last: day }
+    }
+
+    const fn is_ordered(&self) -> bool {
+        self.first <= self.last
+    }
+
+    /// Whether records can claim them.
+    pub(crate) const fn is_possible(self) -> bool {
+        is_possible_day(self.last)
     }
 
     /// The days of two moments, and those between.

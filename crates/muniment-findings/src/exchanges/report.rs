@@ -201,6 +201,11 @@ impl Report {
         }
     }
 
+    /// Whether it has each party and value. A stored one may not.
+    pub(crate) const fn is_whole(&self) -> bool {
+        self.parties.len() == SIDES.len() && self.values.len() == FIELDS.len()
+    }
+
     /// Its ID, parties, data set and rows.
     pub(crate) fn statement(&self) -> Statement<'_> {
         let parties = [0, 1].map(|side| self.parties[side].name.as_str());

@@ -49,12 +49,16 @@ pub(super) struct Reach {
     may_have_other_id: bool,
 }
 
-packed!(Reach { days, ids, is_delivery, may_have_other_id });
+packed!(Reach { days, ids, is_delivery, may_have_other_id } if Self::has_possible_days);
 
 /// How many reports of one ID have each reach.
 pub(super) type Reaches = BTreeMap<Reach, usize>;
 
 impl Reach {
+    fn has_possible_days(&self) -> bool {
+        self.days.iter().copied().all(Days::is_possible)
+    }
+
     pub(super) fn of(found: &LedgerRecord, versions: &[Record]) -> Self {
         let sort = sort_of_report(found.stub.kind);
         let reports = || versions.iter().filter(|_| sort.is_some()).filter_map(Statement::of);

@@ -10,12 +10,13 @@ use muniment_state::{FjallTable, Table as _, TableSnapshot};
 use prost::Message as _;
 
 use super::Unusable;
-use crate::follow_up;
+use crate::exchanges::{Days, SPAN_DAYS_MAX};
 use crate::grants::DECISIONS;
 use crate::packed::Packed;
 use crate::read::Visit;
 use crate::spooled::Spooled;
 use crate::sum::{Sign, Sum};
+use crate::{DAY_MS, follow_up};
 
 /// The first byte of a key. Each comment gives the numbers that follow it, and then the value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -225,8 +226,16 @@ impl Packed for LedgerRecord {
     }
 
     fn unpack(bytes: &mut &[u8]) -> Option<Self> {
-        Spooled::decode_length_delimited(bytes).ok()?.try_into().ok()
+        Spooled::decode_length_delimited(bytes).ok()?.try_into().ok().filter(has_possible_time)
     }
+}
+
+/// A record is filed under each day that it claims, and the ledger accepts no long span.
+fn has_possible_time(found: &LedgerRecord) -> bool {
+    let start = Days::one(found.stub.occurred_at.0 / DAY_MS);
+    let claimed = found.record.as_ref().map_or(start, Days::of_record);
+
+    claimed.first == start.first && claimed.is_possible() && claimed.last - claimed.first <= SPAN_DAYS_MAX
 }
 
 fn unpacked<T: Packed>(bytes: &[u8]) -> anyhow::Result<T> {
@@ -245,3 +254,6 @@ fn failure(error: io::Error) -> anyhow::Error {
         anyhow::anyhow!("use the store's table: {error}")
     }
 }
+
+#[cfg(test)]
+mod tests;

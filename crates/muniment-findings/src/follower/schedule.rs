@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use muniment_core::{Kind, LeafIndex, Stub, UnixMillis};
 
 use crate::DAY_MS;
-use crate::exchanges::{DaySet, Days};
+use crate::exchanges::{DaySet, Days, is_possible_day};
 use crate::finding::FindingType;
 use crate::packed::packed;
 use crate::store::Blob;
@@ -101,9 +101,16 @@ pub(super) struct Schedule {
     pub(super) ignored: Option<u8>,
 }
 
-packed!(Schedule { dirty, judged, changed_before, last_withheld, ignored });
+packed!(Schedule { dirty, judged, changed_before, last_withheld, ignored } if Self::has_possible_days);
 
 impl Schedule {
+    fn has_possible_days(&self) -> bool {
+        let has_files_by_day = self.files().all(|(day, index)| index.is_of_day(day));
+        let mut windows = self.judged.values().flat_map(|judged| judged.notes.singles).flatten();
+
+        has_files_by_day && self.dirty.iter().copied().all(is_possible_day) && windows.all(Days::is_possible)
+    }
+
     pub(super) fn files(&self) -> impl Iterator<Item = (u64, Blob)> {
         self.judged.iter().map(|(day, judged)| (*day, judged.index))
     }

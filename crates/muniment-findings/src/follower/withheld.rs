@@ -14,7 +14,7 @@ use super::rows::Shelf;
 use super::schedule::Cause;
 use super::state::Memory;
 use crate::DAY_MS;
-use crate::exchanges::{Days, SPAN_DAYS_MAX, Withheld};
+use crate::exchanges::{Days, SPAN_DAYS_MAX, Withheld, is_possible_day};
 use crate::packed::packed;
 use crate::read::{CONCURRENCY, on_days, scan_until, sort_of_report};
 use crate::withholding::{Withholding, WronglyWithheld};
@@ -35,9 +35,13 @@ pub(super) struct WithheldReports {
     span_starts: BTreeSet<ReportsOn>,
 }
 
-packed!(WithheldReports { days, span_starts });
+packed!(WithheldReports { days, span_starts } if Self::has_possible_days);
 
 impl WithheldReports {
+    fn has_possible_days(&self) -> bool {
+        self.days.iter().chain(&self.span_starts).all(|(_, _, day)| is_possible_day(*day))
+    }
+
     pub(super) fn for_pairing(&self) -> BTreeMap<(u8, u32), Withheld> {
         let mut all = BTreeMap::<_, Withheld>::new();
         for (kind, submitter, day) in &self.days {

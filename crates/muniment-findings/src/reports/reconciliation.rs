@@ -10,7 +10,7 @@ use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
 
 use super::{Array, Element, cannot_tell};
-use crate::exchanges::{By, Exchange, Line, Status, Totals};
+use crate::exchanges::{By, Exchange, Line, Report, Status, Totals};
 use crate::figures::{Audience, Figures, Section, Table};
 use crate::names::Bureaus;
 use crate::packed::Packed as _;
@@ -77,6 +77,10 @@ impl Item for Exchange {
 
     fn likeness(&self) -> Vec<u8> {
         (self.status() as usize, self.bureaus()).to_packed()
+    }
+
+    fn is_whole(&self) -> bool {
+        !self.reports.is_empty() && self.reports.iter().all(Report::is_whole)
     }
 }
 

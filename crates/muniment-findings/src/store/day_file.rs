@@ -14,10 +14,11 @@ use anyhow::{Context as _, anyhow};
 use tempfile::NamedTempFile;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::counts::{Counts, Part};
+use super::counts::{Counts, HOUR_MS, Part};
 use super::directory::StoreDir;
 use super::tree::List;
-use crate::exchanges::Exchange;
+use crate::DAY_MS;
+use crate::exchanges::{Exchange, is_possible_day};
 use crate::packed::{Packed, packed};
 use crate::reports::{Entry, Uses};
 use crate::sum::{Sign, Sum as _};
@@ -35,6 +36,13 @@ pub(crate) struct Blob {
 
 packed!(Blob { day, offset, length, checksum });
 
+impl Blob {
+    /// Whether it is in the file of this day, and records can claim that.
+    pub(crate) const fn is_of_day(&self, day: u64) -> bool {
+        self.day == day && is_possible_day(day)
+    }
+}
+
 pub(super) struct DayIndex {
     pub(super) whole: Part,
     /// By hours since 1970.
@@ -44,7 +52,13 @@ pub(super) struct DayIndex {
     pub(super) uses: Blob,
 }
 
-packed!(DayIndex { whole, hours, findings, exchanges, uses });
+packed!(DayIndex { whole, hours, findings, exchanges, uses } if Self::has_possible_hours);
+
+impl DayIndex {
+    fn has_possible_hours(&self) -> bool {
+        self.hours.keys().all(|hour| is_possible_day(hour / (DAY_MS / HOUR_MS)))
+    }
+}
 
 /// A day's results, before they are written.
 #[derive(Default)]
@@ -124,7 +138,8 @@ impl DayWriter {
 pub(super) struct DayFiles {
     dir: StoreDir,
     indexes: BTreeMap<u64, Blob>,
-    open: Mutex<BTreeMap<u64, File>>,
+    /// Each with its length.
+    open: Mutex<BTreeMap<u64, (File, u64)>>,
     /// It keeps the follower from removing them.
     _lock: File,
 }
@@ -167,10 +182,20 @@ impl DayFiles {
             open.clear();
         }
 
-        let file = match open.entry(blob.day) {
+        let (file, length) = match open.entry(blob.day) {
             MapEntry::Occupied(entry) => entry.into_mut(),
-            MapEntry::Vacant(entry) => entry.insert(File::open(self.dir.day_file(index))?),
+            MapEntry::Vacant(entry) => {
+                let file = File::open(self.dir.day_file(index))?;
+                let length = file.metadata()?.len();
+                entry.insert((file, length))
+            }
         };
+
+        // A pointer must not claim more memory than the file has bytes.
+        if blob.offset.saturating_add(blob.length.into()) > *length {
+            return Err(ErrorKind::UnexpectedEof.into());
+        }
+
         let mut bytes = vec![0; blob.length as usize];
         file.read_exact_at(&mut bytes, blob.offset)?;
         Ok(bytes)

@@ -7,6 +7,7 @@ use anyhow::{Context as _, bail, ensure};
 use muniment_core::{LeafIndex, UnixMillis};
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::cases::CASES_DAY;
 use super::day_file::Blob;
 use super::directory::StoreDir;
 use crate::cases::AwaitingCase;
@@ -47,7 +48,7 @@ packed!(Head {
     cases,
     all_cases,
     days
-});
+} if Self::has_possible_days);
 
 impl Head {
     pub(super) fn read(dir: &StoreDir, identity: &str) -> anyhow::Result<Self> {
@@ -72,6 +73,10 @@ impl Head {
             "{dir} was made for {stored:?}, and this is {identity:?}: give each context its own store, and run its follower"
         );
         Self::from_packed(content).with_context(damaged)
+    }
+
+    fn has_possible_days(&self) -> bool {
+        self.all_cases.day == CASES_DAY && self.days.iter().all(|(day, index)| index.is_of_day(*day))
     }
 
     /// The index of each file that it names.

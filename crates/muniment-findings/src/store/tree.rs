@@ -33,6 +33,11 @@ pub(crate) trait Item: Message + Default {
 
     /// Items are selected and counted alike if this is equal.
     fn likeness(&self) -> Vec<u8>;
+
+    /// Whether a decoded one has all the parts that its methods rely on.
+    fn is_whole(&self) -> bool {
+        true
+    }
 }
 
 /// Like items, and one of them.
@@ -182,7 +187,7 @@ impl Store {
     /// A node's first item.
     pub(crate) fn item<T: Item>(&self, node: &Node) -> anyhow::Result<T> {
         if node.is_single() {
-            return self.files.decode(node.content, |bytes| T::decode(bytes).ok());
+            return self.files.decode(node.content, |bytes| T::decode(bytes).ok().filter(T::is_whole));
         }
         self.item(self.children(node)?.first().context("a node has no children")?)
     }

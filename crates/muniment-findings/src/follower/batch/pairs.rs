@@ -6,14 +6,15 @@
 use std::collections::BTreeSet;
 use std::collections::hash_map::Entry;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Record;
 use muniment_core::{Flag, LeafIndex, UnixMillis, Verdict};
 
 use super::{Batch, has_lasting_voice};
 use crate::context::Context;
-use crate::exchanges::{Claims, Days, Exchange, Report, Status, is_near};
+use crate::exchanges::{Claims, Days, Exchange, Report, SPAN_DAYS_MAX, Status, is_near};
+use crate::follower::Unusable;
 use crate::follower::reach::{first_name, id_hash};
 use crate::follower::rows::{Shelf, short_hash};
 use crate::packed::packed;
@@ -35,6 +36,13 @@ pub(super) struct Slot {
 }
 
 packed!(Slot { leaves, days });
+
+impl Slot {
+    /// Its days are each written again when it changes, so they must be those of at most two near reports.
+    fn can_be_filed_under(&self, day: u64) -> bool {
+        self.days.touches(Days::one(day)) && self.days.last - self.days.first <= 3 * SPAN_DAYS_MAX
+    }
+}
 
 /// The slots of one report.
 #[derive(Clone, Copy)]
@@ -228,6 +236,9 @@ impl Batch<'_> {
                     unknown.insert(self.memory.rows.get(&Shelf::Slots.key(&[day, place.hash]))?)
                 }
             };
+
+            let is_in_place = slot.as_ref().is_none_or(|slot| slot.can_be_filed_under(day));
+            ensure!(is_in_place, Unusable("its table has another format".to_owned()));
             neighbours.extend(slot.clone());
         }
         Ok(neighbours)

@@ -33,7 +33,7 @@ pub(crate) struct User {
     side: Option<usize>,
 }
 
-packed!(User { grant, submitter, parties, side });
+packed!(User { grant, submitter, parties, side } if Self::has_possible_side);
 
 impl User {
     /// The user and the claimed time of a served use that cites an earlier leaf.
@@ -53,6 +53,10 @@ impl User {
             side: (!statement.is_of_licence()).then_some(*side),
         };
         Some((user, Period::claimed(record.occurred_at.as_ref())))
+    }
+
+    fn has_possible_side(&self) -> bool {
+        self.side.is_none_or(|side| side < self.parties.len())
     }
 
     /// Its side of the grant, if the party of that side has reported the use.
