@@ -100,7 +100,7 @@ impl Target for Audits {
 
         let read = self.read(&file);
         if file != whole {
-            assert_eq!(read.err().expect("the damage went unnoticed").to_string(), "it is damaged");
+            assert_eq!(read.expect_err("the damage went unnoticed").to_string(), "it is damaged");
             return false;
         }
 

@@ -9,6 +9,7 @@ use std::path::{Component, Path, PathBuf};
 use std::process::Command;
 
 use muniment_core::trust::TrustFile;
+use muniment_core::{Suite, hex};
 use muniment_export::{Derived, Manifest, Observer, Part, Verified, Verifier};
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -122,7 +123,7 @@ impl Exports {
     ) -> bool {
         if depth == Depth::Decode {
             let Ok(manifest) = M::decode(input) else { return false };
-            assert!(self.files.contains(&encoded(&manifest)), "the damage went unnoticed: {manifest:?}");
+            check_checksum(input, content_of(&encoded(&manifest)));
             return true;
         }
 
@@ -172,6 +173,17 @@ impl Exports {
         }
         seed(depth, position, content.to_string().as_bytes())
     }
+}
+
+/// Requires the checksum that `docs/reference/export.md` defines. The fuzzer can learn it from a comparison, so an
+/// accepted file need not be a stored one.
+fn check_checksum(file: &[u8], mut content: Value) {
+    let text = String::from_utf8_lossy(file);
+    let file: Value = serde_json::from_str(text.trim_start_matches('\u{feff}')).expect("it was accepted");
+
+    content.sort_all_objects();
+    let checksum = hex(&Suite::Sha256.hash(&[content.to_string().as_bytes()]).0);
+    assert_eq!(file["checksum"], checksum, "the damage went unnoticed: {content}");
 }
 
 fn seed(depth: Depth, position: usize, rest: &[u8]) -> Vec<u8> {

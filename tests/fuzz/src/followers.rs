@@ -203,3 +203,24 @@ fn entries_in(dir: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
     }
     entries
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::frames::varint;
+
+    /// The first byte of the keys under which exchanges are filed by day.
+    const SLOTS: u8 = 9;
+
+    #[test]
+    fn a_slot_of_too_many_days_makes_the_follower_rebuild() {
+        let target = Followers::new();
+
+        // Its two leaves are followed by its first and last day.
+        let is_folded_pair = |(key, value): &(Vec<u8>, Vec<u8>)| key[0] == SLOTS && value[0] == 2;
+        let position = target.rows.iter().position(is_folded_pair).unwrap();
+        let slot = [&target.rows[position].1[..3], &varint(0), &varint(100_000)].concat();
+
+        assert!(!target.check(&row_seed(position, &slot)));
+    }
+}

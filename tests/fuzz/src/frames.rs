@@ -34,6 +34,12 @@ pub(crate) fn frame(kind: u8, content: &[u8]) -> Vec<u8> {
     [&MARK[..], &[kind], content, &MARK, &[CLOSE]].concat()
 }
 
+pub(crate) fn varint(number: u64) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    encode_varint(number, &mut bytes);
+    bytes
+}
+
 /// Splits off the first of an input's files.
 pub(crate) fn first_file(input: &[u8]) -> (&[u8], Option<&[u8]>) {
     let end = input.windows(NEXT_FILE.len()).position(|it| it == NEXT_FILE);

@@ -54,7 +54,6 @@ use std::path::{Path, PathBuf};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use muniment_core::{Suite, hex};
-use prost::encoding::encode_varint;
 use serde_json::json;
 
 pub use crate::audits::Audits;
@@ -131,11 +130,7 @@ fn write_seeds(target: &dyn Target, dir: &Path) {
 
 /// Changes of single bytes seldom make a varint longer.
 fn large_varints() -> [Vec<u8>; 4] {
-    [u32::MAX.into(), 1 << 40, u64::MAX / 2, u64::MAX].map(|number| {
-        let mut varint = Vec::new();
-        encode_varint(number, &mut varint);
-        varint
-    })
+    [u32::MAX.into(), 1 << 40, u64::MAX / 2, u64::MAX].map(frames::varint)
 }
 
 #[cfg(test)]

@@ -8,10 +8,11 @@ use std::fs;
 use std::ops::Range;
 use std::path::Path;
 
-use prost::encoding::{decode_varint, encode_varint};
+use prost::encoding::decode_varint;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::fixtures::read;
+use crate::frames::varint;
 
 /// The position of `HEAD` among the pieces.
 pub(super) const HEAD: usize = 0;
@@ -83,6 +84,16 @@ impl Pieces {
         self.pieces.iter().map(|piece| &piece.content[..])
     }
 
+    /// The content of `HEAD`, in which the first pointer has another length.
+    pub(super) fn head_with_length(&self, length: u64) -> Vec<u8> {
+        let Pointer { day, place, .. } = self.pieces[HEAD + 1].pointer.as_ref().expect("it is not `HEAD`");
+        let pointer = [*day, 0, length, self.files[day].checksum].map(varint).concat();
+
+        let mut head = self.pieces[HEAD].content.clone();
+        head.splice(place.clone(), pointer);
+        head
+    }
+
     /// Writes the files with another content for one piece. That is appended, and so is each piece above it.
     pub(super) fn write_with(&self, dir: &Path, mut position: usize, mut content: Vec<u8>) {
         let mut files = self.files.clone();
@@ -91,10 +102,8 @@ impl Pieces {
             let file = files.get_mut(day).expect("the pointer was followed");
             let checksum = xxh3_64(&content);
 
-            let mut pointer = Vec::new();
-            for number in [*day, file.bytes.len() as u64, content.len() as u64, checksum] {
-                encode_varint(number, &mut pointer);
-            }
+            let pointer =
+                [*day, file.bytes.len() as u64, content.len() as u64, checksum].map(varint).concat();
             file.bytes.extend(content);
             if *parent == HEAD {
                 file.checksum = checksum;
