@@ -44,7 +44,8 @@ alarm_codes! {
         "The disk has no space for a state dump, so the Raft log cannot be compacted."
         "@MunimentDiskFilling",
     StorageFull "STORAGE_FULL"
-        "This member's disk has reached its reserve, or this member leads and too many other disks have."
+        "This member's disk has reached its reserve. A leader also raises it if too many other members' disks \
+         have reached theirs."
         "@MunimentDiskFilling",
     SlowFlush "SLOW_FLUSH"
         "A flush of the Raft log took over 1 s. The member avoids leadership. At 10 s it exits."
@@ -172,7 +173,8 @@ alarm_codes! {
         "A committed entry is not a batch of this ledger. It had no effect."
         "The leader that wrote it is faulty or compromised. Contact its bureau.",
     RulesMismatch "RULES_MISMATCH"
-        "The leader's batch has a different rules version than the one in force, which was applied."
+        "The leader's batch names a rules version that is not in force. The member applied the version in \
+         force."
         "None just after the version was raised. Otherwise contact the leader's bureau.",
     AdmissionDropped "ADMISSION_DROPPED"
         "A committed admission is invalid. None of its records was appended."
@@ -186,7 +188,7 @@ alarm_codes! {
         "A receipt that this member built fails verification. It was not returned."
         "Stop the member and run `munimentd fsck`. Report it with the log.",
     InternalError "INTERNAL_ERROR"
-        "A rule or a check panicked, or a panic could not be recorded."
+        "A rule or a check panicked, or the member could not note a panic in its data directory."
         "Report it with the log.",
     ApplyHalted "APPLY_HALTED"
         "This build cannot apply the next entry: it needs newer rules, or has crashed on it repeatedly. The \

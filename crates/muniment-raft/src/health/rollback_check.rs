@@ -32,8 +32,8 @@ const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// The interval at which changes to the peers' durable state are written to `PROMISES`.
 const STORE_INTERVAL: Duration = Duration::from_secs(10);
 /// Members with empty disks cannot distinguish a new ledger from one that all of them have lost.
-const HOW_TO_BOOTSTRAP: &str = "for a new ledger, one founder runs `munimentd init --first`; if the ledger has had records, mount the \
-     members' original volumes, never older copies";
+const HOW_TO_BOOTSTRAP: &str = "for a new ledger, one founder runs `munimentd init --first`, or `munimentd bootstrap` if its keys have a \
+     ticket; if the ledger has had records, mount the members' original volumes, never older copies";
 
 /// Why a ledger was not bootstrapped.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
