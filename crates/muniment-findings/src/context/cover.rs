@@ -11,7 +11,7 @@ use super::notice::Use;
 use crate::editions::Edition;
 use crate::finding::LatePaperwork;
 use crate::grants::{Cited, History};
-use crate::statement::{CONSUMER, Statement};
+use crate::statement::{CONSUMER, PROVIDER, Statement};
 
 /// What covers a flagged use.
 pub(super) enum Cover {
@@ -54,19 +54,26 @@ impl<'a> Judge<'a> {
         first_late.filter(|_| !could_have_cited).map_or(Cover::None, Cover::Afterwards)
     }
 
-    /// The grant that a use cites, and the others for its consumer.
+    /// The grant that a use cites, and its provider's others for its consumer.
     pub(super) fn candidates(&self, used: &Use<'_>) -> Vec<&'a History> {
         let cited = match self.cited(&used.version.record) {
             Cited::Open(grant) => Some(grant),
             Cited::NoGrant | Cited::Withheld => None,
         };
 
-        let for_consumer =
-            self.context.grants.for_consumer(&used.parties[CONSUMER].name, &self.context.owners.today);
+        // Any bureau can publish a code that is not in the catalogue, and then grant it.
+        let today = &self.context.owners.today;
+        let is_providers = |grant: &History| {
+            let bureaus = [grant.grantor(today), grant.granted.stub.submitter];
+            let owns_provider = bureaus.iter().any(|bureau| used.parties[PROVIDER].still_accepts(bureau.0));
+            owns_provider || cited.is_some_and(|cited| cited.grantor(today) == grant.grantor(today))
+        };
+
+        let for_consumer = self.context.grants.for_consumer(&used.parties[CONSUMER].name, today);
         let others = for_consumer.filter(|grant| {
             let is_cited = used.statement.cited == Some(grant.granted.leaf);
             // A grant names no licence, so only a citation connects the two.
-            !is_cited && !used.statement.is_of_licence() && self.may_use(grant)
+            !is_cited && !used.statement.is_of_licence() && self.may_use(grant) && is_providers(grant)
         });
 
         cited.into_iter().chain(others).collect()

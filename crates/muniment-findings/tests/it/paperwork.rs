@@ -191,6 +191,43 @@ fn no_bureau_covers_another_s_data_by_correcting_a_grant_of_its_own() {
 }
 
 #[test]
+fn no_bureau_covers_another_s_data_by_taking_its_unpublished_code() {
+    let takers = [
+        (BOZHOU, CLINIC, json!({})),
+        (BOZHOU, CLINIC, json!({"processor": HEALTH})),
+        (BOZHOU, CLINIC, json!({"grantee": HEALTH, "processor": CLINIC})),
+        (WUHU, DEPARTMENTS[2], json!({})),
+    ];
+
+    for (taker, grantor, parties) in takers {
+        let (mut model, _) = granted(json!({}));
+        let own = model.uses(&json!({"data_set": "dataset:tax"}));
+        let providers = own - 1;
+
+        model.add(taker, &published(model.now, "dataset:tax", grantor));
+        let taken = terms(with(json!({"grantor": grantor, "data_sets": ["dataset:tax"]}), parties));
+        let taken = model.add(taker, &record("authorisation_granted", model.now, taken));
+        for reader in [HEFEI, BOZHOU, AUDITOR] {
+            assert_eq!([providers, own].map(|leaf| model.state(reader, leaf)), ["open"; 2]);
+        }
+
+        model.add(BOZHOU, &correction(model.now, own, "authorisation", taken));
+        assert_eq!(model.state(AUDITOR, providers), "open");
+    }
+}
+
+#[test]
+fn the_grantor_of_the_cited_grant_covers_a_report_with_a_mistyped_provider() {
+    let (mut model, cited) = granted(json!({"purposes": ["tax"]}));
+    let mistyped = with(cites(cited), json!({"provider": DEPARTMENTS[2]}));
+    let used = model.add(BOZHOU, &access("consumer", "a", THEN, mistyped));
+    assert_eq!(model.state(AUDITOR, used), "open");
+
+    grant(&mut model, json!({}));
+    assert_eq!(model.state(AUDITOR, used), "cleared covered_afterwards");
+}
+
+#[test]
 fn only_the_grantor_covers_an_onward_transfer() {
     let (mut model, grant) = granted(json!({}));
     let onward = |id, cited| {
