@@ -302,7 +302,15 @@ impl Disk for SimDisk {
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-        self.0.lock().name(|state| state.names.rename(from, to))
+        self.0.lock().name(|state| {
+            let replaced = state.names.file(to).ok().filter(|_| from != to);
+            state.names.rename(from, to)?;
+
+            if let Some(id) = replaced {
+                state.used -= state.content(id)?.visible().len() as u64;
+            }
+            Ok(())
+        })
     }
 
     fn remove_file(&self, path: &Path) -> io::Result<()> {
@@ -369,5 +377,25 @@ impl Disk for SimDisk {
         let state = self.0.lock();
         state.check_running()?;
         Ok(state.capacity.saturating_sub(state.used))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_that_a_rename_replaces_gives_its_space_back() {
+        let disk = SimDisk::new();
+        let temporary = Path::new("/rows.tmp");
+        let kept = Path::new("/rows");
+        disk.leave_room(250);
+
+        for _ in 0..3 {
+            disk.create(temporary).unwrap().write_at(&[1; 100], 0).unwrap();
+            disk.rename(temporary, kept).unwrap();
+        }
+
+        assert_eq!(disk.available_bytes(kept).unwrap(), 150);
     }
 }
