@@ -1,5 +1,6 @@
 //! Errors and delays of grantors and issuers. Both sides report each use truthfully, when it happens.
 
+use muniment_core::RulesVersion;
 use serde_json::{Value, json};
 
 use crate::NOW;
@@ -7,7 +8,7 @@ use crate::invariants::Run as _;
 use crate::model::Model;
 use crate::parallel::grant;
 use crate::samples::*;
-use crate::situations::{THEN, granted};
+use crate::situations::{THEN, granted, granted_in};
 
 const HOUR: u64 = DAY / 24;
 
@@ -213,6 +214,45 @@ fn no_bureau_covers_another_s_data_by_taking_its_unpublished_code() {
 
         model.add(BOZHOU, &correction(model.now, own, "authorisation", taken));
         assert_eq!(model.state(AUDITOR, providers), "open");
+    }
+}
+
+#[test]
+fn a_citation_of_the_grant_for_a_taken_code_leaves_the_provider_s_finding_open() {
+    let (mut model, _) = granted(json!({}));
+    let tax = json!({"data_set": "dataset:tax"});
+    model.add(BOZHOU, &published(model.now, "dataset:tax", CLINIC));
+    let taken = terms(json!({"grantor": CLINIC, "data_sets": ["dataset:tax"]}));
+    let taken = model.add(BOZHOU, &record("authorisation_granted", model.now, taken));
+
+    let providers = model.add(HEFEI, &access("provider", "a", NOW + HOUR, tax.clone()));
+    model.add(BOZHOU, &access("consumer", "a", NOW + HOUR, with(tax, cites(taken))));
+
+    for reader in [HEFEI, BOZHOU, AUDITOR] {
+        let findings = model.findings(reader, None);
+        let is_providers = |it: &&Value| it["leaf"] == providers && it["type"] == "outside_grant";
+        let finding = findings.iter().find(is_providers).unwrap();
+        assert_eq!([&finding["state"], &finding["bureau_name"]], ["open", "bozhou"]);
+    }
+}
+
+#[test]
+fn no_bureau_accuses_others_by_withdrawing_a_code_that_it_took() {
+    for rules in [RulesVersion::FOLLOW_UP, RulesVersion::NEWEST] {
+        let (mut model, _) = granted_in(Model::under(rules, NOW), json!({}));
+        let tax = json!({"data_set": "dataset:tax"});
+        model.add(WUHU, &published(model.now, "dataset:tax", DEPARTMENTS[2]));
+        let taken = terms(json!({"grantor": DEPARTMENTS[2], "data_sets": ["dataset:tax"]}));
+        model.add(WUHU, &record("authorisation_granted", model.now, taken));
+        model.add(WUHU, &record("catalogue_withdrawn", model.now, tax.clone()));
+
+        model.uses(&tax);
+
+        for reader in [HEFEI, BOZHOU, AUDITOR] {
+            let findings = model.findings(reader, None);
+            let types = Vec::from_iter(findings.iter().map(|finding| &finding["type"]));
+            assert_eq!(types, ["outside_grant"; 2], "version {rules}");
+        }
     }
 }
 

@@ -1,5 +1,6 @@
 //! Rules version 5: version 4, with licences that have several terms and joint holders, with
-//! accesses that are appended only if their exchange ID is free, and with up to 32 members.
+//! accesses that are appended only if their exchange ID is free, with up to 32 members, and without
+//! A10 for another provider's data.
 //!
 //! From this version on, the code of versions 1 and 2 leaves licences to [`licence`].
 

@@ -251,6 +251,45 @@ fn only_its_owner_publishes_a_data_set_whose_code_is_on_a_list() {
 }
 
 #[test]
+fn an_entry_flags_only_its_provider_s_data_from_version_5() {
+    let [hefei, bozhou, wuhu] = NAMES;
+    let withdrawal = v1::CatalogueWithdrawn { data_set: DATA_SET.to_owned(), reason: String::new() };
+    let not_shared = v1::ShareClass::NotShared.into();
+
+    for (rules, is_withdrawn) in [(4, true), (5, true), (4, false), (5, false)] {
+        let mut scene = scene(rules);
+        scene.agree(list(WUHU, 1, &["org:wuhu-tax"]));
+
+        let share_class = if is_withdrawn { v1::ShareClass::Conditional.into() } else { not_shared };
+        scene.append(WUHU, v1::CataloguePublished { share_class, ..entry(DATA_SET, wuhu[0]) });
+        let grant = scene.append(WUHU, terms(wuhu[0], bozhou[0]));
+        if is_withdrawn {
+            scene.append(WUHU, withdrawal.clone());
+        }
+
+        scene.append(HEFEI, entry(OTHER_DATA_SET, hefei[0]));
+        let data_sets = vec![OTHER_DATA_SET.to_owned()];
+        let other = scene.append(HEFEI, v1::AuthorisationGranted { data_sets, ..terms(hefei[0], bozhou[0]) });
+
+        let citing = |leaf, provider| read(leaf, provider, bozhou[0]);
+        let uncited = |provider| v1::AccessExecuted { authorisation: None, ..citing(grant, provider) };
+        let by_version = |fourth, fifth| if rules == 4 { fourth } else { fifth };
+
+        for (what, access, expected) in [
+            ("another bureau's data", uncited(hefei[0]), by_version("A01 A10", "A01")),
+            ("a provider without an owner", uncited(CLINIC), by_version("A01 A10", "A01")),
+            ("another provider's grant", citing(other, hefei[0]), by_version("A05 A10", "A05")),
+            ("the provider", uncited(wuhu[1]), "A01 A10"),
+            ("another name of its bureau", uncited("org:wuhu-tax"), "A01 A10"),
+            ("a mistyped provider", citing(grant, hefei[0]), "A10"),
+            ("an onward transfer", read(grant, bozhou[0], CLINIC), "A10 A11"),
+        ] {
+            assert_eq!(flags(&mut scene, BOZHOU, access), expected, "{what}, version {rules}");
+        }
+    }
+}
+
+#[test]
 fn a_list_that_is_invalid_or_overlaps_is_refused_with_the_value_and_a_remedy() {
     let mut scene = scene(3);
     scene.agree(list(HEFEI, 1, &[CLINIC, "org:hefei-*", "org:hefei-water"]));

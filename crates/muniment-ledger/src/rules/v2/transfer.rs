@@ -24,7 +24,7 @@ pub(in crate::rules) struct Transfer<'a> {
     pub(in crate::rules) exchange: &'a str,
     cited: Option<v1::Leaf>,
     provider: &'a str,
-    pub(in crate::rules) data_set: &'a String,
+    data_set: &'a String,
     pub(in crate::rules) side: v1::Side,
     pub(in crate::rules) rows: u64,
     used: DataUse<'a>,
@@ -56,6 +56,18 @@ impl<'a> Transfer<'a> {
         let is_processor = || known.versions.iter().any(|version| provides(&version.processor));
         !provides(&known.grantor) && (provides(&known.grantee) || is_processor())
     }
+
+    /// Whether the data is the entry's. Any bureau can publish a code that another uses without an entry, so
+    /// the code alone does not tell.
+    fn is_of(&self, state: &impl ReadState, entry: &CatalogueEntry) -> bool {
+        let is_provider = |name: &str| state.is_same_party(name, &entry.provider);
+        let entry_owner = state.names().owner(&entry.provider).unwrap_or(entry.submitter);
+        let grant = self.cited.and_then(|cited| state.object::<Authorisation>(&LeafIndex(cited.index)));
+
+        is_provider(self.provider)
+            || state.names().owner(self.provider) == Some(entry_owner)
+            || grant.is_some_and(|grant| is_provider(&grant.grantor))
+    }
 }
 
 /// Stores a consent, which version 1 has accepted from the grantor.
@@ -81,7 +93,7 @@ pub(in crate::rules) fn consented(
 /// Adds to version 1's judgement of a fact.
 pub(in crate::rules) fn judge(state: &impl ReadState, candidate: &Candidate<'_>, accepted: &mut Accepted) {
     let Some(transfer) = Transfer::of(candidate.body) else { return };
-    if is_closed(state, candidate, transfer.data_set) {
+    if is_closed(state, candidate, &transfer) {
         accepted.verdict.raise(Flag::A10);
     }
     let Some(leaf) = transfer.cited.map(|cited| LeafIndex(cited.index)) else { return };
@@ -172,13 +184,18 @@ fn has_consent(state: &impl ReadState, candidate: &Candidate<'_>, leaf: LeafInde
     all.flat_map(|consents| &consents.given).any(covers)
 }
 
-/// Whether a data set was withdrawn or not shared at every instant of the claimed time.
+/// Whether a transfer's data set was withdrawn or not shared at every instant of the claimed time.
 pub(in crate::rules) fn is_closed(
     state: &impl ReadState,
     candidate: &Candidate<'_>,
-    data_set: &String,
+    transfer: &Transfer<'_>,
 ) -> bool {
+    let data_set = transfer.data_set;
     let Some(entry) = state.object::<CatalogueEntry>(data_set) else { return false };
+    if state.rules() >= RulesVersion::LICENCE_TERMS && !transfer.is_of(state, entry) {
+        return false;
+    }
+
     let withdrawn =
         || state.object::<Withdrawal>(data_set).map_or_else(|| history_start(state, candidate), |it| it.at);
     let end = entry.withdrawn.map_or(Period::ALWAYS.until, |_| withdrawn());

@@ -68,7 +68,7 @@ fn could_accuse_twice(state: &LedgerState, candidate: &Candidate<'_>, verdict: V
     let grant = || state.get::<Authorisation>(&cited(candidate.record)?);
     verdict.0 & Rechecked::FLAGS.0 != 0
         || transfer.rows > 0 && grant().is_some_and(|it| it.is_under_quota(candidate.occurred.from))
-        || is_closed(state, candidate, transfer.data_set)
+        || is_closed(state, candidate, &transfer)
 }
 
 /// Whether the ledger remembers a report that was made from the same row.
