@@ -228,7 +228,7 @@ revokes() {
 check "the image of the jobs is loaded" load_jobs_image
 check "an S3 server and a time-stamp authority start" start_neighbours
 check "the overlay that release 0.4.0 wrote is applied" applies_released
-check "  its renewal applies over it, keeps an edit and opens no port" renews_released
+check "  its renewal applies over it, keeps an edit and opens only the console's metrics" renews_released
 check "  and its replaced Secrets can be deleted" deletes_replaced_secrets
 check "each bureau creates its files" typed new "${bureaus[@]}"
 check "one assembles the founding file" typed founding hefei

@@ -20,8 +20,15 @@ released_ports() {
     --output 'jsonpath={range .items[*]}{.kind} {.metadata.name} {.spec}{"\n"}{end}'
 }
 
+# Adds the one rule that a renewal opens: the console's metrics, to the namespaces that may monitor.
+with_console_metrics() {
+  local from='"from":[{"namespaceSelector":{"matchLabels":{"muniment-monitoring":"allowed"}}}]'
+  local ports='"ports":[{"port":"internal","protocol":"TCP"}]'
+  sed "/^NetworkPolicy muniment-console /s|\],\"podSelector\"|,{$from,$ports}&|"
+}
+
 renews_released() {
-  released_ports >ports.before
+  released_ports | with_console_metrics >ports.wanted
 
   # The stored repositories are not this test's.
   sed --in-place "s|/srv/keys|$work/released-keys|; s|s3.example|$outside|" "$released/deploy.toml"
@@ -29,7 +36,7 @@ renews_released() {
   munimentd setup deploy "$released"
   kubectl apply --kustomize "$released/deploy"
 
-  released_ports | diff ports.before -
+  released_ports | diff ports.wanted -
   [ "$(field audit secret/muniment-console .metadata.annotations.owner)" = operations ]
 }
 
