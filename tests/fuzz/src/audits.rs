@@ -31,7 +31,7 @@ use crate::samples::{AUDITOR, with};
 const TITLE: &str = "muniment/v1/audit-state";
 const CHECKSUM_BYTES: usize = 32;
 
-/// An input has up to three files: the two lines before the state dump, [edits](edited) to that dump, and edits
+/// An input has up to three files: the two lines before the state dump, edits to that dump, and edits
 /// to the whole file once it has its checksum.
 pub struct Audits {
     work_dir: TempDir,

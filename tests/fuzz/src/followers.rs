@@ -26,7 +26,7 @@ const ROW: usize = 1;
 const STATE_ROW: usize = 0;
 
 /// The first byte chooses between files and rows, and the second chooses one of them. The rest is
-/// [edits](edited) to that file, or the value of that row. Without a rest, it is removed.
+/// edits to that file, or the value of that row. Without a rest, it is removed.
 ///
 /// An input is accepted if the follower continues the store, and does not rebuild it.
 pub struct Followers {
