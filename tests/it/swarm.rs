@@ -42,6 +42,10 @@ const FOUND_WITH_LOGS: [u64; 5] = [191, 276, 318, 1133, 1529];
 /// than its files, from being replaced.
 const FOUND_WITH_SPILLS: u64 = 79;
 
+/// A seed that found a bug with streams: a member that caught up accepted more entries than its disk had room to
+/// apply, and stopped.
+const FOUND_WITH_STREAMS: u64 = 60;
+
 const SEEDS: u64 = 24;
 /// Seeds of the sweeps of one special scenario. The soak part runs many more.
 const FEW_SEEDS: u64 = 6;
@@ -235,7 +239,8 @@ fn changes_of_the_members_in_a_swarm_break_no_invariant() {
 #[test]
 fn streams_keep_their_order_between_cities_while_leaders_change() {
     let (mut broken, mut changes, mut overtaken) = (Vec::new(), 0, 0);
-    for seed in seeds_or(FEW_SEEDS) {
+    let always = (seeds().start == 0).then_some(FOUND_WITH_STREAMS);
+    for seed in seeds_or(FEW_SEEDS).chain(always) {
         let setup = Setup { network_delay: Duration::from_millis(15), ..Setup::honest(voters(seed)) };
         let run = Scenario { streams: 2, ..Scenario::swarm(setup) }.run(seed);
         report(&run);

@@ -33,6 +33,7 @@ use crate::shared::core::Core;
 use crate::submission::Refusal;
 use crate::write::flow_control::{self, Append, Offer};
 use crate::write::ledger_time;
+use crate::write::received::Received;
 
 /// The node's side of the peer protocol.
 pub(crate) struct Service<R: Environment> {
@@ -270,15 +271,19 @@ impl<R: Environment> PeerService for Service<R> {
         let node = Arc::clone(&core);
         // A refused request ends the stream, and the leader resends it on another. A partly accepted request
         // ends the stream at once, because the leader may have nothing else to send for hours.
-        let decoded = futures::stream::unfold(Some((requests, node)), move |open| async move {
-            let (mut requests, node) = open?;
+        let start = Some((requests, node, Received::default()));
+        let decoded = futures::stream::unfold(start, move |open| async move {
+            let (mut requests, node, mut received) = open?;
             let message = requests.next().await?;
             let mut reader = Reader::new(&message);
             let append = Kind::read(&mut reader).is_ok_and(|kind| kind == Kind::Append);
             let request: Option<Append<R>> =
                 append.then(|| raft::read_append(&mut reader, &message).ok()).flatten();
-            let accepted = flow_control::filter_append(&node, from, request?)?;
-            Some((accepted.request, accepted.is_complete.then_some((requests, node))))
+
+            let received_bytes = received.bytes_after(node.published.view().log_index);
+            let accepted = flow_control::filter_append(&node, from, request?, received_bytes)?;
+            received.add(&accepted.request.entries);
+            Some((accepted.request, accepted.is_complete.then_some((requests, node, received))))
         });
         let responses = core.raft.stream_append(decoded.boxed());
         let encoded = responses.scan((), move |(), response| {

@@ -30,6 +30,9 @@ const STAMP_OFF_MAX_MS: u64 = 10_000;
 /// How long an entry that changes the voters may wait for the roster that proves them.
 const ROSTER_WAIT_MS: u64 = 10_000;
 
+/// The disk space that an accepted byte may still take, in the log and as evidence.
+const DISK_BYTES_PER_BYTE: u64 = 3;
+
 pub(crate) type Append<R> = AppendEntriesRequest<TypeConfig<<R as Environment>::Runtime>>;
 
 /// The part of an append request that this node accepts.
@@ -188,10 +191,13 @@ fn check_load<R: Environment>(core: &Core<R>, own: Capacity, quorum: Capacity) -
 
 /// Decides how much of an append request goes to Raft: all of it, its first entries, or none. A refusal
 /// looks like a lost message: heartbeats and votes continue, and the leader resends the entries.
+///
+/// `received_bytes` came earlier on the same stream, and are not applied yet.
 pub(crate) fn filter_append<R: Environment>(
     core: &Core<R>,
     from: NodeId,
     request: Append<R>,
+    received_bytes: u64,
 ) -> Option<Accepted<R>> {
     if !core.voting.votes()
         || core.voting.refuses_term(request.vote.leader_id.term)
@@ -217,7 +223,7 @@ pub(crate) fn filter_append<R: Environment>(
         return None;
     }
     core.voting.contact.lock().note(from, core.time.read_clocks());
-    let accepted = filter_entries(core, from, request);
+    let accepted = filter_entries(core, from, request, received_bytes);
     if !accepted.as_ref().is_some_and(|accepted| accepted.is_complete) {
         core.voting.contact.lock().note_break(core.time.read_clocks());
     }
@@ -229,6 +235,7 @@ fn filter_entries<R: Environment>(
     core: &Core<R>,
     from: NodeId,
     mut request: Append<R>,
+    received_bytes: u64,
 ) -> Option<Accepted<R>> {
     let sent = request.entries.len();
     if sent == 0 {
@@ -241,7 +248,8 @@ fn filter_entries<R: Environment>(
         }
     }
     let reserve = core.space.reserve_bytes();
-    let available = core.space.available_bytes();
+    let unapplied_bytes = received_bytes.max(core.gauges.unapplied_bytes());
+    let available = core.space.available_bytes().saturating_sub(DISK_BYTES_PER_BYTE * unapplied_bytes);
     if available < reserve {
         request.entries.truncate(fitting(&request, core.tail.last(), available, reserve));
         if request.entries.is_empty() {

@@ -6,5 +6,6 @@ pub(crate) mod charge;
 pub(crate) mod flow_control;
 pub(crate) mod ledger_time;
 pub(crate) mod proposer;
+pub(crate) mod received;
 pub(crate) mod voters;
 mod window;
