@@ -151,3 +151,40 @@ fn naming_the_supervisor_in_a_correction_does_not_void_its_closing() {
 
     assert_eq!(established(&model), [4]);
 }
+
+#[test]
+fn a_report_that_the_accused_cannot_read_does_not_change_what_it_must_answer() {
+    let (mut model, grant) = granted(json!({}));
+    let mut add = |bureau, side, consumer: &str| {
+        model.add(bureau, &access(side, "a", THEN, with(cites(grant), json!({"consumer": consumer}))))
+    };
+    add(BOZHOU, "consumer", CLINIC);
+    let served = add(HEFEI, "provider", "bureau:bozhou");
+    add(HEFEI, "provider", "org:shop");
+    model.later = 2 * DAY;
+
+    for reader in [HEFEI, BOZHOU, AUDITOR] {
+        let mut findings = model.findings(reader, Some(BOZHOU));
+        findings.retain(|finding| finding["leaf"] == served && finding["type"] != "outside_grant");
+
+        let types = Vec::from_iter(findings.iter().map(|finding| &finding["type"]));
+        assert_eq!(types, ["differs"], "as bureau {reader} reads it");
+    }
+}
+
+#[test]
+fn a_half_that_a_confidential_correction_has_parted_needs_its_own_reply() {
+    let (mut model, [served, own]) = paired();
+    model.add(BOZHOU, &reply(NOW, "explain outside-grant", own, &[]));
+    model.add(HEFEI, &confidential(correction(NOW, served, "exchange", "b")));
+
+    let state = |model: &Model, reader| {
+        let findings = model.findings(reader, Some(BOZHOU));
+        let is_served = |finding: &&Value| finding["leaf"] == served && finding["type"] == "outside_grant";
+        findings.iter().find(is_served).unwrap()["state"].clone()
+    };
+    assert_eq!([state(&model, BOZHOU), state(&model, AUDITOR)], ["answered", "open"]);
+
+    model.add(BOZHOU, &reply(NOW, "explain outside-grant", served, &[]));
+    assert_eq!([state(&model, BOZHOU), state(&model, AUDITOR)], ["answered"; 2]);
+}

@@ -6,7 +6,7 @@ use std::ops::Range;
 use serde_json::{Value, json};
 
 use crate::model::Model;
-use crate::samples::{AUDITOR, BOZHOU, DAY, HEFEI, WUHU};
+use crate::samples::{AUDITOR, BOZHOU, DAY, HEFEI, WUHU, with};
 use crate::traffic::{DAYS, set_up};
 
 const STEPS: u64 = 12;
@@ -134,7 +134,7 @@ fn key(finding: &Value) -> String {
 
 fn check_inboxes(run: &impl Run, findings: &[Value], seed: u64) {
     for bureau in [HEFEI, BOZHOU, WUHU] {
-        let inbox: BTreeSet<String> = run.findings(bureau, Some(bureau)).iter().map(key).collect();
+        let inbox = run.findings(bureau, Some(bureau));
         for claim in findings.iter().filter(|it| it["standing"] == "claim" && it["bureau"] == bureau) {
             let lines = |caller| {
                 let report = run.reconcile(caller, &ALWAYS);
@@ -146,7 +146,7 @@ fn check_inboxes(run: &impl Run, findings: &[Value], seed: u64) {
                 )
             };
             assert!(
-                inbox.contains(&key(claim)),
+                inbox.iter().any(|listed| is_same_claim(run, bureau, listed, claim)),
                 "seed {seed}: {claim}\n{}\n{}",
                 lines(AUDITOR),
                 lines(bureau)
@@ -154,6 +154,23 @@ fn check_inboxes(run: &impl Run, findings: &[Value], seed: u64) {
             assert!(claim["claimant"].is_u64() || claim["claimed_as"].is_string(), "seed {seed}: {claim}");
         }
     }
+}
+
+/// Whether an inbox lists a claim as the auditor does. A reply passes between halves that are paired, so it may
+/// differ where the claimant's confidential correction pairs them differently for the two.
+fn is_same_claim(run: &impl Run, bureau: u32, listed: &Value, claim: &Value) -> bool {
+    let without_reply = |finding: &Value| key(&with(finding.clone(), json!({"reply": null})));
+    if without_reply(listed) != without_reply(claim) {
+        return false;
+    }
+
+    let corrections = |caller| {
+        let view = run.views(caller).into_iter().find(|view| view["leaf"] == claim["leaf"]);
+        view.unwrap()["corrections"].clone()
+    };
+    let is_paired_differently = listed["other_leaf"] != claim["other_leaf"];
+
+    listed["reply"] == claim["reply"] || is_paired_differently && corrections(bureau) != corrections(AUDITOR)
 }
 
 fn check_agreement(report: &Value, findings: &[Value], views: &[Value], seed: u64) {
@@ -182,11 +199,11 @@ fn check_agreement(report: &Value, findings: &[Value], views: &[Value], seed: u6
             assert_eq!(view["voice"], it["voice"], "seed {seed}: {line}");
             assert!(
                 line["status"] != "third_party"
-                    || list(&view["findings"])
-                        .iter()
-                        .all(|it| it["standing"] != "claim" && it["established_by"] != "own_record"
-                            || it["standing"] == "corrected_away"
-                            || it["type"] == "form"),
+                    || list(&view["findings"]).iter().all(|it| it["standing"] != "claim"
+                        && it["established_by"] != "own_record"
+                        || it["standing"] == "corrected_away"
+                        || it["reason"] == "dismissed"
+                        || it["type"] == "form"),
                 "seed {seed}: {view}"
             );
         }

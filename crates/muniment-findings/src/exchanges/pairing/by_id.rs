@@ -207,11 +207,7 @@ fn mark_ambiguous_mismatches(exchanges: &mut [Exchange]) {
 /// Each can be contradicted only by a bureau that may report for its other side. Two reports that contradict
 /// each other are one exchange. Otherwise the mismatch counts against the contradicted one alone.
 fn pair_other_parties(singles: &[Report], single: impl Fn(Report) -> Exchange) -> Vec<Exchange> {
-    let only_one = |report: &Report| {
-        let mut found = (0..singles.len()).filter(|at| is_contradicted_by(report, &singles[*at]));
-        found.next().filter(|_| found.next().is_none())
-    };
-    let partners: Vec<Option<usize>> = singles.iter().map(only_one).collect();
+    let partners: Vec<Option<usize>> = singles.iter().map(|report| only_partner(report, singles)).collect();
 
     let judged = singles.iter().enumerate().filter_map(|(at, report)| match partners[at] {
         Some(partner) if partners[partner] == Some(at) && report.is_consumer => None,
@@ -222,6 +218,21 @@ fn pair_other_parties(singles: &[Report], single: impl Fn(Report) -> Exchange) -
         None => Some(single(report.clone())),
     });
     judged.collect()
+}
+
+/// The position of the one report that contradicts a report. Those that its submitter can read come first, so that
+/// it gets the same finding as a reader of all.
+fn only_partner(report: &Report, singles: &[Report]) -> Option<usize> {
+    let is_readable = |other: &Report| other.other().owner == Some(report.submitter) && !other.is_unseen;
+
+    let contradicting = (0..singles.len()).filter(|at| is_contradicted_by(report, &singles[*at]));
+    let (readable, others): (Vec<usize>, Vec<usize>) =
+        contradicting.partition(|at| is_readable(&singles[*at]));
+
+    match (&readable[..], &others[..]) {
+        ([only], _) | ([], [only]) => Some(*only),
+        _ => None,
+    }
 }
 
 fn is_contradicted_by(report: &Report, other: &Report) -> bool {
