@@ -197,17 +197,20 @@ fn check_agreement(report: &Value, findings: &[Value], views: &[Value], seed: u6
         for it in list(&line["reports"]) {
             let view = views.iter().find(|view| view["leaf"] == it["leaf"]).unwrap();
             assert_eq!(view["voice"], it["voice"], "seed {seed}: {line}");
-            assert!(
-                line["status"] != "third_party"
-                    || list(&view["findings"]).iter().all(|it| it["standing"] != "claim"
-                        && it["established_by"] != "own_record"
-                        || it["standing"] == "corrected_away"
-                        || it["reason"] == "dismissed"
-                        || it["type"] == "form"),
-                "seed {seed}: {view}"
-            );
+
+            let is_third_party = line["status"] == "third_party";
+            let may_all_stay = list(&view["findings"]).iter().all(may_stay_without_voice);
+            assert!(!is_third_party || may_all_stay, "seed {seed}: {view}");
         }
     }
+}
+
+/// Whether a finding may be listed in a third party's report.
+fn may_stay_without_voice(finding: &Value) -> bool {
+    let rests_on_report = finding["standing"] == "claim" || finding["established_by"] == "own_record";
+    let is_cleared = finding["standing"] == "corrected_away" || finding["reason"] == "dismissed";
+
+    !rests_on_report || is_cleared || finding["type"] == "form"
 }
 
 pub(crate) fn is_in_claims_row(finding: &Value, row: &Value) -> bool {
