@@ -27,15 +27,11 @@ impl Sharing<'_> {
         if verdict == Verdict::NONE {
             return Ok(self.other_provider(access));
         }
+        if let Some(doubt) = self.uncited_onward_grant(access).await? {
+            return Ok(Some(doubt));
+        }
 
-        let holder_bureau = self.parties.owner(&body.consumer);
-        let filter = GrantFilter {
-            holder_bureau,
-            grantee: holder_bureau.is_none().then(|| body.consumer.clone()),
-            data_set: Some(body.data_set.clone()),
-            ..GrantFilter::default()
-        };
-        let mut grants = if_offered(Box::pin(self.grants(filter)).await)?.unwrap_or_default();
+        let mut grants = self.grants_near(&body.consumer, &body.data_set).await?;
         grants.retain(|grant| !grant.has_ended());
 
         let lacks_grant = verdict.has(Flag::A01) || verdict.has(Flag::A03);
@@ -45,6 +41,46 @@ impl Sharing<'_> {
             .or(other_parties)
             .or(item)
             .or_else(|| self.other_provider(access)))
+    }
+
+    /// The data set's grants that a name's bureau holds, or the name itself if it has no owner.
+    async fn grants_near(&self, holder: &str, data_set: &str) -> anyhow::Result<Vec<Grant>> {
+        let holder_bureau = self.parties.owner(holder);
+        let filter = GrantFilter {
+            holder_bureau,
+            grantee: holder_bureau.is_none().then(|| holder.to_owned()),
+            data_set: Some(data_set.to_owned()),
+            ..GrantFilter::default()
+        };
+        Ok(if_offered(Box::pin(self.grants(filter)).await)?.unwrap_or_default())
+    }
+
+    /// Notices a grant of this data to the provider. Only a person can tell whether the provider passed that data
+    /// on, or gave its own under the same code.
+    async fn uncited_onward_grant(&self, access: &Access) -> anyhow::Result<Option<String>> {
+        let body = &access.body;
+        if body.authorisation.is_some() {
+            return Ok(None);
+        }
+
+        let is_provider = |name: &String| self.is_same_party(name, &body.provider);
+        let is_onward = |grant: &Grant| {
+            let terms = grant.terms();
+            !is_provider(&terms.grantor) && (is_provider(&terms.grantee) || is_provider(&terms.processor))
+        };
+
+        let grants = self.grants_near(&body.provider, &body.data_set).await?;
+        let grant = grants.into_iter().filter(is_onward).max_by_key(|grant| !grant.has_ended());
+        Ok(grant.map(|grant| {
+            format!(
+                "{grantor} grants {data_set} to {provider}: if {provider} passed that data on, add \
+                 --authorisation {leaf}",
+                grantor = grant.terms().grantor,
+                data_set = body.data_set,
+                provider = body.provider,
+                leaf = grant.leaf(),
+            )
+        }))
     }
 
     /// Notices a provider that is not the catalogue's, unless a cited grant explains it.

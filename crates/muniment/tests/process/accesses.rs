@@ -1,6 +1,7 @@
 //! `access check` and `access record` find the grant, and ordinary mistakes cause no flag.
 
 mod corrected;
+mod onward;
 
 use std::fs;
 

@@ -377,7 +377,9 @@ func (x *Dossier) GetIsClosed() bool {
 // Requests the grant that an access or a delivery should cite.
 type FindAuthorisationRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The action. Required. Its citation, `settle` and `as_corrected` are ignored.
+	// The action. Required. `settle` and `as_corrected` are ignored. A grant under which the provider passes the
+	// data on is searched only if the action cites it, or if the caller's or the provider's bureau gave it or
+	// applied for it. The citation has no other effect.
 	Check         *CheckAccessRequest `protobuf:"bytes,1,opt,name=check,proto3" json:"check,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

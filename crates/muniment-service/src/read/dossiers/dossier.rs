@@ -113,6 +113,11 @@ impl Dossier {
         std::iter::once(&self.consumer).chain(&self.processors)
     }
 
+    /// Whether a bureau gave this grant or applied for it. Any other party is named on the grantor's word alone.
+    pub(super) fn is_agreed_by(&self, bureau: BureauNumber, names: &Names) -> bool {
+        [self.provider.bureau(names), self.consumer.recorder].contains(&Some(bureau))
+    }
+
     /// Its later records before `end`.
     ///
     /// The rules check who answers an application or an objection, but any bureau can state that data was

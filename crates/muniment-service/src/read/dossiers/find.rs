@@ -3,6 +3,7 @@
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, Reason, UnixMillis, Verdict, v1 as records};
 use muniment_ledger::state::entities::{Authorisation, CatalogueEntry};
+use muniment_ledger::state::names::Names;
 use muniment_ledger::{Reading, check_access, may_read_authorisation};
 use muniment_proto::field_error::FieldError;
 use muniment_proto::v1;
@@ -30,6 +31,8 @@ struct Distance {
 
 /// What an access or a delivery says about who gets which data.
 struct Transfer<'a> {
+    caller: BureauNumber,
+    cited: Option<LeafIndex>,
     provider: &'a str,
     consumer: &'a str,
     data_set: &'a String,
@@ -51,7 +54,7 @@ pub(crate) async fn find_authorisation(
 
     let (authorisation, verdict) = blocking(move || {
         view.state.read(|state| {
-            let transfer = Transfer::of(&plan.body)?;
+            let transfer = Transfer::of(&plan)?;
             let grants = transfer.candidates(&table.read(), state)?;
             closest(&plan, &transfer, &grants, state, now(&view))
         })?
@@ -62,16 +65,18 @@ pub(crate) async fn find_authorisation(
 }
 
 impl<'a> Transfer<'a> {
-    fn of(body: &'a Body) -> Result<Self, FieldError> {
-        match body {
-            Body::AccessExecuted(records::AccessExecuted {
-                provider, consumer, data_set, purpose, ..
-            }) => Ok(Self { provider, consumer, data_set, has_purpose: !purpose.is_empty() }),
-            Body::DataDelivered(records::DataDelivered { provider, consumer, data_set, .. }) => {
-                Ok(Self { provider, consumer, data_set, has_purpose: false })
+    fn of(plan: &'a Plan) -> Result<Self, FieldError> {
+        let (citation, provider, consumer, data_set, has_purpose) = match &plan.body {
+            Body::AccessExecuted(it) => {
+                (it.authorisation, &it.provider, &it.consumer, &it.data_set, !it.purpose.is_empty())
             }
-            _ => Err(FieldError::invalid("check.access", "must be an access or a delivery")),
-        }
+            Body::DataDelivered(it) => (it.authorisation, &it.provider, &it.consumer, &it.data_set, false),
+            _ => return Err(FieldError::invalid("check.access", "must be an access or a delivery")),
+        };
+
+        let caller = BureauNumber(plan.record.submitter);
+        let cited = citation.map(|leaf| LeafIndex(leaf.index));
+        Ok(Self { caller, cited, provider, consumer, data_set, has_purpose })
     }
 
     /// The data set's grants from the provider to the consumer, and those under which the provider passes it on.
@@ -90,11 +95,25 @@ impl<'a> Transfer<'a> {
         }
 
         let fits = |grant: &&Dossier| {
-            let holder = if grant.provider.is(self.provider, names) { self.consumer } else { self.provider };
-            grant.recipients().any(|party| party.is(holder, names))
+            let is_held_by = |name| grant.recipients().any(|party| party.is(name, names));
+            if grant.provider.is(self.provider, names) {
+                is_held_by(self.consumer)
+            } else {
+                is_held_by(self.provider) && self.may_be_onward_under(grant, names)
+            }
         };
         let grants = table.naming(Kind::AuthorisationGranted, std::slice::from_ref(self.data_set));
         Ok(grants.into_iter().filter(fits).map(|grant| grant.leaf).collect())
+    }
+
+    /// Whether more than the grantor's word says that the provider has the data from it. Otherwise a bureau could
+    /// publish the code of another's data, and have that data served under its own grant.
+    fn may_be_onward_under(&self, grant: &Dossier, names: &Names) -> bool {
+        let has_agreed = |bureau| grant.is_agreed_by(bureau, names);
+
+        self.cited == Some(grant.leaf)
+            || has_agreed(self.caller)
+            || names.owner(self.provider).is_some_and(has_agreed)
     }
 }
 
@@ -106,7 +125,7 @@ fn closest(
     state: &Reading<'_>,
     now: UnixMillis,
 ) -> ApiResult<(Option<records::Leaf>, Verdict)> {
-    let caller = BureauNumber(plan.record.submitter);
+    let caller = transfer.caller;
     let at = plan.record.occurred_at.map_or(now, |time| UnixMillis(time.from_ms));
     let judge = |citation| {
         let Plan { record, body } = plan.citing(citation);
