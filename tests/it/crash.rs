@@ -26,7 +26,7 @@ const SUITE: Suite = Suite::Blake3;
 const DATA: &str = "/data";
 const ENTRIES: u32 = 28;
 /// Small, so that the log rolls and recycles.
-const OPTIONS: Options = Options { segment_bytes: 20 * 1024, spare_segments: 1 };
+const OPTIONS: Options = Options { segment_bytes: 20 * 1024, spare_segments: 1, keep_free_bytes: 0 };
 
 pub(crate) fn identity() -> Identity {
     Identity {

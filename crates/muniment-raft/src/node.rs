@@ -343,7 +343,7 @@ impl<R: Environment> Parts<R> {
             published: self.published.clone(),
             gauges: self.gauges.clone(),
             clock: self.clock,
-            reserve_bytes: self.options.limits.disk_reserve_bytes / 2,
+            reserve_bytes: self.options.limits.keep_free_bytes(),
             last: None,
         };
         workers.start("snapshot", worker.run());

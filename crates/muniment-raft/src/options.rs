@@ -11,6 +11,7 @@ use muniment_core::roster::Roster;
 use muniment_ledger::judge::Rules;
 use muniment_store::disk::Disk;
 use muniment_store::ledger::CheckpointAges;
+use muniment_store::raft_log;
 
 use crate::bureau_rates::RateLimits;
 use crate::notary::Notary;
@@ -154,6 +155,21 @@ pub struct Limits {
     pub bureau_rates: RateLimits,
     /// Whether the rollback check at startup needs a response from every other member, instead of a majority.
     pub waits_for_all: bool,
+}
+
+impl Limits {
+    /// The half of the disk reserve that is left to finish the accepted entries. No optional file may take it.
+    pub(crate) const fn keep_free_bytes(&self) -> u64 {
+        self.disk_reserve_bytes / 2
+    }
+
+    pub(crate) fn log_options(&self) -> raft_log::Options {
+        raft_log::Options {
+            segment_bytes: self.log_segment_bytes,
+            keep_free_bytes: self.keep_free_bytes(),
+            ..raft_log::Options::default()
+        }
+    }
 }
 
 impl Default for Limits {

@@ -12,7 +12,7 @@
 use muniment_core::founding::Founding;
 use muniment_state::StateDir;
 use muniment_store::ledger::{CheckpointAges, Checkpoints};
-use muniment_store::{DataDir, SEGMENT_BYTES};
+use muniment_store::{DataDir, raft_log};
 
 pub use crate::apply::machine::{ApplyError, Machine, Step};
 pub use crate::apply::own_log::begin_restored_log;
@@ -46,7 +46,7 @@ pub fn replay_whole_log(
 ) -> Result<(Machine, Checkpoints), StartError> {
     let replay = |error: &dyn std::fmt::Display| StartError::Replay(error.to_string());
     // Open it as a node without peers, which refuses a damaged log instead of dropping entries.
-    let log = open_own_log(data_dir, SEGMENT_BYTES, false)?;
+    let log = open_own_log(data_dir, raft_log::Options::default(), false)?;
     let (mut machine, checkpoints) =
         open_machine((data_dir, state_dir), founding, None, &log.tail, CheckpointAges::DEFAULT, None)?;
     loop {

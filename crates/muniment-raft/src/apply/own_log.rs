@@ -29,10 +29,9 @@ pub(crate) struct OwnLog {
 /// Opens the log. A damaged or missing log is tolerated only if the node has peers.
 pub(crate) fn open_own_log(
     data_dir: &mut DataDir,
-    segment_bytes: u64,
+    options: Options,
     has_peers: bool,
 ) -> Result<OwnLog, StartError> {
-    let options = Options { segment_bytes, ..Options::default() };
     let vote_file = data_dir.load(SideFile::Vote)?.map(|bytes| VoteFile::decode(&bytes)).transpose()?;
     // Check this first: opening creates an empty log, so the error would name a file that never existed.
     let is_absent = match data_dir.disk().list(&data_dir.raft_dir()) {

@@ -111,7 +111,7 @@ pub(crate) fn recover<R: Environment>(options: &Options<R>) -> Result<Recovered,
     roster.drop_open_invitations(Some(options.node_id));
     let has_peers =
         roster.voting_lists().iter().flat_map(MemberList::node_ids).any(|id| id != options.node_id);
-    let log = open_own_log(&mut data_dir, options.limits.log_segment_bytes, has_peers)?;
+    let log = open_own_log(&mut data_dir, options.limits.log_options(), has_peers)?;
     let OwnLog { writer: log_writer, files: log_files, tail } = log;
     let state =
         StateOptions { engine: options.environment.engine(), spill_bytes: options.limits.spill_bytes };

@@ -3,6 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use tracing::warn;
+
 use super::index::Segment;
 use crate::disk::{Disk, FileHandle};
 use crate::error::{At, StorageError};
@@ -15,11 +17,13 @@ pub struct Options {
     pub segment_bytes: u64,
     /// Segment files kept for reuse after a purge; more are removed.
     pub spare_segments: usize,
+    /// The free space that a segment must leave, if it is allocated before it is needed.
+    pub keep_free_bytes: u64,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { segment_bytes: SEGMENT_BYTES, spare_segments: 2 }
+        Self { segment_bytes: SEGMENT_BYTES, spare_segments: 2, keep_free_bytes: 0 }
     }
 }
 
@@ -71,7 +75,7 @@ impl Segments {
     /// On return these bytes, the length and the name are durable. An earlier crash leaves a spare.
     pub(super) fn activate(&mut self, generation: u64, start: &[u8]) -> Result<Segment, StorageError> {
         if self.spares.is_empty() {
-            self.prepare_spare()?;
+            self.create_spare()?;
         }
         let spare = self.spares.pop().expect("one was just prepared");
         let file = self.disk.open(&spare).at("open", &spare)?;
@@ -85,11 +89,28 @@ impl Segments {
         Ok(Segment { path, file, generation })
     }
 
-    /// Makes a spare if there is none, so that the next roll needs no new space.
+    /// Makes a spare if there is none, so that the next roll needs no new space. Without room for it, that roll
+    /// tries again, and fails if the segment does not fit.
     pub(super) fn prepare_spare(&mut self) -> Result<(), StorageError> {
         if !self.spares.is_empty() {
             return Ok(());
         }
+
+        // If the free space is unknown, try the allocation.
+        let available = self.disk.available_bytes(&self.dir).unwrap_or(u64::MAX);
+        if available.saturating_sub(self.options.segment_bytes) < self.options.keep_free_bytes {
+            warn!(available, "no segment allocated ahead: the disk is nearly full");
+            return Ok(());
+        }
+
+        match self.create_spare() {
+            Err(error @ StorageError::Full { .. }) => warn!(%error, "no segment allocated ahead"),
+            other => other?,
+        }
+        Ok(())
+    }
+
+    fn create_spare(&mut self) -> Result<(), StorageError> {
         let path = self.next_spare_path();
         let file = self.disk.create(&path).at("create", &path)?;
         let allocated = file.allocate(self.options.segment_bytes).at("allocate", &path);

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use parking_lot::RwLock;
-use tracing::warn;
 
 use super::frames::{Frame, GROUP_PAYLOAD, Group};
 use super::index::{Index, Segment, Slot};
@@ -209,12 +208,7 @@ impl LogWriter {
         self.durable = chain.sequence;
         self.offset = self.buffer.len() as u64;
         self.end = self.active.file.len().at("measure", &self.active.path)?;
-        match self.segments.prepare_spare() {
-            // The spare is not needed yet. The next roll retries, and fails if there is still no space.
-            Err(error @ StorageError::Full { .. }) => warn!(%error, "no segment allocated ahead"),
-            other => other?,
-        }
-        Ok(())
+        self.segments.prepare_spare()
     }
 
     /// Recycles the segments that hold no entry any more, oldest first. The purge that freed them is durable.

@@ -12,7 +12,7 @@ use muniment_store::{DataDir, FileDisk, Identity, OpenError, RESERVE_BYTES, Stor
 use crate::faulty::FaultyDisk;
 use crate::support::{append, batch, identity, recovery_point};
 
-const OPTIONS: Options = Options { segment_bytes: 256 * 1024, spare_segments: 1 };
+const OPTIONS: Options = Options { segment_bytes: 256 * 1024, spare_segments: 1, keep_free_bytes: 0 };
 
 fn open(dir: &Path, identity: &Identity) -> Result<DataDir, OpenError> {
     DataDir::open(Arc::new(FileDisk), dir, identity)

@@ -10,7 +10,7 @@ use muniment_store::{FileDisk, StorageError};
 
 use crate::faulty::FaultyDisk;
 
-const SMALL: Options = Options { segment_bytes: 128 * 1024, spare_segments: 1 };
+const SMALL: Options = Options { segment_bytes: 128 * 1024, spare_segments: 1, keep_free_bytes: 0 };
 
 fn open(dir: &Path) -> (LogWriter, LogReader) {
     let (writer, reader, _) = raft_log::open(Arc::new(FileDisk), dir, SMALL).unwrap();
@@ -148,5 +148,25 @@ fn a_flipped_bit_in_the_last_durable_group_is_no_torn_tail() {
         let found =
             raft_log::open(Arc::new(FileDisk), dir.path(), SMALL).map(|(_, reader, _)| reader.last_index());
         assert!(matches!(found, Err(StorageError::Corrupt { .. })), "closed {closed}: {found:?}");
+    }
+}
+
+#[test]
+fn a_segment_is_allocated_ahead_only_if_enough_space_stays_free() {
+    let options = Options { keep_free_bytes: 1_000, ..SMALL };
+    let enough = options.segment_bytes + options.keep_free_bytes;
+
+    for (available, expected) in [(enough - 1, 0), (enough, 1)] {
+        let dir = tempfile::tempdir().unwrap();
+        let disk = FaultyDisk::default();
+        disk.set_available(available);
+
+        let (mut writer, reader, _) = raft_log::open(Arc::new(disk), dir.path(), options).unwrap();
+        write_entries(&mut writer, 0..600);
+        assert_eq!(indexes(&reader), Vec::from_iter(0..600));
+
+        let names = std::fs::read_dir(dir.path()).unwrap().map(|file| file.unwrap().file_name());
+        let spares = names.filter(|name| name.to_string_lossy().starts_with("spare-"));
+        assert_eq!(spares.count(), expected, "with {available} bytes free");
     }
 }

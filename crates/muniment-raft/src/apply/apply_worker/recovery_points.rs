@@ -119,7 +119,7 @@ impl<R: Environment> ApplyWorker<R> {
     /// files. Skipping a dump is safe, because the log is kept from the last full one on.
     pub(super) fn has_room(&self, dump_bytes: u64) -> bool {
         let data_dir = &self.reopening.data_dir;
-        let needed_bytes = dump_bytes.saturating_add(self.limits.disk_reserve_bytes / 2);
+        let needed_bytes = dump_bytes.saturating_add(self.limits.keep_free_bytes());
         // If the free space is unknown, try the write.
         let available_bytes = data_dir.disk().available_bytes(data_dir.path()).unwrap_or(u64::MAX);
         // Below the reserve, `STORAGE_FULL` is raised instead.
