@@ -38,9 +38,10 @@ const CATCHES_UP: u64 = 3;
 /// peer remembered the larger one. 1529: a state dump filled a disk, and stopped the member.
 const FOUND_WITH_LOGS: [u64; 5] = [191, 276, 318, 1133, 1529];
 
-/// A seed that found a bug with spilled states: a member's lease kept the leader's snapshot, which was older
-/// than its files, from being replaced.
-const FOUND_WITH_SPILLS: u64 = 79;
+/// Seeds that found bugs with spilled states. 79: a member's lease kept the leader's snapshot, which was older
+/// than its files, from being replaced. 369: a log segment that was allocated ahead took the last free space.
+/// 896: a member with a nearly full disk stopped after a failed read, although a new store would have fitted.
+const FOUND_WITH_SPILLS: [u64; 3] = [79, 369, 896];
 
 /// A seed that found a bug with streams: a member that caught up accepted more entries than its disk had room to
 /// apply, and stopped.
@@ -184,10 +185,12 @@ fn snapshot_installs_in_a_swarm_break_no_invariant() {
 #[test]
 fn spilled_states_in_a_swarm_agree_with_one_in_memory() {
     let (mut broken, mut rebuilt, mut flagged, mut caught_up) = (Vec::new(), 0, 0, 0);
-    for seed in seeds_or(FEW_SEEDS + 2).chain((seeds().start == 0).then_some(FOUND_WITH_SPILLS)) {
+    let always = FOUND_WITH_SPILLS.into_iter().filter(|_| seeds().start == 0);
+    for seed in seeds_or(FEW_SEEDS + 2).chain(always) {
         let mut setup = if seed % 2 == 0 { Setup::honest(3) } else { Setup::purging(3) };
-        // A segment must have room for the largest entry.
+        // A segment must have room for the largest entry, which has what waits at the leader and at a follower.
         setup.limits.log_segment_bytes = setup.limits.log_segment_bytes.max(256 * 1024);
+        setup.limits.waiting_bytes_max = 112 * 1024;
         let run = Scenario::swarm(Setup { spills: true, ..setup }).run(seed);
         report(&run);
         broken.extend(run.violations.first().map(|_| seed));

@@ -22,4 +22,6 @@ mod sweeper;
 pub use dumps::{is_dump_due, with_dump};
 pub use engine::{Engine, Table, TableSnapshot};
 pub use fjall_engine::{Fjall, FjallTable};
-pub use state_dir::{Resumed, SPILL_BYTES, STATE_DIR, StateDir, StateOptions, discard, disk_bytes};
+pub use state_dir::{
+    Resumed, SPILL_BYTES, STATE_DIR, StateDir, StateOptions, discard, disk_bytes, has_unfinished_write,
+};

@@ -49,6 +49,8 @@ pub(crate) struct ObjectStore {
     /// Held during an ingestion, and while a snapshot is matched with its position.
     writing: Mutex<()>,
     fault: OnceLock<StoreFault>,
+    /// Whether an ingestion has begun, and has not succeeded.
+    pub(crate) has_unfinished_write: AtomicBool,
     /// Whether a start may need the directory. Otherwise it is removed with the last view of the store.
     pub(crate) is_kept: AtomicBool,
 }
@@ -71,6 +73,7 @@ impl ObjectStore {
             dumped_at: Mutex::default(),
             writing: Mutex::default(),
             fault: OnceLock::new(),
+            has_unfinished_write: AtomicBool::new(false),
             is_kept: AtomicBool::new(false),
         })
     }
@@ -167,12 +170,15 @@ impl Store for ObjectStore {
     ) -> Result<Arc<dyn StoreSnapshot>, StoreFault> {
         let _guard = self.writing.lock();
         self.guarded("write", || {
+            self.has_unfinished_write.store(true, Ordering::SeqCst);
             let (table, position) = (self.table()?, Position { number: self.position().number + 1, upto });
             // The parts of a dump do not overlap without this row, so they need no merging.
             let row = upto.map(|upto| {
                 (POSITION_KEY.to_vec(), [position.number, upto.0].map(u64::to_be_bytes).concat())
             });
             table.ingest(&mut objects.chain(row))?;
+
+            self.has_unfinished_write.store(false, Ordering::SeqCst);
             *self.position.lock() = position;
             Ok(self.snapshot(table.snapshot(), position))
         })

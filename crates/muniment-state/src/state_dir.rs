@@ -184,6 +184,12 @@ pub fn discard(state: &StateView) {
     ObjectStore::of(state.store()).into_iter().for_each(ObjectStore::release);
 }
 
+/// Whether a write to a state's store is under way or has failed. Only a write can fail for lack of space.
+#[must_use]
+pub fn has_unfinished_write(state: &StateView) -> bool {
+    ObjectStore::of(state.store()).is_some_and(|store| store.has_unfinished_write.load(Ordering::SeqCst))
+}
+
 /// The length of the files of a state's store.
 #[must_use]
 pub fn disk_bytes(state: &StateView) -> u64 {

@@ -218,11 +218,15 @@ impl<R: Environment> ApplyWorker<R> {
 
     /// Replaces a state whose object store has failed.
     async fn rebuild(&mut self, fault: &StoreFault) -> Result<(), StoreFault> {
-        // The store may only have run out of space. A new one would too, and the old one is still valid. And
-        // a partial dump that is being written must not lose its directory.
-        if !self.has_room(0) || !self.await_syncs().await {
+        // A partial dump that is being written must not lose its directory.
+        let has_stopped = !self.await_syncs().await;
+        // If the store has only run out of space, a new one would too, and the old one is still valid.
+        let lacks_space =
+            muniment_state::has_unfinished_write(&self.machine.ledger.view()) && !self.has_room(0);
+        if has_stopped || lacks_space {
             return Err(StoreFault(format!("{fault}; check the disk and its free space, then restart")));
         }
+
         let rebuilt = self.reopening.rebuild(&mut self.machine, fault);
         rebuilt.map_err(|error| StoreFault(format!("{fault}; it cannot be rebuilt: {error}")))?;
         self.published.publish(self.machine.publish());
