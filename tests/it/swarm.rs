@@ -47,6 +47,9 @@ const FOUND_WITH_SPILLS: [u64; 3] = [79, 369, 896];
 /// apply, and stopped.
 const FOUND_WITH_STREAMS: u64 = 60;
 
+/// A seed that found a bug with changes of the members: a learner lost its log before the leader permitted that.
+const FOUND_WITH_CHANGES: u64 = 838;
+
 const SEEDS: u64 = 24;
 /// Seeds of the sweeps of one special scenario. The soak part runs many more.
 const FEW_SEEDS: u64 = 6;
@@ -220,7 +223,8 @@ fn spilled_states_in_a_swarm_agree_with_one_in_memory() {
 fn changes_of_the_members_in_a_swarm_break_no_invariant() {
     let (mut broken, mut changes, mut landings) = (Vec::new(), BTreeMap::new(), Landings::default());
     let seeds = seeds_or(SEEDS_WITH_CHANGES);
-    for seed in seeds.clone() {
+    let always = (seeds.start == 0).then_some(FOUND_WITH_CHANGES);
+    for seed in seeds.clone().chain(always) {
         let setup = if seed % 2 == 0 { Setup::honest } else { Setup::purging };
         let swarm = Scenario::swarm(setup(3 + u32::try_from(seed % 3).expect("a small number")));
         let run = Scenario { faults: FaultPlan::NemesisAndChanges, ..swarm }.run(seed);

@@ -25,7 +25,7 @@ use crate::apply::sync_worker::SyncWorker;
 use crate::apply::verify_stage::VerifyStage;
 use crate::catch_up::snapshot_worker::SnapshotWorker;
 use crate::catch_up::{derive, fetch, retention};
-use crate::change::{driver, roster_exchange};
+use crate::change::{driver, learners, roster_exchange};
 use crate::environment::{Environment, SystemEnvironment, UptimeClock};
 use crate::gauges::Gauges;
 use crate::handle::Handle;
@@ -461,6 +461,7 @@ fn start_side_tasks<R: Environment>(core: &Arc<Core<R>>, mut queues: Queues<R>, 
     core.spawn("roster exchange", roster_exchange::fetch(Arc::clone(core)));
     core.spawn("roster", roster_exchange::persist(Arc::clone(core)));
     core.spawn("membership changes", driver::run(Arc::clone(core)));
+    core.spawn("learners", learners::run(Arc::clone(core)));
     core.spawn("scrub", scrub::run(Arc::clone(core)));
     core.spawn("clocks", clocks::run(Arc::clone(core)));
     core.spawn("quorum", quorum::run(Arc::clone(core)));

@@ -21,6 +21,7 @@ use openraft::impls::EmptyNode;
 use openraft::{AsyncRuntime, ChangeMembers, Precondition};
 use tokio::sync::oneshot;
 
+use crate::apply::published::LedgerView;
 use crate::change::obstacles;
 use crate::environment::Environment;
 use crate::log::type_config::RaftStoredMembership;
@@ -40,7 +41,6 @@ enum Step {
 }
 
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
-    let mut learners = BTreeSet::new();
     while !core.lifecycle.has_stopped() {
         R::Runtime::sleep(core.timings.heartbeat).await;
         let view = core.published.view();
@@ -48,12 +48,10 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         let Some(changes) = view.state.get::<Changes>(&()).filter(|_| leads) else { continue };
         // Clone at once: a borrowed watch blocks openraft's core.
         let config = Arc::clone(&core.raft.server_metrics().borrow_watched().membership_config);
-        // Once the configuration is applied it is committed, and the state is at least as new.
-        if view.log_index.map(|index| index.0) < config.log_id().map(|log_id| log_id.index) {
+        if !is_applied(&config, &view) {
             continue;
         }
         let members = core.membership.now();
-        allow_empty_disks(&core, &config, &mut learners).await;
         let step = successor(&core, &members, &config).map(Step::TransferLeadership);
         let step = step.or_else(|| configure(&core, &members, &config).map(Step::Configure));
         let Some(step) =
@@ -76,23 +74,9 @@ fn open_invitations(members: &Members) -> impl Iterator<Item = &Invitation> {
     invited.filter_map(|node| roster.invitation(node.node_id))
 }
 
-/// Lets learners restart with an empty disk, since no commit depends on them, but no longer voters.
-///
-/// `config` is committed. So a new voter that loses its disk later learns of its epoch from any majority, and
-/// rejoins as other members do.
-async fn allow_empty_disks<R: Environment>(
-    core: &Core<R>,
-    config: &RaftStoredMembership,
-    learners: &mut BTreeSet<u64>,
-) {
-    let before = std::mem::replace(learners, config.membership().non_write_voter_ids().collect());
-    let promoted = config.voter_ids().filter(|node| before.contains(node)).map(|node| (node, false));
-    // openraft consumes a permission when it is used, so renew it for each learner every time.
-    let changes: Vec<(u64, bool)> = promoted.chain(learners.iter().map(|node| (*node, true))).collect();
-    for (node, is_allowed) in changes {
-        // Fails only if this node has stopped leading. The next leader starts without permissions.
-        drop(core.raft.trigger().allow_next_revert(&node, is_allowed).await);
-    }
+/// Whether a view includes a configuration. That is then committed, and the state is at least as new.
+pub(super) fn is_applied(config: &RaftStoredMembership, view: &LedgerView) -> bool {
+    view.log_index.map(|index| index.0) >= config.log_id().map(|log_id| log_id.index)
 }
 
 /// A voter to lead instead, if this node is leaving, or its bureau is suspended and cannot record steps.
