@@ -152,7 +152,12 @@ async fn bureaus_and_anonymous_clients_have_their_own_caps() {
 async fn a_full_port_closes_new_connections_until_a_slot_is_free() {
     let bench = Bench::new();
     let served = bench.serve_with(1, bench.trust(), |options| options.accept.connections_max = 1).await;
-    let first = bench.dial(&bench.node(2), served.server.address()).await;
+
+    // A client's handshake ends before the server's, so only the server's greeting shows that the slot is taken.
+    let mut first = bench.dial(&bench.node(2), served.server.address()).await;
+    let greeting = tokio::time::timeout(TIMEOUT, first.read_u8()).await.expect("the server speaks");
+    greeting.expect("the first is served");
+
     let mut second = bench.dial(&bench.node(3), served.server.address()).await;
     let read = tokio::time::timeout(TIMEOUT, second.read(&mut [0; 64])).await.expect("it is closed");
     assert!(!matches!(read, Ok(1..)), "the second is served: {read:?}");
