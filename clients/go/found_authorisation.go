@@ -22,6 +22,9 @@ type FoundAuthorisation struct {
 	Closest *uint64
 	// Flags holds the flags that Record would get.
 	Flags verify.Flags
+	// Unconfirmed is the leaf of a closer grant that another party gave to the provider, or nil. Cite it instead if the
+	// provider passes on that party's data, and ignore it if the data is the provider's own.
+	Unconfirmed *uint64
 }
 
 // Covered reports whether a grant was found under which the record gets no flags. A missing purpose raises no flag:
@@ -65,7 +68,12 @@ func (c *Client) FindAuthorisation(ctx context.Context, planned Record, opts ...
 	if err != nil {
 		return FoundAuthorisation{}, err
 	}
-	return FoundAuthorisation{Record: cited, Closest: closest, Flags: verify.Flags(response.Verdict.Bits)}, nil
+	return FoundAuthorisation{
+		Record:      cited,
+		Closest:     closest,
+		Flags:       verify.Flags(response.Verdict.Bits),
+		Unconfirmed: optionalLeaf(response.Unconfirmed),
+	}, nil
 }
 
 // citing also accepts a body that is a pointer or Generated, and leaves it unchanged.

@@ -114,6 +114,29 @@ func TestFindAuthorisationGivesOthersNoGrant(t *testing.T) {
 	wantIs(t, errorOf(findAndServe(t.Context(), hefei, plan(body, "care"))), errNotAllowed)
 }
 
+func TestFindAuthorisationConfirmsAnOnwardGrantByTheGranteesReport(t *testing.T) {
+	t.Parallel()
+	hefei := sharedClient(t)
+	bozhou := connect(t, configOf(t, sharedDir(t), "bozhou"))
+	received := grantNew(t, hefei)
+	grant := must(hefei.Submit(t.Context(), muniment.Record{Body: muniment.AuthorisationGranted{
+		Grantor: received.Provider, Grantee: received.Consumer, DataSets: []string{received.DataSet}, OnwardAllowed: true,
+	}}, muniment.CommitOnly()))(t).Leaf
+
+	passedOn := received
+	passedOn.Provider = received.Consumer
+	passedOn.Consumer = "bureau:wuhu"
+	wantFound(t, bozhou, plan(passedOn, "care"), nil, verify.A01)
+	found := must(bozhou.FindAuthorisation(t.Context(), plan(passedOn, "care")))(t)
+	if !reflect.DeepEqual(found.Unconfirmed, &grant) {
+		t.Errorf("got %+v, want leaf %d as unconfirmed", found, grant)
+	}
+
+	received.Side = muniment.SideConsumer
+	must(findAndServe(t.Context(), bozhou, plan(received, "care")))(t)
+	wantFound(t, bozhou, plan(passedOn, "care"), &grant)
+}
+
 func TestFindAuthorisationTakesADeliveryButNoLicence(t *testing.T) {
 	t.Parallel()
 	hefei := sharedClient(t)

@@ -19,6 +19,9 @@ pub struct FoundAuthorisation {
     pub leaf: Option<LeafIndex>,
     /// The flags that the record would get with that citation. The grant covers it only if there are none.
     pub verdict: Verdict,
+    /// A closer grant that another party gave to the provider. Cite it instead if the provider passes on that
+    /// party's data, and ignore it if the data is the provider's own.
+    pub unconfirmed: Option<LeafIndex>,
 }
 
 impl Client {
@@ -49,6 +52,7 @@ impl Client {
         };
 
         let leaf = response.authorisation.map(|leaf| LeafIndex(leaf.index));
-        Ok(FoundAuthorisation { leaf, verdict: Verdict(verdict.bits) })
+        let unconfirmed = response.unconfirmed.map(|leaf| LeafIndex(leaf.index));
+        Ok(FoundAuthorisation { leaf, verdict: Verdict(verdict.bits), unconfirmed })
     }
 }

@@ -82,6 +82,8 @@ pub struct Access {
     pub body: AccessExecuted,
     /// The grant that it cites, if the caller may read it.
     pub cited: Option<AuthorisationState>,
+    /// A closer grant, under which the provider may be passing on another's data.
+    unconfirmed: Option<LeafIndex>,
     side: Option<Side>,
     entry: Option<Entry>,
 }
@@ -117,16 +119,19 @@ impl Sharing<'_> {
         };
 
         let mut leaf = typed.citation.leaf();
+        let mut unconfirmed = None;
         if typed.citation == Citation::Auto {
             let record = typed.record(&body, typed.at);
             let found = Box::pin(self.client.find_authorisation(&record, self.freshness)).await;
-            leaf = found.map_err(explain_old_member)?.leaf;
+            let found = found.map_err(explain_old_member)?;
+            leaf = found.leaf;
+            unconfirmed = found.unconfirmed;
         }
         body.authorisation = leaf.map(|leaf| Leaf { index: leaf.0 });
 
         let cited = self.readable_grant(leaf).await?;
         self.ensure_names_known(typed, &body, &data_set, cited.as_ref())?;
-        Ok(Access { body, cited, side, entry: data_set.entry })
+        Ok(Access { body, cited, unconfirmed, side, entry: data_set.entry })
     }
 
     async fn readable_grant(&self, leaf: Option<LeafIndex>) -> anyhow::Result<Option<AuthorisationState>> {

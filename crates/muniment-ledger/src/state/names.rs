@@ -105,6 +105,15 @@ impl Names {
         self.own.get(name).copied()
     }
 
+    /// All own names of the bureau whose own name this is. Any other name has only itself.
+    #[must_use]
+    pub fn synonyms(&self, name: &str) -> Vec<String> {
+        let Some(bureau) = self.bureau(name) else { return vec![name.to_owned()] };
+
+        let own = self.own.iter().filter(|(_, owner)| **owner == bureau);
+        own.map(|(name, _)| name.clone()).collect()
+    }
+
     /// The bureau that acts and reads in a name.
     ///
     /// An active bureau's own name is always its own. Otherwise a list decides: that of an active bureau, of

@@ -13,7 +13,7 @@ use muniment_proto::v1;
 use muniment_raft::LedgerView;
 use prost::Message as _;
 
-use super::secondary_index::SecondaryIndex;
+use super::secondary_index::{SecondaryIndex, Wanted};
 use crate::refused::{ApiResult, Refused};
 use crate::rights::Reader;
 
@@ -119,6 +119,32 @@ impl<'a> LeafReader<'a> {
             Content::Withheld(records::WithheldRecord { record_digest, terms_digest })
         };
         Ok(records::AnswerRecord { leaf_index: leaf.0, stub: stub.encode().to_vec(), content: Some(content) })
+    }
+
+    /// The first candidate of a search whose record `is_match` accepts. Blocks.
+    pub(crate) fn first(
+        &self,
+        wanted: Wanted<'_>,
+        is_match: impl Fn(&Stub, &records::Record) -> bool,
+    ) -> ApiResult<Option<LeafIndex>> {
+        let mut range = LeafIndex(0)..self.view.size.next_leaf();
+
+        while range.start < range.end {
+            let mut candidates = self.index.candidates(&self.view.files, wanted, range.clone());
+
+            for leaf in candidates.by_ref() {
+                let stub = self.stub(leaf)?;
+                if wanted.question.admits(&stub)
+                    && let (_, _, Some(record)) = self.decoded(leaf, &stub)?
+                    && is_match(&stub, &record)
+                {
+                    return Ok(Some(leaf));
+                }
+            }
+
+            range.start = candidates.until();
+        }
+        Ok(None)
     }
 
     /// The first leaf of a range accepted at or after `time`, by binary search: these times never decrease.

@@ -65,23 +65,10 @@ fn find(
     wanted: Wanted<'_>,
     used: &v1::LicenceUsed,
 ) -> ApiResult<Option<LeafIndex>> {
-    let (reader, mut range) = (LeafReader::of_node(view, index), LeafIndex(0)..view.size.next_leaf());
-    while range.start < range.end {
-        let mut candidates = index.candidates(&view.files, wanted, range.clone());
-        for leaf in candidates.by_ref() {
-            let stub = reader.stub(leaf)?;
-            if stub.kind != Kind::LicenceIssued.number() {
-                continue;
-            }
-
-            let (_, _, record) = reader.decoded(leaf, &stub)?;
-            if let Some(Body::LicenceIssued(issued)) = record.and_then(|record| record.body)
-                && (&issued.issuer, &issued.licence) == (&used.issuer, &used.licence)
-            {
-                return Ok(Some(leaf));
-            }
+    LeafReader::of_node(view, index).first(wanted, |_, record| match &record.body {
+        Some(Body::LicenceIssued(issued)) => {
+            (&issued.issuer, &issued.licence) == (&used.issuer, &used.licence)
         }
-        range.start = candidates.until();
-    }
-    Ok(None)
+        _ => false,
+    })
 }

@@ -58,29 +58,16 @@ impl Sharing<'_> {
     /// Notices a grant of this data to the provider. Only a person can tell whether the provider passed that data
     /// on, or gave its own under the same code.
     async fn uncited_onward_grant(&self, access: &Access) -> anyhow::Result<Option<String>> {
-        let body = &access.body;
-        if body.authorisation.is_some() {
-            return Ok(None);
-        }
+        let Some(leaf) = access.unconfirmed else { return Ok(None) };
+        let grant = self.readable_grant(Some(leaf)).await?;
 
-        let is_provider = |name: &String| self.is_same_party(name, &body.provider);
-        let is_onward = |grant: &Grant| {
-            let terms = grant.terms();
-            !is_provider(&terms.grantor) && (is_provider(&terms.grantee) || is_provider(&terms.processor))
-        };
-
-        let grants = self.grants_near(&body.provider, &body.data_set).await?;
-        let grant = grants.into_iter().filter(is_onward).max_by_key(|grant| !grant.has_ended());
-        Ok(grant.map(|grant| {
-            format!(
-                "{grantor} grants {data_set} to {provider}: if {provider} passed that data on, add \
-                 --authorisation {leaf}",
-                grantor = grant.terms().grantor,
-                data_set = body.data_set,
-                provider = body.provider,
-                leaf = grant.leaf(),
-            )
-        }))
+        Ok(Some(format!(
+            "{grantor} grants {data_set} to {provider}: if {provider} passed that data on, add --authorisation \
+             {leaf}",
+            grantor = grant.as_ref().map_or("another party", |grant| &grant.grantor),
+            data_set = access.body.data_set,
+            provider = access.body.provider,
+        )))
     }
 
     /// Notices a provider that is not the catalogue's, unless a cited grant explains it.

@@ -18,7 +18,8 @@ const DECIDING: &[&str] = &["data_set", "provider", "consumer", "purpose", "item
 impl Sharing<'_> {
     /// The grant that `auto` stands for.
     pub(super) async fn automatic_citation(&self, record: &Record) -> anyhow::Result<LeafIndex> {
-        let remedy = "no grant of this data is between the record's provider and consumer: correct those first, or give `none`";
+        let remedy = "no grant of this data is between the record's provider and consumer: correct those first, \
+                      give the number of the grant under which the provider passed it on, or give `none`";
         self.best_grant(record).await?.ok_or_else(|| Unknown.because(remedy))
     }
 

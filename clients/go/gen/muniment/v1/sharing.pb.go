@@ -377,9 +377,8 @@ func (x *Dossier) GetIsClosed() bool {
 // Requests the grant that an access or a delivery should cite.
 type FindAuthorisationRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The action. Required. `settle` and `as_corrected` are ignored. A grant under which the provider passes the
-	// data on is searched only if the action cites it, or if the caller's or the provider's bureau gave it or
-	// applied for it. The citation has no other effect.
+	// The action. Required. `settle` and `as_corrected` are ignored. Its citation only confirms a grant that
+	// would otherwise be `unconfirmed`.
 	Check         *CheckAccessRequest `protobuf:"bytes,1,opt,name=check,proto3" json:"check,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -431,7 +430,12 @@ type FindAuthorisationResponse struct {
 	// no grant of this data set between these parties.
 	Authorisation *Leaf `protobuf:"bytes,2,opt,name=authorisation,proto3" json:"authorisation,omitempty"`
 	// The flags that the record would get with this citation, or without any.
-	Verdict       *Verdict `protobuf:"bytes,3,opt,name=verdict,proto3" json:"verdict,omitempty"`
+	Verdict *Verdict `protobuf:"bytes,3,opt,name=verdict,proto3" json:"verdict,omitempty"`
+	// A closer grant that another party gave to the provider. Cite it instead if the provider passes on that
+	// party's data, and ignore it if the data is the provider's own. Such a grant is `authorisation` if the
+	// caller's or the provider's bureau gave it or applied for it, or if the caller's bureau has reported that
+	// the provider got this data set from the grantor.
+	Unconfirmed   *Leaf `protobuf:"bytes,4,opt,name=unconfirmed,proto3" json:"unconfirmed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -487,6 +491,13 @@ func (x *FindAuthorisationResponse) GetVerdict() *Verdict {
 	return nil
 }
 
+func (x *FindAuthorisationResponse) GetUnconfirmed() *Leaf {
+	if x != nil {
+		return x.Unconfirmed
+	}
+	return nil
+}
+
 var File_muniment_v1_sharing_proto protoreflect.FileDescriptor
 
 const file_muniment_v1_sharing_proto_rawDesc = "" +
@@ -527,11 +538,12 @@ const file_muniment_v1_sharing_proto_rawDesc = "" +
 	"\x0fconsumer_bureau\x18\x04 \x01(\rR\x0econsumerBureau\x12\x1b\n" +
 	"\tis_closed\x18\x05 \x01(\bR\bisClosed\"Q\n" +
 	"\x18FindAuthorisationRequest\x125\n" +
-	"\x05check\x18\x01 \x01(\v2\x1f.muniment.v1.CheckAccessRequestR\x05check\"\xb9\x01\n" +
+	"\x05check\x18\x01 \x01(\v2\x1f.muniment.v1.CheckAccessRequestR\x05check\"\xee\x01\n" +
 	"\x19FindAuthorisationResponse\x123\n" +
 	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x127\n" +
 	"\rauthorisation\x18\x02 \x01(\v2\x11.muniment.v1.LeafR\rauthorisation\x12.\n" +
-	"\averdict\x18\x03 \x01(\v2\x14.muniment.v1.VerdictR\averdictB6Z4muniment.example/muniment/gen/muniment/v1;munimentv1b\x06proto3"
+	"\averdict\x18\x03 \x01(\v2\x14.muniment.v1.VerdictR\averdict\x123\n" +
+	"\vunconfirmed\x18\x04 \x01(\v2\x11.muniment.v1.LeafR\vunconfirmedB6Z4muniment.example/muniment/gen/muniment/v1;munimentv1b\x06proto3"
 
 var (
 	file_muniment_v1_sharing_proto_rawDescOnce sync.Once
@@ -572,11 +584,12 @@ var file_muniment_v1_sharing_proto_depIdxs = []int32{
 	7,  // 7: muniment.v1.FindAuthorisationResponse.header:type_name -> muniment.v1.ResponseHeader
 	11, // 8: muniment.v1.FindAuthorisationResponse.authorisation:type_name -> muniment.v1.Leaf
 	12, // 9: muniment.v1.FindAuthorisationResponse.verdict:type_name -> muniment.v1.Verdict
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	11, // 10: muniment.v1.FindAuthorisationResponse.unconfirmed:type_name -> muniment.v1.Leaf
+	11, // [11:11] is the sub-list for method output_type
+	11, // [11:11] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_muniment_v1_sharing_proto_init() }

@@ -4,14 +4,17 @@ use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, Reason, UnixMillis, Verdict, v1 as records};
 use muniment_ledger::state::entities::{Authorisation, CatalogueEntry};
 use muniment_ledger::state::names::Names;
-use muniment_ledger::{Reading, check_access, may_read_authorisation};
+use muniment_ledger::{Reading, Scope, check_access, may_read_authorisation};
 use muniment_proto::field_error::FieldError;
 use muniment_proto::v1;
+use parking_lot::RwLock;
 
 use super::dossier::{Dossier, Party};
 use super::table::Table;
 use crate::read::blocking;
 use crate::read::check_access::{Plan, checked_plan, now};
+use crate::read::leaf_reader::LeafReader;
+use crate::read::secondary_index::Wanted;
 use crate::refused::{ApiResult, Refused};
 use crate::request_validator::Call;
 use crate::service::Service;
@@ -27,6 +30,24 @@ struct Distance {
     is_purpose_missing: bool,
     /// The consumer is only the processor or a further recipient.
     is_indirect: bool,
+    is_unconfirmed: bool,
+}
+
+/// A grant that an access could cite.
+#[derive(Clone, Copy)]
+struct Candidate {
+    leaf: LeafIndex,
+    /// Only its grantor says that the provider has the data from it. A bureau could publish the code of another's
+    /// data, to have that data served under its own grant.
+    is_unconfirmed: bool,
+}
+
+/// A grant that the caller may read, with the verdict for citing it.
+struct Judged {
+    leaf: LeafIndex,
+    grantor: String,
+    verdict: Verdict,
+    distance: Distance,
 }
 
 /// What an access or a delivery says about who gets which data.
@@ -52,16 +73,44 @@ pub(crate) async fn find_authorisation(
     let plan = checked_plan(service, call, check, &view, occurred_at)?;
     let header = Some(service.header_at(view.size));
 
-    let (authorisation, verdict) = blocking(move || {
-        view.state.read(|state| {
-            let transfer = Transfer::of(&plan)?;
-            let grants = transfer.candidates(&table.read(), state)?;
-            closest(&plan, &transfer, &grants, state, now(&view))
-        })?
-    })
-    .await?;
+    let index = service.index.clone();
+    let found = blocking(move || search(&plan, &table, &LeafReader::of_node(&view, &index))).await?;
 
-    Ok(v1::FindAuthorisationResponse { header, authorisation, verdict: Some(verdict.into()) })
+    Ok(v1::FindAuthorisationResponse { header, ..found })
+}
+
+/// The response without its header. Blocks.
+fn search(
+    plan: &Plan,
+    table: &RwLock<Table>,
+    reader: &LeafReader<'_>,
+) -> ApiResult<v1::FindAuthorisationResponse> {
+    let transfer = Transfer::of(plan)?;
+    let now = now(reader.view);
+
+    let (judged, uncited) = reader.view.state.read(|state| -> ApiResult<_> {
+        let grants = transfer.candidates(&table.read(), state)?;
+        let judged = closest_first(plan, &transfer, &grants, state, now)?;
+        Ok((judged, transfer.verdict(plan, None, state, now)?))
+    })??;
+
+    let mut found = judged.first();
+    let mut unconfirmed = None;
+    if let Some(closest) = found
+        && closest.distance.is_unconfirmed
+        && !transfer.has_reported_source(&closest.grantor, reader)?
+    {
+        unconfirmed = Some(closest);
+        found = judged.iter().find(|grant| !grant.distance.is_unconfirmed);
+    }
+
+    let citation = |grant: &Judged| records::Leaf { index: grant.leaf.0 };
+    Ok(v1::FindAuthorisationResponse {
+        header: None,
+        authorisation: found.map(citation),
+        verdict: Some(found.map_or(uncited, |grant| grant.verdict).into()),
+        unconfirmed: unconfirmed.map(citation),
+    })
 }
 
 impl<'a> Transfer<'a> {
@@ -80,7 +129,7 @@ impl<'a> Transfer<'a> {
     }
 
     /// The data set's grants from the provider to the consumer, and those under which the provider passes it on.
-    fn candidates(&self, table: &Table, state: &Reading<'_>) -> ApiResult<Vec<LeafIndex>> {
+    fn candidates(&self, table: &Table, state: &Reading<'_>) -> ApiResult<Vec<Candidate>> {
         let names = state.names();
 
         // Citing a worse grant than there is would get the access flagged.
@@ -94,53 +143,75 @@ impl<'a> Transfer<'a> {
             }
         }
 
-        let fits = |grant: &&Dossier| {
-            let is_held_by = |name| grant.recipients().any(|party| party.is(name, names));
-            if grant.provider.is(self.provider, names) {
-                is_held_by(self.consumer)
-            } else {
-                is_held_by(self.provider) && self.may_be_onward_under(grant, names)
-            }
+        let candidate = |grant: &Dossier| {
+            let is_direct = grant.provider.is(self.provider, names);
+            let holder = if is_direct { self.consumer } else { self.provider };
+            let is_held = grant.recipients().any(|party| party.is(holder, names));
+
+            is_held.then(|| Candidate {
+                leaf: grant.leaf,
+                is_unconfirmed: !is_direct && !self.is_agreed(grant, names),
+            })
         };
         let grants = table.naming(Kind::AuthorisationGranted, std::slice::from_ref(self.data_set));
-        Ok(grants.into_iter().filter(fits).map(|grant| grant.leaf).collect())
+        Ok(grants.into_iter().filter_map(candidate).collect())
     }
 
-    /// Whether more than the grantor's word says that the provider has the data from it. Otherwise a bureau could
-    /// publish the code of another's data, and have that data served under its own grant.
-    fn may_be_onward_under(&self, grant: &Dossier, names: &Names) -> bool {
+    /// Whether the caller cites a grant, or its bureau or the provider's gave it or applied for it.
+    fn is_agreed(&self, grant: &Dossier, names: &Names) -> bool {
         let has_agreed = |bureau| grant.is_agreed_by(bureau, names);
 
         self.cited == Some(grant.leaf)
             || has_agreed(self.caller)
             || names.owner(self.provider).is_some_and(has_agreed)
     }
+
+    /// Whether the caller's bureau has reported that the provider got the data set from a grantor. Blocks.
+    fn has_reported_source(&self, grantor: &str, reader: &LeafReader<'_>) -> ApiResult<bool> {
+        let question = reader.view.state.read(|state| records::Question {
+            kinds: [Kind::AccessExecuted, Kind::DataDelivered].map(|kind| kind.number().into()).into(),
+            submitters: vec![self.caller.0],
+            providers: state.names().synonyms(grantor),
+            consumers: state.names().synonyms(self.provider),
+            data_sets: vec![self.data_set.clone()],
+            ..Default::default()
+        })?;
+
+        let wanted = Wanted::of(&question, Scope::Submitters);
+        let report = reader.first(wanted, |stub, record| question.matches(stub, Some(record)))?;
+        Ok(report.is_some())
+    }
+
+    fn verdict(
+        &self,
+        plan: &Plan,
+        citation: Option<LeafIndex>,
+        state: &Reading<'_>,
+        now: UnixMillis,
+    ) -> ApiResult<Verdict> {
+        let Plan { record, body } = plan.citing(citation.map(|leaf| records::Leaf { index: leaf.0 }));
+        Ok(check_access(state, &record, &body, self.caller, now)?.verdict)
+    }
 }
 
-/// The newest of the closest grants that the caller may read, and the verdict with that citation.
-fn closest(
+/// The grants that the caller may read. Of equally close ones, the newest comes first.
+fn closest_first(
     plan: &Plan,
     transfer: &Transfer<'_>,
-    grants: &[LeafIndex],
+    grants: &[Candidate],
     state: &Reading<'_>,
     now: UnixMillis,
-) -> ApiResult<(Option<records::Leaf>, Verdict)> {
-    let caller = transfer.caller;
+) -> ApiResult<Vec<Judged>> {
     let at = plan.record.occurred_at.map_or(now, |time| UnixMillis(time.from_ms));
-    let judge = |citation| {
-        let Plan { record, body } = plan.citing(citation);
-        check_access(state, &record, &body, caller, now).map(|checked| checked.verdict)
-    };
 
     let mut judged = Vec::new();
-    for leaf in grants.iter().rev() {
-        let grant = state.get::<Authorisation>(leaf);
-        let Some(grant) = grant.filter(|grant| may_read_authorisation(grant, caller, state)) else {
+    for &Candidate { leaf, is_unconfirmed } in grants.iter().rev() {
+        let grant = state.get::<Authorisation>(&leaf);
+        let Some(grant) = grant.filter(|grant| may_read_authorisation(grant, transfer.caller, state)) else {
             continue;
         };
 
-        let citation = Some(records::Leaf { index: leaf.0 });
-        let verdict = judge(citation)?;
+        let verdict = transfer.verdict(plan, Some(leaf), state, now)?;
         let terms = grant.versions.iter().rfind(|version| version.effective <= at);
         let has_any = |flags: &[Flag]| flags.iter().any(|flag| verdict.has(*flag));
 
@@ -152,12 +223,11 @@ fn closest(
             flag_count: verdict.0.count_ones(),
             is_purpose_missing: !transfer.has_purpose
                 && terms.is_some_and(|terms| !terms.purposes.is_empty()),
+            is_unconfirmed,
         };
-        judged.push((distance, (citation, verdict)));
+        judged.push(Judged { leaf, grantor: grant.grantor.clone(), verdict, distance });
     }
 
-    match judged.into_iter().min_by_key(|(distance, _)| *distance) {
-        Some((_, found)) => Ok(found),
-        None => Ok((None, judge(None)?)),
-    }
+    judged.sort_by_key(|grant| grant.distance);
+    Ok(judged)
 }

@@ -19,6 +19,13 @@ fn no_bureau_gets_another_s_data_served_by_granting_a_code_that_it_took() {
         assert_eq!(scene.judged(caller, &check), json!([null, ["A01"]]), "{caller}");
     }
 
+    // Only Hefei's own report could confirm that it has the data from Wuhu.
+    for (caller, consumer) in [("wuhu", "hefei"), ("bozhou", "bozhou")] {
+        let record = format!("access record --data-set tax --consumer {consumer} --exchange {caller}");
+        scene.json(caller, &record);
+    }
+    assert_eq!(scene.judged("hefei", &check), json!([null, ["A01"]]));
+
     scene.json("wuhu", "catalogue withdraw tax");
     for caller in ["hefei", "bozhou"] {
         let record = format!("access record {access} --exchange one --as-typed");
@@ -39,11 +46,34 @@ fn a_grantee_that_applied_finds_the_grant_under_which_it_passes_data_on() {
 }
 
 #[test]
-fn a_grantee_that_did_not_apply_is_told_which_grant_to_cite() {
+fn a_grantee_that_reported_getting_the_data_passes_it_on_without_a_finding() {
+    let scene = Scene::start();
+    let grant =
+        &scene.json("hefei", "authorisation grant --to bozhou --onward --data-set vaccinations")["leaf"];
+    scene.json("bozhou", &format!("{RECORD} --purpose care --exchange received --authorisation 1"));
+
+    // Like a service that reports afterwards, this records whatever the search returns.
+    let record = format!("{RECORD} {PASSED_ON} --exchange passed-on --as-typed");
+    let judged = scene.judged("bozhou", &record);
+
+    assert_eq!(scene.json("bozhou", "finding list"), json!([]));
+    assert_eq!(judged, json!([grant, []]));
+}
+
+#[test]
+fn a_grantee_that_neither_applied_nor_reported_is_told_which_grant_to_cite() {
     let scene = Scene::start();
     let record = format!("{RECORD} {PASSED_ON} --exchange one");
 
-    scene.says("bozhou", &record, 2, "add --authorisation 1");
+    scene.says("bozhou", &record, 2, "bureau:hefei grants dataset:vaccinations to bureau:bozhou");
+    for caller in ["bozhou", "bozhou/reporter"] {
+        scene.says(
+            caller,
+            &record.replace("vaccinations", "dataset:vaccinations"),
+            2,
+            "add --authorisation 1",
+        );
+    }
     scene.says("bozhou", &format!("{CHECK} {PASSED_ON}"), 0, "add --authorisation 1");
     assert_eq!(scene.access_count(), 0);
 

@@ -167,7 +167,7 @@ public final class FakeClient implements LedgerClient {
   public synchronized FoundAuthorisation findAuthorisation(LedgerRecord record) {
     OptionalLong grant = authorisation.apply(record);
     LedgerRecord cited = Citation.replace(record, grant);
-    return new FoundAuthorisation(cited, grant, checkAccess(cited).verdict());
+    return new FoundAuthorisation(cited, grant, checkAccess(cited).verdict(), OptionalLong.empty());
   }
 
   @Override

@@ -13,8 +13,12 @@ import muniment.verifier.Verdict;
  *     grant may be revoked, or for another purpose. Empty if the caller may read no grant of the
  *     data set between these parties
  * @param verdict the flags that the record would get
+ * @param unconfirmed the leaf of a closer grant that another party gave to the provider. Cite it
+ *     instead if the provider passes on that party's data, and ignore it if the data is the
+ *     provider's own
  */
-public record FoundAuthorisation(LedgerRecord record, OptionalLong closest, Verdict verdict) {
+public record FoundAuthorisation(
+    LedgerRecord record, OptionalLong closest, Verdict verdict, OptionalLong unconfirmed) {
   /**
    * Returns whether a grant was found under which the record gets no flags. A missing purpose
    * raises no flag: {@link LedgerClient#checkAndDate} reports it.

@@ -156,8 +156,14 @@ final class Reads {
         found.hasAuthorisation()
             ? OptionalLong.of(found.getAuthorisation().getIndex())
             : OptionalLong.empty();
+    OptionalLong unconfirmed =
+        found.hasUnconfirmed()
+            ? OptionalLong.of(found.getUnconfirmed().getIndex())
+            : OptionalLong.empty();
+
+    LedgerRecord cited = Citation.replace(planned, closest);
     Verdict verdict = new Verdict(found.getVerdict().getBits());
-    return new FoundAuthorisation(Citation.replace(planned, closest), closest, verdict);
+    return new FoundAuthorisation(cited, closest, verdict, unconfirmed);
   }
 
   private Cluster.Response<FindAuthorisationResponse> searchGrants(

@@ -87,6 +87,17 @@ abstract class GrantSearches {
   }
 
   @Test
+  void aGrantToTheProviderIsOnlyNamed() {
+    long grant = grant("care");
+    AccessExecuted.Builder passedOn =
+        access("care").provider("bureau:bozhou").consumer("bureau:wuhu");
+
+    FoundAuthorisation found = client("bozhou").findAuthorisation(plan(passedOn));
+    assertNone(found);
+    assertEquals(OptionalLong.of(grant), found.unconfirmed());
+  }
+
+  @Test
   void aDeliveryHasAGrantButALicenceHasNone() {
     long grant = grant();
     DataDelivered.Builder delivery =
@@ -109,6 +120,7 @@ abstract class GrantSearches {
       assertEquals(OptionalLong.of(grant), found.closest());
       assertEquals(List.of(flags), found.verdict().flags());
       assertEquals(flags.length == 0, found.isCovered());
+      assertEquals(OptionalLong.empty(), found.unconfirmed());
       assertEquals(plan(access.authorisation(grant)).toMessage(), found.record().toMessage());
     }
   }
