@@ -78,8 +78,9 @@ impl Sharing<'_> {
         let is_explained = body.authorisation.is_some() || self.is_same_party(listed, &body.provider);
         (!is_explained).then(|| {
             format!(
-                "the catalogue has another provider for {}: did you mean --provider {listed}?",
-                body.data_set
+                "the catalogue has another provider for {}: did you mean --provider {listed}? If {} passed \
+                 the data on, add --authorisation with the number of its grant",
+                body.data_set, body.provider
             )
         })
     }

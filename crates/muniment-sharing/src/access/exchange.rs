@@ -2,12 +2,12 @@
 
 use muniment_core::UnixMillis;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{AccessExecuted, Time};
+use muniment_core::v1::{AccessExecuted, Side, Time};
 use muniment_findings::words::time;
 
-use super::TypedAccess;
 use super::recorded::Report;
 use super::report::{DAY_MS, doubtful};
+use super::{Citation, TypedAccess};
 use crate::RefusalKind::{Conflict, Invalid};
 use crate::Sharing;
 
@@ -79,6 +79,38 @@ impl Sharing<'_> {
              ID: it may get flag S03, whose finding that correction clears",
             renamed.leaf, body.exchange, renamed.body.exchange
         ))))
+    }
+
+    /// The recipient of passed-on data can neither find nor check the grant. So its citation is compared with the
+    /// provider's.
+    pub(super) fn ensure_cites_like_provider(
+        &self,
+        typed: &TypedAccess,
+        body: &AccessExecuted,
+        is_grant_withheld: bool,
+        reports: &[Report],
+    ) -> anyhow::Result<()> {
+        let is_providers = |report: &&Report| {
+            let is_from_owner = self.parties.owner(&body.provider) == Some(report.submitter);
+            let is_same_exchange = report.has_id && self.has_same_parties(&report.body, body);
+            is_from_owner && is_same_exchange && report.body.side() == Side::Provider
+        };
+        let providers = reports.iter().rfind(is_providers).and_then(|report| report.body.authorisation);
+
+        let doubt = match (body.authorisation, providers) {
+            (None, Some(grant)) if typed.citation == Citation::Auto => format!(
+                "the provider's report cites grant {leaf}: if it passed the data on under that grant, add \
+                 --authorisation {leaf}",
+                leaf = grant.index
+            ),
+            (Some(grant), _) if is_grant_withheld && providers != Some(grant) => format!(
+                "your bureau may not read grant {}, and sees no report of this exchange in which the provider \
+                 cites it: check the number",
+                grant.index
+            ),
+            _ => return Ok(()),
+        };
+        Err(Invalid.because(doubtful(&doubt)))
     }
 
     /// Warns of what will not match the other side's report. Nothing is copied from it: each side speaks for itself.

@@ -2,6 +2,7 @@
 
 use muniment_core::v1::{AccessExecuted, Outcome, Side, Time};
 use muniment_core::{LeafIndex, UnixMillis, Verdict};
+use muniment_findings::is_not_permitted;
 use muniment_findings::words::time;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::v1::{CheckAccessRequest, check_access_request};
@@ -16,12 +17,13 @@ pub(super) const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 const CLOCK_MARGIN_MS: u64 = 60_000;
 
 impl Sharing<'_> {
-    /// Drafts the caller's report of an access, covered or not, and gives the flags that it would get.
+    /// Drafts the caller's report of an access, covered or not, and gives the flags that it would get. Those are
+    /// unknown if it cites a grant that the caller may not read, as the recipient of passed-on data does.
     ///
     /// # Errors
     /// As [`Self::access`], or if the caller is no party or has reported it already. Unless `as_typed` is set,
     /// also if a value looks like a mistake.
-    pub async fn report_access(&self, mut typed: TypedAccess) -> anyhow::Result<(Draft, Verdict)> {
+    pub async fn report_access(&self, mut typed: TypedAccess) -> anyhow::Result<(Draft, Option<Verdict>)> {
         typed.at = typed.at.map(|at| self.until_now(at)).transpose()?;
 
         let access = Box::pin(self.access(&typed)).await?;
@@ -30,9 +32,13 @@ impl Sharing<'_> {
         let reports = Box::pin(self.reports_of(&access.body)).await?;
         self.ensure_unreported(&typed, &access.body, &reports)?;
 
-        let (claimed, verdict) = Box::pin(self.date_and_judge(&typed, &access.body)).await?;
+        let (claimed, verdict) = Box::pin(self.date_and_try_to_judge(&typed, &access)).await?;
         if !typed.as_typed {
-            Box::pin(self.ensure_plausible(&typed, &access, claimed, verdict)).await?;
+            self.ensure_cites_like_provider(&typed, &access.body, verdict.is_none(), &reports)?;
+
+            if let Some(verdict) = verdict {
+                Box::pin(self.ensure_plausible(&typed, &access, claimed, verdict)).await?;
+            }
         }
 
         let mut warnings = omissions(&access, claimed);
@@ -78,6 +84,25 @@ impl Sharing<'_> {
         self.parties
             .owner(name)
             .map_or(Ok(()), |owner| self.ensure_is(Some(owner), &format!("report for {name}")))
+    }
+
+    /// Only a grant's parties may have an access judged under it.
+    async fn date_and_try_to_judge(
+        &self,
+        typed: &TypedAccess,
+        access: &Access,
+    ) -> anyhow::Result<(Time, Option<Verdict>)> {
+        let cites_unreadable = access.body.authorisation.is_some() && access.cited.is_none();
+
+        match Box::pin(self.date_and_judge(typed, &access.body)).await {
+            Err(error) if is_not_permitted(&error) && cites_unreadable => {
+                // Nothing would notice that the grant has ended since the access.
+                let remedy =
+                    "your bureau may not read the cited grant: give the time of the access with --at";
+                Ok((typed.at.ok_or_else(|| Invalid.because(remedy))?, None))
+            }
+            judged => judged.map(|(claimed, verdict)| (claimed, Some(verdict))),
+        }
     }
 
     /// Without a typed time the ledger gives one, so that this machine's clock cannot cause a flag.

@@ -101,11 +101,14 @@ impl Sharing<'_> {
         };
         let ledger = Ledger { client: self.client, freshness: self.freshness, proof: Proof::List };
         let checked = ledger.check(request).await?;
-        let verdict = checked.map(|response| Verdict(response.verdict.map_or(0, |verdict| verdict.bits)));
+
+        // The recipient of passed-on data may not read the grant that it cites.
+        let Some(checked) = checked else { return Ok(found.leaf.or(Some(LeafIndex(cited.index)))) };
+        let verdict = Verdict(checked.verdict.map_or(0, |verdict| verdict.bits));
 
         // The check counts the report's rows a second time, so its A09 means nothing.
         let tolerated = found.verdict.with(Flag::A09);
-        let is_as_good = verdict.is_some_and(|verdict| verdict.flags().all(|flag| tolerated.has(flag)));
+        let is_as_good = verdict.flags().all(|flag| tolerated.has(flag));
         Ok(if is_as_good { Some(LeafIndex(cited.index)) } else { found.leaf })
     }
 }

@@ -70,15 +70,16 @@ pub(super) async fn run(client: &Client, arguments: RecordArguments) -> anyhow::
     arguments.writing.write(&sharing, "leaf", draft, lines).await
 }
 
-fn in_words(record: &Record, verdict: Verdict) -> Lines {
+fn in_words(record: &Record, verdict: Option<Verdict>) -> Lines {
     let Some(Body::AccessExecuted(access)) = &record.body else { return Lines::new() };
     let side = if access.side() == Side::Consumer { "consumer" } else { "provider" };
+    let unchecked = || "not checked beforehand: your bureau may not read the grant".to_owned();
 
     vec![
         ("access", describe(access)),
         ("exchange", format!("{}, reported by the {side}", access.exchange)),
         ("outcome", access.outcome().as_str_name().trim_start_matches("OUTCOME_").to_lowercase()),
         ("occurred", span_in_words(record.occurred_at.unwrap_or_default())),
-        ("flags", flags_in_words(verdict)),
+        ("flags", verdict.map_or_else(unchecked, flags_in_words)),
     ]
 }

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{CHECK, RECORD, Scene};
+use super::{CHECK, RECORD, Scene, day};
 
 const PASSED_ON: &str = "--provider bozhou --consumer wuhu --purpose care";
 
@@ -66,14 +66,9 @@ fn a_grantee_that_neither_applied_nor_reported_is_told_which_grant_to_cite() {
     let record = format!("{RECORD} {PASSED_ON} --exchange one");
 
     scene.says("bozhou", &record, 2, "bureau:hefei grants dataset:vaccinations to bureau:bozhou");
-    for caller in ["bozhou", "bozhou/reporter"] {
-        scene.says(
-            caller,
-            &record.replace("vaccinations", "dataset:vaccinations"),
-            2,
-            "add --authorisation 1",
-        );
-    }
+    let in_full =
+        format!("access record --data-set dataset:vaccinations {PASSED_ON} --exchange one --unlisted");
+    scene.says("bozhou/reporter", &in_full, 2, "add --authorisation 1");
     scene.says("bozhou", &format!("{CHECK} {PASSED_ON}"), 0, "add --authorisation 1");
     assert_eq!(scene.access_count(), 0);
 
@@ -87,4 +82,37 @@ fn a_grantee_that_neither_applied_nor_reported_is_told_which_grant_to_cite() {
         7,
         "nothing changes",
     );
+}
+
+#[test]
+fn the_recipient_of_passed_on_data_cites_a_grant_that_it_may_not_read() {
+    let scene = Scene::start();
+    let grant =
+        &scene.json("hefei", "authorisation grant --to bozhou --onward --data-set vaccinations")["leaf"];
+    let undated = format!("{RECORD} {PASSED_ON} --exchange one --authorisation {grant}");
+    scene.says("wuhu", &undated, 2, "with --at");
+
+    let uncited = format!("{RECORD} {PASSED_ON} --exchange one --at {}", day(0));
+    let cited = format!("{uncited} --authorisation {grant}");
+
+    // Until the provider has reported, nothing confirms the number.
+    scene.says("wuhu", &uncited, 2, "with the number of its grant");
+    scene.says("wuhu", &cited, 2, "check the number");
+    scene.says("wuhu", &format!("{cited} --as-typed --dry-run"), 0, "not checked beforehand");
+
+    scene.json("bozhou", &cited);
+    scene.says("wuhu", &uncited, 2, &format!("add --authorisation {grant}"));
+    scene.says("wuhu", &format!("{uncited} --authorisation 1"), 2, "check the number");
+
+    let recorded = scene.json("wuhu", &cited);
+    assert_eq!(recorded["flags"], json!([]));
+    for reader in ["hefei", "bozhou", "wuhu"] {
+        assert_eq!(scene.json(reader, "finding list"), json!([]), "{reader}");
+    }
+    scene.says("wuhu", "report reconcile -o json", 0, r#""matched": 1"#);
+
+    let corrected =
+        scene.run("wuhu", &format!("record correct {} purpose tax", recorded["leaf"])).expect_code(0);
+    let printed = corrected.stdout + &corrected.stderr;
+    assert!(!printed.contains("authorisation none"), "{printed}");
 }
