@@ -56,7 +56,7 @@ fn a_grantee_that_reported_getting_the_data_passes_it_on_without_a_finding() {
     let record = format!("{RECORD} {PASSED_ON} --exchange passed-on --as-typed");
     let judged = scene.judged("bozhou", &record);
 
-    assert_eq!(scene.json("bozhou", "finding list"), json!([]));
+    assert_eq!(scene.json("wuhu", "finding list"), json!([]));
     assert_eq!(judged, json!([grant, []]));
 }
 
