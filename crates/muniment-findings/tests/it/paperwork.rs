@@ -291,6 +291,30 @@ fn only_the_grantor_covers_an_onward_transfer() {
 }
 
 #[test]
+fn a_lawful_onward_transfer_has_a_finding_only_while_a_report_lacks_the_citation() {
+    let (mut model, grant) = granted(json!({"onward_allowed": true}));
+    let sides = [(BOZHOU, "provider"), (WUHU, "consumer")];
+    let uncited = json!({"provider": CLINIC, "consumer": DEPARTMENTS[2]});
+
+    for (bureau, side) in sides {
+        model.add(bureau, &access(side, "a", THEN, with(cites(grant), uncited.clone())));
+    }
+    for reader in [HEFEI, BOZHOU, WUHU, AUDITOR] {
+        assert_eq!(json!(model.findings(reader, None)), json!([]));
+    }
+
+    let leaves = sides.map(|(bureau, side)| model.add(bureau, &access(side, "b", THEN, uncited.clone())));
+    for leaf in leaves {
+        assert!(model.meaning(AUDITOR, leaf).contains("open; this use cites no grant"));
+    }
+
+    for ((bureau, _), leaf) in sides.into_iter().zip(leaves) {
+        model.add(bureau, &correction(NOW, leaf, "authorisation", grant));
+    }
+    assert_eq!(leaves.map(|leaf| model.state(AUDITOR, leaf)), ["cleared corrected"; 2]);
+}
+
+#[test]
 fn a_wrong_data_set_in_a_grant_needs_an_amendment() {
     let (mut model, grant) = granted(json!({}));
     model.add(HEFEI, &published(NOW, "dataset:births", HEALTH));
