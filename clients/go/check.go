@@ -2,6 +2,7 @@ package muniment
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -24,7 +25,10 @@ type AccessCheck struct {
 
 // checkDetails is the rest of a member's response. More fields in AccessCheck would break its unkeyed literals.
 type checkDetails struct {
-	settled       bool
+	settled bool
+	// lastSettled is zero, unless a stale check could not settle a recent instant. The access is then allowed at this
+	// earlier one too.
+	lastSettled   time.Time
 	licenceStatus LicenceStatus
 }
 
@@ -60,10 +64,36 @@ func (c *Client) CheckAccess(ctx context.Context, record Record, opts ...ReadOpt
 	}
 
 	if options.details != nil {
-		options.details.settled = response.Settled
-		options.details.licenceStatus = licenceStatusFrom(response.LicenceStatus)
+		if err := requireDetails(request, &response); err != nil {
+			return AccessCheck{}, from.tooOld(err)
+		}
+		*options.details = detailsOf(&response)
 	}
 	return AccessCheck{Flags: verify.Flags(response.Verdict.Bits), JudgedAt: fromMillis(response.JudgedAtMs)}, nil
+}
+
+// requireDetails says what is missing from the response to a request with Settle. A member need not settle a check
+// that is denied, or that is for a given time.
+func requireDetails(request *munimentv1.CheckAccessRequest, response *munimentv1.CheckAccessResponse) error {
+	mustSettle := request.OccurredAt == nil && response.Verdict.Bits == 0
+	hasSettledInstant := response.Settled || response.LastSettledMs != nil
+	if mustSettle && !hasSettledInstant {
+		return errors.New("the member did not settle the check")
+	}
+
+	hasStatus := response.LicenceStatus != munimentv1.LicenceStatus_LICENCE_STATUS_UNSPECIFIED
+	if request.GetLicenceUsed() != nil && !hasStatus {
+		return errors.New("the member gave no status for the licence")
+	}
+	return nil
+}
+
+func detailsOf(response *munimentv1.CheckAccessResponse) checkDetails {
+	details := checkDetails{settled: response.Settled, licenceStatus: licenceStatusFrom(response.LicenceStatus)}
+	if response.LastSettledMs != nil {
+		details.lastSettled = fromMillis(*response.LastSettledMs)
+	}
+	return details
 }
 
 func checkRequest(record Record, options readOptions) (*munimentv1.CheckAccessRequest, error) {

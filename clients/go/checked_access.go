@@ -8,13 +8,8 @@ import (
 	"muniment.example/muniment/verify"
 )
 
-const (
-	// checkMargin is how long before a check the leader may have accepted a change that the check did not see.
-	// Members raise an alarm if the leader's timestamps are further from their clocks.
-	checkMargin = 10 * time.Second
-	// unlistedPurpose is in no grant, so it gets A08 exactly if the grant limits purposes. It is never recorded.
-	unlistedPurpose = "muniment:unstated"
-)
+// unlistedPurpose is in no grant, so it gets A08 exactly if the grant limits purposes. It is never recorded.
+const unlistedPurpose = "muniment:unstated"
 
 // A CheckedAccess is the result of [CheckAndDate]. It rests on one member's word.
 type CheckedAccess struct {
@@ -31,6 +26,7 @@ type CheckedAccess struct {
 // record, dated as it was judged. A revocation that the check did not see does not flag that record.
 //
 // The record must have no time. Nothing is recorded. The check is linearizable, so it needs a majority.
+// A client that wraps another must pass on the options of CheckAccess, and a fake must call [ReportSettled].
 //
 // An access without a purpose is checked with the purpose "muniment:unstated". If that gets A08, it is checked
 // again as it is.
@@ -47,7 +43,6 @@ func CheckAndDate(ctx context.Context, client LedgerClient, record Record) (Chec
 	}
 
 	var details checkDetails
-	started := time.Now()
 	check, err := client.CheckAccess(ctx, probe, withDetails(&details))
 	if err != nil {
 		return CheckedAccess{}, err
@@ -59,11 +54,14 @@ func CheckAndDate(ctx context.Context, client LedgerClient, record Record) (Chec
 		}
 	}
 
+	record, err = dateAsJudged(record, client, check, details)
+	if err != nil {
+		return CheckedAccess{}, err
+	}
+
 	if details.licenceStatus == LicenceStatusUnknown {
 		check.Flags |= verify.FlagsOf(verify.L01)
 	}
-
-	record.OccurredAt, record.OccurredBefore = check.recordTime(details.settled, time.Since(started))
 	return CheckedAccess{Record: record, Flags: check.Flags, PurposeMissing: purposeMissing}, nil
 }
 
@@ -84,20 +82,26 @@ func withUnlistedPurpose(record Record) (probe Record, changed bool, err error) 
 	return record, true, nil
 }
 
-// recordTime returns the time for the record of a check that took this long.
+// dateAsJudged returns the record with the time that this client's check allows it to claim.
 //
-// A revocation applies from when the leader accepted it, which is before any check can see it. So the member judges
-// at a settled instant, which precedes every change that it has not seen. Members up to 0.4.0 cannot. An allowed access
-// then claims a span, which the rules judge by its most favourable instant. A denied access never does, because a
-// span could clear its flags.
-func (c AccessCheck) recordTime(settled bool, elapsed time.Duration) (at, before time.Time) {
-	judgedAt := c.JudgedAt.Truncate(time.Millisecond)
-	if settled || c.Flags != 0 {
-		return judgedAt, time.Time{}
-	}
+// A revocation applies from when the leader accepted it, which is before any check can see it. So an allowed access
+// must claim a settled instant, which precedes every change that the check has not seen. After a stale check, it may
+// claim a span that starts with such an instant, because the rules judge a span by its most favourable instant.
+func dateAsJudged(record Record, client LedgerClient, check AccessCheck, details checkDetails) (Record, error) {
+	judgedAt := check.JudgedAt.Truncate(time.Millisecond)
+	isDenied := check.Flags != 0
 
-	// The member's state may be as old as the call.
-	length := checkMargin + elapsed.Truncate(time.Millisecond)
-	before = judgedAt.Add(time.Millisecond)
-	return before.Add(-length), before
+	switch {
+	case details.settled || isDenied:
+		record.OccurredAt = judgedAt
+		record.OccurredBefore = time.Time{}
+	case !details.lastSettled.IsZero():
+		record.OccurredAt = details.lastSettled
+		record.OccurredBefore = judgedAt.Add(time.Millisecond)
+	default:
+		// A Client reports an unsettled response itself, so the options did not reach one.
+		return Record{}, fmt.Errorf("muniment: the check is not settled: %T must pass on the options of CheckAccess "+
+			"to the client that it wraps, or call ReportSettled if it is a fake", client)
+	}
+	return record, nil
 }

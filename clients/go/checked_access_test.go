@@ -4,11 +4,13 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"muniment.example/muniment"
+	munimentv1 "muniment.example/muniment/gen/muniment/v1"
 	"muniment.example/muniment/munimenttest"
 	"muniment.example/muniment/verify"
 )
@@ -148,19 +150,72 @@ func TestCheckAndDateReportsAMissingPurpose(t *testing.T) {
 	}
 }
 
-func TestOnlyAnUnsettledCheckClaimsASpan(t *testing.T) {
+func TestAnAllowedAccessClaimsAnInstant(t *testing.T) {
 	t.Parallel()
-	client := sharedClient(t)
-	planned := plan(grantNew(t, client), "care")
+	member := sharedClient(t)
+	planned := plan(grantNew(t, member), "care")
 
-	settled := must(muniment.CheckAndDate(t.Context(), client, planned))(t)
-	if settled.Flags != 0 || !settled.Record.OccurredBefore.IsZero() {
-		t.Errorf("got %+v, want an instant without flags", settled)
+	for _, client := range []muniment.LedgerClient{member, new(munimenttest.Fake)} {
+		checked := must(muniment.CheckAndDate(t.Context(), client, planned))(t)
+		isInstant := !checked.Record.OccurredAt.IsZero() && checked.Record.OccurredBefore.IsZero()
+		if checked.Flags != 0 || !isInstant {
+			t.Errorf("%T: got %+v, want an instant without flags", client, checked)
+		}
 	}
+}
 
-	unsettled := must(muniment.CheckAndDate(t.Context(), new(munimenttest.Fake), planned))(t).Record
-	if span := unsettled.OccurredBefore.Sub(unsettled.OccurredAt); span < 10*time.Second {
-		t.Errorf("got a span of %v, want at least 10 s", span)
+// A staleChecker wraps a client, and allows stale checks.
+type staleChecker struct{ muniment.LedgerClient }
+
+func (c staleChecker) CheckAccess(
+	ctx context.Context, record muniment.Record, opts ...muniment.ReadOption,
+) (muniment.AccessCheck, error) {
+	return c.LedgerClient.CheckAccess(ctx, record, append(opts, muniment.AllowStale(0))...)
+}
+
+func TestAStaleCheckClaimsASpanFromTheLastSettledInstant(t *testing.T) {
+	t.Parallel()
+	planned := plan(grantNew(t, sharedClient(t)), "care")
+	judgedAt := time.Now().Truncate(time.Millisecond)
+	lastSettled := judgedAt.Add(-time.Minute)
+
+	member := startProxy(t)
+	member.set(rewrite("CheckAccess", func(r *munimentv1.CheckAccessResponse) {
+		r.Verdict = new(munimentv1.Verdict)
+		r.Settled = false
+		r.JudgedAtMs = uint64(judgedAt.UnixMilli())
+		r.LastSettledMs = new(uint64(lastSettled.UnixMilli()))
+	}))
+
+	dated := must(muniment.CheckAndDate(t.Context(), staleChecker{connect(t, member.config)}, planned))(t).Record
+	if !dated.OccurredAt.Equal(lastSettled) || !dated.OccurredBefore.Equal(judgedAt.Add(time.Millisecond)) {
+		t.Errorf("got %v to %v, want %v to just after %v", dated.OccurredAt, dated.OccurredBefore, lastSettled, judgedAt)
+	}
+}
+
+// An optionDropper wraps a client, but does not pass on the options of CheckAccess.
+type optionDropper struct{ muniment.LedgerClient }
+
+func (c optionDropper) CheckAccess(
+	ctx context.Context, record muniment.Record, _ ...muniment.ReadOption,
+) (muniment.AccessCheck, error) {
+	return c.LedgerClient.CheckAccess(ctx, record)
+}
+
+func TestAWrapperThatDropsTheOptionsIsRefused(t *testing.T) {
+	ledger := new(munimenttest.Fake)
+	wrapper := optionDropper{ledger}
+
+	for _, err := range []error{
+		errorOf(muniment.CheckAndDate(t.Context(), wrapper, access("wrapped"))),
+		errorOf(muniment.CheckLicence(t.Context(), wrapper, atDesk(shown(newLicence())), muniment.RecordUse())),
+	} {
+		if err == nil || !strings.Contains(err.Error(), "optionDropper must pass on the options of CheckAccess") {
+			t.Errorf("got %v, want the wrapper's name and the remedy", err)
+		}
+	}
+	if records := ledger.Records(); len(records) != 0 {
+		t.Errorf("recorded %v", records)
 	}
 }
 

@@ -73,6 +73,12 @@ func (o origin) invalid(format string, args ...any) error {
 	return &VerificationError{Method: o.method, Endpoint: o.endpoint, Err: fmt.Errorf(format, args...)}
 }
 
+// tooOld returns the error for a member that lacks something which every supported release has.
+func (o origin) tooOld(lack error) error {
+	return fmt.Errorf("muniment: %s at %s: %w: %w: upgrade the members to 0.5.0 or later first",
+		o.method, o.endpoint, errors.ErrUnsupported, lack)
+}
+
 func isVerification(err error) bool {
 	_, ok := errors.AsType[*VerificationError](err)
 	return ok

@@ -2,11 +2,7 @@ package muniment
 
 import (
 	"context"
-	"errors"
 	"fmt"
-
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	munimentv1 "muniment.example/muniment/gen/muniment/v1"
 	"muniment.example/muniment/internal/citation"
@@ -36,8 +32,7 @@ func (f FoundAuthorisation) Covered() bool {
 // FindAuthorisation finds the newest grant that covers an access or a delivery, or else the one that comes closest. It
 // judges at the record's time, or now if there is none, and replaces any citation. Nothing is written.
 //
-// It is no error if no grant covers the record: see [FoundAuthorisation.Covered]. With a member before 0.5.0, the
-// error wraps [errors.ErrUnsupported].
+// It is no error if no grant covers the record: see [FoundAuthorisation.Covered].
 func (c *Client) FindAuthorisation(ctx context.Context, planned Record, opts ...ReadOption) (FoundAuthorisation, error) {
 	uncited, err := planned.citing(nil)
 	if err != nil {
@@ -52,10 +47,6 @@ func (c *Client) FindAuthorisation(ctx context.Context, planned Record, opts ...
 	defer cancel()
 	var response munimentv1.FindAuthorisationResponse
 	from, err := c.read(ctx, "FindAuthorisation", &munimentv1.FindAuthorisationRequest{Check: check}, &response)
-	if status.Code(err) == codes.Unimplemented {
-		const remedy = "a member before 0.5.0 cannot find grants: upgrade it, or cite the grant by its leaf"
-		return FoundAuthorisation{}, fmt.Errorf("%w; %w: %s", err, errors.ErrUnsupported, remedy)
-	}
 	if err != nil {
 		return FoundAuthorisation{}, err
 	}

@@ -3,13 +3,9 @@ package muniment_test
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"reflect"
-	"strings"
 	"testing"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"muniment.example/muniment"
@@ -154,20 +150,6 @@ func TestFindAuthorisationTakesADeliveryButNoLicence(t *testing.T) {
 	for _, client := range []muniment.SharingClient{hefei, new(munimenttest.Fake)} {
 		_, err := client.FindAuthorisation(t.Context(), muniment.Record{Body: muniment.LicenceUsed{}})
 		wantIs(t, err, muniment.ErrInvalidRecord)
-	}
-}
-
-func TestFindAuthorisationExplainsAnOlderMember(t *testing.T) {
-	t.Parallel()
-	member := startProxy(t)
-	member.set(func(context.Context, string, []byte) ([]byte, error) {
-		return nil, status.Error(codes.Unimplemented, "there is no such method")
-	})
-
-	_, err := connect(t, member.config).FindAuthorisation(t.Context(), access("old"))
-	wantIs(t, err, errors.ErrUnsupported)
-	if !strings.Contains(err.Error(), "before 0.5.0") || !strings.Contains(err.Error(), member.config.Endpoints[0]) {
-		t.Errorf("got %v, want the release and the member", err)
 	}
 }
 

@@ -33,9 +33,17 @@ var _ SharingClient = (*Client)(nil)
 // IsCommitOnly tells an implementation of [LedgerClient] whether the options include [CommitOnly].
 func IsCommitOnly(opts ...SubmitOption) bool { return newWrite("", opts).commitOnly }
 
-// ReportLicenceStatus lets a fake [LedgerClient] give [CheckLicence] a status. Call it in CheckAccess, with that call's
-// options. An implementation that wraps a client passes the options on instead. If it does neither, the status is
-// [LicenceStatusCannotTell].
+// ReportSettled lets a fake [LedgerClient] declare that no later record can affect its check. Otherwise [CheckAndDate]
+// and [CheckLicence] cannot date an allowed record, and fail. Call it in CheckAccess, with that call's options. An
+// implementation that wraps a client must pass the options on instead.
+func ReportSettled(opts ...ReadOption) {
+	if details := readOptionsOf(opts).details; details != nil {
+		details.settled = true
+	}
+}
+
+// ReportLicenceStatus lets a fake [LedgerClient] give [CheckLicence] a status. Call it as you call [ReportSettled].
+// Without it, the status is [LicenceStatusCannotTell].
 func ReportLicenceStatus(status LicenceStatus, opts ...ReadOption) {
 	if details := readOptionsOf(opts).details; details != nil {
 		details.licenceStatus = status

@@ -102,7 +102,6 @@ func judgeLicence(ctx context.Context, client LedgerClient, record Record) (Lice
 	record.Body = use
 
 	var details checkDetails
-	started := time.Now()
 	check, err := client.CheckAccess(ctx, record, withDetails(&details))
 	if err != nil {
 		return LicenceCheck{}, err
@@ -118,7 +117,11 @@ func judgeLicence(ctx context.Context, client LedgerClient, record Record) (Lice
 		use.Mode = LicenceUseChecked
 		record.Body = use
 	}
-	record.OccurredAt, record.OccurredBefore = check.recordTime(details.settled, time.Since(started))
+
+	record, err = dateAsJudged(record, client, check, details)
+	if err != nil {
+		return LicenceCheck{}, err
+	}
 	checked.Record = &record
 	return checked, nil
 }

@@ -200,7 +200,7 @@ func TestCheckLicenceRecordsNothingWithoutConsent(t *testing.T) {
 	wantRecordedUse(t, client, use, muniment.LicenceStatusValid)
 }
 
-// respondingWith gives each check this status, and a time that is not settled.
+// respondingWith gives each check this status.
 func respondingWith(status munimentv1.LicenceStatus) muniment.Option {
 	return muniment.WithUnaryInterceptors(func(
 		ctx context.Context, method string, request, reply any,
@@ -209,30 +209,23 @@ func respondingWith(status munimentv1.LicenceStatus) muniment.Option {
 		err := invoke(ctx, method, request, reply, conn, opts...)
 		if response, ok := reply.(*munimentv1.CheckAccessResponse); ok {
 			response.LicenceStatus = status
-			response.Settled = false
 		}
 		return err
 	})
 }
 
-func TestCheckLicenceCannotTellWithAnOlderOrNewerMember(t *testing.T) {
+func TestCheckLicenceCannotTellWithAStatusOfALaterRelease(t *testing.T) {
 	t.Parallel()
 	valid := newLicence()
 	revoked := newLicence()
 	submitAsIssuer(t, valid, revoked, revocationOf(revoked))
+	client := relyingClient(t, respondingWith(99))
 
-	for _, status := range []munimentv1.LicenceStatus{0, 99} {
-		client := relyingClient(t, respondingWith(status))
+	wantRecordedUse(t, client, shown(valid), muniment.LicenceStatusCannotTell)
 
-		unflagged := wantRecordedUse(t, client, shown(valid), muniment.LicenceStatusCannotTell)
-		if unflagged.Record.OccurredBefore.IsZero() {
-			t.Errorf("got %+v, want a span", unflagged.Record)
-		}
-
-		flagged := wantRecordedUse(t, client, shown(revoked), muniment.LicenceStatusCannotTell)
-		if !flagged.Flags.Has(verify.L01) {
-			t.Errorf("got %v, want L01", flagged.Flags)
-		}
+	flagged := wantRecordedUse(t, client, shown(revoked), muniment.LicenceStatusCannotTell)
+	if !flagged.Flags.Has(verify.L01) {
+		t.Errorf("got %v, want L01", flagged.Flags)
 	}
 }
 

@@ -7,8 +7,8 @@ import munimentv1 "muniment.example/muniment/gen/muniment/v1"
 type LicenceStatus int
 
 const (
-	// LicenceStatusCannotTell means that the member is too old to give a status, or gave one that this library
-	// does not know. The licence may be invented.
+	// LicenceStatusCannotTell means that the member gave a status that this library does not know. Do not rely on
+	// the licence.
 	LicenceStatusCannotTell LicenceStatus = iota
 	// LicenceStatusValid means that the licence is in force.
 	LicenceStatusValid

@@ -229,6 +229,9 @@ func (r *retrier) failed(ctx context.Context, conn *transport.Conn, err error) e
 	}
 	if refusal == nil {
 		r.mayHaveWritten = r.isWrite
+		if status.Code(err) == codes.Unimplemented {
+			return from.tooOld(fmt.Errorf("the member lacks this call (%w)", err))
+		}
 		if !isLost(err) {
 			return fmt.Errorf("muniment: %s at %s: %w", r.method, from.endpoint, err)
 		}

@@ -156,7 +156,7 @@ func (f *Fake) Resume(ctx context.Context, unknown *muniment.UnknownOutcomeError
 	return w.outcome()
 }
 
-// CheckAccess returns the flags that Judge gives.
+// CheckAccess returns the flags that Judge gives. Every check is settled.
 func (f *Fake) CheckAccess(
 	ctx context.Context, record muniment.Record, opts ...muniment.ReadOption,
 ) (muniment.AccessCheck, error) {
@@ -166,6 +166,7 @@ func (f *Fake) CheckAccess(
 		return muniment.AccessCheck{}, err
 	}
 
+	muniment.ReportSettled(opts...)
 	if use, ok := record.Body.(muniment.LicenceUsed); ok {
 		muniment.ReportLicenceStatus(f.licenceStatus(use), opts...)
 	}

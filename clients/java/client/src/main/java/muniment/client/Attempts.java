@@ -228,7 +228,13 @@ final class Attempts {
       refused(connection, refusal.get());
       return;
     }
+
     mayHaveWritten = true;
+    if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
+      String lack = "the member lacks this call (" + e.getMessage() + ")";
+      throw ConfigurationException.memberTooOld(call, connection.endpoint(), lack);
+    }
+
     last = connection.unavailable(e);
     if (!LOST.contains(e.getStatus().getCode())) {
       throw last;

@@ -19,4 +19,10 @@ public final class ConfigurationException extends MunimentException {
   ConfigurationException(String message, Throwable cause) {
     super(message + ": " + (cause instanceof NoSuchFileException ? "no such file" : cause), cause);
   }
+
+  /** Returns the error for a member that lacks something which every supported release has. */
+  static ConfigurationException memberTooOld(String call, String endpoint, String lack) {
+    return new ConfigurationException(
+        call + " at " + endpoint + ": " + lack + ": upgrade the members to 0.5.0 or later first");
+  }
 }

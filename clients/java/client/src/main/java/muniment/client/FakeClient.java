@@ -203,9 +203,9 @@ public final class FakeClient implements LedgerClient {
 
   private synchronized PlannedAccess.Judged judged(LedgerRecord record, AccessCheck check) {
     if (record.body() instanceof LicenceUsed use) {
-      return new PlannedAccess.Judged(check, false, licenceStatus.apply(use));
+      return new PlannedAccess.Judged(check, licenceStatus.apply(use));
     }
-    return PlannedAccess.Judged.unsettled(check);
+    return new PlannedAccess.Judged(check, LicenceStatus.CANNOT_TELL);
   }
 
   @Override

@@ -92,7 +92,6 @@ public interface LedgerClient extends AutoCloseable {
    * throws {@link UnsupportedOperationException}.
    *
    * @throws IllegalArgumentException if the record is neither an access nor a delivery
-   * @throws ConfigurationException if the member runs a release before 0.5.0
    */
   default FoundAuthorisation findAuthorisation(LedgerRecord record) {
     throw PlannedAccess.notDelegated(this, "findAuthorisation");

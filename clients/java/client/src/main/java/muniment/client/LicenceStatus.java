@@ -7,10 +7,7 @@ import muniment.v1.Check;
  * releases may add reasons why a licence is not valid.
  */
 public enum LicenceStatus {
-  /**
-   * The member is too old to give a status, or gave one that this library does not know. The
-   * licence may be invented.
-   */
+  /** The member gave a status that this library does not know. Do not rely on the licence. */
   CANNOT_TELL,
   /** The licence is in force. */
   VALID,

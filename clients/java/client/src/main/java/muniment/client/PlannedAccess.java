@@ -1,7 +1,5 @@
 package muniment.client;
 
-import java.time.Duration;
-import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import muniment.client.records.LedgerRecord;
@@ -14,40 +12,22 @@ import muniment.verifier.Verdict;
  *
  * <p>A revocation applies from when the leader accepted it, which is before any check can see it.
  * So the member judges at a settled instant, which precedes every change that it has not seen.
- * Members up to 0.4.0 cannot. An allowed access then claims a span, which the rules judge by its
- * most favourable instant. A denied access never does, because a span could clear its flags.
  */
 final class PlannedAccess {
-  /**
-   * How long before a check the leader may have accepted a change that the check did not see.
-   * Members raise an alarm if the leader's timestamps are further from their clocks.
-   */
-  private static final Duration CLOCK_MARGIN = Duration.ofSeconds(10);
-
   /** In no grant, so it gets A08 exactly if the grant limits purposes. It is never recorded. */
   private static final String UNLISTED_PURPOSE = "muniment:unstated";
 
-  /** A check, whether its instant is settled, and the status of its licence if it has one. */
-  record Judged(AccessCheck check, boolean isSettled, LicenceStatus licenceStatus) {
-    static Judged unsettled(AccessCheck check) {
-      return new Judged(check, false, LicenceStatus.CANNOT_TELL);
-    }
-
-    /** Dates the record of a check that began at this {@link System#nanoTime}. */
-    LedgerRecord date(LedgerRecord record, long startedNanos) {
-      if (isSettled || !check.verdict().isClean()) {
-        return record.toBuilder().occurredAt(check.judgedAt()).build();
-      }
-
-      // The member's state may be as old as the call.
-      Duration length = CLOCK_MARGIN.plusNanos(System.nanoTime() - startedNanos);
-      Instant end = check.judgedAt().plusMillis(1);
-      return record.toBuilder().occurredBetween(end.minus(length), end).build();
+  /**
+   * A check, and the status of its licence if it has one. If an undated record is allowed, the
+   * check's instant is settled.
+   */
+  record Judged(AccessCheck check, LicenceStatus licenceStatus) {
+    LedgerRecord date(LedgerRecord record) {
+      return record.toBuilder().occurredAt(check.judgedAt()).build();
     }
   }
 
   private final LedgerRecord record;
-  private final long startedNanos = System.nanoTime();
 
   PlannedAccess(LedgerRecord record) {
     requireUndated(record);
@@ -106,7 +86,7 @@ final class PlannedAccess {
   }
 
   private CheckedAccess dated(Judged judged, boolean isPurposeMissing) {
-    LedgerRecord dated = judged.date(record, startedNanos);
+    LedgerRecord dated = judged.date(record);
 
     long flags = judged.check().verdict().bits();
     if (judged.licenceStatus() == LicenceStatus.UNKNOWN) {

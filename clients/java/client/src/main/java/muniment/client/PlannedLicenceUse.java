@@ -28,7 +28,6 @@ final class PlannedLicenceUse {
   }
 
   LicenceCheck check(Function<LedgerRecord, Judged> judge) {
-    long startedNanos = System.nanoTime();
     Judged judged = judge.apply(record);
 
     LicenceCheck checked =
@@ -43,7 +42,7 @@ final class PlannedLicenceUse {
     }
 
     LedgerRecord use = checked.isAllowed() ? record : withModeChecked(record);
-    return checked.withRecord(judged.date(use, startedNanos));
+    return checked.withRecord(judged.date(use));
   }
 
   private static LedgerRecord withModeChecked(LedgerRecord record) {

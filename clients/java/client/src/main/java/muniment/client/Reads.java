@@ -4,7 +4,6 @@ import static java.util.stream.Collectors.toUnmodifiableList;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
-import io.grpc.Status;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,6 +12,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
 import muniment.client.records.LedgerRecord;
+import muniment.v1.Check;
 import muniment.v1.Check.CheckAccessRequest;
 import muniment.v1.Check.CheckAccessResponse;
 import muniment.v1.LedgerServiceGrpc;
@@ -146,7 +146,8 @@ final class Reads {
     Record uncited = Lists.sorted(Citation.replace(planned, OptionalLong.empty()).toMessage());
     var request = FindAuthorisationRequest.newBuilder().setCheck(checkRequest(uncited)).build();
 
-    var response = searchGrants(request, deadline);
+    var method = LedgerServiceGrpc.getFindAuthorisationMethod();
+    var response = cluster.read(method, request, FindAuthorisationResponse::getHeader, deadline);
     FindAuthorisationResponse found = response.message();
     if (!found.hasVerdict()) {
       throw new VerificationException(response.endpoint(), "the verdict is missing");
@@ -164,22 +165,6 @@ final class Reads {
     LedgerRecord cited = Citation.replace(planned, closest);
     Verdict verdict = new Verdict(found.getVerdict().getBits());
     return new FoundAuthorisation(cited, closest, verdict, unconfirmed);
-  }
-
-  private Cluster.Response<FindAuthorisationResponse> searchGrants(
-      FindAuthorisationRequest request, Deadline deadline) {
-    var method = LedgerServiceGrpc.getFindAuthorisationMethod();
-    try {
-      return cluster.read(method, request, FindAuthorisationResponse::getHeader, deadline);
-    } catch (UnavailableException e) {
-      if (Status.fromThrowable(e).getCode() != Status.Code.UNIMPLEMENTED) {
-        throw e;
-      }
-      throw new ConfigurationException(
-          e.getMessage()
-              + "; a member before 0.5.0 cannot find grants: upgrade it, or cite the grant by its"
-              + " leaf");
-    }
   }
 
   AccessCheck checkAccess(Record record, Deadline deadline) {
@@ -221,12 +206,34 @@ final class Reads {
     if (!check.hasVerdict()) {
       throw new VerificationException(response.endpoint(), "the verdict is missing");
     }
+    if (request.getSettle()) {
+      requireDetails(request, check, response.endpoint());
+    }
+
     Verdict verdict = new Verdict(check.getVerdict().getBits());
     Instant judgedAt = Instant.ofEpochMilli(check.getJudgedAtMs());
     return new PlannedAccess.Judged(
         new AccessCheck(verdict, check.getRules(), judgedAt),
-        check.getSettled(),
         LicenceStatus.from(check.getLicenceStatus()));
+  }
+
+  /**
+   * Throws if the response to a request with {@code settle} is incomplete. A member need not settle
+   * a check that is denied, or that is for a given time. This client makes no stale checks.
+   */
+  private static void requireDetails(
+      CheckAccessRequest request, CheckAccessResponse check, String endpoint) {
+    boolean mustSettle = !request.hasOccurredAt() && check.getVerdict().getBits() == 0;
+    if (mustSettle && !check.getSettled()) {
+      throw ConfigurationException.memberTooOld(
+          "CheckAccess", endpoint, "the member did not settle the check");
+    }
+
+    boolean hasStatus = check.getLicenceStatus() != Check.LicenceStatus.LICENCE_STATUS_UNSPECIFIED;
+    if (request.hasLicenceUsed() && !hasStatus) {
+      throw ConfigurationException.memberTooOld(
+          "CheckAccess", endpoint, "the member gave no status for the licence");
+    }
   }
 
   /**

@@ -229,7 +229,7 @@ final class StreamSender implements Runnable {
         sent.forEach(item -> item.submission().mayBeWritten = true);
       }
       throw refusal;
-    } catch (UnavailableException lost) {
+    } catch (UnavailableException | ConfigurationException lost) {
       sent.forEach(item -> item.submission().mayBeWritten = true);
       throw lost;
     }

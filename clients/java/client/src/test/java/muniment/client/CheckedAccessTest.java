@@ -32,7 +32,8 @@ final class CheckedAccessTest {
   @Test
   void theTimeSurvivesANewBodyAndTheOutbox() throws Exception {
     LedgerRecord dated = client.checkAndDate(planned).record();
-    assertTrue(dated.occurredBefore().isPresent());
+    assertTrue(dated.occurredAt().isPresent());
+    assertTrue(dated.occurredBefore().isEmpty(), "the fake settles its checks");
 
     LedgerRecord served = dated.toBuilder().body(access.rows(7).build()).build();
     Record relayed = Record.parseFrom(OutboxDialect.prepare(served).toByteArray());

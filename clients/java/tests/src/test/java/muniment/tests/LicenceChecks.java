@@ -11,6 +11,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 import muniment.client.Confirmation;
 import muniment.client.LicenceCheck;
 import muniment.client.LicenceStatus;
@@ -28,6 +29,7 @@ import muniment.v1.Check.CheckAccessResponse;
 import muniment.v1.RecordOuterClass.LicenceSuspended;
 import muniment.verifier.Flag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 /** Checks of licences. {@link ProxyTest} runs them on its ledger, which saves starting one. */
 abstract class LicenceChecks {
@@ -104,29 +106,35 @@ abstract class LicenceChecks {
   }
 
   @Test
-  void theCheckCannotTellWithAnOlderOrNewerMember() {
+  void theCheckCannotTellWithAStatusOfALaterRelease() {
     String valid = issue(licence());
     String revoked = issue(licence());
     revoke(revoked);
+    changeChecks(response -> response.setLicenceStatusValue(99));
 
-    for (int status : List.of(0, 99)) {
-      respondWith(status);
+    assertRecorded(LicenceStatus.CANNOT_TELL, shown(valid));
 
-      LicenceCheck unflagged = assertRecorded(LicenceStatus.CANNOT_TELL, shown(valid));
-      assertTrue(unflagged.record().orElseThrow().occurredBefore().isPresent(), "it claims a span");
-
-      LicenceCheck flagged = assertRecorded(LicenceStatus.CANNOT_TELL, shown(revoked));
-      assertEquals(List.of(Flag.L01), flagged.verdict().flags());
-    }
+    LicenceCheck flagged = assertRecorded(LicenceStatus.CANNOT_TELL, shown(revoked));
+    assertEquals(List.of(Flag.L01), flagged.verdict().flags());
   }
 
-  /** Gives each check this status, and a time that is not settled. */
-  private void respondWith(int status) {
-    var change =
+  @Test
+  void aCheckThatIsUnsettledOrHasNoStatusAsksForAnUpgrade() {
+    LedgerRecord planned = plan(shown(issue(licence())).build());
+    Executable check = () -> client().checkAndRecordLicence(planned);
+
+    changeChecks(CheckAccessResponse.Builder::clearSettled);
+    ProxyTest.assertAsksForUpgrade(proxy(), "did not settle", check);
+
+    changeChecks(CheckAccessResponse.Builder::clearLicenceStatus);
+    ProxyTest.assertAsksForUpgrade(proxy(), "no status", check);
+  }
+
+  private void changeChecks(UnaryOperator<CheckAccessResponse.Builder> change) {
+    var edit =
         Proxy.edit(
-            CheckAccessResponse.parser(),
-            response -> response.toBuilder().setLicenceStatusValue(status).clearSettled().build());
-    proxy().responses.put("CheckAccess", change);
+            CheckAccessResponse.parser(), response -> change.apply(response.toBuilder()).build());
+    proxy().responses.put("CheckAccess", edit);
   }
 
   private LicenceCheck assertRecorded(LicenceStatus status, LicenceUsed.Builder use) {

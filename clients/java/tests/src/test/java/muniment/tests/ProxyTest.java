@@ -35,6 +35,7 @@ import muniment.client.RefusedException;
 import muniment.client.Submitted;
 import muniment.client.VerificationException;
 import muniment.client.records.LedgerRecord;
+import muniment.v1.Check.CheckAccessResponse;
 import muniment.v1.Check.EncodeRecordRequest;
 import muniment.v1.Check.EncodeRecordResponse;
 import muniment.v1.LedgerServiceGrpc;
@@ -122,13 +123,42 @@ final class ProxyTest extends OneLedger {
   }
 
   @Test
-  void anOlderMemberCannotFindGrants() {
-    proxy.refusals.put(
-        "FindAuthorisation", Status.UNIMPLEMENTED.asRuntimeException(new Metadata()));
+  void aMissingCallAsksForAnUpgrade() {
+    Map<String, Executable> calls =
+        Map.of(
+            "FindAuthorisation", () -> client.findAuthorisation(access()),
+            "CheckAccess", () -> client.checkAccess(access()));
 
-    var old = assertThrows(ConfigurationException.class, () -> client.findAuthorisation(access()));
-    assertMentions("before 0.5.0", old);
-    assertMentions(proxy.endpoints().get(0), old);
+    calls.forEach(
+        (method, call) -> {
+          proxy.refusals.put(method, Status.UNIMPLEMENTED.asRuntimeException(new Metadata()));
+          assertAsksForUpgrade(proxy, method + " at ", call);
+        });
+  }
+
+  @Test
+  void anUnsettledCheckAsksForAnUpgrade() {
+    proxy.responses.put(
+        "CheckAccess",
+        edit(
+            CheckAccessResponse.parser(),
+            check -> {
+              CheckAccessResponse.Builder allowed = check.toBuilder().clearSettled();
+              allowed.getVerdictBuilder().clear();
+              return allowed.build();
+            }));
+    LedgerRecord planned = LedgerRecord.builder(access().body()).actor(Support.GATEWAY).build();
+
+    assertAsksForUpgrade(proxy, "did not settle", () -> client.checkAndDate(planned));
+    assertTrue(client.checkAccess(planned).verdict().isClean(), "a plain check dates nothing");
+  }
+
+  /** Expects the error for a member that is too old, with what the member lacks. */
+  static void assertAsksForUpgrade(Proxy member, String lack, Executable call) {
+    var error = assertThrows(ConfigurationException.class, call);
+    assertMentions(member.endpoints().get(0), error);
+    assertMentions(lack, error);
+    assertMentions("upgrade the members to 0.5.0 or later", error);
   }
 
   @Test
