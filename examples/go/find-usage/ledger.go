@@ -29,7 +29,7 @@ const (
 var (
 	errRefused = errors.New("it is damaged, or names several persons: give one code, with the right length and " +
 		"check character, and without separators or quotes")
-	errOlder = errors.New("its `tag usage` does not apply corrections: name a newer muniment with -muniment")
+	errOlder = errors.New("its `tag usage` can miss uses: name muniment 0.5.0 or later with -muniment")
 )
 
 // A ledger searches for one bureau by running `muniment tag usage`, so that the portal and the
@@ -72,13 +72,21 @@ func findProgram(named string) (string, error) {
 	return "", errors.New("muniment is neither on PATH nor beside this program: give its path with -muniment")
 }
 
-// checkVersion looks for --exact, which every muniment has whose `tag usage` applies corrections.
+// checkVersion fails with errOlder for a muniment before 0.5.0.
 func (l ledger) checkVersion(ctx context.Context) error {
-	help, err := l.tagUsage(ctx, "", "--help")
-	if err == nil && !bytes.Contains(help, []byte("--exact")) {
+	output, err := l.run(ctx, "", "--version")
+	if err != nil {
+		return fmt.Errorf("%s --version: %w", l.program, err)
+	}
+
+	var major, minor int
+	if _, err := fmt.Sscanf(string(output), "muniment %d.%d", &major, &minor); err != nil {
+		return fmt.Errorf("%s --version printed %q: give the path of the program muniment", l.program, output)
+	}
+	if major == 0 && minor < 5 {
 		return fmt.Errorf("%s: %w", l.program, errOlder)
 	}
-	return err
+	return nil
 }
 
 // usages returns the uses of a person's data, newest first. It fails with errRefused for a bad code.
@@ -91,16 +99,21 @@ func (l ledger) usages(ctx context.Context, userCode string, isExact bool) ([]us
 	}
 	// muniment reads one line. It trims a space, as it would the line end.
 	identifier := l.settings.scheme + ":" + strings.ReplaceAll(userCode, "\n", " ")
-	output, err := l.tagUsage(ctx, identifier+"\n", l.options(ctx, isExact)...)
-	if err != nil {
+	arguments := append([]string{"tag", "usage"}, l.options(ctx, isExact)...)
+	output, err := l.run(ctx, identifier+"\n", arguments...)
+	if errors.Is(err, errRefused) {
 		return nil, err
 	}
+	if err != nil {
+		return nil, fmt.Errorf("%s tag usage: %w", l.program, err)
+	}
+
 	usages, err := parseUsages(output)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", l.program, err)
 	}
 	if len(usages) == 0 {
-		// The program may have been replaced since the start. An older one misses a use whose tag was corrected,
+		// The program may have been replaced since the start. An older one misses the reports of other bureaus,
 		// and its empty list looks like any other.
 		return nil, l.checkVersion(ctx)
 	}
@@ -132,10 +145,10 @@ func (l ledger) options(ctx context.Context, isExact bool) []string {
 	return options
 }
 
-// tagUsage runs the command, and kills it when ctx ends. An identifier belongs only in stdin, because other
+// run runs muniment, and kills it when ctx ends. An identifier belongs only in stdin, because other
 // users can see a process's arguments. The errors of muniment never repeat one, so they may be logged.
-func (l ledger) tagUsage(ctx context.Context, stdin string, options ...string) ([]byte, error) {
-	command := exec.CommandContext(ctx, l.program, append([]string{"tag", "usage"}, options...)...)
+func (l ledger) run(ctx context.Context, stdin string, arguments ...string) ([]byte, error) {
+	command := exec.CommandContext(ctx, l.program, arguments...)
 	command.Stdin = strings.NewReader(stdin)
 	// If the program is a wrapper, its child can keep the pipes open after the kill.
 	command.WaitDelay = time.Second
@@ -153,5 +166,5 @@ func (l ledger) tagUsage(ctx context.Context, stdin string, options ...string) (
 	if ctx.Err() != nil {
 		err = fmt.Errorf("%w: %w", ctx.Err(), err)
 	}
-	return nil, fmt.Errorf("%s tag usage: %w", l.program, err)
+	return nil, err
 }

@@ -29,13 +29,13 @@ func newStandIn(t *testing.T) standIn {
 	script, err := filepath.Abs("testdata/muniment")
 	check(t, err)
 	check(t, os.Symlink(script, p.path()))
-	p.set("help", "--exact")
+	p.set("version", "muniment 0.5.0")
 	return p
 }
 
 func (p standIn) path() string { return filepath.Join(p.dir, "muniment") }
 
-// set writes a file: "help" is the text of --help, and "search" the shell commands for any other call.
+// set writes a file: "version" is the output of --version, and "search" the shell commands for any other call.
 func (p standIn) set(name, text string) {
 	check(p.T, os.WriteFile(filepath.Join(p.dir, name), []byte(text), 0o600))
 }
@@ -64,6 +64,7 @@ func TestAFailingOrOlderMunimentGivesNoList(t *testing.T) {
 
 	for _, search := range []string{
 		`echo '{"uses": [{"leaf": 1, "kind": "access_executed", "from_ms": 1, "corrections": []}]}'`,
+		`echo '{"uses": [{"leaf": 1, "kind": "access_executed", "current": {}, "view": {}}]}'`,
 		`echo '{"uses": ['`,
 		`echo '{}'`,
 		`true`,
@@ -75,13 +76,13 @@ func TestAFailingOrOlderMunimentGivesNoList(t *testing.T) {
 		a.want("/v2/heartbeat", `200 {"status":"FAIL"`)
 	}
 	p.set("search", empty)
-	p.set("help", "--proven")
+	p.set("version", "muniment 0.4.0")
 	a.want(find, failed)
 	a.wantNoCodeLogged()
 	if !strings.Contains(a.stop(), "the context has no bureau") {
 		t.Errorf("the log lacks the cause:\n%s", a.stop())
 	}
-	s.wantNoStart("name a newer muniment", nil, "-muniment", p.path())
+	s.wantNoStart("name muniment 0.5.0 or later", nil, "-muniment", p.path())
 }
 
 func TestMunimentIsFoundBesideTheProgram(t *testing.T) {

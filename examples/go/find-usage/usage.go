@@ -20,19 +20,18 @@ type usage struct {
 
 // A use is one element of `uses` in the output of `muniment tag usage -o json`.
 type use struct {
-	Leaf        uint64
-	Kind        string
-	Corrections []json.RawMessage
-	// Reporter is 0 if an older muniment searched, which finds only its own bureau's reports.
+	Leaf         uint64
+	Kind         string
+	Corrections  []json.RawMessage
 	Reporter     uint32
 	ReporterName string `json:"reporter_name"`
-	// Current has the values after corrections. An older muniment prints neither it nor View.
-	Current *struct {
+	// Current has the values after corrections.
+	Current struct {
 		FromMs                         int64  `json:"from_ms"`
 		UsedBy                         string `json:"used_by"`
 		What, Purpose, Matter, Outcome string
 	}
-	View *struct{ Voice string }
+	View struct{ Voice string }
 }
 
 // parseUsages reads the output of `muniment tag usage -o json`, and returns its uses, newest first.
@@ -47,7 +46,8 @@ func parseUsages(output []byte) ([]usage, error) {
 	if list.Uses == nil {
 		return nil, errors.New("the output of `tag usage` has no list of uses")
 	}
-	if slices.ContainsFunc(list.Uses, func(u use) bool { return u.Current == nil || u.View == nil }) {
+	// Bureaus count from 1, and every supported muniment names the reporter.
+	if slices.ContainsFunc(list.Uses, func(u use) bool { return u.Reporter == 0 }) {
 		return nil, errOlder
 	}
 	slices.SortFunc(list.Uses, func(a, b use) int {
@@ -76,7 +76,7 @@ func (u use) action(ownBureau uint32) string {
 	}
 
 	reporter := "this bureau"
-	if u.Reporter != 0 && u.Reporter != ownBureau {
+	if u.Reporter != ownBureau {
 		reporter = "that bureau"
 		action += " (reported by " + u.ReporterName + ")"
 	}
