@@ -16,6 +16,7 @@ mod large_ledgers;
 mod layers;
 mod leadership;
 mod load;
+mod lost_acknowledgements;
 mod lost_logs;
 mod lost_workers;
 mod openraft_suite;

@@ -35,6 +35,7 @@ use crate::health::rejoin;
 use crate::health::repair;
 use crate::health::rollback_check;
 use crate::health::scrub;
+use crate::health::seconding::{Seconding, VoteGate};
 use crate::health::{clocks, quorum};
 use crate::lifecycle::Lifecycle;
 use crate::log::log_queue::{LogQueue, LogWorker, log_queue};
@@ -43,7 +44,7 @@ use crate::log::log_storage::LogStorage;
 use crate::log::snapshot::{CurrentSnapshot, RaftSnapshotMeta, SnapshotMode};
 use crate::options::{Options, Timings};
 use crate::peers::capacity::PeerCapacities;
-use crate::peers::durable_state::DurableStates;
+use crate::peers::durable_state::{DurableStates, RollbackCheck};
 use crate::peers::membership::Membership;
 use crate::peers::network::NetworkFactory;
 use crate::peers::snapshot_leases::SnapshotLeases;
@@ -168,6 +169,7 @@ fn prepare<R: Environment>(options: Options<R>, mode: SnapshotMode) -> Result<Pr
         leases: SnapshotLeases::default(),
         capacities: PeerCapacities::default(),
         durable_states,
+        rollback_check: Arc::default(),
         signatures,
         cosigned: Cosigned::default(),
         snapshot_made: Arc::new(Notify::new()),
@@ -196,6 +198,7 @@ struct Parts<R: Environment> {
     leases: SnapshotLeases,
     capacities: PeerCapacities,
     durable_states: DurableStates,
+    rollback_check: Arc<RollbackCheck>,
     /// The signatures that the board has verified, which receipts need not verify again.
     signatures: HeldSignatures,
     cosigned: Cosigned,
@@ -209,6 +212,16 @@ impl<R: Environment> Parts<R> {
     /// Whether there is another voter, which could have seen this node's durable state.
     fn has_peers(&self) -> bool {
         !self.membership.now().other_voters().is_empty()
+    }
+
+    fn vote_gate(&self) -> VoteGate {
+        let seconding = Seconding {
+            check: Arc::clone(&self.rollback_check),
+            membership: Arc::clone(&self.membership),
+            transport: Arc::clone(&self.options.transport),
+            timings: self.options.timings.clone(),
+        };
+        seconding.into_gate::<R>()
     }
 
     fn start_sealing(
@@ -357,6 +370,7 @@ impl<R: Environment> Parts<R> {
             self.leases.clone(),
             self.capacities.clone(),
             self.durable_states.clone(),
+            self.vote_gate(),
         );
         let log = LogStorage::new(
             self.options.node_id,
@@ -370,7 +384,7 @@ impl<R: Environment> Parts<R> {
     }
 
     fn into_core(self, raft: RaftOf<R>, queues: &Queues<R>) -> Core<R> {
-        let has_peers = self.has_peers();
+        let gate = self.vote_gate();
         let options = self.options;
         let snapshots = Snapshots::new(queues.derive.sender(), self.leases, queues.fetches.sender());
         let me = options.node_id;
@@ -405,8 +419,14 @@ impl<R: Environment> Parts<R> {
             submit_timeout: options.timings.submit,
         };
         let (lifecycle, tail) = (self.lifecycle, self.reads.tail);
-        let voting =
-            Voting::new(raft.clone(), Arc::clone(&membership), lifecycle.clone(), tail.clone(), has_peers);
+        let voting = Voting::new(
+            raft.clone(),
+            Arc::clone(&membership),
+            lifecycle.clone(),
+            tail.clone(),
+            self.rollback_check,
+            gate,
+        );
         Core {
             me,
             peers,

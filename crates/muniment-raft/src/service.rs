@@ -77,9 +77,7 @@ impl<R: Environment> Service<R> {
                 let rounds = reader.u8().unwrap_or(0).min(POLL_ROUNDS - 1);
                 Ok(Some(quorum::health_report(&core, &quorum::peer_reports(&core, rounds).await).encode()))
             }
-            Ok(Kind::RollbackCheck) => {
-                Ok(Some(rollback_check::rollback_response(&core, from, reader.u8().unwrap_or(0))))
-            }
+            Ok(Kind::RollbackCheck) => Ok(Some(rollback_check::rollback_response(&core, from))),
             Ok(Kind::ReadIndex) => Ok(Self::read_index(&core, &mut reader).await),
             Err(error) => Err(error),
         };
@@ -121,11 +119,11 @@ impl<R: Environment> Service<R> {
                     return Ok(None);
                 }
                 let response = if kind == Kind::Vote {
-                    core.raft.vote(request).await
+                    core.voting.vote(request).await
                 } else {
-                    core.raft.pre_vote(request).await
+                    core.raft.pre_vote(request).await.ok()
                 };
-                response.ok().map(|response| raft::encode_vote_response(&response))
+                response.map(|response| raft::encode_vote_response(&response))
             }
             _ => {
                 let request = raft::read_transfer(reader)?;

@@ -42,7 +42,7 @@ pub const FORMATS: [(&str, Recode); 15] = [
     }),
     ("cosignature", |bytes| whole(bytes, peer::read_signed_body, peer::put_signed_body)),
     ("health report", |bytes| Some(HealthReport::decode(bytes).ok()?.encode().into())),
-    ("rollback response", |bytes| Some(RollbackResponse::decode(bytes).ok()?.encode(u8::MAX).into())),
+    ("rollback response", |bytes| Some(RollbackResponse::decode(bytes).ok()?.encode().into())),
     ("feed request", |bytes| Some(Request::decode(bytes).ok()?.encode().into())),
     ("feed entries", |bytes| Some(Entries::decode(bytes).ok()?.encode().into())),
     ("certified snapshot", |bytes| Some(Certified::decode(bytes).ok()?.encode())),

@@ -24,16 +24,19 @@ pub(crate) fn message<R: Environment>(core: &Core<R>) -> Option<String> {
     // A node that follows a leader soon has the newer entries.
     let is_stuck = core.quorum_lost().is_some();
     let responses = check.lock();
-    let mut awaited = members.other_voters();
+    let mut silent = members.other_voters();
+    let mut ahead = silent.clone();
+    silent.retain(|peer| !responses.from.contains_key(peer));
+    ahead.retain(|peer| responses.has_newer_log(*peer, last));
 
-    if !responses.meet_own_majorities(&members) {
-        awaited.retain(|peer| !responses.from.contains_key(peer));
-        return Some(format!("waiting for a response from {}: {REASON_AND_REMEDY}", nodes(&awaited)));
+    let has_enough_responses = responses.meet_own_majorities(&members);
+    if has_enough_responses && is_stuck && !ahead.is_empty() {
+        return Some(format!("waiting for the newer log of {}: {REASON_AND_REMEDY}", nodes(&ahead)));
     }
 
-    awaited.retain(|peer| responses.has_newer_log(*peer, last));
-    (is_stuck && !awaited.is_empty())
-        .then(|| format!("waiting for the newer log of {}: {REASON_AND_REMEDY}", nodes(&awaited)))
+    // Without a leader, this node's vote may lack a seconder.
+    let needs_responses = !has_enough_responses || is_stuck && !responses.are_complete(&members);
+    needs_responses.then(|| format!("waiting for a response from {}: {REASON_AND_REMEDY}", nodes(&silent)))
 }
 
 /// Raises the alarm once the wait has kept writes from a majority for long, and withdraws it when the wait is

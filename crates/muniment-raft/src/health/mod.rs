@@ -9,4 +9,5 @@ pub(crate) mod rejoin;
 pub(crate) mod repair;
 pub(crate) mod rollback_check;
 pub(crate) mod scrub;
+pub(crate) mod seconding;
 pub(crate) mod status;

@@ -21,9 +21,10 @@ use crate::health::{awaited, rejoin};
 use crate::log::type_config::RaftVote;
 use crate::log::vote_file::NOBODY;
 use crate::messages::SealTask;
+use crate::options::Timings;
 use crate::peers::durable_state::{OwnDurableState, RollbackResponse};
 use crate::peers::peer_messages::Kind;
-use crate::peers::transport::Lane;
+use crate::peers::transport::{Lane, Transport};
 use crate::shared::core::Core;
 use crate::shared::voting::Abstention;
 use crate::write::flow_control;
@@ -32,6 +33,8 @@ use crate::write::flow_control;
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// The interval at which changes to the peers' durable state are written to `PROMISES`.
 const STORE_INTERVAL: Duration = Duration::from_secs(10);
+/// Members of release 0.5.0 encode their response in the version that the request names.
+const RESPONSE_VERSION: u8 = 2;
 /// Members with empty disks cannot distinguish a new ledger from one that all of them have lost.
 const HOW_TO_BOOTSTRAP: &str = "for a new ledger, the first founder runs `munimentd bootstrap`, or `munimentd init --first` \
      beside its ticket; if the ledger has had records, mount the members' original volumes, never older copies";
@@ -81,7 +84,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
 
         let members = core.membership.now();
         let last = core.last_log_id();
-        if is_confirmed && check.covers_own_commits(last, &members) {
+        if is_confirmed && check.covers_own_commits(last, &members) && has_heard_last_leader(&core) {
             check.trust_log();
         }
 
@@ -128,6 +131,22 @@ fn has_enough_responses<R: Environment>(core: &Core<R>, waited: Duration) -> boo
     has_timed_out && is_majority && rules_out_a_fork && !core.tail.is_empty()
 }
 
+/// Whether no leader can still count an acknowledgement that this node has lost. A leader would have reported that
+/// loss, and the entries of a later one include all that earlier ones can commit.
+fn has_heard_last_leader<R: Environment>(core: &Core<R>) -> bool {
+    let responses = core.voting.rollback_check.lock();
+    if responses.are_complete(&core.membership.now()) {
+        return true;
+    }
+
+    let Some(vote) = core.tail.vote().filter(|vote| vote.committed) else { return false };
+    let leader = NodeId(vote.leader_id.voted_for);
+
+    let has_responded = leader == core.me || responses.from.contains_key(&leader);
+    let has_its_entry = core.last_log_id().is_some_and(|last| last.leader_id.term == vote.leader_id.term);
+    has_responded && has_its_entry
+}
+
 /// Moves this node to the newest Raft term that a member has reported. It may have voted in that term, and lost
 /// the vote before any peer had stored that it saw it. Returns whether the node is in that term or a later one.
 async fn adopt_reported_term<R: Environment>(core: &Core<R>) -> bool {
@@ -158,7 +177,7 @@ pub(crate) async fn store_periodically<R: Environment>(core: Arc<Core<R>>) {
 
 /// Reports what this node has seen of the durable state of `from`. It responds in every state, because
 /// after a power failure all members ask each other.
-pub(crate) fn rollback_response<R: Environment>(core: &Core<R>, from: NodeId, version: u8) -> Bytes {
+pub(crate) fn rollback_response<R: Environment>(core: &Core<R>, from: NodeId) -> Bytes {
     let mut durable = core.peers.durable_states.of(from);
     let vote = core.tail.vote();
     // If this node voted for that member, the member had requested votes in that Raft term.
@@ -177,15 +196,13 @@ pub(crate) fn rollback_response<R: Environment>(core: &Core<R>, from: NodeId, ve
         epoch: core.membership.now().roster.epoch(),
         is_intact: core.voting.rollback_check.is_intact.load(Ordering::Relaxed) && core.voting.votes(),
     };
-    response.encode(version)
+    response.encode()
 }
 
 /// Polls all members that have not responded yet, concurrently. If this node has lost state or is
 /// bootstrapping, it also polls those that did not report their own state intact. Until its log is trusted, it
 /// also polls those that reported a newer one. A response that shows a loss removes this node from Raft.
 async fn poll_rollback_check<R: Environment>(core: &Core<R>) {
-    // The version of the response that this build reads.
-    let request = Bytes::from([Kind::RollbackCheck.message(), vec![2]].concat());
     let bootstraps = core.voting.rollback_check.bootstraps.load(Ordering::Relaxed);
     let needs_intact = bootstraps || core.lifecycle.is_rolled_back() || core.tail.lacks_entries();
 
@@ -198,21 +215,26 @@ async fn poll_rollback_check<R: Environment>(core: &Core<R>) {
         !has_responded || needs_newer_logs && responses.has_newer_log(*peer, last)
     });
 
-    let mut replies: FuturesUnordered<_> = missing
-        .iter()
-        .map(|peer| {
-            let call = core.transport.call(*peer, Lane::Urgent, request.clone());
-            async move {
-                let reply = R::Runtime::timeout(core.timings.peer_call, call).await;
-                Some((*peer, RollbackResponse::decode(&reply.ok()?.ok()?).ok()?))
-            }
-        })
-        .collect();
+    let ask_peer = async |peer: NodeId| Some((peer, ask::<R>(&*core.transport, &core.timings, peer).await?));
+    let mut replies: FuturesUnordered<_> = missing.into_iter().map(ask_peer).collect();
     while let Some(reply) = replies.next().await {
         if let Some((peer, response)) = reply {
             check_response(core, peer, &response);
         }
     }
+}
+
+/// Sends the request of the rollback check to one member.
+pub(crate) async fn ask<R: Environment>(
+    transport: &dyn Transport,
+    timings: &Timings,
+    peer: NodeId,
+) -> Option<RollbackResponse> {
+    let request = [Kind::RollbackCheck.message(), vec![RESPONSE_VERSION]].concat();
+
+    let call = transport.call(peer, Lane::Urgent, request.into());
+    let reply = R::Runtime::timeout(timings.peer_call, call).await.ok()?.ok()?;
+    RollbackResponse::decode(&reply).ok()
 }
 
 /// Compares a member's response with this node's current durable state. That is no less than at startup,

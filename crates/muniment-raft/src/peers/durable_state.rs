@@ -215,19 +215,14 @@ impl RollbackResponse {
         vote.max(self.durable.vote_term).max(acknowledged)
     }
 
-    /// Encodes the requested version. Version 0 ends with the log positions, and version 1 before the epoch.
-    pub(crate) fn encode(&self, version: u8) -> Bytes {
+    pub(crate) fn encode(&self) -> Bytes {
         let mut bytes = Vec::new();
         self.durable.put(&mut bytes);
         put_optional_log_id(&mut bytes, self.last.as_ref());
         put_optional_log_id(&mut bytes, self.committed.as_ref());
-        if version >= 1 {
-            put_vote(&mut bytes, &self.vote.unwrap_or(RaftVote::new(0, NOBODY)));
-            bytes.push(u8::from(self.is_intact));
-        }
-        if version >= 2 {
-            bytes.extend_from_slice(&self.epoch.to_be_bytes());
-        }
+        put_vote(&mut bytes, &self.vote.unwrap_or(RaftVote::new(0, NOBODY)));
+        bytes.push(u8::from(self.is_intact));
+        bytes.extend_from_slice(&self.epoch.to_be_bytes());
         bytes.into()
     }
 
@@ -236,12 +231,9 @@ impl RollbackResponse {
         let durable = DurableState::read(&mut reader)?;
         let last = read_optional_log_id(&mut reader)?;
         let committed = read_optional_log_id(&mut reader)?;
-        let (mut vote, mut is_intact) = (None, false);
-        if reader.left() > 0 {
-            vote = Some(read_vote(&mut reader)?).filter(|vote| vote.leader_id.term > 0);
-            is_intact = read_bool(&mut reader, "mark of a whole member")?;
-        }
-        let epoch = if reader.left() > 0 { reader.u64()? } else { 0 };
+        let vote = Some(read_vote(&mut reader)?).filter(|vote| vote.leader_id.term > 0);
+        let is_intact = read_bool(&mut reader, "mark of a whole member")?;
+        let epoch = reader.u64()?;
         reader.end()?;
         Ok(Self { durable, last, committed, vote, is_intact, epoch })
     }
@@ -485,20 +477,15 @@ mod tests {
         assert_eq!(cut.of(peer), DurableState::default(), "what can't be read says nothing");
         let last = Some(log_id(3, 11));
         let response = RollbackResponse {
-            epoch: 0,
+            epoch: 3,
             durable: expected,
             last,
             committed: None,
             vote: Some(RaftVote::new(4, 2)),
             is_intact: true,
         };
-        assert_eq!(RollbackResponse::decode(&response.encode(1)), Ok(response.clone()));
-        let later = RollbackResponse { epoch: 3, ..response.clone() };
-        assert_eq!(RollbackResponse::decode(&later.encode(2)), Ok(later));
-        assert!(RollbackResponse::decode(&response.encode(1)[1..]).is_err());
-        // To and from a member of an older version.
-        let short = RollbackResponse { vote: None, is_intact: false, ..response.clone() };
-        assert_eq!(RollbackResponse::decode(&response.encode(0)), Ok(short));
+        assert_eq!(RollbackResponse::decode(&response.encode()), Ok(response.clone()));
+        assert!(RollbackResponse::decode(&response.encode()[1..]).is_err());
     }
 
     #[test]

@@ -24,6 +24,7 @@ use openraft::{AnyError, AsyncRuntime, OptionalSend, RaftNetworkFactory};
 use tokio::sync::oneshot;
 
 use crate::environment::Environment;
+use crate::health::seconding::{Ballot, VoteGate};
 use crate::log::codec::{self, CodecError};
 use crate::log::snapshot::{RaftSnapshot, SnapshotData};
 use crate::log::type_config::{RaftVote, TypeConfig};
@@ -44,6 +45,7 @@ pub(crate) struct NetworkFactory<R> {
     leases: SnapshotLeases,
     capacities: PeerCapacities,
     durable_states: DurableStates,
+    gate: VoteGate,
     environment: PhantomData<fn() -> R>,
 }
 
@@ -55,6 +57,7 @@ pub(crate) struct PeerClient<R> {
     leases: SnapshotLeases,
     capacities: PeerCapacities,
     durable_states: DurableStates,
+    gate: VoteGate,
     /// Whether openraft uses this client to have a snapshot installed.
     installs: bool,
     /// Whether openraft uses this client for heartbeats.
@@ -73,8 +76,9 @@ impl<R: Environment> NetworkFactory<R> {
         leases: SnapshotLeases,
         capacities: PeerCapacities,
         durable_states: DurableStates,
+        gate: VoteGate,
     ) -> Self {
-        Self { transport, leases, capacities, durable_states, environment: PhantomData }
+        Self { transport, leases, capacities, durable_states, gate, environment: PhantomData }
     }
 
     fn client(&self, target: u64) -> PeerClient<R> {
@@ -87,6 +91,7 @@ impl<R: Environment> NetworkFactory<R> {
             leases,
             capacities,
             durable_states,
+            gate: Arc::clone(&self.gate),
             installs: false,
             sends_heartbeats: false,
             environment: PhantomData,
@@ -285,8 +290,14 @@ impl<R: Environment> NetVote<Config<R>> for PeerClient<R> {
         let mut bytes = Kind::Vote.message();
         messages::put_vote_request(&mut bytes, &request);
         let response = self.call(bytes, &option, vote_decoder(request.vote.leader_id.term)).await?;
-        if response.vote_granted {
-            self.durable_states.note_vote(self.to, response.vote.leader_id.term);
+        if !response.vote_granted {
+            return Ok(response);
+        }
+        self.durable_states.note_vote(self.to, response.vote.leader_id.term);
+
+        // openraft has counted this node's own vote already, so the others must wait until that may count.
+        if !(self.gate)(Ballot { vote: request.vote, last: request.last_log_id }).await {
+            return Err(RaftUnreachable::new(&AnyError::error("this node's own vote is not seconded")).into());
         }
         Ok(response)
     }
@@ -404,6 +415,7 @@ mod tests {
             SnapshotLeases::default(),
             PeerCapacities::default(),
             DurableStates::default(),
+            Arc::new(|_| Box::pin(std::future::ready(true))),
         )
     }
 

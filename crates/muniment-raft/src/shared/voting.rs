@@ -5,13 +5,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use muniment_core::RaftTerm;
+use openraft::raft::{VoteRequest, VoteResponse};
 use parking_lot::Mutex;
 
 use crate::apply::state_machine::RaftOf;
 use crate::environment::Environment;
+use crate::health::seconding::{Ballot, VoteGate};
 use crate::lifecycle::{Lifecycle, NodeState};
 use crate::log::log_tail::LogTail;
-use crate::log::type_config::RaftLogId;
+use crate::log::type_config::{RaftLogId, TypeConfig};
 use crate::peers::durable_state::RollbackCheck;
 use crate::peers::leader_contact::LeaderContact;
 use crate::peers::membership::Membership;
@@ -40,7 +42,8 @@ pub(crate) struct Voting<R: Environment> {
     membership: Arc<Membership>,
     lifecycle: Lifecycle,
     tail: LogTail,
-    pub(crate) rollback_check: RollbackCheck,
+    pub(crate) rollback_check: Arc<RollbackCheck>,
+    gate: VoteGate,
     pub(crate) contact: Mutex<LeaderContact>,
     /// The Raft term of a leader whose entries this node refuses, because a majority has a different tree. A
     /// later term's leader may have been repaired, so it is trusted until its entries show a different tree.
@@ -57,14 +60,18 @@ impl<R: Environment> Voting<R> {
         membership: Arc<Membership>,
         lifecycle: Lifecycle,
         tail: LogTail,
-        has_peers: bool,
+        rollback_check: Arc<RollbackCheck>,
+        gate: VoteGate,
     ) -> Self {
+        let has_peers = !membership.now().other_voters().is_empty();
+
         Self {
             raft,
             membership,
             lifecycle,
             tail,
-            rollback_check: RollbackCheck::default(),
+            rollback_check,
+            gate,
             contact: Mutex::default(),
             refused_term: Mutex::new(None),
             abstentions: Mutex::new(has_peers.then_some(Abstention::Unconfirmed).into_iter().collect()),
@@ -85,6 +92,18 @@ impl<R: Environment> Voting<R> {
     pub(crate) fn may_vote_for(&self, last: Option<RaftLogId>) -> bool {
         self.may_lead(last)
             || self.membership.now().other_voters().len() == 1 && self.rollback_check.reaches_committed(last)
+    }
+
+    /// Answers a candidate. `None` if Raft has stopped, or if the vote is granted but may not count.
+    pub(crate) async fn vote(
+        &self,
+        request: VoteRequest<TypeConfig<R::Runtime>>,
+    ) -> Option<VoteResponse<TypeConfig<R::Runtime>>> {
+        let ballot = Ballot { vote: request.vote, last: request.last_log_id };
+        let response = self.raft.vote(request).await.ok()?;
+
+        let is_withheld = response.vote_granted && !(self.gate)(ballot).await;
+        (!is_withheld).then_some(response)
     }
 
     /// Whether this node can be certain that a log ending at `last` has all that was ever committed.
