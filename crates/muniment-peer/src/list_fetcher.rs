@@ -70,8 +70,7 @@ impl ListFetcher {
         }
     }
 
-    /// Asks the next node. A failure counts as no lists: other calls report an unreachable node, and releases
-    /// up to 0.4.0 do not know the request.
+    /// Asks the next node. A failure counts as no lists: other calls report an unreachable node.
     async fn fetch(&mut self) -> Vec<SignedList> {
         let versions = self.trust.list_versions();
 

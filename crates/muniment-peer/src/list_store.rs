@@ -1,4 +1,4 @@
-//! The file in a node's data directory that keeps its fetched revocation lists across a restart.
+//! The file in a node's data directory that keeps its revocation lists across a restart.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use crate::tls::Trust;
 const FILE: &str = "REVOCATIONS";
 const FILE_BYTES_MAX: usize = 256 * 1024 * 1024;
 
-/// The fetched lists on disk. The file is only a cache: each list is verified again when it is read, and what
+/// The lists on disk. The file is only a cache: each list is verified again when it is read, and what
 /// is lost is fetched again.
 #[derive(Debug)]
 pub struct ListStore {
@@ -40,9 +40,9 @@ impl ListStore {
         trust.restore_lists(self.stored.as_deref().unwrap_or_default());
     }
 
-    /// Writes the fetched lists of `trust`, unless the file has them already. It blocks. A failure is logged.
+    /// Writes the lists of `trust`, unless the file has them already. It blocks. A failure is logged.
     pub fn save(&mut self, trust: &Trust) {
-        let fetched = StoredLists { lists: trust.fetched_lists() };
+        let fetched = StoredLists { lists: trust.kept_lists() };
         if self.stored.as_ref() == Some(&fetched.lists) {
             return;
         }
@@ -52,7 +52,7 @@ impl ListStore {
         match &written {
             Ok(()) => self.stored = Some(fetched.lists),
             Err(_) if self.has_failed => {}
-            Err(error) => tracing::warn!(%error, "cannot keep the fetched revocation lists; retrying"),
+            Err(error) => tracing::warn!(%error, "cannot keep the revocation lists; retrying"),
         }
         self.has_failed = written.is_err();
     }

@@ -259,7 +259,7 @@ impl Trust {
         self.set_authorities(roster, |new, all| {
             self.load_lists_of_new(new, all);
             // A renewed CA certificate has the old key. With only the files, it would accept what fetched lists revoke.
-            new.restore(&self.fetched_lists());
+            new.restore(&self.kept_lists());
         });
     }
 

@@ -6,10 +6,12 @@ use bytes::Bytes;
 use muniment_core::NodeId;
 use muniment_peer::tls::{Purpose, Refusal, Trust};
 use muniment_peer::{ListFetcher, ListSource, ListStore};
-use muniment_proto::peer::v1::feed_service_client::FeedServiceClient;
-use muniment_proto::peer::v1::{FetchNewerListsRequest, SignedList};
+use muniment_proto::peer::v1::SignedList;
 use muniment_raft::{Lane, Transport as _};
-use rcgen::{CertificateRevocationList, CertificateRevocationListParams, KeyIdMethod, date_time_ymd};
+use rcgen::{
+    CertificateRevocationList, CertificateRevocationListParams, CrlDistributionPoint,
+    CrlIssuingDistributionPoint, KeyIdMethod, date_time_ymd,
+};
 use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject as _;
 
@@ -46,6 +48,14 @@ fn offer(trust: &Trust, list: &CertificateRevocationList, issuers: &[&str]) -> S
     let held = trust.list_versions().into_iter().filter(|version| version.issued_s > 0);
     let lists: Vec<_> = held.map(|version| signed(version.scope)).collect();
     trust.accept_lists(&lists).concat()
+}
+
+/// As [`offer`], to a node without a file of the second bureau.
+fn offer_first(bench: &Bench, trust: &Trust, list: &CertificateRevocationList) -> String {
+    let source = holding(bench, &bench.authority(2).revoke(1, 2100, &[]));
+    let genuine = source.newer_lists(&bench.trust().list_versions()).remove(0);
+
+    trust.accept_lists(&[SignedList { list: Bytes::copy_from_slice(list.der()), ..genuine }]).concat()
 }
 
 fn expiries(trust: &Trust) -> Vec<i64> {
@@ -151,11 +161,10 @@ fn a_first_list_denies_what_it_names_and_cuts_nobody_else_off() {
 
     let impostor = Authority::new(&bench.founding.founders[1].code);
     let future = own.revocation_list_with(9, &[], |list| list.this_update = date_time_ymd(2099, 1, 1));
-    assert!(
-        offer(&trust, &impostor.revocation_list(9, 2100, &[honest.serial]), &[]).contains("did not sign it")
-    );
-    assert_eq!(offer(&trust, &own.revocation_list(1, 2100, &[]), &[]), "");
-    assert_eq!(offer(&trust, &future, &[]), "");
+    let forged = impostor.revocation_list(9, 2100, &[honest.serial]);
+    assert!(offer_first(&bench, &trust, &forged).contains("did not sign it"));
+    assert_eq!(offer_first(&bench, &trust, &own.revocation_list(1, 2100, &[])), "");
+    assert_eq!(offer_first(&bench, &trust, &future), "");
 
     for trust in [&trust, &third] {
         assert!(is_revoked(&bench, trust, &thief));
@@ -165,6 +174,55 @@ fn a_first_list_denies_what_it_names_and_cuts_nobody_else_off() {
 
     assert_eq!(fetch(&trust, &holding(&bench, &own.revoke(3, 2100, &[honest.serial]))), 1);
     assert!(is_revoked(&bench, &trust, &honest));
+}
+
+#[test]
+fn only_a_clearly_newer_list_for_the_same_certificates_lifts_the_revocations_of_a_first_list() {
+    let bench = Bench::new();
+    let own = bench.authority(2);
+    let [first, of_part, renumbered] = [1, 2, 3].map(|_| bench.node(2));
+
+    let part = own.revocation_list_with(60, &[of_part.serial], |list| {
+        let distribution_point = CrlDistributionPoint { uris: vec!["http://ca.example/2.crl".to_owned()] };
+        list.issuing_distribution_point =
+            Some(CrlIssuingDistributionPoint { distribution_point, scope: None });
+    });
+    let later = |list: &mut CertificateRevocationListParams| list.this_update = date_time_ymd(2025, 1, 1);
+    let lists = [
+        own.revocation_list(50, 2100, &[first.serial]),
+        part,
+        own.revocation_list_with(1, &[renumbered.serial], later),
+    ];
+
+    let [trust, third, restarted] = [1, 2, 3].map(|_| bench.trust());
+    for list in &lists {
+        assert_eq!(fetch(&trust, &holding(&bench, &list.pem().unwrap())), 1);
+    }
+    assert_eq!([1, 2, 3, 4].map(|_| fetch(&third, &trust)), [1, 1, 1, 0]);
+    ListStore::open(bench.dir.path()).save(&trust);
+    ListStore::open(bench.dir.path()).restore(&restarted);
+
+    let revoked = |trust| [&first, &of_part, &renumbered].map(|issued| is_revoked(&bench, trust, issued));
+    assert_eq!([&trust, &third, &restarted].map(|trust| revoked(trust)), [[true; 3]; 3]);
+
+    assert_eq!(offer_first(&bench, &trust, &own.revocation_list_with(70, &[], later)), "");
+    assert_eq!(revoked(&trust), [false, true, false]);
+}
+
+#[test]
+fn a_restart_with_an_older_file_or_with_none_lifts_no_revocation() {
+    let bench = Bench::new();
+    let own = bench.authority(2);
+    let thief = bench.node(2);
+    let trust = holding(&bench, &own.revoke(2, 2095, &[thief.serial]));
+
+    let with_older = restarted(&bench, &trust, &own.revoke(1, 2090, &[]));
+    let with_none = bench.trust();
+    ListStore::open(bench.dir.path()).restore(&with_none);
+
+    assert!(is_revoked(&bench, &with_older, &thief));
+    assert!(is_revoked(&bench, &with_none, &thief));
+    assert!(!is_revoked(&bench, &restarted(&bench, &with_older, &own.revoke(3, 2100, &[])), &thief));
 }
 
 #[test]
@@ -291,8 +349,7 @@ fn no_changed_byte_in_the_stored_lists_does_harm() {
     let bench = Bench::new();
     let honest = bench.node(2);
     let first = bench.authority(2).revoke(1, 2090, &[]);
-    let trust = holding(&bench, &first);
-    offer(&trust, &bench.authority(2).revocation_list(2, 2095, &[]), &[]);
+    let trust = holding(&bench, &bench.authority(2).revoke(2, 2095, &[]));
     ListStore::open(bench.dir.path()).save(&trust);
 
     let file = bench.dir.path().join("REVOCATIONS");
@@ -339,20 +396,4 @@ async fn a_node_fetches_from_a_peer_whose_list_has_expired_but_sends_it_nothing_
         ListFetcher::new(ListSource::Peers(transport), Arc::clone(&trust), bench.dir.path().to_owned());
     tokio::spawn(fetcher.run());
     eventually("it fetches the list", || expiries(&trust) == [YEAR_2100]).await;
-}
-
-/// A member of release 0.4.0 is asked again and again, on the connection that also carries Raft's entries.
-/// The server closes a connection after 64 stream errors, so an unknown method must not count as one.
-#[tokio::test]
-async fn calls_of_an_unknown_method_do_not_end_a_connection() {
-    let bench = Bench::new();
-    let served = bench.serve(1).await;
-    let mut client = FeedServiceClient::new(bench.raw_channel(&bench.node(2), served.server.address()).await);
-    let version = holding(&bench, &bench.authority(2).revoke(1, 2100, &[])).list_versions().remove(0);
-
-    for _ in 0..500 {
-        let request = FetchNewerListsRequest { versions: vec![version.clone(); 32] };
-        let status = client.fetch_newer_lists(request).await.expect_err("the peer port has no feed");
-        assert_eq!(status.code(), tonic::Code::Unimplemented, "{status}");
-    }
 }

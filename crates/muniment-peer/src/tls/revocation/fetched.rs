@@ -86,6 +86,31 @@ impl HeldScope<'_> {
             return None;
         }
 
+        self.proven(list, ca, known)
+    }
+
+    /// The lists to keep across a restart, oldest first. They include the installed ones, so that no revocation ends
+    /// if an older file is put back. `known` is as for [`Self::newer_than`].
+    pub(in crate::tls) fn kept(
+        &self,
+        ca: &X509Certificate<'_>,
+        known: impl Fn() -> Vec<Vec<u8>>,
+    ) -> Vec<SignedList> {
+        // A date in the future would hide the corrected list that follows it.
+        let mut lists: Vec<_> =
+            self.lists.all().filter(|list| !list.was_ahead && list.der.len() <= LIST_BYTES_MAX).collect();
+        lists.sort_by_key(|list| &list.age);
+
+        lists.into_iter().filter_map(|list| self.proven(list, ca, &known)).collect()
+    }
+
+    /// A list with the certificates that lead from `ca` to its issuer, if they are known.
+    fn proven(
+        &self,
+        list: &RevocationList,
+        ca: &X509Certificate<'_>,
+        known: impl FnOnce() -> Vec<Vec<u8>>,
+    ) -> Option<SignedList> {
         let (issuer, _) = self.scope;
         let lacks_issuers = list.issuers.is_empty() && issuer != ca.subject().as_raw();
         if !lacks_issuers {
@@ -94,11 +119,6 @@ impl HeldScope<'_> {
 
         let issuers = issuers::above(issuer, &known());
         (!issuers.is_empty()).then(|| SignedList { issuers, ..self.signed(list) })
-    }
-
-    /// The fetched lists, oldest first.
-    pub(in crate::tls) fn fetched(&self) -> impl Iterator<Item = SignedList> {
-        self.lists.fetched.iter().map(|list| self.signed(list))
     }
 
     /// Checks that a list has this scope, and that the key of the list in the files signed it. That key must
@@ -156,8 +176,7 @@ impl ScopeLists {
     /// The other lists whose revocations apply: all that are not clearly older than the one in use.
     pub(super) fn also_applied(&self) -> impl Iterator<Item = &RevocationList> {
         let in_use = self.in_use();
-        let all = self.candidates().chain(self.others.iter().map(Arc::as_ref));
-        all.filter(move |list| !std::ptr::eq(*list, in_use) && !in_use.is_clearly_newer_than(list))
+        self.all().filter(move |list| !std::ptr::eq(*list, in_use) && !in_use.is_clearly_newer_than(list))
     }
 
     /// Keeps those of `fetched` that the list in the files does not supersede.
@@ -165,8 +184,12 @@ impl ScopeLists {
         self.fetched = fetched.iter().filter(|list| !self.list.supersedes(list)).cloned().collect();
     }
 
-    pub(super) fn newest(&self) -> &RevocationList {
+    fn newest(&self) -> &RevocationList {
         self.candidates().fold(&self.list, newer)
+    }
+
+    pub(super) fn all(&self) -> impl Iterator<Item = &RevocationList> {
+        self.candidates().chain(self.others.iter().map(Arc::as_ref))
     }
 
     fn candidates(&self) -> impl Iterator<Item = &RevocationList> {
@@ -182,12 +205,16 @@ impl RevocationList {
 
     /// Whether `other` is no longer needed, for its revocations or for its validity.
     fn supersedes(&self, other: &Self) -> bool {
-        let is_as_new = self.age == other.age || self.is_clearly_newer_than(other);
-        is_as_new && (!self.has_expired() || other.has_expired())
+        self.is_as_new_as(other) && (!self.has_expired() || other.has_expired())
+    }
+
+    /// Whether it is older than `other` by neither date nor number.
+    pub(super) fn is_as_new_as(&self, other: &Self) -> bool {
+        self.age == other.age || self.is_clearly_newer_than(other)
     }
 }
 
-pub(super) fn newer<'a>(first: &'a RevocationList, second: &'a RevocationList) -> &'a RevocationList {
+fn newer<'a>(first: &'a RevocationList, second: &'a RevocationList) -> &'a RevocationList {
     if second.is_newer_than(first) { second } else { first }
 }
 

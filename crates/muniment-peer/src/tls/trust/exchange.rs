@@ -28,7 +28,7 @@ impl Trust {
         }
 
         for bureau in self.bureaus.load().iter().filter(|bureau| bureau.wants_deny_list()) {
-            versions.push(bureau.deny_list.load().version(&bureau.ca()));
+            versions.extend(bureau.deny_list.load().versions(&bureau.ca()));
         }
         versions
     }
@@ -36,8 +36,9 @@ impl Trust {
     /// The valid lists that are newer than another node's [`Trust::list_versions`].
     #[must_use]
     pub fn newer_lists(&self, versions: &[ListVersion]) -> Vec<SignedList> {
-        let versions = versions.iter().filter(|version| version.number.len() <= NUMBER_BYTES_MAX);
-        let mut versions: BTreeMap<_, _> = versions.map(|version| (&version.scope[..], version)).collect();
+        let all: Vec<_> =
+            versions.iter().filter(|version| version.number.len() <= NUMBER_BYTES_MAX).collect();
+        let mut versions: BTreeMap<_, _> = all.iter().map(|version| (&version.scope[..], *version)).collect();
 
         let mut newer = Vec::new();
         for bureau in self.bureaus.load().iter() {
@@ -48,10 +49,9 @@ impl Trust {
                 newer.extend(version.and_then(|version| scope.newer_than(version, &bureau.ca(), issuers)));
             }
 
-            if !bureau.about.is_former
-                && let Some(version) = versions.remove(&DenyList::scope(&bureau.ca())[..])
-            {
-                newer.extend(bureau.deny_list.load().newer_than(version, &bureau.ca(), &lists));
+            let is_asked_for = versions.remove(&DenyList::scope(&bureau.ca())[..]).is_some();
+            if is_asked_for && !bureau.about.is_former {
+                newer.extend(bureau.deny_list.load().lacking_in(&all, &bureau.ca(), &lists));
             }
         }
 
@@ -115,18 +115,22 @@ impl Trust {
         self.revocation_validities().iter().any(|(owner, validity)| *owner == bureau && validity.end <= now)
     }
 
-    /// The fetched lists that the files do not supersede.
-    pub(crate) fn fetched_lists(&self) -> Vec<SignedList> {
-        let mut fetched = Vec::new();
+    /// The lists to keep across a restart, both installed and fetched.
+    pub(crate) fn kept_lists(&self) -> Vec<SignedList> {
+        let mut kept = Vec::new();
         for bureau in self.bureaus.load().iter() {
-            let lists = bureau.revocations.load();
-            lists.scopes(&bureau.ca()).iter().for_each(|scope| fetched.extend(scope.fetched()));
-            fetched.extend(bureau.deny_list.load().signed(&bureau.ca()));
+            let ca = bureau.ca();
+            let issuers = || bureau.issuers.lock().iter().cloned().collect();
+
+            for scope in bureau.revocations.load().scopes(&ca) {
+                kept.extend(scope.kept(&ca, issuers));
+            }
+            kept.extend(bureau.deny_list.load().signed(&ca));
         }
-        fetched
+        kept
     }
 
-    /// Adds the [`Trust::fetched_lists`] of an earlier run, if they are authentic. Their dates are not
+    /// Adds the [`Trust::kept_lists`] of an earlier run, if they are authentic. Their dates are not
     /// checked: a list that has expired since then still revokes.
     pub(crate) fn restore_lists(&self, lists: &[SignedList]) {
         let _guard = self.reloading.lock();
@@ -168,10 +172,9 @@ impl Bureau {
             own.filter_map(|list| scope.verify(list, &ca).ok()).for_each(|list| self.add_fetched(&list));
         }
 
-        let scope = DenyList::scope(&ca);
-        for list in fetched.iter().filter(|list| list.scope == scope) {
-            // A damaged one is fetched again.
-            drop(self.accept_deny_list(list));
+        if self.has_no_file() {
+            // This includes the lists of a file that was removed. Those of other CAs are refused.
+            fetched.iter().for_each(|list| drop(self.accept_deny_list(list)));
         }
     }
 
@@ -185,13 +188,10 @@ impl Bureau {
 
     /// Returns whether the list is newer. The caller must hold `Trust::reloading`.
     fn accept_deny_list(&self, signed: &SignedList) -> Result<bool, String> {
-        let list = DenyList::verify(signed, &self.ca())?;
+        let Some(lists) = self.deny_list.load().with(signed, &self.ca())? else { return Ok(false) };
 
-        let is_newer = list.supersedes(&self.deny_list.load());
-        if is_newer {
-            self.deny_list.store(Arc::new(list));
-        }
-        Ok(is_newer)
+        self.deny_list.store(Arc::new(lists));
+        Ok(true)
     }
 
     /// The caller must hold `Trust::reloading`.
