@@ -6,6 +6,7 @@
 //! Version 2's code decides which reports take rows, and from this version on has [`quota`] count them.
 //! Likewise, version 1's code calls [`licence`] and [`repeats`].
 
+pub(super) mod edit;
 pub(super) mod licence;
 pub(super) mod quota;
 pub(super) mod repeats;

@@ -1,12 +1,15 @@
 //! Rules version 6: version 5, in which a served use takes at least one row from a quota, and a licence raises
 //! flags only if its issuer's name has an owner.
 //!
-//! The earlier versions' code for quotas and licences makes both distinctions. Checks also apply [`unstated`].
+//! The earlier versions' code for quotas and licences makes both distinctions. Checks also apply [`unstated`],
+//! and quotas count a [`late_citation`].
 
+mod late_citation;
 pub(super) mod unstated;
 
 use muniment_core::RulesVersion;
 use muniment_core::founding::Founding;
+use muniment_core::v1::record::Body;
 
 use super::v5::V5;
 use crate::judge::{Candidate, Judgement, Rules};
@@ -30,6 +33,14 @@ impl Rules for V6 {
     }
 
     fn judge(&self, state: &LedgerState, candidate: &Candidate<'_>) -> Judgement {
-        self.0.judge(state, candidate)
+        let mut accepted = self.0.judge(state, candidate)?;
+
+        match candidate.body {
+            Body::Corrected(body) => {
+                _ = late_citation::correct(state, candidate, body, &mut accepted.effects)
+            }
+            _ => late_citation::keep(state, candidate, &mut accepted),
+        }
+        Ok(accepted)
     }
 }

@@ -79,6 +79,18 @@ impl CountedReport {
 }
 
 layout! {
+    /// From rules version 6, a report that no quota counts, but that a correction may bring under one.
+    pub struct UncountedReport {
+        /// What would be counted, as last corrected. It is moved if it cites no grant.
+        pub report: CountedReport,
+        /// Its provider, as last corrected.
+        pub provider: String,
+        /// The start of its claimed time, as last corrected.
+        pub began: UnixMillis,
+    }
+}
+
+layout! {
     /// A record through which a counted report can be corrected.
     pub struct CountedLink {
         /// The report's leaf.

@@ -6,6 +6,7 @@ use muniment_core::{BureauNumber, LeafIndex, NodeId, UnixMillis};
 use super::changes::Changes;
 use super::counted::{
     CountedLink, CountedReport, CountedSide, CountingStart, ExchangeRows, FirstReport, QuotaRows,
+    UncountedReport,
 };
 use super::entities::{
     AdmissionKey, Adopted, Application, Approval, Authorisation, Bureau, CatalogueEntry, Certificate,
@@ -189,6 +190,8 @@ entities! {
     0x22 resident CountingStart(CountingStart): (),
     /// By issuer and licence.
     0x23 stored LicenceTerms(LicenceTerms): (String, String),
+    /// By submitter and leaf.
+    0x24 stored UncountedReport(UncountedReport): (BureauNumber, LeafIndex),
 }
 
 /// Declares a type of object over a shared layout.
@@ -456,7 +459,9 @@ mod tests {
         check(&Request { first_leaf: LeafIndex(1), count: 2, digest: [3; 16], absent: vec![1] });
         check(&ExchangeSide { number: 1, content: [2; 16] });
         let side = CountedSide { grant: LeafIndex(1), is_consumer: true, exchange: [2; 16] };
-        check(&CountedReport { side, is_delivery: false, rows: 4, is_moved: true, is_served: true });
+        let report = CountedReport { side, is_delivery: false, rows: 4, is_moved: true, is_served: true };
+        check(&report);
+        check(&UncountedReport { report, provider: "org:a".to_owned(), began: UnixMillis(5) });
         check(&CountedLink { report: LeafIndex(2), is_correction: true });
         check(&ExchangeRows { accessed: 1 << 64, delivered: 2 });
     }

@@ -256,6 +256,87 @@ fn a_counter_follows_corrections_of_retries_of_corrections_and_of_citations() {
 }
 
 #[test]
+fn from_version_6_a_citation_that_is_added_by_a_correction_takes_rows() {
+    for (rules, used, flags) in [(5, 0, ""), (6, 70, "A09")] {
+        let mut quota = Quota::new(rules, 100, "");
+        let uncited = v1::AccessExecuted { authorisation: None, ..quota.access(Side::Provider, "a", 7) };
+        let [first, retry] = [0; 2].map(|_| quota.add(HEFEI, uncited.clone()).0);
+
+        quota.correct(HEFEI, first, "rows", "70");
+        quota.correct(BOZHOU, first, "authorisation", &quota.grant.to_string());
+        assert_eq!(quota.used(), [0, 0]);
+
+        quota.restart();
+        for target in [retry, first] {
+            quota.correct(HEFEI, target, "authorisation", &quota.grant.to_string());
+            assert_eq!(quota.used(), [used, 0]);
+        }
+        assert_eq!(quota.check(31), flags);
+        assert_eq!(quota.add(HEFEI, quota.access(Side::Provider, "b", 31)).1, flags);
+
+        quota.correct(HEFEI, first, "authorisation", "");
+        assert_eq!(quota.used(), [31, 0]);
+    }
+}
+
+#[test]
+fn a_corrected_citation_moves_the_rows_from_one_quota_to_another() {
+    let mut quota = Quota::new(6, 100, "");
+    let [grantor, grantee] = [GRANTOR, GRANTEE].map(str::to_owned);
+    let terms = v1::AuthorisationGranted { grantor, grantee, quota_rows: 50, ..grant(&[DATA_SET], 0, 0) };
+    let grants = [quota.grant, quota.scene.append(HEFEI, terms.clone())];
+    let (report, _) = quota.add(BOZHOU, quota.access(Side::Consumer, "a", 40));
+    let later = quota.scene.append(HEFEI, v1::AuthorisationGranted { quota_rows: 60, ..terms });
+
+    for (cited, expected) in [(grants[1], [0, 40, 0]), (later, [0, 0, 0]), (grants[0], [40, 0, 0])] {
+        quota.correct(BOZHOU, report, "authorisation", &cited.to_string());
+
+        let used = [grants[0], grants[1], later].map(|grant| {
+            quota.grant = grant;
+            quota.used()[1]
+        });
+        assert_eq!(used, expected);
+    }
+}
+
+#[test]
+fn a_corrected_citation_takes_no_rows_where_the_report_would_have_taken_none() {
+    let mut quota = Quota::new(6, 100, "");
+    let uncited = |side, id| v1::AccessExecuted { authorisation: None, ..quota.access(side, id, 5) };
+    let reports = [
+        (BOZHOU, v1::AccessExecuted { provider: GRANTEE.to_owned(), ..uncited(Side::Consumer, "onward") }),
+        (
+            BOZHOU,
+            v1::AccessExecuted { outcome: v1::Outcome::Failed.into(), ..uncited(Side::Consumer, "failed") },
+        ),
+        (WUHU, uncited(Side::Provider, "stranger")),
+    ];
+
+    for (bureau, report) in reports {
+        let (leaf, _) = quota.add(bureau, report);
+        quota.correct(bureau, leaf, "authorisation", &quota.grant.to_string());
+    }
+    assert_eq!(quota.used(), [0, 0]);
+}
+
+#[test]
+fn a_time_that_is_corrected_into_a_quota_takes_rows() {
+    let mut quota = Quota::new(6, 0, "");
+    let before = UnixMillis(quota.scene.now);
+    quota.scene.now += 60_000;
+    quota.amend(100, quota.scene.now);
+    quota.scene.now += 60_000;
+
+    let record = quota.scene.record(HEFEI, quota.access(Side::Provider, "a", 70));
+    let backdated = v1::Record { occurred_at: Some(v1::Time::at(before)), ..record };
+    let Outcome::Appended { leaf, .. } = quota.scene.submit(HEFEI, &[backdated]).remove(0) else { panic!() };
+    assert_eq!(quota.check(31), "");
+
+    quota.correct(HEFEI, leaf, "occurred_at", "2099-01-01T08:00:00+08:00");
+    assert_eq!(quota.check(31), "A09");
+}
+
+#[test]
 fn a_report_of_one_row_counts_once_with_its_delivery_and_follows_a_correction() {
     let mut quota = Quota::new(4, 100, "");
     quota.add(HEFEI, quota.access(Side::Provider, "a", 1));

@@ -22,11 +22,11 @@ const VERSION_FLAGS: [Flag; 6] = [Flag::A03, Flag::A04, Flag::A05, Flag::A06, Fl
 /// What an access or a delivery states.
 pub(in crate::rules) struct Transfer<'a> {
     pub(in crate::rules) exchange: &'a str,
-    cited: Option<v1::Leaf>,
-    provider: &'a str,
+    pub(in crate::rules) cited: Option<v1::Leaf>,
+    pub(in crate::rules) provider: &'a str,
     data_set: &'a String,
     pub(in crate::rules) side: v1::Side,
-    rows: u64,
+    pub(in crate::rules) rows: u64,
     used: DataUse<'a>,
 }
 
@@ -64,13 +64,6 @@ impl<'a> Transfer<'a> {
         }
     }
 
-    /// Whether the data comes from the grantee or its processor instead of the grantor.
-    fn is_onward(&self, state: &impl ReadState, known: &Authorisation) -> bool {
-        let provides = |name: &str| state.is_same_party(name, self.provider);
-        let is_processor = || known.versions.iter().any(|version| provides(&version.processor));
-        !provides(&known.grantor) && (provides(&known.grantee) || is_processor())
-    }
-
     /// Whether the data is the entry's. Any bureau can publish a code that another uses without an entry, so
     /// the code alone does not tell.
     fn is_of(&self, state: &impl ReadState, entry: &CatalogueEntry) -> bool {
@@ -82,6 +75,13 @@ impl<'a> Transfer<'a> {
             || state.names().owner(self.provider) == Some(entry_owner)
             || grant.is_some_and(|grant| is_provider(&grant.grantor))
     }
+}
+
+/// Whether data from `provider` comes from the grantee or its processor instead of the grantor.
+pub(in crate::rules) fn is_onward(state: &impl ReadState, known: &Authorisation, provider: &str) -> bool {
+    let provides = |name: &str| state.is_same_party(name, provider);
+    let is_processor = || known.versions.iter().any(|version| provides(&version.processor));
+    !provides(&known.grantor) && (provides(&known.grantee) || is_processor())
 }
 
 /// Stores a consent, which version 1 has accepted from the grantor.
@@ -112,7 +112,7 @@ pub(in crate::rules) fn judge(state: &impl ReadState, candidate: &Candidate<'_>,
     }
     let Some(leaf) = transfer.cited.map(|cited| LeafIndex(cited.index)) else { return };
     let Some(known) = state.object::<Authorisation>(&leaf) else { return };
-    let is_onward = transfer.is_onward(state, known);
+    let is_onward = is_onward(state, known, transfer.provider);
     // An onward transfer takes no more rows from the grantor, and nor does a repeated report.
     let has_rows = transfer.rows_under(state, known, candidate) > 0;
     let takes_rows = has_rows && !is_onward && !accepted.verdict.has(Flag::S04);

@@ -3,12 +3,11 @@
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, LeafIndex, v1};
 
+use super::edit::{Edit, Target};
 use crate::judge::{Candidate, Effects};
 use crate::rules::v2::transfer::Transfer;
 use crate::state::LedgerState;
-use crate::state::counted::{
-    CountedLink, CountedReport, CountedSide, CountingStart, ExchangeRows, QuotaRows,
-};
+use crate::state::counted::{CountedReport, CountedSide, CountingStart, ExchangeRows, QuotaRows};
 use crate::state::entities::Authorisation;
 use crate::state::history::RowsUsed;
 use crate::state::read_state::ReadState;
@@ -85,7 +84,12 @@ pub(in crate::rules) fn is_served(candidate: &Candidate<'_>) -> bool {
 }
 
 /// Whether a bureau's reports use up a side. A processor's do not, because the grantor chooses it alone.
-fn uses_side(state: &impl ReadState, known: &Authorisation, is_consumer: bool, bureau: BureauNumber) -> bool {
+pub(in crate::rules) fn uses_side(
+    state: &impl ReadState,
+    known: &Authorisation,
+    is_consumer: bool,
+    bureau: BureauNumber,
+) -> bool {
     let is_grantor = state.names().owner(&known.grantor).unwrap_or(known.submitter) == bureau;
     match state.names().owner(&known.grantee) {
         _ if !is_consumer => is_grantor,
@@ -103,34 +107,12 @@ pub(super) fn correct(
     effects: &mut Effects,
 ) -> Option<()> {
     let submitter = candidate.submitter;
-    let target = LeafIndex(corrected.target?.index);
-    let link = state.get::<CountedLink>(&(submitter, target));
-    let leaf = link.map_or(target, |link| link.report);
-    let report = state.get::<CountedReport>(&(submitter, leaf))?;
-    let kind = if report.is_delivery { "data_delivered." } else { "access_executed." };
-    let (field, value) =
-        (corrected.field.strip_prefix(kind).unwrap_or(&corrected.field), corrected.value.trim_matches(' '));
-    let number =
-        Some(value).filter(|it| it.bytes().all(|it| it.is_ascii_digit())).and_then(|it| it.parse().ok());
+    let target = Target::of(state, submitter, corrected)?;
+    let report = state.get::<CountedReport>(&(submitter, target.leaf))?;
     let CountedSide { grant, is_consumer, .. } = report.side;
-    let is_rows = field == "rows"
-        || matches!(field, "value" | "corrected.value") && link.is_some_and(|link| link.is_correction);
-    let changed = match field {
-        _ if is_rows => CountedReport { rows: number.unwrap_or(report.rows), ..report.clone() },
-        "authorisation" | "authorisation.index" if number.is_some() || value.is_empty() => {
-            CountedReport { is_moved: number != Some(grant.0), ..report.clone() }
-        }
-        "outcome" if !report.is_delivery => match value.to_ascii_uppercase().trim_start_matches("OUTCOME_") {
-            "SUCCEEDED" => CountedReport { is_served: true, ..report.clone() },
-            "REFUSED" | "FAILED" => CountedReport { is_served: false, ..report.clone() },
-            _ => return None,
-        },
-        "exchange" => {
-            let side = CountedSide::new(state.suite(), grant, is_consumer, value);
-            CountedReport { side, ..report.clone() }
-        }
-        _ => return None,
-    };
+
+    let edit = Edit::new(corrected, target, report);
+    let changed = edit.applied(state.suite(), report)?;
     let changed = with_least_rows(state, submitter, report, changed);
 
     let mut exchanges = Effects::none();
@@ -149,11 +131,25 @@ pub(super) fn correct(
     }
     effects.put(&grant, QuotaRows { used: adjusted(counted(state, grant), is_consumer, rows).0 });
     effects.objects.extend(exchanges.objects);
-    effects.put(&(submitter, leaf), changed);
-    if is_rows {
-        effects.put(&(submitter, candidate.leaf), CountedLink { report: leaf, is_correction: true });
-    }
+    effects.put(&(submitter, target.leaf), changed);
+    edit.link(candidate, effects);
     Some(())
+}
+
+/// Counts a report that a correction has brought under the quota of its side's grant.
+pub(in crate::rules) fn count_corrected(
+    state: &LedgerState,
+    (submitter, leaf): (BureauNumber, LeafIndex),
+    report: CountedReport,
+    effects: &mut Effects,
+) {
+    let CountedSide { grant, is_consumer, .. } = report.side;
+    let uncounted = CountedReport { is_moved: true, ..report.clone() };
+    let report = with_least_rows(state, submitter, &uncounted, report);
+
+    let rows = change(state, submitter, &report, 0, effects);
+    effects.put(&grant, QuotaRows { used: adjusted(counted(state, grant), is_consumer, rows).0 });
+    effects.put(&(submitter, leaf), report);
 }
 
 /// A report that is corrected to 0 rows counts like one that states none, unless it only repeats a counted exchange.

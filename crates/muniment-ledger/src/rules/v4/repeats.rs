@@ -13,7 +13,7 @@ use crate::rules::Rechecked;
 use crate::rules::v2::transfer::{Transfer, is_closed};
 use crate::side::row_digest;
 use crate::state::LedgerState;
-use crate::state::counted::{CountedLink, CountedReport, FirstReport};
+use crate::state::counted::{CountedLink, CountedReport, FirstReport, UncountedReport};
 use crate::state::entities::Authorisation;
 use crate::state::exchanges::{SideName, SideReport};
 use crate::state::read_state::ReadState as _;
@@ -36,7 +36,8 @@ pub(in crate::rules) fn judge(
         let submitter = candidate.submitter;
         if let Some(&FirstReport { leaf: report }) = state.get(&(submitter, side.content)) {
             // The retry's leaf may be the only one that its submitter knows, and can correct.
-            if state.get::<CountedReport>(&(submitter, report)).is_some() {
+            let key = (submitter, report);
+            if state.get::<CountedReport>(&key).is_some() || state.get::<UncountedReport>(&key).is_some() {
                 let link = CountedLink { report, is_correction: false };
                 accepted.effects.put(&(submitter, candidate.leaf), link);
             }

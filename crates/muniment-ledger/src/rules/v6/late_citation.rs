@@ -1,0 +1,121 @@
+//! Counts a report that a correction brings under a quota, by its citation or its time.
+//!
+//! The state has no records. So it keeps what a quota would count of each report that is outside its grant, or is dated
+//! before its grant's quota. A report that a grant without a quota allowed is not kept, and never takes rows from another.
+
+use muniment_core::v1::record::Body;
+use muniment_core::{Flag, LeafIndex, UnixMillis, spelling, v1};
+
+use crate::judge::{Accepted, Candidate, Effects};
+use crate::rules::Rechecked;
+use crate::rules::v2::transfer::{Transfer, is_onward};
+use crate::rules::v4::edit::{Edit, Target};
+use crate::rules::v4::quota::{count_corrected, is_served, uses_side};
+use crate::state::LedgerState;
+use crate::state::counted::{CountedReport, CountedSide, UncountedReport};
+use crate::state::entities::Authorisation;
+use crate::state::object::Object;
+use crate::state::read_state::ReadState as _;
+
+/// Keeps an access or a delivery that was not counted, if a correction could change that.
+pub(super) fn keep(state: &LedgerState, candidate: &Candidate<'_>, accepted: &mut Accepted) {
+    let Some(transfer) = Transfer::of(candidate.body) else { return };
+    let cited = transfer.cited.map(|cited| LeafIndex(cited.index));
+    let began = candidate.occurred.from;
+
+    let is_counted =
+        accepted.effects.objects.iter().any(|(_, object)| matches!(object, Object::CountedReport(_)));
+    if is_counted || accepted.verdict.has(Flag::S04) {
+        return;
+    }
+
+    let quota_start = cited.and_then(|cited| state.get::<Authorisation>(&cited)?.quota_start());
+    let predates_quota = quota_start.is_some_and(|start| began < start);
+    let is_outside_grant = accepted.verdict.0 & Rechecked::FLAGS.0 != 0;
+    if !predates_quota && !is_outside_grant {
+        return;
+    }
+
+    let is_consumer = transfer.side == v1::Side::Consumer;
+    let report = CountedReport {
+        side: CountedSide::new(state.suite(), cited.unwrap_or(LeafIndex(0)), is_consumer, transfer.exchange),
+        is_delivery: matches!(candidate.body, Body::DataDelivered(_)),
+        rows: state.rules().counted_rows(transfer.rows),
+        is_moved: cited.is_none(),
+        is_served: is_served(candidate),
+    };
+    let kept = UncountedReport { report, provider: transfer.provider.to_owned(), began };
+    accepted.effects.put(&(candidate.submitter, candidate.leaf), kept);
+}
+
+/// Follows a correction of a kept report, and counts the report if a quota now applies to it. Version 4's code has
+/// already taken it off the counter of the grant that it cited before.
+pub(super) fn correct(
+    state: &LedgerState,
+    candidate: &Candidate<'_>,
+    corrected: &v1::Corrected,
+    effects: &mut Effects,
+) -> Option<()> {
+    let target = Target::of(state, candidate.submitter, corrected)?;
+    let key = (candidate.submitter, target.leaf);
+
+    let changed = if let Some(counted) = state.get::<CountedReport>(&key) {
+        let cited =
+            Edit::new(corrected, target, counted).cited().filter(|cited| *cited != counted.side.grant)?;
+
+        // Its provider was no grantee, and it began no later than now.
+        let provider = state.get::<Authorisation>(&counted.side.grant)?.grantor.clone();
+        UncountedReport { report: citing(counted, cited), provider, began: candidate.accepted_at }
+    } else {
+        let kept = state.get::<UncountedReport>(&key)?;
+        let edit = Edit::new(corrected, target, &kept.report);
+        let changed = edited(state, kept, &edit)?;
+
+        effects.put(&key, changed.clone());
+        edit.link(candidate, effects);
+        changed
+    };
+
+    let CountedSide { grant, is_consumer, .. } = changed.report.side;
+    let known = state.get::<Authorisation>(&grant).filter(|_| !changed.report.is_moved)?;
+    let takes_rows = uses_side(state, known, is_consumer, candidate.submitter)
+        && !is_onward(state, known, &changed.provider);
+
+    if takes_rows && is_under_quota(known, target.leaf, changed.began) {
+        count_corrected(state, key, changed.report, effects);
+    }
+    Some(())
+}
+
+/// `None` if the correction changes nothing that a quota depends on.
+fn edited(state: &LedgerState, kept: &UncountedReport, edit: &Edit<'_>) -> Option<UncountedReport> {
+    let mut changed = kept.clone();
+
+    match edit.field {
+        "occurred_at" | "occurred_at.from_ms" => changed.began = spelling::time(edit.value)?,
+        "provider" => edit.value.clone_into(&mut changed.provider),
+        "side" if !kept.report.is_delivery => {
+            match edit.value.to_ascii_uppercase().trim_start_matches("SIDE_") {
+                "PROVIDER" => changed.report.side.is_consumer = false,
+                "CONSUMER" => changed.report.side.is_consumer = true,
+                _ => return None,
+            }
+        }
+        _ => match edit.cited() {
+            Some(cited) => changed.report = citing(&kept.report, cited),
+            None => changed.report = edit.applied(state.suite(), &kept.report)?,
+        },
+    }
+    Some(changed)
+}
+
+fn citing(report: &CountedReport, grant: LeafIndex) -> CountedReport {
+    CountedReport { side: CountedSide { grant, ..report.side }, is_moved: false, ..report.clone() }
+}
+
+/// Whether a quota was recorded before a report, and applies to its time.
+fn is_under_quota(known: &Authorisation, report: LeafIndex, began: UnixMillis) -> bool {
+    let first_quota = known.versions.iter().find(|version| version.quota_rows > 0);
+
+    first_quota.is_some_and(|version| version.leaf < report) && known.is_under_quota(began)
+}
