@@ -58,7 +58,7 @@ pub(crate) async fn run(
     let issuers = Issuers::read(client, job.import.rules).await?;
     let registry = Arc::new(Registry::new(client, dir, key, &job.import, issuers));
     let known = registry.read(client, |records| observer.progress(Progress::Reading(records))).await?;
-    let basis = Basis::new(known, job.import.clone(), exported.clone());
+    let basis = Basis::new(known, job.mapping.kind(), job.import.clone(), exported.clone());
 
     let making = || format!("create files in {}", dir.display());
     let problems = Problems::new(Arc::clone(&observer), job.rejects.clone(), dir).with_context(making)?;

@@ -44,6 +44,8 @@ pub(super) const fn fits_batch(records: usize, bytes: usize) -> bool {
 /// What all licences of an export are compared with.
 pub(super) struct Basis {
     known: Known,
+    /// What the rows are: issues, or a separate list of suspensions or revocations.
+    kind: Kind,
     import: Import,
     exported: Option<ExportTime>,
     began: UnixMillis,
@@ -51,8 +53,8 @@ pub(super) struct Basis {
 
 impl Basis {
     /// Call this before the rows are read.
-    pub(super) fn new(known: Known, import: Import, exported: Option<ExportTime>) -> Self {
-        Self { began: (import.now)(), known, import, exported }
+    pub(super) fn new(known: Known, kind: Kind, import: Import, exported: Option<ExportTime>) -> Self {
+        Self { began: (import.now)(), known, kind, import, exported }
     }
 
     pub(super) fn plan(&self, group: Group) -> anyhow::Result<Plan> {
@@ -74,12 +76,18 @@ impl Basis {
             }
         };
 
+        let is_followed = !outcomes.iter().any(|outcome| matches!(outcome, Outcome::Conflict(_)));
+        let suspended_for = match self.kind {
+            Kind::LicenceIssued => None,
+            _ => comparison.settle_precautions_of_list(&group.rows, is_followed),
+        };
+
         let good = group.rows.into_iter().zip(outcomes).filter(|(row, _)| !row.is_bad);
         Ok(Plan {
             changes_hands: comparison.changes_hands && !comparison.records.is_empty(),
             records: comparison.records,
             unrecorded: comparison.unrecorded,
-            suspended_for: None,
+            suspended_for,
             rows: good.map(|(row, outcome)| (row.origin, outcome)).collect(),
         })
     }
@@ -136,6 +144,7 @@ impl Basis {
 
         Ok(Comparison {
             registry,
+            kind: self.kind,
             import: &self.import,
             rules: Rules::of(self.import.rules),
             exported: self.exported.as_ref(),
@@ -153,6 +162,8 @@ impl Basis {
 
 struct Comparison<'a> {
     registry: &'a Registry,
+    /// As [`Basis::kind`].
+    kind: Kind,
     import: &'a Import,
     rules: Rules,
     exported: Option<&'a ExportTime>,
@@ -176,7 +187,8 @@ impl Comparison<'_> {
     fn compare(&mut self, rows: &[LicenceRow]) -> Result<Vec<Outcome>, Conflict> {
         let is_list_of_ends = rows.iter().all(|row| row.issue.is_none());
         let outcomes = if is_list_of_ends {
-            rows.iter().flat_map(|row| &row.end).map(|end| self.follow_separate_end(end)).collect()
+            let ends = rows.iter().map(|row| row.end.as_ref().filter(|_| !row.is_bad));
+            ends.map(|end| end.map_or(Outcome::Present, |end| self.follow_separate_end(end))).collect()
         } else {
             let listing = Listing::of(rows, self.now)?;
             self.check_revoked_renewal(&listing)?;

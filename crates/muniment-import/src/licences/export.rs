@@ -152,13 +152,14 @@ impl Export {
         let (outline, end) = match rows.ended_licence_outline() {
             Some((outline, end)) => (outline, Some(end)),
             None if is_nameless => return Ok(()),
-            None => (Record { body: Some(Body::LicenceIssued(issue)), ..Record::default() }, None),
+            None => (Some(Record { body: Some(Body::LicenceIssued(issue)), ..Record::default() }), None),
         };
-        let name = self.registry.name(&outline);
+        let name =
+            outline.iter().chain(&end).map(|record| self.registry.name(record)).next().unwrap_or_default();
         let source = self.source_index(source, None).try_into()?;
 
         let stored = Stored {
-            issue: Some(outline),
+            issue: outline,
             end,
             is_bad: true,
             source,

@@ -26,9 +26,20 @@ const YEAR_SHIFT: u32 = 16;
 /// The time of acceptance of a record that this import has yet to write.
 pub(super) const PLANNED: UnixMillis = UnixMillis(0);
 
-/// The reasons that mark a suspension as a precaution. Ledgers have these texts, so they must not change.
-pub(super) const PRECAUTION_TAKEN: &str =
-    "A damaged export of the registry ends this licence. An intact one will decide.";
+/// The reason of a precaution that a damaged file of this kind causes. Only a file of that kind lifts it. Ledgers have
+/// these texts and [`PRECAUTION_LIFTED`], so they must not change.
+pub(super) const fn precaution_reason(kind: Kind) -> &'static str {
+    match kind {
+        Kind::LicenceSuspended => {
+            "A damaged list of suspensions names this licence. An intact one will decide."
+        }
+        Kind::LicenceRevoked => {
+            "A damaged list of revocations names this licence. An intact one will decide."
+        }
+        _ => "A damaged export of the registry ends this licence. An intact one will decide.",
+    }
+}
+
 pub(super) const PRECAUTION_LIFTED: &str = "An intact export of the registry has replaced the damaged one.";
 
 /// One of [`KINDS`]. Texts, tags and digests are short hashes, or 0 if the kind lacks them.
@@ -46,6 +57,7 @@ pub(super) struct Fact {
     pub(super) accepted_at: UnixMillis,
     pub(super) system: u32,
     pub(super) digest: u32,
+    /// The type of a licence, or the reason of a precaution.
     pub(super) r#type: u32,
     pub(super) holder_tag: u32,
     /// The year whose key made the tag.

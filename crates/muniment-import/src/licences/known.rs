@@ -17,7 +17,7 @@ use muniment_ledger::state::period::Period;
 use muniment_proto::v1::RecordFilter;
 
 use super::fact::{
-    Fact, HAS_NEXT, KINDS, PRECAUTION_LIFTED, PRECAUTION_TAKEN, Rules, WORDS, continuation_time,
+    Fact, HAS_NEXT, KINDS, PRECAUTION_LIFTED, Rules, WORDS, continuation_time, precaution_reason,
 };
 use super::issuers::Issuers;
 use super::recorded::Recorded;
@@ -168,7 +168,12 @@ impl Registry {
             }
             Body::LicenceSuspended(suspension) => {
                 fact.period = Period::of(suspension.period.as_ref());
-                fact.is_precaution = matches!(&*suspension.reason, PRECAUTION_TAKEN | PRECAUTION_LIFTED);
+
+                let reason = &*suspension.reason;
+                if reason == PRECAUTION_LIFTED || KINDS.map(precaution_reason).contains(&reason) {
+                    fact.is_precaution = true;
+                    fact.r#type = self.hash(reason.as_bytes());
+                }
             }
             Body::LicenceRevoked(revocation) => fact.period.from = UnixMillis(revocation.effective_ms),
             _ => return None,

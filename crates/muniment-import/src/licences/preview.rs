@@ -87,7 +87,12 @@ impl LicencePreview {
         let export =
             Export::new(Arc::clone(registry), registry.dir(), false).with_context(|| registry.using())?;
 
-        Ok(Self { basis: Basis::new(known, job.import.clone(), exported), export, source: None, lock })
+        Ok(Self {
+            basis: Basis::new(known, job.mapping.kind(), job.import.clone(), exported),
+            export,
+            source: None,
+            lock,
+        })
     }
 
     /// Adds what `rows` has just returned. The caller reports bad rows.

@@ -22,6 +22,8 @@ const OPTIONAL: [&str; 3] = ["consent_required", "effective", "reason"];
 const NUMBERS: [&str; 3] = ["licence", "issuer", "digest"];
 /// The fields that show which licence and term a bad row may be about.
 const OUTLINE: [&str; 4] = ["licence", "issuer", "type", "valid.from"];
+/// The fields that say when a suspension or revocation applies.
+const END_TIMES: [&str; 3] = ["period.from", "period.to", "effective"];
 /// A registry may call a licence expired on its last day.
 const LAST_DAY_MS: u64 = 25 * 60 * 60 * 1_000;
 
@@ -51,8 +53,12 @@ impl Mapping {
 
     /// As [`crate::Rows::licence_outline`].
     pub(crate) fn licence_outline(&self, fields: &Fields, import: &Import) -> Option<Record> {
-        let body = (self.kind == Kind::LicenceIssued).then(LicenceIssued::default)?;
-        let mut record = Record { body: Some(Body::LicenceIssued(body)), ..Record::default() };
+        let body = match self.kind {
+            Kind::LicenceIssued => Body::LicenceIssued(LicenceIssued::default()),
+            Kind::LicenceSuspended | Kind::LicenceRevoked => end_of(&LicenceIssued::default(), self.kind),
+            _ => return None,
+        };
+        let mut record = Record { body: Some(body), ..Record::default() };
 
         for rule in self.rules.iter().filter(|rule| OUTLINE.contains(&rule.target.path)) {
             if check_unaltered(rule, fields).is_ok() {
@@ -64,14 +70,17 @@ impl Mapping {
     }
 
     /// As [`crate::Rows::ended_licence_outline`].
-    pub(crate) fn ended_licence_outline(&self, fields: &Fields, import: &Import) -> Option<(Record, Record)> {
-        let outline = self.licence_outline(fields, import)?;
+    pub(crate) fn ended_licence_outline(
+        &self,
+        fields: &Fields,
+        import: &Import,
+    ) -> Option<(Option<Record>, Record)> {
         let mut record = Record {
             schema_version: 1,
             ledger_id: import.ledger_id.0.to_vec(),
             submitter: import.submitter.0,
             historic: self.historic,
-            ..outline.clone()
+            ..self.licence_outline(fields, import)?
         };
 
         // Without its visibility, a record about a confidential licence would be open. Its time is not needed.
@@ -84,24 +93,30 @@ impl Mapping {
             rule.apply(fields, import, None, &mut record, &mut notes).ok()?;
         }
 
-        let kind = match notes.status? {
-            SUSPENDED => Kind::LicenceSuspended,
-            REVOKED => Kind::LicenceRevoked,
-            _ => return None,
-        };
-        let Some(Body::LicenceIssued(issue)) = &record.body else { return None };
-        record.body = Some(end_of(issue, kind));
+        let mut issue = None;
+        let mut rules: Vec<&Rule> = self.rules.iter().collect();
+        if let Some(Body::LicenceIssued(issued)) = &record.body {
+            let kind = match notes.status? {
+                SUSPENDED => Kind::LicenceSuspended,
+                REVOKED => Kind::LicenceRevoked,
+                _ => return None,
+            };
+
+            issue = Some(record.clone());
+            record.body = Some(end_of(issued, kind));
+            rules = self.ends.iter().filter(|(of, _)| *of == kind).flat_map(|(_, rules)| rules).collect();
+        }
+
         record.occurred_at = Some(Time::at((import.now)()));
         if let Some(Body::LicenceSuspended(suspension)) = &mut record.body {
             suspension.period = Some(Period::default());
         }
-
-        let rules = self.ends.iter().filter(|(of, _)| *of == kind).flat_map(|(_, rules)| rules);
-        for rule in rules.filter(|rule| rule.target.path != "reason") {
+        for rule in rules.iter().filter(|rule| END_TIMES.contains(&rule.target.path)) {
             // An unreadable time leaves the end in force now.
             drop(rule.apply(fields, import, None, &mut record, &mut Notes::default()));
         }
-        record::check(&record, None).is_ok().then_some((outline, record))
+
+        record::check(&record, None).is_ok().then_some((issue, record))
     }
 
     /// Checks a licence's row, and returns the suspension or revocation that its status calls for.

@@ -70,17 +70,17 @@ fn with_purpose(record: &Record, purpose: String) -> Record {
 }
 
 impl Rows {
-    /// For a registry's current row, however bad, an issue with its issuer, number, type and start. Those that are
+    /// For a registry's current row, however bad, a record with its issuer, number, type and start. Those that are
     /// unreadable are empty. `None` if the row cannot be split into fields.
     #[must_use]
     pub fn licence_outline(&self) -> Option<Record> {
         self.mapping.licence_outline(&self.fields_in(Spelling::Current).ok()?, &self.import)
     }
 
-    /// If the status of a registry's current row says suspended or revoked: its [outline](Self::licence_outline), and
-    /// what is readable of that end. This also reads a row that has too many or too few cells.
+    /// If a registry's current row suspends or revokes a licence: the [outline](Self::licence_outline) of its issue,
+    /// unless it is from a separate list of ends, and what is readable of that end. This also reads a row that has too many or too few cells.
     #[must_use]
-    pub fn ended_licence_outline(&self) -> Option<(Record, Record)> {
+    pub fn ended_licence_outline(&self) -> Option<(Option<Record>, Record)> {
         let outline = |fields: Fields| self.mapping.ended_licence_outline(&fields, &self.import);
 
         match self.fields() {

@@ -12,7 +12,7 @@ use muniment_ledger::state::period::Period;
 use super::Comparison;
 use super::terms::stated;
 use crate::licences::conflict::Conflict;
-use crate::licences::fact::{PRECAUTION_LIFTED, PRECAUTION_TAKEN};
+use crate::licences::fact::{Fact, PRECAUTION_LIFTED, precaution_reason};
 use crate::licences::listing::ListedTerm;
 use crate::licences::recorded::Term;
 use crate::licences::row::{End, LicenceRow};
@@ -26,7 +26,10 @@ impl Comparison<'_> {
 
         // A suspension would replace one with the same start.
         let mut from = end.period.from.max(self.export_time().min(self.now));
-        while newest.ends.suspensions.iter().any(|known| known.period.from == from) {
+        let others = newest.ends.precautions.iter().filter(|known| !self.is_own(known));
+        let starts: Vec<_> =
+            newest.ends.suspensions.iter().chain(others).map(|known| known.period.from).collect();
+        while starts.contains(&from) {
             from.0 += 1;
         }
 
@@ -37,9 +40,10 @@ impl Comparison<'_> {
             return false;
         }
 
-        let mut taken = newest.ends.precautions.iter().map(|known| &known.period);
+        let own = newest.ends.precautions.iter().filter(|known| self.is_own(known));
+        let mut taken = own.map(|known| &known.period);
         if !taken.any(|period| period.contains(first_effect) && period.until >= end.period.until) {
-            self.write_suspension(held_back, &Period { from, ..end.period }, PRECAUTION_TAKEN);
+            self.write_suspension(held_back, &Period { from, ..end.period }, precaution_reason(self.kind));
         }
         true
     }
@@ -58,7 +62,12 @@ impl Comparison<'_> {
             let is_recorded_start = start == term.start() || start == term.current().period.from;
             is_recorded_start && Some(start) >= newest_start
         };
-        let is_of_other_term = row.start().is_some_and(|start| !is_present(start));
+        let precedes_term =
+            |end: End| end.is_revocation() && (UnixMillis(1)..term.listed_start()).contains(&end.period.from);
+        let is_of_other_term = match row.issue {
+            Some(_) => row.start().is_some_and(|start| !is_present(start)),
+            None => End::of(end).is_some_and(precedes_term),
+        };
         let is_recorded = term.ends.suspensions.iter().any(|known| known.period.contains(self.now))
             && End::of(end).is_some_and(|end| !end.is_revocation());
 
@@ -68,38 +77,73 @@ impl Comparison<'_> {
     /// Ends the precautions that no revocation has confirmed. Call it after the rows' own records are planned.
     pub(super) fn lift_precautions(&mut self, live: &[ListedTerm<'_>]) -> Result<(), Conflict> {
         let Some(listed) = live.first() else { return Ok(()) };
-        let counting = &self.licence.terms[self.licence.current_index(self.now)..];
+        let open = self.open_precautions();
+        for (precaution, _) in &open {
+            if self.may_lack_row(listed, &(listed.head.valid.from..)) {
+                return Err(Conflict::NamelessRow);
+            }
 
-        let mut lifted = Vec::new();
-        for term in counting {
-            for precaution in &term.ends.precautions {
-                let from = precaution.period.from;
-                if !self.is_open(&precaution.period) || term.ends.is_revoked_at(from.max(self.now)) {
-                    continue;
-                }
-
-                if self.may_lack_row(listed, &(listed.head.valid.from..)) {
-                    return Err(Conflict::NamelessRow);
-                }
-
-                // An export from before the damaged one would also call the licence valid.
-                let damaged_at = from.min(precaution.accepted_at);
-                let is_no_older = self.exported.is_some_and(|exported| exported.at >= damaged_at);
-                let explains_end =
-                    live.iter().any(|term| term.end.is_some() || !term.superseded_ends.is_empty());
-                if !is_no_older && !explains_end {
-                    return Err(Conflict::Suspended);
-                }
-
-                lifted.push(self.remainder(term, from));
+            // An export from before the damaged one would also call the licence valid.
+            let damaged_at = precaution.period.from.min(precaution.accepted_at);
+            let is_no_older = self.exported.is_some_and(|exported| exported.at >= damaged_at);
+            let explains_end = live.iter().any(|term| term.end.is_some() || !term.superseded_ends.is_empty());
+            if !is_no_older && !explains_end {
+                return Err(Conflict::Suspended);
             }
         }
 
-        lifted.dedup();
-        for period in lifted {
-            self.write_suspension(listed.head.record, &period, PRECAUTION_LIFTED);
-        }
+        self.lift(listed.head.record, open);
         Ok(())
+    }
+
+    /// For a separate list of ends, whose good rows are planned already: takes a precaution for each bad row, or lifts
+    /// them if all rows were followed. Returns the row for which the licence is suspended.
+    pub(super) fn settle_precautions_of_list(
+        &mut self,
+        rows: &[LicenceRow],
+        is_followed: bool,
+    ) -> Option<String> {
+        let mut suspended_for = None;
+        for row in rows.iter().filter(|row| row.is_bad) {
+            if self.take_precaution_for_bad_row(row, None) {
+                suspended_for.get_or_insert_with(|| row.origin.to_string());
+            }
+        }
+
+        let is_intact = is_followed && rows.iter().all(|row| !row.is_bad);
+        if is_intact && let Some(end) = rows.iter().find_map(|row| row.end.as_ref()) {
+            self.lift(end, self.open_precautions());
+        }
+        suspended_for
+    }
+
+    /// The precautions that a file of this kind has caused and no revocation has confirmed, each with its remainder.
+    fn open_precautions(&self) -> Vec<(Fact, Period)> {
+        let mut open = Vec::new();
+        for term in self.licence.terms.iter().skip(self.licence.current_index(self.now)) {
+            for precaution in term.ends.precautions.iter().filter(|known| self.is_own(known)) {
+                let from = precaution.period.from;
+
+                if self.is_open(&precaution.period) && !term.ends.is_revoked_at(from.max(self.now)) {
+                    open.push((precaution.clone(), self.remainder(term, from)));
+                }
+            }
+        }
+        open
+    }
+
+    fn lift(&mut self, about: &Record, open: Vec<(Fact, Period)>) {
+        let mut remainders: Vec<Period> = open.into_iter().map(|(_, remainder)| remainder).collect();
+        remainders.dedup();
+
+        for period in remainders {
+            self.write_suspension(about, &period, PRECAUTION_LIFTED);
+        }
+    }
+
+    /// Whether a file of this kind has caused a precaution. A registry's export need not show what its lists end.
+    fn is_own(&self, precaution: &Fact) -> bool {
+        precaution.r#type == self.registry.hash(precaution_reason(self.kind).as_bytes())
     }
 
     /// What stays of a precaution. Unless the licence really is suspended, that is only the millisecond that a

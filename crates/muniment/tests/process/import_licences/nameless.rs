@@ -139,6 +139,45 @@ fn a_bad_row_that_ends_its_licence_suspends_it() {
 }
 
 #[test]
+fn a_bad_row_in_a_separate_list_suspends_its_licence_until_that_list_is_intact() {
+    let ledger = start("1");
+    let head = mapping().split("type =").next().unwrap();
+    let periods = mapping().split(['[', ']']).find(|table| table.contains("period.from")).unwrap();
+    let suspensions = head.replace("licence_issued", "licence_suspended") + periods;
+    let revocations = head.replace("licence_issued", "licence_revoked")
+        + "effective = { field = 'status_from', offset = '+08:00' }";
+    let over = SUSPENDED.replace("2999-01-01", "2025-02-01");
+
+    let cases = [
+        ("no-day", &revocations, REVOKED, "2025-01-01", "last spring", "revoked"),
+        ("comma", &revocations, REVOKED, "fraud", "fraud, twice", "revoked"),
+        ("no-start", &suspensions, SUSPENDED, "2025-01-01", "last spring", "suspended"),
+        ("no-end", &suspensions, &over, "2025-02-01", "for a month", "valid"),
+    ];
+    for (number, list, end, intact, damaged, decided) in cases {
+        let valid = [row(number, VALID)];
+        run(&ledger, mapping(), &valid, &[]).expect_code(0);
+
+        let ending = row(number, end);
+        let bad = [ending.replace(intact, damaged)];
+        let said = run(&ledger, list, &bad, &[]).expect_code(2).stderr;
+        assert_eq!(status_now(&ledger, number), "suspended", "{number}: {said}");
+        assert!(said.contains("line 2: warning: this licence is suspended"), "{said}");
+        assert_eq!(json(&run(&ledger, list, &bad, &[]))["records"], 0, "{number}");
+
+        run(&ledger, mapping(), &valid, &[&format!("--exported={}", now_ms())]).expect_code(0);
+        assert_eq!(
+            status_now(&ledger, number),
+            "suspended",
+            "{number}: the registry does not know of the list"
+        );
+
+        run(&ledger, list, &[ending], &[]).expect_code(0);
+        assert_eq!(status_now(&ledger, number), decided, "{number}");
+    }
+}
+
+#[test]
 fn only_an_intact_export_that_is_no_older_lifts_that_suspension() {
     let ledger = start("1");
     let valid = [row("renewed", VALID), row("mistaken", VALID)];
