@@ -1,5 +1,6 @@
 //! Who used one person's data, as far as one bureau can tell (`docs/subjects.md`).
 
+mod key_history;
 mod licence_terms;
 mod search;
 
@@ -7,16 +8,17 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use muniment_client::LedgerRecord;
 use muniment_core::tag::{TagKeys, Year};
+use muniment_core::v1::Side;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{Question, Side};
-use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, UnixMillis};
+use muniment_core::{Flag, LeafIndex, UnixMillis};
 use serde::Serialize;
 
+pub use self::key_history::KeyHistory;
 use self::search::{Search, body};
 use crate::corrections::copies::content;
 use crate::finding::Finding;
 use crate::names::Bureaus;
-use crate::read::{Reader, Source, of_kinds};
+use crate::read::{Reader, Source};
 use crate::statement::Statement;
 use crate::view::View;
 
@@ -82,13 +84,15 @@ impl Usage {
     /// Searches for the bureau that has `keys`. `tags` are the person's, for all its years.
     ///
     /// # Errors
-    /// If a call fails.
+    /// If a call fails, or `keys` lacks a key that has replaced another.
     pub async fn read(source: &dyn Source, keys: &TagKeys, tags: &[Vec<u8>]) -> anyhow::Result<Self> {
+        let history = KeyHistory::read(source, keys.bureau()).await?;
+        history.check_current(keys)?;
+
         let mut reader = Reader::of_submitter(source, UnixMillis(0), Some(keys.bureau())).await?;
         let mut search = Search::new(&mut reader, keys.bureau());
-        let destroyed = destroyed_keys(source, keys.bureau()).await?;
         let corrected = Box::pin(search.uses(tags)).await?;
-        let not_covered = gaps(keys, &destroyed, &search);
+        let not_covered = gaps(keys, &history.destroyed, &search);
         // A retry still has the values that were corrected in the first report, and so must not count.
         let reported = search
             .stated
@@ -122,27 +126,6 @@ impl Usage {
             bureaus: reader.bureaus,
         })
     }
-}
-
-/// The years whose keys a bureau has recorded as destroyed.
-///
-/// # Errors
-/// If a call fails.
-pub async fn destroyed_keys(
-    source: &dyn Source,
-    bureau: BureauNumber,
-) -> anyhow::Result<BTreeMap<Year, LeafIndex>> {
-    let mut years = BTreeMap::new();
-    let mut add = |found: &LedgerRecord| {
-        if let Some(Body::SubjectKeyDestroyed(it)) = body(found) {
-            years.extend(it.key_id.parse().ok().and_then(Year::new).map(|year| (year, found.leaf)));
-        }
-        Ok(())
-    };
-    source
-        .scan(Question { submitters: vec![bureau.0], ..of_kinds(&[Kind::SubjectKeyDestroyed]) }, &mut add)
-        .await?;
-    Ok(years)
 }
 
 /// What the search does not cover, each with its code.

@@ -42,9 +42,10 @@ pub(crate) enum TagCommand {
     /// Run it each year, and back up the directory afterwards. It never replaces a key that is missing or was
     /// destroyed.
     Keys(keys::KeysArguments),
-    /// Give this year and the later ones new keys, after a leak. It calls no member.
+    /// Give this year and the later ones new keys, after a leak, and record that.
     ///
-    /// New records get the new tags. The old keys stay, so that searches find the earlier records too.
+    /// New records get the new tags. The old keys stay, so that searches find the earlier records too. A search
+    /// with a copy that lacks the new keys is refused.
     Replace(keys::ReplaceArguments),
     /// List who used one person's data, as far as this bureau can tell.
     ///
@@ -72,7 +73,7 @@ pub(super) async fn run(client: &Client, arguments: TagArguments) -> anyhow::Res
             Err(UsageError("put options after the command, as in `tag usage --keys DIR`".to_owned()).into())
         }
         Some(TagCommand::Keys(arguments)) => keys::create(client, &arguments),
-        Some(TagCommand::Replace(arguments)) => keys::replace(client, &arguments),
+        Some(TagCommand::Replace(arguments)) => Box::pin(keys::replace(client, &arguments)).await,
         Some(TagCommand::Usage(arguments)) => Box::pin(usage::run(client, &arguments)).await,
         Some(TagCommand::Destroy(arguments)) => Box::pin(keys::destroy(client, &arguments)).await,
         None => print(&arguments),

@@ -8,11 +8,12 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::Args;
 use muniment_client::Client;
+use muniment_core::LeafIndex;
 use muniment_core::tag::{INDEX_BYTES_MAX, KEYS_PER_YEAR_MAX, KeyError, TagKey, TagKeys, YEARS_MAX, Year};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Actor, Record, SubjectKeyDestroyed, Time};
 use muniment_findings::Proof;
-use muniment_findings::citizen::destroyed_keys;
+use muniment_findings::citizen::KeyHistory;
 use muniment_io::tag_keys::{self, INDEX, key_file, key_file_at};
 use muniment_io::{UsageError, console, now};
 use muniment_proto::submission::Level;
@@ -98,7 +99,8 @@ pub(super) fn create(client: &Client, arguments: &KeysArguments) -> anyhow::Resu
     list(dir, &keys, (&added, "added"))
 }
 
-pub(super) fn replace(client: &Client, arguments: &ReplaceArguments) -> anyhow::Result<Exit> {
+/// Records the new keys before the index lists them, so that no record has a tag that searches could miss unawares.
+pub(super) async fn replace(client: &Client, arguments: &ReplaceArguments) -> anyhow::Result<Exit> {
     let (dir, from) = (&arguments.dir, arguments.from.or_else(|| Year::of(now())));
     let mut keys = load_own(client, dir)?;
     tag_keys::adopt(dir, &mut keys)?;
@@ -115,12 +117,20 @@ pub(super) fn replace(client: &Client, arguments: &ReplaceArguments) -> anyhow::
         );
         return Err(unusable(dir, &what).into());
     }
+
+    let history = KeyHistory::read(&stale::ledger(client, Proof::OwnBureau), keys.bureau()).await?;
+    history.check_current(&keys)?;
+
     for year in &years {
         tag_keys::replace(dir, &mut keys, *year, &TagKey::new(secret::random()?))?;
     }
+    for key_id in history.unrecorded(&keys) {
+        record_end(client, &keys, key_id).await.context("the old keys are still in use; run this again")?;
+    }
+
     write_index(dir, &keys)?;
     console::note(format_args!(
-        "back up {}, and copy it to all that search, then to all that write. They need release 0.4.0 or later",
+        "back up {}, and copy it to all that search, then to all that write",
         dir.display()
     ))?;
     list(dir, &keys, (&years, "replaced"))
@@ -179,8 +189,7 @@ pub(super) async fn destroy(client: &Client, arguments: &DestroyArguments) -> an
         ))
         .into());
     }
-    let recorded =
-        destroyed_keys(&stale::ledger(client, Proof::OwnBureau), keys.bureau()).await?.get(&year).copied();
+    let history = KeyHistory::read(&stale::ledger(client, Proof::OwnBureau), keys.bureau()).await?;
     keys.destroy(year);
     // A crash after this flush leaves a key file that no reader uses, and that the next run deletes.
     tag_keys::write_index(dir, &keys)?;
@@ -190,27 +199,11 @@ pub(super) async fn destroy(client: &Client, arguments: &DestroyArguments) -> an
             removed => removed.with_context(|| format!("delete {}", file.display()))?,
         }
     }
-    let leaf = match recorded {
-        Some(leaf) => Some(leaf),
+    let leaf = match history.destroyed.get(&year) {
+        Some(leaf) => Some(*leaf),
         None => {
-            // The other years' checks salt the digest.
-            let digest = client.trust().suite.hash(&[keys.index().as_bytes()]).0.to_vec();
-            let record = client.prepare(Record {
-                actor: Some(Actor { system: "system:muniment".to_owned(), ..Actor::default() }),
-                occurred_at: Some(Time::at(now())),
-                body: Some(Body::SubjectKeyDestroyed(SubjectKeyDestroyed {
-                    key_id: year.to_string(),
-                    digest,
-                })),
-                ..Record::default()
-            })?;
-            let sent = Box::pin(Submission::send(client, &record, Origin::Undated, Level::Cosigned)).await;
-            let submission = sent.context("the key is deleted; run this again to record that")?;
-
-            // From here on, a repeated command finds the record in the ledger.
-            let place = submission.submitted.place;
-            submission.forget()?;
-            place.map(|place| place.leaf)
+            let recorded = record_end(client, &keys, year.to_string()).await;
+            recorded.context("the key is deleted; run this again to record that")?
         }
     };
     let leaf = leaf.map(|leaf| format!(", as leaf {leaf} records")).unwrap_or_default();
@@ -219,4 +212,22 @@ pub(super) async fn destroy(client: &Client, arguments: &DestroyArguments) -> an
         "delete {year}.key and any {year}-*.key from every copy and backup too, and replace their index"
     ))?;
     Ok(Exit::Ok)
+}
+
+/// Records that a key was destroyed or replaced. Returns the leaf, if it is known.
+async fn record_end(client: &Client, keys: &TagKeys, key_id: String) -> anyhow::Result<Option<LeafIndex>> {
+    // The other years' checks salt the digest.
+    let digest = client.trust().suite.hash(&[keys.index().as_bytes()]).0.to_vec();
+    let record = client.prepare(Record {
+        actor: Some(Actor { system: "system:muniment".to_owned(), ..Actor::default() }),
+        occurred_at: Some(Time::at(now())),
+        body: Some(Body::SubjectKeyDestroyed(SubjectKeyDestroyed { key_id, digest })),
+        ..Record::default()
+    })?;
+    let submission = Box::pin(Submission::send(client, &record, Origin::Undated, Level::Cosigned)).await?;
+
+    // From here on, a repeated command finds the record in the ledger.
+    let place = submission.submitted.place;
+    submission.forget()?;
+    Ok(place.map(|place| place.leaf))
 }

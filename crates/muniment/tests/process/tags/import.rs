@@ -194,6 +194,8 @@ fn a_replaced_key_finds_the_uses_from_before_and_after_and_repeats_no_row() {
     create_keys(&ledger, "hefei");
     assert_eq!(fs::read(&index).unwrap(), whole);
     fs::write(&index, first_index).unwrap();
+    let outdated = run(&ledger, "hefei", "tag usage --keys hefei.keys", PERSON).expect_code(2).stderr;
+    assert!(outdated.contains("out of date") && outdated.contains("2024 has 4 keys"), "{outdated}");
     run(&ledger, "hefei", "tag replace hefei.keys --from 2024", "").expect_code(0);
     assert!(!tags.contains(&tag()) && tag() != newest);
     assert_eq!(usage(&ledger, "hefei", PERSON)["uses"].as_array().unwrap().len(), 6);
