@@ -131,11 +131,11 @@ fn has_enough_responses<R: Environment>(core: &Core<R>, waited: Duration) -> boo
     has_timed_out && is_majority && rules_out_a_fork && !core.tail.is_empty()
 }
 
-/// Whether no leader can still count an acknowledgement that this node has lost. A leader would have reported that
-/// loss, and the entries of a later one include all that earlier ones can commit.
+/// Whether no leader can commit an entry by an acknowledgement that this node has lost. A leader's log has each entry that it
+/// counts, and the entries of a later leader include all that earlier ones can commit.
 fn has_heard_last_leader<R: Environment>(core: &Core<R>) -> bool {
     let responses = core.voting.rollback_check.lock();
-    if responses.are_complete(&core.membership.now()) {
+    if responses.are_all_covered_by(core.last_log_id(), &core.membership.now()) {
         return true;
     }
 

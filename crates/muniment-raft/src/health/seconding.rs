@@ -55,8 +55,8 @@ impl Seconding {
 
     async fn may_count<R: Environment>(&self, ballot: Ballot) -> bool {
         let members = self.membership.now();
-        let have_all_responded = self.check.lock().are_complete(&members);
-        if have_all_responded || self.check.is_log_trusted() {
+        let covers_all_logs = self.check.lock().are_all_covered_by(ballot.last, &members);
+        if covers_all_logs || self.check.is_log_trusted() {
             return true;
         }
 

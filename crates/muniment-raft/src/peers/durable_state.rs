@@ -370,6 +370,13 @@ impl Responses {
         members.meets_own_majorities(|node| self.from.contains_key(&node))
     }
 
+    /// Whether all other voters have responded, and none has a newer log than one that ends at `last`. That log then
+    /// has every entry whose acknowledgement by this node a leader may count.
+    pub(crate) fn are_all_covered_by(&self, last: Option<RaftLogId>, members: &Members) -> bool {
+        let has_newer_log = |node| self.has_newer_log(node, last);
+        self.are_complete(members) && !members.other_voters().into_iter().any(has_newer_log)
+    }
+
     /// Whether a member has reported a log that is newer than one that ends at `last`.
     pub(crate) fn has_newer_log(&self, node: NodeId, last: Option<RaftLogId>) -> bool {
         self.logs.get(&node).is_some_and(|log| *log > last)

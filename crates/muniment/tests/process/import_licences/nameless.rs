@@ -141,7 +141,7 @@ fn a_bad_row_that_ends_its_licence_suspends_it() {
 #[test]
 fn a_bad_row_in_a_separate_list_suspends_its_licence_until_that_list_is_intact() {
     let ledger = start("1");
-    let head = mapping().split("type =").next().unwrap();
+    let head = mapping().split("type =").next().unwrap().replacen("licence-registry", "ends", 1);
     let periods = mapping().split(['[', ']']).find(|table| table.contains("period.from")).unwrap();
     let suspensions = head.replace("licence_issued", "licence_suspended") + periods;
     let revocations = head.replace("licence_issued", "licence_revoked")
@@ -156,7 +156,8 @@ fn a_bad_row_in_a_separate_list_suspends_its_licence_until_that_list_is_intact()
     ];
     for (number, list, end, intact, damaged, decided) in cases {
         let valid = [row(number, VALID)];
-        run(&ledger, mapping(), &valid, &[]).expect_code(0);
+        let import_registry = || run(&ledger, mapping(), &valid, &[&format!("--exported={}", now_ms())]);
+        import_registry().expect_code(0);
 
         let ending = row(number, end);
         let bad = [ending.replace(intact, damaged)];
@@ -165,7 +166,7 @@ fn a_bad_row_in_a_separate_list_suspends_its_licence_until_that_list_is_intact()
         assert!(said.contains("line 2: warning: this licence is suspended"), "{said}");
         assert_eq!(json(&run(&ledger, list, &bad, &[]))["records"], 0, "{number}");
 
-        run(&ledger, mapping(), &valid, &[&format!("--exported={}", now_ms())]).expect_code(0);
+        import_registry().expect_code(0);
         assert_eq!(
             status_now(&ledger, number),
             "suspended",
