@@ -1,10 +1,10 @@
 //! Refreshes the import parameters that come from the ledger: the rules version, and the grants to cite.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use muniment_client::Client;
-use muniment_core::{BureauNumber, Kind, Nature, TreeSize};
+use muniment_core::{BureauNumber, Kind, Nature};
 use muniment_import::{GRANT_KINDS, GrantList, Owners, query_grants, read_rules};
 use muniment_intake::Import;
 use muniment_proto::header::Freshness;
@@ -21,14 +21,10 @@ type Reply = oneshot::Sender<Result<Arc<Import>, Refusal>>;
 pub(crate) struct Grants {
     latest: watch::Receiver<Option<Arc<Import>>>,
     requests: mpsc::UnboundedSender<Reply>,
-    confirmed: watch::Receiver<Option<Confirmed>>,
     /// Which bureau owns each name. It is read only if a mapping cites grants or a check has tables.
     owners: watch::Receiver<Option<Owners>>,
     pub(crate) bureau: BureauNumber,
 }
-
-/// A tree size and an instant: every leaf that was committed before the instant is within that size.
-type Confirmed = (TreeSize, Instant);
 
 struct Refresher {
     client: Client,
@@ -41,7 +37,6 @@ struct Refresher {
     /// The number of governance records when the list was started, and the grants read since. A new
     /// governance record starts the list again.
     listed: (u64, GrantList),
-    confirm: watch::Sender<Option<Confirmed>>,
     owners: watch::Sender<Option<Owners>>,
 }
 
@@ -49,25 +44,12 @@ impl Grants {
     /// Returns the handle, and the task to run.
     pub(crate) fn new(client: Client, base: Import, needs_grants: bool) -> (Self, impl Future<Output = ()>) {
         let ((publish, latest), (requests, queue)) = (watch::channel(None), mpsc::unbounded_channel());
-        let ((confirm, confirmed), (owners, known)) = (watch::channel(None), watch::channel(None));
+        let (owners, known) = watch::channel(None);
         (
-            Self { latest, requests, confirmed, owners: known, bureau: base.submitter },
-            Refresher {
-                client,
-                base,
-                needs_grants,
-                loaded: None,
-                listed: Default::default(),
-                confirm,
-                owners,
-            }
-            .run(publish, queue),
+            Self { latest, requests, owners: known, bureau: base.submitter },
+            Refresher { client, base, needs_grants, loaded: None, listed: Default::default(), owners }
+                .run(publish, queue),
         )
-    }
-
-    /// How far a copy of the ledger with this size lags at most. `None` if that is unknown.
-    pub(crate) fn age_of(&self, size: TreeSize) -> Option<Duration> {
-        self.confirmed.borrow().filter(|(confirmed, _)| *confirmed <= size).map(|(_, at)| at.elapsed())
     }
 
     pub(crate) fn knows_owners(&self) -> bool {
@@ -136,9 +118,7 @@ impl Refresher {
 
     /// Usually one call: the ledger's counts by kind show whether anything has changed.
     async fn refresh(&mut self) -> anyhow::Result<Arc<Import>> {
-        let began = Instant::now();
         let statistics = self.client.statistics(Freshness::Linearizable).await?;
-        self.confirm.send_replace(statistics.header.map(|header| (TreeSize(header.tree_size), began)));
         let count = |matters: fn(Kind) -> bool| -> u64 {
             let kinds = statistics.by_kind.iter();
             kinds

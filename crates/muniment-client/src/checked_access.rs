@@ -1,10 +1,7 @@
 //! Checks an access before it happens, and dates its record so that the ledger judges it alike.
 //!
 //! A revocation applies from when the leader accepted it, which is before any check can see it. So the member
-//! judges at a settled instant, which precedes every change that it has not seen. Members up to 0.4.0 cannot.
-//! An allowed access then claims a span, which the rules judge by its most favourable instant.
-
-use std::time::{Duration, Instant};
+//! judges at a settled instant, which precedes every change that it has not seen.
 
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Record, Time};
@@ -16,9 +13,6 @@ use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse, LicenceStatus}
 use crate::client::{Client, malformed};
 use crate::error::Error;
 
-/// How long before a check the leader may have accepted a change that the check did not see. Members raise an
-/// alarm if the leader's timestamps are further from their clocks.
-const CLOCK_MARGIN: Duration = Duration::from_secs(10);
 /// A purpose that no grant lists, so it gets A08 exactly if the grant limits purposes. It is never recorded.
 const UNLISTED_PURPOSE: &str = "muniment:unstated";
 
@@ -39,22 +33,6 @@ impl CheckedAccess {
     #[must_use]
     pub fn is_allowed(&self) -> bool {
         self.verdict == Verdict::NONE
-    }
-
-    /// The time for the record of a linearizable check that took `elapsed`.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn record_time(verdict: Verdict, response: &CheckAccessResponse, elapsed: Duration) -> Time {
-        let judged_at = UnixMillis(response.judged_at_ms);
-        // A span could reach back to when a denied access was allowed, and so clear its flags.
-        if response.settled || verdict != Verdict::NONE {
-            return Time::at(judged_at);
-        }
-
-        // The member's state may be as old as the call.
-        let length_ms = u64::try_from((CLOCK_MARGIN + elapsed).as_millis()).unwrap_or(u64::MAX);
-        let until_ms = judged_at.0.saturating_add(1);
-        Time { from_ms: until_ms.saturating_sub(length_ms), until_ms }
     }
 }
 
@@ -118,13 +96,12 @@ impl Client {
 
     /// A member's verdict, and the time for the record.
     async fn judge(&self, request: CheckAccessRequest) -> Result<(Verdict, Time), Error> {
-        let started = Instant::now();
         let (mut verdict, response) = self.verdict_for(request).await?;
         if response.licence_status() == LicenceStatus::Unknown {
             verdict = verdict.with(Flag::L01);
         }
 
-        Ok((verdict, CheckedAccess::record_time(verdict, &response, started.elapsed())))
+        Ok((verdict, Time::at(UnixMillis(response.judged_at_ms))))
     }
 
     /// A member's response, which must have a verdict.

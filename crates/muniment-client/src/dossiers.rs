@@ -47,7 +47,7 @@ impl Client {
     /// Reads one page of dossiers. Nothing proves that none is missing.
     ///
     /// # Errors
-    /// As for any read. Members before 0.5.0 lack this call, which gives [`Error::Foreign`].
+    /// As for any read.
     pub async fn dossiers(&self, request: v1::ListDossiersRequest) -> Result<DossierPage, Error> {
         let v1::ListDossiersRequest { from_leaf, stale_ok, .. } = request;
         let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {

@@ -29,7 +29,7 @@ impl Client {
     /// [`Self::check_and_date`] for an access that is about to happen.
     ///
     /// # Errors
-    /// As for any read. Members before 0.5.0 lack this call, which gives [`Error::Foreign`].
+    /// As for any read.
     pub async fn find_authorisation(
         &self,
         record: &Record,

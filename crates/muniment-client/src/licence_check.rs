@@ -2,16 +2,14 @@
 //!
 //! Flags cannot show that a licence is genuine, because an unknown one raises none. Only its status can.
 
-use std::time::{Duration, Instant};
-
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{LicenceUse, Record};
+use muniment_core::v1::{LicenceUse, Record, Time};
 use muniment_core::{Flag, UnixMillis, Verdict};
 use muniment_proto::header::Freshness;
 use muniment_proto::submission::Level;
 use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse};
 
-use crate::checked_access::{CheckedAccess, invalid, request_for};
+use crate::checked_access::{invalid, request_for};
 use crate::client::Client;
 use crate::error::Error;
 use crate::licence_status::LicenceStatus;
@@ -68,15 +66,15 @@ impl LicenceCheck {
         }
     }
 
-    /// The record of a linearizable check of the present that took `elapsed`.
-    fn dated(&self, mut planned: Record, response: &CheckAccessResponse, elapsed: Duration) -> Record {
+    /// The record of a linearizable check of the present.
+    fn dated(&self, mut planned: Record) -> Record {
         if !self.is_allowed()
             && let Some(Body::LicenceUsed(used)) = &mut planned.body
         {
             used.set_mode(LicenceUse::Checked);
         }
 
-        planned.occurred_at = Some(CheckedAccess::record_time(self.verdict, response, elapsed));
+        planned.occurred_at = Some(Time::at(self.judged_at));
         planned
     }
 }
@@ -153,12 +151,11 @@ impl Client {
             settle: is_current,
             ..request_for(&planned)?
         };
-        let started = Instant::now();
         let (verdict, response) = self.verdict_for(request).await?;
 
         let mut check = LicenceCheck::new(verdict, &response);
         if is_current && !check.is_consent_missing {
-            check.record = Some(check.dated(planned, &response, started.elapsed()));
+            check.record = Some(check.dated(planned));
         }
 
         if options.record

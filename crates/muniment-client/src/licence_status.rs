@@ -20,7 +20,7 @@ pub enum LicenceStatus {
     Suspended,
     /// It is revoked.
     Revoked,
-    /// The member gave no status that this library knows. Members up to 0.4.0 give none.
+    /// The member gave a status of a later release.
     CannotTell,
 }
 
@@ -63,7 +63,7 @@ impl fmt::Display for LicenceStatus {
             Self::Expired => "not valid: expired",
             Self::Suspended => "not valid: suspended",
             Self::Revoked => "not valid: revoked",
-            Self::CannotTell => "cannot tell: the member runs another release",
+            Self::CannotTell => "cannot tell: the member runs a later release",
         })
     }
 }

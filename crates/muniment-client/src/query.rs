@@ -109,7 +109,7 @@ impl Client {
     /// records withheld. Do not save the answer: verifiers reject it.
     ///
     /// # Errors
-    /// As [`Self::query`]. Members before 0.3.0 return NOT_PERMITTED in the same cases as for that method.
+    /// As [`Self::query`].
     pub async fn query_days(&self, options: QueryOptions) -> Result<Answer, QueryError> {
         self.ask(options, true).await
     }

@@ -278,7 +278,7 @@ impl Client {
     /// Every bureau's own names and party list. The response has no proof.
     ///
     /// # Errors
-    /// [`Error`]. Members before 0.3.0 do not have the method.
+    /// [`Error`].
     pub async fn parties(&self, freshness: Freshness) -> Result<v1::ListPartiesResponse, Error> {
         const CALL: &str = "ListParties";
         let request = v1::ListPartiesRequest { stale_ok: freshness.into() };
@@ -293,7 +293,7 @@ impl Client {
     /// Unproven counts of the objects in force that a bureau holds, or that a proposed party list would move.
     ///
     /// # Errors
-    /// [`Error`]. Members before 0.3.0 do not have the method.
+    /// [`Error`].
     pub async fn holdings(
         &self,
         of: v1::count_holdings_request::Of,
@@ -400,13 +400,41 @@ impl Client {
         request: v1::CheckAccessRequest,
     ) -> Result<Reply<v1::CheckAccessResponse>, Error> {
         const CALL: &str = "CheckAccess";
+        let must_settle = request.settle && request.occurred_at.is_none() && !request.as_corrected;
+        let is_of_licence = matches!(request.access, Some(v1::check_access_request::Access::LicenceUsed(_)));
+
         let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
             ledger.check_access(request).await
         });
         let reply = reply.await?;
         self.header(CALL, &reply.member.address, reply.response.header.clone())?;
-        Ok(reply)
+
+        match lacking_feature(&reply.response, must_settle, is_of_licence) {
+            None => Ok(reply),
+            Some(message) => Err(Error::Foreign {
+                call: CALL,
+                endpoint: reply.member.address.clone(),
+                code: tonic::Code::Unimplemented,
+                message: message.to_owned(),
+            }),
+        }
     }
+}
+
+/// What the response to a check lacks, if it is from an unsupported release. A record that claimed an unsettled instant
+/// could be flagged by a revocation that the check did not see.
+fn lacking_feature(
+    response: &v1::CheckAccessResponse,
+    must_settle: bool,
+    is_of_licence: bool,
+) -> Option<&'static str> {
+    let is_allowed = response.verdict.as_ref().is_some_and(|verdict| verdict.bits == 0);
+    let is_settled = response.settled || response.last_settled_ms.is_some();
+
+    if must_settle && is_allowed && !is_settled {
+        return Some("the member or its leader does not settle checks");
+    }
+    (is_of_licence && response.licence_status == 0).then_some("the member gives no status of a licence")
 }
 
 fn wire_name(name: RecordName) -> Name {
@@ -434,4 +462,27 @@ fn check_name(name: RecordName, record: &LedgerRecord) -> Result<(), EvidenceErr
         }
     };
     if matches { Ok(()) } else { Err(EvidenceError::OtherRecord { leaf: record.leaf, what }) }
+}
+
+#[cfg(test)]
+mod tests {
+    use muniment_core::{Flag, Verdict};
+
+    use super::*;
+
+    #[test]
+    fn only_an_allowed_check_must_be_settled_and_only_a_licence_needs_a_status() {
+        let unsettled = v1::CheckAccessResponse { verdict: Some(Verdict::NONE.into()), ..Default::default() };
+        let denied = v1::CheckAccessResponse {
+            verdict: Some(Verdict::NONE.with(Flag::A01).into()),
+            ..Default::default()
+        };
+        let stale = v1::CheckAccessResponse { last_settled_ms: Some(1), ..unsettled.clone() };
+        let settled = v1::CheckAccessResponse { settled: true, ..unsettled.clone() };
+
+        let is_refused = |response| lacking_feature(response, true, false).is_some();
+        assert_eq!([&unsettled, &denied, &stale, &settled].map(is_refused), [true, false, false, false]);
+        assert_eq!(lacking_feature(&unsettled, false, false), None);
+        assert!(lacking_feature(&settled, true, true).is_some());
+    }
 }

@@ -27,8 +27,6 @@ const READ_TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// Why a replica without a member is not current.
 const OFFLINE: &str = "it runs offline, without a member";
-/// How members up to 0.4.0 refuse [`Request::AdvanceTime`].
-const CANNOT_ADVANCE: &str = "feed request 6 is unknown";
 
 /// The options with which a replica is started.
 pub struct ReplicaOptions {
@@ -219,18 +217,11 @@ impl Replica {
     ///
     /// # Errors
     /// [`ReadError`].
-    pub async fn advance_time(
-        &self,
-        lag_ms: u64,
-    ) -> Result<Option<(Arc<LedgerView>, UnixMillis)>, ReadError> {
+    pub async fn advance_time(&self, lag_ms: u64) -> Result<(Arc<LedgerView>, UnixMillis), ReadError> {
         let feed =
             self.0.options.feed.as_deref().ok_or_else(|| ReadError::Unconfirmed(OFFLINE.to_owned()))?;
-        let response = match feed.call(Request::AdvanceTime { lag_ms }.encode()).await {
-            Ok(response) if response.is_empty() => return Ok(None),
-            Ok(response) => response,
-            Err(fault) if fault.contains(CANNOT_ADVANCE) => return Ok(None),
-            Err(fault) => return Err(ReadError::Unconfirmed(fault)),
-        };
+        let response =
+            feed.call(Request::AdvanceTime { lag_ms }.encode()).await.map_err(ReadError::Unconfirmed)?;
 
         let mut reader = Reader::new(&response);
         let too_short = |_| ReadError::Unconfirmed("the member's response is too short".to_owned());
@@ -241,7 +232,7 @@ impl Replica {
         if size.0 > 0 {
             self.wait_cosigned(size).await?;
         }
-        Ok(Some((self.view()?, time)))
+        Ok((self.view()?, time))
     }
 
     /// Waits until it serves the entry at `index`.

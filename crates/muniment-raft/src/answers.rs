@@ -90,8 +90,8 @@ pub(crate) async fn collect<R: Environment>(
     }
 }
 
-/// What a request has in place of the hash of its matches, which no receiver reads. A new field would make members
-/// of release 0.4.0 refuse the request.
+/// What a request has in place of the hash of its matches, which no receiver reads. Members of release 0.5.0 expect the
+/// scope there.
 const fn scope_marker(scope: Scope) -> Hash {
     Hash([scope as u8; 32])
 }

@@ -280,11 +280,11 @@ impl<R: Environment> Handle<R> {
     }
 
     /// A view whose time is later than `lag_ms` before the leader's present time. If there is none yet, the
-    /// leader commits an entry. `None` if the leader's release cannot do that.
+    /// leader commits an entry.
     ///
     /// # Errors
     /// [`ReadError::TimedOut`] after the submission timeout.
-    pub async fn advance_time(&self, lag_ms: u64) -> Result<Option<Arc<LedgerView>>, ReadError> {
+    pub async fn advance_time(&self, lag_ms: u64) -> Result<Arc<LedgerView>, ReadError> {
         let waited = self.core.timings.submit;
         let advanced = R::Runtime::timeout(waited, ledger_time::advance(&self.core, lag_ms)).await;
         advanced.map_err(|_| ReadError::time_stands_still(waited))

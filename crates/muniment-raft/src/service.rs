@@ -73,7 +73,6 @@ impl<R: Environment> Service<R> {
             Ok(Kind::Question) => answers::respond(&core, from, &mut reader).await,
             Ok(Kind::Clock) => Ok(Some(clocks::response(&core))),
             Ok(Kind::HealthReport) => {
-                // Members of older versions send no number of rounds.
                 let rounds = reader.u8().unwrap_or(0).min(POLL_ROUNDS - 1);
                 Ok(Some(quorum::health_report(&core, &quorum::peer_reports(&core, rounds).await).encode()))
             }

@@ -185,7 +185,7 @@ pub(crate) fn may_expire(service: &Service, id: RequestId) -> bool {
 pub(crate) fn admit(service: &Service, caller: &Caller, candidates: Candidates) -> ApiResult<Admitted> {
     let wait = match candidates.wait_for {
         Level::Committed => Wait::Committed,
-        Level::Cosigned if candidates.is_unary && has_current_leaders(service) => Wait::CosignedOnly,
+        Level::Cosigned if candidates.is_unary => Wait::CosignedOnly,
         Level::Cosigned => Wait::Cosigned,
     };
     if let Some(admission) = &candidates.admission {
@@ -209,15 +209,6 @@ pub(crate) fn admit(service: &Service, caller: &Caller, candidates: Candidates) 
     let submission =
         |(request_id, records): (RequestId, Vec<NewRecord>)| Submission { request_id, records, wait };
     Ok(Admitted::Own(candidates.submissions.into_iter().map(submission).collect()))
-}
-
-/// Whether every possible leader knows [`Wait::CosignedOnly`], which came with rules version 4. A founder
-/// with an earlier release halts only at the first batch.
-fn has_current_leaders(service: &Service) -> bool {
-    service
-        .node
-        .view()
-        .is_ok_and(|view| view.state.head().rules >= RulesVersion::FOLLOW_UP && view.size.0 > 0)
 }
 
 /// Checks the admission's signature early. Apply checks its key again, against the state at its entry.

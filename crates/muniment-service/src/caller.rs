@@ -21,7 +21,7 @@ pub(crate) struct Caller {
     pub(crate) role: Role,
     /// Its name within the bureau. A replica passes it on.
     pub(crate) name: String,
-    /// The SHA-256 of its certificate's public key. Replicas before 0.4.0 do not pass it on.
+    /// The SHA-256 of its certificate's public key. A replica passes it on, unless the caller is an outside one.
     pub(crate) key: Option<Hash>,
     /// Set if a replica calls in this caller's name. The role is then never `Admin`.
     pub(crate) forwarded: Option<Forwarded>,

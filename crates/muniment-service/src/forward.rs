@@ -49,8 +49,7 @@ pub(crate) fn original_caller(request: &Request) -> Option<Caller> {
     })
 }
 
-/// The value of [`HEADER`]. Members before 0.4.0 take the key for a part of the name, which they only log
-/// unless it is an outside caller's.
+/// The value of [`HEADER`]. An outside caller's name identifies its certificate, so it needs no key.
 fn header_of(caller: &Caller) -> Option<HeaderValue> {
     let key = caller.key.filter(|_| caller.outside_certificate().is_none());
     let key = key.map(|key| format!("/{key}")).unwrap_or_default();

@@ -102,15 +102,12 @@ impl Node {
     }
 
     /// See [`Handle::advance_time`]. No leaf that the view lacks is accepted before the time beside it.
-    pub(crate) async fn advance_time(
-        &self,
-        lag_ms: u64,
-    ) -> Result<Option<(Arc<LedgerView>, UnixMillis)>, ReadError> {
+    pub(crate) async fn advance_time(&self, lag_ms: u64) -> Result<(Arc<LedgerView>, UnixMillis), ReadError> {
         match self {
             Self::Member(member) => {
-                let Some(view) = member.advance_time(lag_ms).await? else { return Ok(None) };
+                let view = member.advance_time(lag_ms).await?;
                 let time = view.state.head().accepted_at;
-                Ok(Some((view, time)))
+                Ok((view, time))
             }
             Self::Replica(replica, _) => replica.advance_time(lag_ms).await,
         }

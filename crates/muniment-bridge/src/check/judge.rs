@@ -3,19 +3,18 @@
 //!
 //! A change to a grant, such as a revocation, applies from when the leader accepted it, which is before any
 //! check can see it. So an allowed request claims a settled instant, which precedes every change that the
-//! check has missed. If the member has none, it claims a span, which the rules judge by its most favourable
-//! instant. A denied request claims the earliest instant of that span that gets the same verdict, so that a
-//! missed change cannot clear its flags.
+//! check has missed. If a stale check has no recent one, it claims the span since the last, which the rules judge
+//! by its most favourable instant. A denied request claims the earliest recent instant that gets the same verdict, so
+//! that a missed change cannot clear its flags.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::try_join;
 use muniment_client::Client;
-use muniment_core::limits::CLAIMED_TIME_MS;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Time};
-use muniment_core::{LeafIndex, TreeSize, UnixMillis, Verdict};
+use muniment_core::{LeafIndex, UnixMillis, Verdict};
 use muniment_import::Quotas;
 use muniment_intake::{Checked, Decision, Import, IntakeError, Mapping, Row, Rows};
 use muniment_proto::header::Freshness;
@@ -50,12 +49,18 @@ struct Plan {
 struct Judged {
     verdict: Verdict,
     at: UnixMillis,
-    /// Whether every change that the member has not seen applies only after that instant.
-    is_settled: bool,
-    /// Otherwise an earlier instant for which that holds, unless a node is of release 0.4.0 or earlier.
+    /// For a stale check that is not settled, the last instant that precedes every change which the member has not seen.
     last_settled_ms: Option<u64>,
-    /// The size of the member's tree when it gave the verdict.
-    size: TreeSize,
+}
+
+impl Judged {
+    /// The time for the record of an allowed request. The client refuses a verdict without a settled instant.
+    fn allowed_time(&self) -> Time {
+        match self.last_settled_ms {
+            Some(from_ms) => Time { from_ms, until_ms: self.at.0.saturating_add(1) },
+            None => Time::at(self.at),
+        }
+    }
 }
 
 impl Judge {
@@ -71,7 +76,7 @@ impl Judge {
         let plan = self.plan(check, &row, source.import(&latest)).await?;
         let first = self.ask(&plan, None).await?;
         if first.verdict == Verdict::NONE {
-            return Ok(self.allow(&plan, &first));
+            return Ok(plan.finding(Verdict::NONE, first.allowed_time()));
         }
         // Another grant may cover the request: one recorded since the last refresh, or one that is in force
         // by the member's clock but not by this machine's. So choose again, at the member's time.
@@ -95,7 +100,7 @@ impl Judge {
             // A verdict for a given time is not settled.
             let last = self.ask(&plan, None).await?;
             if last.verdict == Verdict::NONE {
-                return Ok(self.allow(&plan, &last));
+                return Ok(plan.finding(Verdict::NONE, last.allowed_time()));
             }
             return Ok(plan.finding(last.verdict, Time::at(last.at)));
         }
@@ -141,35 +146,11 @@ impl Judge {
         let response = self.client.check_access(request).await.map_err(|error| unanswered(&error))?;
         let verdict =
             response.verdict.ok_or_else(|| Finding::undecided("the member's response has no verdict"))?;
-        let size = TreeSize(response.header.map_or(0, |header| header.tree_size));
         Ok(Judged {
             verdict: Verdict(verdict.bits),
             at: UnixMillis(response.judged_at_ms),
-            is_settled: response.settled,
             last_settled_ms: response.last_settled_ms,
-            size,
         })
-    }
-
-    fn allow(&self, plan: &Plan, judged: &Judged) -> Finding {
-        if judged.is_settled {
-            return plan.finding(Verdict::NONE, Time::at(judged.at));
-        }
-
-        let until_ms = judged.at.0.saturating_add(1);
-        if let Some(from_ms) = judged.last_settled_ms {
-            return plan.finding(Verdict::NONE, Time { from_ms, until_ms });
-        }
-
-        let lag = match self.freshness {
-            Freshness::Linearizable => None,
-            Freshness::StaleOk { max_lag } => {
-                max_lag.into_iter().chain(self.grants.age_of(judged.size)).min()
-            }
-        };
-        let lag_ms = lag.map_or(0, |lag| u64::try_from(lag.as_millis()).unwrap_or(u64::MAX));
-        let from_ms = until_ms.saturating_sub(CLOCK_MARGIN_MS.saturating_add(lag_ms).min(CLAIMED_TIME_MS));
-        plan.finding(Verdict::NONE, Time { from_ms, until_ms })
     }
 }
 

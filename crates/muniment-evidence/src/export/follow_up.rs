@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use muniment_client::{Client, Error};
+use muniment_client::Client;
 use muniment_core::{BureauNumber, LeafIndex, RulesVersion, UnixMillis};
 use muniment_findings::{Ledger, Proof, Reader};
 
@@ -26,10 +26,8 @@ impl FollowUp {
         (selected, since): (&BTreeMap<LeafIndex, BureauNumber>, UnixMillis),
     ) -> anyhow::Result<Self> {
         let mut found = Self::default();
-        match client.parties(options.freshness).await {
-            Ok(state) if state.rules >= RulesVersion::FOLLOW_UP.0.into() => {}
-            Ok(_) | Err(Error::Foreign { .. }) => return Ok(found),
-            Err(error) => return Err(error.into()),
+        if client.parties(options.freshness).await?.rules < RulesVersion::FOLLOW_UP.0.into() {
+            return Ok(found);
         }
         let proof = if options.is_stale() { Proof::List } else { Proof::Quorum };
         let ledger = Ledger { client, freshness: options.freshness, proof };

@@ -32,9 +32,7 @@ impl Licences {
         if self.0.is_empty() {
             return Ok(None);
         }
-        // Members before 0.3.0 lack this call, and know only one name of each issuer.
-        let bureaus =
-            Box::pin(client.parties(options.freshness)).await.map(|it| it.bureaus).unwrap_or_default();
+        let bureaus = Box::pin(client.parties(options.freshness)).await?.bureaus;
         let mut lacking = 0;
         for (issuer, licences) in self.0 {
             let own_names = bureaus.iter().map(|it| &it.own_names).find(|names| names.contains(&issuer));

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use muniment_client::{Client, Error, LedgerRecord};
+use muniment_client::{Client, LedgerRecord};
 use muniment_core::parties::list_name;
 use muniment_core::v1::Question;
 use muniment_core::v1::record::Body;
@@ -28,11 +28,7 @@ pub(super) async fn collect(
     let kinds = NAMING.map(|it| it.number().into()).into();
     let mut answer = options.ask(client, Question { kinds, ..Question::default() }).await?;
     let (roster, mut bureaus) = (client.roster_with(options.freshness).await?, Bureaus::default());
-    let lists = match client.parties(options.freshness).await {
-        // Members before release 0.3.0 have none.
-        Err(Error::Foreign { .. }) => Vec::new(),
-        lists => lists?.bureaus,
-    };
+    let lists = client.parties(options.freshness).await?.bureaus;
     // Approvals that were withdrawn look like any other, so the ledger's state decides which count.
     let is_current = |found: &&LedgerRecord| match found.record.as_ref().and_then(|it| it.body.as_ref()) {
         Some(Body::VocabularyAdopted(list)) => lists.iter().any(|it| {

@@ -1,6 +1,6 @@
 //! Finds the catalogue entries that give the titles of a package's data sets.
 
-use muniment_client::{Client, Dossier, Error, LedgerRecord};
+use muniment_client::{Client, Dossier, LedgerRecord};
 use muniment_core::identifier::Identifier;
 use muniment_core::question::VALUES_MAX;
 use muniment_core::{Kind, LeafIndex, Reason};
@@ -32,7 +32,7 @@ pub(super) async fn with_entries(
     Ok(catalogue)
 }
 
-/// None if the member's release or the certificate's role lacks the call. The package then shows codes.
+/// None if the certificate's role lacks the call. The package then shows codes.
 async fn entries(client: &Client, options: &Options<'_>, codes: &[String]) -> anyhow::Result<Vec<Dossier>> {
     let mut request = ListDossiersRequest {
         kind: Kind::CataloguePublished.number().into(),
@@ -44,7 +44,7 @@ async fn entries(client: &Client, options: &Options<'_>, codes: &[String]) -> an
     let mut dossiers = Vec::new();
     loop {
         let page = match Box::pin(client.dossiers(request.clone())).await {
-            Err(error) if is_not_offered(&error) => return Ok(Vec::new()),
+            Err(error) if error.reason() == Some(Reason::NotPermitted) => return Ok(Vec::new()),
             page => page?,
         };
         dossiers.extend(page.dossiers);
@@ -52,13 +52,6 @@ async fn entries(client: &Client, options: &Options<'_>, codes: &[String]) -> an
         let Some(next) = page.next else { return Ok(dossiers) };
         request.from_leaf = next.0;
     }
-}
-
-fn is_not_offered(error: &Error) -> bool {
-    const UNIMPLEMENTED: i32 = 12;
-
-    let is_unknown = matches!(error, Error::Foreign { code, .. } if i32::from(*code) == UNIMPLEMENTED);
-    is_unknown || error.reason() == Some(Reason::NotPermitted)
 }
 
 /// The updates of an entry that was published as confidential are not for others either.

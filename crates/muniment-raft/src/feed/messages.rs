@@ -42,7 +42,7 @@ pub enum Request {
     Size,
     /// A backup is complete.
     BackedUp,
-    /// The tree size and the time of [`crate::Handle::advance_time`]. Empty if the leader cannot advance it.
+    /// The tree size and the time of [`crate::Handle::advance_time`].
     AdvanceTime { lag_ms: u64 },
 }
 

@@ -94,7 +94,7 @@ impl FeedServer {
             }
             Request::Size => Bytes::copy_from_slice(&self.node.read_index().await?.size.0.to_be_bytes()),
             Request::AdvanceTime { lag_ms } => {
-                let Some(view) = self.node.advance_time(lag_ms).await? else { return Ok(Bytes::new()) };
+                let view = self.node.advance_time(lag_ms).await?;
                 [view.size.0, view.state.head().accepted_at.0].map(u64::to_be_bytes).concat().into()
             }
             Request::BackedUp => {

@@ -14,8 +14,7 @@ use parking_lot::Mutex;
 use crate::log::codec::CodecError;
 
 const REPORT_LENGTH: usize = 16;
-/// The spare bytes of a node that is below its reserve, but has room for urgent records. No part is this
-/// small, so a leader of an earlier release takes it for none.
+/// The spare bytes of a node that is below its reserve, but has room for urgent records. No part is this small.
 pub(crate) const ONLY_URGENT: u64 = 1;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -235,8 +235,7 @@ impl<R: Environment> NetStreamAppend<Config<R>> for PeerClient<R> {
     {
         let (transport, capacities) = (Arc::clone(&self.transport), self.capacities.clone());
         let (to, durable_states) = (self.to, self.durable_states.clone());
-        // openraft sends no heartbeat while one is unanswered, and a follower of release 0.3.0 or earlier
-        // answers only after its flushes. Without a limit, a slow disk would make it miss its leader.
+        // openraft sends no heartbeat while one is unanswered. Without a limit, one lost response would stop them all.
         let limit = self.sends_heartbeats.then(|| R::Runtime::sleep(option.hard_ttl()));
         Box::pin(async move {
             let mut input = input;

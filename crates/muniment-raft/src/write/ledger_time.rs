@@ -16,30 +16,23 @@ use crate::peers::peer_messages::Kind;
 use crate::peers::transport::Lane;
 use crate::shared::core::Core;
 
-/// Follows the log index in a response. Leaders up to 0.4.0 take the request for a plain read, and omit it.
+/// Follows the log index in a response, and tells it from that to a plain read.
 const ADVANCED: u8 = 1;
 
-/// A leader's response.
-enum Advance {
-    At(LogIndex),
-    Unsupported,
-}
-
 /// See [`crate::Handle::advance_time`]. Retries until it is dropped.
-pub(crate) async fn advance<R: Environment>(core: &Core<R>, lag_ms: u64) -> Option<Arc<LedgerView>> {
+pub(crate) async fn advance<R: Environment>(core: &Core<R>, lag_ms: u64) -> Arc<LedgerView> {
     loop {
         match ask_leader(core, lag_ms).await {
-            Some(Advance::At(index)) => return Some(core.published.wait_applied(index).await),
-            Some(Advance::Unsupported) => return None,
+            Some(index) => return core.published.wait_applied(index).await,
             None => R::Runtime::sleep(core.timings.heartbeat / 4).await,
         }
     }
 }
 
-async fn ask_leader<R: Environment>(core: &Core<R>, lag_ms: u64) -> Option<Advance> {
+async fn ask_leader<R: Environment>(core: &Core<R>, lag_ms: u64) -> Option<LogIndex> {
     let leader = core.router.leader()?;
     if leader == core.me {
-        return advance_as_leader(core, lag_ms).await.map(Advance::At);
+        return advance_as_leader(core, lag_ms).await;
     }
 
     let mut request = Kind::ReadIndex.message();
@@ -50,10 +43,7 @@ async fn ask_leader<R: Environment>(core: &Core<R>, lag_ms: u64) -> Option<Advan
 
     let mut reader = Reader::new(&response);
     let index = LogIndex(reader.u64().ok()?);
-    match reader.u8() {
-        Ok(ADVANCED) => Some(Advance::At(index)),
-        _ => Some(Advance::Unsupported),
-    }
+    (reader.u8() == Ok(ADVANCED)).then_some(index)
 }
 
 /// The response to a peer's request.

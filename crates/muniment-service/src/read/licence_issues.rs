@@ -42,13 +42,9 @@ impl LicenceIssues {
             licences: vec![licence.clone()],
             ..Default::default()
         };
-        // In blocks of release 0.4.0, only this search finds a confidential issue.
-        let confidential = Wanted { question: &by_number, scope: Scope::Providers, confidential_only: true };
-        let found = match find(index, view, Wanted::of(&by_number, Scope::Providers), used)? {
-            None => find(index, view, confidential, used)?,
-            found => found,
+        let Some(issued) = find(index, view, Wanted::of(&by_number, Scope::Providers), used)? else {
+            return Ok(false);
         };
-        let Some(issued) = found else { return Ok(false) };
         let mut cache = self.0.lock();
         if cache.len() >= CACHED_MAX {
             cache.clear();

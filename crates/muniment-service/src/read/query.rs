@@ -203,8 +203,7 @@ async fn sign(
                 matches.until = until;
             }
             Err(error) => {
-                let remedy =
-                    "Members of release 0.1.0 do not sign answers. An unproven query needs no signatures";
+                let remedy = "An unproven query needs no signatures";
                 return Err(Refused::new(Reason::NoQuorum, error.to_string()).with_sentence(remedy));
             }
         }

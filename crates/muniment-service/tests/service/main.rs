@@ -9,7 +9,6 @@ mod connections;
 mod frames;
 mod index_costs;
 mod index_faults;
-mod index_released;
 mod index_sources;
 mod index_withheld;
 mod indexed;

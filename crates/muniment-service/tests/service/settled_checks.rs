@@ -4,15 +4,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use bytes::Bytes;
-use futures::future::{BoxFuture, join, join_all};
-use futures::stream::BoxStream;
+use futures::future::{join, join_all};
 use harness::network::{Links, Message, Transit};
 use muniment_core::v1::record::Body;
 use muniment_core::{Flag, LedgerId, NodeId, UnixMillis, Verdict, v1 as records};
 use muniment_proto::v1;
 use muniment_proto::v1::check_access_request::Access;
-use muniment_raft::PeerService;
 use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
 use tonic::Status;
@@ -26,9 +23,8 @@ const LAG_MS: u64 = 1_000;
 const GRANT: Option<records::Leaf> = Some(records::Leaf { index: 1 });
 /// The actor of a record that [`HoldingLinks`] do not replicate.
 const HELD_ACTOR: &str = "system:held-back";
-/// Kinds of peer messages.
+/// The kind of the peer message with entries.
 const APPEND: u8 = 1;
-const READ_INDEX: u8 = 11;
 
 /// Keeps one entry from being committed, while heartbeats and reads go on.
 #[derive(Default)]
@@ -47,22 +43,6 @@ impl Links for HoldingLinks {
             return Transit::Lost;
         }
         Transit::After(Duration::ZERO)
-    }
-}
-
-/// Ignores the content of a request for a read index, as releases up to 0.4.0 do.
-struct ReleasedPeer(Arc<dyn PeerService>);
-
-impl PeerService for ReleasedPeer {
-    fn respond(&self, from: NodeId, mut request: Bytes) -> BoxFuture<'static, Option<Bytes>> {
-        if request[0] == READ_INDEX {
-            request.truncate(1);
-        }
-        self.0.respond(from, request)
-    }
-
-    fn respond_stream(&self, from: NodeId, requests: BoxStream<'static, Bytes>) -> BoxStream<'static, Bytes> {
-        self.0.respond_stream(from, requests)
     }
 }
 
@@ -236,25 +216,6 @@ async fn an_access_right_after_its_grant_is_allowed_and_counts_against_a_first_q
 
     let beyond_quota = gateway.check(0).await.expect("a verdict");
     assert_eq!(verdict(&beyond_quota), Verdict::NONE.with(Flag::A09));
-    cluster.stop().await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_follower_of_a_released_leader_answers_without_settling() {
-    let cluster = Cluster::start().await;
-    let gateway = Gateway::with_grant(&cluster, 0).await;
-    for member in 1..=3 {
-        cluster.network.attach(NodeId(member), Arc::new(ReleasedPeer(cluster.node(member).service())));
-    }
-
-    let mut unsettled = 0;
-    for member in 0..3 {
-        wait_until_idle(&cluster).await;
-        let checked = gateway.check(member).await.expect("a verdict");
-        assert_eq!(verdict(&checked), Verdict::NONE);
-        unsettled += usize::from(!checked.settled);
-    }
-    assert!(unsettled > 0, "only the leader can advance the time");
     cluster.stop().await;
 }
 

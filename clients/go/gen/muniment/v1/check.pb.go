@@ -28,7 +28,7 @@ const (
 type LicenceStatus int32
 
 const (
-	// The node cannot tell, because it runs an older release or the action is not the use of a licence.
+	// The action is not the use of a licence.
 	LicenceStatus_LICENCE_STATUS_UNSPECIFIED LicenceStatus = 0
 	// It is in force.
 	LicenceStatus_LICENCE_STATUS_VALID LicenceStatus = 1

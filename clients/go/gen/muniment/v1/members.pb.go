@@ -29,7 +29,7 @@ type GetMembersRequest struct {
 	// The call waits until the node can prove this epoch. After 90% of the deadline it fails with UNAVAILABLE,
 	// NO_QUORUM. With 0, the call is a linearizable read instead.
 	MinEpoch uint64 `protobuf:"varint,1,opt,name=min_epoch,json=minEpoch,proto3" json:"min_epoch,omitempty"`
-	// Allows a stale read if `min_epoch` is 0. Releases before 0.4.0 ignore it.
+	// Allows a stale read if `min_epoch` is 0.
 	StaleOk       *StaleOk `protobuf:"bytes,2,opt,name=stale_ok,json=staleOk,proto3" json:"stale_ok,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -52,7 +52,7 @@ type QueryRequest struct {
 	Unproven bool `protobuf:"varint,7,opt,name=unproven,proto3" json:"unproven,omitempty"`
 	// Lets any bureau also ask by `occurred`, if that is in whole UTC days and the question has no index terms.
 	// Matches that it may not read are withheld. Verifiers of saved answers reject those, so the answer must
-	// not be saved. Members before 0.3.0 ignore this field.
+	// not be saved.
 	ByDays        bool `protobuf:"varint,8,opt,name=by_days,json=byDays,proto3" json:"by_days,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -542,11 +542,9 @@ type RecordFilter struct {
 	// Matches records accepted before this time, in milliseconds since 1970 UTC. 0 means no upper bound. Any
 	// other value must be after `accepted_from_ms` (INVALID_REQUEST).
 	AcceptedUntilMs uint64 `protobuf:"varint,5,opt,name=accepted_until_ms,json=acceptedUntilMs,proto3" json:"accepted_until_ms,omitempty"`
-	// Matches only confidential records, which a query by licence, holder or subject omits. Members up to release
-	// 0.4.0 ignore it.
+	// Matches only confidential records, which a query by licence, holder or subject omits.
 	ConfidentialOnly bool `protobuf:"varint,6,opt,name=confidential_only,json=confidentialOnly,proto3" json:"confidential_only,omitempty"`
 	// Matches records whose claimed time starts before this time, in milliseconds since 1970 UTC. 0 means no bound.
-	// Members up to release 0.4.0 ignore it.
 	OccurredUntilMs uint64 `protobuf:"varint,7,opt,name=occurred_until_ms,json=occurredUntilMs,proto3" json:"occurred_until_ms,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -1032,7 +1030,6 @@ type GetStatisticsResponse struct {
 	// Leaves with at least one flag.
 	Flagged uint64 `protobuf:"varint,5,opt,name=flagged,proto3" json:"flagged,omitempty"`
 	// Leaves per day, ascending, for the 366 days up to the last leaf's acceptance. Zero counts are omitted.
-	// Members of release 0.1.0 leave it empty.
 	ByDay         []*DayCount `protobuf:"bytes,6,rep,name=by_day,json=byDay,proto3" json:"by_day,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -1454,7 +1454,7 @@ type Record_LegalHoldLifted struct {
 }
 
 type Record_SubjectKeyDestroyed struct {
-	// A key that was used to compute subject tags has been destroyed.
+	// A key that was used to compute subject tags has been destroyed, or replaced.
 	SubjectKeyDestroyed *SubjectKeyDestroyed `protobuf:"bytes,90,opt,name=subject_key_destroyed,json=subjectKeyDestroyed,proto3,oneof"`
 }
 
@@ -5251,7 +5251,7 @@ func (x *LegalHoldLifted) GetGround() string {
 	return ""
 }
 
-// The key that was used to compute one year's subject tags has been destroyed.
+// The key that was used to compute one year's subject tags has been destroyed, or replaced.
 type SubjectKeyDestroyed struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Key ID, 1 to 64 bytes.

@@ -26,7 +26,6 @@ const FEW_LEAVES: u64 = 8;
 pub(crate) struct Candidates<'a> {
     contents: Option<Arc<Contents>>,
     files: &'a View,
-    wanted: Wanted<'a>,
     filter: TermFilter,
     /// Candidates that were not returned yet. They come before `waiting`.
     found: VecDeque<Range<u64>>,
@@ -64,7 +63,6 @@ impl<'a> Candidates<'a> {
         Self {
             contents: contents.filter(|_| !filter.admits_all()),
             files,
-            wanted,
             filter,
             found: VecDeque::new(),
             waiting: Vec::new(),
@@ -148,16 +146,9 @@ impl<'a> Candidates<'a> {
         leaves
     }
 
-    fn visit(&mut self, contents: &Contents, Visit { span, leaves, mut filter }: Visit) {
+    fn visit(&mut self, contents: &Contents, Visit { span, leaves, filter }: Visit) {
         let spans = &contents.spans;
-        let mut head = spans.head(self.files, span);
-        if head.is_none()
-            && let Some(released) = spans.released_head(self.files, span)
-        {
-            head = Some(released);
-            filter = self.wanted.released_filter();
-        }
-
+        let head = spans.head(self.files, span);
         if head.is_some_and(|head| !filter.admits(head.times)) {
             return;
         }

@@ -4,7 +4,6 @@
 //! it instead, and it is built again in the background. Its *head* row has its claimed times, and is written last.
 //!
 //! - `postings-G`: the key is a row number (u16) and the block's first leaf (u64).
-//! - `terms-G`: the same, as releases up to 0.4.0 wrote it. It is read only while the block is unbuilt.
 //! - `summaries`: the head's key is the span's level (u8) and first leaf (u64). The other keys continue with a
 //!   family (u8) and the row's last key (u32).
 
@@ -24,7 +23,6 @@ use super::summary::{Family, Row};
 const SUMMARIES: &str = "summaries";
 /// The number of a block's head row.
 const HEAD_ROW: u16 = u16::MAX;
-const RELEASED_HEAD_ROW: u16 = 256;
 /// Part of each checksum. Change it with the keys that a leaf has, so that all spans are built again.
 const KEYS_VERSION: u32 = 2;
 
@@ -46,19 +44,17 @@ pub(super) struct Head {
     /// From the span's last leaf hash and the secret. It seeds each checksum, to reject rows of another ledger
     /// history, or with other keys.
     seed: u32,
-    is_released: bool,
     pub(super) times: Times,
 }
 
 impl Head {
     fn tree(&self) -> String {
-        let prefix = if self.is_released { "terms" } else { "postings" };
-        if self.span.is_block() { tree_of(prefix, self.span) } else { SUMMARIES.to_owned() }
+        if self.span.is_block() { tree_of("postings", self.span) } else { SUMMARIES.to_owned() }
     }
 
     fn key(&self) -> Vec<u8> {
         if self.span.is_block() {
-            self.term_key(if self.is_released { RELEASED_HEAD_ROW } else { HEAD_ROW })
+            self.term_key(HEAD_ROW)
         } else {
             [&[self.span.level][..], &self.span.first.to_be_bytes()].concat()
         }
@@ -138,22 +134,9 @@ impl Spans {
         Some(head)
     }
 
-    /// The head of a block's rows from release 0.4.0 or earlier, if it has such rows.
-    pub(super) fn released_head(&self, files: &View, span: Span) -> Option<Head> {
-        if !span.is_block() || span.first >= self.complete_from {
-            return None;
-        }
-
-        let mut head =
-            Head { span, seed: self.history_seed(files, span)?, is_released: true, times: Times::NONE };
-        head.times = self.read(&head, &head.key(), Times::decode)?;
-        Some(head)
-    }
-
     /// The leaves of a block that have a key.
     pub(super) fn runs_of(&self, head: &Head, key: u32) -> Option<Vec<Range<u64>>> {
-        let number =
-            if head.is_released { self.layout.row_of(key).into() } else { self.layout.term_row_of(key) };
+        let number = self.layout.term_row_of(key);
         self.read(head, &head.term_key(number), |row| runs_in(row, key, head.span.first))
     }
 
@@ -183,7 +166,7 @@ impl Spans {
     }
 
     fn or_unbuilt<T>(&self, head: &Head, row: Option<T>) -> Option<T> {
-        if row.is_none() && !head.is_released {
+        if row.is_none() {
             self.mark_unbuilt(head.span);
         }
         row
@@ -229,7 +212,7 @@ impl Spans {
 
     fn new_head(&self, files: &View, span: Span, times: Times) -> Option<Head> {
         let seed = crc32c::crc32c_append(self.history_seed(files, span)? ^ KEYS_VERSION, &self.keys.secret);
-        Some(Head { span, seed, is_released: false, times })
+        Some(Head { span, seed, times })
     }
 
     fn history_seed(&self, files: &View, span: Span) -> Option<u32> {

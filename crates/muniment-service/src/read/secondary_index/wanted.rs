@@ -8,7 +8,7 @@ use muniment_core::{Flag, Kind, Verdict, v1};
 use muniment_ledger::Scope;
 
 use super::filter::TermFilter;
-use super::keys::{Feature, Hashed, Keys, has_keys, occurs_in, released_key, scope_of};
+use super::keys::{Feature, Hashed, Keys, has_keys, occurs_in, scope_of};
 use crate::rights::{KindGroup, asked_kinds};
 
 /// The most pairs of a term and a scope's value in one search. It bounds the rows that are read from one span.
@@ -48,21 +48,6 @@ impl<'a> Wanted<'a> {
         }
 
         TermFilter::new(lists, self.question.occurred)
-    }
-
-    /// The filter for a block of release 0.4.0 or earlier, which has no scopes. A list is left out if one of its
-    /// features has no key there.
-    pub(super) fn released_filter(self) -> TermFilter {
-        let lacks_keys = |field: Field| self.confidential_only && field == Field::Licence;
-        let term_lists =
-            self.question.term_lists().into_iter().filter(|(_, terms)| !lacks_keys(terms[0].field));
-        let of_terms = term_lists.map(|(_, terms)| terms.into_iter().map(Feature::Term).collect());
-        let keys_of = |features: Vec<Feature<'_>>| features.into_iter().map(released_key).collect();
-
-        TermFilter::new(
-            of_terms.chain(self.stub_lists()).filter_map(keys_of).collect(),
-            self.question.occurred,
-        )
     }
 
     /// Lists of keys that only records within the scope have.
