@@ -1,5 +1,5 @@
 //! Writes receipts and thousands of mutations of them, each with this verifier's outcome, for comparison with
-//! another verifier (`cargo xtask test verifier`).
+//! another verifier (`cargo xtask test web-verifier`).
 //!
 //! `verifier_cases COUNT TRUST RECEIPT...` prints JSON lines: first the trust file, then one case per line.
 

@@ -6,7 +6,6 @@ use muniment_client::{Class, Error, QueryError};
 use muniment_core::Reason;
 use muniment_findings::Refusal;
 use muniment_io::{UsageError, console};
-use muniment_sharing::OldMember;
 use serde::Serialize;
 
 /// The code of a refusal or a warning for which the page has no text of its own. It shows the English one.
@@ -104,9 +103,6 @@ impl<E: Into<anyhow::Error>> From<E> for Failure {
         }
         if let Some(refusal) = error.downcast_ref::<muniment_sharing::Refusal>() {
             return Self::refused(refusal.code.unwrap_or(UNWORDED), message);
-        }
-        if error.is::<OldMember>() {
-            return Self::refused("old_member", message);
         }
 
         let call = error.downcast_ref::<Error>();

@@ -34,6 +34,7 @@ mod recount;
 mod refusal;
 mod replying;
 pub mod reports;
+mod rules_gate;
 pub mod search;
 mod spool;
 pub mod spooled;
@@ -66,7 +67,8 @@ pub use read::{
     is_not_permitted,
 };
 pub use refusal::Refusal;
-pub use replying::{Draft, Replying, check_rules};
+pub use replying::{Draft, Replying};
+pub use rules_gate::{compare_rules, require_rules};
 pub use store::{DayList, DayRow, Followed, Lag, Need, Notify, Store, WithStore};
 pub use view::{Remark, View, Voice};
 pub use waiting::{RECENT_DAYS, Waiting};

@@ -3,12 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use muniment_client::{Client, Error, LedgerRecord};
+use muniment_client::LedgerRecord;
 use muniment_core::follow_up::{Answer, FindingType, ReplyNote};
 use muniment_core::limits::REPEATED_MAX;
 use muniment_core::v1::Record;
-use muniment_core::{BureauNumber, LeafIndex, RulesVersion, UnixMillis};
-use muniment_proto::header::Freshness;
+use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 
 use crate::ALWAYS;
 use crate::finding::{Finding, State};
@@ -16,26 +15,6 @@ use crate::follow_up::Decision;
 use crate::read::Reader;
 use crate::refusal::Refusal;
 use crate::reports::{Entry, Findings, Selection, arose_in};
-
-/// Fails under older rules, where a reply or a case would not count.
-///
-/// # Errors
-/// A [`Refusal`], or if the call fails.
-pub async fn check_rules(client: &Client) -> anyhow::Result<()> {
-    let needed = RulesVersion::FOLLOW_UP;
-    match Box::pin(client.parties(Freshness::Linearizable)).await {
-        Ok(found) if found.rules >= needed.0.into() => Ok(()),
-        // Members before release 0.3.0 lack this call.
-        Ok(_) | Err(Error::Foreign { .. }) => {
-            let what = format!(
-                "replies and cases need rules version {needed}, so nothing was written: every bureau runs \
-                 `muniment cluster upgrade` first"
-            );
-            Err(Refusal::new("old_rules", &[], what).into())
-        }
-        Err(error) => Err(error.into()),
-    }
-}
 
 /// What a bureau wants to say.
 #[derive(Clone, Debug)]

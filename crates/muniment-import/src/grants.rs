@@ -34,11 +34,8 @@ pub(crate) const CONCURRENT_REQUESTS: usize = 8;
 /// # Errors
 /// If no member responds with it.
 pub async fn read_rules(client: &Client, import: &mut Import) -> Result<(), Error> {
-    import.rules = match client.parties(Freshness::Linearizable).await {
-        // A member without this method supports no later version.
-        Err(Error::Foreign { .. }) => RulesVersion::MEMBERSHIP,
-        parties => RulesVersion(u8::try_from(parties?.rules).unwrap_or(u8::MAX)),
-    };
+    let rules = client.parties(Freshness::Linearizable).await?.rules;
+    import.rules = RulesVersion(u8::try_from(rules).unwrap_or(u8::MAX));
     Ok(())
 }
 

@@ -140,8 +140,6 @@ pub struct Report {
     pub doubled: u64,
     /// Written rows that have a flag.
     pub flagged: u64,
-    /// Flagged rows with T03, which rules version 2 gives a row that is older than the one before it.
-    pub unordered: u64,
     /// The first leaf that was written.
     pub first_leaf: Option<u64>,
     /// The last leaf that was written.

@@ -55,7 +55,7 @@ pub(crate) async fn run(
     observer: Arc<dyn Observer>,
 ) -> anyhow::Result<Report> {
     let exported = ExportTime::admit(dir, &job)?;
-    let issuers = Issuers::read(client, job.import.rules).await?;
+    let issuers = Issuers::read(client).await?;
     let registry = Arc::new(Registry::new(client, dir, key, &job.import, issuers));
     let known = registry.read(client, |records| observer.progress(Progress::Reading(records))).await?;
     let basis = Basis::new(known, job.mapping.kind(), job.import.clone(), exported.clone());

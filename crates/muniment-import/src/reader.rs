@@ -90,9 +90,6 @@ pub struct Counts {
     pub skipped: u64,
     /// Values that the ledger would refuse, and that were replaced by the mapping's `refused` substitute.
     pub withheld: u64,
-    /// Replaced exchange IDs that are serial numbers, such as `340100-20261216-0005`. Rules before version 3
-    /// mistake them for resident numbers.
-    pub serials: u64,
     /// Rows in which a field took the mapping's fallback value.
     pub fallbacks: u64,
     /// Runs of NUL bytes in place of rows.
@@ -104,7 +101,6 @@ impl Counts {
     pub fn add_file(&mut self, rows: &Rows) {
         self.skipped += rows.skipped();
         self.withheld += rows.withheld();
-        self.serials += rows.serials();
         self.fallbacks += rows.fallbacks();
         self.holes += rows.holes();
     }

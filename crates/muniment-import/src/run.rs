@@ -7,7 +7,6 @@ use anyhow::{Context as _, anyhow};
 use futures::channel::mpsc;
 use futures::{StreamExt as _, stream};
 use muniment_client::{Answered, Class, Client, Prepared, StreamOptions, Submitted};
-use muniment_core::Flag;
 use muniment_proto::submission::Level;
 use parking_lot::Mutex;
 
@@ -32,7 +31,6 @@ struct Written {
     /// Duplicates whose stream positions the other import may have used for different rows.
     unplaced: u64,
     flagged: u64,
-    unordered: u64,
     first_leaf: Option<u64>,
     last_leaf: Option<u64>,
 }
@@ -106,7 +104,7 @@ pub async fn run(
 }
 
 fn report(counts: Counts, written: &Written, written_twice: u64, problems: &Problems) -> Report {
-    let Written { appended, duplicates, flagged, unordered, first_leaf, last_leaf, .. } = *written;
+    let Written { appended, duplicates, flagged, first_leaf, last_leaf, .. } = *written;
     let Problems { unreadable, refused, ambiguous: doubtful, files: bad_files, .. } = *problems;
 
     Report {
@@ -115,7 +113,6 @@ fn report(counts: Counts, written: &Written, written_twice: u64, problems: &Prob
         duplicates,
         doubled: written_twice,
         flagged,
-        unordered,
         first_leaf,
         last_leaf,
         unreadable,
@@ -186,7 +183,6 @@ impl Written {
         self.unplaced += u64::from(submitted.place.is_none());
         if let Some(place) = submitted.place.filter(|_| !submitted.duplicate) {
             self.flagged += u64::from(place.verdict.0 != 0);
-            self.unordered += u64::from(place.verdict.has(Flag::T03));
             self.first_leaf = Some(self.first_leaf.map_or(place.leaf.0, |leaf| leaf.min(place.leaf.0)));
             self.last_leaf = self.last_leaf.max(Some(place.leaf.0));
         }

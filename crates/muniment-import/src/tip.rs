@@ -17,11 +17,7 @@ impl Tip {
     /// Reads the last committed leaf, or `None` if the ledger is empty. It fails if the ledger contradicts
     /// the client's pinned checkpoint.
     pub(crate) async fn read(client: &Client) -> anyhow::Result<Option<Self>> {
-        // Statistics are the second choice, because a member refuses them while it builds its index.
-        let header = match client.parties(Freshness::Linearizable).await {
-            Err(Error::Foreign { .. }) => client.statistics(Freshness::Linearizable).await?.header,
-            parties => parties?.header,
-        };
+        let header = client.parties(Freshness::Linearizable).await?.header;
         let size = header.context("the member did not report its tree size")?.tree_size;
 
         let tip = Self::at(client, LeafIndex(size.saturating_sub(1))).await?;

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use muniment_core::RulesVersion;
 use muniment_core::v1::Record;
 use muniment_intake::{IntakeError, Row, Rows, event};
 use muniment_proto::bounds::SMALL_IMPORT_ROWS_MAX;
@@ -27,10 +26,8 @@ impl Wanted {
     /// Reads the files ahead, so that many rows share a query. Pipes are left out, since they can be read
     /// only once. Returns `None` if the import needs the cache.
     pub(crate) fn of_files(job: &Job, files: &[InputFile]) -> Option<Self> {
-        // Earlier rules flag a gap in a stream, and do not skip the second copy of a row.
-        let can_look_up = job.import.rules >= RulesVersion::FOLLOW_UP && job.mapping.reads_exchange_ids();
         let bytes: u64 = files.iter().map(|file| file.bytes).sum();
-        if !can_look_up || bytes > BYTES_MAX {
+        if !job.mapping.reads_exchange_ids() || bytes > BYTES_MAX {
             return None;
         }
 

@@ -183,7 +183,6 @@ pub struct Rows {
     rows_in_other_stream: u64,
     replaced_values: u64,
     fallbacks: u64,
-    replaced_serial_ids: u64,
     /// The remaining records of the current row, if the mapping has `each`.
     further: std::vec::IntoIter<Reading>,
     ended: bool,
@@ -278,7 +277,6 @@ impl Rows {
             rows_in_other_stream: 0,
             replaced_values: 0,
             fallbacks: 0,
-            replaced_serial_ids: 0,
             further: Vec::new().into_iter(),
             ended: false,
         })
@@ -365,13 +363,6 @@ impl Rows {
     #[must_use]
     pub const fn fallbacks(&self) -> u64 {
         self.fallbacks
-    }
-
-    /// The number of replaced exchange IDs so far that are serial numbers, such as `340100-20261216-0005`.
-    /// Rules before version 3 mistake them for resident numbers.
-    #[must_use]
-    pub const fn serials(&self) -> u64 {
-        self.replaced_serial_ids
     }
 
     /// The number of runs of NUL bytes found so far in place of rows.
@@ -560,8 +551,6 @@ impl Rows {
                 reading.untagged.clone_from(&zeroed);
             }
             self.replaced_values += reading.replaced_values;
-            self.replaced_serial_ids +=
-                u64::from(reading.has_serial_id && self.import.rules < RulesVersion::PARTIES);
         }
         self.further = readings.into_iter();
         Ok(self.further.next())

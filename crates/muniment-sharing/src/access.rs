@@ -14,11 +14,10 @@ use muniment_core::{LeafIndex, Reason, spelling};
 use muniment_findings::is_not_permitted;
 use muniment_proto::v1::AuthorisationState;
 
+use crate::Sharing;
 use crate::catalogue::{Entry, item_codes};
 use crate::limits::distinct;
 use crate::names::codes;
-use crate::sharing::explain_old_member;
-use crate::{OldMember, Sharing};
 
 /// Which grant an access cites.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -126,7 +125,7 @@ impl Sharing<'_> {
         if typed.citation == Citation::Auto {
             let record = typed.record(&body, typed.at);
             let found = Box::pin(self.client.find_authorisation(&record, self.freshness)).await;
-            let found = found.map_err(explain_old_member)?;
+            let found = found?;
             leaf = found.leaf;
             unconfirmed = found.unconfirmed;
         }
@@ -156,10 +155,10 @@ fn accessed_items(typed: &[String], entries: &[Entry]) -> anyhow::Result<Vec<Str
     Ok(codes(&found.collect::<Vec<_>>()))
 }
 
-/// Gives `None` for a read that the caller's role or the member's release does not offer.
+/// Gives `None` for a read that the caller's role does not offer.
 pub(crate) fn if_offered<T>(result: anyhow::Result<T>) -> anyhow::Result<Option<T>> {
     match result {
-        Err(error) if is_not_permitted(&error) || error.is::<OldMember>() => Ok(None),
+        Err(error) if is_not_permitted(&error) => Ok(None),
         result => result.map(Some),
     }
 }

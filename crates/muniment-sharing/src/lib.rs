@@ -35,5 +35,5 @@ pub use draft::Draft;
 pub use history::Event;
 pub use refusal::{Refusal, RefusalKind};
 pub use shares::Shares;
-pub use sharing::{OldMember, Sharing};
+pub use sharing::Sharing;
 pub use warning::{Warning, Warnings};

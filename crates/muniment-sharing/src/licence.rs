@@ -70,22 +70,9 @@ impl Sharing<'_> {
         self.draft(body).following(self, &licence.decisions)
     }
 
-    async fn has_licence_rules(&self, needed: RulesVersion) -> anyhow::Result<bool> {
-        // Members that know no party lists may lack the call.
-        if !self.parties.has_lists() {
-            return Ok(false);
-        }
-        Ok(Box::pin(self.client.parties(self.freshness)).await?.rules >= needed.0.into())
-    }
-
-    async fn ensure_licence_rules(&self, needed: RulesVersion, what: &str) -> anyhow::Result<()> {
-        if self.has_licence_rules(needed).await? {
-            return Ok(());
-        }
-
-        Err(Conflict.because(format!(
-            "{what} needs rules version {needed}: every bureau runs `muniment cluster upgrade` first"
-        )))
+    /// A revocation is drafted under any rules, so that a licence can always be ended.
+    async fn require_licence_rules(&self) -> anyhow::Result<()> {
+        muniment_findings::require_rules(self.client, RulesVersion::LICENCE_TERMS).await
     }
 }
 

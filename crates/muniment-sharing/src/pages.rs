@@ -5,7 +5,6 @@ use muniment_core::Kind;
 use muniment_proto::v1::ListDossiersRequest;
 
 use crate::Sharing;
-use crate::sharing::explain_old_member;
 
 /// The pages of a list that have yet to be read.
 pub(crate) struct Pages<'a> {
@@ -50,7 +49,7 @@ impl Pages<'_> {
 
         self.request.page_size = i32::try_from(self.left).unwrap_or(i32::MAX);
         let reading = Box::pin(self.sharing.client.dossiers(self.request.clone()));
-        let page = reading.await.map_err(explain_old_member)?;
+        let page = reading.await?;
 
         if !page.incomplete_bureaus.is_empty() {
             self.sharing.incomplete_bureaus.get_or_init(|| page.incomplete_bureaus);

@@ -2,16 +2,12 @@
 
 use std::sync::OnceLock;
 
-use anyhow::anyhow;
-use muniment_client::{Client, Error};
+use muniment_client::Client;
 use muniment_core::{BureauNumber, UnixMillis};
 use muniment_findings::{Bureaus, Parties};
 use muniment_proto::header::Freshness;
 
 use crate::RefusalKind::{Invalid, NotPermitted};
-
-/// The gRPC code of a call that the server does not have.
-const UNIMPLEMENTED: i32 = 12;
 
 /// A connection with the ledger's names. Open one for each command or request.
 #[derive(Debug)]
@@ -76,19 +72,5 @@ impl<'a> Sharing<'a> {
 
         let name = entitled.map_or_else(|| "its own bureau".to_owned(), |bureau| self.bureaus.name(bureau));
         Err(NotPermitted.coded("not_entitled", format!("only {name} can {action}")))
-    }
-}
-
-/// The member runs a release without the calls for dossiers and grants.
-#[derive(Clone, Copy, Debug, thiserror::Error)]
-#[error(
-    "this needs a member of release 0.5.0 or later: upgrade it, or use `muniment record submit` and `query`"
-)]
-pub struct OldMember;
-
-pub(crate) fn explain_old_member(error: Error) -> anyhow::Error {
-    match error {
-        Error::Foreign { code, .. } if i32::from(code) == UNIMPLEMENTED => anyhow!(OldMember),
-        error => error.into(),
     }
 }

@@ -135,7 +135,7 @@ impl Sharing<'_> {
     /// of this year, and of each other year in which days were counted.
     ///
     /// # Errors
-    /// That of `agenda`, if a call fails, or with [`crate::OldMember`].
+    /// That of `agenda`, or if a call fails.
     pub async fn waiting(
         &self,
         deadlines: Deadlines,

@@ -201,7 +201,7 @@ pub(crate) fn assemble(arguments: &FoundingArguments) -> anyhow::Result<String> 
     if count > FOUNDERS_MAX {
         bail!(
             "{count} founder files, but a ledger has at most {FOUNDERS_MAX} founders; found it with that many, \
-             and add the others with `muniment member invite --over-16`"
+             and add the others with `muniment member invite`"
         );
     }
 

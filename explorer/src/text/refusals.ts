@@ -18,7 +18,7 @@ const en = {
   invalid_text: ["The text has characters that cannot be recorded", "If you pasted it, type it instead."],
   old_rules: [
     "The ledger does not take replies and cases yet",
-    "Its members must first adopt rules version 4. Tell your administrator.",
+    "Its members must first adopt a later rules version. Tell your administrator.",
   ],
   no_finding: [
     "There is no such finding for your bureau to answer",
@@ -62,7 +62,6 @@ const en = {
   revoked: ["The grant is already revoked", "That is final. Reload the page."],
   wrong_number: ["That is not the number of this grant", "Check it, and type it again."],
   unworded: ["This cannot be done", "The reason is below. Ask your administrator if it is unclear."],
-  old_member: ["The member runs an earlier release", "Ask your administrator to upgrade it."],
   not_entitled: [
     "This is another bureau’s to do",
     "Only the bureau that provides or applied for the data can do it.",
@@ -185,7 +184,6 @@ export const REFUSAL_TEXT = table<Record<RefusalCode, Explained>>(en, {
   revoked: ["该授权已被撤销", "撤销不可恢复。请刷新页面。"],
   wrong_number: ["所填编号与此项授权不符", "请核对后重新输入。"],
   unworded: ["无法进行此操作", "原因见下方英文说明。如有疑问，请联系管理员。"],
-  old_member: ["该成员运行的是较早版本", "请联系管理员升级。"],
   not_entitled: ["此事项应由其他单位办理", "只有数据的提供单位或申请单位可以办理。"],
   no_code: ["尚未填写代码", "请为数据集填写简短的代码。"],
   invalid_name: ["该代码或名称无法写入", "请使用字母、数字或汉字，且不要形似个人证件号码。"],

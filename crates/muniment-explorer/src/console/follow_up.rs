@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use muniment_core::follow_up::{Answer, CaseGround};
-use muniment_core::{BureauNumber, LeafIndex, UnixMillis, v1};
+use muniment_core::{BureauNumber, LeafIndex, RulesVersion, UnixMillis, v1};
 use muniment_findings::reports::Selection;
-use muniment_findings::{Draft, FindingType, Ledger, Reader, Replying, WithStore, check_rules};
+use muniment_findings::{Draft, FindingType, Ledger, Reader, Replying, WithStore, require_rules};
 use muniment_io::now;
 use serde::Deserialize;
 
@@ -31,7 +31,7 @@ fn replying(console: &Console, answer: &str, text: &str, seen: Option<u64>) -> R
 }
 
 async fn source(console: &Console) -> anyhow::Result<WithStore<Ledger<'_>>> {
-    check_rules(&console.api.client).await?;
+    require_rules(&console.api.client, RulesVersion::FOLLOW_UP).await?;
     console.api.for_writing().await
 }
 

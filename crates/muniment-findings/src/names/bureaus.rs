@@ -2,18 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use futures::TryStreamExt as _;
-use muniment_client::{Client, Error, ListOptions};
-use muniment_core::founding::FOUNDERS_SCHEME;
-use muniment_core::invitation::NodeEntry;
+use muniment_client::{Client, Error};
 use muniment_core::members::MemberList;
-use muniment_core::roster::Roster;
 use muniment_core::trust::TrustFile;
-use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Kind, Reason, spelling};
+use muniment_core::{BureauNumber, Reason, spelling};
 use muniment_io::UsageError;
 use muniment_proto::header::Freshness;
-use muniment_proto::v1::{BureauParties, GetBureauResponse, RecordFilter};
+use muniment_proto::v1::GetBureauResponse;
 
 /// The bureaus by number.
 #[derive(Clone, Debug)]
@@ -106,31 +101,6 @@ impl Bureaus {
         name.map_or_else(|| format!("bureau {number}"), str::to_owned)
     }
 
-    /// Each bureau's own names, for members that lack `ListParties`.
-    pub(crate) async fn own_names(&self, client: &Client) -> anyhow::Result<Vec<BureauParties>> {
-        let roster = match client.roster().await {
-            // Release 0.1.0 has no roster either, so the founders' official codes are unknown.
-            Err(Error::Foreign { .. }) => None,
-            roster => Some(roster?),
-        };
-        let of_bureau = |(number, Bureau { member, state }): (&u32, &Bureau)| {
-            let nodes = roster.iter().flat_map(Roster::nodes).filter(|node| node.number.0 == *number);
-            let by_code = (!member.is_empty()).then(|| format!("{FOUNDERS_SCHEME}:{member}"));
-            let registered = Some(state.code.clone()).filter(|code| code.contains(':'));
-            let mut own_names: Vec<String> =
-                nodes.flat_map(NodeEntry::identifiers).chain(by_code).chain(registered).collect();
-            own_names.sort_unstable();
-            own_names.dedup();
-            BureauParties {
-                bureau: *number,
-                own_names,
-                is_suspended: state.is_suspended,
-                ..Default::default()
-            }
-        };
-        Ok(self.0.iter().map(of_bureau).collect())
-    }
-
     /// A bureau's display name, or its number if it has no name.
     #[must_use]
     pub fn name(&self, number: BureauNumber) -> String {
@@ -167,19 +137,5 @@ impl Bureaus {
 
 /// Returns candidate bureau numbers, including those of bureaus without a member.
 async fn numbers(client: &Client, freshness: Freshness) -> Result<Vec<u32>, Error> {
-    match client.parties(freshness).await {
-        // Members before 0.3.0 lack this call, so scan the ledger instead.
-        Err(Error::Foreign { .. }) => {}
-        found => return Ok(found?.bureaus.iter().map(|it| it.bureau).collect()),
-    }
-    let kinds = vec![i32::from(Kind::BureauRegistered.number())];
-    let filter = Some(RecordFilter { kinds, ..RecordFilter::default() });
-    let proposed =
-        client.list(ListOptions { filter, freshness, ..ListOptions::default() }).try_filter_map(|found| {
-            std::future::ready(match found.record.and_then(|record| record.body) {
-                Some(Body::BureauRegistered(it)) => Ok(Some(it.number)),
-                _ => Ok(None),
-            })
-        });
-    proposed.try_collect().await
+    Ok(client.parties(freshness).await?.bureaus.iter().map(|bureau| bureau.bureau).collect())
 }

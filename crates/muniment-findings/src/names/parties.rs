@@ -2,13 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use muniment_client::{Client, Error};
+use muniment_client::Client;
 use muniment_core::{BureauNumber, RulesVersion};
 use muniment_ledger::Owners;
 use muniment_proto::header::Freshness;
 use muniment_proto::v1::BureauParties;
-
-use super::Bureaus;
 
 /// Every bureau's own names and party list.
 #[derive(Debug, Default)]
@@ -25,15 +23,8 @@ impl Parties {
     /// # Errors
     /// If a call fails.
     pub async fn read(client: &Client, freshness: Freshness) -> anyhow::Result<Self> {
-        match Box::pin(client.parties(freshness)).await {
-            Ok(found) => Ok(Self::new(found.rules >= RulesVersion::PARTIES.0.into(), found.bureaus)),
-            // While a member runs a release without this method, no rules version with lists can be in force.
-            Err(Error::Foreign { .. }) => Ok(Self::new(
-                false,
-                Box::pin(Bureaus::read(client, freshness)).await?.own_names(client).await?,
-            )),
-            Err(error) => Err(error.into()),
-        }
+        let found = Box::pin(client.parties(freshness)).await?;
+        Ok(Self::new(found.rules >= RulesVersion::PARTIES.0.into(), found.bureaus))
     }
 
     pub(crate) fn new(has_lists: bool, bureaus: Vec<BureauParties>) -> Self {

@@ -68,8 +68,7 @@ impl Source for Ledger<'_> {
 
         async move {
             let mut records = Box::pin(self.client.list(options));
-            // An older member ignores the filter, and would list a whole registry.
-            while let Some(found) = records.try_next().await?.filter(|found| found.stub.confidential) {
+            while let Some(found) = records.try_next().await? {
                 visit(&found)?;
             }
             Ok(())
@@ -190,18 +189,12 @@ impl Ledger<'_> {
 
     async fn ask(&self, question: &Question) -> Result<Answer, QueryError> {
         let (freshness, unproven) = (self.freshness, self.proof != Proof::Quorum);
-        let options = |question| QueryOptions { question, freshness, unproven, page_size: None };
-        if !question.is_by_days() {
-            return self.client.query(options(question.clone())).await;
-        }
-        match self.client.query_days(options(question.clone())).await {
-            // Members before 0.3.0 let only auditors and supervisors ask by claimed time.
-            Err(QueryError::Call(error)) if error.reason() == Some(Reason::NotPermitted) => {
-                let accepted =
-                    question.accepted.or(Some(Period { from_ms: earliest_acceptance(question), to_ms: 0 }));
-                self.client.query(options(Question { occurred: None, accepted, ..question.clone() })).await
-            }
-            result => result,
+        let options = QueryOptions { question: question.clone(), freshness, unproven, page_size: None };
+
+        if question.is_by_days() {
+            self.client.query_days(options).await
+        } else {
+            self.client.query(options).await
         }
     }
 

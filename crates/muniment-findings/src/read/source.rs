@@ -25,7 +25,6 @@ pub trait Source: Sync {
     fn scan<'a>(&'a self, question: Question, visit: Visit<'a>) -> BoxFuture<'a, anyhow::Result<Basis>>;
 
     /// Visits the confidential records of some kinds, which no question by licence finds. The list is one member's.
-    /// Members up to release 0.4.0 give only a part of it.
     fn confidential<'a>(&'a self, kinds: &'a [Kind], visit: Visit<'a>) -> BoxFuture<'a, anyhow::Result<()>>;
 
     /// One record.

@@ -27,7 +27,7 @@ use prost::Message as _;
 use super::conflict::Conflict;
 use super::export::Group;
 use super::export_time::ExportTime;
-use super::fact::{Fact, PLANNED, Rules};
+use super::fact::{Fact, PLANNED};
 use super::known::{Known, Registry};
 use super::listing::{ListedTerm, Listing};
 use super::nameless::NamelessRows;
@@ -146,7 +146,6 @@ impl Basis {
             registry,
             kind: self.kind,
             import: &self.import,
-            rules: Rules::of(self.import.rules),
             exported: self.exported.as_ref(),
             now: self.began,
             system: sample.map(|record| registry.system(record)),
@@ -165,7 +164,6 @@ struct Comparison<'a> {
     /// As [`Basis::kind`].
     kind: Kind,
     import: &'a Import,
-    rules: Rules,
     exported: Option<&'a ExportTime>,
     /// When the import began.
     now: UnixMillis,

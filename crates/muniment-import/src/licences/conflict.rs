@@ -5,15 +5,11 @@ use thiserror::Error;
 
 use super::export::LICENCE_ROWS_MAX;
 
-const UPGRADE: &str = "adopt it with `muniment cluster upgrade`, then import the export again";
-
 #[derive(Clone, Debug, Error)]
 pub(super) enum Conflict {
     /// No issue can be made of the row. It counts as a bad row.
     #[error("{0}")]
     Unwritable(Box<RowFault>),
-    #[error("conflict: {0} needs rules version 5: {UPGRADE}")]
-    NeedsTerms(&'static str),
     #[error(
         "conflict: another row of this licence is bad, and may have a newer term or a further holder; correct \
          that row, and import them together"
@@ -83,7 +79,7 @@ pub(super) enum Conflict {
     Revoked,
     #[error(
         "conflict: the ledger has a suspension that this row lacks. To lift it, import an export that was made \
-         after the suspension was recorded, and give its time with --exported. That needs rules version 4"
+         after the suspension was recorded, and give its time with --exported"
     )]
     Suspended,
     #[error(
@@ -104,7 +100,7 @@ pub(super) enum Conflict {
     EarlierTerm,
     #[error(
         "conflict: the ledger has this suspension with another end; correct the row, or submit a \
-         `licence_suspended` record with the same start. Only rules version 4 lets that shorten it"
+         `licence_suspended` record with the same start"
     )]
     SuspensionEnd,
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use muniment_client::{Client, Error};
-use muniment_core::RulesVersion;
 use muniment_proto::header::Freshness;
 
 use crate::Owners;
@@ -13,12 +12,7 @@ use crate::Owners;
 pub(super) struct Issuers(BTreeMap<String, String>);
 
 impl Issuers {
-    pub(super) async fn read(client: &Client, rules: RulesVersion) -> Result<Self, Error> {
-        // Under earlier rules, each name is a separate issuer.
-        if rules < RulesVersion::PARTIES {
-            return Ok(Self::default());
-        }
-
+    pub(super) async fn read(client: &Client) -> Result<Self, Error> {
         let bureaus = client.parties(Freshness::Linearizable).await?.bureaus;
         let owners = Owners::new(&bureaus);
 

@@ -185,6 +185,11 @@ impl<'a> ListedTerm<'a> {
     }
 
     /// Whether it has a revocation, which may be a future one.
+    /// Whether the ledger accepts a further issue of its licence.
+    pub(super) const fn may_be_issued(&self) -> bool {
+        !self.head.row.has_personal_number
+    }
+
     pub(super) fn is_revoked(&self) -> bool {
         self.head.is_revoked()
     }

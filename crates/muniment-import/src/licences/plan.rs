@@ -59,8 +59,7 @@ pub(super) fn unrecorded_summary(terms: usize) -> Option<String> {
     (terms > 0).then(|| {
         format!(
             "warning: terms that are not wholly recorded: {terms}. Uses of their time may be flagged, or shown to \
-             another holder. Before rules version 5, run `muniment cluster upgrade` and import again. Otherwise \
-             submit a `corrected` record for the recorded issue that differs"
+             another holder. Submit a `corrected` record for the recorded issue that differs"
         )
     })
 }

@@ -56,7 +56,7 @@ impl LicencePreview {
         let lock = ImportLock::for_import(dir, observer).await?;
         let exported = ExportTime::check(dir, job)?;
 
-        let issuers = Issuers::read(client, job.import.rules).await?;
+        let issuers = Issuers::read(client).await?;
         let registry = Arc::new(Registry::new(client, dir, key, &job.import, issuers));
         let known = registry.read(client, |records| observer.progress(Progress::Reading(records))).await?;
 

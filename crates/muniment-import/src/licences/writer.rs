@@ -36,7 +36,7 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 const TAKEN_FIELD: &str = "licence_issued.licence";
 const TAKEN: &str = "the ledger has this issuer's number from another bureau, or from an import that ran at the \
      same time; import the row again, and if that persists, have the issuer put on your bureau's party \
-     list, which needs rules version 4 to take the number back";
+     list";
 
 #[derive(Default)]
 struct Batch {

@@ -9,7 +9,6 @@ use muniment_proto::v1::{CheckAccessRequest, check_access_request};
 
 use super::{Access, Citation, TypedAccess, if_offered, omissions};
 use crate::RefusalKind::Invalid;
-use crate::sharing::explain_old_member;
 use crate::{Draft, Sharing};
 
 pub(super) const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
@@ -176,7 +175,7 @@ impl Sharing<'_> {
         let record = typed.record(body, Some(at));
         let found = Box::pin(self.client.find_authorisation(&record, self.freshness)).await;
 
-        let found = if_offered(found.map_err(explain_old_member))?;
+        let found = if_offered(found.map_err(Into::into))?;
         Ok(found.filter(|found| found.verdict == Verdict::NONE).and_then(|found| found.leaf))
     }
 }

@@ -11,7 +11,6 @@ use muniment_proto::v1::check_access_request::Access;
 use crate::RefusalKind::{Invalid, Unknown};
 use crate::Sharing;
 use crate::access::if_offered;
-use crate::sharing::explain_old_member;
 
 /// The fields by which a grant is chosen.
 const DECIDING: &[&str] = &["data_set", "provider", "consumer", "purpose", "items", "occurred_at"];
@@ -92,7 +91,7 @@ impl Sharing<'_> {
         };
 
         let found = Box::pin(self.client.find_authorisation(record, self.freshness)).await;
-        let found = found.map_err(explain_old_member)?;
+        let found = found?;
         let Some(cited) = cited else { return Ok(found.leaf) };
 
         let request = CheckAccessRequest {

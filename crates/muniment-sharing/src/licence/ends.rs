@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use muniment_core::UnixMillis;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{LicenceRevoked, LicenceSuspended};
-use muniment_core::{RulesVersion, UnixMillis};
 use muniment_findings::words::time;
 use muniment_ledger::state::period::Period;
 
@@ -27,6 +27,7 @@ impl Sharing<'_> {
         until: Option<UnixMillis>,
         reason: &str,
     ) -> anyhow::Result<Draft> {
+        self.require_licence_rules().await?;
         licence.ensure_unrevoked()?;
         let period = typed_period(from.unwrap_or(licence.now), until)?;
 
@@ -40,9 +41,7 @@ impl Sharing<'_> {
         }
 
         let mut draft = self.draft_suspension(licence, &period, reason);
-        if !self.has_licence_rules(RulesVersion::FOLLOW_UP).await? {
-            draft.warnings.push("it cannot be ended early until the ledger has rules version 4".to_owned());
-        } else if period.from < licence.now {
+        if period.from < licence.now {
             draft.warnings.push(NOT_EARLIER.to_owned());
         }
         Ok(draft)
@@ -59,8 +58,8 @@ impl Sharing<'_> {
         at: Option<UnixMillis>,
         reason: &str,
     ) -> anyhow::Result<Vec<Draft>> {
+        self.require_licence_rules().await?;
         licence.ensure_unrevoked()?;
-        self.ensure_licence_rules(RulesVersion::FOLLOW_UP, "ending a suspension early").await?;
         let at = at.unwrap_or(licence.now);
 
         let mut drafts = Vec::new();

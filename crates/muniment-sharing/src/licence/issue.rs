@@ -3,7 +3,7 @@
 use muniment_core::tag::{KeyError, Person, TagKeys, Year};
 use muniment_core::v1::LicenceIssued;
 use muniment_core::v1::record::Body;
-use muniment_core::{RulesVersion, UnixMillis, spelling};
+use muniment_core::{UnixMillis, spelling};
 use muniment_findings::words::time;
 use muniment_ledger::rules::{Holder, LICENCE_HOLDERS_MAX};
 use muniment_ledger::state::period::Period;
@@ -45,17 +45,12 @@ impl Sharing<'_> {
     /// # Errors
     /// If the input is invalid, the number is taken, or a new term would lift a suspension.
     pub async fn issue_licence(&self, issue: &Issue, keys: &TagKeys) -> anyhow::Result<Vec<Draft>> {
+        self.require_licence_rules().await?;
         issue.check_holders()?;
         let valid = typed_period(issue.from, issue.until)?;
         let issuer = self.own_party(issue.issuer.as_deref())?;
         let known = self.find_licence(&issuer, &issue.number).await?;
         let number = known.as_ref().map_or(issue.number.preferred(), |licence| &licence.number);
-
-        if issue.is_new_term {
-            self.ensure_licence_rules(RulesVersion::LICENCE_TERMS, "a new term").await?;
-        } else if issue.holders.len() > 1 {
-            self.ensure_licence_rules(RulesVersion::LICENCE_TERMS, "a joint holder").await?;
-        }
 
         let mut holders = Vec::from_iter(&issue.holders);
         let mut warnings = Vec::from_iter((valid.until <= self.now).then(|| EXPIRED.to_owned()));

@@ -3,9 +3,9 @@
 //! A renewal changes the newest term, and begins no new one. So it needs no tag keys, and keeps all holders,
 //! suspensions and revocations.
 
+use muniment_core::UnixMillis;
 use muniment_core::v1::LicenceChanged;
 use muniment_core::v1::record::Body;
-use muniment_core::{RulesVersion, UnixMillis};
 use muniment_findings::words::time;
 use muniment_ledger::state::period::Period;
 
@@ -35,14 +35,11 @@ impl Sharing<'_> {
     /// # Errors
     /// If the licence is revoked, the dates do not fit its validity, or nothing would change.
     pub async fn renew_licence(&self, licence: &Licence, renewal: Renewal) -> anyhow::Result<Draft> {
+        self.require_licence_rules().await?;
         licence.ensure_unrevoked()?;
         let term = licence.newest();
 
         let valid = renewal.validity(licence)?;
-        if valid.from > term.valid.until {
-            // Version 1 keeps no earlier validity, and members with version 2 may not say which they have.
-            self.ensure_licence_rules(RulesVersion::PARTIES, "a renewal after a gap").await?;
-        }
 
         let before = licence.conditions();
         let after = LicenceChanged {

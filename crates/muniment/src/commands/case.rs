@@ -4,10 +4,10 @@ use clap::{Args, Subcommand};
 use muniment_client::{Client, Prepared};
 use muniment_core::follow_up::CaseGround;
 use muniment_core::v1::{self, Visibility};
-use muniment_core::{LeafIndex, UnixMillis};
+use muniment_core::{LeafIndex, RulesVersion, UnixMillis};
 use muniment_findings::reports::Cases;
 use muniment_findings::words::time;
-use muniment_findings::{Case, CaseState, FindingType, Need, Reader, check_rules};
+use muniment_findings::{Case, CaseState, FindingType, Need, Reader, require_rules};
 use muniment_io::{UsageError, console, now};
 use serde_json::{Value, json};
 
@@ -127,7 +127,7 @@ pub(crate) async fn run(
     command: CaseCommand,
 ) -> anyhow::Result<Exit> {
     if matches!(command, CaseCommand::Open(_) | CaseCommand::Close(_)) {
-        check_rules(client).await?;
+        require_rules(client, RulesVersion::FOLLOW_UP).await?;
     }
     let ledger = stale::reported(client, false);
     let reader = || Box::pin(Reader::open(&ledger, UnixMillis(0)));

@@ -21,7 +21,7 @@ use crate::exit::Exit;
 pub(crate) enum CertificateCommand {
     /// Revoke a certificate of your bureau in the ledger. Requires an administrator's certificate.
     ///
-    /// Within seconds, every member and replica of release 0.4.0 or later closes its connections, and refuses
+    /// Within seconds, every member and replica closes its connections, and refuses
     /// all certificates with its key. This cannot be undone, so first give the rightful holder a new key.
     ///
     /// For an administrator's certificate or a bare key, this also withdraws your bureau's proposals and

@@ -1,6 +1,5 @@
 //! `muniment member`: bureaus join, leave and replace their nodes.
 
-mod growth;
 mod list;
 mod pending;
 mod sync;
@@ -18,7 +17,6 @@ use muniment_core::v1::record::Body;
 use muniment_io::shell::quote;
 use muniment_io::{UsageError, console};
 
-pub(super) use self::growth::Growth;
 pub(super) use self::list::member_lists;
 use super::party::change::left_behind;
 use super::proposal;
@@ -39,8 +37,9 @@ pub(crate) enum MemberCommand {
     Invite {
         #[command(flatten)]
         arguments: InviteArguments,
-        #[command(flatten)]
-        growth: Growth,
+        /// Has no effect.
+        #[arg(long = "over-16", hide = true)]
+        _over_16: bool,
     },
     /// Propose a new node in place of a bureau's member: for lost keys, new keys or a new CA.
     ///
@@ -106,8 +105,8 @@ pub(crate) async fn run(
 ) -> anyhow::Result<Exit> {
     match command {
         MemberCommand::List(arguments) => list::run(client, &arguments).await,
-        MemberCommand::Invite { arguments, growth } => invite(client, arguments, Some(growth)).await,
-        MemberCommand::Replace(arguments) => invite(client, arguments, None).await,
+        MemberCommand::Invite { arguments, .. } => invite(client, arguments, false).await,
+        MemberCommand::Replace(arguments) => invite(client, arguments, true).await,
         MemberCommand::Remove(arguments) => remove(client, arguments, Standing::Member).await,
         MemberCommand::Cancel(arguments) => remove(client, arguments, Standing::Invited).await,
         MemberCommand::Sync(arguments) => sync::run(connection, client, arguments).await,
@@ -119,9 +118,8 @@ pub(crate) async fn run(
     }
 }
 
-/// Proposes an invitation. Without `growth`, it is a replacement.
-async fn invite(client: &Client, arguments: InviteArguments, growth: Option<Growth>) -> anyhow::Result<Exit> {
-    let replaces = growth.is_none();
+/// Proposes an invitation.
+async fn invite(client: &Client, arguments: InviteArguments, replaces: bool) -> anyhow::Result<Exit> {
     let request = read_request(client, &arguments.request)?;
     let invitation = client.draft_invitation(&request).await?;
     let code = &request.node().code;
@@ -139,10 +137,6 @@ async fn invite(client: &Client, arguments: InviteArguments, growth: Option<Grow
     }
 
     let body = MembershipDocument::Invitation(invitation.to_string().as_bytes()).to_body();
-    if let Some(growth) = growth {
-        Box::pin(growth.check(client, &body)).await?;
-    }
-
     roster.invite(invitation.clone())?;
     let file = arguments.out.unwrap_or_else(|| format!("{code}.invitation").into());
     let writing = || format!("write {}", file.display());
@@ -176,8 +170,11 @@ async fn remove(client: &Client, arguments: RemoveArguments, standing: Standing)
     })?;
     let body = MemberRemoved { bureau: node.number.0, node_id: node.node_id.0, reason: arguments.reason };
     // Read this before submitting, because the member that serves it may be the one that leaves.
-    let advice =
-        if standing == Standing::Member { left_behind(client, node.number, &node.code).await? } else { None };
+    let advice = if standing == Standing::Member {
+        Some(left_behind(client, node.number, &node.code).await?)
+    } else {
+        None
+    };
     proposal::submit(client, Body::MemberRemoved(body), arguments.output).await?;
     advice.map(console::note).transpose()?;
     let left = roster.members().members.len() - 1;

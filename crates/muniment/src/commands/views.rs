@@ -35,7 +35,7 @@ pub(super) async fn of_record(
         let view = reader.views(std::slice::from_ref(record)).await?.pop();
         Ok(view.map(|view| (view, reader.bureaus)))
     };
-    // A proven answer needs a quorum and members of 0.2.0 or later. Reading the record needs neither.
+    // A proven answer needs a quorum, and reading the record does not.
     if record.included_in.is_some() && !stale::is_allowed() {
         match Box::pin(read(Proof::Quorum, QUERY_WAIT)).await {
             Err(error) if Exit::of(&error) != Exit::Tampered => {}

@@ -1,4 +1,4 @@
-//! Imports under rules versions 2 and 3, and rows that are the same whatever they cite.
+//! The rules version that imports need, and rows that are the same whatever they cite.
 
 mod owners;
 
@@ -22,54 +22,39 @@ fn counts(ended: &Ended, names: [&str; 2]) -> [u64; 2] {
 }
 
 #[test]
-fn version_3_accepts_serial_numbers_and_any_order_and_version_2_explains_why_it_does_not() {
-    let bureaus = Bureaus::bootstrap(&FOUNDERS, "--rules 2");
-    let live = GATEWAY.replace("historic = true", "");
-    fs::write(bureaus.at("plain.toml"), &live).unwrap();
-    fs::write(bureaus.at("refusing.toml"), format!("refused = \"text:withheld\"\n{live}")).unwrap();
-    let import = |mapping: &str, rows: &str, more: &str| {
-        fs::write(bureaus.at("log.csv"), format!("{HEADER}{rows}")).unwrap();
-        bureaus.admin(
-            "hefei",
-            &format!("muniment record import log.csv --mapping {mapping}.toml -o json {more}"),
-        )
+fn an_import_is_refused_below_rules_version_5_and_then_accepts_serial_numbers_in_any_order() {
+    let bureaus = Bureaus::bootstrap(&FOUNDERS, "--rules 4");
+    let serial = format!("340100-20201216-{SERIAL}");
+    fs::write(bureaus.at("live.toml"), GATEWAY.replace("historic = true", "")).unwrap();
+    fs::write(
+        bureaus.at("log.csv"),
+        format!("{HEADER}{serial},2020-12-16 09:30,clinic,d\na,2020-12-03 09:30,clinic,d\n"),
+    )
+    .unwrap();
+
+    let import = |more: &str| {
+        bureaus.admin("hefei", &format!("muniment record import log.csv --mapping live.toml -o json {more}"))
     };
-    let newest_first =
-        |name: &str| [11, 10, 9].map(|hour| format!("{name}{hour},2020-12-03 {hour}:30,clinic,d\n")).concat();
-    let serial = |consumer: &str| format!("340100-20201216-{SERIAL},2020-12-16 09:30,{consumer},d\n");
-    let expect_advice = |ended: &Ended, what: &str| {
-        assert!(
-            ended.stderr.contains(what) && ended.stderr.contains("`muniment cluster upgrade`"),
-            "{}",
-            ended.stderr
-        );
+    let listed = || {
+        json(&bureaus.admin("hefei", "muniment record list --kind access_executed -o json").expect_code(0))
     };
 
-    expect_advice(
-        &import("plain", &newest_first("a"), "--dry-run").expect_code(0),
-        "2 rows would get flag T03",
-    );
-    let flagged = import("plain", &newest_first("a"), "").expect_code(0);
-    expect_advice(&flagged, "2 rows got flag T03");
-    assert_eq!(counts(&flagged, ["appended", "unordered"]), [3, 2]);
-    expect_advice(&import("plain", &serial("clinic"), "").expect_code(2), "resident identity number");
-    expect_advice(&import("refusing", &serial("clinic"), "").expect_code(0), "1 of them are exchange IDs");
+    for more in ["", "--dry-run"] {
+        let said = import(more).expect_code(2).stderr;
+        assert!(said.contains("needs rules version 5, and the ledger has 4"), "{said}");
+        assert!(said.contains("`muniment cluster upgrade`"), "{said}");
+    }
+    assert_eq!(listed(), json!([]));
 
     let upgrade = |code: &&str| {
         bureaus.admin(code, "muniment cluster upgrade --yes").stdout.contains("version 6 is in force")
     };
     wait_until("the newest rules", || FOUNDERS.iter().filter(|code| upgrade(code)).count() == 3);
-    assert!(!import("plain", &newest_first("b"), "--dry-run").expect_code(0).stderr.contains("T03"));
-    assert_eq!(
-        counts(&import("plain", &newest_first("b"), "").expect_code(0), ["appended", "unordered"]),
-        [3, 0]
-    );
-    let both = import("refusing", &(serial("clinic") + &serial("school")), "").expect_code(0);
-    assert_eq!(counts(&both, ["appended", "duplicates"]), [1, 1], "the withheld row is not written again");
-    let listed =
-        json(&bureaus.admin("hefei", "muniment record list --kind access_executed -o json").expect_code(0));
-    let access = &listed.as_array().unwrap().last().unwrap()["record"]["access_executed"];
-    assert_eq!(access["exchange"], format!("340100-20201216-{SERIAL}"));
+
+    assert_eq!(counts(&import("").expect_code(0), ["appended", "duplicates"]), [2, 0]);
+    let records = listed();
+    assert_eq!(records[0]["record"]["access_executed"]["exchange"], serial);
+    assert_eq!(records[1]["flags"], json!(["A01"]));
 }
 
 #[test]

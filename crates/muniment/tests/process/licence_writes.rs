@@ -271,19 +271,26 @@ fn an_issuer_is_found_by_its_title() {
 }
 
 #[test]
-fn earlier_rules_refuse_only_what_they_cannot_record() {
-    let clerk = Clerk::start("--rules 3");
-    let first = format!("F-17 {TERM}");
+fn below_rules_version_5_a_licence_can_only_be_revoked() {
+    let clerk = Clerk::start("--rules 4");
+    let refusal = "needs rules version 5, and the ledger has 4";
+    expect(&clerk.issue(&format!("F-17 {TERM}"), &[HOLDER]), 2, refusal);
 
-    expect(&clerk.issue(&first, &[HOLDER, PARTNER]), 7, "a joint holder needs rules version 5");
-    clerk.issue(&first, &[HOLDER]).expect_code(0);
-    expect(&clerk.issue("F-17 --new-term --from 2025-01-01 --no-end", &[HOLDER]), 7, "needs rules version 5");
+    let digest = "A".repeat(43) + "=";
+    let issue = serde_json::json!({
+        "actor": {"system": "system:counter"}, "occurred_at": {"from_ms": 1},
+        "licence_issued": {"licence": "licence:F-17", "issuer": "bureau:bozhou", "type": "food",
+            "holder_tag": digest, "digest": digest, "valid": {"from_ms": 1}},
+    });
+    fs::write(clerk.0.at("issue.json"), issue.to_string()).unwrap();
+    clerk.shell("muniment record submit issue.json").expect_code(0);
 
-    clerk.run("renew F-17 --no-end").expect_code(0);
-    expect(&clerk.run("suspend F-17"), 0, "cannot be ended early");
-    expect(&clerk.run("resume F-17"), 7, "needs rules version 4");
+    for command in ["renew F-17 --no-end", "suspend F-17", "resume F-17"] {
+        expect(&clerk.run(command), 2, refusal);
+    }
+
     clerk.run("revoke F-17").expect_code(0);
-    assert_eq!(clerk.records("F-17"), 4);
+    assert_eq!(clerk.records("F-17"), 2);
 }
 
 #[test]

@@ -148,7 +148,7 @@ fn a_seventeenth_founder_is_told_to_join() {
         format!("munimentd founding --origin a.example/l --suite sha256 --out founding {}", files.join(" "));
 
     let refused = Bureaus::new().run("hefei", &command).expect_code(1);
-    assert!(refused.stderr.contains("member invite --over-16"), "{}", refused.stderr);
+    assert!(refused.stderr.contains("member invite"), "{}", refused.stderr);
 }
 
 #[test]

@@ -116,11 +116,7 @@ impl Comparison<'_> {
             current.is_revoked_at(start) && start > term.latest_start() && !self.is_part_of(current, term);
         let is_in_force = previous.lasts_beyond(self.now) && term.ends.revocation.is_none();
 
-        if may_be_cancelled && is_in_force && self.rules.has_terms {
-            Err(Conflict::Cancelled)
-        } else {
-            Ok(())
-        }
+        if may_be_cancelled && is_in_force { Err(Conflict::Cancelled) } else { Ok(()) }
     }
 
     /// Whether the term with this index has the row's holders, type and conditions, as far as they matter.
@@ -172,6 +168,6 @@ impl Comparison<'_> {
     }
 
     fn may_drop_announced(&self, listed: &ListedTerm<'_>) -> bool {
-        self.has_terms(listed) && self.lists_all_from(listed, self.now)
+        listed.may_be_issued() && self.lists_all_from(listed, self.now)
     }
 }

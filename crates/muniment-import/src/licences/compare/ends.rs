@@ -35,7 +35,7 @@ impl Comparison<'_> {
         // It limits a renewal in its batch from its claimed time. Without a date, it is certain only from the export.
         let was_known = self.licence.terms.first().is_some_and(|first| !first.issue().is_planned());
         let follows_renewal = was_known && !self.records.is_empty();
-        if follows_renewal && self.rules.has_terms && listed.has_undated_end() {
+        if follows_renewal && listed.has_undated_end() {
             record.occurred_at = Some(Time::at(self.export_time().min(self.now)));
         }
 
@@ -129,13 +129,11 @@ impl Comparison<'_> {
         }
 
         let is_export_newer = ends.suspensions.iter().all(|known| self.precedes_export(known));
-        let has_same_start = ends.suspensions.iter().any(|known| known.period.from == period.from);
-        let is_fixed = has_same_start && !self.rules.has_lifting;
 
         // Only a newer export of the registry itself brings back an end that was replaced. A separate list may
         // keep its old rows.
         let may_return = is_export_newer && self.system.is_some();
-        if is_fixed || ends.replaced_suspensions.contains(period) && !may_return {
+        if ends.replaced_suspensions.contains(period) && !may_return {
             return Err(Conflict::SuspensionEnd);
         }
 
@@ -165,7 +163,7 @@ impl Comparison<'_> {
                 continue;
             }
 
-            if !self.rules.has_lifting || !self.precedes_export(suspension) {
+            if !self.precedes_export(suspension) {
                 return Err(Conflict::Suspended);
             }
             lifted.push(period);

@@ -36,7 +36,7 @@ impl Comparison<'_> {
         let first_effect = from.max(self.now);
         let has_ended =
             newest.ends.is_revoked_at(first_effect) || newest.current().period.until <= first_effect;
-        if has_ended || !self.rules.has_lifting {
+        if has_ended {
             return false;
         }
 

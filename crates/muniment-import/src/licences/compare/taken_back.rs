@@ -15,7 +15,7 @@ impl Comparison<'_> {
         let valid = &listed.head.valid;
         let is_latest = later.iter().all(|next| next.head.valid.from > self.now)
             && self.lists_all_from(listed, valid.from);
-        if !is_latest || !self.has_terms(listed) || term.start() > self.now {
+        if !is_latest || !listed.may_be_issued() || term.start() > self.now {
             return false;
         }
 

@@ -2,7 +2,6 @@
 
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, LicenceChanged, LicenceIssued, Time};
-use muniment_core::{RulesVersion, UnixMillis};
 use muniment_intake::RowFault;
 use muniment_ledger::state::period::Period;
 
@@ -41,16 +40,9 @@ impl Comparison<'_> {
         }
 
         for past in &listing.past {
-            let can_be_renewed = self.rules.has_lifting && is_renewed_by(past, current);
-            if !self.rules.has_terms && !can_be_renewed {
-                continue;
-            }
-
             // These rows count as superseded, whether or not they can be written.
-            match self.find(past, &listing.live) {
-                Match::New => drop(self.begin_term(past)),
-                Match::Newest if !self.rules.has_terms => drop(self.follow_validity(past)),
-                Match::Newest | Match::TakenBack | Match::Followed(_) | Match::Older => {}
+            if self.find(past, &listing.live) == Match::New {
+                drop(self.begin_term(past));
             }
         }
     }
@@ -92,7 +84,7 @@ impl Comparison<'_> {
         let Some(newest) = self.licence.terms.last() else { return Match::New };
         let start = listed.head.valid.from;
 
-        if self.has_terms(listed) && self.is_term_after(listed, newest) {
+        if listed.may_be_issued() && self.is_term_after(listed, newest) {
             return Match::New;
         }
         if start < newest.listed_start() && self.precedes_announced(listed) {
@@ -158,11 +150,7 @@ impl Comparison<'_> {
             }
         };
 
-        let allowed = if self.rules.has_terms { issues.len() } else { 1 };
-        if issues.len() > allowed && !listed.is_revoked_at(self.now) {
-            self.note(Err(Conflict::NeedsTerms("a joint holder")));
-        }
-        issues.into_iter().take(allowed).for_each(|issue| self.write(issue));
+        issues.into_iter().for_each(|issue| self.write(issue));
 
         Ok(())
     }
@@ -173,7 +161,7 @@ impl Comparison<'_> {
         let is_later = listed.head.valid.from > newest.latest_start();
         let is_in_force = listed.lasts_beyond(self.now);
 
-        if newest.ends.has_planned_revocation() && !listed.is_revoked_at(self.now) && self.has_terms(listed) {
+        if newest.ends.has_planned_revocation() && !listed.is_revoked_at(self.now) && listed.may_be_issued() {
             // The revocation of the term before it has hit this future term too.
             return self.continue_term(listed, listed.head.valid.from);
         }
@@ -181,8 +169,8 @@ impl Comparison<'_> {
         if let Some(revocation) = newest.ends.revocation.as_ref().filter(|_| is_in_force) {
             let is_reissued =
                 self.is_superseded(revocation, listed) || self.follows_revocation(listed, newest, revocation);
-            if (is_later || is_reissued) && !self.has_terms(listed) {
-                return Err(without_terms(listed, "a new term after a revocation"));
+            if (is_later || is_reissued) && !listed.may_be_issued() {
+                return Err(RowFault::PersonalNumber.into());
             }
             if is_reissued {
                 return self.continue_term(listed, self.export_time());
@@ -194,7 +182,7 @@ impl Comparison<'_> {
 
         if listed.is_revoked_at(self.now) {
             // Its last holders should see attempts to use it. Nothing else about a revoked licence matters.
-            if let Some(difference) = difference.filter(|_| self.has_terms(listed)) {
+            if let Some(difference) = difference.filter(|_| listed.may_be_issued()) {
                 drop(self.transfer(listed, difference));
             }
             return Ok(());
@@ -207,14 +195,14 @@ impl Comparison<'_> {
         match difference {
             None if is_renewed => Ok(()),
             None => self.follow_validity(listed).and_then(|()| self.check_digest(listed)),
-            Some(difference) if self.has_terms(listed) => {
+            Some(difference) if listed.may_be_issued() => {
                 self.extend(listed);
                 self.transfer(listed, difference)?;
                 self.follow_validity(listed)
             }
-            Some(difference) => {
+            Some(_) => {
                 self.extend(listed);
-                Err(without_terms(listed, difference.text()))
+                Err(RowFault::PersonalNumber.into())
             }
         }
     }
@@ -228,11 +216,11 @@ impl Comparison<'_> {
 
         if current.has_conditions(&valid, consent_required) {
             let is_postponed = listed.head.valid.from > valid.from && newest.changes.is_empty();
-            return if is_postponed { Err(without_terms(listed, "a future term")) } else { Ok(()) };
+            return if is_postponed { Err(RowFault::PersonalNumber.into()) } else { Ok(()) };
         }
 
         let is_shorter = valid.until < current.period.until;
-        let may_shorten = self.exported.is_some() && self.rules.has_lifting;
+        let may_shorten = self.exported.is_some();
         let was_replaced =
             newest.conditions().any(|earlier| earlier.has_conditions(&valid, consent_required));
         if is_shorter && !may_shorten || was_replaced && !self.precedes_export(current) {
@@ -256,12 +244,11 @@ impl Comparison<'_> {
             return Ok(Period { from, until });
         }
 
-        // A change applies from its acceptance; under rules version 1, to all time. A renewal that begins later
-        // must not interrupt the current validity, so it keeps the current start.
-        let applies_from = if self.import.rules == RulesVersion::FIRST { UnixMillis(0) } else { self.now };
-        let is_early = current.overlap(&Period { from: applies_from, until: from }).is_some();
+        // A change applies from its acceptance. A renewal that begins later must not interrupt the current validity,
+        // so it keeps the current start.
+        let is_early = current.overlap(&Period { from: self.now, until: from }).is_some();
         if is_early && from > current.until {
-            return Err(without_terms(listed, "a term that begins some time after the current one ends"));
+            return Err(RowFault::PersonalNumber.into());
         }
 
         Ok(Period { from: if is_early { current.from } else { from }, until })
@@ -279,7 +266,7 @@ impl Comparison<'_> {
             return;
         }
 
-        // Keep the start, so that the row's own start can still begin a term after an upgrade.
+        // Keep the start, so that the row's own start can still begin a term.
         if valid.from <= current.period.until {
             valid.from = current.period.from;
         }
@@ -312,28 +299,6 @@ impl Comparison<'_> {
         let mut digests = listed.entries.iter().map(|entry| self.registry.hash(&entry.issue.digest));
         digests.any(|digest| term.issues().any(|issue| issue.digest == digest))
     }
-
-    /// Whether the ledger accepts a further issue of this licence.
-    pub(super) const fn has_terms(&self, listed: &ListedTerm<'_>) -> bool {
-        self.rules.has_terms && !listed.head.row.has_personal_number
-    }
-}
-
-/// Why the ledger accepts no further issue for `what`.
-fn without_terms(listed: &ListedTerm<'_>, what: &'static str) -> Conflict {
-    if listed.head.row.has_personal_number {
-        RowFault::PersonalNumber.into()
-    } else {
-        Conflict::NeedsTerms(what)
-    }
-}
-
-/// Whether a `licence_changed` record can turn one term into the other.
-fn is_renewed_by(past: &ListedTerm<'_>, current: &ListedTerm<'_>) -> bool {
-    past.persons().eq(current.persons())
-        && past.head.issue.r#type == current.head.issue.r#type
-        && past.head.valid.until <= current.head.valid.until
-        && !current.is_revoked()
 }
 
 /// A period as a record states it.

@@ -78,7 +78,7 @@ impl Comparison<'_> {
             |next: &Fact| (valid.until..=surely_past.max(next.accepted_at)).contains(&next.period.from);
         let is_followed = self.licence.terms.iter().flat_map(Term::conditions).any(follows);
         let has_room = !self.starts().any(|start| valid.contains(start));
-        if !self.has_terms(past) || !is_followed || !has_room {
+        if !past.may_be_issued() || !is_followed || !has_room {
             return;
         }
 

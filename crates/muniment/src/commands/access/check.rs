@@ -1,9 +1,7 @@
 //! `muniment access check`: whether a grant covers an access.
 
-use std::time::Instant;
-
 use clap::Args;
-use muniment_client::{CheckedAccess, Client};
+use muniment_client::Client;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Record, Side, Time};
 use muniment_core::{BureauNumber, Flag, Judged, RulesVersion, UnixMillis, Verdict};
@@ -123,7 +121,6 @@ async fn check_and_print(
     };
 
     let is_current = typed.at.is_none() && !stale::is_allowed();
-    let started = Instant::now();
     let response = client.check_access(CheckAccessRequest { settle: is_current, ..request.clone() }).await?;
     let mut verdict = Verdict(response.verdict.as_ref().map_or(0, |verdict| verdict.bits));
 
@@ -136,7 +133,7 @@ async fn check_and_print(
         }
     }
 
-    let claimed = is_current.then(|| CheckedAccess::record_time(verdict, &response, started.elapsed()));
+    let claimed = is_current.then(|| Time::at(UnixMillis(response.judged_at_ms)));
     let record_time = claimed.map(|time| json!({"from_ms": time.from_ms, "until_ms": time.until_ms}));
 
     let judged_at = utc(UnixMillis(response.judged_at_ms));
@@ -167,10 +164,7 @@ async fn check_and_print(
             ("at that time", format!("grant {} would cover it, as the grant stands now", grant.index)),
         );
     }
-    match claimed {
-        Some(Time { from_ms, until_ms: 0 }) => lines.push(("record time", format!("--at {from_ms}"))),
-        _ => lines.extend(record_time.iter().map(|span| ("record time", span.to_string()))),
-    }
+    lines.extend(claimed.map(|time| ("record time", format!("--at {}", time.from_ms))));
     lines.extend(verdict.flags().map(|flag| ("flag", explained(flag, access))));
 
     let json = json!({

@@ -6,8 +6,8 @@ use muniment_core::LeafIndex;
 use muniment_core::v1::AuthorisationGranted;
 use muniment_findings::{is_not_permitted, stated_state_at};
 use muniment_proto::v1::AuthorisationState;
+use muniment_sharing::Sharing;
 use muniment_sharing::grant::{Grant, GrantFilter};
-use muniment_sharing::{OldMember, Sharing};
 use serde_json::json;
 
 use super::{Which, rows_used};
@@ -68,10 +68,10 @@ pub(super) async fn show(client: &Client, arguments: &ShowArguments) -> anyhow::
     Ok(Exit::Ok)
 }
 
-/// `None` for a caller that gets only the grant's state: a gateway, a later processor, or an older member's client.
+/// `None` for a caller that gets only the grant's state: a gateway, or a later processor.
 async fn records_of(sharing: &Sharing<'_>, leaf: LeafIndex) -> anyhow::Result<Option<Grant>> {
     match sharing.grants(GrantFilter { leaf: Some(leaf), ..GrantFilter::default() }).await {
-        Err(error) if error.is::<OldMember>() || is_not_permitted(&error) => Ok(None),
+        Err(error) if is_not_permitted(&error) => Ok(None),
         result => Ok(result?.pop()),
     }
 }

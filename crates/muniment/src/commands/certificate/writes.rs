@@ -61,8 +61,8 @@ pub(super) async fn run(
     let logged = read(&arguments.logs, (bureau, key))?;
     let from = logged.with_any.first().ok_or_else(|| {
         UsageError(format!(
-            "no line of these logs names a writer of bureau {bureau}: give the uncompressed log of your member, of \
-             release 0.4.0 or later and at the level info"
+            "no line of these logs names a writer of bureau {bureau}: give the uncompressed log of your member, at \
+             the level info"
         ))
     })?;
     let filter = Some(RecordFilter { submitter: Some(bureau.0), ..RecordFilter::default() });

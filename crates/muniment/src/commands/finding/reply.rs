@@ -6,8 +6,8 @@ use anyhow::Context as _;
 use clap::{ArgGroup, Args};
 use muniment_client::Client;
 use muniment_core::follow_up::Answer;
-use muniment_core::{LeafIndex, UnixMillis};
-use muniment_findings::{Draft, Need, Reader, Replying, check_rules};
+use muniment_core::{LeafIndex, RulesVersion, UnixMillis};
+use muniment_findings::{Draft, Need, Reader, Replying, require_rules};
 use muniment_io::{UsageError, console};
 use serde_json::json;
 
@@ -67,7 +67,7 @@ pub(super) async fn run(
         return Err(UsageError("add --text with your bureau's reasons".to_owned()).into());
     }
     let (bureau, period) = (follow_up::own_bureau(client)?, filters.period()?);
-    check_rules(client).await?;
+    require_rules(client, RulesVersion::FOLLOW_UP).await?;
 
     let source =
         Reading::open(connection, stale::reported(client, false), &arguments.store, Need::Current).await?;

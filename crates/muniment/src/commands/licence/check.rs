@@ -231,7 +231,7 @@ impl Checked {
             LicenceStatus::Unknown => {
                 Some("compare both with the document, including case and brackets, and then ask the issuer")
             }
-            LicenceStatus::CannotTell => Some("members up to 0.4.0 give no status: have the member upgraded"),
+            LicenceStatus::CannotTell => Some("upgrade muniment"),
             _ => None,
         }
     }

@@ -25,7 +25,7 @@ pub(super) async fn indexed(
     corrections: &Corrections,
 ) -> anyhow::Result<Option<Found>> {
     match Box::pin(search(client, spellings, corrections)).await {
-        // A list may still work: it needs neither the first endpoint nor a member of 0.2.0 or later.
+        // A list may still work: it does not need the first endpoint.
         Err(error) if Exit::of(&error) != Exit::Tampered => Ok(None),
         found => found,
     }

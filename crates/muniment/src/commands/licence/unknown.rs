@@ -99,7 +99,7 @@ pub(super) async fn run(client: &Client, arguments: &UnknownArguments) -> anyhow
     let corrections = reader.as_ref().map_or(&no_corrections, Reader::corrections);
 
     let Some(unknown) = Box::pin(unknown_licences(client, &uses, corrections)).await? else {
-        console::note("cannot tell: members up to 0.4.0 give no status. Have the member upgraded")?;
+        console::note("cannot tell: the member gives a status of a later release. Upgrade muniment")?;
         return Ok(Exit::Undecidable);
     };
 

@@ -93,24 +93,20 @@ pub(super) async fn holdings(
     }
 }
 
-/// Describes what a leaving bureau has in force, and how to name a successor. `None` if the member's release
-/// lacks the call.
+/// Describes what a leaving bureau has in force, and how to name a successor.
 pub(in crate::commands) async fn left_behind(
     client: &Client,
     bureau: BureauNumber,
     code: &str,
-) -> Result<Option<String>, Error> {
-    let held = match holdings(client, Of::Bureau(bureau.0)).await {
-        Err(Error::Foreign { .. }) => return Ok(None),
-        counted => counted?.holdings,
-    };
+) -> Result<String, Error> {
+    let held = holdings(client, Of::Bureau(bureau.0)).await?.holdings;
     let held = held.first().map_or_else(|| "nothing".to_owned(), in_words);
     let word = quote(code);
-    Ok(Some(format!(
+    Ok(format!(
         "{code} has {held} in force, and keeps its names after it has left\n\
          to name a successor, a majority approves `muniment bureau suspend {word}` and then \
          `muniment party add SUCCESSOR --successor-of {word}`"
-    )))
+    ))
 }
 
 fn in_words(held: &Holding) -> String {

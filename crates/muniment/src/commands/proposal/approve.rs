@@ -7,7 +7,6 @@ use serde_json::json;
 
 use super::{ProposalDetails, Vote, state, vote};
 use crate::cli::RowsFormat;
-use crate::commands::member::Growth;
 use crate::commands::rules_notice::{self, Consent};
 use crate::exit::{Exit, Settled};
 use crate::failure;
@@ -25,8 +24,9 @@ pub(crate) struct ApproveArguments {
     output: OutputFormat,
     #[command(flatten)]
     consent: Consent,
-    #[command(flatten)]
-    growth: Growth,
+    /// Has no effect.
+    #[arg(long = "over-16", hide = true)]
+    _over_16: bool,
 }
 
 pub(super) async fn run(client: &Client, arguments: &ApproveArguments) -> anyhow::Result<Exit> {
@@ -82,7 +82,6 @@ async fn approve(client: &Client, leaf: u64, arguments: &ApproveArguments) -> an
     if let Some(notice) = rules_notice::of_proposal(&body) {
         arguments.consent.obtain(notice)?;
     }
-    Box::pin(arguments.growth.check(client, &body)).await?;
 
     vote(client, body).await
 }

@@ -58,6 +58,8 @@ pub(super) async fn import(
     }
 
     let owners = Box::pin(read_ledger_inputs(client, &job.mapping, &mut job.import)).await?;
+    check_rules(&job.import)?;
+
     if job.mapping.kind() == Kind::LicenceIssued && !arguments.new_key {
         Box::pin(muniment_import::check_licence_key(client, submitter, &job.key_file)).await?;
     }
@@ -71,7 +73,6 @@ pub(super) async fn import(
     let Report { counts, doubled, .. } = report;
     print(&report, count, is_for_licences, output)?;
     note_replaced(counts)?;
-    note_unordered(report.unordered, "got")?;
     note_equal_rows(counts, doubled)?;
     if counts.holes > 0 {
         console::note(format_args!(
@@ -81,6 +82,11 @@ pub(super) async fn import(
         ))?;
     }
     Ok(if report.is_whole() { Exit::Ok } else { Exit::Malformed })
+}
+
+/// An import needs this version, not the newest. Otherwise each later one would stop imports until it is adopted.
+fn check_rules(import: &Import) -> Result<(), muniment_findings::Refusal> {
+    muniment_findings::compare_rules(import.rules, muniment_core::RulesVersion::LICENCE_TERMS)
 }
 
 /// Asks the ledger what the mapping needs: the rules version, and sometimes the names and authorisations.
@@ -135,35 +141,17 @@ fn mapping(arguments: &ImportArguments) -> anyhow::Result<Mapping> {
 
 /// Reports how many values were replaced. A few are normal when users send values that the ledger refuses;
 /// many suggest a wrong mapping.
-fn note_replaced(Counts { withheld, serials, fallbacks, .. }: Counts) -> anyhow::Result<()> {
+fn note_replaced(Counts { withheld, fallbacks, .. }: Counts) -> anyhow::Result<()> {
     if withheld > 0 {
         console::note(format_args!(
             "{withheld} values that the ledger would refuse were replaced by the mapping's `refused` text. \
              If that is unexpectedly many, check the mapping's fields and `encoding`"
         ))?;
     }
-    if serials > 0 {
-        console::note(format_args!(
-            "{serials} of them are exchange IDs that look like resident numbers. Rules version 3 records such \
-             serial numbers as they are: adopt it with `muniment cluster upgrade`"
-        ))?;
-    }
     if fallbacks > 0 {
         console::note(format_args!(
             "{fallbacks} rows lack an optional field and take the mapping's constant for it. If that is \
              unexpectedly many, check the mapping's fields"
-        ))?;
-    }
-    Ok(())
-}
-
-/// Explains why rows are flagged T03.
-fn note_unordered(rows: u64, get: &str) -> anyhow::Result<()> {
-    if rows > 0 {
-        console::note(format_args!(
-            "{rows} rows {get} flag T03 under rules version 2, because each is more than 5 minutes older than \
-             the row before it. Sort files by time, oldest first, or adopt version 3, which does not judge \
-             the order of imported rows: `muniment cluster upgrade`"
         ))?;
     }
     Ok(())
@@ -204,7 +192,6 @@ fn print(report: &Report, files: usize, is_for_licences: bool, output: OutputFor
         "repeated": counts.repeated,
         "doubled": report.doubled,
         "flagged": report.flagged,
-        "unordered": report.unordered,
         "fallback": counts.fallbacks,
         "passed_over": counts.skipped,
         "withheld": counts.withheld,

@@ -149,7 +149,7 @@ fn the_former_holder_of_a_grant_cites_by_its_state_or_rejects_new_rows() {
 
 #[test]
 fn a_consumer_cites_its_provider_s_grant_and_none_that_others_made() {
-    let bureaus = bootstrap("--rules 2");
+    let bureaus = bootstrap("--rules 5");
     let consumed = |provider: &str| with(row(provider, "bureau:bozhou"), "side", "consumer");
     let uncited = (None, json!(["A01"]));
     // Wuhu offers grants in its own name, and in one that has no owner.

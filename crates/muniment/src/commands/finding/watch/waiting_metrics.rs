@@ -6,7 +6,6 @@ use chrono::Local;
 use muniment_client::Client;
 use muniment_core::UnixMillis;
 use muniment_findings::RECENT_DAYS;
-use muniment_sharing::OldMember;
 use muniment_sharing::calendar::YearBasis;
 use muniment_sharing::waiting::{Agenda, GrantChange, Task, TaskKind};
 
@@ -15,15 +14,14 @@ use crate::commands::waiting::{self, DeadlineArguments};
 
 pub(super) enum WaitingMetrics {
     Unread,
-    /// The member is too old. That raises no alert, since a watcher may be upgraded first.
-    Unsupported,
     Read(String),
 }
 
 impl WaitingMetrics {
     /// Reads again. Returns what to log.
     pub(super) async fn poll(&mut self, client: &Client, deadlines: DeadlineArguments) -> Option<String> {
-        self.read(client, deadlines).await.unwrap_or_else(|error| self.fail(&error))
+        let read = self.read(client, deadlines).await;
+        read.unwrap_or_else(|error| Some(format!("what waits for a reply was not read: {error:#}")))
     }
 
     async fn read(
@@ -40,26 +38,9 @@ impl WaitingMetrics {
         Ok(sharing.caveat())
     }
 
-    fn fail(&mut self, error: &anyhow::Error) -> Option<String> {
-        match self {
-            Self::Unsupported if error.is::<OldMember>() => None,
-            Self::Unread if error.is::<OldMember>() => {
-                *self = Self::Unsupported;
-                Some("only findings and cases are watched until the member runs release 0.5.0".to_owned())
-            }
-            _ => {
-                if matches!(self, Self::Unsupported) {
-                    *self = Self::Unread;
-                }
-                Some(format!("what waits for a reply was not read: {error:#}"))
-            }
-        }
-    }
-
     pub(super) fn page(&self, bureau: &str) -> String {
         match self {
             Self::Unread => last_success(bureau, UnixMillis(0)),
-            Self::Unsupported => String::new(),
             Self::Read(page) => page.clone(),
         }
     }
@@ -131,7 +112,6 @@ fn last_success(bureau: &str, at: UnixMillis) -> String {
 
 #[cfg(test)]
 mod tests {
-    use anyhow::anyhow;
     use chrono::NaiveDate;
     use muniment_core::LeafIndex;
     use muniment_sharing::waiting::Due;
@@ -139,21 +119,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_old_member_is_logged_once_and_only_other_failures_raise_an_alert() {
-        let mut metrics = WaitingMetrics::Unread;
-        assert!(metrics.fail(&anyhow!(OldMember)).is_some());
-        assert!(metrics.fail(&anyhow!(OldMember)).is_none());
-        assert_eq!(metrics.page("hefei"), "");
-
-        assert!(metrics.fail(&anyhow!("no majority")).is_some());
-        assert!(metrics.page("hefei").ends_with("timestamp_seconds{concerns=\"hefei\"} 0\n"));
-    }
-
-    #[test]
-    fn a_failure_keeps_the_counts() {
-        let mut metrics = WaitingMetrics::Read("counts".to_owned());
-        assert!(metrics.fail(&anyhow!(OldMember)).is_some());
-        assert_eq!(metrics.page("hefei"), "counts");
+    fn an_agenda_that_was_never_read_raises_the_alert() {
+        assert!(WaitingMetrics::Unread.page("hefei").ends_with("timestamp_seconds{concerns=\"hefei\"} 0\n"));
     }
 
     #[test]

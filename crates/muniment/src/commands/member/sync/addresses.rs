@@ -87,8 +87,7 @@ impl<'a> Addresses<'a> {
         if !self.roster.lists().iter().any(is_covered) {
             return None;
         }
-        // Another bureau chooses its own address, and must not be able to become the first endpoint that way:
-        // older clients send unproven queries there.
+        // Another bureau chooses its own address, and must not be able to become the first endpoint that way.
         let own_address = self.current(self.own);
         let own = endpoints.iter().filter(|endpoint| !self.is_foreign(endpoint));
         let own = own.map(|it| if self.has_had(self.own.number, it) { own_address } else { it.as_str() });

@@ -3,10 +3,7 @@
 use std::time::Duration;
 
 use muniment_client::Client;
-use muniment_core::RulesVersion;
-use muniment_core::limits::FUTURE_MS;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{Record, Time};
 use muniment_import::{Counts, Job, LicenceForecast, LicencePreview, no_rows_message};
 use muniment_intake::event::{self, WITHHELD};
 use muniment_intake::{Import, IntakeError, Mapping, Row, RowError, Rows};
@@ -22,6 +19,8 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(super) async fn run(client: &Client, mut job: Job) -> anyhow::Result<Exit> {
     let is_reachable = read_ledger_inputs(client, &job.mapping, &mut job.import).await?;
+    super::check_rules(&job.import)?;
+
     if !job.mapping.is_for_licences() {
         return preview(&job, None);
     }
@@ -55,13 +54,6 @@ async fn read_ledger_inputs(client: &Client, mapping: &Mapping, import: &mut Imp
     Ok(has_responded)
 }
 
-/// Whether rules version 2 would flag `record` T03 after a record with the time `before`. Updates `before`.
-fn is_unordered(record: &Record, before: &mut Option<Time>) -> bool {
-    let is_judged = !record.historic && !event::is_registered(record);
-    let Some(time) = record.occurred_at.filter(|_| is_judged) else { return false };
-    before.replace(time).is_some_and(|before| before.from_ms >= time.end().0.saturating_add(FUTURE_MS))
-}
-
 /// Prints a row's records, without the values that need the import key.
 fn print(Row { mut record, end, refused_id, .. }: Row) -> anyhow::Result<()> {
     if let Some(exchange) = event::exchange(&mut record).filter(|_| refused_id.is_some()) {
@@ -79,7 +71,7 @@ fn print(Row { mut record, end, refused_id, .. }: Row) -> anyhow::Result<()> {
 /// Reads all rows, prints the first few as records, one per line, and reports the bad ones.
 fn preview(job: &Job, mut licences: Option<LicencePreview>) -> anyhow::Result<Exit> {
     let Job { files, complete, mapping, import, .. } = job;
-    let (mut good, mut bad, mut unordered) = (0, 0, 0);
+    let (mut good, mut bad) = (0, 0);
     let mut counts = Counts::default();
     for file in files {
         let mut rows = match Rows::open(file, mapping, import.clone()) {
@@ -90,7 +82,6 @@ fn preview(job: &Job, mut licences: Option<LicencePreview>) -> anyhow::Result<Ex
                 continue;
             }
         };
-        let mut before = None;
         while let Some(row) = rows.next() {
             if let Some(licences) = &mut licences {
                 licences.add(file, &rows, &row)?;
@@ -107,8 +98,6 @@ fn preview(job: &Job, mut licences: Option<LicencePreview>) -> anyhow::Result<Ex
                 }
                 Ok(row) => {
                     good += 1;
-                    unordered +=
-                        u64::from(!mapping.is_for_licences() && is_unordered(&row.record, &mut before));
                     if good <= PRINTED {
                         print(row)?;
                     }
@@ -131,9 +120,6 @@ fn preview(job: &Job, mut licences: Option<LicencePreview>) -> anyhow::Result<Ex
         }
     }
     super::note_replaced(counts)?;
-    if import.rules == RulesVersion::MEMBERSHIP {
-        super::note_unordered(unordered, "would get")?;
-    }
 
     let forecast = licences.map(|licences| licences.finish(&Bar::new())).transpose()?;
     forecast.map_or(Ok(()), note_forecast)?;
