@@ -11,5 +11,5 @@ export default defineConfig({
   workers: 1,
   timeout: 180_000,
   expect: { timeout: 60_000 },
-  projects: [project("verifier"), project("browser"), { ...project("bench"), timeout: 1_200_000 }],
+  projects: [project("verifier"), project("browser")],
 });

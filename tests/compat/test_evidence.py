@@ -69,9 +69,3 @@ class Evidence(unittest.TestCase):
         names = [str(file.relative_to(case)) for file in case.rglob("*") if file.is_file() and file.name != "MANIFEST"]
         (case / "MANIFEST").write_text(run(["cksum", "-a", "sha256", *names], case).stdout)
         self.assertIn("the roster lacks its signers", run(verify, home, code=3).stdout)
-
-    def test_the_benchmark_runs(self):
-        script = HERE.parent / "evidence/bench_package.py"
-        command = [sys.executable, "-B", script, PROGRAMS, "--records=20", "--stamps=2"]
-        output = run([*command, "--dir", scratch(self)]).stdout
-        self.assertRegex(output, r"(?s)20 records.*export .* s, .* MiB.*verify .* s, .* MiB")

@@ -19,7 +19,7 @@ use std::process::{Command, Stdio};
 use crate::{files, outbox, part, tools};
 use library::Library;
 use options::Part;
-pub(crate) use options::{Options, USAGE, with_current_name};
+pub(crate) use options::{Options, USAGE};
 use spread::Spread;
 
 const PLOT: &str = "docs/etcd.svg";
@@ -85,13 +85,6 @@ pub(crate) fn run(options: &Options) -> Result<(), String> {
         }
     }
     files::remove_dir(&bench.dir)
-}
-
-/// The command for a benchmark of `tests/benches`, which runs in a single process.
-pub(crate) fn in_process(name: &str) -> Command {
-    let mut cargo = tools::cargo(&["bench", "--profile", tools::RELEASE_PROFILE, "--locked"]);
-    cargo.args(["--package=muniment-tests", "--features=jemalloc", "--bench", name, "--"]);
-    cargo
 }
 
 /// The command of `cargo xtask bench registry`.

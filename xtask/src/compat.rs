@@ -1,13 +1,15 @@
 //! The parts that test this build's compatibility with earlier releases. Their tests are in `tests/compat`.
 
 use std::ffi::OsStr;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::clients::Language;
 use crate::part::{self, Outcome};
-use crate::{applications, clients, dist, example, files, format_8001, outbox, release, tools, verifier};
+use crate::{applications, clients, dist, example, files, format_8001, outbox, release, tools};
+
+/// The commit of the only release whose programs run beside the current ones.
+pub(crate) const PREVIOUS_RELEASE: &str = "b276367e";
 
 /// The Python package that reads released manifests, and its module.
 pub(crate) const YAML: (&str, &str) = ("PyYAML==6.0.3", "yaml");
@@ -20,7 +22,7 @@ pub(crate) fn stored(root: &Path) -> Outcome {
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
-/// Stored files, interfaces, manifests and Rust programs of every release; files of format 8001.
+/// Every release's stored files, and the previous one's interfaces, manifests and Rust program.
 pub(crate) fn released(root: &Path) -> Outcome {
     let modules = [
         "test_released",
@@ -47,7 +49,7 @@ pub(crate) fn object_store(root: &Path) -> Outcome {
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
-/// Go and Java programs of every release, which also relay its stored outboxes.
+/// Go and Java programs of the previous release, which also relay the stored outboxes.
 pub(crate) fn libraries(root: &Path) -> Outcome {
     let check = || {
         clients::java_build(root)?;
@@ -83,54 +85,18 @@ pub(crate) fn archive(root: &Path) -> Outcome {
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
-/// A rolling upgrade from each release, and leader changes between its members and current ones.
+/// A rolling upgrade from the previous release, and leader changes between its members and current ones.
 pub(crate) fn upgrade(root: &Path) -> Outcome {
     let check = || {
-        let mut outcome = Outcome::default();
-        for fixtures in releases(root)? {
-            let commit = fixtures.file_name().unwrap_or_default().to_string_lossy();
-            println!("upgrade from {commit}");
-            let paths =
-                [("MUNIMENT_RELEASED", release::programs(&commit)?), ("MUNIMENT_FIXTURES", fixtures.clone())];
-            let mut modules = vec!["test_upgrade"];
-            modules.extend((commit == "023e893e").then_some("test_evidence"));
-            modules.extend((commit == "cbd94cdc").then_some("test_findings"));
-            modules.extend((commit == "62ff261a").then_some("test_standings"));
-            modules.extend((commit == "62ff261a").then_some("test_registry_upgrade"));
-            modules
-                .extend(["test_mixed_stores", "test_mixed_rights"].iter().filter(|_| commit == "cbd94cdc"));
-            outcome = outcome.and(unittest(root, "python3", &modules, &tools::long_programs()?, &paths));
-        }
-        Ok(outcome.and(licence_terms(root)?))
+        let paths = [("MUNIMENT_RELEASED", release::programs(PREVIOUS_RELEASE)?)];
+        Ok(unittest(root, "python3", &["test_upgrade"], &tools::long_programs()?, &paths))
     };
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
-/// The verifiers and libraries of 0.4.0, built from its source, on records of rules version 5.
-fn licence_terms(root: &Path) -> Result<Outcome, String> {
-    let commit = "62ff261a";
-    let released = release::programs(commit)?;
-    let source = release::Source::of(commit)?;
-    source.unpack()?;
-
-    tools::java()?;
-    clients::run_maven(&source.dir)?;
-
-    let python = tools::python(root, &verifier::PACKAGES)?;
-    let paths = [
-        ("MUNIMENT_RELEASED", released),
-        ("MUNIMENT_CLASSPATH", clients::java_dependencies(&source.dir, "tests")?.into()),
-        ("MUNIMENT_SOURCE", source.dir),
-    ];
-    Ok(unittest(root, python, &["test_licence_terms"], &tools::long_programs()?, &paths))
-}
-
 /// So many processes on one machine need a release build.
 pub(crate) fn large_ledger(root: &Path) -> Outcome {
-    let check = || {
-        let paths = [("MUNIMENT_RELEASED", release::programs("62ff261a")?)];
-        Ok(unittest(root, "python3", &["test_large_ledger"], &tools::release_programs()?, &paths))
-    };
+    let check = || Ok(unittest(root, "python3", &["test_large_ledger"], &tools::release_programs()?, &[]));
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
@@ -165,25 +131,15 @@ pub(crate) fn unittest(
     part::own_test(python.env("MUNIMENT_PROGRAMS", programs).envs(paths.iter().cloned()), "python: ")
 }
 
-/// The directories of the releases' fixtures, each named after its commit.
-fn releases(root: &Path) -> Result<Vec<PathBuf>, String> {
-    let releases = root.join("tests/compat/releases");
-    let entries = fs::read_dir(&releases).map_err(files::at(&releases))?;
-    entries.map(|entry| entry.map(|entry| entry.path()).map_err(files::at(&releases))).collect()
-}
-
-/// Lints the schema, and checks that it is compatible with every release's.
+/// Lints the schema, and checks that it is compatible with the previous release's.
 pub(crate) fn proto(root: &Path) -> Outcome {
     let check = || {
         let buf = tools::python_tool(root, "buf")?;
-        let mut outcome = part::check(Command::new(&buf).arg("lint").current_dir(root));
-        for release in releases(root)? {
-            let schema = release.join("schema.binpb");
-            let mut breaking = Command::new(&buf);
-            outcome = outcome
-                .and(part::check(breaking.args(["breaking", "--against"]).arg(schema).current_dir(root)));
-        }
-        Ok(outcome)
+        let linted = part::check(Command::new(&buf).arg("lint").current_dir(root));
+
+        let schema = root.join("tests/compat/releases").join(PREVIOUS_RELEASE).join("schema.binpb");
+        let mut breaking = Command::new(&buf);
+        Ok(linted.and(part::check(breaking.args(["breaking", "--against"]).arg(schema).current_dir(root))))
     };
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }

@@ -67,11 +67,6 @@ pub(crate) fn browser(root: &Path) -> Outcome {
     test().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
-/// Measures the page Ledger with a million records, with release programs.
-pub(crate) fn bench(root: &Path) -> Result<(), String> {
-    part::succeed(&mut with_programs(root, "bench", tools::release_programs()?)?)
-}
-
 /// Installs Chromium's headless shell, or else Chromium, unless `XTASK_CHROMIUM` names a browser.
 pub(crate) fn chromium() -> Result<(), String> {
     if std::env::var_os("XTASK_CHROMIUM").is_some() {

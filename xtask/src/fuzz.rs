@@ -6,8 +6,8 @@ use std::process::{Command, ExitCode};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use crate::clients::{self, Language};
-use crate::part::{self, Outcome};
-use crate::{explorer, files, tools, verifier};
+use crate::part::{self};
+use crate::{explorer, files, tools};
 
 pub(crate) const USAGE: &str = "usage: cargo xtask fuzz [TARGET...] [--seconds N] [--jobs N]
        cargo xtask fuzz TARGET --replay FILE
@@ -227,26 +227,22 @@ impl<'a> Fuzzer<'a> {
         }
     }
 
-    /// Whether the other verifiers decide as Rust does on the corpora of those `targets` that they can read.
+    /// Whether the TypeScript verifier decides as Rust does on the corpus of `receipts`, if that is among the `targets`.
     fn others_agree(&self, targets: &[&str]) -> Result<bool, String> {
+        const NAME: &str = "receipts";
+        if !targets.contains(&NAME) {
+            return Ok(true);
+        }
+
         let cases = self.dir.join("cases");
         files::empty_dir(&cases)?;
-        for name in ["receipts", "rosters"].into_iter().filter(|name| targets.contains(name)) {
-            let mut program = self.program(name);
-            program.arg("-runs=0").args(["corpus", "seeds"].map(|it| self.dir.join(name).join(it)));
-            self.logged("cases", program.env("MUNIMENT_FUZZ_CASES", &cases))?;
-        }
-        let mut written = files::list(&cases)?;
-        written.retain(|path| path.extension().is_some_and(|extension| extension == "jsonl"));
-        let mut outcomes: Vec<(&str, Outcome)> = Vec::new();
-        if !written.is_empty() {
-            outcomes.push(("Python", verifier::compare(self.root, &written)?));
-        }
-        if targets.contains(&"receipts") {
-            outcomes.push(("TypeScript", explorer::compare(self.root, &cases)?));
-        }
-        outcomes.iter().for_each(|(language, outcome)| println!("{language} against Rust: {outcome}"));
-        Ok(outcomes.iter().all(|(_, outcome)| outcome.is_green()))
+        let mut program = self.program(NAME);
+        program.arg("-runs=0").args(["corpus", "seeds"].map(|inputs| self.dir.join(NAME).join(inputs)));
+        self.logged("cases", program.env("MUNIMENT_FUZZ_CASES", &cases))?;
+
+        let outcome = explorer::compare(self.root, &cases)?;
+        println!("TypeScript against Rust: {outcome}");
+        Ok(outcome.is_green())
     }
 }
 

@@ -68,7 +68,7 @@ const USAGE: &str = "usage: cargo xtask <command>
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let arguments: Vec<&str> = bench::with_current_name(arguments.iter().map(String::as_str).collect());
+    let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let own = |name: &str| tools::programs().map(|programs| Command::new(programs.join(name)));
     let done = match arguments[..] {
         ["demo", ref options @ ..] if !options.iter().any(|option| option.starts_with("--scenes")) => {
@@ -96,8 +96,6 @@ fn main() -> ExitCode {
         ["bench", "registry", ref options @ ..] => run(bench::registry(&tools::root()), options),
         ["bench", "large", ref options @ ..] => run(bench::large(&tools::root(), options), options),
         ["bench", "store", ref options @ ..] => run(bench::store::measure(&tools::root(), options), options),
-        ["bench", "explorer"] => explorer::bench(&tools::root()).map(|()| ExitCode::SUCCESS),
-        ["bench", name @ ("ledger" | "state"), ref options @ ..] => run(Ok(bench::in_process(name)), options),
         ["bench", .., "--help" | "-h"] => help(bench::USAGE),
         ["bench", ref options @ ..] => match bench::Options::parse(options) {
             Ok(options) => bench::run(&options).map(|()| ExitCode::SUCCESS),

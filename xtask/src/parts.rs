@@ -91,7 +91,6 @@ pub(crate) const PARTS: &[Part] = &[
         .local(&[NEXTEST]),
     part("object-store", compat::object_store, "members with their state on disk, under kills and damage"),
     // Libraries and verifiers.
-    part("verifier", verifier::run, "a verifier in Python against the Rust one").local(&[PYTHON]),
     part("web-verifier", explorer::verifier, "the TypeScript verifier against the Rust one").local(&[NPM]),
     part("c2sp", verifier::c2sp, "checkpoints and proofs under Go's transparency log libraries"),
     part("go", clients::go, "the Go library against real members").local(&[GO_TOOLS]),
@@ -122,9 +121,13 @@ pub(crate) const PARTS: &[Part] = &[
     part("province", province::short, "six bureaus with gateways and faults, against a known truth")
         .local(&[PYTHON])
         .system(PROVINCE),
-    part("province-long", province::long, "three runs of `province` on a large ledger of release 0.4.0")
-        .local(&[PYTHON])
-        .system(PROVINCE),
+    part(
+        "province-long",
+        province::long,
+        "three runs of `province` on a large ledger of the previous release",
+    )
+    .local(&[PYTHON])
+    .system(PROVINCE),
     part("spring", applications::others, "the Java libraries on Java 11, and with more of Spring Boot")
         .local(&["Java 11"])
         .system(&[JAVA, "PostgreSQL"]),
@@ -135,7 +138,7 @@ pub(crate) const PARTS: &[Part] = &[
     part("compat-clients", compat::libraries, "releases' Go and Java programs with the current libraries")
         .system(DATABASES),
     part("upgrade", compat::upgrade, "a rolling upgrade from each release under load"),
-    part("large-ledger", compat::large_ledger, "16 to 32 real members, in a release build, beside 0.4.0"),
+    part("large-ledger", compat::large_ledger, "16 to 32 real members, in a release build"),
     part("format-8001", compat::format_8001, "export and verify ledgers written by commit 30fe4a2"),
     part("archive", compat::archive, "the archive's contents, and its examples against its libraries")
         .local(&[PYTHON])

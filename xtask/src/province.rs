@@ -5,16 +5,14 @@ use std::path::{Path, PathBuf};
 use crate::part::Outcome;
 use crate::{analytics, clients, compat, gateway, outbox, release, tools};
 
-/// Release 0.4.0.
-const RELEASE: &str = "62ff261a";
-
 /// One small run, which starts on the current programs because building the release takes longer than it.
 pub(crate) fn short(root: &Path) -> Outcome {
     run(root, "Short", tools::long_programs()).unwrap_or_else(|error| Outcome::broken(&error))
 }
 
 pub(crate) fn long(root: &Path) -> Outcome {
-    run(root, "Long", release::programs(RELEASE)).unwrap_or_else(|error| Outcome::broken(&error))
+    run(root, "Long", release::programs(compat::PREVIOUS_RELEASE))
+        .unwrap_or_else(|error| Outcome::broken(&error))
 }
 
 fn run(root: &Path, class: &str, first_programs: Result<PathBuf, String>) -> Result<Outcome, String> {

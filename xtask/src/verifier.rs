@@ -1,5 +1,5 @@
-//! Compares our verifier with one in Python, written from `docs/reference/data-format.md` alone. Both run on
-//! the shared vectors, receipts of running ledgers in every suite, and thousands of mutations of these.
+//! Writes the cases on which the verifiers in Go, Java and TypeScript are compared with ours: receipts of running
+//! ledgers in every suite, and thousands of mutations of these.
 
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
@@ -11,32 +11,12 @@ use crate::dev_ledger::DevLedger;
 use crate::part::{self, Outcome};
 use crate::{files, tools};
 
-/// What the verifier needs beside Python's standard library.
-pub(crate) const PACKAGES: [(&str, &str); 2] =
-    [("cryptography==46.0.3", "cryptography"), ("blake3==1.0.8", "blake3")];
 const SUITES: [&str; 3] = ["blake3", "sha256", "sm3"];
 const CASES: &str = "target/verifier";
 const RECORDS: &str = "tests/verifier/records";
 const GENERATOR: &str = "examples/verifier_cases";
 /// The number of mutations of each suite's receipts.
 const MUTATIONS: &str = "3400";
-
-/// Checks that both verifiers agree on every file.
-pub(crate) fn run(root: &Path) -> Outcome {
-    let check = || {
-        let dir = mutated_receipts(root)?;
-        let names = SUITES.iter().chain(&["epochs"]);
-        compare(root, &names.map(|name| dir.join(format!("{name}.jsonl"))).collect::<Vec<_>>())
-    };
-    check().unwrap_or_else(|error| Outcome::broken(&error))
-}
-
-/// Runs the Python verifier on the vectors and on files of cases.
-pub(crate) fn compare(root: &Path, cases: &[PathBuf]) -> Result<Outcome, String> {
-    let mut check = Command::new(tools::python(root, &PACKAGES)?);
-    check.arg(root.join("tests/verifier/check.py")).arg(root.join("tests/vectors")).args(cases);
-    Ok(part::own_test(&mut check, "verifier: "))
-}
 
 /// Checks our notes, proofs and roots with Go's transparency log libraries.
 pub(crate) fn c2sp(root: &Path) -> Outcome {

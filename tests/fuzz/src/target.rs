@@ -27,7 +27,7 @@ pub trait Target {
     }
 }
 
-/// A file and the Rust verifier's result, as `tests/verifier/check.py` reads them.
+/// A file and the Rust verifier's result, as `explorer/tests/verifier/receipts.spec.ts` reads them.
 pub struct Case {
     /// The name of its file of cases.
     pub(crate) group: String,

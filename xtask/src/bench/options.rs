@@ -27,23 +27,10 @@ These run one at a time:
   gateway     the bridge's intake and check (try --help)
   large       rates, reads, restarts and memory with ten million records and with none (try --help)
   store       the follower, and the inbox and reports from its store (try --help)
-  explorer    the explorer's page Ledger, with a million records
-  ledger      in one process: `member` (cost per record), `away` and `log` (catching up); all by default
-  state       the state alone, with its object store; a number sets the licences
   registry    members with millions of licences (try --help)";
 
-/// Benchmarks that run one at a time. The first four also answer to `cargo xtask bench-NAME`.
-const SINGLE: [&str; 10] =
-    ["clients", "links", "gateway", "explorer", "ledger", "state", "registry", "outbox", "large", "store"];
-
-/// Rewrites `bench-NAME` at the start of a command line to `bench NAME`.
-pub(crate) fn with_current_name(mut arguments: Vec<&str>) -> Vec<&str> {
-    let name = arguments.first().and_then(|command| command.strip_prefix("bench-"));
-    if let Some(name) = name.filter(|name| SINGLE[..4].contains(name)) {
-        arguments.splice(..1, ["bench", name]);
-    }
-    arguments
-}
+/// Benchmarks that run one at a time.
+const SINGLE: [&str; 7] = ["clients", "links", "gateway", "registry", "outbox", "large", "store"];
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Part {
@@ -130,15 +117,6 @@ mod tests {
             Options::parse(&["--rounds", "3", "loopback", "--programs", "built", "--library", "go"]),
             Ok(chosen)
         );
-    }
-
-    #[test]
-    fn the_released_commands_keep_working() {
-        for name in ["clients", "links", "gateway", "explorer"] {
-            let old = format!("bench-{name}");
-            assert_eq!(with_current_name(vec![&old, "--help"]), ["bench", name, "--help"]);
-        }
-        assert_eq!(with_current_name(vec!["bench-cities"]), ["bench-cities"]);
     }
 
     #[test]
