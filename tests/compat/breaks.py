@@ -12,8 +12,8 @@ import fixture
 
 # The checks that consult the list, with the releases for which they run. A difference begins with its check's name.
 CHECKS = {
-    "interface": fixture.RELEASES,
-    "fields": fixture.RELEASES,
+    "interface": [fixture.PREVIOUS],
+    "fields": [fixture.PREVIOUS],
     "values": fixture.RELEASES,
     "adopted": fixture.RELEASES,
     "follower": fixture.SINCE_0_5,

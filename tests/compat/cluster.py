@@ -271,10 +271,8 @@ class Cluster:
         """Each bureau takes its steps of `cluster upgrade` in turn."""
         for joined in set(self.bureaus) - set(BUREAUS):
             self.add_context(joined, joined, "admin")
-        usage = self.muniment("hefei-admin", "cluster", "upgrade", "--help", programs=programs).stdout
-        consent = ["--yes"] if "--yes" in usage else []
         for bureau in version * list(self.bureaus):
-            said = self.muniment(f"{bureau}-admin", "cluster", "upgrade", *consent, programs=programs).stdout
+            said = self.muniment(f"{bureau}-admin", "cluster", "upgrade", "--yes", programs=programs).stdout
         if f"rules version {version} is in force" not in said:
             raise AssertionError(said)
 

@@ -28,6 +28,10 @@ SINCE_0_4 = [release for release in SINCE_0_3 if release.name != "cbd94cdc"]
 SINCE_0_5 = [release for release in SINCE_0_4 if release.name != "62ff261a"]
 # The rules version of each release's stored ledger, and of a ledger that the release starts. The oldest is first.
 RULES = {FIRST: 1, "023e893e": 2, "cbd94cdc": 3, "62ff261a": 4, "b276367e": 5}
+# Only this release's programs, scripts and manifests must keep working.
+PREVIOUS = Path(__file__).resolve().parent / "releases" / list(RULES)[-1]
+# The rules version that an import needs.
+IMPORT_RULES = 5
 # Small enough for the members to write a state dump and a certified snapshot, and to purge their logs.
 SMALL_LOG = ("disk.log_segment_bytes=2097152", "disk.log_keep_bytes=2097152")
 # The bureau that joined the ledger of a later release, and whose replica and backup are stored with it.
@@ -123,6 +127,12 @@ class SharedLedger:
         """The number of leaves, including all that are acknowledged."""
         self.cluster.muniment(context, "checkpoint", "save", "latest.note")
         return int((self.home / "latest.note").read_text().splitlines()[1])
+
+
+def allow_imports(cluster: Cluster, release: Path) -> None:
+    """The upgrade step for a release whose ledger has rules that are too old for an import."""
+    if RULES[release.name] < IMPORT_RULES:
+        cluster.adopt_rules(NEWEST_RULES)
 
 
 def assert_eventually_none(find: Callable[[], list[str]]) -> None:

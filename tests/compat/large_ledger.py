@@ -35,35 +35,35 @@ class LargeLedger:
     def _address(self) -> str:
         return f"127.0.0.1:{next(self._ports)}"
 
-    def munimentd(self, *arguments: str, programs: Path | None = None) -> None:
-        run([(programs or self.programs) / "munimentd", *arguments], self.home)
+    def munimentd(self, *arguments: str) -> None:
+        run([self.programs / "munimentd", *arguments], self.home)
 
-    def create(self, code: str, programs: Path | None = None) -> None:
+    def create(self, code: str) -> None:
         self._internal[code] = self._address()
         about = ["--code", code, "--region", "gbt2260:340100", "--trust-domain", f"{code}.example"]
         addresses = ["--peer-address", self._address(), "--client-address", self._address()]
-        self.munimentd("setup", "new", code, *ORIGIN, *about, *addresses, programs=programs)
+        self.munimentd("setup", "new", code, *ORIGIN, *about, *addresses)
 
-    def finish(self, code: str, *options: str, programs: Path | None = None) -> None:
+    def finish(self, code: str, *options: str) -> None:
         settings = ["--internal-listen", self._internal[code], "--network", "wan"]
-        self.munimentd("setup", "finish", code, *settings, *options, programs=programs)
+        self.munimentd("setup", "finish", code, *settings, *options)
 
-    def found(self, programs_by_code: dict[str, Path], rules: int) -> None:
-        self.members = list(programs_by_code)
-        for code, programs in programs_by_code.items():
-            self.create(code, programs)
+    def found(self, codes: list[str]) -> None:
+        self.members = list(codes)
+        for code in codes:
+            self.create(code)
 
         founders = [f"{code}/keys/founder.toml" for code in self.members]
-        self.munimentd("founding", *ORIGIN, "--out", "founding", "--rules", str(rules), *founders)
+        self.munimentd("founding", *ORIGIN, "--out", "founding", *founders)
 
-        for code, programs in programs_by_code.items():
+        for code in codes:
             first = ["--first"] if code == self.members[0] else []
-            self.finish(code, "--founding", "founding", *first, programs=programs)
-            self.start(code, programs)
+            self.finish(code, "--founding", "founding", *first)
+            self.start(code)
         self.wait_healthy()
 
-    def start(self, code: str, programs: Path | None = None) -> None:
-        command: list[str | Path] = [(programs or self.programs) / "munimentd", "serve", "--config"]
+    def start(self, code: str) -> None:
+        command: list[str | Path] = [self.programs / "munimentd", "serve", "--config"]
         with (self.home / f"{code}.log").open("ab") as log:
             self.processes[code] = subprocess.Popen(
                 [*command, f"{code}/munimentd.toml"], cwd=self.home, env=ENVIRONMENT, stdout=log, stderr=log
@@ -79,11 +79,11 @@ class LargeLedger:
         self.kill(*self.processes)
 
     def muniment(
-        self, context: str, *arguments: str, code: int | None = 0, stdin: str = "", programs: Path | None = None
+        self, context: str, *arguments: str, code: int | None = 0, stdin: str = ""
     ) -> subprocess.CompletedProcess[str]:
         bureau = context.removesuffix("-admin")
         connection = ["--config", f"{bureau}/contexts.toml", "--context", context, "--deadline", "90"]
-        return run([(programs or self.programs) / "muniment", *connection, *arguments], self.home, stdin, code)
+        return run([self.programs / "muniment", *connection, *arguments], self.home, stdin, code)
 
     def json(self, context: str, *arguments: str, stdin: str = "") -> Json:
         return json.loads(self.muniment(context, *arguments, "--output", "json", stdin=stdin).stdout)

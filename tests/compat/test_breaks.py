@@ -7,7 +7,7 @@ import breaks
 from breaks import Break, Breaks
 
 CHANGELOG = Path(__file__).resolve().parents[2] / "CHANGELOG.md"
-ENTRY = Break("`list` prints no rows", "62ff261a", ["fields: * list: lacks [].rows"], add="--rows")
+ENTRY = Break("`list` prints no rows", "62ff261a", ["values: * list: lacks [].rows"], add="--rows")
 DIFFERENCE = "hefei list: lacks [].rows"
 
 
@@ -32,19 +32,19 @@ class IntendedBreaks(unittest.TestCase):
 
     def test_an_entry_excuses_its_check_in_its_release_and_earlier_ones(self):
         for release in ("fb80b9a", "62ff261a"):
-            intended = Breaks([ENTRY], "fields", release)
+            intended = Breaks([ENTRY], "values", release)
             intended.assert_exactly([DIFFERENCE])
             self.assertEqual(intended.added_options(DIFFERENCE), "--rows")
 
         for check, release, differences in (
-            ("fields", "b276367e", [DIFFERENCE]),
-            ("values", "62ff261a", [DIFFERENCE]),
-            ("fields", "62ff261a", [DIFFERENCE, f"{DIFFERENCE}_used"]),
+            ("values", "b276367e", [DIFFERENCE]),
+            ("adopted", "62ff261a", [DIFFERENCE]),
+            ("values", "62ff261a", [DIFFERENCE, f"{DIFFERENCE}_used"]),
         ):
             with self.assertRaisesRegex(AssertionError, "Fix these differences"):
                 Breaks([ENTRY], check, release).assert_exactly(differences)
 
     def test_an_entry_that_excuses_nothing_fails_the_check_of_its_release(self):
-        Breaks([ENTRY], "fields", "fb80b9a").assert_exactly([])
+        Breaks([ENTRY], "values", "fb80b9a").assert_exactly([])
         with self.assertRaisesRegex(AssertionError, "excuses nothing"):
-            Breaks([ENTRY], "fields", "62ff261a").assert_exactly([])
+            Breaks([ENTRY], "values", "62ff261a").assert_exactly([])

@@ -9,6 +9,11 @@ import interface
 from cluster import wait_until
 
 
+def stored_accesses(release):
+    """The records that the release's mapping makes of a sample. Since 0.4.0, it skips the failed login."""
+    return 3 if release in fixture.SINCE_0_4 else 4
+
+
 class Bridges(fixture.SharedLedger):
     """Each test has a bridge to itself. `nginx` and `traefik` have the configurations of `examples/gateway`."""
 
@@ -16,11 +21,6 @@ class Bridges(fixture.SharedLedger):
     def before_start(cls):
         # An intake with tags needs this year's key.
         cls.cluster.muniment("hefei", "tag", "keys", "tag-keys")
-
-    @property
-    def stored_accesses(self):
-        """The records that the release's mapping makes of a sample. Since 0.4.0, it skips the failed login."""
-        return 3 if self.release in fixture.SINCE_0_4 else 4
 
     def start(self, name):
         bridge = Bridge(self.cluster, name)
@@ -57,13 +57,9 @@ class Bridges(fixture.SharedLedger):
         self.assertTrue(file.read_bytes().startswith(content), "the stored rejects are kept")
 
     def check_current_mapping(self, bridge, mapping):
-        """An operator loses the state, takes the current mapping, and imports the log at night."""
+        """An operator loses the state, and takes the current mapping."""
         size = self.size()
         bridge.stop()
-        log = ["record", "import", *bridge.logs(), "--terminal", "gw-1", "--complete"]
-        for used, accesses in [(bridge.home / "api.toml", self.stored_accesses), (mapping, 3)]:
-            counts = self.cluster.json("hefei", *log, "--mapping", used)
-            self.assertEqual((counts["appended"], counts["duplicates"]), (0, accesses), used)
         shutil.rmtree(bridge.home / "state")
         (bridge.home / "api.toml").write_text(self.cluster.muniment("hefei", "mapping", "show", mapping).stdout)
         bridge.start()
@@ -74,7 +70,7 @@ class Bridges(fixture.SharedLedger):
         size = self.size()
         bridge = self.start("nginx")
         wait_until("the pending batch is written without a delivery", lambda: self.size() > size)
-        self.check(bridge, size + self.stored_accesses)
+        self.check(bridge, size + stored_accesses(self.release))
         self.check_current_mapping(bridge, "nginx-json")
 
     def test_traefik_whose_pending_batch_is_in_the_ledger(self):
@@ -88,4 +84,18 @@ class Bridges(fixture.SharedLedger):
         self.check(self.start("every-key"), size)
 
 
+class NightlyImports(fixture.SharedLedger):
+    def test_an_import_finds_the_rows_that_a_bridge_of_the_release_wrote(self):
+        fixture.allow_imports(self.cluster, self.release)
+
+        for name, mapping in (("nginx", "nginx-json"), ("traefik", "traefik")):
+            bridge = Bridge(self.cluster, name)
+            log = ["record", "import", *bridge.logs(), "--terminal", "gw-1", "--complete"]
+
+            for used, accesses in [(bridge.home / "api.toml", stored_accesses(self.release)), (mapping, 3)]:
+                counts = self.cluster.json("hefei", *log, "--mapping", used)
+                self.assertEqual((counts["appended"], counts["duplicates"]), (0, accesses), used)
+
+
+globals().update(fixture.for_each(fixture.SINCE_0_3, NightlyImports))
 globals().update(fixture.for_each(fixture.SINCE_0_3, Bridges))

@@ -53,7 +53,8 @@ class Deployed:
         fixture.create_authority(self.home)
 
         self.check_units("stored")
-        self.check_monitoring()
+        if self.release == fixture.PREVIOUS:
+            self.check_monitoring()
 
         self.cluster.kill(*(name for name in self.cluster.members if name.startswith("muniment-")))
         self.cluster.stop(JOINED)

@@ -1,20 +1,14 @@
-"""A package from the stored ledger of 023e893e, which has several epochs and a bound key.
-
-With MUNIMENT_RELEASED, that release's programs run the members, and verify the receipts and the answer.
-"""
+"""A package from the stored ledger of 023e893e, which has several epochs and a bound key."""
 
 import base64
 import json
-import os
-import sys
 import unittest
 from pathlib import Path
 
 import fixture
-from cluster import directory, event, run, scratch
+from cluster import directory, event, run
 
 PROGRAMS = directory("MUNIMENT_PROGRAMS")
-RELEASED = directory("MUNIMENT_RELEASED") if "MUNIMENT_RELEASED" in os.environ else PROGRAMS
 HERE = Path(__file__).resolve().parent
 
 
@@ -26,9 +20,7 @@ class Evidence(unittest.TestCase):
         """Exports every record under stamps of two epochs, stops the members, and returns their directory."""
         cluster, _ = fixture.open_ledger(self.addCleanup, HERE / "releases/023e893e", PROGRAMS)
         fixture.create_authority(cluster.home, "rsa")
-        for bureau in cluster.bureaus:
-            cluster.start(bureau, programs=RELEASED)
-        cluster.wait_ready()
+        cluster.start_all()
         cluster.muniment("hefei-admin", "member", "export", "current.roster")
         lines = (cluster.home / "current.roster").read_text().splitlines()
         first_handover = next(line for line in lines if line.startswith("handover "))
@@ -59,9 +51,9 @@ class Evidence(unittest.TestCase):
         for note in notes:
             token = ["-token_in", "-in", note.with_suffix(".tst")]
             run(["openssl", "ts", "-verify", "-data", note, *token, "-CAfile", "tsa/ca.pem"], home)
-        released = [RELEASED / "muniment", "verify", "--trust", "ledger/trust.json", "-o", "json"]
-        run([*released, case / "answer"], home)
-        proven = [json.loads(run([*released, file], home).stdout)["proven"] for file in case.glob("receipts/*")]
+        verify_file = [PROGRAMS / "muniment", "verify", "--trust", "ledger/trust.json", "-o", "json"]
+        run([*verify_file, case / "answer"], home)
+        proven = [json.loads(run([*verify_file, file], home).stdout)["proven"] for file in case.glob("receipts/*")]
         self.assertTrue(any(it["key_bound_at"] for it in proven), "a receipt has the proof of a bound key")
 
         # Without its handovers, the roster no longer proves the signers.

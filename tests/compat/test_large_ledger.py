@@ -1,15 +1,13 @@
-"""Ledgers of 16 to 32 real members, beside release 0.4.0. On demand."""
+"""Ledgers of 16 to 32 real members. On demand."""
 
-import json
 import shutil
 import unittest
 
 from large_ledger import PATIENCE_S, LargeLedger, cities, city
 
-from cluster import directory, run, scratch, wait_until
-from fixture import NEWEST_RULES
+from cluster import directory, run, scratch
 
-PROGRAMS, RELEASED = directory("MUNIMENT_PROGRAMS"), directory("MUNIMENT_RELEASED")
+PROGRAMS = directory("MUNIMENT_PROGRAMS")
 FIRST = city(1)
 VERIFIED, TAMPERED, UNDECIDABLE = 0, 3, 5
 
@@ -27,8 +25,8 @@ class LargeLedgerTest(unittest.TestCase):
         access |= {"provider": f"bureau:{code}", "consumer": f"bureau:{city(2)}", "data_set": "dataset:births"}
         return self.ledger.submit(code, "access_executed", access, *options)
 
-    def verify(self, path, programs=PROGRAMS, trust="trust.json"):
-        return run([programs / "muniment", "verify", path, "--trust", trust], self.home, code=None).returncode
+    def verify(self, path, trust="trust.json"):
+        return run([PROGRAMS / "muniment", "verify", path, "--trust", trust], self.home, code=None).returncode
 
 
 class Growth(LargeLedgerTest):
@@ -43,9 +41,9 @@ class Growth(LargeLedgerTest):
         self.ledger.muniment(code, "evidence", "export", f"{name}-picked", "--leaf", str(leaf))
         return [name + ending for ending in (".receipt", ".answer", ".zip", "-asked", "-picked")]
 
-    def check_evidence(self, name, by_release):
+    def check_evidence(self, name):
         for path in self.evidence(name):
-            self.assertEqual([self.verify(path), self.verify(path, RELEASED)], [VERIFIED, by_release], path)
+            self.assertEqual(self.verify(path), VERIFIED, path)
 
     def name_all(self):
         proposals = []
@@ -54,16 +52,10 @@ class Growth(LargeLedgerTest):
             proposals.append(self.ledger.submit(f"{FIRST}-admin", "bureau_updated", entry))
         self.ledger.approve(proposals)
 
-    def check_consent(self):
+    def admit_seventeenth(self):
         self.ledger.create("province")
-        invite = ["member", "invite", "province/keys/join-request"]
-        self.assertIn("--over-16", self.ledger.muniment(f"{FIRST}-admin", *invite, code=2).stderr)
-
-        leaf = self.ledger.propose("invite", "province", "--over-16")
-        refused = self.ledger.muniment(f"{city(2)}-admin", "proposal", "approve", str(leaf), code=2)
-        self.assertIn("shrinking again does not undo", refused.stderr)
-
-        self.ledger.approve([leaf], "--over-16")
+        # The option has no effect, and stays accepted.
+        self.ledger.approve([self.ledger.propose("invite", "province", "--over-16")], "--over-16")
         self.ledger.start_invited("province")
         self.ledger.members.append("province")
         self.ledger.wait_healthy()
@@ -133,77 +125,20 @@ class Growth(LargeLedgerTest):
         self.ledger.wait_healthy()
 
     def test_a_ledger_grows_from_3_to_17_shrinks_and_grows_to_32(self):
-        self.ledger.found(dict.fromkeys(cities(1, 3), PROGRAMS), rules=5)
+        self.ledger.found(cities(1, 3))
         self.ledger.grow(cities(4, 8))
         self.ledger.grow(cities(9, 16))
         self.name_all()
-        self.check_evidence("16", by_release=VERIFIED)
+        self.check_evidence("16")
 
-        self.check_consent()
-        self.check_evidence("17", by_release=UNDECIDABLE)
+        self.admit_seventeenth()
+        self.check_evidence("17")
         self.check_sizes()
         self.check_whole_roster()
         self.survive_faults()
 
         self.shrink()
-        self.check_evidence("16-again", by_release=UNDECIDABLE)
+        self.check_evidence("16-again")
 
         self.ledger.grow(cities(17, 32))
-        self.check_evidence("32", by_release=UNDECIDABLE)
-
-
-class MixedBuilds(LargeLedgerTest):
-    def test_rules_version_4_stops_at_16_members_in_both_releases(self):
-        released, current = cities(8, 15), cities(1, 7)
-        self.ledger.found(dict.fromkeys(current, PROGRAMS) | dict.fromkeys(released, RELEASED), rules=4)
-
-        # Only the release lets a majority invite two bureaus for one place.
-        for code in cities(16, 17):
-            self.ledger.create(code)
-            self.ledger.approve([self.ledger.propose("invite", code, by=released[0])], voters=released)
-        self.ledger.start_invited(city(16))
-        self.ledger.members.append(city(16))
-        self.ledger.wait_healthy()
-
-        self.ledger.create(city(18))
-        for code in (current[0], released[0]):
-            invite = ["member", "invite", f"{city(18)}/keys/join-request"]
-            self.assertIn("members", self.ledger.muniment(f"{code}-admin", *invite, code=7).stderr)
-
-        for code in (current[0], released[0]):
-            self.write(code, "--receipt", f"{code}.receipt")
-            self.assertEqual(self.verify(f"{code}.receipt", RELEASED), VERIFIED)
-        self.assert_one_root()
-
-        for code in released:
-            self.ledger.kill(code)
-            self.ledger.start(code)
-            self.ledger.wait_healthy()
-        self.check_surplus()
-
-    def assert_one_root(self):
-        self.ledger.muniment(FIRST, "member", "sync")
-        compared = self.ledger.json(FIRST, "checkpoint", "compare")
-        self.assertEqual([row["holds"] for row in compared], 16 * [True])
-        self.assertEqual({node["health"] for node in self.ledger.nodes() if node["state"] == "member"}, {"healthy"})
-
-    def check_surplus(self):
-        surplus, lost = city(17), city(15)
-        self.ledger.start_invited(surplus)
-        wait_until("it has caught up", lambda: self.ledger.nodes()[16]["health"] == "healthy", PATIENCE_S)
-
-        self.ledger.kill(lost)
-        shutil.rmtree(self.home / lost / "data")
-        self.ledger.approve([self.ledger.propose("replace", lost)])
-        self.ledger.start_invited(lost)
-        self.ledger.wait_healthy()
-
-        admins = [f"{code}-admin" for code in self.ledger.members]
-        results = [self.ledger.muniment(admin, "cluster", "upgrade", "--yes", code=None) for admin in admins]
-        self.assertIn(f"through the invitations of {surplus}", results[-1].stderr)
-
-        self.ledger.approve([self.ledger.decide(FIRST, "member", "cancel", surplus)["leaf"]])
-        for code in (NEWEST_RULES - 4) * list(self.ledger.members):
-            said = self.ledger.muniment(f"{code}-admin", "cluster", "upgrade", "--yes").stdout
-        self.assertIn(f"rules version {NEWEST_RULES} is in force", said)
-        self.assertEqual(len(self.ledger.nodes()), 16, json.dumps(self.ledger.nodes()))
+        self.check_evidence("32")

@@ -54,7 +54,7 @@ class Deployment:
 
     def setUp(self):
         self.cluster, self.answers = fixture.open_ledger(self.addCleanup, self.release, PROGRAMS)
-        self.home, self.deploy = self.cluster.home, self.release / "deploy"
+        self.home, self.deploy = self.cluster.home, fixture.PREVIOUS / "deploy"
         (self.entrypoint,) = json.loads(self.text("image/Containerfile").split("ENTRYPOINT")[1])
         self.config_maps = {}
         for overlay in ("base", "overlays/bureau-example"):
@@ -369,8 +369,8 @@ class LimitedClients(CurrentClients):
             self.assertIn(f'muniment_caller_certificate_expiry_timestamp_seconds{{caller="{role}/{role}"}}', metrics)
 
 
-globals().update(fixture.for_each(fixture.LATER, Manifests))
-globals().update(fixture.for_each(fixture.SINCE_0_3, Clients))
+globals().update(fixture.for_each([fixture.PREVIOUS], Manifests))
+globals().update(fixture.for_each([fixture.PREVIOUS], Clients))
 globals().update(fixture.for_each(fixture.SINCE_0_4, GeneratedSecrets))
 # Later releases have the same Secrets.
 ONLY_0_3 = [release for release in fixture.SINCE_0_3 if release not in fixture.SINCE_0_4]

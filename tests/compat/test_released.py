@@ -30,7 +30,13 @@ NAMES_OF_SIGNERS = {("62ff261a", stored): [12, 13] for stored in ("leaves", "opa
 class Unchanged(fixture.SharedLedger):
     """These tests append nothing."""
 
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        fixture.allow_imports(cls.cluster, cls.release)
+
     def test_imported_rows_are_not_written_again(self):
+        size = self.size()
         for case in ("with the release's import state", "with the import key alone"):
             for command in self.answers["imports"]:
                 counts = self.cluster.json("hefei", *command.split())
@@ -39,7 +45,7 @@ class Unchanged(fixture.SharedLedger):
                 known = counts["duplicates"] + counts.get("superseded", 0)
                 self.assertEqual((counts["appended"], known), (0, counts["rows"]), case)
             shutil.rmtree(self.home / "ledger/state")
-        self.assertEqual(self.size(), self.answers["history"]["records"])
+        self.assertEqual(self.size(), size)
 
     def test_mappings_and_configuration_files_are_accepted(self):
         free = self.cluster.reserve("config-check", "client", "peer", "internal")
@@ -59,20 +65,6 @@ class Unchanged(fixture.SharedLedger):
 class Continued(fixture.SharedLedger):
     """These tests append records, but none that another test's results depend on."""
 
-    @classmethod
-    def before_start(cls):
-        if cls.release not in fixture.SINCE_0_3:
-            return
-
-        # Issuing a licence needs this year's tag key.
-        cls.cluster.muniment("hefei", "tag", "keys", "tag-keys")
-
-        # `muniment anchor` takes only a recent token, so a second authority stamps the stored note again.
-        fixture.create_authority(cls.home, ca="new-tsa.pem")
-        shutil.copy(cls.home / fixture.time_stamp(cls.home, "stamped.note"), cls.home / "stamped.reply")
-        with (cls.home / "tsa.pem").open("a") as trusted:
-            trusted.write((cls.home / "new-tsa.pem").read_text())
-
     def test_new_records_are_judged_by_the_old_state_and_verify_with_the_old_trust_file(self):
         size = self.size()
         used = self.cluster.json("hefei", "record", "get", str(self.answers["leaves"]["used"]))["record"]
@@ -91,6 +83,21 @@ class Continued(fixture.SharedLedger):
         self.cluster.start_all()
         self.assertEqual(self.size("wuhu"), size + 3 + len(judged))
 
+
+class Interface(fixture.SharedLedger):
+    """What programs and scripts for the previous release rely on. These tests append records."""
+
+    @classmethod
+    def before_start(cls):
+        # Issuing a licence needs this year's tag key.
+        cls.cluster.muniment("hefei", "tag", "keys", "tag-keys")
+
+        # `muniment anchor` takes only a recent token, so a second authority stamps the stored note again.
+        fixture.create_authority(cls.home, ca="new-tsa.pem")
+        shutil.copy(cls.home / fixture.time_stamp(cls.home, "stamped.note"), cls.home / "stamped.reply")
+        with (cls.home / "tsa.pem").open("a") as trusted:
+            trusted.write((cls.home / "new-tsa.pem").read_text())
+
     def test_exit_codes_and_json_fields_are_all_there(self):
         intended = breaks.of("fields", self.release)
         differences = released_fields.settled_differences(self.cluster, intended, self.answers["fields"])
@@ -104,11 +111,10 @@ class Continued(fixture.SharedLedger):
         intended.assert_exactly(differences)
 
     def test_commands_flags_configuration_keys_and_metrics_are_all_there(self):
-        if self.release in fixture.LATER:
-            replica = self.cluster.start_replica(fixture.JOINED)
-            self.addCleanup(self.cluster.stop, replica)
-            self.cluster.wait_ready()
-            self.cluster.json(replica, "record", "list", "--limit", "1")
+        replica = self.cluster.start_replica(fixture.JOINED)
+        self.addCleanup(self.cluster.stop, replica)
+        self.cluster.wait_ready()
+        self.cluster.json(replica, "record", "list", "--limit", "1")
 
         released = (self.release / "interface.txt").read_text().splitlines()
         hidden = interface.hidden_flags(PROGRAMS, released)
@@ -170,6 +176,7 @@ class Apart:
         cluster = fixture.unpack(self.release, scratch(self), PROGRAMS, "imports")
         self.addCleanup(cluster.kill_all)
         cluster.start_all()
+        fixture.allow_imports(cluster, self.release)
         size = len(cluster.records("hefei"))
         for case in ("with the release's import state", "with the import key alone"):
             for command in fixture.corrected_imports(fixture.LOGS.parents[2] / "mappings"):
@@ -317,6 +324,7 @@ class Since04(fixture.SharedLedger):
         self.assertEqual(set(self.home.glob("ledger/*/data/state/*")), self.stores)
 
     def test_the_import_refuses_an_older_export_and_writes_the_changes_of_a_later_one(self):
+        fixture.allow_imports(self.cluster, self.release)
         older, _, later = (command.split() for command in self.answers["registry"])
         self.cluster.muniment("hefei", *older, code=2)
         self.assertEqual((self.use("hefei", "valid"), self.use("hefei", "expired")), ([], ["L01"]))
@@ -429,3 +437,4 @@ for tests in (Unchanged, Continued, Apart):
     globals().update(fixture.for_each(fixture.RELEASES, tests))
 globals().update(fixture.for_each(fixture.SINCE_0_3, Since03))
 globals().update(fixture.for_each(fixture.SINCE_0_4, Since04))
+globals().update(fixture.for_each([fixture.PREVIOUS], Interface))

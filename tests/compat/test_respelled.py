@@ -23,8 +23,8 @@ class Respelled(unittest.TestCase):
         self.addCleanup(self.cluster.kill_all)
         self.cluster.start_all()
         self.logs = self.cluster.home / "ledger/logs"
-        self.assert_all_known("--cite=resttest=0")
         self.cluster.adopt_rules(fixture.NEWEST_RULES)
+        self.assert_all_known("--cite=resttest=0")
         shutil.rmtree(self.cluster.home / "ledger/state")
         self.assert_all_known("--cite=resttest=1")
 

@@ -89,8 +89,6 @@ class Stored:
     def check_states(self):
         leaves = self.answers["leaves"]
         expected = sorted((leaves[name], *state) for name, state in STATES.items())
-        # The retracted acceptance and its claim each have a row, as they had in the release.
-        expected = sorted([*expected, (leaves["retracted"], *STATES["retracted"])])
 
         # The bureau concerned, and the supervisor.
         for context in ("bozhou", "wuhu"):

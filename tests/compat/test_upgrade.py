@@ -1,4 +1,4 @@
-"""A release's members beside current ones while every bureau writes: a rolling upgrade, a join, and leader changes.
+"""The previous release's members beside current ones, under load: a rolling upgrade, a join, and leader changes.
 
 On demand.
 """
@@ -18,15 +18,8 @@ from cluster import BUREAUS, Cluster, directory, event, scratch, wait_until
 PROGRAMS, RELEASED = directory("MUNIMENT_PROGRAMS"), directory("MUNIMENT_RELEASED")
 # Records that each bureau must write in each mix of versions.
 RECORDS_A_STEP = 20
-RELEASE = directory("MUNIMENT_FIXTURES")
-# Release 0.1.0 knows neither rules version 2 nor replicas and backups.
-IS_FIRST = RELEASE.name == fixture.FIRST
-# The rules version of a ledger that the release starts.
-RULES = fixture.RULES[RELEASE.name]
 # The kinds of the join, of the rules' adoption, and of the backups' snapshots.
-OTHER_KINDS = {"policy_adopted", "member_admitted"}
-OTHER_KINDS |= {"member_capabilities", "rule_set_adopted"} if RULES < fixture.NEWEST_RULES else set()
-OTHER_KINDS |= set() if IS_FIRST else {"derived"}
+OTHER_KINDS = {"policy_adopted", "member_admitted", "member_capabilities", "rule_set_adopted", "derived"}
 # The longest that members accept. A leader that stops waits 2 s for its transfer, so no election can stand in for it.
 ELECTION_TIMEOUT_S = 4
 
@@ -39,7 +32,6 @@ class UnderLoad(unittest.TestCase):
         shutil.copy(self.cluster.home / "ledger/trust.json", self.cluster.home / "first.json")
         self.addCleanup(self.cluster.kill_all)
         self.written = {bureau: [] for bureau in BUREAUS}
-        self.client = RELEASED
         self.stopping = threading.Event()
 
     @contextlib.contextmanager
@@ -79,7 +71,7 @@ class UnderLoad(unittest.TestCase):
         cluster.muniment("hefei", "audit", "run", "--dir=ledger/hefei/data", "--founding=ledger/founding")
 
     def write(self, bureau):
-        """Submits from an outbox with the command line in `client`, again while the bureau's member is away."""
+        """Submits from an outbox with the release's command line, again while the bureau's member is away."""
         written = self.written[bureau]
         while not self.stopping.is_set():
             name = f"{bureau}-{len(written)}"
@@ -88,7 +80,7 @@ class UnderLoad(unittest.TestCase):
             record = json.dumps(event("access_executed", body | {"data_set": "dataset:c"}, stream=stream))
             submit = ["record", "submit", "-", "--receipt", f"{name}.txt", "--output", "json"]
             while (
-                done := self.cluster.muniment(bureau, *submit, stdin=record, code=None, programs=self.client)
+                done := self.cluster.muniment(bureau, *submit, stdin=record, code=None, programs=RELEASED)
             ).returncode == 5:
                 if self.stopping.is_set():
                     self.fail(done.stderr)
@@ -153,8 +145,8 @@ class MixedCluster(UnderLoad):
         self.start(bureau)
         self.cluster.wait_ready()
         self.wait_for_writes()
-        # No metric counts installed snapshots. Release 0.1.0 says "checked".
-        installed = re.findall(rb"fetched and (?:verified|checked)", log.read_bytes()[start:])
+        # No metric counts installed snapshots.
+        installed = re.findall(rb"fetched and verified", log.read_bytes()[start:])
         self.assertEqual(min(len(installed), 1), snapshots, log.read_text()[-4000:])
 
     def test_leadership_passes_both_ways_and_members_catch_up_across_versions(self):
@@ -193,51 +185,41 @@ class RollingUpgrade(UnderLoad):
         cluster.munimentd("backup", "verify", "backup", "--trust", "first.json", programs=PROGRAMS)
 
     def check_new_commands(self):
-        """Today's command line, at members of the release, which lack some of the methods that it prefers."""
+        """Today's command line, at members of the release."""
         commands = ["bureau list", "record get 0", "report reconcile --unproven --since 2020-01"]
-        if not IS_FIRST:
-            commands += ["report reconcile --since 2020-01", "query --submitter hefei --consumer org:b"]
+        commands += ["report reconcile --since 2020-01", "query --submitter hefei --consumer org:b"]
         for command in commands:
             self.cluster.muniment("hefei", *command.split(), programs=PROGRAMS)
 
         uncited = "access check --data-set dataset:c --provider hefei --consumer org:b --authorisation none"
         self.cluster.muniment("hefei", *uncited.split(), code=7, programs=PROGRAMS)
 
-        # Members give a licence's status since the release that brought rules version 5.
-        status, code = ("cannot_tell", 5) if RULES < 5 else ("unknown", 4)
         check = ["licence", "check", "licence:invented", "--issuer", "hefei", "--output", "json"]
-        checked = self.cluster.muniment("hefei", *check, code=code, programs=PROGRAMS)
-        self.assertEqual(json.loads(checked.stdout)["status"], status)
+        checked = self.cluster.muniment("hefei", *check, code=4, programs=PROGRAMS)
+        self.assertEqual(json.loads(checked.stdout)["status"], "unknown")
 
     def test_no_record_is_lost_or_doubled(self):
         cluster = self.cluster
         cluster.start_all()
-        replicas = [] if IS_FIRST else self.start_replicas()
+        replicas = self.start_replicas()
         with self.writing():
             self.check_new_commands()
-            if not IS_FIRST:
-                # Today's checks must accept the snapshot that a member of the release offers.
-                self.check_copies(PROGRAMS)
+            # Today's checks must accept the snapshot that a member of the release offers.
+            self.check_copies(PROGRAMS)
             for bureau in BUREAUS:
                 self.upgrade(bureau)
-                if not IS_FIRST:
-                    self.check_copies(PROGRAMS if bureau == "bozhou" else RELEASED)
-            if not IS_FIRST:
-                # A replica applies the rules too, so it is upgraded before they are adopted.
-                cluster.stop("hefei-replica")
-                cluster.start_replica("hefei", programs=PROGRAMS)
-                cluster.wait_ready()
+                self.check_copies(PROGRAMS if bureau == "bozhou" else RELEASED)
+
+            # A replica applies the rules too, so it is upgraded before they are adopted.
+            cluster.stop("hefei-replica")
+            cluster.start_replica("hefei", programs=PROGRAMS)
+            cluster.wait_ready()
             cluster.adopt_rules(fixture.NEWEST_RULES, PROGRAMS)
             self.wait_for_writes()
             cluster.programs = PROGRAMS
-            if IS_FIRST:
-                # Its client cannot follow an epoch by itself. Its calls under way end first.
-                self.client = PROGRAMS
-                self.wait_for_writes()
             self.assertEqual(cluster.admit("fuyang"), [*BUREAUS, "fuyang"])
             self.wait_for_writes()
             cluster.muniment("hefei-admin", "trust", "update")
-            self.client = RELEASED
             self.wait_for_writes()
 
         written = [entry for entries in self.written.values() for entry in entries]
@@ -279,7 +261,6 @@ class RollingUpgrade(UnderLoad):
             self.assertEqual([row["record_digest"] for row in watched], [row["record_digest"] for row in rows])
 
 
-@unittest.skipIf(IS_FIRST, "release 0.1.0 has no queries")
 class OutsideAuditor(unittest.TestCase):
     def test_one_upgraded_member_serves_it_and_the_others_agree(self):
         cluster = Cluster.bootstrap(scratch(self), RELEASED)
@@ -303,10 +284,8 @@ class OutsideAuditor(unittest.TestCase):
         contexts.write_text(without_trusted_member)
 
         cluster.muniment("outside", "audit", "run")
-        # Members before 0.3.0 refuse an outside certificate.
-        is_known = RELEASE in fixture.SINCE_0_3
-        compared = cluster.muniment("outside", "checkpoint", "compare", "--output=json", code=0 if is_known else 6)
-        self.assertEqual([row["holds"] for row in json.loads(compared.stdout)], [is_known, is_known, True])
+        compared = cluster.muniment("outside", "checkpoint", "compare", "--output=json")
+        self.assertEqual([row["holds"] for row in json.loads(compared.stdout)], [True] * 3)
         for command in (["verify", "hold.txt", "--trust", "trust.json"], ["audit", "run"]):
             cluster.muniment("outside", *command, programs=RELEASED)
 

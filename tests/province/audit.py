@@ -27,11 +27,9 @@ KNOWN_FIELDS = {
     "case_opened": ("leaves",),
     "case_closed": ("finding",),
 }
-FACTS = ("outside_grant", "attempt", "over_quota", "form", "accepted", "upheld", "retracted", "corrected_away")
-ANSWERS = ("unanswered", "confirmed", "explained", "denied", "withheld")
 STATES = ("open", "answered", "established", "cleared", "corrected", "covered_afterwards", "dismissed", "changed")
 # The fields of a finding that the truth states as JSON does.
-PLAIN_FIELDS = ("type", "source", "state", "reason", "standing", "answer", "established_by")
+PLAIN_FIELDS = ("type", "source", "state", "reason")
 SHOWN_MAX = 12
 
 
@@ -88,15 +86,8 @@ class Audit:
         found = [(action, rows[key].pop(0)) for action, key in zip(self.truth.actions, true, strict=True)]
         told = [(action.leaf, row["leaf"]) for action, row in found if action.leaf is not None]
         self.compare("the submitters' list of leaves", ((leaf, leaf) for _, leaf in told), told)
-        approvals = self.ledger.records(SUPERVISOR, "--kind=rule_set_adopted")
-        adopted_ms = max((it["accepted_at_ms"] for it in approvals if it["rules"] < 4), default=0)
         for action, row in found:
             action.leaf, self.by_leaf[row["leaf"]] = row["leaf"], action
-            if action.flags_before_version_4 and row["rules"] < 4:
-                action.flags = action.flags_before_version_4
-            if (cause := action.exceeds_by) and row["rules"] >= 4 and (cause.at_ms or 0) < adopted_ms:
-                # Only the report that is corrected is recounted without a flag.
-                action.flags, action.findings = set(), action.findings if action is cause else []
         self.compare(
             "the list of flags",
             ((self.named(it.leaf), flag) for it, _ in found for flag in it.flags or []),
@@ -169,12 +160,6 @@ class Audit:
             said.update({(self.names.get(row["bureau"]), row["type"], name): row[name] for name in STATES})
         for row in report["late_paperwork"]:
             said[self.names[row["bureau"]], "late_paperwork"] += row["findings"]
-
-        for row in report["facts"]:
-            said.update({(self.names[row["bureau"]], name): row[name] for name in FACTS})
-        for row in report["claims"]:
-            pair = self.names.get(row["claimant"]), self.names.get(row["bureau"])
-            said.update({(*pair, row["type"], answer): row[answer] for answer in ANSWERS})
         self.compare(what, self.truth.figures(), said.elements())
 
     def export(self, provider: str) -> None:

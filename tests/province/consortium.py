@@ -58,10 +58,10 @@ class Consortium(Ledger):
     def config(self, bureau: str) -> str:
         return f"--config={self.machine(bureau)}/munimentd.toml"
 
-    def found(self, rules: int) -> None:
+    def found(self) -> None:
         """Starts the founders' members, which admit the supervisor and the county."""
         founders = [self._create(bureau) / "founder.toml" for bureau in FOUNDERS]
-        options = ["--origin", ORIGIN, "--suite", self.suite, f"--rules={rules}", "--out=ledger/founding"]
+        options = ["--origin", ORIGIN, "--suite", self.suite, "--rules=5", "--out=ledger/founding"]
         self.munimentd("founding", *options, *founders)
         for bureau in FOUNDERS:
             self._finish(bureau, "--founding=ledger/founding", *(["--first"] if bureau == FOUNDERS[0] else []))

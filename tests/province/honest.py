@@ -81,8 +81,6 @@ def second_report_retried(scene: Scene) -> Steps:
     wrong.body["exchange"] = earlier[1].body["exchange"]
     wrong.flags, wrong.findings = {"S03"}, [own("form", wrong.bureau)]
     retry = retry_of(wrong)
-    # It gets S03 again if the first copy came before rules version 4.
-    retry.flags = None
     yield from scene.record(*earlier, other)
     yield from scene.record(wrong)
     yield from scene.record(retry)
@@ -143,7 +141,6 @@ def quota_changes(scene: Scene, quota_rows: int) -> Steps:
     yield from scene.record(*scene.exchange(rows=(quota_rows or 50) - 8).reports)
     yield from scene.later()
     # Version 3 is frozen with a flag that it should not raise. That must still make no finding.
-    late.flags_before_version_4 = set() if quota_rows == 10 else {"A09"}
     scene.send(late, scene.correction(wrong, "rows", 8))
 
 
@@ -283,7 +280,7 @@ def rows_mistyped_under_a_quota(scene: Scene) -> Steps:
     first, second = scene.exchange(rows=4).reports, scene.exchange(rows=6).reports
     first[side].body["rows"] = 400
     for reports in (first, second):
-        reports[side].flags, reports[side].exceeds_by = {"A09"}, first[side]
+        reports[side].flags = {"A09"}
         reports[side].findings = [corrected(scene, "over_quota", reports[side])]
         yield from scene.record(*reports)
     yield from scene.later()

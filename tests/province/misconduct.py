@@ -21,11 +21,9 @@ def reply(scene: Scene, action: Action, type: str, verb: str, duplicate: Action 
         action.follow_up.append(scene.stage.truth.add(Action(scene.name, scene.consumer, "annotated", note)))
 
         state = "established" if verb == "accept" else "answered"
-        settle(action, type, state=state, reason=ANSWERS[verb], answer=ANSWERS[verb])
+        settle(action, type, state=state, reason=ANSWERS[verb])
         if duplicate:
             settle(duplicate, type, state=state, reason=ANSWERS[verb])
-        elif verb == "accept":
-            settle(action, type, standing="fact", established_by="acceptance")
 
     scene.stage.paperwork.append(write)
 
@@ -47,11 +45,7 @@ def try_case(scene: Scene, action: Action, type: str, outcome: str) -> None:
         action.follow_up += map(scene.stage.truth.add, written)
         scene.stage.truth.cases.append(Case(scene.consumer, written[0], outcome))
 
-        settle(action, type, reason=outcome, answer="denied")
-        if outcome == "upheld":
-            settle(action, type, state="established", standing="fact", established_by="case")
-        else:
-            settle(action, type, state="cleared")
+        settle(action, type, state="established" if outcome == "upheld" else "cleared", reason=outcome)
 
     scene.stage.paperwork.append(write)
 

@@ -47,7 +47,6 @@ class Plan:
     seed: int
     # The programs with which the ledger starts.
     first_programs: Path
-    first_rules: int
     unrelated_records: int
     licences: int
     # The honest stories that begin with each incident.
@@ -88,7 +87,7 @@ class Province:
 
     def found(self) -> None:
         self.ledger.offset_s = unrelated.first_offset_s()
-        self.ledger.found(self.plan.first_rules)
+        self.ledger.found()
         unrelated.fill(self.ledger, self.plan.unrelated_records)
 
     def enrol(self) -> None:

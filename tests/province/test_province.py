@@ -27,7 +27,7 @@ def number(variable, default):
 class Short(unittest.TestCase):
     def test_the_ledger_agrees_with_the_truth(self):
         sizes = {"unrelated_records": 2_000, "licences": 500, "stories": 6, "dishonest_rounds": 1}
-        play(Plan(number("MUNIMENT_SEED", 0), directory("MUNIMENT_RELEASED"), first_rules=3, **sizes))
+        play(Plan(number("MUNIMENT_SEED", 0), directory("MUNIMENT_RELEASED"), **sizes))
 
 
 class Long(unittest.TestCase):
@@ -36,4 +36,4 @@ class Long(unittest.TestCase):
         sizes |= {"licences": number("MUNIMENT_LICENCES", 20_000), "stories": len(STORIES), "dishonest_rounds": 3}
 
         for seed in range(number("MUNIMENT_SEED", 1), number("MUNIMENT_SEED", 3) + 1):
-            play(Plan(seed, directory("MUNIMENT_RELEASED"), first_rules=4, **sizes))
+            play(Plan(seed, directory("MUNIMENT_RELEASED"), **sizes))

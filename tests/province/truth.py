@@ -23,13 +23,8 @@ class Finding(NamedTuple):
     # Whether the finding in the other side's report counts for both.
     is_duplicate: bool = False
 
-    # What scripts written for release 0.4.0 read.
-    standing: str = "claim"
-    answer: str | None = "unanswered"
-    established_by: str | None = None
-
     def corrected(self) -> "Finding":
-        return self._replace(state="cleared", reason="corrected", standing="corrected_away", answer=None)
+        return self._replace(state="cleared", reason="corrected")
 
     def covered(self, by: str | None) -> "Finding":
         return self.corrected()._replace(reason="covered_afterwards", covered_by=by)
@@ -44,7 +39,7 @@ class Finding(NamedTuple):
         if self.is_counted() and self.state == "cleared":
             yield self.bureau, self.type, self.reason
 
-    def figures_by_state(self) -> Iterator[Hashable]:
+    def figures(self) -> Iterator[Hashable]:
         if not self.is_counted():
             return
 
@@ -57,17 +52,10 @@ class Finding(NamedTuple):
             if self.state != "open":
                 yield "findings_answered"
 
-    def figures_by_standing(self) -> Iterator[Hashable]:
-        if self.standing == "claim":
-            yield self.claimant, self.bureau, self.type, self.answer
-        elif self.established_by:
-            decided = {"acceptance": "accepted", "case": "upheld"}.get(self.established_by, self.type)
-            yield self.bureau, decided if self.standing == "fact" else self.standing
-
 
 def own(type: str, bureau: str, source: str = "own") -> Finding:
     """An open finding that rests on the bureau's own word."""
-    return Finding(type, bureau, None, source, standing="fact", answer=None, established_by="own_record")
+    return Finding(type, bureau, None, source)
 
 
 def claim(type: str, bureau: str | None, claimant: str, source: str = "other") -> Finding:
@@ -87,9 +75,6 @@ class Action:
     at_ms: int | None = None
     # `None` if its own bureau's typing error or lie may have caused any flag.
     flags: set[str] | None = field(default_factory=set)
-    flags_before_version_4: set[str] = field(default_factory=set)
-    # The report whose rows cause this one's A09. Rules version 4 raises none for rows from before its adoption.
-    exceeds_by: "Action | None" = field(default=None, repr=False)
     findings: list[Finding] = field(default_factory=list)
     # What the bureau concerned sees instead, if it may not read the records which clear them.
     in_inbox: list[Finding] = field(default_factory=list)
@@ -131,7 +116,7 @@ class Exchange:
         consumed.flags = {flag}
 
         claimed = claim(type, self.consumer, self.provider, source="both")
-        provided.findings = [claimed._replace(is_duplicate=True, answer="confirmed")]
+        provided.findings = [claimed._replace(is_duplicate=True)]
         consumed.findings = [own(type, self.consumer, source="both")]
         return self.reports
 
@@ -183,8 +168,7 @@ class Truth:
         """The name of a report's figure, for each time that it must count."""
         for action in self.actions:
             for finding in action.findings:
-                yield from finding.figures_by_state()
-                yield from finding.figures_by_standing()
+                yield from finding.figures()
 
         for exchange in self.exchanges:
             if exchange.provider != exchange.consumer and len(exchange.reports) == 2:
