@@ -15,9 +15,7 @@ from measure_large import positive
 from province_ledger import AUDITOR, CITY, ProvinceLedger, Traffic
 from store_reader import StoreReader
 
-DEFAULT_PARTS = ("fill", "reply", "reads", "year", "year-silent")
-# After so many exchanges for each pair of cities, tests/outbox/traffic has given every pair each of its faults.
-CYCLE_EXCHANGES = 400
+DEFAULT_PARTS = ("fill", "reply", "reads")
 
 # The figures of each reader's context.
 Table = dict[str, dict[str, float]]
@@ -26,11 +24,10 @@ Table = dict[str, dict[str, float]]
 def parse_options(arguments: Sequence[str] | None = None) -> argparse.Namespace:
     parser = argparse.ArgumentParser("cargo xtask bench store", description=__doc__, allow_abbrev=False)
     add = parser.add_argument
-    add("--records", type=positive, default=10_000_000, help="in the ledger, and in a generated day (default: 10^7)")
+    add("--records", type=positive, default=10_000_000, help="in the ledger (default: 10^7)")
     add("--days", type=positive, default=10, help="days of the ledger (default: %(default)s)")
-    add("--year-days", type=positive, default=365, help="generated days (default: %(default)s)")
     add("--cities", type=int, choices=range(2, 33), default=17, metavar="CITIES", help="2 to 32 (default: %(default)s)")
-    add("--silent", action="store_true", help="in the real ledger, the first city reports nothing")
+    add("--silent", action="store_true", help="the first city reports nothing")
     add("--dir", type=Path, help="keep the ledgers and stores here, for later runs")
     add(
         "--programs",
@@ -68,39 +65,20 @@ class Benchmark:
     def tables(self) -> Iterator[tuple[str, Table]]:
         self.home.mkdir(parents=True, exist_ok=True)
         run(["go", "build", "-o", self.home / "traffic", "./traffic"], ROOT / "tests/outbox")
-        parts = self.options.only or DEFAULT_PARTS
 
-        years = [part for part in parts if part.startswith("year")]
-        if others := [part for part in parts if part not in years]:
-            yield from self._real(others)
-        for part in years:
-            yield part, self._generated(part)
-
-    def _real(self, parts: list[str]) -> Iterator[tuple[str, Table]]:
         options = self.options
         daily_exchanges = options.records // options.days // 2
         traffic = Traffic(options.cities, options.days, daily_exchanges, silent=int(options.silent))
         name = "silent" if options.silent else "ledger"
 
         with self._ledger(f"{name}-{options.records}", traffic) as ledger:
-            for part in parts:
+            for part in options.only or DEFAULT_PARTS:
                 readers = self._readers(ledger, is_direct=part == "direct")
                 for reader in readers:
                     measure(part, reader)
                 yield part, {reader.context: reader.figures for reader in readers}
 
-    def _generated(self, part: str) -> Table:
-        cities = self.options.cities
-        exchanges = CYCLE_EXCHANGES * cities * (cities - 1)
-        factor = max(round(self.options.records / 2 / exchanges), 1)
-
-        with self._ledger(part, Traffic(cities, 1, exchanges, silent=int(part == "year-silent"))) as ledger:
-            readers = self._readers(ledger)
-            for reader in readers:
-                reader.year(self.options.year_days, factor)
-        return {reader.context: reader.figures for reader in readers}
-
-    def _readers(self, ledger: ProvinceLedger, is_direct: bool = False) -> list[StoreReader]:
+    def _readers(self, ledger: ProvinceLedger, is_direct: bool) -> list[StoreReader]:
         contexts = self.options.reader or (AUDITOR, CITY)
         return [StoreReader(ledger, context, self.options.rounds, is_direct) for context in contexts]
 

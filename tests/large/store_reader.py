@@ -1,6 +1,5 @@
 """One bureau's follower, pages and commands. Each measurement adds to `figures`, by the title of its row."""
 
-import fcntl
 import json
 import re
 import shutil
@@ -97,18 +96,6 @@ class StoreReader:
         self._command("report", "reconcile")
         self._command("authorisation", "review")
         self._effectiveness()
-
-    def year(self, days: int, factor: int) -> None:
-        self.catch_up()
-        model = self.store
-        self.store = model.with_name(f"generated-{self.context}")
-        self.time_step("stretch", model, self.store, self.ledger.days.stop - days, self.ledger.days.stop, factor)
-
-        # The explorer's own follower would replace the generated results.
-        with (self.store / "follower.lock").open() as lock:
-            fcntl.flock(lock, fcntl.LOCK_EX)
-            self._pages(self._lists())
-            self._effectiveness()
 
     def reply(self) -> None:
         """The city explains one finding from the middle of the ledger, while this bureau polls the city's inbox."""

@@ -9,7 +9,7 @@ from cluster import scratch
 
 
 class SmallRun(unittest.TestCase):
-    """A real day has 400 exchanges for each of 6 pairs. Each pair has one fault of each sort.
+    """A day has 400 exchanges for each of 6 pairs. Each pair has one fault of each sort.
 
     So each other city gives the first one 4 findings a day: a missing half, a misuse, and a difference both ways.
     """
@@ -31,14 +31,3 @@ class SmallRun(unittest.TestCase):
             self.check(table, "Inbox, unanswered findings", 16, 16)
         self.check(tables["reply"], "Findings that it answered", 1, 1)
         self.check(tables["export"], "Files of records", 3, 3)
-
-    def test_generated_days_with_a_silent_city(self) -> None:
-        table = self.measure("--records=48000", "--year-days=50", "--only=year-silent")["year-silent"]
-
-        # Nobody reports the 2 exchanges whose provider is silent and whose consumer's half is missing.
-        self.check(table, "Home, exchanges", 30 * 10 * 2398, 30 * 10 * 1598)
-        self.check(table, "A month's reconciliation, exchanges", 30 * 10 * 2398, 30 * 10 * 1598)
-
-        # Each other city claims missing halves and a misuse. Such a group lists its first and its last 50.
-        self.check(table, "Inbox, unanswered findings", 50 * 10 * 1600, 50 * 10 * 1600)
-        self.check(table, "Inbox, listed findings", 4 * 100, 4 * 100)

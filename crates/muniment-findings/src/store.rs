@@ -10,7 +10,6 @@ mod directory;
 mod followed;
 mod head;
 mod opening;
-mod stretching;
 mod tree;
 
 use std::collections::BTreeMap;

@@ -124,7 +124,7 @@ impl DayWriter {
         Ok(blob)
     }
 
-    pub(super) fn part(&mut self, counts: &Counts) -> anyhow::Result<Part> {
+    fn part(&mut self, counts: &Counts) -> anyhow::Result<Part> {
         Ok(Part {
             records: counts.records,
             figures: self.append(&counts.figures.to_packed())?,

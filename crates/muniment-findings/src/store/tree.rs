@@ -17,13 +17,13 @@ use crate::finding::Finding;
 use crate::packed::{Packed as _, packed};
 use crate::spool::Spool;
 
-pub(super) const CHILDREN_MAX: usize = 64;
+const CHILDREN_MAX: usize = 64;
 
 /// A time in milliseconds, and a leaf.
 pub(crate) type Position = (u64, u64);
 
 /// A hash of [`Item::likeness`].
-pub(super) type Likeness = [u64; 2];
+type Likeness = [u64; 2];
 
 /// The trees of one day.
 pub(super) type Roots = Vec<(Likeness, Node)>;
@@ -107,7 +107,7 @@ impl Summary {
 pub(crate) struct Node {
     pub(crate) summary: Summary,
     /// Its item if it has only one, or else its children.
-    pub(super) content: Blob,
+    content: Blob,
 }
 
 packed!(Node { summary, content });
