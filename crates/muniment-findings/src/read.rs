@@ -5,14 +5,12 @@ mod corrections;
 mod flagged;
 mod governance;
 mod ledger;
-mod own_reports;
 mod paired;
 mod period;
 mod retries;
 mod reused_ids;
 mod same_id;
 mod source;
-mod withheld_halves;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,7 +25,6 @@ pub(crate) use self::governance::{Governed, proven as proven_governance};
 pub use self::governance::{NewerRules, adopted_calendars};
 pub use self::ledger::{Ledger, Proof, failure, is_not_permitted};
 pub(crate) use self::ledger::{earliest_acceptance, is_not_found};
-pub(crate) use self::own_reports::{OwnReports, scan_readable};
 use self::paired::Paired;
 pub(crate) use self::period::{days, on_days};
 use self::same_id::WantedIds;
@@ -62,10 +59,6 @@ pub struct Reader<'a> {
     paired: Paired,
     /// The leaves of cases whose copies have been looked up.
     compared: BTreeSet<LeafIndex>,
-    /// Whether the caller has ever been a supervisor, and so may be named in confidential records.
-    has_supervised: bool,
-    /// While this is set, periods are read without the withheld reports.
-    pub(crate) own_reports: Option<OwnReports>,
 }
 
 /// Records whose views need more than names and corrections.
@@ -143,8 +136,6 @@ impl<'a> Reader<'a> {
             now,
             paired: Paired::default(),
             compared: BTreeSet::new(),
-            has_supervised: source.caller().is_some_and(|caller| supervisors.has_had_role(caller)),
-            own_reports: None,
         };
         Box::pin(reader.link_flagged_retries()).await?;
         Ok(reader)

@@ -111,11 +111,6 @@ impl DaySet {
         self.0.get(earlier).is_some_and(|run| run.touches(days))
     }
 
-    pub(crate) fn within(&self, days: Days) -> Self {
-        let cut = |run: Days| Days { first: run.first.max(days.first), last: run.last.min(days.last) };
-        Self(self.runs().filter(|run| run.touches(days)).map(cut).collect())
-    }
-
     /// The runs of its days that `other` lacks.
     pub(crate) fn without(&self, other: &Self) -> Vec<Days> {
         let mut left = Vec::new();

@@ -17,8 +17,7 @@ mod by_id;
 mod calendar;
 mod single;
 
-use std::cell::RefCell;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 use std::hash::{BuildHasher as _, RandomState};
 
 use muniment_client::LedgerRecord;
@@ -28,7 +27,7 @@ use self::by_id::ById;
 pub(crate) use self::by_id::is_near;
 pub(super) use self::by_id::{GROUP_MAX, may_pair};
 use self::calendar::{Calendar, Place};
-pub(crate) use self::single::{OtherHalf, Reporters, Surroundings, Viewpoint, Withheld};
+pub(crate) use self::single::{Reporters, Surroundings, Viewpoint, Withheld};
 use super::days::DaySet;
 use super::exchange::{Exchange, Status};
 use super::other_ids::OtherIds;
@@ -75,24 +74,6 @@ impl Pairing {
         self.surroundings.withheld.iter_mut()
     }
 
-    pub(crate) const fn surroundings(&mut self) -> &mut Surroundings {
-        &mut self.surroundings
-    }
-
-    /// The other halves of the single reports that a withheld record would change, ascending by day.
-    pub(crate) fn halves_in_doubt(&mut self, viewpoint: &Viewpoint<'_>) -> anyhow::Result<Vec<OtherHalf>> {
-        let halves = RefCell::new(BTreeSet::new());
-        let single = |report| {
-            if !viewpoint.sees_all(&report) || viewpoint.may_lack_correction(&report) {
-                halves.borrow_mut().insert(OtherHalf::of(&report));
-            }
-            self.surroundings.single(report, viewpoint)
-        };
-
-        Self::pair_by_id(&mut self.reports, &self.hasher, &single, |_| Ok(()))?;
-        Ok(Vec::from_iter(halves.into_inner()))
-    }
-
     /// The days of accesses and of deliveries on which the reports of the `judged` days depend, as far as the
     /// reports so far show.
     pub(crate) fn days_to_read(&mut self, judged: &DaySet) -> [DaySet; 2] {
@@ -114,28 +95,24 @@ impl Pairing {
         viewpoint: &Viewpoint<'_>,
         mut visit: impl FnMut(Exchange) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
-        let Self { mut reports, hasher, surroundings } = self;
-        let single = |report| surroundings.single(report, viewpoint);
-
         let mut other_ids = OtherIds::new();
-        let offer = |exchange| other_ids.offer(exchange)?.map_or(Ok(()), &mut visit);
-        Self::pair_by_id(&mut reports, &hasher, &single, offer)?;
-
-        drop(reports);
+        self.pair_by_id(viewpoint, |exchange| other_ids.offer(exchange)?.map_or(Ok(()), &mut visit))?;
         other_ids.finish(visit)
     }
 
     fn pair_by_id(
-        reports: &mut Spool<Place, Report>,
-        hasher: &RandomState,
-        single: &dyn Fn(Report) -> Exchange,
+        self,
+        viewpoint: &Viewpoint<'_>,
         mut visit: impl FnMut(Exchange) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
-        let calendars = Calendar::of_each_id(reports).filter(Calendar::has_several_days);
+        let Self { mut reports, hasher, surroundings } = self;
+        let single = |report| surroundings.single(report, viewpoint);
+
+        let calendars = Calendar::of_each_id(&mut reports).filter(Calendar::has_several_days);
         let calendars: HashMap<_, _> = calendars.map(|calendar| (calendar.id, calendar)).collect();
 
         // Nearly all IDs are used on one day. The reports of the others are copied to each day that sees them.
-        let mut of_one_day = ById::new(single);
+        let mut of_one_day = ById::new(&single);
         let mut by_day = Spool::new();
         reports.each(|report| {
             if report.is_third_party() {
@@ -145,7 +122,7 @@ impl Pairing {
                 return of_one_day.push(report).into_iter().try_for_each(&mut visit);
             };
 
-            let place = Place::of(&report, hasher);
+            let place = Place::of(&report, &hasher);
             for day in calendar.days_that_see(&place) {
                 by_day.push((calendar.id, day, place), &Seen { day, report: report.clone() })?;
             }
@@ -153,7 +130,7 @@ impl Pairing {
         })?;
         of_one_day.finish().into_iter().try_for_each(&mut visit)?;
 
-        pair_day_by_day(by_day, single, visit)
+        pair_day_by_day(by_day, &single, visit)
     }
 }
 

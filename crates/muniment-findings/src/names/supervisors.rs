@@ -19,10 +19,6 @@ impl Supervisors {
         self.0.insert((bureau, from), roles.any(|role| role == Role::Supervisor as i64));
     }
 
-    pub(crate) fn has_had_role(&self, bureau: BureauNumber) -> bool {
-        self.0.iter().any(|((number, _), has_role)| *number == bureau && *has_role)
-    }
-
     pub(crate) fn has_role(&self, bureau: BureauNumber, at: LeafIndex) -> bool {
         self.0.range((bureau, LeafIndex(0))..=(bureau, at)).next_back().is_some_and(|(_, has_role)| *has_role)
     }

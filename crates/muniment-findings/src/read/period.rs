@@ -8,7 +8,7 @@ use muniment_core::v1::{Period, Question};
 use muniment_core::{Kind, LeafIndex, UnixMillis};
 
 use super::collected::{Collected, Counted, REPORTS, Sink, Split, sort_of_report};
-use super::{Deferred, Reader, Source, of_kinds, scan_readable, scan_until};
+use super::{Deferred, Reader, Source, of_kinds, scan_until};
 use crate::DAY_MS;
 use crate::context::Context;
 use crate::exchanges::{DaySet, Days, SPAN_DAYS_MAX, Surroundings, Totals, Viewpoint, Withheld};
@@ -106,13 +106,8 @@ impl<'a> Reader<'a> {
 
         let Context { owners, corrections, .. } = &self.context;
         let owns = |name: &str| self.source.caller().is_some_and(|caller| owners.is_owner(caller, name));
-        let viewpoint = || Viewpoint { now: self.now, owns: &owns, corrected_at: &corrections.last_withheld };
-
-        if self.own_reports.is_some() {
-            let halves = collected.pairing.halves_in_doubt(&viewpoint())?;
-            Box::pin(self.find_withheld_halves(halves, &mut collected.pairing, &scanned)).await?;
-        }
-        collected.finish(&viewpoint(), &self.context, due_by)
+        let viewpoint = Viewpoint { now: self.now, owns: &owns, corrected_at: &corrections.last_withheld };
+        collected.finish(&viewpoint, &self.context, due_by)
     }
 
     /// Adds the records that report no exchange: all of the `wanted` kinds, and the flagged ones of the others.
@@ -158,8 +153,7 @@ impl<'a> Reader<'a> {
 
     async fn add_matches(&mut self, question: Question, progress: &mut Progress<'_>) -> anyhow::Result<()> {
         let mut add = |found: &LedgerRecord| progress.add(found, &mut self.context);
-        let own = self.own_reports.as_ref();
-        Box::pin(scan_readable(self.source, own, question, self.basis.end, &mut add)).await
+        scan_until(self.source, question, self.basis.end, &mut add).await.map(drop)
     }
 
     /// Adds the reports and uses among some leaves, which a correction or a case may have brought into the period.
@@ -216,8 +210,7 @@ impl<'a> Reader<'a> {
                 }
                 Ok(())
             };
-            let own = self.own_reports.as_ref();
-            scan_readable(self.source, own, question, self.basis.end, &mut add).await?;
+            scan_until(self.source, question, self.basis.end, &mut add).await?;
         }
         Ok(leaves)
     }

@@ -28,7 +28,7 @@ use self::table::SharedLine;
 use super::Array;
 use crate::figures::{Audience, Figures, Span, States};
 use crate::names::Bureaus;
-use crate::read::{Basis, OwnReports, Reader, Source};
+use crate::read::{Basis, Reader, Source};
 use crate::spool::Spool;
 use crate::store::{from_current_store, from_store};
 
@@ -123,14 +123,9 @@ impl Findings {
     ) -> anyhow::Result<Self> {
         // What has returned to the caller is counted even in another bureau's inbox.
         let deciders = selection.inbox_of.into_iter().chain(reader.source.caller()).collect();
-        reader.own_reports = Box::pin(OwnReports::of(reader)).await?;
+        let start = earliest_claimed(reader, accepted.start, deciders).await?;
 
-        let found = match earliest_claimed(reader, accepted.start, deciders).await {
-            Ok(start) => Self::read(reader, &(start..UnixMillis(u64::MAX)), Some(accepted), selection).await,
-            Err(error) => Err(error),
-        };
-        reader.own_reports = None;
-        found
+        Self::read(reader, &(start..UnixMillis(u64::MAX)), Some(accepted), selection).await
     }
 
     /// The findings in some records, which must ascend, with those that only the other half shows. The mark

@@ -6,6 +6,7 @@
 mod both_sides;
 mod cases;
 mod corrections;
+mod direct_reads;
 mod follower;
 mod forgotten;
 mod histories;
@@ -14,7 +15,6 @@ mod invariants;
 mod lists;
 mod model;
 mod other_half;
-mod own_reports;
 mod paperwork;
 mod parallel;
 mod periods;

@@ -1,7 +1,6 @@
 //! Findings on a running ledger: the invariants, searches by bureau, and the access review.
 
 pub(crate) mod follow_up;
-mod own_reports;
 mod records;
 mod review;
 pub(crate) mod search;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_client::LedgerRecord;
 use muniment_core::limits::LATE_REPORT_MS;
-use muniment_core::{Kind, Stub, UnixMillis};
+use muniment_core::{Kind, UnixMillis};
 
 use crate::DAY_MS;
 use crate::exchanges::days::{DaySet, Days, margin_ms};
@@ -23,38 +23,15 @@ pub(crate) struct Viewpoint<'a> {
 
 impl Viewpoint<'_> {
     /// Whether the caller can read every record that states a report's parties.
-    pub(super) fn sees_all(&self, report: &Report) -> bool {
+    fn sees_all(&self, report: &Report) -> bool {
         report.parties.iter().any(|party| (self.owns)(&party.name))
     }
 
     /// Whether a withheld correction may have given those parties to a record of the other side.
-    pub(super) fn may_lack_correction(&self, report: &Report) -> bool {
+    fn may_lack_correction(&self, report: &Report) -> bool {
         let earliest = UnixMillis(report.from_ms.saturating_sub(margin_ms(report.is_delivery)));
         let corrected_at = report.other().owner.and_then(|owner| self.corrected_at.get(&owner));
         corrected_at.is_some_and(|at| *at >= earliest)
-    }
-}
-
-/// What the stub of a report's other half would show.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct OtherHalf {
-    pub(crate) window: Days,
-    pub(crate) kind: u8,
-    /// Empty if any bureau's report counts.
-    pub(crate) submitters: Vec<u32>,
-}
-
-impl OtherHalf {
-    pub(super) fn of(report: &Report) -> Self {
-        let kind = match (report.is_delivery, report.is_consumer) {
-            (false, _) => Kind::AccessExecuted,
-            (true, false) => Kind::DeliveryAcknowledged,
-            (true, true) => Kind::DataDelivered,
-        };
-        let party = report.other();
-        let submitters = if party.was_open { Vec::new() } else { party.owners.clone() };
-
-        Self { window: report.days().window(report.is_delivery), kind: kind.number(), submitters }
     }
 }
 
@@ -94,13 +71,8 @@ pub(crate) struct Surroundings {
 }
 
 impl Surroundings {
-    /// The withheld records with a stub's kind and submitter.
-    pub(crate) fn withheld_like(&mut self, stub: &Stub) -> &mut Withheld {
-        self.withheld.entry((stub.kind, stub.submitter.0)).or_default()
-    }
-
     pub(super) fn add_withheld(&mut self, found: &LedgerRecord) {
-        let withheld = self.withheld_like(&found.stub);
+        let withheld = self.withheld.entry((found.stub.kind, found.stub.submitter.0)).or_default();
         let day = found.stub.occurred_at.0 / DAY_MS;
 
         withheld.days.insert(Days::one(day));
@@ -110,7 +82,7 @@ impl Surroundings {
     }
 
     pub(super) fn single(&self, report: Report, viewpoint: &Viewpoint<'_>) -> Exchange {
-        let may_be_withheld = self.may_be_withheld(&OtherHalf::of(&report));
+        let may_be_withheld = self.may_be_withheld(&report);
         let status = if may_be_withheld && !viewpoint.sees_all(&report) {
             Status::CannotTell
         } else if viewpoint.now.0 <= report.last_ms.saturating_add(LATE_REPORT_MS) {
@@ -153,10 +125,18 @@ impl Surroundings {
     }
 
     /// Whether the stub of a withheld record fits the other half of a report.
-    pub(crate) fn may_be_withheld(&self, half: &OtherHalf) -> bool {
+    fn may_be_withheld(&self, report: &Report) -> bool {
+        let other_kind = match (report.is_delivery, report.is_consumer) {
+            (false, _) => Kind::AccessExecuted,
+            (true, false) => Kind::DeliveryAcknowledged,
+            (true, true) => Kind::DataDelivered,
+        };
+        let window = report.days().window(report.is_delivery);
+
         self.withheld.iter().any(|((kind, submitter), withheld)| {
-            let is_accepted = half.submitters.is_empty() || half.submitters.contains(submitter);
-            *kind == half.kind && is_accepted && withheld.days.touches(half.window)
+            *kind == other_kind.number()
+                && report.other().accepts(*submitter)
+                && withheld.days.touches(window)
         })
     }
 }

@@ -11,7 +11,7 @@ use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 use crate::exchanges::margin_ms;
 use crate::finding::{Finding, FindingType};
 use crate::follow_up::Decision;
-use crate::read::{Reader, of_kinds, scan_readable};
+use crate::read::{Reader, of_kinds, scan_until};
 
 pub(crate) fn arose_in(finding: &Finding, period: &Range<UnixMillis>) -> bool {
     accepted_to_arise_in(finding, period).contains(&UnixMillis(finding.accepted_ms))
@@ -64,8 +64,7 @@ async fn earliest_touched(reader: &Reader<'_>, since: UnixMillis) -> anyhow::Res
     let kinds: Vec<Kind> =
         Kind::TABLE.iter().map(|row| row.kind).filter(|kind| kind.is_submitted()).collect();
     let question = Question { accepted: Some(Period { from_ms, to_ms: 0 }), ..of_kinds(&kinds) };
-    let own = reader.own_reports.as_ref();
-    Box::pin(scan_readable(reader.source, own, question, reader.basis.end, &mut visit)).await?;
+    scan_until(reader.source, question, reader.basis.end, &mut visit).await?;
 
     let older: BTreeSet<_> = corrections
         .all()

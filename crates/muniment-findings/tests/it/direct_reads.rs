@@ -1,0 +1,131 @@
+//! What a read without a store visits, and what it makes of the reports that are withheld.
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use futures::FutureExt as _;
+use futures::executor::block_on;
+use futures::future::BoxFuture;
+use muniment_client::LedgerRecord;
+use muniment_core::follow_up::Dismissal;
+use muniment_core::v1::Question;
+use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
+use muniment_findings::{Basis, Directory, Reader, Source, Visit};
+use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse};
+use serde_json::json;
+
+use crate::NOW;
+use crate::invariants::Run as _;
+use crate::model::{Caller, Model};
+use crate::samples::*;
+use crate::situations::{THEN, granted};
+
+const PORT: &str = DEPARTMENTS[2];
+
+/// Counts the records that it visits.
+struct Counting<'a> {
+    inner: Caller<'a>,
+    visited: AtomicUsize,
+}
+
+impl Source for Counting<'_> {
+    fn scan<'a>(&'a self, question: Question, visit: Visit<'a>) -> BoxFuture<'a, anyhow::Result<Basis>> {
+        async move {
+            let mut count = |found: &LedgerRecord| {
+                self.visited.fetch_add(1, Ordering::Relaxed);
+                visit(found)
+            };
+            self.inner.scan(question, &mut count).await
+        }
+        .boxed()
+    }
+
+    fn confidential<'a>(&'a self, kinds: &'a [Kind], visit: Visit<'a>) -> BoxFuture<'a, anyhow::Result<()>> {
+        self.inner.confidential(kinds, visit)
+    }
+
+    fn get(&self, leaf: LeafIndex) -> BoxFuture<'_, anyhow::Result<LedgerRecord>> {
+        self.inner.get(leaf)
+    }
+
+    fn check(
+        &self,
+        request: CheckAccessRequest,
+    ) -> BoxFuture<'_, anyhow::Result<Option<CheckAccessResponse>>> {
+        self.inner.check(request)
+    }
+
+    fn dismissal(&self, closing: LeafIndex) -> BoxFuture<'_, anyhow::Result<Option<Dismissal>>> {
+        self.inner.dismissal(closing)
+    }
+
+    fn directory(&self) -> BoxFuture<'_, anyhow::Result<Directory>> {
+        self.inner.directory()
+    }
+
+    fn caller(&self) -> Option<BureauNumber> {
+        self.inner.caller()
+    }
+
+    fn now(&self) -> UnixMillis {
+        self.inner.now()
+    }
+
+    fn may_be_stale(&self) -> bool {
+        self.inner.may_be_stale()
+    }
+}
+
+fn missing(model: &Model, bureau: u32) -> usize {
+    model.findings(bureau, None).iter().filter(|finding| finding["type"] == "missing").count()
+}
+
+#[test]
+fn a_withheld_report_may_be_the_other_half_once_it_is_corrected() {
+    let (mut model, grant) = granted(json!({}));
+    model.add(WUHU, &access("consumer", "alone", THEN, json!({"consumer": PORT})));
+    let withheld = model.add(HEFEI, &access("provider", "other", THEN, cites(grant)));
+    assert_eq!(missing(&model, WUHU), 1);
+
+    model.add(HEFEI, &correction(NOW, withheld, "rows", 2));
+    assert_eq!(missing(&model, WUHU), 0);
+}
+
+#[test]
+fn a_reader_finds_a_named_retry_without_reading_all_retries() {
+    let visited_with = |other_retries: usize| {
+        let (mut model, _) = granted(json!({}));
+        let use_without_grant = |id: &str| access("consumer", id, THEN, json!({}));
+        for _ in 0..=other_retries {
+            model.add(BOZHOU, &use_without_grant("other"));
+        }
+
+        let first = model.add(BOZHOU, &use_without_grant("named"));
+        let retry = model.add(BOZHOU, &use_without_grant("named"));
+        model.add(BOZHOU, &correction(NOW, retry, "rows", 2));
+        model.add(BOZHOU, &reply(NOW, "deny outside-grant", retry, &[]));
+
+        let source = Counting { inner: model.caller(BOZHOU), visited: AtomicUsize::new(0) };
+        let reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+        assert_eq!(Vec::from_iter(reader.linked_copies(LeafIndex(first))), [LeafIndex(retry)]);
+        assert_eq!(Vec::from_iter(reader.corrections().reports().map(|report| report.leaf.0)), [retry]);
+
+        source.visited.load(Ordering::Relaxed)
+    };
+
+    assert!(visited_with(0) < visited_with(10));
+    assert_eq!(visited_with(10), visited_with(40));
+}
+
+#[test]
+fn a_later_processor_reads_by_the_grant_and_allows_for_a_withheld_span() {
+    let (mut model, grant) = granted(json!({}));
+    model.add(HEFEI, &access("provider", "a", THEN, cites(grant)));
+    let amended = with(cites(grant), json!({"terms": terms(json!({"processor": PORT}))}));
+    model.add(HEFEI, &record("authorisation_amended", NOW, amended));
+
+    for (until_ms, expected) in [(THEN - 3 * DAY, 1), (THEN, 0)] {
+        let span = json!({"occurred_at": {"from_ms": THEN - 5 * DAY, "until_ms": until_ms}});
+        model.add(BOZHOU, &with(access("consumer", "b", THEN, json!({})), span));
+        assert_eq!(missing(&model, WUHU), expected);
+    }
+}
