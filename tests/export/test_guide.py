@@ -70,10 +70,8 @@ class CityInDuckDb(unittest.TestCase):
         listed = self.ledger.json(self.context, "finding", "list", "--all", "--no-store")
         counted = [row for row in listed if row["type"] != "form" and row["duplicate_of"] is None]
 
-        # The list repeats a decided finding for each of its standings.
-        once = {(row["leaf"], row["type"], row["bureau"], row["moved"]): row for row in reversed(counted)}
         fields = ("bureau_name", "claimant_name", "type", "state", "state_uncertain")
-        expected = Counter(tuple(row[field] for field in fields) for row in once.values())
+        expected = Counter(tuple(row[field] for field in fields) for row in counted)
 
         self.assertGreater(len(expected), 2)
         self.assertEqual({row[:5]: row[5] for row in self.engine.rows(QUERIES["findings"])}, expected)

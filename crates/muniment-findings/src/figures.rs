@@ -4,13 +4,12 @@ mod audience;
 mod paperwork;
 mod pilot;
 mod reporting;
-mod standings;
 mod states;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use chrono::NaiveDate;
-use muniment_core::{BureauNumber, UnixMillis};
+use muniment_core::UnixMillis;
 use serde_json::{Map, Value, json};
 
 pub use self::audience::Audience;
@@ -18,7 +17,6 @@ pub(crate) use self::audience::Whose;
 use self::paperwork::Paperwork;
 use self::pilot::Pilot;
 use self::reporting::Reporting;
-use self::standings::Standings;
 pub(crate) use self::states::{Span, States, Subject, is_counted};
 use crate::exchanges::{Exchange, Report};
 use crate::finding::{Finding, State};
@@ -27,7 +25,7 @@ use crate::names::Bureaus;
 use crate::sum::summed;
 use crate::view::View;
 
-/// The columns of a CSV file by bureau that follow those of release 0.4.0.
+/// The columns of a CSV file by bureau that count findings.
 const STATE_COLUMNS: [&str; 12] = [
     "by_it_open",
     "by_it_answered",
@@ -69,17 +67,16 @@ pub struct Figures {
     pub(crate) states: States,
     paperwork: Paperwork,
     reporting: Reporting,
-    standings: Standings,
-    pub(crate) times: ByQuarter<Pilot>,
+    times: ByQuarter<Pilot>,
 }
 
-summed!(Figures { states, paperwork, reporting, standings, times });
+summed!(Figures { states, paperwork, reporting, times });
 
 impl Figures {
     pub(crate) fn add_finding(&mut self, finding: &Finding) {
         self.states.add(finding);
         self.paperwork.add(finding);
-        self.standings.add(finding);
+        self.reporting.add_finding(finding);
 
         if finding.needs_reply() {
             self.on_day_of(UnixMillis(finding.occurred_ms)).add_finding(finding);
@@ -128,26 +125,9 @@ impl Figures {
             ("states", self.states.to_json(bureaus)),
             ("late_paperwork", self.paperwork.to_json(bureaus)),
             ("pilot", self.pilot().to_json()),
-            ("facts", self.facts_to_json(bureaus)),
-            ("claims", self.standings.claims_to_json(bureaus)),
+            ("facts", self.reporting.to_json(bureaus)),
         ];
         fields.into_iter().map(|(key, value)| (key.to_owned(), value)).collect()
-    }
-
-    fn facts_to_json(&self, bureaus: &Bureaus) -> Value {
-        let counted: BTreeSet<u32> = self.standings.bureaus().chain(self.reporting.bureaus()).collect();
-        let row = |bureau: u32| {
-            let mut row = json!({"bureau": bureau, "name": bureaus.name(BureauNumber(bureau))});
-            for (column, count) in self.facts(Some(bureau)) {
-                row[column] = json!(count);
-            }
-            row
-        };
-        counted.into_iter().map(row).collect()
-    }
-
-    fn facts(&self, bureau: Option<u32>) -> impl Iterator<Item = (&'static str, usize)> {
-        self.standings.of(bureau).chain(self.reporting.of(bureau))
     }
 
     /// A bureau's cells in a CSV file, with their columns. Without a bureau, all are 0.
@@ -163,8 +143,8 @@ impl Figures {
         let late = self.paperwork.of(bureau);
         counts.extend([late.findings.to_string(), late.delay_max_ms.to_string()]);
 
-        let facts = self.facts(bureau).map(|(column, count)| (column, count.to_string()));
-        facts.chain(STATE_COLUMNS.into_iter().zip(counts)).collect()
+        let reporting = self.reporting.of(bureau).map(|(column, count)| (column, count.to_string()));
+        reporting.into_iter().chain(STATE_COLUMNS.into_iter().zip(counts)).collect()
     }
 
     /// The tables by bureau. Every period has the same ones, and any may be empty.

@@ -1,15 +1,12 @@
 //! A finding: what the software noticed in a record, whom it concerns, and what people have said about it.
 
 mod json;
-mod standing;
 mod state;
 mod words;
 
 pub use muniment_core::follow_up::FindingType;
 use muniment_core::{LeafIndex, UnixMillis};
 
-pub(crate) use self::standing::Counted;
-pub use self::standing::Standing;
 pub use self::state::{Reason, State};
 use crate::follow_up::{CaseMark, Replied};
 use crate::statement::Statement;
@@ -101,9 +98,6 @@ pub struct Finding {
     /// Whether a case about it was ever upheld, or it was ever accepted on another's word.
     #[prost(bool, tag = "24")]
     pub(crate) was_established: bool,
-    /// Whether a case about it was ever upheld.
-    #[prost(bool, tag = "28")]
-    pub(crate) was_upheld: bool,
     /// Its record's values when it was established, if corrections have followed.
     #[prost(message, optional, tag = "25")]
     pub(crate) decided_values: Option<Values>,

@@ -55,9 +55,7 @@ pub use corrections::{CorrectableField, Corrected, Corrections, FieldType, Known
 pub use exchanges::{By, Line};
 pub use extract::{CurrentRecord, Extract, ReadRights};
 pub use figures::{Audience, Figures, Section, Table};
-pub use finding::{
-    Decided, Duplicate, Finding, FindingType, LatePaperwork, Reason, Ruling, ShownBy, Standing, State,
-};
+pub use finding::{Decided, Duplicate, Finding, FindingType, LatePaperwork, Reason, Ruling, ShownBy, State};
 pub use follow_up::{Case, CaseMark, CaseState, Closing, Doubt, Replied, Reply};
 pub use follower::{Cause, Follower, Progress, Round};
 pub use grants::{state_at, stated_state_at};

@@ -175,10 +175,7 @@ impl Replying {
             );
             return Err(Refusal::new("not_accused", &[leaf], what).into());
         };
-        if selection.types.iter().any(|it| *it != kind)
-            || selection.claimant.is_some()
-            || !selection.standings.is_empty()
-        {
+        if selection.types.iter().any(|it| *it != kind) || selection.claimant.is_some() {
             let what = format!(
                 "case {leaf} is about {} as a whole: leave out the filters, or name its records",
                 kind.label()

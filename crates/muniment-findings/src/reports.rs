@@ -32,7 +32,7 @@ use crate::spool::Spool;
 const BY_ACCUSED: [&str; 5] = ["missing", "late", "third_party", "flagged_exchanges", "flagged_records"];
 
 impl Totals {
-    /// The totals of each group. `is_for_programs` adds the released columns that tables leave out.
+    /// The totals of each group. `is_for_programs` adds the columns that tables leave out.
     fn table(&self, by: By, is_for_programs: bool, figures: &Figures, bureaus: &Bureaus) -> Table {
         let is_shown = |column: &str| is_for_programs || by == By::DataSet || !BY_ACCUSED.contains(&column);
         let rows = self.rows(by, bureaus).into_iter().map(|(name, total)| {

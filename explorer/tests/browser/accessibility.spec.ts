@@ -31,7 +31,7 @@ for (const { locale, lang, colorScheme, width } of SETTINGS) {
         reconciliation: ".totals",
         effectiveness: ".plot",
         findings: ".questions",
-        "findings?standing=claim": ".findings",
+        "findings?state=open": ".findings",
         "inbox?bureau=2": ".findings",
         cases: ".cases",
         review: ".grants",

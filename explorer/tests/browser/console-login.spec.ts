@@ -74,13 +74,13 @@ test("staff deny 100 findings, decide a case, end a grant and export a package",
     await record(page);
     await expect(card(page, "By due date")).toContainText("Nothing waits.");
     const denied = await claimsAgainst(ledger, "wuhu");
-    expect(denied.map(({ answer }) => answer)).toEqual(Array(100).fill("denied"));
+    expect(denied.map(({ reason }) => reason)).toEqual(Array(100).fill("denied"));
     const who = ["explore", "who", String(denied[0].reply?.leaf), "--settings", office.settingsFile];
     expect(await muniment(...who)).toContain(subject);
   });
 
   await test.step("open a case in English, and close it in Chinese", async () => {
-    await page.goto(`${office.proxy.origin}/#/findings?standing=claim&bureau=2`);
+    await page.goto(`${office.proxy.origin}/#/findings?state=open&bureau=2`);
     await button(page, /^Open one case about these 2/).click();
     await dialog.getByLabel("Answer by").fill("2099-01-15");
     await review(page, "Used without a grant.");

@@ -79,20 +79,19 @@ test("a list says when earlier findings are left out, and its CSV file has them"
   open,
   sample,
 }) => {
-  const filter = ["--bureau", "2", "--claimant", "1", "--type", "outside-grant", "--standing", "claim"];
+  const filter = ["--bureau", "2", "--claimant", "1", "--type", "outside-grant", "--state", "open"];
   const [finding] = await sample.ledger.json<ListedFinding[]>("auditor", "finding", "list", ...filter);
   await page.route("**/api/findings", (route) => {
     const length = Math.min(route.request().postDataJSON().listed, 250);
     const findings = Array.from({ length }, (_, leaf) => ({
       ...finding,
       type: "missing",
-      standing: "claim",
       duplicate_of: null,
       leaf,
     }));
     return route.fulfill({ json: { basis: { records: 250, withheld: 0, complete: true }, findings } });
   });
-  await open("findings?standing=claim&type=missing&claimant=1&bureau=2");
+  await open("findings?type=missing&claimant=1&bureau=2");
   await expect(page.getByText("over 200 findings is shortened")).toBeVisible();
   const { name, rows } = await downloadCsv(page, "Download this list as CSV");
   expect([name, rows.length]).toEqual(["findings.csv", 250]);

@@ -59,11 +59,10 @@ test("the sample's cases can be filtered, and its answers are counted", async ({
     states.map((row) => [row.open, row.answered, row.established]),
   );
 
-  await open("findings?standing=fact&established_by=case");
-  await expect(card(page, "Selected findings").locator("tbody tr").first()).toContainText(
-    "Established: upheld by a supervisor",
-  );
-  await expect(card(page, "Selected findings")).not.toContainText("own record");
+  await open("findings?state=established");
+  const rowsShown = page.locator(".findings tbody tr");
+  await expect(rowsShown.filter({ hasText: "Established: upheld by a supervisor" })).not.toHaveCount(0);
+  await expect(rowsShown.filter({ hasNotText: "Established" })).toHaveCount(0);
 });
 
 /** Five claims against Bozhou. Wuhu, the supervisor, makes the last one itself. */

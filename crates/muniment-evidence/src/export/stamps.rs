@@ -79,11 +79,7 @@ impl Stamps {
             format!("anchors that cannot be used as time stamps were skipped: {count}. The first is {first}")
         });
         let withheld = (self.withheld > 0).then(|| {
-            format!(
-                "anchors that you may not read were skipped: {}. They are confidential, or the member is of \
-                 release 0.2.0 or earlier",
-                self.withheld
-            )
+            format!("anchors that you may not read were skipped: {}. They are confidential", self.withheld)
         });
         skipped.chain(withheld).collect()
     }

@@ -55,8 +55,7 @@ impl Judge<'_> {
         };
 
         let accepts_claim = decision.ruling == Ruling::Accepted && finding.is_claim();
-        finding.was_upheld |= decision.ruling == Ruling::Upheld;
-        finding.was_established |= accepts_claim || finding.was_upheld;
+        finding.was_established |= accepts_claim || decision.ruling == Ruling::Upheld;
         finding.first_decided_in.get_or_insert(decision.leaf.0);
         finding.accepted_ms = finding.accepted_ms.max(decision.accepted_at.0);
 

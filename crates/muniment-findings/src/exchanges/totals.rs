@@ -1,6 +1,6 @@
 //! Counts of exchanges and records: in all, by bureau, data set, consumer and day.
 //!
-//! Those by bureau and by consumer add up others' claims. Released JSON and CSV have them; tables do not.
+//! Those by bureau and by consumer add up others' claims. JSON and CSV have them; tables do not.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -97,7 +97,7 @@ impl Total {
 type ByBureau = BTreeMap<Option<u32>, Total>;
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct AtTime {
+struct AtTime {
     all: Total,
     bureaus: ByBureau,
 }
@@ -121,7 +121,7 @@ pub(crate) struct Totals {
     bureaus: ByBureau,
     data_sets: BTreeMap<String, Total>,
     consumers: BTreeMap<String, Total>,
-    pub(crate) times: ByQuarter<AtTime>,
+    times: ByQuarter<AtTime>,
     pub(crate) traffic: Traffic,
 }
 
@@ -213,7 +213,7 @@ impl Totals {
 
     pub(crate) fn to_json(&self, bureaus: &Bureaus) -> Value {
         let named = |totals| -> Value {
-            in_released_order::<String>(totals).map(|(name, it)| it.to_json(json!({"name": name}))).collect()
+            most_missing_first::<String>(totals).map(|(name, it)| it.to_json(json!({"name": name}))).collect()
         };
         json!({"bureaus": bureaus_to_json(&self.bureaus, bureaus), "data_sets": named(&self.data_sets), "consumers": named(&self.consumers)})
     }
@@ -239,14 +239,14 @@ pub(crate) fn name(bureau: Option<u32>, bureaus: &Bureaus) -> String {
 }
 
 /// Descending by missing reports, and then by mismatches.
-fn in_released_order<K>(totals: &BTreeMap<K, Total>) -> impl Iterator<Item = (&K, &Total)> {
+fn most_missing_first<K>(totals: &BTreeMap<K, Total>) -> impl Iterator<Item = (&K, &Total)> {
     let mut all = Vec::from_iter(totals);
     all.sort_by_key(|(_, total)| Reverse((total.missing, total.of(Status::Mismatched))));
     all.into_iter()
 }
 
 fn bureaus_to_json(totals: &ByBureau, bureaus: &Bureaus) -> Value {
-    in_released_order(totals)
+    most_missing_first(totals)
         .map(|(it, total)| total.to_json(json!({"bureau": it, "name": name(*it, bureaus)})))
         .collect()
 }

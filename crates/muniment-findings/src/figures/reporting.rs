@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use muniment_core::{BureauNumber, UnixMillis};
+use serde_json::{Value, json};
 
 use super::{Section, Table};
 use crate::DAY_MS;
@@ -20,9 +21,11 @@ struct Counts {
     long_spans: usize,
     corrected_times: usize,
     with_itself: usize,
+    /// Findings of the type `form`, which the totals by state leave out.
+    form: usize,
 }
 
-summed!(Counts { not_rechecked, reports, historic, long_spans, corrected_times, with_itself });
+summed!(Counts { not_rechecked, reports, historic, long_spans, corrected_times, with_itself, form });
 
 #[derive(Debug, Default)]
 pub(super) struct Reporting(BTreeMap<u32, Counts>);
@@ -57,12 +60,20 @@ impl Reporting {
         }
     }
 
-    pub(super) fn bureaus(&self) -> impl Iterator<Item = u32> {
+    pub(super) fn add_finding(&mut self, finding: &Finding) {
+        if finding.kind() == FindingType::Form
+            && let Some(bureau) = finding.bureau
+        {
+            self.0.entry(bureau).or_default().form += 1;
+        }
+    }
+
+    fn bureaus(&self) -> impl Iterator<Item = u32> {
         self.0.keys().copied()
     }
 
     /// A bureau's counts, with their names.
-    pub(super) fn of(&self, bureau: Option<u32>) -> [(&'static str, usize); 6] {
+    pub(super) fn of(&self, bureau: Option<u32>) -> [(&'static str, usize); 7] {
         let counts = bureau.and_then(|bureau| self.0.get(&bureau)).copied().unwrap_or_default();
         [
             ("not_rechecked", counts.not_rechecked),
@@ -71,7 +82,19 @@ impl Reporting {
             ("long_spans", counts.long_spans),
             ("corrected_times", counts.corrected_times),
             ("with_itself", counts.with_itself),
+            ("form", counts.form),
         ]
+    }
+
+    pub(super) fn to_json(&self, bureaus: &Bureaus) -> Value {
+        let rows = self.bureaus().map(|bureau| {
+            let mut row = json!({"bureau": bureau, "name": bureaus.name(BureauNumber(bureau))});
+            for (column, count) in self.of(Some(bureau)) {
+                row[column] = json!(count);
+            }
+            row
+        });
+        rows.collect()
     }
 
     pub(super) fn section(&self, bureaus: &Bureaus) -> Section {

@@ -4,7 +4,7 @@ use muniment_core::{BureauNumber, Verdict};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{Finding, LatePaperwork, Reason, ShownBy, Standing};
+use super::{Finding, LatePaperwork, Reason, ShownBy};
 use crate::follow_up::CaseMark;
 use crate::names::Bureaus;
 use crate::words::flags;
@@ -27,6 +27,7 @@ struct Json<'a> {
     claimed_as: Option<&'a str>,
     late_paperwork: Option<Value>,
     awaits_reply: bool,
+    answer: Option<&'static str>,
     reply: Option<Value>,
     reply_withheld: bool,
     case: Option<Value>,
@@ -41,11 +42,6 @@ struct Json<'a> {
     occurred_at_ms: u64,
     noticed_at_ms: u64,
     accepted_at_ms: u64,
-
-    standing: &'static str,
-    established_by: Option<&'static str>,
-    answer: Option<&'static str>,
-    outdated: bool,
 }
 
 impl Finding {
@@ -54,6 +50,7 @@ impl Finding {
         let late_paperwork = self.late_paperwork.map(|LatePaperwork { leaf, bureau, delay_ms }| {
             json!({"leaf": leaf, "bureau": bureau, "bureau_name": name(bureau), "delay_ms": delay_ms})
         });
+        let reply = self.last_reply();
 
         Json {
             leaf: self.leaf,
@@ -71,7 +68,8 @@ impl Finding {
             claimed_as: self.claimed_as.as_deref(),
             late_paperwork,
             awaits_reply: self.awaits_reply(),
-            reply: self.last_reply().map(|reply| json!({"leaf": reply.leaf, "text": reply.text})),
+            answer: reply.as_ref().map(|reply| reply.answer().name()),
+            reply: reply.map(|reply| json!({"leaf": reply.leaf, "text": reply.text})),
             reply_withheld: self.is_reply_withheld,
             case: self.case.map(CaseMark::to_json),
             changed_by: self.changed_by(),
@@ -85,22 +83,6 @@ impl Finding {
             occurred_at_ms: self.occurred_ms,
             noticed_at_ms: self.noticed_ms,
             accepted_at_ms: self.accepted_ms,
-
-            standing: self.standing().name(),
-            established_by: self.rests_on(),
-            answer: self.answer_name(),
-            outdated: self.is_outdated,
-        }
-    }
-
-    fn answer_name(&self) -> Option<&'static str> {
-        let is_claim = self.standing() == Standing::Claim;
-
-        match self.last_reply() {
-            _ if is_claim && self.is_confirmed() => Some("confirmed"),
-            Some(reply) => Some(reply.answer().name()),
-            None if is_claim && self.is_reply_withheld => Some("withheld"),
-            None => is_claim.then_some("unanswered"),
         }
     }
 }

@@ -165,7 +165,7 @@ impl Finding {
     }
 
     /// Whether another bureau now claims it with other values than those that were established.
-    pub(super) fn is_claimed_again(&self) -> bool {
+    fn is_claimed_again(&self) -> bool {
         self.is_outdated && self.is_claim() && !self.is_in_own_record() && self.is_in_the_records()
     }
 

@@ -28,7 +28,7 @@ pub(crate) fn sort_of_report(kind: u8) -> Option<usize> {
 
 /// Receives the details of a period, in no particular order.
 pub(crate) trait Sink: Send {
-    /// Whether its basis also counts records of other kinds that have a finding. Released reports do not.
+    /// Whether its basis also counts records of other kinds that have a finding. Only lists of findings do.
     fn counts_findings(&self) -> bool {
         false
     }

@@ -22,8 +22,7 @@ pub enum Proof {
     Quorum,
     /// By queries to the own bureau's nodes alone.
     OwnBureau,
-    /// By one node's lists, and its queries where it answers them. That works with every release and without a
-    /// quorum.
+    /// By one node's lists, and its queries where it answers them. That works without a quorum.
     List,
 }
 

@@ -23,9 +23,9 @@ use crate::words::meaning;
 
 /// The default number of terminals from which a certificate counts as shared.
 pub const TERMINALS: u16 = 3;
-/// The released figures that count flags as misuses, or a bureau's exchanges with itself. Tables have the
-/// pilot's figures instead.
-const SUPERSEDED: [&str; 3] = ["two_sided_percent", "flagged_refused", "flagged_served"];
+/// The figures that count flags whatever became of them, or a bureau's exchanges with itself. People would misread
+/// them, so tables have the pilot's figures instead.
+const ONLY_FOR_PROGRAMS: [&str; 3] = ["two_sided_percent", "flagged_refused", "flagged_served"];
 
 #[derive(Default)]
 pub(crate) struct Tally {
@@ -244,8 +244,8 @@ impl Effectiveness {
         json!({"basis": self.basis, "before": before, "after": after})
     }
 
-    /// Each figure in both periods. `is_for_programs` gives the released rows first, with times in
-    /// milliseconds.
+    /// Each figure in both periods. `is_for_programs` gives the counts of records and exchanges first, with
+    /// times in milliseconds.
     #[must_use]
     pub fn table(&self, is_for_programs: bool) -> Table {
         let row =
@@ -269,17 +269,17 @@ impl Effectiveness {
             let name = format!("terminals_of_{certificate}");
             std::iter::once(name).chain(counts).chain(["terminals of this certificate".to_owned()]).collect()
         });
-        let released = before
+        let counted = before
             .into_iter()
             .zip(after)
-            .filter(|((name, ..), _)| is_for_programs || !SUPERSEDED.contains(&name.as_str()));
-        let released: Vec<Vec<String>> = released.map(row).chain(shared).collect();
+            .filter(|((name, ..), _)| is_for_programs || !ONLY_FOR_PROGRAMS.contains(&name.as_str()));
+        let counted: Vec<Vec<String>> = counted.map(row).chain(shared).collect();
 
         let pilot = self.pilot_rows(is_for_programs);
         let parts = if is_for_programs {
-            [released, pilot, self.state_rows()]
+            [counted, pilot, self.state_rows()]
         } else {
-            [pilot, self.state_rows(), released]
+            [pilot, self.state_rows(), counted]
         };
         Table { columns: vec!["figure", "before", "after", "meaning"], rows: parts.concat() }
     }
@@ -327,7 +327,7 @@ impl Effectiveness {
         rows
     }
 
-    /// The totals of each group. `is_for_programs` adds the released columns that tables leave out.
+    /// The totals of each group. `is_for_programs` adds the columns that tables leave out.
     #[must_use]
     pub fn totals(&self, by: By, is_for_programs: bool) -> Table {
         let table = |tally: &Tally| tally.totals.table(by, is_for_programs, &tally.figures, &self.bureaus);

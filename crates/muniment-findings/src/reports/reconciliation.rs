@@ -160,7 +160,7 @@ impl Reconciliation {
         listed.each(|it| visit(Line { exchange: &it, bureaus: &self.bureaus }))
     }
 
-    /// The totals of each group. `is_for_programs` adds the released columns that tables leave out.
+    /// The totals of each group. `is_for_programs` adds the columns that tables leave out.
     #[must_use]
     pub fn totals(&self, by: By, is_for_programs: bool) -> Table {
         self.totals.table(by, is_for_programs, &self.figures, &self.bureaus)

@@ -18,7 +18,7 @@ use crate::read::{
 };
 
 /// Raise this when the files or the rules of findings change within a release.
-const FORMAT: u32 = 2;
+const FORMAT: u32 = 3;
 const PAGE_SIZE: u16 = 1_000;
 /// How many pages are fetched and verified while earlier ones are taken in.
 const PAGES_AHEAD: usize = 16;

@@ -13,8 +13,8 @@ use crate::replies::saying;
 use crate::samples::*;
 use crate::situations::{THEN, granted};
 
-const CLAIM: &str = "outside_grant claim unanswered 4";
-const UPHELD: &str = "outside_grant fact null 4";
+const CLAIM: &str = "outside_grant other open, answer null, rows 4";
+const UPHELD: &str = "outside_grant other upheld, answer null, rows 4";
 
 impl Model {
     /// Each case that a caller reads, as its state and why its closing is only a claim.
@@ -44,12 +44,15 @@ fn a_case_is_open_then_overdue_then_answered_then_closed() {
     model.later = 0;
     assert_eq!(
         (model.cases(AUDITOR), model.inbox(AUDITOR)),
-        (vec!["answered null".to_owned()], vec!["outside_grant claim denied 4".to_owned()])
+        (
+            vec!["answered null".to_owned()],
+            vec!["outside_grant other denied, answer denied, rows 4".to_owned()]
+        )
     );
     model.add(AUDITOR, &closing(NOW, case, "upheld", &[]));
     assert_eq!(model.cases(BOZHOU), ["closed null"]);
-    assert_eq!(model.inbox(BOZHOU), ["outside_grant fact denied 4"]);
-    assert_eq!(model.summary(), ["bozhou, by its replies and by cases: 1 upheld"]);
+    assert_eq!(model.inbox(BOZHOU), ["outside_grant other upheld, answer denied, rows 4"]);
+    assert_eq!(model.summary(), ["1 outside-grant against bozhou, claimed by hefei: upheld"]);
     assert_eq!([model.cases(HEFEI), model.cases(WUHU)], [[""; 0]; 2]);
 }
 
@@ -100,7 +103,7 @@ fn a_closing_covers_no_later_correction_and_its_supervisor_can_take_it_back() {
     assert_eq!(model.inbox(BOZHOU), [UPHELD]);
     assert_eq!(model.state(BOZHOU, claim), "established upheld, changed, returns to 4");
     model.decide(AUDITOR, claim, "dismissed");
-    assert_eq!(model.inbox(BOZHOU), ["outside_grant retracted null 50000"]);
+    assert_eq!(model.inbox(BOZHOU), ["outside_grant other dismissed, answer null, rows 50000"]);
 }
 
 #[test]
@@ -110,8 +113,11 @@ fn a_supervisor_can_find_a_misuse_that_has_no_flag() {
     let flagged = model.add(BOZHOU, &access("consumer", "a", THEN, json!({})));
     [unflagged, flagged].into_iter().for_each(|leaf| model.decide(AUDITOR, leaf, "upheld"));
     assert_eq!(
-        model.summary()[..2],
-        ["bozhou, by its own records: 1 outside-grant", "bozhou, by its replies and by cases: 2 upheld"]
+        model.summary(),
+        [
+            "1 missing against hefei, claimed by bozhou: open",
+            "2 outside-grant against bozhou, in its own record: upheld"
+        ]
     );
 }
 
@@ -121,9 +127,9 @@ fn explaining_a_case_leaves_an_acceptance_standing() {
     model.add(BOZHOU, &reply(NOW, "accept outside-grant", claim, &[]));
     let case = model.add(AUDITOR, &case(NOW, BOZHOU, "outside-grant", &[claim]));
     model.say(&saying(Answer::Explain), &[case], &Selection::default()).unwrap();
-    assert_eq!(model.inbox(AUDITOR), ["outside_grant fact accepted 4"]);
+    assert_eq!(model.inbox(AUDITOR), ["outside_grant other accepted, answer accepted, rows 4"]);
     model.say(&Replying { retract: true, ..saying(Answer::Deny) }, &[case], &Selection::default()).unwrap();
-    assert_eq!(model.inbox(HEFEI), ["outside_grant retracted denied 4"]);
+    assert_eq!(model.inbox(HEFEI), ["outside_grant other denied, answer denied, rows 4"]);
 }
 
 #[test]
@@ -134,7 +140,7 @@ fn a_reply_to_a_case_is_about_that_case_alone_and_as_a_whole() {
     assert!(model.say(&saying(Answer::Accept), &[first], &other_type).unwrap_err().contains("as a whole"));
     model.say(&saying(Answer::Accept), &[first], &all).unwrap();
     model.say(&saying(Answer::Deny), &[second], &all).unwrap();
-    assert_eq!(model.inbox(AUDITOR), ["outside_grant fact accepted 4"]);
+    assert_eq!(model.inbox(AUDITOR), ["outside_grant other accepted, answer accepted, rows 4"]);
     model.add(AUDITOR, &closing(NOW, first, "upheld", &[]));
     model.add(AUDITOR, &closing(NOW, second, "dismissed", &[]));
     assert_eq!(model.state(AUDITOR, claim), "cleared dismissed", "the latest closing counts");
@@ -148,7 +154,7 @@ fn the_accused_cannot_correct_an_upheld_case_away() {
     let escape = model.add(BOZHOU, &correction(NOW, before, "consumer", "org:nobody"));
     model.add(AUDITOR, &closing(NOW, opened, "upheld", &[escape]));
     model.add(BOZHOU, &correction(NOW, after, "authorisation", grant));
-    assert_eq!(model.summary()[1], "bozhou, by its replies and by cases: 2 upheld");
+    assert_eq!(model.summary()[1], "2 outside-grant against bozhou, in its own record: upheld");
 }
 
 #[test]

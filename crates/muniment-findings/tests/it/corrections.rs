@@ -1,10 +1,10 @@
 //! What a correction does to a record's findings.
 
 use muniment_core::RulesVersion;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::NOW;
-use crate::invariants::Run as _;
+use crate::invariants::{Run as _, list};
 use crate::model::Model;
 use crate::samples::*;
 use crate::situations::{DECEMBER, THEN, granted, granted_in};
@@ -26,20 +26,28 @@ fn an_access_that_is_corrected_to_another_purpose_is_rechecked() {
     assert_eq!(model.meaning(AUDITOR, leaf), format!("rechecked: A08 | {OPEN}"));
     model.add(BOZHOU, &correction(NOW, corrected, "value", "care"));
     assert_eq!(model.meaning(HEFEI, leaf), format!("rechecked: no flag | {AWAY}"));
-    assert_eq!(model.summary(), ["bozhou, by its own records: 1 corrected-away"]);
+    assert_eq!(model.summary(), ["1 outside-grant against bozhou, in its own record: corrected"]);
 }
 
 #[test]
-fn a_misuse_that_is_corrected_to_2020_is_corrected_away_in_december() {
+fn a_misuse_that_is_corrected_to_2020_is_cleared_in_december() {
     let (mut model, _) = granted(json!({}));
     model.later = 0;
     let leaf = model.add(BOZHOU, &access("consumer", "a", THEN, json!({})));
     model.add(BOZHOU, &correction(NOW, leaf, "occurred_at", THEN + DAY));
-    assert_eq!(model.summary(), ["bozhou, by its own records: 1 outside-grant, 1 corrected-away"]);
+    assert_eq!(
+        model.summary(),
+        [
+            "1 outside-grant against bozhou, in its own record: corrected",
+            "1 outside-grant against bozhou, in its own record: open"
+        ]
+    );
     model.add(BOZHOU, &correction(NOW, leaf, "occurred_at", "2020-03-01T08:00:00+08:00"));
-    assert_eq!(model.summary(), ["bozhou, by its own records: 2 corrected-away"]);
-    let facts = &model.reconcile(AUDITOR, &(1_577_836_800_000..1_609_459_200_000))["facts"][0];
-    assert_eq!([&facts["outside_grant"], &facts["corrected_away"], &facts["corrected_times"]], [1, 0, 1]);
+    assert_eq!(model.summary(), ["2 outside-grant against bozhou, in its own record: corrected"]);
+
+    let year_2020 = 1_577_836_800_000..1_609_459_200_000;
+    assert_eq!(model.summary_of(&year_2020), ["1 outside-grant against bozhou, in its own record: open"]);
+    assert_eq!(model.reconcile(AUDITOR, &year_2020)["facts"][0]["corrected_times"], 1);
 }
 
 #[test]
@@ -51,7 +59,8 @@ fn what_cannot_be_rechecked_keeps_its_finding_and_is_counted() {
     let unchecked =
         "open; this use cites no grant; a correction was not rechecked | corrected; not rechecked";
     assert!(model.meaning(AUDITOR, leaf).contains(unchecked));
-    assert_eq!(model.summary(), ["bozhou, by its own records: 1 outside-grant, 1 not-rechecked"]);
+    assert_eq!(model.summary(), ["1 outside-grant against bozhou, in its own record: open"]);
+    assert_eq!(model.reconcile(AUDITOR, &DECEMBER)["facts"][0]["not_rechecked"], 1);
     model.add(BOZHOU, &correction(NOW, leaf, "access_executed.authorisation.index", grant));
     assert_eq!(model.meaning(AUDITOR, leaf), format!("rechecked: no flag | {AWAY}"));
     assert!(model.meaning(WUHU, leaf).ends_with(unchecked), "Wuhu may not read the grant");
@@ -99,7 +108,15 @@ fn a_correction_of_a_retry_applies_to_the_first_report() {
     assert_eq!(model.meaning(HEFEI, first), format!("rechecked: no flag | {AWAY}"));
     assert_eq!(model.reconcile(HEFEI, &DECEMBER)["counts"]["matched"], 1);
     model.add(BOZHOU, &correction(NOW, retry, "purpose", "marketing"));
-    assert_eq!(model.summary()[0], "bozhou, by its own records: 1 outside-grant, 1 form");
+    assert_eq!(
+        model.summary(),
+        [
+            "1 differs against bozhou, claimed by hefei: open",
+            "1 differs against hefei, claimed by bozhou: open",
+            "1 form against bozhou, in its own record: open",
+            "1 outside-grant against bozhou, in its own record: open"
+        ]
+    );
 }
 
 #[test]
@@ -112,7 +129,10 @@ fn a_grantor_s_correction_covers_later_uses_and_clears_earlier_ones() {
     let later = model.add(BOZHOU, &access("consumer", "b", model.now, cites(grant)));
     assert_eq!(model.state(AUDITOR, earlier), "cleared covered_afterwards");
     assert_eq!(model.meaning(AUDITOR, later), "rechecked: A09 | A09 not confirmed by recount");
-    assert_eq!(model.reconcile(AUDITOR, &(model.now - DAY..model.now + DAY))["facts"][0]["outside_grant"], 0);
+    assert_eq!(
+        model.summary_of(&(model.now - DAY..model.now + DAY)),
+        ["1 missing against hefei, claimed by bozhou: open"]
+    );
     assert!(model.meaning(BOZHOU, grant).ends_with("record a new decision"));
 }
 
@@ -121,9 +141,10 @@ fn a_half_that_was_corrected_out_of_the_claimant_s_sight_is_not_missing() {
     let (mut model, grant) = granted(json!({}));
     model.add(HEFEI, &access("provider", "a", THEN, cites(grant)));
     let mistyped = model.add(BOZHOU, &access("consumer", "a", THEN, json!({"provider": "org:hefei-helth"})));
+    let is_claim = |finding: &Value| finding["bureau"] == BOZHOU && finding["claimant"] == HEFEI;
     let claims = |model: &Model| {
         [HEFEI, AUDITOR]
-            .map(|caller| model.reconcile(caller, &DECEMBER)["claims"].to_string().contains("\"bureau\":2"))
+            .map(|caller| list(&model.overview(caller, &DECEMBER)["findings"]).iter().any(is_claim))
     };
     assert_eq!(claims(&model), [true; 2]);
     model.add(BOZHOU, &correction(NOW, mistyped, "provider", HEALTH));
@@ -143,12 +164,17 @@ fn a_processor_that_cannot_read_the_grant_gets_no_claim_that_needs_it() {
 }
 
 #[test]
-fn a_mistyped_year_leaves_no_fact_in_that_year() {
+fn a_mistyped_year_leaves_no_open_finding_in_that_year() {
     let (mut model, _) = granted(json!({}));
     let leaf = model.add(BOZHOU, &access("consumer", "a", THEN + 365 * DAY, json!({})));
     model.add(BOZHOU, &correction(NOW, leaf, "occurred_at", THEN));
-    let facts = &model.reconcile(AUDITOR, &(THEN + 360 * DAY..THEN + 370 * DAY))["facts"][0];
-    assert_eq!([&facts["outside_grant"], &facts["corrected_away"]], [0, 1]);
+    assert_eq!(
+        model.summary_of(&(THEN + 360 * DAY..THEN + 370 * DAY)),
+        [
+            "1 form against bozhou, in its own record: open",
+            "1 outside-grant against bozhou, in its own record: corrected"
+        ]
+    );
 }
 
 #[test]
@@ -222,7 +248,8 @@ fn a_retry_stays_one_access_if_its_id_and_time_are_corrected() {
     model.add(BOZHOU, &correction(NOW, retry, "occurred_at", THEN));
     for period in [DECEMBER, 0..u64::MAX] {
         let report = model.reconcile(AUDITOR, &period);
-        assert_eq!((&report["counts"]["matched"], &report["claims"]), (&json!(1), &json!([])));
+        assert_eq!(report["counts"]["matched"], 1);
+        assert!(!model.summary_of(&period).concat().contains("claimed"), "{report}");
     }
 }
 
@@ -299,9 +326,9 @@ fn one_correction_covers_every_copy_of_a_second_report() {
             }
             model.add(BOZHOU, &mistyped);
             model.exchange("c", &cites(grant));
-            let mut standing = model.findings(AUDITOR, None);
-            standing.retain(|it| it["type"] != "form" && it["standing"] != "corrected_away");
-            assert!(standing.is_empty(), "version {rules}, copy {corrected}: {standing:?}");
+            let mut remaining = model.findings(AUDITOR, None);
+            remaining.retain(|it| it["type"] != "form" && it["reason"] != "corrected");
+            assert!(remaining.is_empty(), "version {rules}, copy {corrected}: {remaining:?}");
             assert_eq!(model.reconcile(AUDITOR, &DECEMBER)["counts"]["matched"], 3);
         }
     }

@@ -49,9 +49,9 @@ fn a_retry_is_no_second_misuse_but_another_access_at_that_time_is() {
     model.exchange("a", &json!({}));
     let retries = retry(&mut model, &access("consumer", "a", THEN, json!({})));
     assert_eq!(retries.map(|leaf| model.meaning(HEFEI, leaf)), ["", ""]);
-    assert_eq!(model.summary(), ["bozhou, by its own records: 1 outside-grant"]);
+    assert_eq!(model.summary(), ["1 outside-grant against bozhou, in both records: open"]);
     model.exchange("b", &json!({}));
-    assert_eq!(model.summary(), ["bozhou, by its own records: 2 outside-grant"]);
+    assert_eq!(model.summary(), ["2 outside-grant against bozhou, in both records: open"]);
 }
 
 #[test]
@@ -85,15 +85,19 @@ fn a_correction_of_either_retry_ends_the_first_report_s_misuse() {
         let mistyped = access("consumer", "a", THEN, with(cites(grant), json!({"purpose": "caer"})));
         let first = model.add(BOZHOU, &mistyped);
         let retries = retry(&mut model, &mistyped);
-        let standings = |model: &Model| -> Vec<Value> {
+        let states = |model: &Model| -> Vec<Value> {
             let of_bozhou = model.findings(AUDITOR, Some(BOZHOU)).into_iter();
             let misuses = of_bozhou.filter(|it| it["type"] == "outside_grant");
-            misuses.map(|it| json!([it["leaf"], it["standing"]])).collect()
+            misuses.map(|it| json!([it["leaf"], it["source"], it["state"], it["reason"]])).collect()
         };
         model.add(HEFEI, &correction(NOW, retries[which], "purpose", "care"));
-        assert_eq!(standings(&model), [json!([first, "fact"])], "only its submitter corrects a report");
+        assert_eq!(
+            states(&model),
+            [json!([first, "own", "open", null])],
+            "only its submitter corrects a report"
+        );
         model.add(BOZHOU, &correction(NOW, retries[which], "purpose", "care"));
-        assert_eq!(standings(&model), [json!([first, "corrected_away"])]);
+        assert_eq!(states(&model), [json!([first, "own", "cleared", "corrected"])]);
         assert!(
             model.meaning(HEFEI, first).contains("cleared; corrected"),
             "{}",
@@ -145,13 +149,14 @@ fn the_halves_agree_whichever_copy_of_an_unflagged_report_is_corrected() {
 }
 
 #[test]
-fn a_correction_of_a_retry_that_admits_a_misuse_makes_one_fact() {
+fn a_correction_of_a_retry_that_admits_a_misuse_makes_one_finding() {
     let (mut model, grant) = granted(json!({}));
     let report = access("consumer", "a", THEN, cites(grant));
     let (first, again) = (model.add(BOZHOU, &report), model.add_unrecognised(BOZHOU, &report));
     model.add(BOZHOU, &correction(NOW, again, "purpose", "marketing"));
-    let facts = model.findings(AUDITOR, None).into_iter().filter(|it| it["standing"] == "fact");
-    assert_eq!(facts.map(|it| it["leaf"].clone()).collect::<Vec<_>>(), [first]);
+    let findings = model.findings(AUDITOR, None).into_iter();
+    let own = findings.filter(|finding| finding["source"] == "own" && finding["state"] == "open");
+    assert_eq!(own.map(|it| it["leaf"].clone()).collect::<Vec<_>>(), [first]);
 }
 
 #[test]

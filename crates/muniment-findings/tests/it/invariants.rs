@@ -1,15 +1,17 @@
 //! What no rival can change, checked on a ledger in memory and on a running one.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use serde_json::{Value, json};
 
 use crate::model::Model;
-use crate::samples::{AUDITOR, BOZHOU, DAY, HEFEI, WUHU, with};
+use crate::samples::{AUDITOR, BOZHOU, DAY, HEFEI, WUHU};
 use crate::traffic::{DAYS, set_up};
 
 const STEPS: u64 = 12;
+const STATES: [&str; 4] = ["open", "answered", "established", "cleared"];
+const CLEARING_REASONS: [&str; 3] = ["corrected", "covered_afterwards", "dismissed"];
 pub(crate) const ALWAYS: Range<u64> = 0..u64::MAX;
 
 /// A ledger of four bureaus, and the JSON of its outputs.
@@ -43,48 +45,80 @@ pub(crate) fn check<R: Run>(seed: u64, now: u64, run: &mut R) {
 
     let [mut honest, mut rival] = set_up(run, seed, now);
     let start = now - DAY * (1 + seed % DAYS);
-    let (period, mut earlier) = (start..start + DAY * (1 + seed % 2), Value::Null);
+    let period = start..start + DAY * (1 + seed % 2);
+    let mut earlier = Vec::new();
     for step in 0..STEPS {
         honest.honest(run, step);
         (0..2).for_each(|_| rival.rival(run, step));
         if (STEPS - 1 - step).is_multiple_of(4) {
-            let later = run.reconcile(AUDITOR, &period);
-            check_no_fact_vanishes(&earlier, &later, seed);
+            let later = within(&period, &run.findings(AUDITOR, None));
+            check_nothing_vanishes(&earlier, &later, seed);
             earlier = later;
         }
     }
 
     let all = run.reconcile(AUDITOR, &ALWAYS);
-    for (report, period) in [(&earlier, &period), (&all, &ALWAYS)] {
+    let findings = run.findings(AUDITOR, None);
+    for (report, period) in [(&run.reconcile(AUDITOR, &period), &period), (&all, &ALWAYS)] {
         assert_eq!(honest_figures(report), honest_figures(&calm.reconcile(AUDITOR, period)), "seed {seed}");
+        check_totals(report, &within(period, &findings));
     }
 
-    let findings = run.findings(AUDITOR, None);
     assert_eq!(honest_states(&findings), honest_states(&calm.findings(AUDITOR, None)), "seed {seed}");
     check_only_people_establish(&findings, seed);
     check_inboxes(run, &findings, seed);
     check_agreement(&all, &findings, &run.views(AUDITOR), seed);
-    check_claims(&all, &findings, seed);
-    check_facts(&all, &findings, seed);
 }
 
-/// The honest bureaus' facts, and their claims about each other.
+/// The findings whose claimed time begins in a period.
+fn within(period: &Range<u64>, findings: &[Value]) -> Vec<Value> {
+    let is_within = |finding: &&Value| period.contains(&finding["occurred_at_ms"].as_u64().unwrap());
+    findings.iter().filter(is_within).cloned().collect()
+}
+
+/// Whether a finding rests on the word of another than the bureau concerned.
+fn is_claim(finding: &Value) -> bool {
+    finding["claimant"].is_u64() || finding["claimed_as"].is_string()
+}
+
+/// Whether the bureau concerned has itself submitted what shows a finding, or a person has established it.
+fn needs_no_other_s_word(finding: &Value) -> bool {
+    let is_in_own_record = !is_claim(finding) && finding["flags"] != json!([]);
+    is_in_own_record || finding["state"] == "established"
+}
+
+fn is_cleared_by_records(finding: &Value) -> bool {
+    finding["reason"] == "corrected" || finding["reason"] == "covered_afterwards"
+}
+
+fn is_about_pair(finding: &Value) -> bool {
+    finding["type"] == "missing" || finding["type"] == "differs"
+}
+
+/// How the honest bureaus report, and the totals of their claims about each other's reports. The totals about uses do
+/// not tell their claims from the rival's, so [`honest_states`] compares those findings.
 fn honest_figures(report: &Value) -> Vec<&Value> {
     let is_honest = |bureau: &Value| *bureau == HEFEI || *bureau == BOZHOU;
-    let is_counted = |it: &&Value| it["type"] != "withdrawn";
-    let claims = list(&report["claims"]).iter().filter(|it| is_honest(&it["claimant"])).filter(is_counted);
-    list(&report["facts"]).iter().chain(claims).filter(|it| is_honest(&it["bureau"])).collect()
+    let is_counted = |row: &&Value| is_about_pair(row) && is_honest(&row["other"]);
+
+    let states = list(&report["states"]).iter().filter(is_counted);
+    list(&report["facts"]).iter().chain(states).filter(|row| is_honest(&row["bureau"])).collect()
 }
 
-/// The states of the findings about the honest bureaus in their records. The rival's records shift all leaves.
+/// The findings about the honest bureaus, without the rival's undecided claims. The rival's records shift all leaves.
 fn honest_states(findings: &[Value]) -> Vec<String> {
     let is_honest = |bureau: &Value| *bureau == HEFEI || *bureau == BOZHOU;
+    let is_rival_s_claim =
+        |finding: &Value| !is_honest(&finding["submitter"]) && !needs_no_other_s_word(finding);
     let honest =
-        findings.iter().filter(|finding| is_honest(&finding["bureau"]) && is_honest(&finding["submitter"]));
+        findings.iter().filter(|finding| is_honest(&finding["bureau"]) && !is_rival_s_claim(finding));
 
-    let fields = ["exchange", "submitter", "type", "bureau", "state", "reason", "source"];
-    let mut states: Vec<_> =
-        honest.map(|finding| json!(fields.map(|field| &finding[field])).to_string()).collect();
+    let in_words = |finding: &Value| {
+        let what = fields(finding, &["exchange", "submitter", "type", "bureau", "data_of", "occurred_at_ms"]);
+        let progress = fields(finding, &["state", "reason", "source"]);
+        format!("{what} {progress}, counted: {}", finding["duplicate_of"].is_null())
+    };
+    let mut states: Vec<_> = honest.map(in_words).collect();
     states.sort_unstable();
     states
 }
@@ -98,44 +132,32 @@ fn check_only_people_establish(findings: &[Value], seed: u64) {
     }
 }
 
-fn check_no_fact_vanishes(earlier: &Value, later: &Value, seed: u64) {
-    let sum = |report: &Value, bureau: u32| -> u64 {
-        let row = report["facts"].as_array().into_iter().flatten().find(|it| it["bureau"] == bureau);
-        let facts = [
-            "outside_grant",
-            "attempt",
-            "over_quota",
-            "form",
-            "accepted",
-            "upheld",
-            "corrected_away",
-            "retracted",
-        ];
-        row.map_or(0, |row| facts.iter().map(|fact| row[fact].as_u64().unwrap()).sum())
-    };
-    for bureau in [HEFEI, BOZHOU, WUHU] {
-        assert!(
-            sum(earlier, bureau) <= sum(later, bureau),
-            "seed {seed}: {} became {}",
-            earlier["facts"],
-            later["facts"]
-        );
+fn check_nothing_vanishes(earlier: &[Value], later: &[Value], seed: u64) {
+    let identity = |finding: &Value| fields(finding, &["leaf", "type", "bureau"]);
+    let remaining: BTreeSet<String> = later.iter().map(identity).collect();
+
+    for finding in
+        earlier.iter().filter(|finding| finding["bureau"].is_u64() && needs_no_other_s_word(finding))
+    {
+        assert!(remaining.contains(&identity(finding)), "seed {seed}: {finding} has vanished");
     }
 }
 
-/// What identifies a finding in any output.
+fn fields(finding: &Value, names: &[&str]) -> String {
+    json!(Vec::from_iter(names.iter().map(|name| &finding[name]))).to_string()
+}
+
+/// What every output must say alike about a finding.
 fn key(finding: &Value) -> String {
-    json!(
-        ["leaf", "type", "standing", "established_by", "bureau", "claimant", "reply"]
-            .map(|field| &finding[field])
-    )
-    .to_string()
+    fields(finding, &["leaf", "type", "state", "reason", "bureau", "claimant", "reply"])
 }
 
 fn check_inboxes(run: &impl Run, findings: &[Value], seed: u64) {
     for bureau in [HEFEI, BOZHOU, WUHU] {
         let inbox = run.findings(bureau, Some(bureau));
-        for claim in findings.iter().filter(|it| it["standing"] == "claim" && it["bureau"] == bureau) {
+        let against_it = findings.iter().filter(|finding| finding["bureau"] == bureau);
+
+        for claim in against_it.filter(|finding| is_claim(finding) && !is_cleared_by_records(finding)) {
             let lines = |caller| {
                 let report = run.reconcile(caller, &ALWAYS);
                 json!(
@@ -151,7 +173,6 @@ fn check_inboxes(run: &impl Run, findings: &[Value], seed: u64) {
                 lines(AUDITOR),
                 lines(bureau)
             );
-            assert!(claim["claimant"].is_u64() || claim["claimed_as"].is_string(), "seed {seed}: {claim}");
         }
     }
 }
@@ -159,8 +180,8 @@ fn check_inboxes(run: &impl Run, findings: &[Value], seed: u64) {
 /// Whether an inbox lists a claim as the auditor does. A reply passes between halves that are paired, so it may
 /// differ where the claimant's confidential correction pairs them differently for the two.
 fn is_same_claim(run: &impl Run, bureau: u32, listed: &Value, claim: &Value) -> bool {
-    let without_reply = |finding: &Value| key(&with(finding.clone(), json!({"reply": null})));
-    if without_reply(listed) != without_reply(claim) {
+    let identity = |finding: &Value| fields(finding, &["leaf", "type", "bureau", "claimant"]);
+    if identity(listed) != identity(claim) || is_cleared_by_records(listed) {
         return false;
     }
 
@@ -170,28 +191,26 @@ fn is_same_claim(run: &impl Run, bureau: u32, listed: &Value, claim: &Value) -> 
     };
     let is_paired_differently = listed["other_leaf"] != claim["other_leaf"];
 
-    listed["reply"] == claim["reply"] || is_paired_differently && corrections(bureau) != corrections(AUDITOR)
+    key(listed) == key(claim) || is_paired_differently && corrections(bureau) != corrections(AUDITOR)
 }
 
 fn check_agreement(report: &Value, findings: &[Value], views: &[Value], seed: u64) {
     // A view lacks the other half. It has a dismissed `missing` or `differs`, but cannot tell if that has ended.
-    let needs_other_half = |finding: &Value| {
-        let is_about_pair = finding["type"] == "missing" || finding["type"] == "differs";
-        is_about_pair && finding["established_by"].is_null()
-    };
-    let keys = |all: &mut dyn Iterator<Item = &Value>, standing: &str| -> BTreeSet<String> {
-        all.filter(|finding| finding["standing"] == standing && !needs_other_half(finding)).map(key).collect()
-    };
+    let needs_other_half = |finding: &Value| is_about_pair(finding) && finding["state"] != "established";
+    let listed: BTreeSet<String> = findings.iter().map(key).collect();
 
-    let of_views = |standing| keys(&mut views.iter().flat_map(|view| list(&view["findings"])), standing);
-    assert_eq!(keys(&mut findings.iter(), "fact"), of_views("fact"), "seed {seed}");
-    // A list has a repeated claim once, and a fact that was only moved as a fact.
-    for standing in ["claim", "corrected_away", "retracted"] {
-        let only_listed = &keys(&mut findings.iter(), standing) - &of_views(standing);
-        assert_eq!(only_listed, BTreeSet::new(), "seed {seed}");
+    let of_views = Vec::from_iter(views.iter().flat_map(|view| list(&view["findings"])));
+    let viewed: BTreeSet<String> = of_views.iter().copied().map(key).collect();
+    for finding in findings.iter().filter(|finding| !needs_other_half(finding)) {
+        assert!(viewed.contains(&key(finding)), "seed {seed}: no view has {finding}");
     }
 
-    let listed: BTreeSet<String> = findings.iter().map(key).collect();
+    // A list has a repeated claim once.
+    for finding in of_views.into_iter().filter(|finding| needs_no_other_s_word(finding)) {
+        let may_be_left_out = is_cleared_by_records(finding) && finding["type"] != "form";
+        assert!(may_be_left_out || listed.contains(&key(finding)), "seed {seed}: the list lacks {finding}");
+    }
+
     for line in list(&report["exchanges"]) {
         assert!(list(&line["findings"]).iter().all(|it| listed.contains(&key(it))), "seed {seed}: {line}");
         for it in list(&line["reports"]) {
@@ -207,55 +226,45 @@ fn check_agreement(report: &Value, findings: &[Value], views: &[Value], seed: u6
 
 /// Whether a finding may be listed in a third party's report.
 fn may_stay_without_voice(finding: &Value) -> bool {
-    let rests_on_report = finding["standing"] == "claim" || finding["established_by"] == "own_record";
-    let is_cleared = finding["standing"] == "corrected_away" || finding["reason"] == "dismissed";
-
-    !rests_on_report || is_cleared || finding["type"] == "form"
+    finding["state"] == "established" || finding["state"] == "cleared" || finding["type"] == "form"
 }
 
-pub(crate) fn is_in_claims_row(finding: &Value, row: &Value) -> bool {
-    ["type", "claimant", "bureau"].iter().all(|field| finding[field] == row[field])
-}
-
-/// A decided finding is listed once, with its decision's standing. The totals also count what its record shows.
-fn check_claims(report: &Value, findings: &[Value], seed: u64) {
-    for row in list(&report["claims"]) {
-        let listed = findings.iter().filter(|finding| is_in_claims_row(finding, row));
-        let undecided = listed.clone().filter(|finding| finding["standing"] == "claim").count();
-        let reopened = listed
-            .filter(|finding| finding["standing"] == "retracted" || finding["outdated"] == true)
-            .count();
-
-        assert!((undecided..=undecided + reopened).any(|count| row["count"] == count), "seed {seed}: {row}");
-    }
-}
-
-fn check_facts(report: &Value, findings: &[Value], seed: u64) {
-    for row in list(&report["facts"]) {
-        let listed = || findings.iter().filter(|finding| finding["bureau"] == row["bureau"]);
-        let facts = |by: &'static str| {
-            listed().filter(move |finding| finding["standing"] == "fact" && finding["established_by"] == by)
-        };
-        assert_eq!(row["accepted"], facts("acceptance").count(), "seed {seed}: {row}");
-        assert_eq!(row["upheld"], facts("case").count(), "seed {seed}: {row}");
-
-        // Each finding on the bureau's own word counts once: by its type, or as corrected away.
-        let own = listed().filter(|finding| {
-            finding["claimant"].is_null() && finding["claimed_as"].is_null() && finding["flags"] != json!([])
-        });
-        let mut counted = row["corrected_away"].as_u64().unwrap();
-
-        for kind in ["outside_grant", "attempt", "over_quota", "form"] {
-            let undecided = facts("own_record").filter(|finding| finding["type"] == kind).count();
-            let decided =
-                own.clone().filter(|finding| finding["type"] == kind && finding["established_by"] == "case");
-
-            assert!(
-                (undecided..=undecided + decided.count()).any(|count| row[kind] == count),
-                "seed {seed}: {row}"
-            );
-            counted += row[kind].as_u64().unwrap();
+/// Checks that a report's `states`, and its counts of the type `form`, count exactly these findings.
+pub(crate) fn check_totals(report: &Value, findings: &[Value]) {
+    let mut listed = BTreeMap::<_, u64>::new();
+    for finding in findings.iter().filter(|finding| finding["duplicate_of"].is_null()) {
+        for total in totals_of(finding) {
+            *listed.entry(total).or_default() += 1;
         }
-        assert_eq!(counted, own.count() as u64, "seed {seed}: {row}");
     }
+
+    let mut counted = BTreeMap::new();
+    for row in list(&report["states"]) {
+        for column in STATES.into_iter().chain(CLEARING_REASONS) {
+            let total = json!([row["bureau"], row["other"], row["type"], column]);
+            counted.insert(total.to_string(), row[column].as_u64().unwrap());
+        }
+    }
+    for row in list(&report["facts"]) {
+        counted.insert(json!([row["bureau"], "form"]).to_string(), row["form"].as_u64().unwrap());
+    }
+
+    counted.retain(|_, count| *count > 0);
+    assert_eq!(counted, listed);
+}
+
+/// The totals that must count a finding.
+fn totals_of(finding: &Value) -> Vec<String> {
+    if finding["type"] == "form" {
+        return vec![json!([finding["bureau"], "form"]).to_string()];
+    }
+
+    let other = if is_about_pair(finding) { &finding["claimant"] } else { &finding["data_of"] };
+    let mut columns = vec![&finding["state"]];
+    if finding["state"] == "cleared" {
+        columns.push(&finding["reason"]);
+    }
+
+    let total = |column: &Value| json!([finding["bureau"], other, finding["type"], column]).to_string();
+    columns.into_iter().map(total).collect()
 }

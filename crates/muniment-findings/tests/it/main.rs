@@ -27,8 +27,8 @@ mod review;
 mod samples;
 mod search;
 mod situations;
-mod standings;
 mod states;
+mod summary;
 mod traffic;
 mod uncertain;
 
@@ -67,6 +67,6 @@ fn the_invariants_hold_with_a_rival() {
 
         let cut = NOW - samples::DAY * (1 + seed % traffic::DAYS) - 1_000;
         model.check_split(samples::AUDITOR, &[0, cut, u64::MAX]);
-        model.check_claims_are_listed();
+        model.check_states_are_listed();
     });
 }

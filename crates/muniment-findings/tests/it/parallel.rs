@@ -24,7 +24,7 @@ fn a_use_that_an_earlier_parallel_grant_covers_is_no_misuse() {
     grant(&mut model, json!({}));
     assert_eq!(model.state(BOZHOU, before), "cleared covered_afterwards");
     assert_eq!(model.meaning(BOZHOU, after), "another grant between these parties covers it");
-    assert_eq!(model.summary(), ["bozhou, by its own records: 1 corrected-away"]);
+    assert_eq!(model.summary(), ["1 outside-grant against bozhou, in both records: covered_afterwards"]);
     model.add(HEFEI, &record("catalogue_withdrawn", NOW, json!({"data_set": DATA_SET})));
     let withdrawn = model.add(BOZHOU, &access("consumer", "c", NOW + 1_000, cites(tax)));
     assert!(model.meaning(BOZHOU, withdrawn).starts_with("withdrawn concerning bozhou"));

@@ -6,12 +6,12 @@ use std::ops::Range;
 use futures::executor::block_on;
 use muniment_core::UnixMillis;
 use muniment_core::follow_up::Answer;
-use muniment_findings::Standing;
+use muniment_findings::State;
 use muniment_findings::reports::{Findings, Selection};
 use serde_json::{Value, json};
 
 use crate::NOW;
-use crate::invariants::{ALWAYS, Run as _, is_in_claims_row, list};
+use crate::invariants::{ALWAYS, Run as _, list};
 use crate::model::Model;
 use crate::replies::saying;
 use crate::samples::*;
@@ -57,7 +57,7 @@ impl Sum {
 }
 
 impl Model {
-    fn overview(&self, caller: u32, period: &Range<u64>) -> Value {
+    pub(crate) fn overview(&self, caller: u32, period: &Range<u64>) -> Value {
         let period = UnixMillis(period.start)..UnixMillis(period.end);
         json!(
             block_on(Findings::of_period(&self.caller(caller), &period, &Selection::default(), usize::MAX))
@@ -88,17 +88,20 @@ impl Model {
         }
     }
 
-    /// Checks that the totals of claims count exactly the findings that `--standing claim` lists.
-    pub(crate) fn check_claims_are_listed(&self) {
+    /// Checks that the totals of each state count exactly the findings that `--state` selects.
+    pub(crate) fn check_states_are_listed(&self) {
         let always = UnixMillis(0)..UnixMillis(u64::MAX);
-        let claims = Selection { standings: vec![Standing::Claim], ..Selection::default() };
-        let found = json!(
-            block_on(Findings::of_period(&self.caller(AUDITOR), &always, &claims, usize::MAX)).unwrap()
-        );
+        let source = self.caller(AUDITOR);
 
-        for row in list(&found["claims"]) {
-            let listed = list(&found["findings"]).iter().filter(|finding| is_in_claims_row(finding, row));
-            assert_eq!(row["count"], listed.count(), "{row}");
+        for state in State::ALL {
+            let selection = Selection { states: vec![state], ..Selection::default() };
+            let found =
+                json!(block_on(Findings::of_period(&source, &always, &selection, usize::MAX)).unwrap());
+
+            let total: u64 =
+                list(&found["states"]).iter().map(|row| row[state.name()].as_u64().unwrap()).sum();
+            let listed = list(&found["findings"]).iter().filter(|finding| finding["duplicate_of"].is_null());
+            assert_eq!(total, listed.count() as u64, "{state:?}");
         }
     }
 

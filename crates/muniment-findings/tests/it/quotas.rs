@@ -22,7 +22,7 @@ fn the_report_that_passes_the_quota_has_a_finding() {
     let [within, beyond] = ["a", "b"].map(|id| model.exchange(id, &rows(grant, 60)));
     assert_eq!([model.meaning(HEFEI, within), model.meaning(HEFEI, beyond)], ["", OPEN_IN_BOTH]);
     assert_eq!(model.meaning(BOZHOU, beyond - 1), format!("{OPEN_IN_BOTH}; counted with leaf {beyond}"));
-    assert_eq!(model.summary(), ["bozhou, by its own records: 1 over-quota"]);
+    assert_eq!(model.summary(), ["1 over-quota against bozhou, in both records: open"]);
 }
 
 #[test]

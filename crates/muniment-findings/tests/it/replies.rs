@@ -13,6 +13,7 @@ use crate::invariants::Run as _;
 use crate::model::Model;
 use crate::samples::*;
 use crate::situations::{THEN, granted};
+use crate::summary::progress;
 
 pub(crate) fn saying(answer: Answer) -> Replying {
     Replying { bureau: BureauNumber(BOZHOU), answer, text: "Why".to_owned(), retract: false, seen: None }
@@ -61,12 +62,14 @@ impl Model {
         Ok(drafts.map_err(|it| it.to_string())?.into_iter().map(write).collect())
     }
 
-    /// Bozhou's findings as a caller sees them, each as its type, standing, answer and rows.
+    /// Bozhou's findings as a caller sees them, each as its type, source, progress, answer and rows.
     pub(crate) fn inbox(&self, caller: u32) -> Vec<String> {
-        let line = |it: &serde_json::Value| {
-            format!("{} {} {} {}", it["type"], it["standing"], it["answer"], it["rows"])
+        let line = |finding: &serde_json::Value| {
+            let [kind, source, answer, rows] =
+                ["type", "source", "answer", "rows"].map(|name| &finding[name]);
+            format!("{kind} {source} {}, answer {answer}, rows {rows}", progress(finding)).replace('"', "")
         };
-        self.findings(caller, Some(BOZHOU)).iter().map(|it| line(it).replace('"', "")).collect()
+        self.findings(caller, Some(BOZHOU)).iter().map(line).collect()
     }
 }
 
@@ -110,7 +113,7 @@ fn only_the_concerned_bureau_s_latest_reply_counts() {
         meaning.ends_with(&format!("bozhou explained outside-grant in leaf {last}: \"Why\"")),
         "{meaning}"
     );
-    assert_eq!(model.summary(), ["outside-grant against bozhou: 1 claimed by hefei; explained"]);
+    assert_eq!(model.summary(), ["1 outside-grant against bozhou, claimed by hefei: explained"]);
 }
 
 #[test]
@@ -121,33 +124,34 @@ fn a_reply_that_the_claimant_cannot_read_is_not_called_missing() {
         model.meaning(HEFEI, claim),
         "outside-grant concerning bozhou, in hefei's record: open; this use cites no grant; as far as you may read"
     );
-    assert_eq!(model.inbox(AUDITOR), ["outside_grant claim denied 4"]);
-    let claims = &model.reconcile(HEFEI, &(0..u64::MAX))["claims"][0];
-    assert_eq!([&claims["withheld"], &claims["unanswered"]], [1, 0]);
+    assert_eq!(model.inbox(AUDITOR), ["outside_grant other denied, answer denied, rows 4"]);
+    assert_eq!(model.finding(HEFEI, claim)["reply_withheld"], true);
+    let states = &model.reconcile(HEFEI, &(0..u64::MAX))["states"][0];
+    assert_eq!([&states["open"], &states["uncertain"]], [1, 1]);
 }
 
 #[test]
 fn an_acceptance_covers_no_later_correction_and_is_retracted_only_on_purpose() {
     let ((mut model, claim), all) = (Model::claimed(), Selection::default());
     model.say(&saying(Answer::Accept), &[claim], &all).unwrap();
-    assert_eq!(model.inbox(HEFEI), ["outside_grant fact accepted 4"]);
+    assert_eq!(model.inbox(HEFEI), ["outside_grant other accepted, answer accepted, rows 4"]);
     assert!(model.say(&saying(Answer::Explain), &[claim], &all).unwrap_err().contains("add --retract"));
     let corrected = model.add(HEFEI, &correction(NOW, claim, "rows", 50_000));
-    assert_eq!(model.inbox(BOZHOU), ["outside_grant fact accepted 4"]);
+    assert_eq!(model.inbox(BOZHOU), ["outside_grant other accepted, answer accepted, rows 4"]);
     assert_eq!(model.state(BOZHOU, claim), "established accepted, changed, returns to 2");
-    assert_eq!(model.summary()[1], "outside-grant against bozhou: 1 claimed by hefei; unanswered");
+    assert_eq!(model.finding(AUDITOR, claim)["awaits_reply"], true);
     let unseen = model.say(&saying(Answer::Accept), &[claim], &all).unwrap_err();
     assert!(unseen.ends_with(&format!("--corrections-until {corrected} to include that")), "{unseen}");
     model.say(&saying(Answer::Deny), &[], &all).unwrap();
-    assert_eq!(model.inbox(AUDITOR), ["outside_grant fact accepted 4"]);
-    assert_eq!(model.summary()[1], "outside-grant against bozhou: 1 claimed by hefei; denied");
+    assert_eq!(model.inbox(AUDITOR), ["outside_grant other accepted, answer accepted, rows 4"]);
+    assert_eq!(model.finding(AUDITOR, claim)["awaits_reply"], false);
     assert_eq!(model.state(AUDITOR, claim), "established accepted, changed");
     model.say(&Replying { retract: true, ..saying(Answer::Deny) }, &[claim], &all).unwrap();
-    assert_eq!(model.summary()[0], "bozhou, by its replies and by cases: 1 retracted");
+    assert_eq!(model.summary(), ["1 outside-grant against bozhou, claimed by hefei: denied"]);
     model
         .say(&Replying { seen: Some(LeafIndex(corrected)), ..saying(Answer::Accept) }, &[claim], &all)
         .unwrap();
-    assert_eq!(model.inbox(AUDITOR), ["outside_grant fact accepted 50000"]);
+    assert_eq!(model.inbox(AUDITOR), ["outside_grant other accepted, answer accepted, rows 50000"]);
 }
 
 #[test]
@@ -159,13 +163,16 @@ fn an_accepted_claim_returns_to_its_bureau_if_its_claimant_withdraws_it() {
 }
 
 #[test]
-fn an_accepted_missing_half_stays_a_fact_when_it_arrives() {
+fn an_accepted_missing_half_stays_established_when_it_arrives() {
     let (mut model, grant) = granted(json!({}));
     let claim = model.add(HEFEI, &access("provider", "a", THEN, cites(grant)));
     model.say(&saying(Answer::Accept), &[claim], &Selection::default()).unwrap();
-    assert_eq!(model.inbox(AUDITOR), ["missing fact accepted 1"]);
+    assert_eq!(model.inbox(AUDITOR), ["missing other accepted, answer accepted, rows 1"]);
     model.add(BOZHOU, &access("consumer", "a", THEN, with(cites(grant), json!({"rows": 2}))));
-    assert_eq!(model.inbox(AUDITOR), ["missing fact accepted 1", "differs claim unanswered 1"]);
+    assert_eq!(
+        model.inbox(AUDITOR),
+        ["missing other accepted, answer accepted, rows 1", "differs other open, answer null, rows 1"]
+    );
 }
 
 #[test]
@@ -194,11 +201,11 @@ fn a_flood_gets_one_reply_unless_that_would_cover_more() {
     assert_eq!(model.say(&saying(Answer::Deny), &[], &Selection::default()), Ok(vec![70]));
     model.add(HEFEI, &correction(NOW, first + 1, "rows", 9));
     model.add(HEFEI, &access("provider", "later", THEN, json!({})));
-    let said = "outside-grant against bozhou:";
+    let said = "outside-grant against bozhou, claimed by hefei";
     assert_eq!(
         model.summary(),
-        [(2, "unanswered"), (1, "explained"), (69, "denied")]
-            .map(|(count, it)| format!("{said} {count} claimed by hefei; {it}"))
+        [(69, "denied"), (1, "explained"), (2, "open")]
+            .map(|(count, progress)| format!("{count} {said}: {progress}"))
     );
 }
 
@@ -261,9 +268,9 @@ fn a_reply_does_not_answer_a_correction_that_came_after_it_was_written() {
         let written = reply(model.now - 1, what, claim, &[]);
         model.add(HEFEI, &correction(NOW, claim, "rows", 40_000));
         model.add(BOZHOU, &written);
-        assert_eq!(model.inbox(BOZHOU), ["outside_grant claim unanswered 40000"]);
+        assert_eq!(model.inbox(BOZHOU), ["outside_grant other open, answer null, rows 40000"]);
         model.add(BOZHOU, &reply(model.now, what, claim, &[]));
-        assert_eq!(model.inbox(BOZHOU), ["outside_grant claim explained 40000"]);
+        assert_eq!(model.inbox(BOZHOU), ["outside_grant other explained, answer explained, rows 40000"]);
     }
 }
 

@@ -43,7 +43,7 @@ fn an_earlier_correction_frees_an_id_for_one_access_in_any_period() {
         assert_eq!(findings[0]["reason"], "corrected");
 
         let facts = &model.reconcile(AUDITOR, &(start..u64::MAX))["facts"][0];
-        assert_eq!([&facts["form"], &facts["corrected_away"]], [2, 0], "{facts}");
+        assert_eq!(facts["form"], 2, "{facts}");
     }
 }
 

@@ -49,7 +49,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 200, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Default::default() })]
 
     #[test]
-    fn no_correction_makes_a_fact_vanish(
+    fn no_correction_makes_a_finding_vanish(
         field in "(access_executed\\.|actor\\.)?(side|outcome|items|rows|subject_tags|authorisation|consumer|occurred_at|[a-z]{0,3})(\\.index|\\.from_ms|\\.)?",
         value in "|[0-9]{1,21}|-1|refused|provider|[A-Za-z0-9+/]{43}=|\\PC{0,12}",
     ) {
@@ -57,6 +57,7 @@ proptest! {
         let leaf = model.add(BOZHOU, &access("consumer", "a", THEN, json!({})));
         model.add(BOZHOU, &correction(NOW, leaf, &field, value));
         prop_assert!(model.meaning(AUDITOR, leaf).contains("outside-grant concerning bozhou"));
-        prop_assert!(model.summary()[0].starts_with("bozhou, by its own records: 1 "));
+        let counted = "1 outside-grant against bozhou, in its own record";
+        prop_assert!(model.summary().iter().any(|line| line.starts_with(counted)));
     }
 }

@@ -40,6 +40,18 @@ impl Model {
         block_on(reader.views(&[record])).unwrap()[0].in_words(&reader.bureaus).join(" | ")
     }
 
+    /// Whom a use's finding concerns, and on whose word it rests. Empty if there is no finding.
+    fn claim(&self, caller: u32, leaf: u64) -> String {
+        let finding = self.finding(caller, leaf);
+        if finding.is_null() {
+            return String::new();
+        }
+
+        let [state, kind, bureau, claimant, name] =
+            ["state", "type", "bureau_name", "claimant_name", "claimed_as"].map(|field| &finding[field]);
+        format!("{state} {kind} against {bureau}, by {claimant}, as {name}").replace('"', "")
+    }
+
     /// Both sides' reports of an access. Returns the consumer's leaf.
     pub(crate) fn exchange(&mut self, id: &str, more: &Value) -> u64 {
         self.add(HEFEI, &access("provider", id, THEN, more.clone()));
@@ -74,7 +86,7 @@ fn backdated_reports_become_claims_a_day_after_their_acceptance() {
     model.later = DAY - 1_000;
     assert!(model.summary().is_empty() && model.findings(HEFEI, Some(HEFEI)).is_empty());
     model.later = DAY + 1_000;
-    assert_eq!(model.summary(), ["missing against hefei: 12 claimed by bozhou; unanswered"]);
+    assert_eq!(model.summary(), ["12 missing against hefei, claimed by bozhou: open"]);
     // Hefei looked last before they were due, and sees them whatever time they claim.
     assert_eq!(model.findings_since(HEFEI, Some(HEFEI), NOW + DAY - 1_000).len(), 12);
     assert!(model.findings_since(HEFEI, Some(HEFEI), NOW + DAY + 1_000).is_empty());
@@ -94,7 +106,7 @@ fn exchanges_with_itself_are_counted_apart() {
         model.add(BOZHOU, &access(side, &format!("own-{number}"), THEN, own.clone()));
     }
     let after = model.reconcile(AUDITOR, &DECEMBER);
-    assert_eq!((&after["claims"], &after["pilot"]), (&before["claims"], &before["pilot"]));
+    assert_eq!((&after["states"], &after["pilot"]), (&before["states"], &before["pilot"]));
     assert_eq!(
         [&after["pilot"]["exchanges"], &after["pilot"]["both_reported"], &after["facts"][1]["with_itself"]],
         [2, 1, 70]
@@ -110,7 +122,7 @@ fn a_provider_s_report_of_a_misuse_is_its_claim_until_the_consumer_reports_it_to
         model.meaning(BOZHOU, leaf),
         "outside-grant concerning bozhou, in hefei's record: open; this use cites no grant"
     );
-    assert_eq!(model.summary(), ["outside-grant against bozhou: 1 claimed by hefei; unanswered"]);
+    assert_eq!(model.summary(), ["1 outside-grant against bozhou, claimed by hefei: open"]);
     assert!(model.findings(HEFEI, Some(HEFEI)).is_empty());
     let served = |model: &Model| {
         ["served_established", "served_claimed"]
@@ -121,7 +133,13 @@ fn a_provider_s_report_of_a_misuse_is_its_claim_until_the_consumer_reports_it_to
     for _ in 0..2 {
         model.add(BOZHOU, &access("consumer", "a", THEN, json!({})));
     }
-    assert_eq!(model.summary(), ["bozhou, by its own records: 1 outside-grant, 1 form"]);
+    assert_eq!(
+        model.summary(),
+        [
+            "1 form against bozhou, in its own record: open",
+            "1 outside-grant against bozhou, in both records: open"
+        ]
+    );
     assert_eq!(served(&model), [0, 1], "nobody has decided");
 }
 
@@ -133,11 +151,11 @@ fn a_lone_failed_call_has_no_finding_and_a_refused_one_is_an_attempt() {
     assert!(model.findings(AUDITOR, None).is_empty() && report["exchanges"][0]["missing"].is_null());
     assert!(list(&report["totals"]["bureaus"]).iter().all(|it| it["missing"] == 0), "{report}");
     model.exchange("b", &json!({"outcome": "OUTCOME_REFUSED"}));
-    assert_eq!(model.summary(), ["bozhou, by its own records: 1 attempt"]);
+    assert_eq!(model.summary(), ["1 attempt against bozhou, in both records: open"]);
 }
 
 #[test]
-fn a_withdrawal_is_never_a_fact() {
+fn a_withdrawal_always_rests_on_another_s_word() {
     // Later rules raise no flag for a licence whose issuer has no owner.
     let (mut model, grant) = granted_in(Model::under(RulesVersion(5), NOW), json!({}));
     model.add(WUHU, &published(NOW, "dataset:new", "org:nobody"));
@@ -157,27 +175,27 @@ fn a_withdrawal_is_never_a_fact() {
 
     model.add(HEFEI, &record("catalogue_withdrawn", NOW, json!({"data_set": DATA_SET})));
     let leaf = model.add(BOZHOU, &access("consumer", "b", NOW + 1_000, cites(grant)));
-    assert_eq!(model.standing(BOZHOU, leaf), "withdrawn, bozhou: claimed by hefei; unanswered");
-    let unowned = "withdrawn, no bureau: claimed in the name org:nobody; unanswered";
-    let reported = "withdrawn, bozhou: claimed by wuhu, on the records of org:hefei-health; unanswered";
+    assert_eq!(model.claim(BOZHOU, leaf), "open withdrawn against bozhou, by hefei, as null");
+    let unowned = "open withdrawn against null, by null, as org:nobody";
+    let reported = "open withdrawn against bozhou, by wuhu, as org:hefei-health";
     for (issuer, bureau, reporter, expected) in [
-        (HEALTH, HEFEI, BOZHOU, "withdrawn, bozhou: claimed by hefei; unanswered"),
+        (HEALTH, HEFEI, BOZHOU, "open withdrawn against bozhou, by hefei, as null"),
         ("org:nobody", WUHU, BOZHOU, unowned),
         ("org:nobody", WUHU, HEFEI, unowned),
     ] {
         model.submit(bureau, &licence("licence_issued", NOW, issuer, json!({})));
         model.submit(bureau, &licence("licence_revoked", NOW, issuer, json!({})));
         let leaf = model.add(reporter, &licence("licence_used", NOW + 1_000, issuer, json!({})));
-        assert!(model.standing(AUDITOR, leaf).ends_with(expected), "{}", model.standing(AUDITOR, leaf));
+        assert_eq!(model.claim(AUDITOR, leaf), expected);
     }
     let checked = licence("licence_used", NOW + 1_000, HEALTH, json!({"mode": "LICENCE_USE_CHECKED"}));
     let leaf = model.add(BOZHOU, &checked);
-    assert_eq!(model.standing(BOZHOU, leaf), "");
+    assert_eq!(model.claim(BOZHOU, leaf), "");
     let leaf = model.add(
         WUHU,
         &access("provider", "c", NOW + 1_000, with(cites(grant), json!({"provider": DEPARTMENTS[2]}))),
     );
-    assert_eq!(model.standing(BOZHOU, leaf), reported);
+    assert_eq!(model.claim(BOZHOU, leaf), reported);
 }
 
 #[test]
@@ -238,9 +256,9 @@ fn a_lawful_access_that_is_reported_late_is_no_misuse() {
     // Hefei avoids the flag by claiming a later time, which its partner's contradicts.
     model.add(HEFEI, &late("provider", NOW + 3 * DAY / 2));
     let expected = [
-        "bozhou, by its own records: 1 form",
-        "differs against bozhou: 1 claimed by hefei; unanswered",
-        "differs against hefei: 1 claimed by bozhou; unanswered",
+        "1 differs against bozhou, claimed by hefei: open",
+        "1 differs against hefei, claimed by bozhou: open",
+        "1 form against bozhou, in its own record: open",
     ];
     assert_eq!(model.summary(), expected);
 }
@@ -281,7 +299,7 @@ fn a_new_owner_does_not_answer_for_a_late_report_of_its_predecessor_s_time() {
         ["a", "b"].map(|id| model.add(HEFEI, &access("provider", id, NOW + 1_000, json!({}))));
     assert!(model.findings(AUDITOR, Some(WUHU)).is_empty());
     let findings = model.findings(AUDITOR, None);
-    assert_eq!(findings.iter().find(|it| it["leaf"] == confirmed).unwrap()["answer"], "confirmed");
+    assert_eq!(findings.iter().find(|it| it["leaf"] == confirmed).unwrap()["source"], "both");
 }
 
 #[test]
@@ -329,6 +347,6 @@ fn halves_that_differ_accuse_no_bureau_for_a_name_without_an_owner() {
     model.add(HEFEI, &access("provider", "a", THEN, json!({"consumer": "org:shop"})));
     model.add(BOZHOU, &access("consumer", "a", THEN, json!({"consumer": "org:shop", "rows": 2})));
     let summary = model.summary();
-    let expected = "differs against no bureau: 1 claimed by hefei";
+    let expected = "1 differs against no bureau, claimed by hefei";
     assert!(summary.iter().any(|line| line.starts_with(expected)), "{summary:?}");
 }

@@ -13,7 +13,7 @@ use muniment_client::Client;
 use muniment_core::follow_up::Answer;
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_findings::reports::Selection;
-use muniment_findings::{AwaitingCase, Bureaus, FindingType, Standing};
+use muniment_findings::{AwaitingCase, Bureaus, FindingType};
 use muniment_io::{UsageError, console, now};
 
 use self::list::ListArguments;
@@ -62,9 +62,6 @@ pub(crate) struct Filters {
     /// Select this type. May be repeated.
     #[arg(long = "type", value_name = "TYPE", value_parser = one_of(&FindingType::ALL, FindingType::name))]
     types: Vec<FindingType>,
-    /// For older scripts: select by whose word a finding rests on, which is not its state. May be repeated.
-    #[arg(long = "standing", value_name = "STANDING", value_parser = one_of(&Standing::ALL, Standing::name))]
-    standings: Vec<Standing>,
 }
 
 impl Filters {
@@ -74,12 +71,7 @@ impl Filters {
 
     fn selection(&self, bureaus: &Bureaus) -> Result<Selection, UsageError> {
         let claimant = self.claimant.as_ref().map(|name| bureaus.find(name)).transpose()?;
-        Ok(Selection {
-            claimant,
-            types: self.types.clone(),
-            standings: self.standings.clone(),
-            ..Selection::default()
-        })
+        Ok(Selection { claimant, types: self.types.clone(), ..Selection::default() })
     }
 }
 

@@ -76,7 +76,7 @@ impl Sheet {
         }
     }
 
-    /// Moves a column to the end, so that it does not shift those of earlier releases.
+    /// Moves a column to the end, so that it follows all of the records' own fields.
     pub(super) fn move_last(&mut self, name: &str) {
         self.columns.sort_by_key(|column| column == name);
     }

@@ -54,15 +54,7 @@ impl Run for Running {
 
     fn findings(&self, caller: u32, bureau: Option<u32>) -> Vec<Value> {
         let whose = if bureau == Some(caller) { "" } else { " --all" };
-        let mut rows = list(&printed(&self.0, context(caller), &format!("finding list{whose}"))).to_vec();
-
-        // A second standing has a row of its own, which tests/compat/test_standings.py checks.
-        rows.dedup_by(|second, first| {
-            let is_same =
-                ["leaf", "type", "bureau", "state", "moved"].iter().all(|key| second[key] == first[key]);
-            is_same && second["duplicate_of"].is_u64()
-        });
-        rows
+        list(&printed(&self.0, context(caller), &format!("finding list{whose}"))).to_vec()
     }
 
     /// The views of `query`, which the other commands must print alike.

@@ -155,12 +155,15 @@ fn check_findings(ledger: &Ledger) {
     check_manual(ledger);
 }
 
-/// Runs the manual's commands. `$LEAF` is Bozhou's last unanswered finding, and `$CASE` the last case.
+/// Runs the manual's commands. `$LEAF` is the last unanswered finding in Bozhou's own records, and `$CASE` the last
+/// case.
 fn check_manual(ledger: &Ledger) {
     let states = || Vec::from_iter(list(&audit(ledger, "case list")).iter().map(|it| it["state"].clone()));
     assert_eq!(states(), ["closed", "answered", "open", "overdue"]);
     let last = |command: &str| list(&audit(ledger, command)).last().unwrap()["leaf"].to_string();
-    let leaf = last("finding list --bureau bozhou --unanswered --standing fact --type outside-grant");
+    let unanswered = audit(ledger, "finding list --bureau bozhou --unanswered --type outside-grant");
+    let own = list(&unanswered).iter().rfind(|finding| finding["claimant"].is_null());
+    let leaf = own.unwrap()["leaf"].to_string();
     let report = last("record list --submitter bozhou --kind access_executed --limit 1");
     let manual = include_str!("../../../../docs/findings.md");
     let commands =

@@ -61,11 +61,6 @@ export interface Finding {
   readonly occurred_at_ms: number;
   readonly noticed_at_ms: number;
   readonly accepted_at_ms: number;
-
-  /** No page shows these three. Links from release 0.4.0 select by them. */
-  readonly standing: string;
-  readonly established_by: string | null;
-  readonly answer: string | null;
 }
 
 export interface ListedFinding extends Finding {

@@ -57,7 +57,7 @@ function Selected({ report, scope, selection }: Props & { selection: Selection }
   const { fields } = useText(SEARCH_TEXT);
   const words = useFindingWords();
 
-  const { state, reason, type, bureau, claimant, data_of, late_by, standing } = selection;
+  const { state, reason, type, bureau, claimant, data_of, late_by } = selection;
   return (
     <>
       <Facts>
@@ -71,7 +71,6 @@ function Selected({ report, scope, selection }: Props & { selection: Selection }
         )}
         {late_by !== undefined && <Fact name={fields.late_by}>{words.concerned(late_by)}</Fact>}
         {reason && <Fact name={fields.reason}>{text.counts[reason]}</Fact>}
-        {standing && <Fact name={text.source}>{text.olderLink}</Fact>}
         <PeriodFact scope={scope} />
       </Facts>
       <SelectionList

@@ -8,11 +8,6 @@ import { CLEARING_REASONS, FINDING_TYPES, isAboutUse, STATES } from "./finding";
 import type { ClearingReason, Finding, FindingType, State } from "./finding";
 import type { Scope } from "./read";
 
-/** The values in links from release 0.4.0, which also say `misuse` for `use`. */
-const STANDINGS = ["fact", "claim", "corrected_away", "retracted"];
-const GROUNDS = ["own_record", "acceptance", "case"];
-const ANSWERS = ["unanswered", "explained", "denied", "withheld", "confirmed", "unconfirmed"];
-
 /** An absent condition selects all. A bureau that is `null` selects the findings without one. */
 export interface Selection {
   readonly state?: State | undefined;
@@ -23,10 +18,6 @@ export interface Selection {
   readonly data_of?: number | null | undefined;
   /** The bureau whose late paperwork covered the use. */
   readonly late_by?: number | null | undefined;
-
-  readonly standing?: string | undefined;
-  readonly established_by?: string | undefined;
-  readonly answer?: string | undefined;
 }
 
 export function selectionHref(selection: Selection, scope: Scope): string {
@@ -35,7 +26,7 @@ export function selectionHref(selection: Selection, scope: Scope): string {
 }
 
 export function hasSelection(params: URLSearchParams): boolean {
-  return ["state", "type", "standing"].some((name) => params.has(name));
+  return ["state", "type"].some((name) => params.has(name));
 }
 
 export function readSelection(params: URLSearchParams): Selection {
@@ -44,18 +35,14 @@ export function readSelection(params: URLSearchParams): Selection {
   const bureau = (field: FieldName): number | null | undefined =>
     readValues(params, field, "choice", (text) => (text === "none" ? null : parseBureau(text)))[0];
 
-  const type = choice("type", [...FINDING_TYPES, "use", "misuse"] as const);
   return {
     state: choice("state", STATES),
     reason: choice("reason", CLEARING_REASONS),
-    type: type === "misuse" ? "use" : type,
+    type: choice("type", [...FINDING_TYPES, "use"] as const),
     bureau: bureau("bureau"),
     claimant: bureau("claimant"),
     data_of: bureau("data_of"),
     late_by: bureau("late_by"),
-    standing: choice("standing", STANDINGS),
-    established_by: choice("established_by", GROUNDS),
-    answer: choice("answer", ANSWERS),
   };
 }
 
@@ -68,14 +55,13 @@ export function isOfGroup({ state, type }: Selection, finding: Finding): boolean
 }
 
 export function isSelected(selection: Selection, finding: Finding): boolean {
-  const { answer = finding.answer, late_by } = selection;
+  const { late_by } = selection;
 
-  const hasAnswer = answer === "unconfirmed" ? finding.answer !== "confirmed" : answer === finding.answer;
   const late = finding.late_paperwork;
   const hasPaperwork = late_by === undefined || (late?.bureau === late_by && late.delay_ms > 0);
-  const hasValues = (
-    ["reason", "bureau", "claimant", "data_of", "standing", "established_by"] as const
-  ).every((name) => selection[name] === undefined || selection[name] === finding[name]);
+  const hasValues = (["reason", "bureau", "claimant", "data_of"] as const).every(
+    (name) => selection[name] === undefined || selection[name] === finding[name],
+  );
 
-  return isOfGroup(selection, finding) && hasAnswer && hasPaperwork && hasValues;
+  return isOfGroup(selection, finding) && hasPaperwork && hasValues;
 }

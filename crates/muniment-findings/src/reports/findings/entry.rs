@@ -3,7 +3,7 @@
 use muniment_core::{BureauNumber, Kind, UnixMillis, Verdict};
 use serde::Serialize;
 
-use crate::finding::{Finding, Reason, ShownBy, Values};
+use crate::finding::{Finding, Reason, ShownBy};
 use crate::names::Bureaus;
 use crate::reports::Element;
 use crate::statement::Statement;
@@ -29,9 +29,6 @@ pub struct Entry {
     what: String,
     #[prost(uint64, tag = "8")]
     rows: u64,
-    /// The values of today, if those above are the established ones.
-    #[prost(message, optional, tag = "9")]
-    current: Option<Values>,
 }
 
 impl Entry {
@@ -42,7 +39,6 @@ impl Entry {
         "occurred_at",
         "type",
         "concerns",
-        "standing",
         "flags",
         "name",
         "what",
@@ -63,30 +59,17 @@ impl Entry {
     ];
 
     pub(crate) fn new(finding: &Finding, kind: Kind, current: &Statement<'_>) -> Self {
-        Self::of_kind_name(finding, kind_name(kind.number()), current)
-    }
-
-    /// The entry of one of its finding's [rows](super::Selection::rows).
-    pub(super) fn row(&self, finding: Finding) -> Self {
-        match &self.current {
-            Some(current) => Self::of_kind_name(&finding, &self.kind, &current.statement()),
-            None => Self { finding, ..self.clone() },
-        }
-    }
-
-    fn of_kind_name(finding: &Finding, kind: &str, current: &Statement<'_>) -> Self {
         let about = finding.values(*current);
         let [provider, consumer] = about.parties.map(str::to_owned);
         Self {
             finding: finding.clone(),
-            kind: kind.to_owned(),
+            kind: kind_name(kind.number()).to_owned(),
             submitter: finding.submitter,
             exchange: about.exchange.to_owned(),
             provider,
             consumer,
             what: about.what.to_owned(),
             rows: about.rows,
-            current: finding.decided_values.is_some().then(|| Values::from(*current)),
         }
     }
 
@@ -107,7 +90,6 @@ impl Entry {
             time(UnixMillis(finding.occurred_ms)),
             finding.kind().label(),
             finding.bureau.map_or_else(|| "(no bureau)".to_owned(), name),
-            finding.standing_in_words(bureaus),
             flags(Verdict(finding.flags)).join(" "),
             finding.name.clone(),
         ];
@@ -159,7 +141,7 @@ impl Element for Entry {
             rows: u64,
         }
 
-        let Self { finding, kind, submitter, exchange, provider, consumer, what, rows, .. } = self;
+        let Self { finding, kind, submitter, exchange, provider, consumer, what, rows } = self;
         Json {
             finding: finding.json(bureaus),
             kind,

@@ -89,7 +89,7 @@ impl<'a> Lister<'a> {
         let within_record = (finding.kind() as u64) << 34 | u64::from(!finding.is_moved) << 33 | bureau;
         let key = [at_ms, finding.leaf, within_record, finding.occurred_ms];
 
-        self.selection.rows(finding).into_iter().try_for_each(|row| self.listed.push(key, &entry.row(row)))
+        self.listed.push(key, entry)
     }
 
     pub(super) fn finish(self, basis: Basis, bureaus: Bureaus, figures: Figures) -> Findings {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use muniment_core::BureauNumber;
 
-use crate::finding::{Finding, FindingType, Standing, State};
+use crate::finding::{Finding, FindingType, State};
 
 /// Which findings are listed. All conditions must hold, and an empty list is no condition.
 #[derive(Clone, Debug, Default)]
@@ -22,10 +22,6 @@ pub struct Selection {
     pub types: Vec<FindingType>,
     /// Their states. These select a flaw of form only if its type is named.
     pub states: Vec<State>,
-    /// Their standings.
-    pub standings: Vec<Standing>,
-    /// Whether a finding that has two standings is listed once for each, as programs for release 0.4.0 expect.
-    pub row_per_standing: bool,
     /// Whether only those that await a reply are selected.
     pub unanswered: bool,
     /// Whether only those that have changed since their decision are selected.
@@ -40,17 +36,6 @@ impl Selection {
         let has_leaf = self.leaves.is_empty() || self.leaves.contains(&finding.leaf);
 
         has_type && has_leaf && self.has_bureaus(finding) && self.has_progress(finding)
-    }
-
-    /// The rows of a selected finding.
-    pub(super) fn rows(&self, finding: &Finding) -> Vec<Finding> {
-        let mut rows = vec![finding.clone()];
-
-        if self.row_per_standing {
-            rows.extend(finding.without_decision());
-            rows.retain(|row| self.standings.is_empty() || self.standings.contains(&row.standing()));
-        }
-        rows
     }
 
     /// Whether a finding has returned to the selected inbox.
@@ -72,12 +57,7 @@ impl Selection {
     fn has_progress(&self, finding: &Finding) -> bool {
         let is_unwanted_form = finding.kind() == FindingType::Form && self.types.is_empty();
         let has_state = self.states.is_empty() || self.states.contains(&finding.state()) && !is_unwanted_form;
-        let has_standing = self.standings.is_empty()
-            || self.standings.iter().any(|standing| finding.has_standing(*standing));
 
-        has_state
-            && has_standing
-            && (!self.unanswered || finding.awaits_reply())
-            && (!self.changed || finding.is_changed())
+        has_state && (!self.unanswered || finding.awaits_reply()) && (!self.changed || finding.is_changed())
     }
 }

@@ -11,7 +11,7 @@ use super::table::shared_line;
 use super::{Entry, Findings, Selection, Shown};
 use crate::ALWAYS;
 use crate::figures::Figures;
-use crate::finding::{Finding, Standing, State};
+use crate::finding::{Finding, State};
 use crate::packed::Packed as _;
 use crate::store::{Group, Item, Node, Store, Summary};
 
@@ -24,7 +24,6 @@ impl Item for Entry {
     fn likeness(&self) -> Vec<u8> {
         let finding = &self.finding;
         let bureaus = [finding.bureau, finding.provider, finding.claimant, finding.returns_to()];
-        let standings = Standing::ALL.map(|standing| finding.has_standing(standing));
         let marks = [
             finding.awaits_reply(),
             finding.duplicate.is_some(),
@@ -34,7 +33,7 @@ impl Item for Entry {
         ];
         let line = shared_line(finding).map(|(.., name)| name);
 
-        ((finding.kind(), finding.reason(), line), bureaus, (standings, marks)).to_packed()
+        ((finding.kind(), finding.reason(), line), bureaus, marks).to_packed()
     }
 }
 

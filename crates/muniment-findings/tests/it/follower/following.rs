@@ -9,9 +9,7 @@ use muniment_core::{BureauNumber, UnixMillis};
 use muniment_findings::reports::{
     Cases, Effectiveness, Findings, Inbox, Listed, Reconciliation, Review, ReviewOptions, Selection, Shown,
 };
-use muniment_findings::{
-    Cause, Follower, Need, Progress, Round, Source, Standing, State, Waiting, WithStore, words,
-};
+use muniment_findings::{Cause, Follower, Need, Progress, Round, Source, State, Waiting, WithStore, words};
 use prost::Message as _;
 use prost_reflect::DynamicMessage;
 use serde_json::{Value, json};
@@ -111,7 +109,7 @@ fn some_result(source: &dyn Source, random: &mut Random) -> Value {
         Selection { data_of: Some(BureauNumber(HEFEI)), ..Selection::default() },
         Selection { bureau, unanswered: true, ..Selection::default() },
         Selection { states: vec![State::Open, State::Cleared], ..Selection::default() },
-        Selection { standings: vec![Standing::Claim], row_per_standing: true, ..Selection::default() },
+        Selection { claimant: Some(BureauNumber(HEFEI)), ..Selection::default() },
     ]);
 
     match random.below(9) {

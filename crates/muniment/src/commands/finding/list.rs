@@ -58,9 +58,7 @@ impl ListArguments {
     fn selection(&self, own: Option<BureauNumber>, bureaus: &Bureaus) -> Result<Selection, UsageError> {
         let own =
             own.ok_or_else(|| UsageError("the context has no bureau: add --bureau or --all".to_owned()));
-        let is_by_state = self.by_age || self.changed || self.unanswered || !self.states.is_empty();
         let selection = Selection {
-            row_per_standing: self.output != RowsFormat::Table && !is_by_state && !self.of_our_data,
             bureau: self.bureau.as_ref().map(|name| bureaus.find(name)).transpose()?,
             states: if self.by_age { vec![State::Open] } else { self.states.clone() },
             unanswered: self.unanswered,

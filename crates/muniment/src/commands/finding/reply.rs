@@ -25,7 +25,7 @@ const NAMED_MAX: usize = 8;
 /// Arguments of the commands that reply.
 #[derive(Debug, Args)]
 #[command(group(
-    ArgGroup::new("which").required(true).multiple(true).args(["leaves", "all", "since", "until", "claimant", "types", "standings"])
+    ArgGroup::new("which").required(true).multiple(true).args(["leaves", "all", "since", "until", "claimant", "types"])
 ))]
 pub(crate) struct ReplyArguments {
     /// The record of a finding, or a case. Without one, the options select among the unanswered findings.

@@ -74,8 +74,10 @@ fn one_record_denies_a_flood_and_only_the_claimant_reads_it() {
     let replies = printed(&ledger, "bozhou", "finding deny --claimant hefei --text <b>Never</b>");
     let [reply] = list(&replies) else { panic!("{replies}") };
     assert_eq!(list(&reply["leaves"]).len(), FLOOD);
-    let claims = &printed(&ledger, "hefei", "report reconcile")["claims"];
-    assert_eq!([&claims[0]["denied"], &claims[0]["unanswered"]], [FLOOD, 0]);
+    let states = &printed(&ledger, "hefei", "report reconcile")["states"];
+    assert_eq!([&states[0]["answered"], &states[0]["open"]], [FLOOD, 0]);
+    let findings = printed(&ledger, "hefei", "finding list --of-our-data");
+    assert_eq!(list(&findings).iter().filter(|finding| finding["reason"] == "denied").count(), FLOOD);
     assert_eq!(["hefei", "wuhu"].map(|it| is_withheld(&ledger, it, &reply["leaf"])), [false, true]);
     let page = report(&ledger, "flood", &reply["leaves"][17]);
     assert!(
