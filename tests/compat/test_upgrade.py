@@ -276,16 +276,17 @@ class OutsideAuditor(unittest.TestCase):
         hold = event("legal_hold_set", {"data_set": "dataset:c"})
         leaf = cluster.submit("outside", hold, "--receipt", "hold.txt")["leaf"]
 
-        # A search needs a trusted member. The release, which reads these contexts below, does not know that key.
+        # A search and an audit need a trusted member. The release, which reads these contexts below, does not know that key.
         contexts = cluster.home / "ledger/moved.toml"
         without_trusted_member = contexts.read_text()
         cluster.muniment("outside", "context", "set", "outside", "--trusted-member=wuhu.dev.anhui.example")
         self.assertEqual([row["leaf"] for row in cluster.json("outside", "query", "--data-set", "dataset:c")], [leaf])
-        contexts.write_text(without_trusted_member)
 
         cluster.muniment("outside", "audit", "run")
         compared = cluster.muniment("outside", "checkpoint", "compare", "--output=json")
         self.assertEqual([row["holds"] for row in json.loads(compared.stdout)], [True] * 3)
+
+        contexts.write_text(without_trusted_member)
         for command in (["verify", "hold.txt", "--trust", "trust.json"], ["audit", "run"]):
             cluster.muniment("outside", *command, programs=RELEASED)
 
