@@ -126,7 +126,7 @@ impl Judge<'_> {
     fn add_parallel(&self, version: &Recorded, entry: &Entry, counting: &mut Counting) -> bool {
         let mut is_covered = false;
 
-        for other in self.parallel_cover(&version.record) {
+        for other in self.parallel_cover(&version.record, 0) {
             let leaf = other.granted.leaf;
             if counting.parallel.len() == PARALLEL_MAX && !counting.parallel.contains_key(&leaf) {
                 continue;

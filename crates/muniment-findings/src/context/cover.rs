@@ -32,7 +32,10 @@ pub(super) enum Cover {
 impl<'a> Judge<'a> {
     pub(super) fn cover(&self, used: &Use<'_>) -> Cover {
         let record = &*used.version.record;
-        if self.parallel_cover(record).next().is_some() {
+
+        // No quota has counted these rows. To use one, the report must be corrected to cite that grant.
+        let uncounted_rows = if used.statement.is_served() { u64::MAX } else { 0 };
+        if self.parallel_cover(record, uncounted_rows).next().is_some() {
             return Cover::ByParallelGrant;
         }
 

@@ -2,7 +2,7 @@
 //!
 //! A citation is often a program's choice among several grants, and no order of choosing is always right. So
 //! a use has no finding if another grant between the same parties covered it. Rows beyond a quota also need room
-//! there.
+//! there. A use outside the cited grant is counted against no quota, so only a grant without one covers it.
 
 use std::hash::RandomState;
 use std::sync::{Arc, OnceLock};
@@ -67,20 +67,20 @@ impl Context {
 }
 
 impl<'a> Judge<'a> {
-    /// The parallel grants that covered a version in time.
-    pub(super) fn parallel_cover(&self, version: &Record) -> impl Iterator<Item = &'a History> {
+    /// The parallel grants that covered a version in time, with a quota of at least `rows` or none.
+    pub(super) fn parallel_cover(&self, version: &Record, rows: u64) -> impl Iterator<Item = &'a History> {
         let report = self.found.leaf;
         let used = Statement::of(version).unwrap_or_default();
         let parallel = match self.cited(version) {
             Cited::Open(cited) if !used.is_of_licence() => {
-                Some(self.context.parallel_grants(cited, self.sought(version, 0), report))
+                Some(self.context.parallel_grants(cited, self.sought(version, rows), report))
             }
             _ => None,
         };
 
         let compared = parallel.into_iter().flatten().take(COMPARED_MAX);
         compared.filter(move |other| {
-            let cover = self.first_cover(other, version, 0);
+            let cover = self.first_cover(other, version, rows);
             cover.is_some_and(|edition| edition.is_in_time(report, version))
         })
     }

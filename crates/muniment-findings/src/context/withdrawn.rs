@@ -109,7 +109,7 @@ impl Judge<'_> {
             remarks.insert(Remark::ClearedByIssuer);
         }
         if remaining != 0 {
-            // The member may be too old to tell, and knows only the issuer's latest corrections.
+            // The member knows only the issuer's latest corrections.
             remarks.insert(Remark::LicenceNotRechecked);
             return Some(Finding { flags: remaining, is_state_uncertain: true, ..finding });
         }

@@ -31,6 +31,25 @@ fn a_use_that_an_earlier_parallel_grant_covers_is_no_misuse() {
 }
 
 #[test]
+fn a_parallel_grant_with_a_quota_covers_no_use_until_that_cites_it() {
+    let (mut model, tax) = granted(json!({"purposes": ["tax"]}));
+    let limited = grant(&mut model, json!({"quota_rows": 10}));
+    let rows = |grant, rows: u64| with(cites(grant), json!({"rows": rows}));
+
+    let small = model.add(BOZHOU, &access("consumer", "a", THEN, rows(tax, 9)));
+    let large = model.add(BOZHOU, &access("consumer", "b", THEN, rows(tax, 5_000)));
+    let moved = model.add(BOZHOU, &access("consumer", "c", THEN, rows(limited, 9)));
+    model.add(BOZHOU, &correction(NOW, moved, "authorisation", tax));
+
+    for leaf in [small, large, moved] {
+        assert_eq!(model.state(AUDITOR, leaf), "open", "{}", model.meaning(AUDITOR, leaf));
+    }
+
+    model.add(BOZHOU, &correction(NOW, small, "authorisation", limited));
+    assert_eq!(model.state(AUDITOR, small), "cleared corrected");
+}
+
+#[test]
 fn rows_exceed_a_quota_only_if_they_fit_into_no_parallel_grant() {
     // Each use has whether it cites the newer grant, its purpose and its rows.
     for (uses, facts) in [
