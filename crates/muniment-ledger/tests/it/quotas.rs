@@ -320,6 +320,27 @@ fn a_corrected_citation_takes_no_rows_where_the_report_would_have_taken_none() {
 }
 
 #[test]
+fn a_side_that_is_corrected_to_the_submitter_s_own_takes_rows() {
+    let mut quota = Quota::new(6, 100, "");
+    let (leaf, _) = quota.add(BOZHOU, quota.access(Side::Provider, "a", 70));
+    assert_eq!(quota.used(), [0, 0]);
+
+    quota.correct(BOZHOU, leaf, "side", "SIDE_CONSUMER");
+    assert_eq!(quota.used(), [0, 70]);
+}
+
+#[test]
+fn from_version_6_a_stranger_s_report_does_not_show_how_many_rows_are_left() {
+    for (rules, flags) in [(5, "A09"), (6, "")] {
+        let mut quota = Quota::new(rules, 10, "");
+        quota.add(HEFEI, quota.access(Side::Provider, "a", 3));
+
+        assert_eq!(quota.add(WUHU, quota.access(Side::Provider, "b", 7)).1, "");
+        assert_eq!(quota.add(WUHU, quota.access(Side::Provider, "c", 8)).1, flags);
+    }
+}
+
+#[test]
 fn a_time_that_is_corrected_into_a_quota_takes_rows() {
     let mut quota = Quota::new(6, 0, "");
     let before = UnixMillis(quota.scene.now);

@@ -1,7 +1,7 @@
 //! Counts the rows under a quota: each exchange once, and as last corrected.
 
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, LeafIndex, v1};
+use muniment_core::{BureauNumber, LeafIndex, RulesVersion, v1};
 
 use super::edit::{Edit, Target};
 use crate::judge::{Candidate, Effects};
@@ -38,6 +38,11 @@ pub(in crate::rules) fn count(
     }
     // A prediction has no side, and so belongs to no earlier exchange.
     let is_prediction = candidate.side.is_none();
+    if state.rules() >= RulesVersion::UNSTATED_LIMITS && !is_prediction && !is_party(state, known, submitter)
+    {
+        // Its flag would tell a stranger how many rows are left.
+        return None;
+    }
     if is_counted && !is_prediction {
         let report = CountedReport {
             side: CountedSide::new(state.suite(), grant, is_consumer, transfer.exchange),
@@ -96,6 +101,14 @@ pub(in crate::rules) fn uses_side(
         Some(owner) => owner == bureau,
         None => is_grantor || known.applicant == Some(bureau),
     }
+}
+
+/// Whether a bureau reports for a side of a grant, or for its processor.
+fn is_party(state: &impl ReadState, known: &Authorisation, bureau: BureauNumber) -> bool {
+    let is_processor =
+        known.versions.iter().any(|version| state.names().owner(&version.processor) == Some(bureau));
+
+    is_processor || uses_side(state, known, true, bureau) || uses_side(state, known, false, bureau)
 }
 
 /// Follows a correction of the rows, citation, outcome or exchange ID of the submitter's counted report.

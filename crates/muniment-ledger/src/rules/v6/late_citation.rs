@@ -1,7 +1,7 @@
-//! Counts a report that a correction brings under a quota, by its citation or its time.
+//! Counts a report that a correction brings under a quota, by its citation, time, side or provider.
 //!
-//! The state has no records. So it keeps what a quota would count of each report that is outside its grant, or is dated
-//! before its grant's quota. A report that a grant without a quota allowed is not kept, and never takes rows from another.
+//! The state has no records. So it keeps what a quota would count of each report that is outside its grant, or that its
+//! grant's quota did not count. A report that a grant without a quota allowed is not kept, and never takes rows from another.
 
 use muniment_core::v1::record::Body;
 use muniment_core::{Flag, LeafIndex, UnixMillis, spelling, v1};
@@ -29,10 +29,14 @@ pub(super) fn keep(state: &LedgerState, candidate: &Candidate<'_>, accepted: &mu
         return;
     }
 
-    let quota_start = cited.and_then(|cited| state.get::<Authorisation>(&cited)?.quota_start());
-    let predates_quota = quota_start.is_some_and(|start| began < start);
+    // Its time, side or provider kept it from being counted, and may be corrected.
+    let could_take_rows = |known: &Authorisation| {
+        let uses = |is_consumer| uses_side(state, known, is_consumer, candidate.submitter);
+        known.quota_start().is_some() && (uses(true) || uses(false))
+    };
+    let escapes_quota = cited.and_then(|cited| state.get(&cited)).is_some_and(could_take_rows);
     let is_outside_grant = accepted.verdict.0 & Rechecked::FLAGS.0 != 0;
-    if !predates_quota && !is_outside_grant {
+    if !escapes_quota && !is_outside_grant {
         return;
     }
 
