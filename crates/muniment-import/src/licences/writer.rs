@@ -10,6 +10,8 @@ use std::time::Duration;
 use anyhow::Context as _;
 use futures::{StreamExt as _, stream};
 use muniment_client::{Class, Client, Error, Submitted};
+use muniment_core::v1::Record;
+use muniment_core::v1::record::Body;
 use muniment_core::{Kind, Reason, UnixMillis, record};
 use muniment_proto::submission::Level;
 use parking_lot::Mutex;
@@ -18,6 +20,7 @@ use tokio::sync::mpsc::{Receiver, Sender};
 use super::compare::{Basis, fits_batch};
 use super::conflict::Conflict;
 use super::export::Export;
+use super::fact::PRECAUTION_LIFTED;
 use super::plan::{Outcome, Plan, unrecorded_summary};
 use super::row::Origin;
 use crate::problems::Problems;
@@ -96,7 +99,7 @@ impl Writer<'_> {
                 plans[first].records.clear();
             }
 
-            let results = Box::pin(send(client, &plans)).await;
+            let results = Box::pin(send_in_order(client, &mut plans)).await;
             (plans, results)
         };
 
@@ -197,17 +200,49 @@ impl Writer<'_> {
     }
 }
 
-/// Submits the plans' records as one batch, and returns a result for each record.
-async fn send(client: &Client, plans: &[Plan]) -> Result<Vec<Result<Submitted, Error>>, Error> {
+/// Submits the plans' records, and returns a result for each one that is left in them.
+///
+/// A precaution is lifted afterwards, and only if the ledger has accepted the licence's other records. Otherwise a
+/// refused revocation would leave the licence valid.
+async fn send_in_order(client: &Client, plans: &mut [Plan]) -> Result<Vec<Result<Submitted, Error>>, Error> {
+    let take_lifts =
+        |plan: &mut Plan| Vec::from_iter(plan.records.extract_if(.., |record| lifts_precaution(record)));
+    let mut lifts: Vec<Vec<Record>> = plans.iter_mut().map(take_lifts).collect();
+
+    let mut sent =
+        send(client, Vec::from_iter(plans.iter().flat_map(|plan| &plan.records))).await?.into_iter();
+    let mut by_plan = Vec::new();
+    for (plan, lifts) in plans.iter().zip(&mut lifts) {
+        let results = Vec::from_iter(sent.by_ref().take(plan.records.len()));
+        if results.iter().any(Result::is_err) {
+            lifts.clear();
+        }
+        by_plan.push(results);
+    }
+
+    let mut lifted = send(client, Vec::from_iter(lifts.iter().flatten())).await?.into_iter();
+    for ((plan, lifts), results) in plans.iter_mut().zip(lifts).zip(&mut by_plan) {
+        results.extend(lifted.by_ref().take(lifts.len()));
+        plan.records.extend(lifts);
+    }
+    Ok(by_plan.into_iter().flatten().collect())
+}
+
+fn lifts_precaution(record: &Record) -> bool {
+    matches!(&record.body, Some(Body::LicenceSuspended(suspension)) if suspension.reason == PRECAUTION_LIFTED)
+}
+
+/// Submits records as one batch, and returns a result for each.
+async fn send(client: &Client, records: Vec<&Record>) -> Result<Vec<Result<Submitted, Error>>, Error> {
     use Reason::{ClientClock, Expired, Overloaded, RateLimited};
 
-    if plans.iter().all(|plan| plan.records.is_empty()) {
+    if records.is_empty() {
         return Ok(Vec::new());
     }
 
     let mut attempt = 1;
     loop {
-        let batch = client.prepare_batch(plans.iter().flat_map(|plan| &plan.records).cloned())?;
+        let batch = client.prepare_batch(records.iter().copied().cloned())?;
         let sent = client.submit_batch(&batch, Level::Committed).await;
         let reason = sent.as_ref().err().and_then(Error::reason);
         if attempt == ATTEMPTS || !matches!(reason, Some(ClientClock | Expired | Overloaded | RateLimited)) {

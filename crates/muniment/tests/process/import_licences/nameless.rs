@@ -179,6 +179,27 @@ fn a_bad_row_in_a_separate_list_suspends_its_licence_until_that_list_is_intact()
 }
 
 #[test]
+fn a_revocation_that_the_ledger_refuses_does_not_lift_the_precaution() {
+    let ledger = start("1");
+    run(&ledger, mapping(), &[row("a", VALID)], &[]).expect_code(0);
+
+    let head = mapping().split("type =").next().unwrap().replace("licence_issued", "licence_revoked");
+    let day = "{ field = 'status_from', offset = '+08:00', unlikely = true }";
+    let is_time = |line: &str| line.starts_with("occurred_at");
+    let lines = head
+        .lines()
+        .map(|line| if is_time(line) { format!("occurred_at = {day}\n") } else { format!("{line}\n") });
+    let list = format!("{}effective = {day}", lines.collect::<String>());
+
+    for (from, complaint) in [("last spring", "status_from"), ("2090-01-01", "in the future")] {
+        let said =
+            run(&ledger, &list, &[row("a", &REVOKED.replace("2025-01-01", from))], &[]).expect_code(2).stderr;
+        assert!(said.contains(complaint), "{said}");
+        assert_eq!(status_now(&ledger, "a"), "suspended", "{said}");
+    }
+}
+
+#[test]
 fn only_an_intact_export_that_is_no_older_lifts_that_suspension() {
     let ledger = start("1");
     let valid = [row("renewed", VALID), row("mistaken", VALID)];
