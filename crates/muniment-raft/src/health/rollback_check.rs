@@ -101,7 +101,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             core.voting.abstain(Abstention::Unconfirmed, false);
         }
         // Keep the loss until the node runs: it explains why it may have signed more than its tree has.
-        if campaigns && is_intact && core.lifecycle.is_running() {
+        if campaigns && is_intact && check.is_log_trusted() && core.lifecycle.is_running() {
             core.tail.clear_loss();
             return;
         }
@@ -141,10 +141,11 @@ fn has_heard_last_leader<R: Environment>(core: &Core<R>) -> bool {
 
     let Some(vote) = core.tail.vote().filter(|vote| vote.committed) else { return false };
     let leader = NodeId(vote.leader_id.voted_for);
+    let last = core.last_log_id();
 
-    let has_responded = leader == core.me || responses.from.contains_key(&leader);
-    let has_its_entry = core.last_log_id().is_some_and(|last| last.leader_id.term == vote.leader_id.term);
-    has_responded && has_its_entry
+    let has_its_log = responses.from.contains_key(&leader) && !responses.has_newer_log(leader, last);
+    let has_entry_of_its_term = last.is_some_and(|last| last.leader_id.term == vote.leader_id.term);
+    (has_its_log || leader == core.me) && has_entry_of_its_term
 }
 
 /// Moves this node to the newest Raft term that a member has reported. It may have voted in that term, and lost
