@@ -79,7 +79,7 @@ enum Settling {
     Recent(Judged),
     /// The ledger's time did not advance, but the access is also allowed at this earlier instant.
     Earlier(UnixMillis),
-    /// It was not needed, or would need a later release on the leader or on a replica's member.
+    /// It was not needed.
     None,
 }
 

@@ -32,7 +32,7 @@ impl Sharing<'_> {
         }
         if provider.is_none() || !typed.data_set.contains(':') {
             return Err(Invalid.because(
-                "this certificate's role, or a member before 0.5.0, cannot search the catalogue: \
+                "this certificate's role cannot search the catalogue: \
                  give --provider, and --data-set as SCHEME:VALUE",
             ));
         }

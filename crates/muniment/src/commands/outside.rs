@@ -156,7 +156,7 @@ async fn revoke_own(
         let error = anyhow::Error::from(error);
         if is_of_other_certificate {
             error.context(
-                "an outside certificate can revoke only itself, and only at a member of release 0.5.0 or later: \
+                "an outside certificate can revoke only itself: \
                  use the context that has this certificate, or ask a member's administrator",
             )
         } else {

@@ -88,7 +88,7 @@ impl Metrics<'_> {
         let Some(started) =
             self.value("process_start_time_seconds").filter(|_| self.value("muniment_anchors").is_some())
         else {
-            let finding = "that port is not a member's, or the member runs an earlier release".to_owned();
+            let finding = "that port is not a member's".to_owned();
             return checks.add(
                 "member",
                 true,

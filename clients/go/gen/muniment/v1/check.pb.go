@@ -121,7 +121,7 @@ type CheckAccessRequest struct {
 	// record the action. The check may then wait for a commit. Ignored if `occurred_at` is present.
 	Settle bool `protobuf:"varint,10,opt,name=settle,proto3" json:"settle,omitempty"`
 	// For the use of a licence: leaves out of `verdict` the flags that the issuer's corrections of its records
-	// clear. A record would still get them, and `licence_status` is unchanged. Nodes before 0.5.0 ignore it.
+	// clear. A record would still get them, and `licence_status` is unchanged.
 	AsCorrected   bool `protobuf:"varint,11,opt,name=as_corrected,json=asCorrected,proto3" json:"as_corrected,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -398,7 +398,7 @@ type GetRecordResponse struct {
 	// the leaf.
 	Proof *InclusionProof `protobuf:"bytes,3,opt,name=proof,proto3" json:"proof,omitempty"`
 	// Present if the record dismisses a case about records that the caller may read, even if it is withheld.
-	// Absent for a private or confidential case, and from nodes before 0.5.0.
+	// Absent for a private or confidential case.
 	Dismissal     *Dismissal `protobuf:"bytes,4,opt,name=dismissal,proto3" json:"dismissal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -140,10 +140,8 @@ async fn own_member(client: &Client) -> anyhow::Result<(u64, ListMembersResponse
         };
         let found =
             member_lists(client).await?.into_iter().find_map(|response| Some((is_own(&response)?, response)));
-        let ((node_id, applied), response) = found.context(
-            "this bureau's own member did not respond, or runs an older build: upgrade and start it, and list it in \
-             the context",
-        )?;
+        let ((node_id, applied), response) = found
+            .context("this bureau's own member did not respond: start it, and list it in the context")?;
         if applied >= size {
             return Ok((node_id, response));
         }
