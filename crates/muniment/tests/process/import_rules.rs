@@ -54,7 +54,7 @@ fn an_import_is_refused_below_rules_version_5_and_then_accepts_serial_numbers_in
     assert_eq!(counts(&import("").expect_code(0), ["appended", "duplicates"]), [2, 0]);
     let records = listed();
     assert_eq!(records[0]["record"]["access_executed"]["exchange"], serial);
-    assert_eq!(records[1]["flags"], json!(["A01"]));
+    assert_eq!(records[1]["flags"], json!(["A01", "T01"]), "late, but not out of order");
 }
 
 #[test]

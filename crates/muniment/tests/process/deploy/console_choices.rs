@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::fs;
 
+use muniment_core::tag::TagKey;
+use muniment_io::tag_keys;
 use serde_json::Value;
 
 use super::{AGAIN, assert_has, contents, finished, run};
@@ -185,6 +187,16 @@ fn kubernetes_follows_the_citizens_keys() {
     follows_the_citizens_keys(KUBERNETES, "member/muniment-console", mounted_keys);
 }
 
+/// Changes the directory as `tag replace` does. That command needs a member, and none runs here.
+fn replace_last_key(bureaus: &Bureaus) {
+    let dir = bureaus.at("hefei/tag-keys");
+    let mut keys = tag_keys::load(&dir).unwrap();
+    let year = keys.years().last().unwrap();
+
+    tag_keys::replace(&dir, &mut keys, year, &TagKey::new([7; 32])).unwrap();
+    tag_keys::write_index(&dir, &keys).unwrap();
+}
+
 fn follows_the_citizens_keys(platform: &str, console: &str, deployed_keys: fn(&Bureaus) -> Files) {
     let bureaus = with_console(platform);
     let own_keys = || contents(&bureaus.at("hefei/tag-keys"));
@@ -204,7 +216,8 @@ fn follows_the_citizens_keys(platform: &str, console: &str, deployed_keys: fn(&B
 
     // An interrupted `tag destroy` has changed the index, and left the key's file.
     let destroy = "sed -i 's/^2024 .*/2024 destroyed/' hefei/tag-keys/index";
-    run(&bureaus, &format!("{destroy}; {TAG} replace hefei/tag-keys")).expect_code(0);
+    run(&bureaus, destroy).expect_code(0);
+    replace_last_key(&bureaus);
     assert!(is_outdated());
 
     deploy(&bureaus, "");
