@@ -276,7 +276,8 @@ class OutsideAuditor(unittest.TestCase):
         hold = event("legal_hold_set", {"data_set": "dataset:c"})
         leaf = cluster.submit("outside", hold, "--receipt", "hold.txt")["leaf"]
 
-        # A search and an audit need a trusted member. The release, which reads these contexts below, does not know that key.
+        # A search and an audit need a trusted member.
+        # The release, which reads these contexts below, does not know that key.
         contexts = cluster.home / "ledger/moved.toml"
         without_trusted_member = contexts.read_text()
         cluster.muniment("outside", "context", "set", "outside", "--trusted-member=wuhu.dev.anhui.example")
