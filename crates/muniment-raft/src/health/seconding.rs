@@ -9,32 +9,20 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures::StreamExt as _;
-use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use muniment_core::NodeId;
 use openraft::AsyncRuntime;
 
 use crate::environment::Environment;
 use crate::health::rollback_check;
-use crate::log::type_config::{RaftLogId, RaftVote};
 use crate::options::Timings;
 use crate::peers::durable_state::RollbackCheck;
 use crate::peers::membership::Membership;
 use crate::peers::transport::Transport;
+use crate::peers::vote_gate::{Ballot, VoteGate};
 
 /// How often a member is asked for its vote in each heartbeat interval.
 const POLLS_PER_HEARTBEAT: u32 = 4;
-
-/// A vote for a candidate whose log ends at `last`.
-#[derive(Clone, Copy)]
-pub(crate) struct Ballot {
-    pub(crate) vote: RaftVote,
-    pub(crate) last: Option<RaftLogId>,
-}
-
-/// Waits until this node's vote may count, and returns whether it may. The vote must be durable already, because
-/// the others may be waiting for it in the same way.
-pub(crate) type VoteGate = Arc<dyn Fn(Ballot) -> BoxFuture<'static, bool> + Send + Sync>;
 
 pub(crate) struct Seconding {
     pub(crate) check: Arc<RollbackCheck>,

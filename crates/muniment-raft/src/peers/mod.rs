@@ -12,3 +12,4 @@ pub(crate) mod peer_messages;
 pub(crate) mod raft_messages;
 pub(crate) mod snapshot_leases;
 pub(crate) mod transport;
+pub(crate) mod vote_gate;

@@ -24,7 +24,6 @@ use openraft::{AnyError, AsyncRuntime, OptionalSend, RaftNetworkFactory};
 use tokio::sync::oneshot;
 
 use crate::environment::Environment;
-use crate::health::seconding::{Ballot, VoteGate};
 use crate::log::codec::{self, CodecError};
 use crate::log::snapshot::{RaftSnapshot, SnapshotData};
 use crate::log::type_config::{RaftVote, TypeConfig};
@@ -35,6 +34,7 @@ use crate::peers::peer_messages::Kind;
 use crate::peers::raft_messages as messages;
 use crate::peers::snapshot_leases::SnapshotLeases;
 use crate::peers::transport::{Lane, Transport};
+use crate::peers::vote_gate::{Ballot, VoteGate};
 
 /// The interval between installation requests to a member that is fetching a snapshot.
 const INSTALL_POLL_INTERVAL: Duration = Duration::from_millis(100);

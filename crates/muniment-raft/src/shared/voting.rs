@@ -10,13 +10,13 @@ use parking_lot::Mutex;
 
 use crate::apply::state_machine::RaftOf;
 use crate::environment::Environment;
-use crate::health::seconding::{Ballot, VoteGate};
 use crate::lifecycle::{Lifecycle, NodeState};
 use crate::log::log_tail::LogTail;
 use crate::log::type_config::{RaftLogId, TypeConfig};
 use crate::peers::durable_state::RollbackCheck;
 use crate::peers::leader_contact::LeaderContact;
 use crate::peers::membership::Membership;
+use crate::peers::vote_gate::{Ballot, VoteGate};
 
 /// Why a node does not campaign. While any reason applies, it also transfers leadership if it has it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
