@@ -3,6 +3,7 @@
 
 mod selection;
 
+use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io::{self, BufWriter, Read as _, Seek as _, SeekFrom, Write as _};
@@ -252,12 +253,19 @@ impl Printer<'_, '_> {
         cells
     }
 
+    /// People filter and add up a sheet's columns, so those have a report's corrected values.
     fn row(&self, record: &LedgerRecord) -> anyhow::Result<sheet::Row> {
         let remarks = ["corrections", "findings"].map(str::to_owned).into_iter().zip(self.remarks(record));
-        Ok(sheet::row(record, self.bureaus)?
-            .into_iter()
-            .chain(remarks.filter(|(_, cell)| !cell.is_empty()))
-            .collect())
+
+        let in_effect = match self.beside {
+            Beside::Nothing => Cow::Borrowed(record),
+            Beside::Corrections(corrections) => corrections.in_effect(record),
+            Beside::View(reader) => reader.borrow().corrections().in_effect(record),
+        };
+
+        let mut row = sheet::row(&in_effect, self.bureaus)?;
+        row.extend(remarks.filter(|(_, cell)| !cell.is_empty()));
+        Ok(row)
     }
 
     fn json(&self, record: &LedgerRecord) -> anyhow::Result<Value> {

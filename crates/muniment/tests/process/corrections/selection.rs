@@ -43,6 +43,23 @@ fn a_query_selects_by_corrected_values_and_its_saved_answer_by_stated_ones() {
 }
 
 #[test]
+fn the_columns_of_a_csv_file_have_a_reports_corrected_values() {
+    let ledger = &Ledger::of_members("1");
+    let moved = report(ledger, "hefei", ("a", NOVEMBER_MS), &json!({"consumer": "org:shop"}));
+    correct(ledger, "hefei", moved, ("consumer", "org:clinic"), &json!({}));
+    correct(ledger, "hefei", moved, ("occurred_at", &DECEMBER_MS.to_string()), &json!({}));
+
+    for command in ["query --submitter hefei", "record list", "flag list"] {
+        let csv = run(ledger, "hefei", &format!("{command} -o csv")).expect_code(0).stdout;
+        let row = csv.lines().find(|line| line.starts_with(&format!("{moved},"))).unwrap();
+
+        assert!(row.contains(",org:clinic,") && !row.contains(",org:shop,"), "{command}: {row}");
+        assert!(row.split(',').nth(3).unwrap().starts_with("2023-12-"), "{command}: {row}");
+        assert!(row.contains(r#"was ""org:shop"""#), "{command}: {row}");
+    }
+}
+
+#[test]
 fn a_query_keeps_a_grant_whose_correction_has_no_effect() {
     let ledger = &Ledger::of_members("1");
     printed(ledger, "hefei", "catalogue publish births --title Births");
