@@ -175,7 +175,9 @@ impl Replying {
             );
             return Err(Refusal::new("not_accused", &[leaf], what).into());
         };
-        if selection.types.iter().any(|it| *it != kind) || selection.claimant.is_some() {
+
+        let selects_other_type = selection.types.iter().any(|selected| *selected != kind);
+        if selects_other_type || selection.claimant.is_some() {
             let what = format!(
                 "case {leaf} is about {} as a whole: leave out the filters, or name its records",
                 kind.label()

@@ -327,7 +327,7 @@ fn one_correction_covers_every_copy_of_a_second_report() {
             model.add(BOZHOU, &mistyped);
             model.exchange("c", &cites(grant));
             let mut remaining = model.findings(AUDITOR, None);
-            remaining.retain(|it| it["type"] != "form" && it["reason"] != "corrected");
+            remaining.retain(|finding| finding["type"] != "form" && finding["reason"] != "corrected");
             assert!(remaining.is_empty(), "version {rules}, copy {corrected}: {remaining:?}");
             assert_eq!(model.reconcile(AUDITOR, &DECEMBER)["counts"]["matched"], 3);
         }

@@ -71,7 +71,8 @@ fn print(Row { mut record, end, refused_id, .. }: Row) -> anyhow::Result<()> {
 /// Reads all rows, prints the first few as records, one per line, and reports the bad ones.
 fn preview(job: &Job, mut licences: Option<LicencePreview>) -> anyhow::Result<Exit> {
     let Job { files, complete, mapping, import, .. } = job;
-    let (mut good, mut bad) = (0, 0);
+    let mut good = 0;
+    let mut bad = 0;
     let mut counts = Counts::default();
     for file in files {
         let mut rows = match Rows::open(file, mapping, import.clone()) {
