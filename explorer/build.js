@@ -1,4 +1,4 @@
-// Builds the files that `muniment` embeds, into the directory that is named, or else crates/muniment-explorer/assets.
+// Builds the files that `muniment` embeds, into the directory that is named, or else crates/oversight/console/assets.
 
 import { createHash } from "node:crypto";
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
@@ -6,7 +6,7 @@ import { argv } from "node:process";
 
 import { build } from "esbuild";
 
-const out = argv[2] ?? "../crates/muniment-explorer/assets";
+const out = argv[2] ?? "../crates/oversight/console/assets";
 
 /** The script and the style sheet of one entry point. */
 async function bundle(entry) {

@@ -83,7 +83,7 @@ def of_crate(crate: dict[str, Any], standard_texts: Path) -> Package:
 
 def scripts() -> Iterator[Package]:
     """The packages that explorer/build.js lists at the end of each embedded script. The verifier has them all."""
-    page = read(ROOT / "crates/muniment-explorer/assets/verifier.html")
+    page = read(ROOT / "crates/oversight/console/assets/verifier.html")
     notices = page.split("/*! This file includes the following packages.")[1].split("*/\n</script>")[0]
     fields = re.split(r"^(?:(@\S+)/)?(\S+) (\d\S*), (.+)\n\n", notices, flags=re.MULTILINE)[1:]
     for start in range(0, len(fields), 5):

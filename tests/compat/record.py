@@ -260,7 +260,7 @@ def write_ledger(home: Path, programs: Path, source: Path, out: Path, postgres_p
     fixture.create_authority(home)
     shutil.copytree(source / "mappings", home / "mappings", ignore=shutil.ignore_patterns("*.md"))
     for sample in ("cloudevents.json", "nginx.log"):
-        shutil.copy(source / "crates/muniment-intake/tests/samples" / sample, home)
+        shutil.copy(next(source.glob(f"crates/**/tests/samples/{sample}")), home)
     try:
         cluster.start_all(SMALL_LOG)
         leaves = write_common_kinds(cluster) | {"quota": write_rules_2_state(cluster)}

@@ -71,7 +71,7 @@ def write_files(cluster: Cluster, source: Path, grant: int) -> None:
     refused = json.loads(sample("nginx-json").splitlines()[1]) | {"check": "decision=deny&reason=A05"}
     files["nginx"]["api.refused"] = json.dumps(refused) + "\n"
 
-    samples = source / "crates/muniment-intake/tests/samples"
+    samples = next(source.glob("crates/**/tests/samples"))
     audit = list(map(json.loads, (samples / "kubernetes-audit.log").read_text().splitlines()))
     otlp = [{"body": {"stringValue": row}} for row in with_other_ids(sample("nginx-json"), 3).splitlines()]
     persons = (cluster.home / "lookups.toml").read_text().replace('"csv"', '"json-lines"')

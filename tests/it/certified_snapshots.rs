@@ -17,9 +17,9 @@ use muniment_core::state_digest::StateDigest;
 use muniment_core::verify::{Outcome as Verified, verify};
 use muniment_core::{Kind, Suite, TreeSize};
 use muniment_raft::{AlarmCode, Handle, NodeState, Silence, Status, SystemEnvironment};
-use muniment_store::FileDisk;
-use muniment_store::disk::Disk;
-use muniment_store::fsck::{check_leaves, fsck};
+use muniment_storage::FileDisk;
+use muniment_storage::disk::Disk;
+use muniment_storage::fsck::{check_leaves, fsck};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 

@@ -16,8 +16,8 @@ use muniment_raft::{
     AlarmCode, Environment, Handle, Limits, Node, NodeState, Options, OwnState, ReadError, Refusal,
     SubmissionOutcome, SubmitError, SystemEnvironment, Timings, Wait,
 };
-use muniment_store::FileDisk;
-use muniment_store::disk::{DirEntry, Disk, DiskFile, DiskLock, FileHandle};
+use muniment_storage::FileDisk;
+use muniment_storage::disk::{DirEntry, Disk, DiskFile, DiskLock, FileHandle};
 use tempfile::TempDir;
 
 use crate::scene::{make_leader, until};

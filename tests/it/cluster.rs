@@ -7,9 +7,9 @@ use harness::cluster::{Cluster, ClusterOptions};
 use harness::ledger::submission;
 use muniment_core::verify::{Outcome as Verified, verify};
 use muniment_core::{LeafIndex, Suite};
-use muniment_ledger::Outcome;
 use muniment_raft::{Environment as _, Submission, SystemEnvironment, Wait};
-use muniment_store::FileDisk;
+use muniment_state_machine::Outcome;
+use muniment_storage::FileDisk;
 
 use crate::scene::{Scene, until};
 

@@ -16,11 +16,11 @@ use harness::synthetic::{self, ORIGIN, SyntheticEntry};
 use muniment_core::{
     BureauNumber, Hash, LeafIndex, LedgerId, LogIndex, NodeId, RaftTerm, Suite, Tree, TreeSize, tree,
 };
-use muniment_store::disk::Disk;
-use muniment_store::fsck::fsck;
-use muniment_store::ledger::{self, EntryPosition, OpenLedger, RecoveryPointMeta, StateDump};
-use muniment_store::raft_log::{self, Frame, Intent, LogReader, LogWriter, Options, Purged};
-use muniment_store::{DataDir, Identity, StorageError};
+use muniment_storage::disk::Disk;
+use muniment_storage::fsck::fsck;
+use muniment_storage::ledger::{self, EntryPosition, OpenLedger, RecoveryPointMeta, StateDump};
+use muniment_storage::raft_log::{self, Frame, Intent, LogReader, LogWriter, Options, Purged};
+use muniment_storage::{DataDir, Identity, StorageError};
 
 const SUITE: Suite = Suite::Blake3;
 const DATA: &str = "/data";

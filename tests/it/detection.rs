@@ -16,8 +16,8 @@ use muniment_core::{
     Blind, BureauNumber, LeafIndex, LogIndex, NodeId, RaftTerm, RequestId, RulesVersion, Suite, TreeSize,
     UnixMillis, Verdict, record,
 };
-use muniment_intake::{Import, Mapping, Rows};
-use muniment_ledger::{EntryPosition, Ledger, Outcome, verify_batch};
+use muniment_log_parser::{Import, Mapping, Rows};
+use muniment_state_machine::{EntryPosition, Ledger, Outcome, verify_batch};
 use muniment_synthetic::generator::{Options, Traffic};
 
 use harness::ledger::contact;
@@ -109,9 +109,9 @@ impl Driver {
     }
 }
 
-fn outcomes_of(part: &muniment_ledger::PartOutcome) -> &[Outcome] {
+fn outcomes_of(part: &muniment_state_machine::PartOutcome) -> &[Outcome] {
     match part {
-        muniment_ledger::PartOutcome::Admission(outcome) => &outcome.outcomes,
+        muniment_state_machine::PartOutcome::Admission(outcome) => &outcome.outcomes,
         other => panic!("{other:?}"),
     }
 }

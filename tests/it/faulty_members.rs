@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 
 use harness::cluster::ClusterOptions;
 use muniment_core::{Flag, NodeId, RulesVersion, TreeSize};
-use muniment_ledger::LedgerState;
-use muniment_ledger::judge::{Candidate, Judgement, Rules};
-use muniment_ledger::rules::V1;
 use muniment_raft::{AlarmCode, NodeState, Notary, OwnState, Refusal, SubmitError, Timings, Wait};
+use muniment_state_machine::LedgerState;
+use muniment_state_machine::judge::{Candidate, Judgement, Rules};
+use muniment_state_machine::rules::V1;
 
 use crate::scene::{Scene, TIMEOUT, until};
 

@@ -6,12 +6,12 @@ use std::sync::Arc;
 use harness::disk::{Fault, SimDisk};
 use harness::synthetic::{self, ORIGIN, SyntheticEntry};
 use muniment_core::{BureauNumber, Hash, LedgerId, LogIndex, NodeId, RaftTerm, Suite, TreeSize};
-use muniment_store::disk::Disk;
-use muniment_store::fsck::fsck;
-use muniment_store::install::install;
-use muniment_store::ledger::{self, EntryPosition, RecoveryPointMeta};
-use muniment_store::manifest::{DirectorySource, Manifest};
-use muniment_store::{DataDir, Identity, StorageError};
+use muniment_storage::disk::Disk;
+use muniment_storage::fsck::fsck;
+use muniment_storage::install::install;
+use muniment_storage::ledger::{self, EntryPosition, RecoveryPointMeta};
+use muniment_storage::manifest::{DirectorySource, Manifest};
+use muniment_storage::{DataDir, Identity, StorageError};
 
 const SUITE: Suite = Suite::Sha256;
 

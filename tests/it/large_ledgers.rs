@@ -19,8 +19,8 @@ use muniment_core::v1::record::Body;
 use muniment_core::v1::{MemberCapabilities, MemberRemoved, Record, RuleSetAdopted, Time};
 use muniment_core::verify::verify;
 use muniment_core::{Blind, BureauNumber, LeafIndex, NodeId, RequestId, RulesVersion, TreeSize};
-use muniment_ledger::Outcome;
 use muniment_raft::{Submission, Timings, Wait};
+use muniment_state_machine::Outcome;
 
 /// In virtual time.
 const TIMEOUT: Duration = Duration::from_secs(60);

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// Crates that have such a table.
-const CRATES: [&str; 2] = ["muniment-raft", "muniment-store"];
+const CRATES: [&str; 2] = ["node/raft", "shared/storage"];
 
 /// A module or an item, by its path from the crate's root.
 type Name = Vec<String>;

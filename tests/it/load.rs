@@ -8,9 +8,9 @@ use std::time::Duration;
 use harness::swarm::load::{Load, Measured, p99};
 use harness::swarm::setup::Setup;
 use muniment_core::{Flag, RulesVersion, Stub};
-use muniment_ledger::LedgerState;
-use muniment_ledger::judge::{Candidate, Judgement, Rules};
-use muniment_ledger::rules::V1;
+use muniment_state_machine::LedgerState;
+use muniment_state_machine::judge::{Candidate, Judgement, Rules};
+use muniment_state_machine::rules::V1;
 
 fn measure(seed: u64, setup: Setup, duration: Duration, apply_stall: Duration) -> Measured {
     let load = Load { setup, duration, apply_stall };

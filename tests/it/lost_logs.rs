@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use muniment_core::TreeSize;
 use muniment_raft::{AlarmCode, NodeState, Wait};
-use muniment_store::FileDisk;
-use muniment_store::raft_log::{self, Options};
+use muniment_storage::FileDisk;
+use muniment_storage::raft_log::{self, Options};
 
 use crate::certified_snapshots::{bootstrap, certify, findings};
 use crate::scene::{Scene, until};

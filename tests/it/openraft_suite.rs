@@ -13,7 +13,7 @@ use muniment_raft::standalone::log_id;
 use muniment_raft::{
     Limits, LogStorage, Node, Options, OwnState, StateMachine, SystemEnvironment, Timings, TypeConfig,
 };
-use muniment_store::FileDisk;
+use muniment_storage::FileDisk;
 use openraft::StorageError;
 use openraft::entry::RaftEntry;
 use openraft::storage::{RaftLogReader, RaftLogStorage as _, RaftLogStorageExt as _, RaftStateMachine as _};

@@ -11,7 +11,7 @@ use harness::cluster::ClusterOptions;
 use muniment_core::verify::{Outcome as Verified, verify};
 use muniment_core::{LeafIndex, NodeId, Suite, TreeSize};
 use muniment_raft::{AlarmCode, CheckpointContext, NodeState, Notary as _, OwnState, ReadError, Wait};
-use muniment_store::StorageError;
+use muniment_storage::StorageError;
 
 use crate::certified_snapshots::findings;
 use crate::intercept::{FILE_RANGE, intercept};

@@ -10,9 +10,9 @@ use std::time::{Duration, Instant};
 
 use muniment_core::{Hash, NodeId, Reason, TreeSize};
 use muniment_raft::{AlarmCode, NodeState, Role, Status, Timings, Wait};
-use muniment_store::FileDisk;
-use muniment_store::disk::Disk;
-use muniment_store::raft_log::{self, Frame, Intent, LogReader, LogWriter};
+use muniment_storage::FileDisk;
+use muniment_storage::disk::Disk;
+use muniment_storage::raft_log::{self, Frame, Intent, LogReader, LogWriter};
 
 use crate::certified_snapshots::findings;
 use crate::intercept::{VOTES, intercept};

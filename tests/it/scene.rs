@@ -11,7 +11,7 @@ use muniment_core::{NodeId, Suite, TreeSize};
 use muniment_raft::{
     Environment, Handle, NodeState, Status, SubmissionOutcome, SubmitError, SystemEnvironment, Timings, Wait,
 };
-use muniment_store::FileDisk;
+use muniment_storage::FileDisk;
 use tempfile::TempDir;
 
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);

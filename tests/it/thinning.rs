@@ -11,11 +11,11 @@ use muniment_core::checkpoint::Checkpoint;
 use muniment_core::cosignature::stated_time_s;
 use muniment_core::verify::{Outcome as Verified, verify};
 use muniment_core::{LeafIndex, TreeSize};
-use muniment_store::FileDisk;
-use muniment_store::disk::Disk;
-use muniment_store::fsck::{check_leaves, fsck};
-use muniment_store::ledger::{self, CheckpointAges};
-use muniment_store::{Identity, fsck::Report};
+use muniment_storage::FileDisk;
+use muniment_storage::disk::Disk;
+use muniment_storage::fsck::{check_leaves, fsck};
+use muniment_storage::ledger::{self, CheckpointAges};
+use muniment_storage::{Identity, fsck::Report};
 
 use crate::scene::{Scene, until};
 

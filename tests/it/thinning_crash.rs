@@ -12,10 +12,10 @@ use harness::disk::{Fault, SimDisk};
 use harness::random::Random;
 use harness::synthetic::{self, SyntheticEntry};
 use muniment_core::{LogIndex, RaftTerm, Suite, TreeSize};
-use muniment_store::disk::Disk;
-use muniment_store::fsck::fsck;
-use muniment_store::ledger::{self, CheckpointAges, EntryPosition, OpenLedger, RecoveryPointMeta};
-use muniment_store::{DataDir, StorageError};
+use muniment_storage::disk::Disk;
+use muniment_storage::fsck::fsck;
+use muniment_storage::ledger::{self, CheckpointAges, EntryPosition, OpenLedger, RecoveryPointMeta};
+use muniment_storage::{DataDir, StorageError};
 
 use crate::crash::{Outcome, context, identity};
 

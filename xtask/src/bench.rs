@@ -7,7 +7,7 @@ mod filled;
 mod library;
 mod options;
 mod plot;
-#[path = "../../crates/muniment-local/src/bench/relay.rs"]
+#[path = "../../crates/dev/demo/src/bench/relay.rs"]
 mod relay;
 mod spread;
 pub(crate) mod store;

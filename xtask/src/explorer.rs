@@ -9,7 +9,7 @@ use crate::part::{self, Outcome};
 use crate::{files, tools, verifier};
 
 /// The built files. They are committed, so that building Muniment needs no Node.
-pub(crate) const ASSETS: &str = "crates/muniment-explorer/assets";
+pub(crate) const ASSETS: &str = "crates/oversight/console/assets";
 
 /// Rebuilds the embedded files.
 pub(crate) fn rebuild(root: &Path) -> Result<(), String> {

@@ -26,11 +26,11 @@ type Template = fn(&Flag<'_>) -> String;
 /// Each file with the templates of its generated parts, in their order.
 const COPIES: [(&str, &[Template]); 5] = [
     (
-        "crates/muniment-findings/src/words.rs",
+        "crates/oversight/findings/src/words.rs",
         &[|it| format!("        Flag::{} => \"{}\",", it.code, it.summary)],
     ),
     (
-        "crates/muniment-evidence/src/report/names.txt",
+        "crates/oversight/evidence/src/report/names.txt",
         &[|it| format!("flag {} {}|{}", it.code, it.chinese, it.english)],
     ),
     (

@@ -218,7 +218,7 @@ pub(crate) fn tests() -> Result<PathBuf, String> {
 /// Builds the programs and the scenarios' driver in the long profile, and returns their directory.
 pub(crate) fn long_programs() -> Result<PathBuf, String> {
     let mut cargo =
-        cargo(&["build", "--locked", "--profile", LONG_PROFILE, "--bins", "--package=muniment-local"]);
+        cargo(&["build", "--locked", "--profile", LONG_PROFILE, "--bins", "--package=muniment-demo"]);
     part::succeed(cargo.args(["--example", crate::scenarios::RUST_DRIVER]).args(LONG_PACKAGES))?;
     Ok(built()?.with_file_name(LONG_PROFILE))
 }

@@ -16,7 +16,7 @@ import (
 	"muniment.example/muniment/internal/testenv"
 )
 
-// An oracle is the Rust verifier. crates/muniment-core/examples/verifier_oracle.rs describes its protocol.
+// An oracle is the Rust verifier. crates/shared/core/examples/verifier_oracle.rs describes its protocol.
 type oracle struct {
 	requests io.Writer
 	replies  *bufio.Reader

@@ -17,7 +17,7 @@ import (
 )
 
 // vectorKeys holds the private keys of the vectors' ledger by their public keys. See seed in
-// crates/muniment-core/tests/evidence/fixture.rs.
+// crates/shared/core/tests/evidence/fixture.rs.
 var vectorKeys = func() map[Hash]ed25519.PrivateKey {
 	seeds := [][]byte{bytes.Repeat([]byte{0x77}, ed25519.SeedSize)} // A client's.
 	for bureau := range byte(32) {

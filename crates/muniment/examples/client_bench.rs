@@ -2,7 +2,7 @@
 //!
 //! `client_bench throughput CONTEXTS RECORDS` writes batches as the first bureau of a ledger that
 //! `munimentd dev` created. `client_bench verify TRUST RECEIPT` verifies a receipt.
-//! `client_bench callers ...` is the program that `bench/library.rs` in `muniment-local` describes.
+//! `client_bench callers ...` is the program that `bench/library.rs` in `muniment-demo` describes.
 
 use std::fmt::Write as _;
 use std::fs;

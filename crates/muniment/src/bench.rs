@@ -1,4 +1,4 @@
-//! `muniment bench`: runs the benchmark of `muniment-local`, and prints its report.
+//! `muniment bench`: runs the benchmark of `muniment-demo`, and prints its report.
 
 use std::ops::Range;
 
@@ -6,9 +6,9 @@ use clap::Args;
 use futures::future::LocalBoxFuture;
 use muniment_client::Client;
 use muniment_core::UnixMillis;
+use muniment_demo::bench::{self, BenchArguments};
 use muniment_findings::reports::{Listed, Reconciliation};
 use muniment_io::console;
-use muniment_local::bench::{self, BenchArguments};
 
 use crate::commands::stale;
 use crate::exit::Exit;

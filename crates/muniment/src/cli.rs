@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use muniment_core::LedgerId;
-use muniment_local::demo::DemoArguments;
+use muniment_demo::demo::DemoArguments;
 
 use crate::bench::BenchCommand;
 use crate::commands::access::AccessCommand;

@@ -5,8 +5,8 @@ use std::process::ExitCode;
 
 use muniment_client::Class;
 use muniment_core::verify::Outcome;
-use muniment_intake::{FileError, MappingError};
 use muniment_io::UsageError;
+use muniment_log_parser::{FileError, MappingError};
 use muniment_sharing::{Refusal, RefusalKind};
 
 /// Exit codes of every command; append-only.

@@ -32,7 +32,7 @@ mod tests {
     use muniment_client::{Error, OptionsError};
     use muniment_core::RequestId;
     use muniment_core::trust::TrustFile;
-    use muniment_intake::FileError;
+    use muniment_log_parser::FileError;
 
     use super::*;
 

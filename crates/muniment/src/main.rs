@@ -42,7 +42,7 @@ fn main() -> ExitCode {
     let result = match command {
         Command::Bench(arguments) => bench::run(&arguments),
         Command::Demo(arguments) => {
-            muniment_local::demo::run(&arguments, verify::verify_files).map(|()| exit::Exit::Ok)
+            muniment_demo::demo::run(&arguments, verify::verify_files).map(|()| exit::Exit::Ok)
         }
         Command::Generate(arguments) => generate::run(&arguments),
         Command::Verify(arguments) => verify::run(&arguments),

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use clap::Subcommand;
 use clap::builder::PossibleValuesParser;
-use muniment_intake::built_in::{self, BUILT_IN};
 use muniment_io::console;
+use muniment_log_parser::built_in::{self, BUILT_IN};
 
 use crate::exit::Exit;
 

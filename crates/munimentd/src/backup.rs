@@ -7,10 +7,10 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, bail, ensure};
 use clap::{Args, Subcommand};
-use muniment_copies::{Backup, BackupCheck, Sizes, has_been_used};
 use muniment_core::trust::TrustFile;
 use muniment_core::verify::verify_checkpoint;
-use muniment_store::{FileDisk, Identity, SEGMENT_BYTES};
+use muniment_replica::{Backup, BackupCheck, Sizes, has_been_used};
+use muniment_storage::{FileDisk, Identity, SEGMENT_BYTES};
 use serde_json::json;
 use x509_parser::time::ASN1Time;
 

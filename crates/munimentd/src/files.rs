@@ -15,8 +15,8 @@ use muniment_core::roster::{Roster, Standing};
 use muniment_peer::ListStore;
 use muniment_peer::tls::{Credentials, ExpectedIdentity, Purpose, SpiffeId, Trust, out_of_date};
 use muniment_raft::{Limits, NodeKeys, stored_roster};
-use muniment_store::FileDisk;
-use muniment_store::disk::Disk as _;
+use muniment_storage::FileDisk;
+use muniment_storage::disk::Disk as _;
 use rustls_pki_types::UnixTime;
 
 use crate::config::{Config, Listener};

@@ -6,9 +6,9 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use clap::Args;
-use muniment_store::FileDisk;
-use muniment_store::disk::Disk;
-use muniment_store::fsck::{Finding, Report, check_leaves, fsck};
+use muniment_storage::FileDisk;
+use muniment_storage::disk::Disk;
+use muniment_storage::fsck::{Finding, Report, check_leaves, fsck};
 use serde_json::json;
 
 use crate::output::Output;

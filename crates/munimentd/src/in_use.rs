@@ -9,7 +9,7 @@ use std::path::{self, Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use muniment_core::roster::Roster;
-use muniment_store::{FileDisk, Identity};
+use muniment_storage::{FileDisk, Identity};
 
 use crate::access;
 use crate::config::Config;

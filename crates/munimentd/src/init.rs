@@ -8,8 +8,8 @@ use std::sync::Arc;
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use muniment_core::roster::Roster;
-use muniment_store::disk::Disk;
-use muniment_store::{DataDir, FileDisk, Identity, SideFile, clear_unused, raft_log};
+use muniment_storage::disk::Disk;
+use muniment_storage::{DataDir, FileDisk, Identity, SideFile, clear_unused, raft_log};
 
 use crate::access;
 use crate::config::Config;

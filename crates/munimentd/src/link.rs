@@ -8,7 +8,7 @@ use muniment_core::roster::{Roster, Standing};
 use muniment_peer::tls::{Credentials, ExpectedIdentity, Purpose, SpiffeId, Trust};
 use muniment_peer::{ListStore, MemberLink, MemberLinkOptions};
 use muniment_raft::stored_roster;
-use muniment_store::FileDisk;
+use muniment_storage::FileDisk;
 use tokio::runtime::Handle;
 
 use crate::config::LinkConfig;

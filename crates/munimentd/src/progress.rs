@@ -4,8 +4,8 @@ use std::io::{self, IsTerminal as _, Write as _};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
-use muniment_copies::Progress;
 use muniment_raft::CatchUpProgress;
+use muniment_replica::Progress;
 
 /// The interval between updates of the progress line on a terminal.
 const TERMINAL_INTERVAL: Duration = Duration::from_millis(100);

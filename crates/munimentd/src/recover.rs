@@ -47,7 +47,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
     /// Memory for each source's changed objects before they move to disk; up to three times as much is used.
-    #[arg(long, value_name = "BYTES", default_value_t = muniment_state::SPILL_BYTES, value_parser = clap::value_parser!(u64).range(4_096..))]
+    #[arg(long, value_name = "BYTES", default_value_t = muniment_object_store::SPILL_BYTES, value_parser = clap::value_parser!(u64).range(4_096..))]
     spill_bytes: u64,
     #[command(flatten)]
     output: Output,

@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use muniment_core::Hash;
-use muniment_store::FileDisk;
-use muniment_store::disk::Disk as _;
+use muniment_storage::FileDisk;
+use muniment_storage::disk::Disk as _;
 
 use crate::{secrets, setup};
 

@@ -17,7 +17,7 @@ export type Files = Record<string, Uint8Array>;
 export const TESTS = fileURLToPath(new URL("../../../tests/", import.meta.url));
 
 /** The address of the offline verifier, as built. */
-export const VERIFIER = new URL("../../../crates/muniment-explorer/assets/verifier.html", import.meta.url)
+export const VERIFIER = new URL("../../../crates/oversight/console/assets/verifier.html", import.meta.url)
   .href;
 
 /** The directory with a stored `package` and its `trust.json`. */

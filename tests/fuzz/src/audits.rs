@@ -13,9 +13,9 @@ use muniment_core::roster::Roster;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{Kind, Suite, Tree, TreeSize};
 use muniment_findings::{Directory, Source as _};
-use muniment_ledger::replay::Submitted;
-use muniment_state::{SPILL_BYTES, StateDir, StateOptions};
-use muniment_store::FileDisk;
+use muniment_object_store::{SPILL_BYTES, StateDir, StateOptions};
+use muniment_state_machine::replay::Submitted;
+use muniment_storage::FileDisk;
 use prost::Message as _;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -87,7 +87,7 @@ impl Target for Audits {
 
     fn words(&self) -> Vec<String> {
         let words = ["null", "[]", "255", "18446744073709551615"].map(str::to_owned);
-        [literals(Path::new("crates/muniment-audit/src")), words.into()].concat()
+        [literals(Path::new("crates/oversight/audit/src")), words.into()].concat()
     }
 
     fn check(&self, input: &[u8]) -> bool {

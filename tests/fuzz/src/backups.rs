@@ -3,9 +3,9 @@
 use std::fs;
 use std::path::PathBuf;
 
-use muniment_copies::{Backup, Progress};
 use muniment_core::reader::Reader;
-use muniment_store::manifest::Manifest;
+use muniment_replica::{Backup, Progress};
+use muniment_storage::manifest::Manifest;
 use tempfile::TempDir;
 
 use crate::Target;

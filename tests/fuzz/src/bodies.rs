@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use http::{HeaderMap, HeaderName, HeaderValue};
 use muniment_bridge::{Envelope, Opened};
-use muniment_intake::{Import, Rows};
+use muniment_log_parser::{Import, Rows};
 use serde_json::{Value, json};
 
 use crate::Target;

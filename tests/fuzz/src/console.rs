@@ -9,10 +9,10 @@ use std::time::Duration;
 use http::uri::PathAndQuery;
 use http::{HeaderMap, HeaderName, HeaderValue};
 use muniment_client::{Authority, Client, IdentityFiles, Options};
+use muniment_console::console::{Server, Settings};
+use muniment_console::{Api, Deadlines};
 use muniment_core::BureauNumber;
 use muniment_core::tag::{TagKey, TagKeys, Year};
-use muniment_explorer::console::{Server, Settings};
-use muniment_explorer::{Api, Deadlines};
 use muniment_io::{now, tag_keys};
 use muniment_proto::header::Freshness;
 use serde_json::Value;
@@ -175,7 +175,7 @@ impl Target for Console {
     fn words(&self) -> Vec<String> {
         let special = ["%2F", "/../", "\\ud800", "\\u0000", "null", "1e99"];
         let words = ROLES.into_iter().chain(special).map(str::to_owned);
-        words.chain(literals(Path::new("crates/muniment-explorer/src"))).collect()
+        words.chain(literals(Path::new("crates/oversight/console/src"))).collect()
     }
 
     fn check(&self, input: &[u8]) -> bool {

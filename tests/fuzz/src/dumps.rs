@@ -8,12 +8,12 @@ use std::{fs, io};
 use muniment_core::founding::Founding;
 use muniment_core::reader::Reader;
 use muniment_core::{Hash, LogIndex, RaftTerm, Suite, TreeSize};
-use muniment_ledger::state::store::Visit;
-use muniment_ledger::{LedgerState, StoreFault};
-use muniment_state::{Engine, Resumed, SPILL_BYTES, StateDir, StateOptions, Table, TableSnapshot};
-use muniment_store::FileDisk;
-use muniment_store::disk::Disk;
-use muniment_store::ledger::{EntryPosition, RecoveryPoint};
+use muniment_object_store::{Engine, Resumed, SPILL_BYTES, StateDir, StateOptions, Table, TableSnapshot};
+use muniment_state_machine::state::store::Visit;
+use muniment_state_machine::{LedgerState, StoreFault};
+use muniment_storage::FileDisk;
+use muniment_storage::disk::Disk;
+use muniment_storage::ledger::{EntryPosition, RecoveryPoint};
 use tempfile::TempDir;
 
 use crate::Target;

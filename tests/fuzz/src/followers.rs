@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use futures::executor::block_on;
 use muniment_findings::{Follower, Progress};
-use muniment_state::{FjallTable, Table as _};
+use muniment_object_store::{FjallTable, Table as _};
 use prost::encoding::decode_varint;
 use tempfile::TempDir;
 

@@ -29,7 +29,7 @@ mod target;
 mod zips;
 
 /// The ledger in memory on which `muniment-findings` is tested.
-#[path = "../../../crates/muniment-findings/tests/it"]
+#[path = "../../../crates/oversight/findings/tests/it"]
 #[allow(dead_code, clippy::unwrap_used, reason = "it is test code, of which only a part is needed")]
 mod findings {
     pub(crate) mod invariants;
@@ -39,7 +39,7 @@ mod findings {
 }
 
 /// The ledger with known keys on which `muniment-core` is tested.
-#[path = "../../../crates/muniment-core/tests/evidence"]
+#[path = "../../../crates/shared/core/tests/evidence"]
 #[allow(dead_code, reason = "it is test code, of which only a part is needed")]
 mod signed {
     pub(crate) mod fixture;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use muniment_core::tag::{TagKey, TagKeys, Year};
 use muniment_core::{BureauNumber, LeafIndex, LedgerId, Suite, UnixMillis, record};
-use muniment_intake::{Import, IntakeError, Mapping, Rows};
+use muniment_log_parser::{Import, IntakeError, Mapping, Rows};
 
 use crate::fixtures::{literals, read, text};
 
@@ -13,8 +13,8 @@ use crate::fixtures::{literals, read, text};
 const BUILT_IN: [(&str, &str); 14] = [
     ("nginx-json", "tests/synthetic/nginx-json.jsonl"),
     ("kubernetes-audit", "tests/compat/logs/kubernetes-audit.log"),
-    ("cloudevents", "crates/muniment-intake/tests/samples/cloudevents.json"),
-    ("nginx", "crates/muniment-intake/tests/samples/nginx.log"),
+    ("cloudevents", "crates/recording/log-parser/tests/samples/cloudevents.json"),
+    ("nginx", "crates/recording/log-parser/tests/samples/nginx.log"),
     ("apisix", "tests/synthetic/apisix.jsonl"),
     ("fhir-audit-event", "tests/synthetic/fhir-audit-events.json"),
     ("kong", "tests/synthetic/kong.jsonl"),
@@ -64,7 +64,7 @@ pub(crate) fn samples() -> Vec<Sample> {
 pub(crate) fn words() -> Vec<String> {
     let special =
         ["\r\n", "\0", "\u{feff}", "\\u0000", "\\ud800", "1e999", "-0", "合肥", "e\u{301}", "[[", "{}"];
-    [literals(Path::new("crates/muniment-intake/src")), special.map(str::to_owned).into()].concat()
+    [literals(Path::new("crates/recording/log-parser/src")), special.map(str::to_owned).into()].concat()
 }
 
 pub(crate) fn import(mapping: &Mapping) -> Import {

@@ -9,8 +9,8 @@ use muniment_core::reader::Reader;
 use muniment_core::receipt::Receipt;
 use muniment_core::state_digest::SnapshotStatement;
 use muniment_core::{Blind, LogIndex, RaftTerm, RulesVersion, TreeSize};
-use muniment_ledger::{Alarm, EntryPosition, Ledger, verify_batch};
 use muniment_raft::wire::FORMATS;
+use muniment_state_machine::{Alarm, EntryPosition, Ledger, verify_batch};
 
 use crate::Target;
 use crate::fixtures::{bytes, chosen, unhex, vectors};

@@ -51,7 +51,7 @@ impl Target for Records {
 
     fn words(&self) -> Vec<String> {
         let personal = ["13812345678", "0086", "11010519491231002X", "%31", "１", "\u{a0}", "e\u{301}"];
-        [literals(Path::new("crates/muniment-core/src/records")), personal.map(str::to_owned).into()].concat()
+        [literals(Path::new("crates/shared/core/src/records")), personal.map(str::to_owned).into()].concat()
     }
 
     fn check(&self, input: &[u8]) -> bool {

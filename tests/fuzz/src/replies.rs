@@ -90,7 +90,7 @@ impl Target for Replies {
 
     fn words(&self) -> Vec<String> {
         let words = ["accept", "explain", "deny", "-all", "authorisation=", "items=", "actor.tag=", "side="];
-        let fields = literals(Path::new("crates/muniment-findings/src/corrections"));
+        let fields = literals(Path::new("crates/oversight/findings/src/corrections"));
         [&fields[..], &FindingType::ALL.map(FindingType::label), &words.map(str::to_owned)].concat()
     }
 

@@ -81,7 +81,7 @@ impl Target for RosterAll {
     }
 
     fn words(&self) -> Vec<String> {
-        literals(Path::new("crates/muniment-core/src/membership"))
+        literals(Path::new("crates/shared/core/src/membership"))
     }
 
     fn check(&self, input: &[u8]) -> bool {

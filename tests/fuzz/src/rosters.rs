@@ -67,7 +67,7 @@ impl Target for Rosters {
 
     fn words(&self) -> Vec<String> {
         ["membership", "verification"]
-            .map(|it| literals(&Path::new("crates/muniment-core/src").join(it)))
+            .map(|it| literals(&Path::new("crates/shared/core/src").join(it)))
             .concat()
     }
 

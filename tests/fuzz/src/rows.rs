@@ -5,7 +5,7 @@ use std::io::Write as _;
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use muniment_intake::{KEPT, KEPT_OF_CONTAINER, Mapping};
+use muniment_log_parser::{KEPT, KEPT_OF_CONTAINER, Mapping};
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -64,7 +64,7 @@ impl Target for Rows {
         let (mapping, path) = (own.as_ref().unwrap_or(&sample.mapping), self.dir.path().join("log"));
         std::hint::black_box((mapping.constants(), mapping.for_planned(&["user", "route"]).is_ok()));
         fs::write(&path, log).expect("the directory is writable");
-        let rows = muniment_intake::Rows::open(&path, mapping, logs::import(mapping));
+        let rows = muniment_log_parser::Rows::open(&path, mapping, logs::import(mapping));
         // Some file systems flush a file that is overwritten.
         fs::remove_file(&path).expect("it was written");
         rows.map_err(|error| error.to_string()).is_ok_and(logs::check)

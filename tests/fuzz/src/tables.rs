@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use muniment_bridge::{ACCOUNTS, ROUTES, Shape};
 use muniment_core::identifier::Identifier;
 use muniment_core::spelling;
-use muniment_intake::Table;
+use muniment_log_parser::Table;
 
 use crate::Target;
 use crate::fixtures::{choose, chosen};

@@ -6,11 +6,11 @@ use std::sync::Arc;
 
 use muniment_core::founding::Founding;
 use muniment_core::{NodeId, Suite};
-use muniment_ledger::judge::Rules;
 use muniment_raft::{
     Environment, Handle, Limits, Node, Notary, Options, OwnState, StartError, Timings, Transport,
 };
-use muniment_store::disk::Disk;
+use muniment_state_machine::judge::Rules;
+use muniment_storage::disk::Disk;
 
 use crate::ledger;
 use crate::network::{MemoryNetwork, PerfectLinks};

@@ -16,7 +16,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use muniment_store::disk::{DirEntry, Disk, DiskLock, FileHandle};
+use muniment_storage::disk::{DirEntry, Disk, DiskLock, FileHandle};
 use parking_lot::Mutex;
 
 use crate::random::Random;

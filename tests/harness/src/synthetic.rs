@@ -13,11 +13,11 @@ use muniment_core::{
     Blind, BureauNumber, Hash, RequestId, RetentionClass, RulesVersion, Stub, Suite, TreeSize, UnixMillis,
     Verdict,
 };
-use muniment_store::disk::Disk;
-use muniment_store::ledger::{AppendBatch, AppendLeaf, EntryPosition, Writer};
-use muniment_store::manifest::Manifest;
-use muniment_store::raft_log::{self, Frame, Options};
-use muniment_store::{Identity, StorageError};
+use muniment_storage::disk::Disk;
+use muniment_storage::ledger::{AppendBatch, AppendLeaf, EntryPosition, Writer};
+use muniment_storage::manifest::Manifest;
+use muniment_storage::raft_log::{self, Frame, Options};
+use muniment_storage::{Identity, StorageError};
 
 /// Origin that the admissions are signed for.
 pub const ORIGIN: &str = "anhui.example/ledger/made-up";
@@ -153,7 +153,7 @@ pub fn make_log(disk: &Arc<dyn Disk>, data_dir: &Path) -> Result<(), StorageErro
     log.sync()
 }
 
-/// Checks synthetic records against their stubs, as `muniment_store::fsck::check_leaves` checks real ones.
+/// Checks synthetic records against their stubs, as `muniment_storage::fsck::check_leaves` checks real ones.
 #[must_use]
 pub fn check_leaves(identity: &Identity, leaves: &[OpenLeaf<'_>]) -> Vec<Result<Hash, String>> {
     let check = |&OpenLeaf { stub, blind, record }: &OpenLeaf<'_>| {

@@ -17,7 +17,7 @@ pub(crate) fn measure(root: &Path, options: &[&str]) -> Result<Command, String> 
 
     install_faketime()?;
     if !options.iter().any(|option| option.starts_with("--programs")) {
-        python.env("MUNIMENT_PROGRAMS", tools::release_build(&["--package=muniment-local"])?);
+        python.env("MUNIMENT_PROGRAMS", tools::release_build(&["--package=muniment-demo"])?);
     }
     Ok(python)
 }

@@ -30,7 +30,7 @@ type service struct {
 	serial  atomic.Uint64
 }
 
-// callers is the program that crates/muniment-local/src/bench/library.rs describes.
+// callers is the program that crates/dev/demo/src/bench/library.rs describes.
 func callers(contextsFile, level string, contexts []string) error {
 	var (
 		group      sync.WaitGroup

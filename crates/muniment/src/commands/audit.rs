@@ -51,7 +51,7 @@ pub(crate) struct AuditArguments {
     #[arg(long, value_name = "DIR")]
     work_dir: Option<PathBuf>,
     /// Memory for changed objects before they move to the work directory; up to three times as much is used.
-    #[arg(long, value_name = "BYTES", default_value_t = muniment_state::SPILL_BYTES, value_parser = clap::value_parser!(u64).range(4_096..))]
+    #[arg(long, value_name = "BYTES", default_value_t = muniment_object_store::SPILL_BYTES, value_parser = clap::value_parser!(u64).range(4_096..))]
     spill_bytes: u64,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]

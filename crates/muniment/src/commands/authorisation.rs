@@ -9,10 +9,10 @@ use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_findings::reports::{Review, ReviewOptions, Terms, each_grant};
 use muniment_findings::{Need, Proof, state_at};
 use muniment_io::{console, now, utc};
-use muniment_ledger::state::entities::Authorisation;
 use muniment_proto::v1::AuthorisationState;
 use muniment_sharing::Sharing;
 use muniment_sharing::grant::{Grant, GrantFilter, Step};
+use muniment_state_machine::state::entities::Authorisation;
 use serde_json::json;
 
 use super::listing::print_json;

@@ -7,9 +7,9 @@ use anyhow::anyhow;
 use clap::Args;
 use muniment_bridge::{Bridge, Config, ConfigError, Context};
 use muniment_client::Client;
-use muniment_intake::Mapping;
-use muniment_intake::built_in;
 use muniment_io::{UsageError, console};
+use muniment_log_parser::Mapping;
+use muniment_log_parser::built_in;
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::cli::Connection;

@@ -1,4 +1,4 @@
-//! `muniment explore`: arguments and output. `muniment-explorer` does the work.
+//! `muniment explore`: arguments and output. `muniment-console` does the work.
 //!
 //! No node serves the page, because a dishonest node could serve a dishonest verifier.
 
@@ -11,8 +11,8 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, anyhow};
 use clap::{Args, Subcommand};
 use muniment_client::Client;
-use muniment_explorer::console::{Server, Settings, Trace, ping, who};
-use muniment_explorer::{Api, Local};
+use muniment_console::console::{Server, Settings, Trace, ping, who};
+use muniment_console::{Api, Local};
 use muniment_io::{UsageError, console};
 use tokio::signal::unix::{SignalKind, signal};
 

@@ -6,7 +6,7 @@ use clap::Args;
 use muniment_core::RulesVersion;
 use muniment_core::v1::record::Body;
 use muniment_io::{UsageError, console};
-use muniment_ledger::has_common_catalogue;
+use muniment_state_machine::has_common_catalogue;
 
 const COMMON_CATALOGUE: &str = "from rules version 5, every bureau can read all catalogue entries that are not \
     confidential, including earlier and withdrawn ones. This cannot be undone. `muniment catalogue list --all` \

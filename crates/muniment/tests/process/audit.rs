@@ -9,11 +9,11 @@ use std::sync::Arc;
 use muniment_core::digest::content_digest;
 use muniment_core::leaf::leaf_terms_digest;
 use muniment_core::{LeafIndex, Stub, Verdict, record};
-use muniment_store::ledger::{
+use muniment_storage::ledger::{
     AppendBatch, AppendLeaf, RecoveryPoint, RecoveryPointMeta, StateDump, View, open, open_closed,
     open_to_read,
 };
-use muniment_store::{FileDisk, Identity};
+use muniment_storage::{FileDisk, Identity};
 use serde_json::{Value, json};
 
 use crate::bureaus::{Bureaus, FOUNDERS};

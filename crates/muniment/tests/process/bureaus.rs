@@ -17,7 +17,7 @@ use muniment_core::roster::Roster;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Actor, Outcome, Record, Side, Time};
 use muniment_core::{Hash, LeafIndex, UnixMillis};
-use muniment_local::{LogFile, PortBlock, Process};
+use muniment_demo::{LogFile, PortBlock, Process};
 use muniment_proto::submission::Level;
 use parking_lot::Mutex;
 use serde_json::Value;

@@ -14,7 +14,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::net::UnixStream;
 use std::process::{Command, Stdio};
 
-use muniment_local::Process;
+use muniment_demo::Process;
 use serde_json::{Value, json};
 
 use self::server::{Console, OWN_PAGE, ROLES, post, start_server, subject};

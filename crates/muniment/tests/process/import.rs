@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use muniment_intake::KEPT;
+use muniment_log_parser::KEPT;
 use serde_json::Value;
 
 use crate::ledger::{json, ledger};

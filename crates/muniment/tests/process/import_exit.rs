@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use muniment_local::Process;
+use muniment_demo::Process;
 use serde_json::json;
 
 use crate::import::{Logs, MAPPING, blank_log, row, rows};

@@ -136,7 +136,7 @@ fn files_of_rejects_may_be_joined() {
     let other = json(&logs.run(&[&all], &["--equal-rows", "other"]).expect_code(0));
     assert_eq!((&other["appended"], &other["rows"]), (&2.into(), &2.into()), "{other}");
     // Only those exact lines are skipped. Similar ones count as rows.
-    let near = format!("{} abc\n# another\n", muniment_intake::POSITION_PREFIX.trim_end());
+    let near = format!("{} abc\n# another\n", muniment_log_parser::POSITION_PREFIX.trim_end());
     let near = json(&logs.run(&[&logs.write("near", rejects(&near))], &[]).expect_code(2));
     assert_eq!((&near["rows"], &near["bad_rows"]), (&2.into(), &2.into()), "{near}");
 }

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use muniment_local::Process;
+use muniment_demo::Process;
 use serde_json::Value;
 
 use crate::muniment::{Ended, ended};

@@ -36,7 +36,7 @@ mod import_traffic;
 mod import_without_ids;
 #[path = "../../../../tests/it/inputs.rs"]
 mod inputs;
-#[path = "../../../muniment-findings/tests/it/invariants.rs"]
+#[path = "../../../oversight/findings/tests/it/invariants.rs"]
 mod invariants;
 mod keys;
 mod leaks;
@@ -46,7 +46,7 @@ mod licence_writes;
 mod licences;
 mod list_limits;
 mod members;
-#[path = "../../../muniment-findings/tests/it/model.rs"]
+#[path = "../../../oversight/findings/tests/it/model.rs"]
 mod model;
 mod muniment;
 mod output_files;
@@ -64,14 +64,14 @@ mod replicas;
 mod reports;
 mod revocation;
 mod sample;
-#[path = "../../../muniment-findings/tests/it/samples.rs"]
+#[path = "../../../oversight/findings/tests/it/samples.rs"]
 mod samples;
 mod setup;
 mod sharing;
 mod small_reads;
 mod store;
 mod tags;
-#[path = "../../../muniment-findings/tests/it/traffic.rs"]
+#[path = "../../../oversight/findings/tests/it/traffic.rs"]
 mod traffic;
 mod trusted_bureau;
 mod tutorial;

@@ -9,7 +9,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use muniment_core::keys::SigningKey;
 use muniment_core::{BureauNumber, Hash, LedgerId, Suite, possession};
-use muniment_local::Process;
+use muniment_demo::Process;
 use serde_json::{Value, json};
 
 use crate::bureaus::{Bureaus, FOUNDERS, MEMBERS, REPLICAS, TIMEOUT, wait_until};

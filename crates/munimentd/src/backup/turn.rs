@@ -8,7 +8,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use anyhow::Context as _;
-use muniment_store::fsck::Part;
+use muniment_storage::fsck::Part;
 
 use crate::setup;
 

@@ -4,8 +4,8 @@ use anyhow::{Context as _, ensure};
 use muniment_core::BureauNumber;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{BureauUpdated, Role};
-use muniment_ledger::state::entities::Bureau;
 use muniment_raft::{Handle, SystemEnvironment};
+use muniment_state_machine::state::entities::Bureau;
 
 use super::submit::approve;
 

@@ -8,8 +8,8 @@ use anyhow::{Context as _, anyhow};
 use muniment_core::invitation::{Invitation, JoinRequest, MembershipDocument};
 use muniment_core::roster::Roster;
 use muniment_core::{BureauNumber, NodeId};
-use muniment_ledger::state::entities::Node;
 use muniment_raft::{Handle, SystemEnvironment};
+use muniment_state_machine::state::entities::Node;
 
 use super::bureau::Bureau;
 use super::submit::approve;

@@ -5,8 +5,8 @@ use muniment_core::record::{self, NewRecord, SCHEMA_VERSION};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Record, Time};
 use muniment_core::{Blind, LeafIndex, RequestId};
-use muniment_ledger::Outcome;
 use muniment_raft::{Environment as _, Handle, Submission, SystemEnvironment, Wait};
+use muniment_state_machine::Outcome;
 
 use crate::secrets;
 

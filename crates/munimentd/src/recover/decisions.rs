@@ -3,14 +3,14 @@
 
 use std::collections::BTreeSet;
 
-use muniment_copies::Archive;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, Record};
 use muniment_core::{BureauNumber, Hash, Kind, LeafIndex, Stub, Suite, UnixMillis, record};
-use muniment_ledger::Reading;
-use muniment_ledger::state::entities::{Authorisation, CatalogueEntry, Licence, Suspension};
-use muniment_ledger::state::licence_terms::LicenceTerms;
-use muniment_ledger::state::object::Hold;
+use muniment_replica::Archive;
+use muniment_state_machine::Reading;
+use muniment_state_machine::state::entities::{Authorisation, CatalogueEntry, Licence, Suspension};
+use muniment_state_machine::state::licence_terms::LicenceTerms;
+use muniment_state_machine::state::object::Hold;
 use prost::Message as _;
 
 use super::missing_records::MissingRecords;

@@ -6,8 +6,8 @@ use muniment_core::roster::Roster;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, Record, Time};
 use muniment_core::{BureauNumber, UnixMillis, parties};
-use muniment_ledger::StateView;
-use muniment_ledger::state::entities::Bureau;
+use muniment_state_machine::StateView;
+use muniment_state_machine::state::entities::Bureau;
 
 use super::resubmit;
 

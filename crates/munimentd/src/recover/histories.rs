@@ -2,9 +2,9 @@
 
 use std::cmp::Reverse;
 
-use muniment_copies::{Archive, Gap, LostPart};
 use muniment_core::LeafIndex;
 use muniment_core::checkpoint::Checkpoint;
+use muniment_replica::{Archive, Gap, LostPart};
 
 use super::decisions::read;
 use super::proofs::{ProvenLeaf, is_decision};

@@ -1,9 +1,9 @@
 //! Records that a history lacks, and that may have changed its decisions.
 
-use muniment_copies::Archive;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, Record};
 use muniment_core::{Kind, LeafIndex, RulesVersion};
+use muniment_replica::Archive;
 
 use super::proofs::ProvenLeaf;
 use super::sources::Named;

@@ -4,9 +4,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
-use muniment_copies::{Archive, CopyError, Salvage, Salvaged};
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::roster::Roster;
+use muniment_replica::{Archive, CopyError, Salvage, Salvaged};
 
 use super::proofs::{Proof, ProvenLeaf};
 use crate::describe;

@@ -14,7 +14,7 @@ use muniment_peer::{
 };
 use muniment_raft::{Handle, Node, NodeState, Options, OwnState, SystemEnvironment};
 use muniment_service::{ObservedPort, RunningServer, Server, ServerOptions, ServerTls, StartCheck};
-use muniment_store::FileDisk;
+use muniment_storage::FileDisk;
 use tokio::runtime::Handle as Runtime;
 use tokio::task::JoinHandle;
 

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use muniment_copies::{Replica, ReplicaOptions};
 use muniment_peer::tls::{Credentials, FileWatch, Trust};
 use muniment_peer::{ListFetcher, ListSource, PeerProbe};
 use muniment_raft::{Feed, NodeState};
+use muniment_replica::{Replica, ReplicaOptions};
 use muniment_service::{Node, RunningServer, Server, ServerOptions, ServerTls};
 
 use super::{Served, reload};

@@ -2,7 +2,7 @@
 
 use std::process::Stdio;
 
-use muniment_local::Process;
+use muniment_demo::Process;
 
 use crate::ledger::{Ledger, copy_dir, program};
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use muniment_local::Process;
+use muniment_demo::Process;
 use muniment_peer::tls::Credentials;
 use muniment_proto::submission::Level;
 use muniment_proto::v1::GetStatisticsRequest;

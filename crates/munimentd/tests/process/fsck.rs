@@ -6,7 +6,7 @@ use std::process::Command;
 use std::sync::Arc;
 
 use muniment_core::{BureauNumber, LedgerId, NodeId, Suite};
-use muniment_store::{DataDir, FileDisk, Identity, SideFile, ledger};
+use muniment_storage::{DataDir, FileDisk, Identity, SideFile, ledger};
 
 fn data_dir() -> (tempfile::TempDir, DataDir) {
     let dir = tempfile::tempdir().expect("a temporary directory");

@@ -14,8 +14,8 @@ use muniment_proto::submission::Level;
 use muniment_proto::v1::CheckAccessRequest;
 use muniment_proto::v1::check_access_request::Access;
 use muniment_raft::AlarmCode;
-use muniment_store::FileDisk;
-use muniment_store::disk::Disk as _;
+use muniment_storage::FileDisk;
+use muniment_storage::disk::Disk as _;
 
 use crate::ledger::{Ledger, leaf, now, print_notice, until};
 use crate::volume::{VOLUME_BYTES, Volume};

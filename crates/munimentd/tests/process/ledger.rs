@@ -10,8 +10,8 @@ use muniment_client::{Class, Client, Error, IdentityFiles, Options, Prepared, Su
 use muniment_core::founding::Founding;
 use muniment_core::trust::TrustFile;
 use muniment_core::{LeafIndex, v1};
+use muniment_demo::Processes;
 pub(crate) use muniment_io::now;
-use muniment_local::Processes;
 use muniment_proto::admin::v1::{GetStatusResponse, NodeStatus};
 use muniment_proto::submission::Level;
 use muniment_raft::AlarmCode;

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use muniment_store::disk::DiskFile;
+use muniment_storage::disk::DiskFile;
 use parking_lot::MutexGuard;
 
 use super::fault::{Lie, Operation};

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use muniment_store::disk::DirEntry;
+use muniment_storage::disk::DirEntry;
 
 use crate::random::Random;
 

@@ -9,8 +9,8 @@ use muniment_core::roster::{Roster, Standing};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{MemberRemoved, Record, Time};
 use muniment_core::{BureauNumber, NodeId, record};
-use muniment_ledger::state::entities::Node;
 use muniment_raft::Wait;
+use muniment_state_machine::state::entities::Node;
 use tokio::sync::RwLock;
 
 use crate::ledger::CITIES;

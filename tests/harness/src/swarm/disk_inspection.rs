@@ -8,8 +8,8 @@ use muniment_core::checkpoint::Checkpoint;
 use muniment_core::roster::Roster;
 use muniment_core::{LeafIndex, LogIndex, NodeId};
 use muniment_raft::stored_roster;
-use muniment_store::disk::Disk;
-use muniment_store::{Identity, StorageError, ledger, raft_log};
+use muniment_storage::disk::Disk;
+use muniment_storage::{Identity, StorageError, ledger, raft_log};
 
 use crate::swarm::cluster::{SimCluster, SimHandle};
 use crate::swarm::final_state::{FinalLeaf, FinalState, LogEntry, MemberState};

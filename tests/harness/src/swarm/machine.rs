@@ -157,7 +157,7 @@ impl Environment for SimEnvironment {
         self.machine.wall_clock()
     }
 
-    fn engine(&self) -> Arc<dyn muniment_state::Engine> {
+    fn engine(&self) -> Arc<dyn muniment_object_store::Engine> {
         Arc::new(super::sorted_file::SortedFile(Arc::clone(&self.machine)))
     }
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 
-use muniment_store::disk::{DirEntry, Disk, DiskFile, DiskLock, FileHandle};
+use muniment_storage::disk::{DirEntry, Disk, DiskFile, DiskLock, FileHandle};
 
 use crate::disk::SimDisk;
 use crate::swarm::landed::FaultKind;

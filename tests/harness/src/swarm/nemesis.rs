@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use muniment_core::NodeId;
 use muniment_raft::NodeState;
-use muniment_store::disk::Disk as _;
+use muniment_storage::disk::Disk as _;
 use tokio::sync::RwLock;
 
 use crate::disk::{Fault, Operation};

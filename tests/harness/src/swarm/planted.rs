@@ -7,12 +7,12 @@ use std::sync::Arc;
 
 use muniment_core::checkpoint::CheckpointBody;
 use muniment_core::{Flag, NodeId, RulesVersion, TreeSize};
-use muniment_ledger::LedgerState;
-use muniment_ledger::judge::{Candidate, Judgement, Rules};
-use muniment_ledger::rules::V1;
 use muniment_raft::{CheckpointContext, Notary, OwnState};
-use muniment_store::StorageError;
-use muniment_store::ledger::View;
+use muniment_state_machine::LedgerState;
+use muniment_state_machine::judge::{Candidate, Judgement, Rules};
+use muniment_state_machine::rules::V1;
+use muniment_storage::StorageError;
+use muniment_storage::ledger::View;
 
 use crate::swarm::checker::OTHER_BYTES;
 use crate::swarm::machine::Machine;

@@ -8,11 +8,11 @@ use std::sync::Arc;
 
 use muniment_core::founding::Founding;
 use muniment_core::{BureauNumber, NodeId};
-use muniment_ledger::{Ledger, verify_batch};
 use muniment_raft::standalone::{Machine, log_id};
-use muniment_store::Identity;
-use muniment_store::disk::Disk;
-use muniment_store::ledger::{self, LedgerFile};
+use muniment_state_machine::{Ledger, verify_batch};
+use muniment_storage::Identity;
+use muniment_storage::disk::Disk;
+use muniment_storage::ledger::{self, LedgerFile};
 
 use crate::disk::SimDisk;
 use crate::swarm::final_state::LogEntry;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muniment_core::{NodeId, RulesVersion, Suite};
-use muniment_ledger::judge::Rules;
 use muniment_raft::{Limits, Notary, OwnState, Timings};
+use muniment_state_machine::judge::Rules;
 
 use crate::swarm::machine::Machine;
 use crate::swarm::machine_disk::Flushing;

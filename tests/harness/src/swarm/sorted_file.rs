@@ -7,9 +7,9 @@ use std::sync::Arc;
 
 use muniment_core::Suite;
 use muniment_core::reader::Reader;
-use muniment_ledger::state::store::Visit;
-use muniment_state::{Engine, Table, TableSnapshot};
-use muniment_store::disk::Disk;
+use muniment_object_store::{Engine, Table, TableSnapshot};
+use muniment_state_machine::state::store::Visit;
+use muniment_storage::disk::Disk;
 use parking_lot::Mutex;
 
 use crate::swarm::machine::Machine;

@@ -10,8 +10,8 @@ use muniment_core::admission::{self, Admission};
 use muniment_core::batch::{SubmittedRecord, encode_admission_part};
 use muniment_core::record::NewRecord;
 use muniment_core::{Blind, BureauNumber, LeafIndex, NodeId, RequestId, UnixMillis, record, v1};
-use muniment_ledger::Outcome;
 use muniment_raft::{Refusal, SignedPart, Submission, SubmissionOutcome, SubmitError, Wait};
+use muniment_state_machine::Outcome;
 use muniment_synthetic::generator::{self, Traffic};
 use openraft::AsyncRuntime as _;
 

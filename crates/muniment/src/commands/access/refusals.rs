@@ -8,8 +8,8 @@ use muniment_client::Client;
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_import::no_rows_message;
-use muniment_intake::{Decision, Import, Mapping, Row, Rows, built_in};
 use muniment_io::{UsageError, console, now, utc};
+use muniment_log_parser::{Decision, Import, Mapping, Row, Rows, built_in};
 use serde_json::Value;
 
 use crate::cli::RowsFormat;

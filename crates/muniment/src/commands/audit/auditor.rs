@@ -17,10 +17,10 @@ use muniment_core::roster::Roster;
 use muniment_core::tree::Frontier;
 use muniment_core::{Hash, LeafIndex, RulesVersion, Stub, Tree, TreeSize, v1};
 use muniment_io::{UsageError, console};
-use muniment_ledger::StateView;
-use muniment_ledger::replay::{Replay, Submitted};
-use muniment_state::{StateDir, StateOptions};
-use muniment_store::FileDisk;
+use muniment_object_store::{StateDir, StateOptions};
+use muniment_state_machine::StateView;
+use muniment_state_machine::replay::{Replay, Submitted};
+use muniment_storage::FileDisk;
 
 use super::AuditArguments;
 use super::report::Report;

@@ -10,11 +10,11 @@ use muniment_core::leaf::{CHUNK_LEAVES, Content, OpenLeaf, check_each};
 use muniment_core::roster::{ROSTER_BYTES_MAX, Roster};
 use muniment_core::{BureauNumber, Hash, LeafIndex, TreeSize};
 use muniment_io::UsageError;
-use muniment_ledger::StateView;
-use muniment_store::disk::Disk;
-use muniment_store::fsck::{CheckLeaf, check_leaves, fsck};
-use muniment_store::ledger::{Checkpoints, View, open_to_read};
-use muniment_store::{FileDisk, Identity, SideFile, StorageError};
+use muniment_state_machine::StateView;
+use muniment_storage::disk::Disk;
+use muniment_storage::fsck::{CheckLeaf, check_leaves, fsck};
+use muniment_storage::ledger::{Checkpoints, View, open_to_read};
+use muniment_storage::{FileDisk, Identity, SideFile, StorageError};
 
 use super::AuditArguments;
 use super::auditor::Auditor;

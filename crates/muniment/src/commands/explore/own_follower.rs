@@ -11,7 +11,7 @@ use axum::Router;
 use axum::routing::get;
 use muniment_client::Client;
 use muniment_client::contexts::Contexts;
-use muniment_explorer::{Activity, SharedStore, StoreUse};
+use muniment_console::{Activity, SharedStore, StoreUse};
 use muniment_findings::{Bureaus, Follower};
 use muniment_io::{UsageError, console};
 use parking_lot::Mutex;

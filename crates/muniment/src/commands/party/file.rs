@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use muniment_core::v1::Word;
-use muniment_intake::Table;
 use muniment_io::UsageError;
+use muniment_log_parser::Table;
 
 use super::entries;
 

@@ -10,9 +10,9 @@ use muniment_client::{Class, Client, Error};
 use muniment_core::{Kind, Reason};
 use muniment_findings::Parties;
 use muniment_import::{Counts, Job, Owners, Report};
-use muniment_intake::built_in;
-use muniment_intake::{Import, Mapping};
 use muniment_io::{UsageError, console, now};
+use muniment_log_parser::built_in;
+use muniment_log_parser::{Import, Mapping};
 use serde_json::json;
 
 use self::progress::Bar;

@@ -4,9 +4,9 @@ use std::fs;
 
 use muniment_core::founding::Founding;
 use muniment_core::{LeafIndex, Stub};
-use muniment_ledger::Ledger;
-use muniment_local::Process;
-use muniment_store::ledger::{RecoveryPoint, View};
+use muniment_demo::Process;
+use muniment_state_machine::Ledger;
+use muniment_storage::ledger::{RecoveryPoint, View};
 use rustix::process::Signal;
 use serde_json::Value;
 

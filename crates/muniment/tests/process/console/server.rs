@@ -6,7 +6,7 @@ use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-use muniment_local::Process;
+use muniment_demo::Process;
 use serde_json::Value;
 
 use crate::bureaus::Bureaus;

@@ -11,7 +11,7 @@ use muniment_core::Suite;
 use muniment_core::v1::anchor::Anchored;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Anchor, Record};
-use muniment_local::Process;
+use muniment_demo::Process;
 use serde_json::json;
 
 use super::{assert_has, contents, deploy_running, run};

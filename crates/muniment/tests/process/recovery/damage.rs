@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use muniment_core::LeafIndex;
 use muniment_proto::submission::Level;
-use muniment_store::{Identity, ReadOnlyDisk};
+use muniment_storage::{Identity, ReadOnlyDisk};
 
 use super::{NEW_ORIGIN, recover, submit_decisions};
 use crate::backups::files;
@@ -59,7 +59,7 @@ fn flip(file: &Path, at: impl FnOnce(usize) -> usize) {
 fn recovered(old: &Bureaus) -> Vec<Parts> {
     let data = old.at("recovered/history-1/data");
     let Some(identity) = Identity::load(&ReadOnlyDisk, &data).unwrap() else { return Vec::new() };
-    let (view, _) = muniment_store::ledger::open_to_read(&data.join("ledger"), &identity).unwrap();
+    let (view, _) = muniment_storage::ledger::open_to_read(&data.join("ledger"), &identity).unwrap();
     let parts = |leaf| {
         [
             view.stub(leaf).ok().map(Vec::from),

@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::net::TcpStream;
 use std::path::PathBuf;
 
-use muniment_local::Process;
+use muniment_demo::Process;
 
 use crate::bureaus::{Bureaus, MEMBERS, block, wait_until};
 

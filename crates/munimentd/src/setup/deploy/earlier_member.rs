@@ -64,7 +64,7 @@ fn used_data(bureau: &Bureau<'_>) -> anyhow::Result<Option<PathBuf>> {
     let places = [path::absolute(bureau.dir.join("data"))?, bureau.member.require("data")?.into()];
     let is_kept = |data: &Path| bureau.plan.to == Some(Platform::Systemd) && data == Path::new(systemd::DATA);
 
-    Ok(places.into_iter().find(|data| !is_kept(data) && muniment_copies::has_been_used(data)))
+    Ok(places.into_iter().find(|data| !is_kept(data) && muniment_replica::has_been_used(data)))
 }
 
 /// Whether a command with the directory's contexts has had a response from this ledger.

@@ -5,9 +5,9 @@ use std::time::Duration;
 use muniment_client::Client;
 use muniment_core::v1::record::Body;
 use muniment_import::{Counts, Job, LicenceForecast, LicencePreview, no_rows_message};
-use muniment_intake::event::{self, WITHHELD};
-use muniment_intake::{Import, IntakeError, Mapping, Row, RowError, Rows};
 use muniment_io::console;
+use muniment_log_parser::event::{self, WITHHELD};
+use muniment_log_parser::{Import, IntakeError, Mapping, Row, RowError, Rows};
 
 use super::progress::Bar;
 use crate::exit::Exit;

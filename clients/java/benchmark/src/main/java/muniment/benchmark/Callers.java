@@ -22,7 +22,7 @@ import muniment.verifier.InvalidEvidenceException;
 import muniment.verifier.Receipt;
 import muniment.verifier.ReceiptVerifier;
 
-/** The program that {@code crates/muniment-local/src/bench/library.rs} describes. */
+/** The program that {@code crates/dev/demo/src/bench/library.rs} describes. */
 final class Callers {
   private static final int WARM_UP_CALLS = 20_000;
   private static final int CALLS_PER_VERIFICATION = 10;

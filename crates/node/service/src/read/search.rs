@@ -1,0 +1,74 @@
+//! Evaluates a question on this node's copy. Each candidate from the index is checked against its record.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use muniment_core::answer::PAGE_RECORDS_MAX;
+use muniment_core::{LeafIndex, UnixMillis, v1};
+use muniment_raft::{Evaluator, LedgerView, Matches};
+use muniment_state_machine::Scope;
+use tokio::sync::OwnedSemaphorePermit;
+
+use super::leaf_reader::LeafReader;
+use super::list_records::ScanLimits;
+use super::secondary_index::{SecondaryIndex, Wanted};
+use crate::refused::ApiResult;
+
+/// The matches from the start of a range, until the page is full or has taken enough work. It blocks.
+pub(crate) fn search(
+    index: &SecondaryIndex,
+    view: &LedgerView,
+    question: &v1::Question,
+    scope: Scope,
+    range: Range<LeafIndex>,
+    limits: ScanLimits,
+) -> ApiResult<Matches> {
+    let reader = LeafReader::of_node(view, index);
+    let v1::Period { from_ms, to_ms } = question.accepted.unwrap_or_default();
+    let start = reader.first_accepted(range.clone(), UnixMillis(from_ms))?;
+    let end =
+        if to_ms == 0 { range.end } else { reader.first_accepted(start..range.end, UnixMillis(to_ms))? };
+
+    let mut candidates = index.candidates(&view.files, Wanted::of(question, scope), start..end);
+    let mut leaves = Vec::new();
+    let mut bytes = 0;
+    for leaf in candidates.by_ref() {
+        let stub = reader.stub(leaf)?;
+        if question.admits(&stub) {
+            let (_, content, record) = reader.decoded(leaf, &stub)?;
+            if question.matches(&stub, record.as_ref()) {
+                // A page that ended at a mere candidate would show the caller what the index knows of it.
+                if leaves.len() >= limits.records || bytes >= limits.bytes {
+                    return Ok(Matches { leaves, until: leaf });
+                }
+
+                leaves.push(leaf);
+                bytes += content.len();
+            }
+        }
+    }
+
+    let until = if candidates.until() < end { candidates.until() } else { range.end };
+    Ok(Matches { leaves, until })
+}
+
+impl Evaluator for SecondaryIndex {
+    fn evaluate(
+        &self,
+        question: v1::Question,
+        scope: Scope,
+        view: Arc<LedgerView>,
+        range: Range<LeafIndex>,
+        permit: OwnedSemaphorePermit,
+    ) -> BoxFuture<'static, Option<Matches>> {
+        // The requesting member chose the range. One match beyond a full page shows that it omitted one.
+        let (index, limits) = (self.clone(), ScanLimits { records: PAGE_RECORDS_MAX + 1, bytes: usize::MAX });
+        let searched = tokio::task::spawn_blocking(move || {
+            let _permit = permit;
+            search(&index, &view, &question, scope, range, limits)
+        });
+        searched.map(|searched| searched.ok()?.ok()).boxed()
+    }
+}

@@ -1,0 +1,90 @@
+//! Lists grants without holding more than one of them in memory.
+
+use muniment_client::LedgerRecord;
+use muniment_core::terms::cited;
+use muniment_core::{Kind, LeafIndex};
+use muniment_state_machine::state::entities::Authorisation;
+
+use super::applicants::Applicants;
+use super::{DECISIONS, History};
+use crate::read::{Reader, Source, of_kinds, scan_until};
+use crate::spool::Spool;
+use crate::spooled::Spooled;
+
+/// Visits the first `limit` grants at or after a leaf. Each comes with its state, unless that is withheld.
+///
+/// # Errors
+/// That of `visit`, or if a call fails.
+pub async fn each_grant(
+    source: &dyn Source,
+    from: LeafIndex,
+    limit: usize,
+    mut visit: impl FnMut(&LedgerRecord, Option<&Authorisation>) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
+    let reader = Reader::open(source, source.now()).await?;
+
+    let mut listing = Listing::new(from, limit);
+    scan_until(source, of_kinds(&DECISIONS), reader.basis.end, &mut |found| listing.add(found)).await?;
+    let Listing { mut records, applicants, last_withheld, .. } = listing;
+
+    let is_outdated = |history: &History| {
+        let is_foreign = |caller| !history.is_party(caller, &reader.context.owners.today);
+        Some(history.granted.leaf) < last_withheld
+            && source.caller().is_some_and(|caller| is_foreign(caller.0))
+    };
+
+    // The changes to a grant come before the grant itself.
+    let mut changes = Vec::new();
+    records.each(|spooled| {
+        let found = LedgerRecord::try_from(spooled)?;
+        if found.stub.kind != Kind::AuthorisationGranted.number() {
+            changes.push(found);
+            return Ok(());
+        }
+
+        let changes = std::mem::take(&mut changes);
+        let Some(mut history) = History::new(&found, applicants.of(&found)) else {
+            return visit(&found, None);
+        };
+        changes.iter().for_each(|change| history.add(change));
+
+        visit(&found, (!is_outdated(&history)).then(|| history.latest()))
+    })
+}
+
+struct Listing {
+    from: LeafIndex,
+    limit: usize,
+    /// The grants to list, ascending.
+    leaves: Vec<LeafIndex>,
+    /// Their records, by grant and by whether it is the grant's own.
+    records: Spool<(LeafIndex, bool), Spooled>,
+    applicants: Applicants,
+    /// The last change of any grant that is withheld.
+    last_withheld: Option<LeafIndex>,
+}
+
+impl Listing {
+    fn new(from: LeafIndex, limit: usize) -> Self {
+        let applicants = Applicants::default();
+        Self { from, limit, leaves: Vec::new(), records: Spool::new(), applicants, last_withheld: None }
+    }
+
+    fn add(&mut self, found: &LedgerRecord) -> anyhow::Result<()> {
+        if found.stub.kind == Kind::SharingApplied.number() {
+            self.applicants.add(found);
+        } else if found.stub.kind == Kind::AuthorisationGranted.number() {
+            if found.leaf >= self.from && self.leaves.len() < self.limit {
+                self.leaves.push(found.leaf);
+                self.records.push((found.leaf, true), &found.into())?;
+            }
+        } else if found.is_withheld() {
+            self.last_withheld = Some(found.leaf);
+        } else if let Some(grant) = found.record.as_ref().and_then(cited)
+            && self.leaves.binary_search(&grant).is_ok()
+        {
+            self.records.push((grant, false), &found.into())?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,293 @@
+//! The access review: each grant's terms in force, and whether it is still used.
+
+mod last_uses;
+mod uses;
+
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use muniment_core::{LeafIndex, Reason, UnixMillis};
+use muniment_io::utc;
+use muniment_state_machine::state::entities::Authorisation;
+use muniment_state_machine::state::period::Period;
+use serde::Serialize;
+
+pub(crate) use self::last_uses::USES;
+use self::last_uses::{LastUses, Use};
+pub(crate) use self::uses::Uses;
+use crate::DAY_MS;
+use crate::figures::Table;
+use crate::grants::{Grants, state_at, terms_at};
+use crate::read::{Basis, CONCURRENCY, Ledger, Reader, Source};
+use crate::store::from_store;
+use crate::words::local;
+
+/// An authorisation's terms at some time.
+#[derive(Clone, Debug, Serialize)]
+pub struct Terms {
+    /// The grant or the amendment that states them.
+    pub leaf: u64,
+    amended: bool,
+    /// The data sets that they cover.
+    pub data_sets: Vec<String>,
+    items: Vec<String>,
+    purposes: Vec<String>,
+    processor: String,
+    /// The start of their validity.
+    pub valid_from_ms: u64,
+    /// Its end, if it has one.
+    pub valid_to_ms: Option<u64>,
+    quota_rows: u64,
+    onward_allowed: bool,
+}
+
+impl Terms {
+    /// The terms that apply at a time.
+    #[must_use]
+    pub fn at(authorisation: &Authorisation, at: UnixMillis) -> Self {
+        let version = terms_at(authorisation, at).clone();
+        Self {
+            leaf: version.leaf.0,
+            amended: version.leaf != authorisation.versions[0].leaf,
+            data_sets: version.data_sets,
+            items: version.items,
+            purposes: version.purposes,
+            processor: version.processor,
+            valid_from_ms: version.valid.from.0,
+            valid_to_ms: Some(version.valid.until)
+                .filter(|end| *end != Period::ALWAYS.until)
+                .map(|end| end.0),
+            quota_rows: version.quota_rows,
+            onward_allowed: version.onward_allowed,
+        }
+    }
+}
+
+/// What a review looks at.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub struct ReviewOptions {
+    /// The time of the review.
+    pub at_ms: u64,
+    /// How many days before it are searched for uses.
+    pub unused_days: u32,
+    /// A grant that ends within this many days after it is expiring.
+    pub expiring_days: u32,
+}
+
+impl ReviewOptions {
+    /// The default of [`Self::unused_days`].
+    pub const UNUSED_DAYS: u32 = 90;
+    /// The default of [`Self::expiring_days`].
+    pub const EXPIRING_DAYS: u32 = 30;
+}
+
+/// A review of the grants that the caller may read. Its basis counts grants.
+#[derive(Debug, Serialize)]
+pub struct Review {
+    /// What it covers.
+    pub basis: Basis,
+    #[serde(flatten)]
+    options: ReviewOptions,
+    grants: Vec<Reviewed>,
+}
+
+#[derive(Debug, Serialize)]
+struct Reviewed {
+    leaf: u64,
+    submitter: u32,
+    state: &'static str,
+    grantor: String,
+    grantee: String,
+    terms: Terms,
+    ends_at_ms: Option<u64>,
+    provider: Usage,
+    consumer: Usage,
+    marks: Vec<&'static str>,
+}
+
+/// One side's use of a grant.
+#[derive(Debug, Serialize)]
+struct Usage {
+    /// One member's current counter.
+    rows: Option<u64>,
+    last_use: Option<Use>,
+}
+
+impl Review {
+    /// Reviews all grants, without their counters.
+    ///
+    /// # Errors
+    /// If a call fails.
+    pub async fn read(source: &dyn Source, options: ReviewOptions) -> anyhow::Result<Self> {
+        let since = UnixMillis(options.at_ms.saturating_sub(u64::from(options.unused_days) * DAY_MS));
+        let window = Period { from: since, until: UnixMillis(options.at_ms.saturating_add(1)) };
+        let reader = Reader::open(source, source.now()).await?;
+        let grants = reader.read_grants(Grants::default()).await?;
+
+        let stored = from_store(source, |store| {
+            let mut uses = LastUses::new(&grants, window.clone());
+            let unread = uses.add_stored(store, &reader.context.owners.today)?;
+            Ok((uses, unread, store.basis([0; 2])))
+        });
+        let (mut uses, unread, basis) = stored.unwrap_or_else(|| {
+            let uses = LastUses::new(&grants, window.clone());
+            let unread = [uses.days()].into();
+            (uses, unread, reader.basis.clone())
+        });
+        for days in unread {
+            let mut reader = Box::pin(Reader::for_periods(source)).await?;
+            Box::pin(uses.read(&mut reader, days)).await?;
+        }
+
+        let open =
+            grants.known.iter().filter_map(|(leaf, history)| Some((*leaf, history.as_ref()?.latest())));
+        let reviewed: Vec<_> =
+            open.map(|(leaf, it)| Reviewed::of(leaf, it, uses.of(leaf), options)).collect();
+        let basis =
+            Basis { records: grants.known.len(), withheld: grants.known.len() - reviewed.len(), ..basis };
+        Ok(Self { basis, options, grants: reviewed })
+    }
+
+    /// Adds each side's rows, as one member has counted them until now.
+    ///
+    /// # Errors
+    /// If a call fails.
+    pub async fn with_counters(mut self, ledger: Ledger<'_>) -> anyhow::Result<Self> {
+        let leaves: Vec<_> = self.grants.iter().map(|it| LeafIndex(it.leaf)).collect();
+        let rows = |leaf| async move {
+            match ledger.client.authorisation(leaf, ledger.freshness).await {
+                Ok(state) => Ok([Some(state.provider_rows), Some(state.consumer_rows)]),
+                Err(error) if matches!(error.reason(), Some(Reason::NotPermitted | Reason::NotFound)) => {
+                    Ok([None; 2])
+                }
+                Err(error) => Err(error),
+            }
+        };
+        let counters: Vec<_> =
+            stream::iter(leaves).map(rows).buffered(CONCURRENCY).boxed().try_collect().await?;
+        for (grant, counters) in self.grants.iter_mut().zip(counters) {
+            [grant.provider.rows, grant.consumer.rows] = counters;
+        }
+        Ok(self)
+    }
+
+    /// A row for each grant.
+    #[must_use]
+    pub fn table(&self) -> Table {
+        let day = |ms: Option<u64>| {
+            ms.and_then(|ms| local(UnixMillis(ms))).map(|it| it.date_naive().to_string()).unwrap_or_default()
+        };
+        let list = |values: &[String], none: &str| {
+            if values.is_empty() { none.to_owned() } else { values.join(" ") }
+        };
+        let rows = self.grants.iter().map(|it| {
+            let Terms { leaf, amended, data_sets, items, purposes, processor, quota_rows, .. } = &it.terms;
+            let quota = if *quota_rows == 0 { String::new() } else { format!(" of {quota_rows}") };
+            let [provided, consumed] = [&it.provider, &it.consumer]
+                .map(|side| side.rows.map(|rows| format!("{rows}{quota}")).unwrap_or_default());
+            let [served, used] =
+                [&it.provider, &it.consumer].map(|side| day(side.last_use.map(|it| it.at_ms)));
+            let amended = if *amended { leaf.to_string() } else { String::new() };
+            let head = [
+                it.leaf.to_string(),
+                it.state.to_owned(),
+                it.marks.join(", ").replace('_', " "),
+                it.grantor.clone(),
+                it.grantee.clone(),
+            ];
+            let terms = [
+                processor.clone(),
+                data_sets.join(" "),
+                list(items, "all"),
+                list(purposes, "any"),
+                amended,
+                day(it.ends_at_ms),
+            ];
+            [&head[..], &terms, &[provided, consumed, served, used]].concat()
+        });
+        let columns = [
+            "leaf",
+            "state",
+            "marks",
+            "grantor",
+            "grantee",
+            "processor",
+            "data_sets",
+            "items",
+            "purposes",
+            "amended_by",
+            "ends",
+            "provider_rows",
+            "consumer_rows",
+            "provider_last_use",
+            "consumer_last_use",
+        ];
+        Table { columns: columns.into(), rows: rows.collect() }
+    }
+
+    /// The counts, and what the review covers.
+    #[must_use]
+    pub fn summary(&self) -> Vec<String> {
+        let ReviewOptions { at_ms, unused_days, expiring_days } = self.options;
+        let [unused, expiring] =
+            MARKS.map(|mark| self.grants.iter().filter(|it| it.marks.contains(&mark)).count());
+        vec![
+            format!(
+                "at {}: {unused} with no use reported in {unused_days} days, {expiring} expiring within {expiring_days} days",
+                utc(UnixMillis(at_ms))
+            ),
+            "the rows are one member's counters of today, and are NOT PROVEN".to_owned(),
+            format!("grants: {}", self.basis),
+        ]
+    }
+}
+
+const MARKS: [&str; 2] = ["no_use_reported", "expiring"];
+
+impl Reviewed {
+    fn of(
+        leaf: LeafIndex,
+        authorisation: &Authorisation,
+        uses: [Option<Use>; 2],
+        options: ReviewOptions,
+    ) -> Self {
+        let at = UnixMillis(options.at_ms);
+        let (state, terms) = (state_at(authorisation, at), Terms::at(authorisation, at));
+        let ends_at_ms = end_after(authorisation, at).map(|end| end.0);
+        let is_expiring = ends_at_ms
+            .is_some_and(|end| end <= at.0.saturating_add(u64::from(options.expiring_days) * DAY_MS));
+        let is_current = matches!(state, "in force" | "suspended");
+        let marks = MARKS
+            .into_iter()
+            .zip([uses == [None; 2], is_expiring])
+            .filter(|(_, is_set)| is_current && *is_set);
+        let [provider, consumer] = uses.map(|last_use| Usage { rows: None, last_use });
+        let Authorisation { submitter, grantor, grantee, .. } = authorisation.clone();
+        let marks = marks.map(|(mark, _)| mark).collect();
+        Self {
+            leaf: leaf.0,
+            submitter: submitter.0,
+            state,
+            grantor,
+            grantee,
+            terms,
+            ends_at_ms,
+            provider,
+            consumer,
+            marks,
+        }
+    }
+}
+
+/// When the terms at `at` end, unless a later amendment extends them in time; or an earlier revocation.
+fn end_after(authorisation: &Authorisation, at: UnixMillis) -> Option<UnixMillis> {
+    let later = authorisation.versions.iter().filter(|version| version.effective > at);
+    let end = later.fold(terms_at(authorisation, at).valid.until, |end, next| {
+        if next.effective > end {
+            end
+        } else if next.valid.from > next.effective {
+            next.effective
+        } else {
+            next.valid.until.max(next.effective)
+        }
+    });
+    Some(end.min(authorisation.revoked_from.unwrap_or(end))).filter(|end| *end != Period::ALWAYS.until)
+}

@@ -1,0 +1,101 @@
+//! Finds each side's last use of each grant within a time.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use muniment_client::LedgerRecord;
+use muniment_core::v1::Question;
+use muniment_core::{Kind, LeafIndex};
+use muniment_state_machine::state::period::Period;
+use serde::Serialize;
+
+use super::uses::User;
+use crate::context::Context;
+use crate::exchanges::Days;
+use crate::grants::Grants;
+use crate::names::Parties;
+use crate::read::{Deferred, Reader, on_days, scan_until};
+use crate::store::Store;
+use crate::view::View;
+
+/// The kinds that report a use.
+pub(crate) const USES: [Kind; 3] = [Kind::AccessExecuted, Kind::DataDelivered, Kind::LicenceUsed];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub(super) struct Use {
+    pub(super) at_ms: u64,
+    leaf: u64,
+    submitter: u32,
+}
+
+pub(super) struct LastUses<'a> {
+    grants: &'a Grants,
+    window: Period,
+    found: BTreeMap<LeafIndex, [Option<Use>; 2]>,
+}
+
+impl<'a> LastUses<'a> {
+    pub(super) const fn new(grants: &'a Grants, window: Period) -> Self {
+        Self { grants, window, found: BTreeMap::new() }
+    }
+
+    pub(super) fn of(&self, grant: LeafIndex) -> [Option<Use>; 2] {
+        self.found.get(&grant).copied().unwrap_or_default()
+    }
+
+    pub(super) fn days(&self) -> Days {
+        Days::of_period(&(self.window.from..self.window.until))
+    }
+
+    fn add(&mut self, user: &User, side: usize, at_ms: u64, leaf: LeafIndex) {
+        let last = &mut self.found.entry(user.grant).or_default()[side];
+        *last = (*last).max(Some(Use { at_ms, leaf: leaf.0, submitter: user.submitter }));
+    }
+
+    /// Adds the uses that touch some days. The reader must cover all time.
+    pub(super) async fn read(&mut self, reader: &mut Reader<'_>, days: Days) -> anyhow::Result<()> {
+        let mut add = |found: &LedgerRecord, view: View, context: &Context| {
+            if let Some((user, claimed)) = User::of(found, &view)
+                && let Some(within) = self.window.overlap(&claimed)
+                && let Some(side) = user.side(self.grants, &context.owners.today)
+            {
+                self.add(&user, side, within.from.0, found.leaf);
+            }
+            Ok(())
+        };
+
+        let question: Question = on_days(days, &USES);
+        let moved = reader.moved_into(on_days(days.possible_starts(), &[]).occurred);
+
+        let mut deferred = Deferred::new();
+        let context = &mut reader.context;
+        let mut visit = |found: &LedgerRecord| {
+            deferred.view(found, context)?.map_or(Ok(()), |view| add(found, view, context))
+        };
+        scan_until(reader.source, question, reader.basis.end, &mut visit).await?;
+        Reader::get_each(reader.source, moved, &mut visit).await?;
+
+        reader.finish(deferred, add).await
+    }
+
+    /// A store has only each day's last uses. This returns the days that must still be read, because the window
+    /// ends before such a use, or begins within one.
+    pub(super) fn add_stored(&mut self, store: &Store, today: &Parties) -> anyhow::Result<BTreeSet<Days>> {
+        let days = self.days();
+        let mut unsure = BTreeSet::new();
+
+        for day in store.days(days.possible_starts()).rev() {
+            for ((user, ahead), latest) in store.uses(day)?.0 {
+                let Some(side) = user.side(self.grants, today) else { continue };
+
+                if latest.start >= self.window.until {
+                    unsure.extend(ahead.is_none().then_some(Days::one(days.last)));
+                } else if latest.start > self.window.from {
+                    self.add(&user, side, latest.start.0, latest.leaf);
+                } else if latest.end > self.window.from && self.of(user.grant)[side].is_none() {
+                    unsure.insert(Days::one(days.first));
+                }
+            }
+        }
+        Ok(unsure)
+    }
+}

@@ -1,0 +1,147 @@
+//! Opens the bridge's files and ports, and runs its tasks.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::net::SocketAddr;
+use std::path::Path;
+use std::sync::Arc;
+
+use anyhow::bail;
+use muniment_log_parser::Mapping;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use tokio::net::TcpListener;
+
+use crate::config::{Config, ConfigError, IntakeConfig};
+use crate::context::{Context, Running, Tasks};
+use crate::expiry::{Certificates, INTAKE};
+use crate::listener::{BySource, serve};
+use crate::metrics::Metrics;
+use crate::pending;
+use crate::rejects::Rejects;
+use crate::secrets::TlsIdentity;
+use crate::source::{Source, Sources};
+
+/// A running bridge. Dropping it stops it, which is safe at any time.
+pub struct Bridge {
+    tasks: Tasks,
+    addresses: Vec<(&'static str, SocketAddr)>,
+    /// The state directory's lock.
+    lock: Option<File>,
+}
+
+impl Bridge {
+    /// Starts listening, whether or not the ledger answers. It needs a multi-threaded runtime. `open` gets a
+    /// source's `context`, and `read_mapping` the configuration's directory and a source's `mapping`.
+    ///
+    /// # Errors
+    /// [`ConfigError`], an error of `open`, or if a file `pending` cannot be read.
+    pub async fn start(
+        config: &Config,
+        open: &dyn Fn(Option<&str>) -> anyhow::Result<Context>,
+        read_mapping: &dyn Fn(&Path, &Path) -> anyhow::Result<Mapping>,
+    ) -> anyhow::Result<Self> {
+        let sources = Source::load_all(config, read_mapping)?;
+        // The usual soft limit of 1,024 files is less than one listener's connections.
+        let maximum = getrlimit(Resource::Nofile).maximum;
+        if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }) {
+            tracing::warn!("cannot raise the limit of open files: {error}");
+        }
+        let (mut bridge, mut contexts) =
+            (Self { tasks: Tasks::new(), addresses: Vec::new(), lock: None }, Vec::new());
+        for (name, sources) in by_context(&sources) {
+            contexts.push(Running::start(open(name.as_deref())?, name, sources, &mut bridge.tasks)?);
+        }
+        let state =
+            config.state.as_ref().filter(|_| config.intake.is_some()).map(|state| config.dir.join(state));
+        let rejects = state.as_ref().map(|state| bridge.open_state(state, &sources)).transpose()?;
+        let metrics = Arc::new(Metrics::new(&sources, rejects.clone(), certificates(config, &contexts)));
+        if let (Some(intake), Some(state), Some(rejects)) = (&config.intake, state, rejects) {
+            let handlers =
+                by_source(&contexts, |it| it.intake(&state, (&metrics, &rejects), &mut bridge.tasks))?;
+            let (tls, listener) = (tls(config, intake)?, bridge.bind("intake", intake.listen).await?);
+            bridge.spawn(serve(listener, tls, handlers));
+        }
+        if let Some(check) = &config.check {
+            let listener = bridge.bind("check", check.listen).await?;
+            bridge.spawn(serve(listener, None, by_source(&contexts, |it| Ok(it.check(check, &metrics)))?));
+            for table in sources.values().flat_map(|it| &it.check).flat_map(|it| it.tables.clone()) {
+                bridge.spawn(async move { table.reload().await });
+            }
+        }
+        if let Some(internal) = &config.internal {
+            let listener = bridge.bind("internal", internal.listen).await?;
+            bridge.spawn(serve(listener, None, metrics));
+        }
+        Ok(bridge)
+    }
+
+    fn open_state(&mut self, state: &Path, sources: &Sources) -> Result<Arc<Rejects>, ConfigError> {
+        let unusable = |error| ConfigError::at(format!("state {}", state.display()), error);
+        self.lock = Some(pending::lock(state).map_err(unusable)?);
+        Ok(Arc::new(Rejects::open(state, sources.keys()).map_err(unusable)?))
+    }
+
+    /// The name and address of each listener.
+    #[must_use]
+    pub fn addresses(&self) -> &[(&'static str, SocketAddr)] {
+        &self.addresses
+    }
+
+    /// Waits until a task fails.
+    ///
+    /// # Errors
+    /// Always. [`muniment_import::Unusable`] if the import key is not the bureau's.
+    pub async fn wait(mut self) -> anyhow::Result<()> {
+        self.tasks.join_next().await.transpose()?.transpose()?;
+        bail!("a task of the bridge has stopped")
+    }
+
+    async fn bind(&mut self, name: &'static str, address: SocketAddr) -> Result<TcpListener, ConfigError> {
+        let failed =
+            |error| ConfigError::at(format!("{name}.listen"), format!("cannot listen on {address}: {error}"));
+        let listener = TcpListener::bind(address).await.map_err(failed)?;
+        self.addresses.push((name, listener.local_addr().map_err(failed)?));
+        Ok(listener)
+    }
+
+    fn spawn(&mut self, task: impl Future<Output = ()> + Send + 'static) {
+        self.tasks.spawn(futures::FutureExt::map(task, Ok));
+    }
+}
+
+fn by_context(sources: &Sources) -> BTreeMap<Option<String>, Sources> {
+    let mut groups = BTreeMap::<_, Sources>::new();
+    for (name, source) in sources {
+        groups.entry(source.context.clone()).or_default().insert(name.clone(), Arc::clone(source));
+    }
+    groups
+}
+
+/// Makes one handler for each context, and routes all sources of that context to it.
+fn by_source<H>(
+    contexts: &[Running],
+    mut handler: impl FnMut(&Running) -> anyhow::Result<Arc<H>>,
+) -> anyhow::Result<Arc<BySource<H>>> {
+    let mut handlers = BTreeMap::new();
+    for context in contexts {
+        let handler = handler(context)?;
+        handlers.extend(context.sources.keys().map(|name| (name.clone(), Arc::clone(&handler))));
+    }
+    Ok(Arc::new(BySource(handlers)))
+}
+
+fn certificates(config: &Config, contexts: &[Running]) -> Certificates {
+    let intake = config
+        .intake
+        .iter()
+        .flat_map(|it| &it.certificate)
+        .map(|it| (INTAKE.to_owned(), config.dir.join(it)));
+    Certificates(intake.chain(contexts.iter().map(Running::certificate)).collect())
+}
+
+fn tls(config: &Config, intake: &IntakeConfig) -> Result<Option<TlsIdentity>, ConfigError> {
+    let files = intake.certificate.as_ref().zip(intake.key.as_ref());
+    let opened =
+        files.map(|(certificate, key)| TlsIdentity::open(config.dir.join(certificate), config.dir.join(key)));
+    opened.transpose().map_err(|what| ConfigError::at("intake", what))
+}

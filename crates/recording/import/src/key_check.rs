@@ -1,0 +1,183 @@
+//! Whether an import key is the one of the bureau's earlier imports.
+//!
+//! Rows without IDs, and rows whose IDs were replaced by a keyed hash, are recognised only with the key that
+//! wrote them. Stream names are derived from the key too, so the ledger shows whether a key was used.
+
+use std::collections::HashSet;
+use std::path::Path;
+
+use anyhow::{Context as _, anyhow};
+use futures::TryStreamExt as _;
+use muniment_client::{Client, ListOptions};
+use muniment_core::record::is_import_stream;
+use muniment_core::v1::Record;
+use muniment_core::{BureauNumber, Kind, LeafIndex};
+use muniment_io::draft::write_new;
+use muniment_io::{read_small, state_dir};
+use muniment_log_parser::event::{self, WITHHELD};
+use muniment_proto::v1::RecordFilter;
+
+use crate::cache::{PAGE_SIZE, mark};
+use crate::history::CACHE;
+use crate::key::{ImportKey, Name};
+use crate::{Observer, Progress, Unusable};
+
+/// The file in the state directory that names the key of the last import, so that a key is checked once.
+const ACCEPTED: &str = "import.accepted";
+
+const NEW_KEY: &str = "If it is lost, or this machine imports other logs, pass --new-key once, and do not \
+     import the earlier logs with the new key";
+
+/// Reads the import key, or creates it. Unless `is_new`, it first checks that earlier imports had no other.
+///
+/// # Errors
+/// [`Unusable`] with the remedy, a [`muniment_client::Error`], or if a file cannot be written.
+pub async fn open_key(
+    client: &Client,
+    bureau: BureauNumber,
+    key_file: &Path,
+    is_new: bool,
+    observer: &dyn Observer,
+) -> anyhow::Result<ImportKey> {
+    let dir = client.state_dir().context("the client has no state directory")?;
+    if !is_new {
+        Box::pin(check_key(client, bureau, (dir, key_file), observer)).await?;
+    }
+
+    let key = read_or_create(key_file, observer)?;
+    let mark = mark(client, bureau, &key);
+    if !is_accepted(dir, &mark) {
+        let file = dir.join(ACCEPTED);
+        state_dir::replace(&file, &mark).with_context(|| format!("write {}", file.display()))?;
+    }
+    Ok(key)
+}
+
+/// As [`open_key`] without searching the ledger, for rows that any key recognises. The key is not accepted.
+///
+/// # Errors
+/// [`Unusable`] if the state directory shows that the key is lost, or if a file cannot be written.
+pub fn open_unchecked_key(dir: &Path, key_file: &Path, observer: &dyn Observer) -> anyhow::Result<ImportKey> {
+    refuse_lost_key(dir, key_file)?;
+    read_or_create(key_file, observer)
+}
+
+fn read_or_create(key_file: &Path, observer: &dyn Observer) -> anyhow::Result<ImportKey> {
+    let shown = key_file.display();
+
+    if !key_file.exists() {
+        let mut key = [0; 32];
+        getrandom::fill(&mut key).map_err(|error| anyhow!("cannot generate random numbers: {error}"))?;
+        let advice = "choose another path with `muniment context set NAME --import-key FILE`";
+        let failed = |error| anyhow!("cannot create the import key {shown}: {error}; {advice}");
+        if write_new(key_file, &key).map_err(failed)? {
+            state_dir::hand_over_key(key_file);
+            observer
+                .note(&format!("created the import key {shown}: back it up with the bureau's other keys, and keep any earlier import key too"))?;
+        }
+    }
+
+    ImportKey::read(key_file)
+}
+
+fn refuse_lost_key(dir: &Path, key_file: &Path) -> anyhow::Result<()> {
+    let shown = key_file.display();
+
+    // Check the cache first, because a concurrent import creates it after the key.
+    if dir.join(CACHE).exists() && !key_file.exists() {
+        let what = "is missing, but earlier imports used one: restore it";
+        return Err(Unusable(format!("the import key {shown} {what}. {NEW_KEY}")).into());
+    }
+
+    Ok(())
+}
+
+/// Refuses to create a key if the bureau has issued licences, whose digests would all differ under it.
+///
+/// # Errors
+/// [`Unusable`] with the remedy, or a [`muniment_client::Error`].
+pub async fn check_licence_key(client: &Client, bureau: BureauNumber, key_file: &Path) -> anyhow::Result<()> {
+    if key_file.exists() {
+        return Ok(());
+    }
+    let kinds = vec![Kind::LicenceIssued.number().into()];
+    let filter = Some(RecordFilter { submitter: Some(bureau.0), kinds, ..RecordFilter::default() });
+    let mut issues = std::pin::pin!(client.list(ListOptions { filter, ..ListOptions::default() }));
+    // A concurrent first import may have created the key meanwhile.
+    let Some(found) = issues.try_next().await?.filter(|_| !key_file.exists()) else { return Ok(()) };
+    Err(Unusable(format!(
+        "the import key {} is missing, and this bureau has issued licences, such as leaf {}: copy the key that \
+         imported them to that path. If they were not imported, or the key is lost, pass --new-key once",
+        key_file.display(),
+        found.leaf
+    ))
+    .into())
+}
+
+/// Refuses a key, or the lack of one, under which rows of earlier imports would be written again. A key that
+/// has written records of this bureau passes, so several machines can each have their own.
+async fn check_key(
+    client: &Client,
+    bureau: BureauNumber,
+    (dir, key_file): (&Path, &Path),
+    observer: &dyn Observer,
+) -> anyhow::Result<()> {
+    let shown = key_file.display();
+    refuse_lost_key(dir, key_file)?;
+    if read(key_file)?.is_some_and(|key| is_accepted(dir, &mark(client, bureau, &key))) {
+        return Ok(());
+    }
+    let Some(leaf) = written_by_others(client, bureau, key_file, observer).await? else { return Ok(()) };
+    let state = if key_file.exists() { "does not match" } else { "is missing, but is needed for" };
+    Err(Unusable(format!(
+        "the import key {shown} {state} this bureau's earlier imports, such as leaf {leaf}, and their \
+         rows could be written again: copy their key to that path. {NEW_KEY}"
+    ))
+    .into())
+}
+
+pub(crate) fn is_accepted(dir: &Path, mark: &Name) -> bool {
+    read_small(dir.join(ACCEPTED), mark.len()).is_ok_and(|found| found == mark)
+}
+
+/// The last imported record that only another key can recognise. `None` if there is none, or if this key has
+/// written any record since it was accepted.
+async fn written_by_others(
+    client: &Client,
+    bureau: BureauNumber,
+    key_file: &Path,
+    observer: &dyn Observer,
+) -> anyhow::Result<Option<LeafIndex>> {
+    let filter = Some(RecordFilter { submitter: Some(bureau.0), ..RecordFilter::default() });
+    let options = ListOptions { filter, page_size: Some(PAGE_SIZE), ..ListOptions::default() };
+    let mut records = std::pin::pin!(client.list(options));
+    let (mut own_streams, mut last, mut count) = (None::<HashSet<String>>, None, 0);
+    while let Some(found) = records.try_next().await? {
+        count += 1;
+        observer.progress(Progress::Reading(count));
+        let Some(mut record) = found.record else { continue };
+        let Some(stream) = record.stream.take().filter(|stream| is_import_stream(&stream.id)) else {
+            continue;
+        };
+        if own_streams.is_none() {
+            // Read this late: a concurrent first import may have created the key and written this record.
+            own_streams =
+                Some(read(key_file)?.map(|key| key.accepted_streams().collect()).unwrap_or_default());
+        }
+        if own_streams.as_ref().is_some_and(|streams| streams.contains(&stream.id)) {
+            return Ok(None);
+        }
+        if needs_key(&mut record) {
+            last = Some(found.leaf);
+        }
+    }
+    Ok(last)
+}
+
+fn needs_key(record: &mut Record) -> bool {
+    !event::has_id(record) || event::exchange(record).is_some_and(|id| id.starts_with(WITHHELD))
+}
+
+fn read(key_file: &Path) -> anyhow::Result<Option<ImportKey>> {
+    key_file.exists().then(|| ImportKey::read(key_file)).transpose()
+}

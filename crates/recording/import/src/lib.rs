@@ -1,0 +1,168 @@
+//! The import engine: reads logs through a mapping, and writes the rows that the ledger does not have yet.
+//!
+//! A row is written once, whatever its file is called and however often it is imported. A row that is not
+//! written is reported. `docs/import.md` describes how rows are recognised.
+//!
+//! The engine prints nothing, and `muniment-log-parser` does all parsing.
+
+#![cfg_attr(not(test), warn(clippy::too_many_lines))]
+
+mod cache;
+mod event;
+mod events;
+mod grants;
+mod history;
+mod input_file;
+mod key;
+mod key_check;
+mod licences;
+mod lock;
+mod lookup;
+mod neighbours;
+mod origin;
+mod problems;
+mod quotas;
+mod reader;
+mod recognise;
+mod run;
+mod same_rows;
+mod server_name;
+mod spool;
+mod taken_over;
+mod tally;
+mod tip;
+mod undo;
+mod wanted;
+
+use std::io;
+use std::path::PathBuf;
+
+use muniment_log_parser::{Import, Mapping};
+pub use muniment_state_machine::Owners;
+use thiserror::Error;
+
+pub use self::event::{Event, Identity, Reading};
+pub use self::grants::{GRANT_KINDS, GrantList, query_grants, read_grants, read_rules};
+pub use self::key::ImportKey;
+pub use self::key_check::{check_licence_key, open_key, open_unchecked_key};
+pub use self::licences::{LicenceForecast, LicencePreview};
+pub use self::lock::ImportLock;
+pub use self::lookup::{Exchange, find_reports};
+pub use self::problems::check_rejects;
+pub use self::quotas::Quotas;
+pub use self::reader::{Counts, no_rows_message};
+pub use self::run::run;
+
+/// What to import, and how.
+pub struct Job {
+    /// The logs, in order.
+    pub files: Vec<PathBuf>,
+    /// How rows become records.
+    pub mapping: Mapping,
+    /// The ledger, the bureau and the citations.
+    pub import: Import,
+    /// The bureau's import key: 32 random bytes, the same for all its imports.
+    pub key_file: PathBuf,
+    /// Whether the files are no longer being written.
+    pub complete: bool,
+    /// Whether the first bad or refused row ends the import.
+    pub strict: bool,
+    /// The user's decision about rows without IDs that equal rows of other files.
+    pub equal_rows: Option<EqualRows>,
+    /// Where rows that are not written are saved.
+    pub rejects: Option<PathBuf>,
+    /// When the files of a licence registry were exported.
+    pub exported: Option<muniment_core::UnixMillis>,
+}
+
+/// How to treat a row without an ID that equals one in the ledger.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum EqualRows {
+    /// The same event.
+    Same,
+    /// A different event.
+    Other,
+}
+
+/// Receives messages and progress during an import.
+pub trait Observer: Send + Sync {
+    /// Reports a message to the user, for example about an unreadable row.
+    ///
+    /// # Errors
+    /// If the message cannot be delivered. That ends the import.
+    fn note(&self, line: &str) -> io::Result<()>;
+
+    /// Reports the progress so far.
+    fn progress(&self, progress: Progress);
+}
+
+/// The progress of an import. The phases occur in this order, but reading can also interrupt importing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Progress {
+    /// It has read this many of the bureau's existing records.
+    Reading(u64),
+    /// It reads the files and writes their rows.
+    Importing {
+        /// Bytes read.
+        bytes: u64,
+        /// Bytes of all files.
+        total: u64,
+        /// Rows read.
+        rows: u64,
+    },
+    /// It has read all of a licence registry, and writes what the ledger lacks.
+    Writing {
+        /// Rows that are done.
+        rows: u64,
+        /// Rows of all files.
+        total: u64,
+    },
+    /// It has read back this many records.
+    Verifying(u64),
+}
+
+/// The outcome of an import.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Report {
+    /// The counts of the rows that were read.
+    pub counts: Counts,
+    /// Rows that were written.
+    pub appended: u64,
+    /// Records that were written for licences. A row can give several.
+    pub licence_records: u64,
+    /// Rows that contradict what the ledger has about their licence.
+    pub conflicts: u64,
+    /// Rows of a licence that has a newer row in the same export.
+    pub superseded: u64,
+    /// Rows that a concurrent import wrote first. The ledger has them once.
+    pub duplicates: u64,
+    /// Rows that both this import and a concurrent one wrote. The ledger has them twice.
+    pub doubled: u64,
+    /// Written rows that have a flag.
+    pub flagged: u64,
+    /// The first leaf that was written.
+    pub first_leaf: Option<u64>,
+    /// The last leaf that was written.
+    pub last_leaf: Option<u64>,
+    /// Rows that could not be read.
+    pub unreadable: u64,
+    /// Rows that the ledger refused.
+    pub refused: u64,
+    /// Rows that the ledger may or may not have.
+    pub doubtful: u64,
+    /// Files that could not be read to their end.
+    pub bad_files: u64,
+}
+
+impl Report {
+    /// Whether every row is in the ledger.
+    #[must_use]
+    pub const fn is_whole(&self) -> bool {
+        self.unreadable + self.conflicts + self.refused + self.doubtful + self.bad_files == 0
+    }
+}
+
+/// An option or a file that cannot be used, with the remedy.
+#[derive(Debug, Error)]
+#[error("{0}")]
+pub struct Unusable(String);

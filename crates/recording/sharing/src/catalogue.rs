@@ -1,0 +1,127 @@
+//! The catalogue: which data sets there are, and on what conditions they are shared.
+
+mod drafts;
+mod lookup;
+
+use muniment_client::Dossier;
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{CataloguePublished, CatalogueUpdated};
+use muniment_core::{BureauNumber, Kind, RulesVersion};
+use muniment_proto::v1::ListDossiersRequest;
+use muniment_state_machine::has_common_catalogue;
+
+pub use self::drafts::Description;
+pub(crate) use self::lookup::{ensure_shared, item_codes};
+use crate::history::{body, misfiled, records};
+use crate::{Event, Sharing};
+
+/// A catalogue entry as it is now.
+#[derive(Clone, Debug)]
+pub struct Entry {
+    /// The newest version that the caller may read.
+    pub current: CataloguePublished,
+    /// Its first record and its last two.
+    pub dossier: Dossier,
+}
+
+impl Entry {
+    /// `published` or `withdrawn`.
+    #[must_use]
+    pub const fn state(&self) -> &'static str {
+        if self.dossier.is_closed { "withdrawn" } else { "published" }
+    }
+
+    /// Whether this version is withheld from other bureaus.
+    #[must_use]
+    pub fn is_confidential(&self) -> bool {
+        let newest =
+            records(&self.dossier).rfind(|found| found.stub.kind != Kind::CatalogueWithdrawn.number());
+        self.dossier.first.stub.confidential || newest.is_some_and(|found| found.stub.confidential)
+    }
+
+    fn of(dossier: Dossier) -> anyhow::Result<Self> {
+        let Some(Body::CataloguePublished(first)) = body(&dossier.first) else {
+            return Err(misfiled(&dossier));
+        };
+
+        let mut current = first;
+        for later in &dossier.later {
+            match body(later) {
+                Some(Body::CatalogueUpdated(CatalogueUpdated { entry: Some(entry) }))
+                    if entry.data_set == first.data_set =>
+                {
+                    current = entry;
+                }
+                Some(Body::CatalogueWithdrawn(withdrawal)) if withdrawal.data_set == first.data_set => {}
+                _ => return Err(misfiled(&dossier)),
+            }
+        }
+
+        Ok(Self { current: current.clone(), dossier })
+    }
+}
+
+/// Which entries to list.
+#[derive(Clone, Debug, Default)]
+pub struct Search {
+    /// Words that must each occur in the code or the title.
+    pub text: String,
+    /// The bureau that provides them, itself or for a party.
+    pub provider: Option<BureauNumber>,
+    /// Whether to include withdrawn entries.
+    pub with_withdrawn: bool,
+}
+
+impl Sharing<'_> {
+    /// Visits the first matching entries, in the order of their publication.
+    ///
+    /// # Errors
+    /// That of `visit`, or if a call fails.
+    pub async fn each_entry(
+        &self,
+        search: Search,
+        limit: usize,
+        mut visit: impl FnMut(Entry) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let request = ListDossiersRequest {
+            text: search.text,
+            provider_bureau: search.provider.map_or(0, |bureau| bureau.0),
+            open_only: !search.with_withdrawn,
+            brief: true,
+            ..ListDossiersRequest::default()
+        };
+        let mut pages = self.pages(Kind::CataloguePublished, request, limit);
+
+        while let Some(page) = pages.next().await? {
+            page.into_iter().try_for_each(|dossier| visit(Entry::of(dossier)?))?;
+        }
+        Ok(())
+    }
+
+    /// All of an entry's records that the caller may read.
+    ///
+    /// # Errors
+    /// If a call fails.
+    pub async fn entry_history(&self, entry: &Entry) -> anyhow::Result<Vec<Event>> {
+        let request =
+            ListDossiersRequest { leaf_index: Some(entry.dossier.first.leaf.0), ..Default::default() };
+        let whole = self.dossiers(Kind::CataloguePublished, request, 1).await?.pop();
+
+        let whole = Entry::of(whole.ok_or_else(|| misfiled(&entry.dossier))?)?;
+        Ok(self.history(&whole.dossier))
+    }
+
+    /// Whether the rules in force let every bureau read the others' entries.
+    ///
+    /// # Errors
+    /// If a call fails.
+    pub async fn is_catalogue_common(&self) -> anyhow::Result<bool> {
+        let rules = Box::pin(self.client.parties(self.freshness)).await?.rules;
+        Ok(has_common_catalogue(RulesVersion(u8::try_from(rules)?)))
+    }
+
+    async fn entries(&self, request: ListDossiersRequest, limit: usize) -> anyhow::Result<Vec<Entry>> {
+        let request = ListDossiersRequest { brief: true, ..request };
+        self.dossiers(Kind::CataloguePublished, request, limit).await?.into_iter().map(Entry::of).collect()
+    }
+}

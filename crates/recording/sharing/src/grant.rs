@@ -1,0 +1,238 @@
+//! Grants, and the changes to them.
+
+mod drafts;
+mod terms;
+
+use muniment_client::Dossier;
+use muniment_core::terms::cited;
+use muniment_core::v1::AuthorisationGranted;
+use muniment_core::v1::record::Body;
+use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
+use muniment_findings::state_at;
+use muniment_proto::v1::ListDossiersRequest;
+use muniment_state_machine::rules;
+use muniment_state_machine::state::entities::Authorisation;
+
+pub use self::drafts::Step;
+pub use self::terms::Changes;
+use crate::RefusalKind::{Invalid, Unknown};
+use crate::catalogue::ensure_shared;
+use crate::choices::Choices;
+use crate::history::{body, misfiled, records};
+use crate::{Event, Sharing};
+
+/// A grant as it is now.
+#[derive(Clone, Debug)]
+pub struct Grant {
+    /// Its versions, suspensions and revocation, as the rules have them.
+    pub authorisation: Authorisation,
+    /// The grant and its changes.
+    pub history: Vec<Event>,
+    /// Its records.
+    pub dossier: Dossier,
+    /// The present. It is no earlier than the last record, even if this machine's clock is slow.
+    pub now: UnixMillis,
+    /// The full terms of each of the authorisation's versions.
+    versions: Vec<AuthorisationGranted>,
+}
+
+impl Grant {
+    /// The number by which it is cited.
+    #[must_use]
+    pub const fn leaf(&self) -> LeafIndex {
+        self.dossier.first.leaf
+    }
+
+    /// `not yet`, `in force`, `suspended`, `expired` or `revoked`.
+    #[must_use]
+    pub fn state(&self) -> &'static str {
+        state_at(&self.authorisation, self.now)
+    }
+
+    /// The terms that apply now.
+    #[must_use]
+    pub fn terms(&self) -> &AuthorisationGranted {
+        &self.pending_terms()[0]
+    }
+
+    /// Whether it is revoked, or has expired with no extension scheduled.
+    #[must_use]
+    pub fn has_ended(&self) -> bool {
+        let has_expired = |terms: &AuthorisationGranted| {
+            terms.valid.is_some_and(|valid| (1..=self.now.0).contains(&valid.to_ms))
+        };
+        self.is_revoked() || self.pending_terms().iter().all(has_expired)
+    }
+
+    /// The terms that an amendment starts from. They may be scheduled.
+    #[must_use]
+    pub fn newest_terms(&self) -> &AuthorisationGranted {
+        self.versions.last().unwrap_or(self.terms())
+    }
+
+    fn is_revoked(&self) -> bool {
+        self.authorisation.revoked_from.is_some_and(|from| from <= self.now)
+    }
+
+    /// The terms that apply now, and then those that are scheduled.
+    fn pending_terms(&self) -> &[AuthorisationGranted] {
+        let current = self.authorisation.versions.iter().rposition(|version| version.effective <= self.now);
+        &self.versions[current.unwrap_or(0)..]
+    }
+}
+
+/// Selects the grants that meet every condition that is set.
+#[derive(Clone, Debug, Default)]
+pub struct GrantFilter {
+    /// Its number.
+    pub leaf: Option<LeafIndex>,
+    /// The bureau that may change it.
+    pub grantor_bureau: Option<BureauNumber>,
+    /// The bureau that acts for its grantee or a processor.
+    pub holder_bureau: Option<BureauNumber>,
+    /// The grantee's name in records.
+    pub grantee: Option<String>,
+    /// The code of a data set in its present or scheduled terms.
+    pub data_set: Option<String>,
+    /// The earliest time at which one of its records was accepted or takes effect.
+    pub changed_since: Option<UnixMillis>,
+    /// The least number.
+    pub from: LeafIndex,
+    /// The most grants to ask a member for.
+    pub limit: Option<usize>,
+}
+
+impl Sharing<'_> {
+    /// The matching grants that the caller may read, the oldest first.
+    ///
+    /// # Errors
+    /// If a call fails.
+    pub async fn grants(&self, filter: GrantFilter) -> anyhow::Result<Vec<Grant>> {
+        let mut grants = Vec::new();
+        let add = |grant| {
+            grants.push(grant);
+            Ok(())
+        };
+
+        self.each_grant(filter, add).await?;
+        Ok(grants)
+    }
+
+    /// As [`Self::grants`], for a list that may be too long to hold.
+    ///
+    /// # Errors
+    /// That of `visit`, or if a call fails.
+    pub async fn each_grant(
+        &self,
+        filter: GrantFilter,
+        mut visit: impl FnMut(Grant) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let request = ListDossiersRequest {
+            leaf_index: filter.leaf.map(|leaf| leaf.0),
+            provider_bureau: filter.grantor_bureau.map_or(0, |bureau| bureau.0),
+            consumer_bureau: filter.holder_bureau.map_or(0, |bureau| bureau.0),
+            consumer: filter.grantee.clone().unwrap_or_default(),
+            data_sets: Vec::from_iter(filter.data_set.clone()),
+            changed_from_ms: filter.changed_since.map_or(0, |since| since.0),
+            from_leaf: filter.from.0,
+            ..ListDossiersRequest::default()
+        };
+
+        let mut pages = self.pages(Kind::AuthorisationGranted, request, filter.limit.unwrap_or(usize::MAX));
+
+        while let Some(page) = pages.next().await? {
+            for dossier in page {
+                let grant = self.grant_of(dossier)?;
+
+                // A member also matches processors, and data sets that an amendment has removed.
+                let is_grantee = |name: &String| self.is_same_party(name, &grant.authorisation.grantee);
+                let is_covered =
+                    |code: &String| grant.pending_terms().iter().any(|terms| terms.data_sets.contains(code));
+                if filter.grantee.as_ref().is_none_or(is_grantee)
+                    && filter.data_set.as_ref().is_none_or(is_covered)
+                {
+                    visit(grant)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The only matching grant that has not ended, or else the newest that matches.
+    ///
+    /// # Errors
+    /// If none matches, or several have not ended.
+    pub async fn find_grant(&self, filter: GrantFilter) -> anyhow::Result<Grant> {
+        let mut live = Choices::new();
+        let mut ended = None;
+        let sort = |grant: Grant| {
+            if grant.has_ended() {
+                ended = Some(grant);
+            } else {
+                live.push(grant);
+            }
+            Ok(())
+        };
+        Box::pin(self.each_grant(filter, sort)).await?;
+
+        let describe = |grant: &Grant| {
+            let AuthorisationGranted { grantee, data_sets, purposes, .. } = grant.terms();
+            let purposes = if purposes.is_empty() { "any purpose".to_owned() } else { purposes.join(", ") };
+            format!(
+                "\n  {}: {} to {}, for {purposes}; {}",
+                grant.leaf(),
+                data_sets.join(", "),
+                self.label(grantee),
+                grant.state()
+            )
+        };
+        let live = live.only(describe).map_err(|choices| {
+            Invalid.because(format!("several grants match. Give the number of one:{choices}"))
+        })?;
+
+        let unknown = || {
+            Unknown.coded(
+                "no_grant",
+                "your bureau has no such grant: see `muniment authorisation list --given` or `--held`",
+            )
+        };
+        live.or(ended).ok_or_else(unknown)
+    }
+
+    /// Those of a grant's data sets that the catalogue now has as withdrawn or not shared.
+    ///
+    /// # Errors
+    /// If a call fails.
+    pub async fn unshared_data_sets(&self, grant: &Grant) -> anyhow::Result<Vec<String>> {
+        let entries = self.entries_of(&grant.terms().data_sets).await?;
+        let unshared = entries.into_iter().filter(|entry| ensure_shared(entry).is_err());
+        Ok(unshared.map(|entry| entry.current.data_set).collect())
+    }
+
+    /// Applies the rules' own code to a grant's records.
+    fn grant_of(&self, dossier: Dossier) -> anyhow::Result<Grant> {
+        let first = &dossier.first;
+        let replayed =
+            first.record.as_ref().and_then(|record| rules::Grant::new(first.leaf, &first.stub, record, None));
+        let mut replayed = replayed.ok_or_else(|| misfiled(&dossier))?;
+
+        for later in &dossier.later {
+            let record = later.record.as_ref().filter(|record| cited(record) == Some(first.leaf));
+            replayed.apply(later.leaf, &later.stub, record.ok_or_else(|| misfiled(&dossier))?);
+        }
+
+        let versions = records(&dossier).filter_map(|found| match body(found)? {
+            Body::AuthorisationGranted(terms) => Some(terms.clone()),
+            Body::AuthorisationAmended(amendment) => amendment.terms.clone(),
+            _ => None,
+        });
+
+        Ok(Grant {
+            authorisation: replayed.authorisation().clone(),
+            history: self.history(&dossier),
+            now: self.now.max(dossier.later.last().unwrap_or(first).stub.accepted_at),
+            versions: versions.collect(),
+            dossier,
+        })
+    }
+}

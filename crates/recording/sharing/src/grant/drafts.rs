@@ -1,0 +1,266 @@
+//! Granting, amending, suspending, resuming and revoking.
+
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{
+    AuthorisationAmended, AuthorisationGranted, AuthorisationResumed, AuthorisationRevoked,
+    AuthorisationSuspended, Leaf, Period,
+};
+use muniment_core::{LeafIndex, UnixMillis};
+use muniment_findings::words::time;
+use muniment_state_machine::state::period;
+
+use super::{Changes, Grant, GrantFilter};
+use crate::RefusalKind::{Conflict, Invalid};
+use crate::application::{Application, ApplicationFilter};
+use crate::history::records;
+use crate::{Draft, Sharing, Warning};
+
+/// A change to whether a grant is in force.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Step {
+    /// Stops it until it is resumed.
+    Suspend,
+    /// Ends a suspension.
+    Resume,
+    /// Ends it permanently.
+    Revoke,
+}
+
+impl Sharing<'_> {
+    /// Drafts a grant that answers no application. By default it starts now, and has no limits.
+    ///
+    /// # Errors
+    /// If a name is unknown, the data is not the caller's to grant, or the same grant exists already.
+    pub async fn grant(&self, grantee: &str, changes: Changes) -> anyhow::Result<Draft> {
+        let valid = Some(Period { from_ms: self.now.0, to_ms: 0 });
+        let blank = AuthorisationGranted { grantee: self.party(grantee)?, valid, ..Default::default() };
+        let terms = self.change_terms(blank, changes).await?;
+
+        let filter = ApplicationFilter {
+            applicant: Some(terms.grantee.clone()),
+            data_set: terms.data_sets.first().cloned(),
+            waiting_only: true,
+            ..ApplicationFilter::default()
+        };
+
+        let mut draft = self.draft_grant(terms).await?;
+        let mut waiting = Vec::new();
+        let note = |application: Application| {
+            waiting.extend((waiting.len() < WARNED_MAX).then(|| application.leaf()));
+            Ok(())
+        };
+        Box::pin(self.each_application(filter, note)).await?;
+
+        for leaf in waiting {
+            let text = format!("this does not answer application {leaf}, which still waits");
+            draft.warnings.push(Warning::coded("still_waits", text).about([leaf]));
+        }
+        Ok(draft)
+    }
+
+    /// Drafts the next version of a grant's terms, which applies from `effective` or else from now.
+    ///
+    /// # Errors
+    /// If the grant is not the caller's to change, a change is invalid, or nothing would change.
+    pub async fn amend(
+        &self,
+        grant: &Grant,
+        changes: Changes,
+        effective: Option<UnixMillis>,
+        reason: String,
+    ) -> anyhow::Result<Draft> {
+        self.ensure_grantor(grant)?;
+        let leaf = grant.leaf();
+        let effective = effective.unwrap_or(grant.now);
+
+        let newest = grant.newest_terms();
+        let terms = self.change_terms(newest.clone(), changes).await?;
+        if let Some(last) = grant.authorisation.versions.last().filter(|last| effective < last.effective) {
+            return Err(Conflict.coded("amended_later", format!(
+                "grant {leaf} is amended from {}, and no amendment can take effect before that. To cover earlier uses, \
+                 make another grant with --from. To limit it sooner, revoke it and grant again",
+                time(last.effective)
+            )));
+        }
+        if terms == *newest {
+            return Err(Conflict.coded("unchanged", format!("that would change nothing in grant {leaf}")));
+        }
+
+        let start = |terms: &AuthorisationGranted| terms.valid.map_or(0, |valid| valid.from_ms);
+        if start(&terms) < start(newest) && start(&terms) < effective.0 && effective >= grant.now {
+            return Err(Invalid.because(
+                "an amendment covers no use before it takes effect: give --at the same time as --from",
+            ));
+        }
+
+        let has_expired = terms.valid.is_some_and(|valid| (1..=grant.now.0).contains(&valid.to_ms));
+        let amendment = AuthorisationAmended {
+            authorisation: Some(Leaf { index: leaf.0 }),
+            effective_ms: effective.0,
+            terms: Some(terms),
+            reason,
+        };
+
+        let mut draft =
+            self.draft(Body::AuthorisationAmended(amendment)).following(self, records(&grant.dossier));
+        if effective < grant.now {
+            draft.warnings.push(Warning::coded("backdated", BACKDATED));
+        }
+        if has_expired {
+            draft
+                .warnings
+                .push(Warning::coded("expired", "its end is in the past, so it covers no further use"));
+        }
+        Ok(draft)
+    }
+
+    /// Drafts a suspension, resumption or revocation, from `effective` or else from when it is recorded.
+    ///
+    /// # Errors
+    /// If the grant is not the caller's to change, or its state does not allow the step.
+    pub async fn change_grant(
+        &self,
+        grant: &Grant,
+        step: Step,
+        effective: Option<UnixMillis>,
+        reason: String,
+    ) -> anyhow::Result<Draft> {
+        self.ensure_grantor(grant)?;
+        ensure_possible(grant, step, effective.map_or(grant.now, |time| time.max(grant.now)))?;
+
+        // With 0, a clock that runs ahead cannot delay it.
+        let effective_ms = effective.map_or(0, |time| time.0);
+        let authorisation = Some(Leaf { index: grant.leaf().0 });
+        let body = match step {
+            Step::Suspend => {
+                Body::AuthorisationSuspended(AuthorisationSuspended { authorisation, effective_ms, reason })
+            }
+            Step::Resume => {
+                Body::AuthorisationResumed(AuthorisationResumed { authorisation, effective_ms, reason })
+            }
+            Step::Revoke => {
+                Body::AuthorisationRevoked(AuthorisationRevoked { authorisation, effective_ms, reason })
+            }
+        };
+
+        let mut draft = self.draft(body).following(self, records(&grant.dossier));
+        if effective.is_some_and(|time| time < grant.now) {
+            draft.warnings.push("it takes effect when it is recorded, not earlier".to_owned());
+        }
+        if step != Step::Resume {
+            draft
+                .warnings
+                .extend(warn_of_parallel(&self.parallel_to(grant.terms()).await?, Some(grant.leaf())));
+        }
+        Ok(draft)
+    }
+
+    pub(crate) async fn draft_grant(&self, terms: AuthorisationGranted) -> anyhow::Result<Draft> {
+        if self.is_same_party(&terms.grantor, &terms.grantee) {
+            return Err(Invalid.coded(
+                "own_data",
+                format!("{} provides this data itself: name another grantee", self.label(&terms.grantee)),
+            ));
+        }
+
+        // If a command that is run again made a second grant, revoking one would leave the other in force.
+        let parallel = self.parallel_to(&terms).await?;
+        if terms.application.is_none()
+            && let Some(same) = parallel.iter().find(|known| is_repeated_by(known, &terms))
+        {
+            return Err(Conflict.coded(
+                "already_granted",
+                format!("grant {} has these terms already, and is {}", same.leaf(), same.state()),
+            ));
+        }
+
+        let is_backdated = terms.valid.is_some_and(|valid| valid.from_ms < self.now.0);
+        let mut draft = self.draft(Body::AuthorisationGranted(terms));
+        draft.warnings.extend(is_backdated.then(|| Warning::coded("backdated", BACKDATED)));
+        draft.warnings.extend(warn_of_parallel(&parallel, None));
+        Ok(draft)
+    }
+
+    /// The grants that give the same grantee any of the same data sets.
+    async fn parallel_to(&self, terms: &AuthorisationGranted) -> anyhow::Result<Vec<Grant>> {
+        let mut grants = Vec::new();
+
+        for data_set in &terms.data_sets {
+            let grantee = Some(terms.grantee.clone());
+            grants.extend(
+                self.grants(GrantFilter { grantee, data_set: Some(data_set.clone()), ..Default::default() })
+                    .await?,
+            );
+        }
+
+        grants.sort_by_key(Grant::leaf);
+        grants.dedup_by_key(|grant| grant.leaf());
+        Ok(grants)
+    }
+
+    fn ensure_grantor(&self, grant: &Grant) -> anyhow::Result<()> {
+        self.ensure_is(grant.dossier.provider_bureau, &format!("change grant {}", grant.leaf()))?;
+
+        if grant.is_revoked() {
+            return Err(Conflict
+                .coded("revoked", format!("grant {} is revoked already, which is permanent", grant.leaf())));
+        }
+        Ok(())
+    }
+}
+
+/// The most applications of which a new grant warns.
+const WARNED_MAX: usize = 20;
+const BACKDATED: &str =
+    "it starts in the past. Any earlier use that it covers counts as your bureau's late paperwork";
+
+/// Whether new terms would add nothing to a grant.
+fn is_repeated_by(known: &Grant, terms: &AuthorisationGranted) -> bool {
+    let old = known.terms().valid.unwrap_or_default();
+    let new = terms.valid.unwrap_or_default();
+    let current = known.authorisation.versions.iter().rfind(|version| version.effective <= known.now);
+    let start = old.from_ms.max(current.map_or(0, |version| version.effective.0));
+    let is_same_period = start <= new.from_ms && old.to_ms == new.to_ms;
+
+    let rest = AuthorisationGranted { application: None, valid: terms.valid, ..known.terms().clone() };
+    known.authorisation.revoked_from.is_none() && is_same_period && rest == *terms
+}
+
+fn warn_of_parallel(grants: &[Grant], except: Option<LeafIndex>) -> impl Iterator<Item = Warning> {
+    let others = grants.iter().filter(move |grant| !grant.has_ended() && Some(grant.leaf()) != except);
+    others.map(|grant| {
+        let text =
+            format!("the grantee also has grant {} for this data, which is {}", grant.leaf(), grant.state());
+        Warning::coded("parallel", text).about([grant.leaf()])
+    })
+}
+
+/// Says in a dry run, and in plainer words, what the rules would refuse.
+fn ensure_possible(grant: &Grant, step: Step, from: UnixMillis) -> anyhow::Result<()> {
+    let last = grant.authorisation.suspensions.last().map(|suspension| &suspension.period);
+    let open_from = last.filter(|last| last.until == period::Period::ALWAYS.until).map(|last| last.from);
+    let resumed_from = last.filter(|_| open_from.is_none()).map(|last| last.until);
+
+    let (code, problem) = match (step, open_from, resumed_from, grant.authorisation.revoked_from) {
+        (Step::Suspend, Some(start), ..) if start <= from => {
+            ("suspended", format!("is suspended already, from {}", time(start)))
+        }
+        (Step::Suspend | Step::Resume, _, Some(end), _) if from < end => (
+            "resumes_later",
+            format!(
+                "is scheduled to resume {}, which cannot be changed: to stop it sooner, revoke it",
+                time(end)
+            ),
+        ),
+        (Step::Resume, None, ..) => ("not_suspended", "has no suspension to end".to_owned()),
+        (Step::Resume, Some(start), ..) if from < start => (
+            "not_suspended",
+            format!("is suspended only from {}: to cancel that, give this time as --at", time(start)),
+        ),
+        (Step::Revoke, .., Some(end)) if end <= from => {
+            ("revoked", format!("is revoked from {}, which can only be brought forward", time(end)))
+        }
+        _ => return Ok(()),
+    };
+    Err(Conflict.coded(code, format!("grant {} {problem}", grant.leaf())))
+}

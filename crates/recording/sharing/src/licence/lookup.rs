@@ -1,0 +1,151 @@
+//! Finds a licence by its issuer and number.
+
+use muniment_client::{LedgerRecord, LicenceCheck, LicenceCheckOptions, LicenceStatus};
+use muniment_core::UnixMillis;
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{LicenceUsed, Question, Record};
+use muniment_findings::licences::{LICENCE_DECISIONS, decided_licence};
+use muniment_findings::{Ledger, Proof, Source as _, is_not_permitted};
+use muniment_state_machine::rules::replay_licence;
+
+use super::{Licence, Number};
+use crate::RefusalKind::{NotPermitted, Unknown};
+use crate::Sharing;
+
+/// What the caller can learn about a licence.
+#[derive(Clone, Debug)]
+pub struct LicenceState {
+    /// One member's word, which also covers the records that the caller may not read.
+    pub status: LicenceStatus,
+    /// Its terms, if the caller may read them.
+    pub licence: Option<Licence>,
+}
+
+impl Sharing<'_> {
+    /// The present state of any bureau's licence. Both names are spelled as in records.
+    ///
+    /// # Errors
+    /// If a call fails.
+    pub async fn licence_state(&self, issuer: &String, number: &String) -> anyhow::Result<LicenceState> {
+        // An unknown licence can have records, if another bureau made them before the name had an owner.
+        let LicenceCheck { status, judged_at, .. } = self.check_licence(issuer, number).await?;
+        if status == LicenceStatus::Unknown {
+            return Ok(LicenceState { status, licence: None });
+        }
+
+        Ok(LicenceState { status, licence: self.readable_licence(issuer, number, judged_at).await? })
+    }
+
+    /// A licence as far as the caller may read its decisions.
+    async fn readable_licence(
+        &self,
+        issuer: &String,
+        number: &String,
+        judged_at: UnixMillis,
+    ) -> anyhow::Result<Option<Licence>> {
+        let decisions = Box::pin(self.licence_decisions(issuer, number)).await?;
+        let now = decisions.last().map_or(judged_at, |last| judged_at.max(last.stub.accepted_at));
+        let readable =
+            decisions.iter().filter_map(|found| Some((found.leaf, found.stub, found.record.clone()?)));
+
+        let replayed = replay_licence(&Vec::from_iter(readable));
+        Ok(replayed.map(|replayed| Licence {
+            number: number.clone(),
+            issuer: issuer.clone(),
+            now,
+            replayed,
+            decisions,
+        }))
+    }
+
+    /// A licence that the caller may change. The issuer is the caller's bureau, unless another name is typed.
+    ///
+    /// # Errors
+    /// If the issuer or the number is unknown, or the licence is another bureau's.
+    pub async fn own_licence(&self, issuer: Option<&str>, number: &Number) -> anyhow::Result<Licence> {
+        let issuer = self.own_party(issuer)?;
+
+        self.find_licence(&issuer, number).await?.ok_or_else(|| {
+            Unknown.because(format!(
+                "{} has not issued {}: compare the number with the document, including case and brackets. If \
+                 one of your offices issued it, add --issuer",
+                self.label(&issuer),
+                number.preferred()
+            ))
+        })
+    }
+
+    pub(super) async fn find_licence(
+        &self,
+        issuer: &String,
+        number: &Number,
+    ) -> anyhow::Result<Option<Licence>> {
+        for spelled in number.spellings() {
+            let LicenceState { status, mut licence } = self.licence_state(issuer, spelled).await?;
+
+            // It will count once its recorder owns the name, so that bureau must be able to revoke it meanwhile.
+            if licence.is_none() && self.parties.owner(issuer).is_none() {
+                licence = self.readable_licence(issuer, spelled, self.now).await?;
+            }
+
+            if let Some(licence) = licence {
+                let entitled = self.parties.owner(issuer).unwrap_or(licence.replayed.submitter);
+                self.ensure_is(Some(entitled), &format!("change {spelled}"))?;
+                return Ok(Some(licence));
+            }
+            if !matches!(status, LicenceStatus::Unknown | LicenceStatus::CannotTell) {
+                return Err(NotPermitted.because(format!(
+                    "{spelled} exists, but you may not read its records: ask the bureau that recorded it"
+                )));
+            }
+        }
+        Ok(None)
+    }
+
+    async fn check_licence(&self, issuer: &str, number: &str) -> anyhow::Result<LicenceCheck> {
+        let used = LicenceUsed {
+            licence: number.to_owned(),
+            issuer: issuer.to_owned(),
+            relying: self.own_party(None)?,
+            ..LicenceUsed::default()
+        };
+        let planned = Record { body: Some(Body::LicenceUsed(used)), ..Record::default() };
+
+        let options = LicenceCheckOptions { record: false, freshness: self.freshness };
+        Ok(Box::pin(self.client.check_licence(planned, options)).await?)
+    }
+
+    /// The decisions that the caller may read, in the order of their leaves.
+    async fn licence_decisions(&self, issuer: &String, number: &String) -> anyhow::Result<Vec<LedgerRecord>> {
+        let mut decisions = Vec::new();
+        let mut add = |found: &LedgerRecord| {
+            let is_wanted = decided_licence(found)
+                .is_some_and(|(name, licence)| licence == number && self.is_same_party(issuer, name));
+            decisions.extend(is_wanted.then(|| found.clone()));
+            Ok(())
+        };
+
+        let ledger = Ledger { client: self.client, freshness: self.freshness, proof: Proof::List };
+        let question = Question {
+            licences: vec![number.clone()],
+            kinds: LICENCE_DECISIONS.map(|kind| kind.number().into()).into(),
+            ..Question::default()
+        };
+        let by_issuer = Question { providers: self.parties.names_of(issuer).to_vec(), ..question.clone() };
+
+        // An ordinary bureau may ask only by a name that it owns, or for its own records.
+        match ledger.scan(by_issuer, &mut add).await {
+            Ok(_) => {}
+            Err(error) if !is_not_permitted(&error) => return Err(error),
+            Err(_) if self.parties.owner(issuer).is_some() => return Ok(Vec::new()),
+            Err(_) => {
+                ledger.scan(Question { submitters: vec![self.bureau()?.0], ..question }, &mut add).await?;
+            }
+        }
+        ledger.confidential(&LICENCE_DECISIONS, &mut add).await?;
+
+        decisions.sort_by_key(|found| found.leaf);
+        decisions.dedup_by_key(|found| found.leaf);
+        Ok(decisions)
+    }
+}
