@@ -20,6 +20,34 @@
 //!
 //! `record.rs` is the record codec, and `shape/` has the limits of each field. The folders in the table are
 //! not part of public paths: `trees/leaf.rs` is [`leaf`].
+//!
+//! # Design of the evidence
+//!
+//! `docs/reference/data-format.md` specifies the bytes. These are the reasons behind it.
+//!
+//! - **A record's kind is the field number of its body.** There is no separate field for the kind, so a
+//!   record cannot name one kind and carry another.
+//! - **Records are decoded by generated code that accepts only the canonical form**
+//!   (`records/canonical/fields.rs`). Each record therefore has exactly one encoding.
+//! - **If a batch has a part of an unknown type, nothing in that batch is applied.** All members must agree
+//!   on which types are known, so a new type needs a new rules version.
+//! - **Index terms depend only on the record and its verdict**, never on the state. A verifier must recompute
+//!   their digest, and has no state. For this reason a confidential record names its supervisor itself.
+//! - **An admission's signature covers a digest of its submissions**, not their list. The signed statement in
+//!   a receipt therefore has a fixed size. It also reveals neither the request IDs of other services nor the
+//!   times that those IDs contain.
+//! - **An admission's signature expires after two minutes.** Otherwise someone could keep a refused grant,
+//!   and replay it once the rules allowed it. Until the signature expires, the state machine remembers what
+//!   it refused under that signature. Each bureau has a share of that memory, and gets `OVERLOADED` while its
+//!   share is full.
+//! - **A claimed time is a span** of at most 32 days. A day or a month is recorded as the span that it
+//!   covers, so verifiers need no calendars or time zones.
+//! - **A client's key is proven by the leaf that bound it** to its bureau. The receipts of that client's
+//!   records include this leaf. A certificate can be bound only once, and only under a member's signature, so
+//!   no later record can change what the leaf proves.
+//! - **Verifiers distinguish a newer format from tampering**, by the exit codes 5 and 3. They skip signatures
+//!   by unknown keys, so that a second signature algorithm can be added. They do not check the limits of
+//!   fields, because a stricter limit must not invalidate old receipts.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
 

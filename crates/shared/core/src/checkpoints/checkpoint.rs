@@ -109,8 +109,11 @@ impl CheckpointBody {
             Suite::Sha256 => String::new(),
             Suite::Blake3 | Suite::Sm3 => format!("suite {}\n", self.suite),
         };
-        let (root, members) = (to_base64(&self.root.0), to_base64(&self.members_digest.0));
-        let (origin, size, epoch) = (&self.origin, self.size, self.members_epoch);
+        let root = to_base64(&self.root.0);
+        let members = to_base64(&self.members_digest.0);
+        let origin = &self.origin;
+        let size = self.size;
+        let epoch = self.members_epoch;
         format!("{origin}\n{size}\n{root}\n{suite}members {epoch} {members}\n")
     }
 
@@ -120,17 +123,21 @@ impl CheckpointBody {
     /// [`CheckpointError`] names the line.
     pub fn parse(text: &str) -> Result<Self, CheckpointError> {
         let mut lines = Lines::new(text.as_bytes())?;
+
         let origin = lines.next("the origin")?.to_owned();
         if !is_origin(&origin) {
             return Err(CheckpointError::Origin(origin));
         }
+
         let size = lines.next("the tree size")?;
         let size = TreeSize(lines.require(decimal(size), "the tree size, without leading zeros")?);
         if size.0 > TREE_SIZE_MAX {
             return Err(CheckpointError::Size(size));
         }
+
         let root = lines.next("the root hash")?;
         let root = read_hash(&lines, root)?;
+
         let suite = match lines.peek().and_then(|line| line.strip_prefix("suite ")) {
             None => Suite::Sha256,
             Some(name) => {
@@ -139,6 +146,7 @@ impl CheckpointBody {
                 known.ok_or_else(|| CheckpointError::UnknownLine { line: lines.line() })?
             }
         };
+
         let members = lines.next("members")?.strip_prefix("members ");
         let members = members.ok_or_else(|| CheckpointError::UnknownLine { line: lines.line() })?;
         let members = members.split_once(' ');
@@ -146,9 +154,11 @@ impl CheckpointBody {
         let (epoch, digest) = lines.require(members, shape)?;
         let members_epoch = lines.require(decimal(epoch), shape)?;
         let members_digest = read_hash(&lines, digest)?;
+
         if lines.peek().is_some() {
             return Err(CheckpointError::UnknownLine { line: lines.line() + 1 });
         }
+
         Ok(Self { origin, size, root, suite, members_epoch, members_digest })
     }
 }
@@ -221,6 +231,7 @@ impl Checkpoint {
             let (found, expected) = (body.origin.clone(), members.origin.clone());
             return Err(CheckpointError::OtherOrigin { found, expected });
         }
+
         let mut times: Vec<(BureauNumber, u64)> = Vec::new();
         for line in &self.lines {
             if let Some(member) = members.by_cosigning_line(line) {
@@ -230,6 +241,7 @@ impl Checkpoint {
                 cosignature::verify_log_once(body, line, key, held)?;
             }
         }
+
         times.sort_unstable();
         times.dedup_by_key(|(number, _)| *number);
         if times.len() < usize::try_from(members.q).unwrap_or(usize::MAX) {
@@ -239,6 +251,7 @@ impl Checkpoint {
                 needed: members.q,
             });
         }
+
         let mut ascending: Vec<u64> = times.iter().map(|(_, time)| *time).collect();
         ascending.sort_unstable();
         let needed = members.q.min(members.f.max(1) + 1);

@@ -126,6 +126,7 @@ pub fn verify_once(
     let (Some(header), (Some(time_s), signature)) = (header(key.key_type()), split(line, key)?) else {
         return Err(CosignatureError::OtherKey(line.name.clone()));
     };
+
     if time_s > TIME_S_MAX {
         return Err(CosignatureError::Time(line.name.clone()));
     }

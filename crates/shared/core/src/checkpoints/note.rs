@@ -125,10 +125,12 @@ impl VerifierKey {
     /// [`VerifierKeyError`] says which part is wrong; weak public keys are refused.
     pub fn parse(text: &str) -> Result<Self, VerifierKeyError> {
         let refuse = |what| VerifierKeyError { text: text.chars().take(512).collect(), what };
+
         let mut parts = text.splitn(3, '+');
         let (Some(name), Some(_id), Some(encoded)) = (parts.next(), parts.next(), parts.next()) else {
             return Err(refuse("with two plus signs"));
         };
+
         let bytes = from_base64(encoded).ok_or_else(|| refuse("in canonical base64"))?;
         let typed = KeyType::ALL.into_iter().find_map(|key_type| {
             let key: [u8; PUBLIC_KEY_LENGTH] = bytes.strip_prefix(key_type.identifier())?.try_into().ok()?;
@@ -137,12 +139,14 @@ impl VerifierKey {
         let (key_type, key) = typed.ok_or_else(|| refuse("of a type that this build knows"))?;
         let key =
             PublicKey::from_bytes(&key).map_err(|_| refuse("and the key neither weak nor non-canonical"))?;
+
         let verifier_key =
             Self::new(name, key_type, key).ok_or_else(|| refuse("with a visible ASCII name"))?;
         // Re-encoding checks the key ID's value, case and width at once.
         if verifier_key.to_string() != text {
             return Err(refuse("with the id that belongs to name and key"));
         }
+
         Ok(verifier_key)
     }
 
@@ -260,22 +264,27 @@ impl Note {
         if bytes.len() > NOTE_BYTES_MAX {
             return Err(NoteError::TooLarge(bytes.len()));
         }
+
         let whole = Lines::new(bytes)?.rest();
         let split = whole.rfind("\n\n").ok_or(NoteError::NoSignatures)?;
         let text = &whole[..=split];
+
         let mut lines: Vec<Line> = Vec::new();
         for (position, line) in whole[split + 2..].lines().enumerate() {
             if lines.len() == NOTE_LINES_MAX {
                 return Err(NoteError::TooManyLines);
             }
+
             let number = text.matches('\n').count() + 2 + position;
             let expected = "a signature line: em dash, space, key name, space, base64";
             let line = Line::parse(line).ok_or(LineError::Unexpected { line: number, expected })?;
+
             if lines.iter().any(|other| other.name == line.name && other.key_id == line.key_id) {
                 return Err(NoteError::Repeated { name: line.name, key_id: line.key_id });
             }
             lines.push(line);
         }
+
         if lines.is_empty() {
             return Err(NoteError::NoSignatures);
         }

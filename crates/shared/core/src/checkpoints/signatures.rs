@@ -32,6 +32,7 @@ impl HeldSignatures {
         let mut hasher = blake3::Hasher::new();
         hasher.update(key).update(signature).update(message);
         let digest = hasher.finalize().into();
+
         if !self.has(&digest) {
             verify()?;
             self.remember(digest);

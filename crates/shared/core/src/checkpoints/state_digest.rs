@@ -139,10 +139,12 @@ impl SnapshotStatement {
     /// [`SnapshotStatementError::Shape`] and [`SnapshotStatementError::Signatures`].
     pub fn read(reader: &mut Reader<'_>) -> Result<Self, SnapshotStatementError> {
         let state_digest = StateDigest::read(reader)?;
+
         let count = usize::try_from(reader.u32()?).unwrap_or(usize::MAX);
         if count > SIGNATURES_MAX {
             return Err(SnapshotStatementError::Signatures);
         }
+
         let mut signatures = Vec::with_capacity(count);
         for _ in 0..count {
             signatures.push(SnapshotSignature { public_key: reader.array()?, signature: reader.array()? });
@@ -150,6 +152,7 @@ impl SnapshotStatement {
         if !signatures.is_sorted_by(|a, b| a.public_key < b.public_key) {
             return Err(SnapshotStatementError::Signatures);
         }
+
         Ok(Self { state_digest, signatures })
     }
 }

@@ -49,6 +49,7 @@ impl<'a> Lines<'a> {
     pub(crate) fn new(bytes: &'a [u8]) -> Result<Self, LineError> {
         let text =
             std::str::from_utf8(bytes).map_err(|error| LineError::NotUtf8 { at: error.valid_up_to() })?;
+
         let is_control = |byte: u8| (byte < 0x20 && byte != b'\n') || byte == 0x7f;
         // A scan without an early exit can be vectorised, and hardly any text has a control character.
         let has_control = text.bytes().fold(false, |found, byte| found | is_control(byte));
@@ -58,6 +59,7 @@ impl<'a> Lines<'a> {
             }
             return Err(LineError::Control { line: 1 + text[..at].matches('\n').count() });
         }
+
         if !text.ends_with('\n') {
             return Err(LineError::NoNewline);
         }

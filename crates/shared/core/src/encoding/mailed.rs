@@ -26,18 +26,20 @@ pub fn without_foreign_signatures(receipt: &[u8], trust: &TrustFile) -> Option<V
     let with = |lines: &[&str]| format!("{text}\n\n{}\n", lines.join("\n")).into_bytes();
     let any = lines.lines().find(|line| Line::parse(line).is_some())?;
     let handovers = Receipt::decode(&with(&[any])).ok()?.handovers;
+
     let later: Vec<MemberList> =
-        handovers.iter().filter_map(|it| MemberList::decode(&it.members).ok()).collect();
+        handovers.iter().filter_map(|handover| MemberList::decode(&handover.members).ok()).collect();
     let members = trust.epochs.iter().chain(&later).flat_map(|list| &list.members);
     let keys: Vec<&VerifierKey> =
-        members.flat_map(|it| it.log_key.iter().chain([&it.cosigning_key])).collect();
+        members.flat_map(|member| member.log_key.iter().chain([&member.cosigning_key])).collect();
+
     let is_foreign = |text: &str| match Line::parse(text) {
         Some(line) => !keys.iter().any(|key| key.names(&line)),
         // Only foreign keys have non-ASCII names. The verifier reports any other damage.
         None => text
             .strip_prefix(SIGNATURE)
-            .and_then(|it| it.split_once(' '))
-            .is_some_and(|it| !is_key_name(it.0)),
+            .and_then(|rest| rest.split_once(' '))
+            .is_some_and(|(name, _)| !is_key_name(name)),
     };
     let kept: Vec<&str> = lines.lines().filter(|line| !is_foreign(line)).collect();
     (!kept.is_empty()).then(|| with(&kept))

@@ -46,6 +46,7 @@ pub fn fault(file: &[u8], wanted: Wanted) -> String {
     if file.iter().all(u8::is_ascii_whitespace) {
         return format!("the file is empty; expected a {name}");
     }
+
     let text = String::from_utf8_lossy(file);
     let mut labels = Vec::new();
     let mut open = None;
@@ -62,12 +63,14 @@ pub fn fault(file: &[u8], wanted: Wanted) -> String {
             open = None;
         }
     }
+
     let is_encrypted = labels.contains(&"ENCRYPTED PRIVATE KEY") || text.contains("Proc-Type: 4,ENCRYPTED");
     if wanted == Wanted::PrivateKey && is_encrypted {
         return "the private key is encrypted, which is not supported: decrypt it (`openssl pkey -in FILE -out \
              NEW`) to a file that only its owner can read"
             .to_owned();
     }
+
     if let Some(open) = open {
         return format!(
             "the file is truncated or still being written: its {open} section has no END line; provide the \
@@ -79,6 +82,7 @@ pub fn fault(file: &[u8], wanted: Wanted) -> String {
             "the file is not PEM; expected a {name}. If it is DER or PKCS #12, convert it with OpenSSL"
         );
     }
+
     if labels.iter().any(|label| wanted.is(label)) {
         return format!("cannot parse the {name} in the file: it is damaged or of an unsupported type");
     }

@@ -124,6 +124,7 @@ impl Founding {
             if founder.number.0 != position || founder.node_id.0 != u64::from(position) {
                 return Err(FoundingError::Numbering { position });
             }
+
             let region = &founder.region;
             let is_region = |text: &str| {
                 (1..=REGION_BYTES_MAX).contains(&text.len())
@@ -133,13 +134,16 @@ impl Founding {
                 return Err(FoundingError::Region(region.clone()));
             }
         }
+
         self.validate_official_codes()?;
         self.validate_contacts()?;
         self.members().validate()?;
+
         let key_type = cosigning_key_type(self.suite);
         if self.founders.iter().any(|founder| founder.cosigning_key.key_type() != key_type) {
             return Err(FoundingError::KeyType(self.suite));
         }
+
         Ok(())
     }
 
@@ -158,7 +162,8 @@ impl Founding {
 
     /// Trust domains must differ, or two bureaus could impersonate each other. Addresses must differ too.
     fn validate_contacts(&self) -> Result<(), FoundingError> {
-        let (mut domains, mut addresses) = (BTreeSet::new(), BTreeSet::new());
+        let mut domains = BTreeSet::new();
+        let mut addresses = BTreeSet::new();
         for (founder, position) in self.founders.iter().zip(1_u32..) {
             let contact = &founder.contact;
             let fresh = domains.insert(&contact.trust_domain)
@@ -169,6 +174,7 @@ impl Founding {
                 return Err(FoundingError::Contact { position, what });
             }
         }
+
         Ok(())
     }
 
@@ -180,10 +186,12 @@ impl Founding {
         if bytes.len() > TEXT_BYTES_MAX {
             return Err(FoundingError::TooLarge(bytes.len()));
         }
+
         let mut lines = Lines::new(bytes)?;
         lines.exactly(Self::TITLE)?;
         let origin = lines.next("the origin")?.to_owned();
         let suite = Self::read_suite(&mut lines)?;
+
         let mut rules = RulesVersion::FIRST;
         if let Some(version) = lines.peek().and_then(|line| line.strip_prefix("rules ")) {
             let shape = "rules and a version from 2";
@@ -191,9 +199,11 @@ impl Founding {
             rules =
                 lines.require(decimal(version).map(RulesVersion).filter(|stated| *stated > rules), shape)?;
         }
+
         if lines.peek().is_some_and(format_8001::is_founder_line) {
             return Err(FoundingError::Format8001);
         }
+
         let mut founders = Vec::new();
         while lines.peek().is_some() {
             if founders.len() == FOUNDERS_MAX {
@@ -204,6 +214,7 @@ impl Founding {
             )?;
             founders.push(Founder::read(&mut lines, words)?);
         }
+
         let founding = Self { origin, suite, rules, founders };
         founding.validate()?;
         Ok(founding)
@@ -260,7 +271,9 @@ impl Founder {
         let Member { number, code, node_id, cosigning_key, admission_key, log_key } =
             Member::from_words(lines, number, code, words)?;
         let official_code = (official_code != NO_CODE).then(|| official_code.to_owned());
-        let (region, contact) = (region.to_owned(), Contact::read(lines)?);
+
+        let region = region.to_owned();
+        let contact = Contact::read(lines)?;
         Ok(Self {
             number,
             code,

@@ -60,21 +60,25 @@ impl Handover {
     /// [`HandoverError`].
     pub fn verify(&self, old: &MemberList) -> Result<MemberList, HandoverError> {
         let new = MemberList::decode(&self.members)?;
+
         let key_type = |list: &MemberList| list.members[0].cosigning_key.key_type();
         let follows = old.epoch.checked_add(1) == Some(new.epoch) && new.from > old.from;
         if !follows || new.origin != old.origin || key_type(&new) != key_type(old) {
             return Err(HandoverError::Succession { found: new.epoch, origin: new.origin, old: old.epoch });
         }
+
         if self.checkpoint.body.size < new.from {
             return Err(HandoverError::Size);
         }
         if !self.checkpoint.is_ordered() {
             return Err(HandoverError::Lines);
         }
+
         // A member of both epochs signs only once, so verify its signature only once.
         let verified = HeldSignatures::default();
         self.checkpoint.verify_once(&new, &verified)?;
         self.checkpoint.verify_quorum(old, &verified)?;
+
         Ok(new)
     }
 

@@ -149,23 +149,28 @@ impl JoinRequest {
         lines.exactly(REQUEST_TITLE)?;
         let origin = lines.next("the origin")?.to_owned();
         let suite = Founding::read_suite(lines)?;
+
         let [code, region, official_code, cosigning_key, admission_key, log_key] =
             lines.words("code, region, official code or -, cosigning key, admission key, log key or -")?;
         let words = ["1", code, region, official_code, "1", cosigning_key, admission_key, log_key];
         let node = Founder::read(lines, words)?;
+
         let shape = "signature and 64 bytes in base64";
         let signature = lines.next(shape)?.strip_prefix("signature ").and_then(array_from_base64);
         let signature = lines.require(signature, shape)?;
+
         if lines.peek().is_some() {
             lines.next("")?;
             return Err(lines.unexpected("the end of the join request").into());
         }
+
         let request = Self { origin, suite, node, signature };
         request.validate().map(|()| request)
     }
 
     fn validate(&self) -> Result<(), InvitationError> {
-        let (origin, founders) = (self.origin.clone(), vec![self.node.clone()]);
+        let origin = self.origin.clone();
+        let founders = vec![self.node.clone()];
         let alone = Founding { origin, suite: self.suite, rules: RulesVersion::FIRST, founders };
         alone.validate().map_err(|error| match error {
             FoundingError::Contact { what, .. } => InvitationError::Value(what.to_owned()),
@@ -222,7 +227,8 @@ impl Invitation {
             return Err(lines.unexpected(shape).into());
         };
         let node = |text: &str| lines.require(decimal(text).filter(|id| *id > 0).map(NodeId), shape);
-        let (node_id, replaces) = (node(node_id)?, (replaces != "-").then(|| node(replaces)).transpose()?);
+        let node_id = node(node_id)?;
+        let replaces = (replaces != "-").then(|| node(replaces)).transpose()?;
         let bureau = lines.require(decimal(bureau).filter(|number| *number > 0), shape)?;
         Ok(Self::new(JoinRequest::read(&mut lines)?, BureauNumber(bureau), node_id, replaces))
     }
@@ -261,7 +267,8 @@ impl Invitation {
 impl fmt::Display for Invitation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let replaces = self.replaces.map_or_else(|| "-".to_owned(), |node| node.to_string());
-        let (bureau, node) = (self.node.number, self.node.node_id);
+        let bureau = self.node.number;
+        let node = self.node.node_id;
         write!(f, "{INVITATION_TITLE}\nbureau {bureau} node {node} replaces {replaces}\n{}", self.request)
     }
 }

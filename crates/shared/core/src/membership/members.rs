@@ -133,6 +133,7 @@ impl Member {
     ) -> Result<Self, LineError> {
         let [node_id, cosigning_key, admission_key, log_key] = words;
         let key = |text| lines.require(VerifierKey::parse(text).ok(), "a verifier key of a known type");
+
         Ok(Self {
             number,
             code: code.to_owned(),
@@ -146,6 +147,7 @@ impl Member {
     /// Returns why the entry is invalid, without comparing it with other entries.
     fn fault(&self, origin: &str) -> Option<&'static str> {
         let is_c2sp = self.cosigning_key.key_type() == KeyType::C2spCosignature;
+
         if self.number.0 == 0 || self.node_id.0 == 0 {
             return Some("bureau numbers and node ids start at 1");
         }
@@ -161,6 +163,7 @@ impl Member {
         if PublicKey::from_bytes(&self.admission_key).is_err() {
             return Some("the admission key is weak or not canonical");
         }
+
         match &self.log_key {
             None if is_c2sp => Some("a sha256 ledger's member needs a log key"),
             Some(_) if !is_c2sp => Some("only a sha256 ledger's member has a log key"),
@@ -183,6 +186,7 @@ impl MemberList {
         if !is_origin(&self.origin) {
             return Err(MembersError::Origin(self.origin.clone()));
         }
+
         let count = self.members.len();
         let n = u32::try_from(count).ok().filter(|_| (1..=MEMBERS_MAX).contains(&count));
         let n = n.ok_or(MembersError::Count(count))?;
@@ -190,9 +194,11 @@ impl MemberList {
         if self.f != f_due || !(q_due..=n).contains(&self.q) {
             return Err(MembersError::Quorum { members: count, q: self.q, f: self.f, q_due, f_due });
         }
+
         if (self.epoch == 0) != (self.from.0 == 0) || self.from.0 > TREE_SIZE_MAX {
             return Err(MembersError::Start { epoch: self.epoch, from: self.from });
         }
+
         let key_type = self.members[0].cosigning_key.key_type();
         for member in &self.members {
             let mixed = (member.cosigning_key.key_type() != key_type)
@@ -201,21 +207,27 @@ impl MemberList {
                 return Err(MembersError::Member { number: member.number, what });
             }
         }
+
         if !self.members.is_sorted_by(|a, b| a.number < b.number) {
             return Err(
                 LineError::Unexpected { line: 4, expected: "members ascending by bureau number" }.into()
             );
         }
+
         self.validate_distinct()
     }
 
     fn validate_distinct(&self) -> Result<(), MembersError> {
-        let (mut codes, mut nodes) = (BTreeSet::new(), BTreeSet::new());
-        let (mut keys, mut key_ids) = (BTreeSet::new(), BTreeSet::new());
+        let mut codes = BTreeSet::new();
+        let mut nodes = BTreeSet::new();
+        let mut keys = BTreeSet::new();
+        let mut key_ids = BTreeSet::new();
+
         for member in &self.members {
             let log_key = member.log_key.as_ref().map(|key| ('l', key.key().to_bytes()));
             // All log keys have the same name, so a note could not distinguish two with the same ID.
             let log_key_id = member.log_key.as_ref().map(VerifierKey::id);
+
             let fresh = codes.insert(member.code.as_str())
                 && nodes.insert(member.node_id)
                 && keys.insert(('c', member.cosigning_key.key().to_bytes()))
@@ -227,6 +239,7 @@ impl MemberList {
                 return Err(MembersError::Member { number: member.number, what });
             }
         }
+
         Ok(())
     }
 
@@ -236,18 +249,22 @@ impl MemberList {
     /// [`MembersError`] names line or member.
     pub fn decode(bytes: &[u8]) -> Result<Self, MembersError> {
         let mut lines = Lines::new(bytes)?;
+
         let title = lines.next(Self::TITLE)?;
         if title != Self::TITLE {
             let is_later = title.starts_with("muniment/") && title.ends_with("/members");
             let later = || MembersError::UnknownTitle(title.chars().take(64).collect());
             return Err(if is_later { later() } else { lines.unexpected(Self::TITLE).into() });
         }
+
         // Count before parsing: a verifier must treat a longer list as a later format, whatever it contains.
         let count = lines.rest().lines().count().saturating_sub(2);
         if count > MEMBERS_MAX {
             return Err(MembersError::Count(count));
         }
+
         let origin = lines.next("the origin")?.to_owned();
+
         let shape = "epoch <e> from <size> q <q> f <f>";
         let ["epoch", epoch, "from", from, "q", q, "f", f] = lines.words::<8>(shape)? else {
             return Err(lines.unexpected(shape).into());
@@ -255,12 +272,14 @@ impl MemberList {
         let epoch = lines.require(decimal(epoch), shape)?;
         let from = TreeSize(lines.require(decimal(from), shape)?);
         let (q, f) = (lines.require(decimal(q), shape)?, lines.require(decimal(f), shape)?);
+
         let mut members = Vec::new();
         while lines.peek().is_some() {
             let [number, code, words @ ..] = lines.words::<6>("number, code, node id, keys")?;
             let number = BureauNumber(lines.require(decimal(number), "a bureau number")?);
             members.push(Member::from_words(&lines, number, code, words)?);
         }
+
         let list = Self { origin, epoch, from, q, f, members };
         list.validate()?;
         Ok(list)

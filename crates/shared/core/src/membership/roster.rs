@@ -95,14 +95,17 @@ impl Roster {
         if bytes.len() > ROSTER_BYTES_MAX {
             return Err(RosterError::TooLarge);
         }
+
         let text = without_blank_lines(bytes);
         if !text.starts_with(TITLE.as_bytes()) {
             return Ok(Founding::decode(&text)?.into());
         }
+
         let mut lines = Lines::new(&text)?;
         lines.exactly(TITLE)?;
         let [founding] = lines.blocks("founding", "founding and the founding file in base64")?;
         let mut roster = Self::from(Founding::decode(&founding)?);
+
         while lines.peek().is_some_and(|line| line.starts_with("invitation ")) {
             let [text] = lines.blocks("invitation", "invitation and its text in base64")?;
             roster.invite(Invitation::decode(&text)?)?;
@@ -110,11 +113,13 @@ impl Roster {
         while lines.peek().is_some_and(|line| line.starts_with("handover ")) {
             roster.hand_over(Handover::read(&mut lines)?)?;
         }
+
         let shape = "completed and the latest or the previous epoch, as the last line";
         let completed = lines.next(shape)?.strip_prefix("completed ").and_then(decimal);
         let fits =
             |epoch: &u64| (roster.completed..=roster.epoch()).contains(epoch) && lines.peek().is_none();
         roster.completed = lines.require(completed.filter(fits), shape)?;
+
         Ok(roster)
     }
 
@@ -150,9 +155,11 @@ impl Roster {
     /// [`RosterError`]; the roster is unchanged.
     pub fn hand_over(&mut self, handover: Handover) -> Result<(), RosterError> {
         let list = handover.verify(self.members())?;
+
         for member in &list.members {
             let node = self.node(member.node_id).filter(|node| node.member() == *member);
             let node = node.ok_or(RosterError::Uninvited(member.node_id))?;
+
             // The handover covers only keys, and their holder can sign a second join request with any trust
             // domain. The rules admit no node with another bureau's trust domain.
             let is_owner = |other: &NodeEntry| {
@@ -164,6 +171,7 @@ impl Roster {
                 return Err(RosterError::ForeignDomain(member.node_id));
             }
         }
+
         // The rules start no change before the previous one is complete.
         self.completed = self.epoch();
         self.lists.push(list);

@@ -56,7 +56,9 @@ impl Statement {
     pub fn encode(&self) -> Vec<u8> {
         let numbers = [self.range.start.0, self.range.end.0, self.count].map(u64::to_be_bytes);
         let size = self.size.0.to_be_bytes();
-        let (ledger_id, root, question) = (&self.ledger_id.0, &self.root.0, &self.question.0);
+        let ledger_id = &self.ledger_id.0;
+        let root = &self.root.0;
+        let question = &self.question.0;
         [&[Self::VERSION][..], ledger_id, &size, root, question, numbers.as_flattened(), &self.leaves.0]
             .concat()
     }

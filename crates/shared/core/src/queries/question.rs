@@ -33,12 +33,14 @@ impl Question {
     /// [`QuestionError`] names the field.
     pub fn check(&self) -> Result<(), QuestionError> {
         let refuse = |field, what: String| Err(QuestionError { field, what });
+
         let lists = self.term_lists();
         let counts = lists.iter().map(|(field, terms)| (*field, terms.len()));
         let counts = counts.chain([("kinds", self.kinds.len()), ("submitters", self.submitters.len())]);
         if let Some((field, count)) = counts.into_iter().find(|(_, count)| *count > VALUES_MAX) {
             return refuse(field, format!("has {count} values; at most {VALUES_MAX} are allowed"));
         }
+
         for (field, term) in lists.iter().flat_map(|(field, terms)| terms.iter().map(|term| (*field, term))) {
             let length = term.value().len();
             if matches!(term.field, Field::SubjectTag | Field::HolderTag | Field::Certificate) && length != 32
@@ -49,10 +51,12 @@ impl Question {
                 return refuse(field, format!("has a value of {length} bytes; 1 to 256 are allowed"));
             }
         }
+
         let is_kind = |number: &u32| u8::try_from(*number).ok().and_then(Kind::from_number).is_some();
         if let Some(number) = self.kinds.iter().find(|number| !is_kind(number)) {
             return refuse("kinds", format!("has {number}, which is no kind"));
         }
+
         let is_empty = |period: Period| period.to_ms != 0 && period.to_ms <= period.from_ms;
         match [("occurred", self.occurred), ("accepted", self.accepted)]
             .into_iter()
@@ -80,6 +84,7 @@ impl Question {
             ("exchanges", terms(Field::Exchange, &self.exchanges)),
             ("certificates", terms(Field::Certificate, &self.certificates)),
         ];
+
         lists.into_iter().filter(|(_, terms)| !terms.is_empty()).collect()
     }
 
@@ -110,7 +115,9 @@ impl Question {
         let has = |list: &[u32], value: u32| list.is_empty() || list.contains(&value);
         let from = stub.occurred_at.0;
         let latest = if stub.imprecise { u64::MAX } else { from };
-        (self.flags_any == 0 || self.flags_any & stub.verdict.0 != 0)
+        let has_flag = self.flags_any == 0 || self.flags_any & stub.verdict.0 != 0;
+
+        has_flag
             && has(&self.kinds, stub.kind.into())
             && has(&self.submitters, stub.submitter.0)
             && touches(self.accepted, stub.accepted_at.0, stub.accepted_at.0)

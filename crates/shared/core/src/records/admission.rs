@@ -180,6 +180,7 @@ impl Admission {
         if version != VERSION {
             return Err(AdmissionError::Version(version));
         }
+
         let signed_at = UnixMillis(reader.u64()?);
         let submission_count = reader.u32()?;
         let mut submissions =
@@ -194,6 +195,7 @@ impl Admission {
             }
             submissions.push(submission);
         }
+
         if submissions.is_empty() {
             return Err(AdmissionError::Count { submissions: 0, records: 0 });
         }
@@ -244,11 +246,13 @@ impl AdmissionStatement {
         if version != VERSION {
             return Err(StatementError::Version(version));
         }
+
         let signed_at = UnixMillis(reader.u64()?);
         let records = reader.u32()?;
         if records == 0 {
             return Err(StatementError::Empty);
         }
+
         let statement = Self {
             signed_at,
             records,
@@ -286,7 +290,8 @@ impl AdmissionStatement {
     }
 
     fn signed_bytes(&self) -> Vec<u8> {
-        let (signed_at, records) = (self.signed_at.0.to_be_bytes(), self.records.to_be_bytes());
+        let signed_at = self.signed_at.0.to_be_bytes();
+        let records = self.records.to_be_bytes();
         let digests = [&self.submissions.0[..], &self.root.0, &self.public_key].concat();
         [&[VERSION][..], &signed_at, &records, &digests].concat()
     }

@@ -155,6 +155,7 @@ impl<'a> Batch<'a> {
         limit("bytes", bytes.len(), BATCH_BYTES_MAX)?;
         let mut reader = Reader::new(bytes);
         let header = read_header(&mut reader)?;
+
         let count = reader.u32()?;
         let mut parts = Vec::with_capacity(reader.left().min(1024) / 8);
         let mut records_total = 0;
@@ -170,6 +171,7 @@ impl<'a> Batch<'a> {
             });
             content.end()?;
         }
+
         reader.end()?;
         Ok(Self { header, parts })
     }
@@ -251,6 +253,7 @@ pub fn encode_admission_part(admission: &Admission, records: &[SubmittedRecord<'
 #[must_use]
 pub fn encode_batch(header: &BatchHeader, parts: &[impl AsRef<[u8]>]) -> Vec<u8> {
     let body: usize = parts.iter().map(|part| part.as_ref().len()).sum();
+
     let mut bytes = Vec::with_capacity(BATCH_HEADER_LENGTH + body);
     bytes.push(FORMAT);
     bytes.push(header.rules.0);
@@ -260,6 +263,7 @@ pub fn encode_batch(header: &BatchHeader, parts: &[impl AsRef<[u8]>]) -> Vec<u8>
     bytes.extend_from_slice(&header.applied_size.0.to_be_bytes());
     bytes.extend_from_slice(&header.root_prefix);
     bytes.extend_from_slice(&u32::try_from(parts.len()).expect("at most 2,048 parts").to_be_bytes());
+
     for part in parts {
         bytes.extend_from_slice(part.as_ref());
     }
@@ -305,6 +309,7 @@ fn read_admission<'a>(
     let count = usize::try_from(admission.record_count()).expect("at most 2,048 records");
     *records_total += count;
     limit("records", *records_total, BATCH_RECORDS_MAX)?;
+
     let mut records = Vec::with_capacity(count);
     for _ in 0..count {
         let blind = Blind(content.array()?);

@@ -19,7 +19,8 @@ pub fn record_digests<'a>(
     suite: Suite,
     records: impl IntoIterator<Item = (&'a Blind, &'a [u8])>,
 ) -> Vec<Hash> {
-    let (mut digests, mut inputs) = (Vec::new(), HashInputs::new());
+    let mut digests = Vec::new();
+    let mut inputs = HashInputs::new();
     for (blind, bytes) in records {
         push_record(&mut inputs, blind, bytes);
         if inputs.len() == CHUNK_LEAVES {
@@ -27,6 +28,7 @@ pub fn record_digests<'a>(
             inputs.clear();
         }
     }
+
     digests.extend(suite.hash_each(&inputs));
     digests
 }

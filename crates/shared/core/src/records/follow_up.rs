@@ -111,7 +111,7 @@ impl ReplyNote {
         let (head, text) = split(note.strip_prefix(REPLY)?)?;
         let (word, kind) = head.split_once(' ')?;
         let (word, is_for_all) = word.strip_suffix("-all").map_or((word, false), |word| (word, true));
-        let answer = Answer::ALL.into_iter().find(|it| it.word() == word)?;
+        let answer = Answer::ALL.into_iter().find(|answer| answer.word() == word)?;
         let note = Self { answer, is_for_all, kind: finding_type(kind)?, text: text.to_owned() };
         (!is_for_all || answer != Answer::Accept).then_some(note)
     }
@@ -119,8 +119,11 @@ impl ReplyNote {
     /// A reply's note and target. `None` for any other record.
     #[must_use]
     pub fn of(leaf: LeafIndex, stub: &Stub, record: &Record) -> Option<(Self, LeafIndex)> {
-        let Some(Body::Annotated(it)) = record.body.as_ref().filter(|_| counts(stub)) else { return None };
-        Self::parse(&it.note).zip(it.target.map(|it| LeafIndex(it.index)).filter(|target| *target < leaf))
+        let Some(Body::Annotated(annotation)) = record.body.as_ref().filter(|_| counts(stub)) else {
+            return None;
+        };
+        Self::parse(&annotation.note)
+            .zip(annotation.target.map(|target| LeafIndex(target.index)).filter(|target| *target < leaf))
     }
 
     /// The body of this reply.
@@ -158,21 +161,25 @@ impl CaseGround {
         let (head, text) = split(ground.strip_prefix(CASE)?)?;
         let words: Vec<&str> = head.splitn(5, ' ').collect();
         let [number, kind, "answer-by", time] = words[..] else { return None };
-        let bureau = number.parse().ok().filter(|it: &u32| *it > 0 && it.to_string() == number)?;
+
+        let bureau =
+            number.parse().ok().filter(|bureau: &u32| *bureau > 0 && bureau.to_string() == number)?;
         let answer_by: u64 = DateTime::parse_from_rfc3339(time).ok()?.timestamp_millis().try_into().ok()?;
         // chrono also takes U+2212 for a minus sign, which RFC 3339 does not.
         if !time.is_ascii() || answer_by >= YEAR_10000_MS {
             return None;
         }
-        let (bureau, answer_by) = (BureauNumber(bureau), UnixMillis(answer_by));
+
+        let bureau = BureauNumber(bureau);
+        let answer_by = UnixMillis(answer_by);
         Some(Self { bureau, kind: finding_type(kind)?, answer_by, text: text.to_owned() })
     }
 
     /// The ground of a record that opens a case against a bureau.
     #[must_use]
     pub fn of(stub: &Stub, record: &Record) -> Option<Self> {
-        let Some(Body::CaseOpened(it)) = record.body.as_ref().filter(|_| counts(stub)) else { return None };
-        Self::parse(&it.ground)
+        let Some(Body::CaseOpened(case)) = record.body.as_ref().filter(|_| counts(stub)) else { return None };
+        Self::parse(&case.ground)
     }
 
     /// The body of this case. `leaves` must ascend.
@@ -185,7 +192,7 @@ impl CaseGround {
 impl fmt::Display for CaseGround {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let time = i64::try_from(self.answer_by.0).ok().and_then(DateTime::from_timestamp_millis);
-        let time = time.map(|it| it.to_rfc3339_opts(SecondsFormat::AutoSi, true)).unwrap_or_default();
+        let time = time.map(|time| time.to_rfc3339_opts(SecondsFormat::AutoSi, true)).unwrap_or_default();
         write!(f, "{CASE}{} {} answer-by {time}: {}", self.bureau, self.kind.label(), self.text)
     }
 }
@@ -201,7 +208,7 @@ fn split(rest: &str) -> Option<(&str, &str)> {
 }
 
 fn finding_type(label: &str) -> Option<FindingType> {
-    FindingType::ALL.into_iter().find(|it| it.label() == label)
+    FindingType::ALL.into_iter().find(|kind| kind.label() == label)
 }
 
 /// The findings that a closing dismisses, without its reasons.

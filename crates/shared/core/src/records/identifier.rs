@@ -151,11 +151,13 @@ impl<'a> Identifier<'a> {
         if text.len() > IDENTIFIER_BYTES_MAX {
             return Err(IdentifierError::TooLong { bytes: text.len() });
         }
+
         let colon = text.bytes().position(|byte| byte == b':').ok_or(IdentifierError::NoScheme)?;
         let (scheme, value) = (&text[..colon], &text[colon + 1..]);
         if value.is_empty() {
             return Err(IdentifierError::NoValue);
         }
+
         let offset = scheme.len() + 1;
         match scheme {
             "uscc" => check_credit_code(value, offset)?,
@@ -165,6 +167,7 @@ impl<'a> Identifier<'a> {
             _ if scheme.ends_with(SERIAL_SUFFIX) => check_characters(scheme, value, offset)?,
             _ => check_generic(scheme, value, offset)?,
         }
+
         Ok(Self { scheme, value })
     }
 
@@ -253,6 +256,7 @@ fn check_xroad_path(value: &str, offset: usize) -> Result<(), IdentifierError> {
     if let Some(at) = value.bytes().position(forbidden) {
         return Err(IdentifierError::Character { scheme: SchemeName::XRoad, at: offset + at });
     }
+
     let mut parts = 0;
     let mut last_is_empty = false;
     for (position, part) in value.split('/').enumerate() {
@@ -262,6 +266,7 @@ fn check_xroad_path(value: &str, offset: usize) -> Result<(), IdentifierError> {
             return Err(IdentifierError::XRoadPath);
         }
     }
+
     if !(3..=5).contains(&parts) || last_is_empty {
         return Err(IdentifierError::XRoadPath);
     }
@@ -348,6 +353,7 @@ fn check_characters(scheme: &str, value: &str, offset: usize) -> Result<(), Iden
     if !is_scheme(scheme) {
         return Err(IdentifierError::Scheme);
     }
+
     // Most values are ASCII, and scanning bytes is faster than decoding characters.
     let at = if value.is_ascii() {
         value.bytes().position(|byte| byte <= 0x20 || byte == 0x7f)

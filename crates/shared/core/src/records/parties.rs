@@ -90,8 +90,8 @@ impl<'a> Entry<'a> {
     /// Whether some name matches both entries.
     #[must_use]
     pub fn overlaps(self, other: Entry<'_>) -> bool {
-        self.covers(other.stem()) && (self.prefix().is_some() || other.prefix().is_none())
-            || other.prefix().is_some() && other.covers(self.stem())
+        let covers_other = self.covers(other.stem()) && (self.prefix().is_some() || other.prefix().is_none());
+        covers_other || other.prefix().is_some() && other.covers(self.stem())
     }
 
     fn stem(self) -> &'a str {

@@ -69,6 +69,7 @@ pub fn find(text: &str) -> Option<PersonalData> {
 fn scan(text: &str) -> Option<PersonalData> {
     let text = normalise(text)?;
     let groups = digit_groups(&text);
+
     (0..groups.len()).find_map(|first| {
         let groups = &groups[first..];
         if resident_birth_day(groups).is_some() {
@@ -127,8 +128,11 @@ fn is_disability_number(digits: &[u8]) -> bool {
 fn unescaped(text: &str) -> impl Iterator<Item = String> {
     let digit =
         |byte: Option<&u8>| char::from(*byte?).to_digit(16).and_then(|digit| u8::try_from(digit).ok());
+
     let once = move |text: &str| {
-        let (bytes, mut plain, mut at) = (text.as_bytes(), Vec::with_capacity(text.len()), 0);
+        let bytes = text.as_bytes();
+        let mut plain = Vec::with_capacity(text.len());
+        let mut at = 0;
         while let Some(byte) = bytes.get(at) {
             let code = digit(bytes.get(at + 1)).zip(digit(bytes.get(at + 2))).filter(|_| *byte == b'%');
             plain.push(code.map_or(*byte, |(high, low)| 16 * high + low));
@@ -136,6 +140,7 @@ fn unescaped(text: &str) -> impl Iterator<Item = String> {
         }
         (plain.len() < bytes.len()).then(|| String::from_utf8_lossy(&plain).into_owned())
     };
+
     let first = if text.contains('%') { once(text) } else { None };
     std::iter::successors(first, move |text| once(text)).take(ESCAPE_DEPTH_MAX)
 }
@@ -149,6 +154,7 @@ fn may_contain_number(text: &str) -> bool {
     if !samples.any(is_within) {
         return false;
     }
+
     // Bit n is set if n digits were read since the start of a group that could begin such a number.
     let (mut resident, mut mobile) = (0_u32, 0_u32);
     // 17 digits and X, or 18; and 11, perhaps after 86, 086 or 0086.
@@ -156,6 +162,7 @@ fn may_contain_number(text: &str) -> bool {
         resident & (1 << 17 | 1 << 18) != 0 || mobile & (1 << 11 | 1 << 13 | 1 << 14 | 1 << 15) != 0
     };
     let mut is_in_group = false;
+
     for (at, byte) in text.bytes().enumerate() {
         if byte.is_ascii_digit() {
             if !is_in_group {
@@ -165,6 +172,7 @@ fn may_contain_number(text: &str) -> bool {
             (resident, mobile, is_in_group) = (resident << 1, mobile << 1, true);
             continue;
         }
+
         if !byte.is_ascii() || is_in_group && is_whole(resident, mobile) {
             return true;
         }
@@ -173,6 +181,7 @@ fn may_contain_number(text: &str) -> bool {
             (resident, mobile) = (0, 0);
         }
     }
+
     is_in_group && is_whole(resident, mobile)
 }
 
@@ -184,11 +193,13 @@ const fn is_separator(byte: u8) -> bool {
 fn scan_code(text: &str, claimed: Option<Time>) -> Option<PersonalData> {
     let text = normalise(text)?;
     let groups = digit_groups(&text);
+
     (0..groups.len()).find_map(|first| {
         let groups = &groups[first..];
         if resident_birth_day(groups).is_some_and(|day| !claimed.is_some_and(|time| is_near(day, time))) {
             return Some(PersonalData::ResidentNumber);
         }
+
         let stands_alone = |count: usize| groups[0].before.is_empty() && !groups[count - 1].letter_follows;
         // A value such as 861300000/0000 is a catalogue code; telephone numbers are not written that way.
         let is_of_catalogue = |count: usize| {
@@ -219,6 +230,7 @@ fn normalise(text: &str) -> Option<Vec<u8>> {
     if ascii_digits < DIGITS_MIN && text.is_ascii() {
         return None;
     }
+
     let mut normalised = Vec::with_capacity(text.len());
     for character in text.chars() {
         match plain(character) {
@@ -239,6 +251,7 @@ fn normalise(text: &str) -> Option<Vec<u8>> {
             },
         }
     }
+
     let digits = normalised.iter().filter(|byte| byte.is_ascii_digit()).count();
     (digits >= DIGITS_MIN).then_some(normalised)
 }
@@ -276,6 +289,7 @@ fn resident_birth_day(groups: &[DigitGroup<'_>]) -> Option<i64> {
             break;
         }
     }
+
     birth_day_in(&number)
 }
 
@@ -298,6 +312,7 @@ pub(crate) fn resident_check(digits: &[u8]) -> u8 {
 fn birth_day(digits: &[u8]) -> Option<i64> {
     let number = |digits: &[u8]| digits.iter().fold(0, |number, digit| number * 10 + value(*digit));
     let (year, month, day) = (number(&digits[..4]), number(&digits[4..6]), number(&digits[6..8]));
+
     let leap = year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
     let days = match month {
         2 if leap => 29,
@@ -306,6 +321,7 @@ fn birth_day(digits: &[u8]) -> Option<i64> {
         1..=12 => 31,
         _ => 0,
     };
+
     ((1900..=2099).contains(&year) && (1..=days).contains(&day)).then(|| {
         // Years are counted from March, so that a leap day ends its year.
         let (year, month) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
@@ -316,6 +332,7 @@ fn birth_day(digits: &[u8]) -> Option<i64> {
 fn digit_groups(text: &[u8]) -> Vec<DigitGroup<'_>> {
     let mut groups: Vec<DigitGroup<'_>> = Vec::new();
     let mut at = 0;
+
     while let Some(start) = text[at..].iter().position(u8::is_ascii_digit).map(|found| at + found) {
         let end =
             text[start..].iter().position(|byte| !byte.is_ascii_digit()).map_or(text.len(), |n| start + n);
@@ -323,6 +340,7 @@ fn digit_groups(text: &[u8]) -> Vec<DigitGroup<'_>> {
         let before =
             near.iter().rposition(|byte| !byte.is_ascii_alphanumeric()).map_or(near, |n| &near[n + 1..]);
         let follows = &text[end..];
+
         groups.push(DigitGroup {
             digits: &text[start..end],
             before,
@@ -378,6 +396,7 @@ fn is_bank_card(groups: &[DigitGroup<'_>]) -> bool {
     if !first.before.is_empty() || first.digits[0] == b'0' {
         return false;
     }
+
     let joined = 1 + groups
         .iter()
         .take(CARD_GROUPS_MAX - 1)
@@ -391,6 +410,7 @@ fn is_bank_card(groups: &[DigitGroup<'_>]) -> bool {
         Some(fours_then_rest @ [4, .., last]) => fours_then_rest.len() <= fours && *last <= 4,
         _ => false,
     });
+
     counts.any(|count| {
         let digits: Vec<u8> = groups[..count].iter().flat_map(|group| group.digits).copied().collect();
         CARD_DIGITS.contains(&digits.len())

@@ -35,6 +35,7 @@ fn scan_fields(mut bytes: &[u8], message: usize, unknown: &mut Option<u64>) -> O
         if field.is_none() {
             unknown.get_or_insert(number);
         }
+
         match wire_type {
             0 => {
                 varint(&mut bytes)?;
@@ -61,6 +62,7 @@ pub(crate) fn varint(bytes: &mut &[u8]) -> Option<u64> {
     for shift in (0..64).step_by(7) {
         let (byte, rest) = bytes.split_first()?;
         *bytes = rest;
+
         if shift == 63 && *byte > 1 {
             return None;
         }

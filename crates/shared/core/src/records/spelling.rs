@@ -19,14 +19,16 @@ pub fn text(raw: &str) -> Cow<'_, str> {
 }
 
 fn trim(raw: &str) -> &str {
-    raw.trim_matches(|it: char| it.is_whitespace() || matches!(it, '\u{200b}' | '\u{feff}'))
+    raw.trim_matches(|character: char| {
+        character.is_whitespace() || matches!(character, '\u{200b}' | '\u{feff}')
+    })
 }
 
 fn normalise(raw: &str) -> Cow<'_, str> {
-    if raw.is_ascii() || is_nfc(raw) && !raw.contains(|it| it != ' ' && is_space(it)) {
+    if raw.is_ascii() || is_nfc(raw) && !raw.contains(|character| character != ' ' && is_space(character)) {
         return Cow::Borrowed(raw);
     }
-    raw.chars().map(|it| if is_space(it) { ' ' } else { it }).nfc().collect()
+    raw.chars().map(|character| if is_space(character) { ' ' } else { character }).nfc().collect()
 }
 
 /// Percent-encodes `%`, `/`, white space and controls, so that different parts never join to one identifier.
@@ -48,13 +50,17 @@ pub fn part(raw: &str) -> String {
 pub fn identifier(raw: &str) -> Result<String, IdentifierError> {
     let (scheme, value) = raw.split_once(':').ok_or(IdentifierError::NoScheme)?;
     let is_escape = |rest: &str| rest.bytes().skip(1).take(2).filter(u8::is_ascii_hexdigit).count() == 2;
+
     // An accent after an escape must not combine with its last digit.
-    let (value, mut normal, mut from) = (trim(value), String::new(), 0);
+    let value = trim(value);
+    let mut normal = String::new();
+    let mut from = 0;
     let escapes = value.match_indices('%').map(|(at, _)| at).filter(|at| is_escape(&value[*at..]));
     for end in escapes.map(|at| at + "%00".len()).chain([value.len()]) {
         normal.push_str(&normalise(&value[from..end]));
         from = end;
     }
+
     let value = escape_where(&normal, |rest| rest.starts_with('%') && !is_escape(rest));
     let spelled = format!("{}:{value}", text(scheme));
     Identifier::parse(&spelled)?;
@@ -70,7 +76,9 @@ pub fn identifier(raw: &str) -> Result<String, IdentifierError> {
 /// The [`IdentifierError`] of [`identifier`], if no record can have any of them.
 pub fn spellings(raw: &str) -> Result<Vec<String>, IdentifierError> {
     let (scheme, value) = raw.split_once(':').ok_or(IdentifierError::NoScheme)?;
-    let (scheme, first) = (text(scheme), identifier(raw));
+    let scheme = text(scheme);
+    let first = identifier(raw);
+
     let mut all: Vec<String> = first.iter().cloned().collect();
     for other in [format!("{scheme}:{}", part(value)), raw.to_owned(), format!("{scheme}:{}", escape(value))]
     {
@@ -78,6 +86,7 @@ pub fn spellings(raw: &str) -> Result<Vec<String>, IdentifierError> {
             all.push(other);
         }
     }
+
     match first {
         Err(error) if all.is_empty() || error == IdentifierError::NoValue => Err(error),
         _ => Ok(all),

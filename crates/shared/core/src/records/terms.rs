@@ -100,6 +100,7 @@ pub fn term_key(suite: Suite, field: Field, value: &[u8]) -> Hash {
 pub fn terms_of(record: &Record, kind: Kind) -> Vec<Term<'_>> {
     let confidential = is_confidential(record);
     let mut terms = Terms { terms: Vec::with_capacity(TERMS_MAX), confidential };
+
     if let Some(body) = &record.body {
         terms.body(body);
     }
@@ -109,12 +110,14 @@ pub fn terms_of(record: &Record, kind: Kind) -> Vec<Term<'_>> {
     if let Some(actor) = &record.actor {
         terms.bytes(Field::Certificate, &actor.certificate);
     }
+
     if confidential {
         terms.terms.push(Term::confidential(record.supervisor));
     }
     if !kind.is_bulk() {
         terms.terms.push(Term::kind(kind));
     }
+
     terms.terms
 }
 

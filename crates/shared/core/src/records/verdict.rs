@@ -113,11 +113,13 @@ impl Verdict {
         if rules.0 < RulesVersion::FIRST.0 || rules.0 > RulesVersion::NEWEST.0 {
             return None;
         }
+
         let authorisation = Self::NONE.with(Flag::A01).with(Flag::A02).with(Flag::A03).with(Flag::A04);
         let terms = authorisation.with(Flag::A05).with(Flag::A06).with(Flag::A07).with(Flag::A08);
         let times = terms.with(Flag::T01).with(Flag::T02);
         let names = times.with(Flag::S01).with(Flag::S02).with(Flag::S03).with(Flag::S04).with(Flag::I01);
         let first = names.with(Flag::X01);
+
         if rules.0 == RulesVersion::FIRST.0 {
             return Some(first);
         }

@@ -99,10 +99,10 @@ fn subjects_stated_once(access: &AccessExecuted) -> Checked {
 pub(crate) fn exchange_id(record: &Record, claimed: Option<Time>) -> Checked {
     let Some(body) = &record.body else { return Ok(()) };
     let id = match body {
-        Body::AccessExecuted(it) => &it.exchange,
-        Body::SubjectsListed(it) => &it.exchange,
-        Body::DataDelivered(it) => &it.exchange,
-        Body::DeliveryAcknowledged(it) => &it.exchange,
+        Body::AccessExecuted(access) => &access.exchange,
+        Body::SubjectsListed(listing) => &listing.exchange,
+        Body::DataDelivered(delivery) => &delivery.exchange,
+        Body::DeliveryAcknowledged(receipt) => &receipt.exchange,
         _ => return Ok(()),
     };
     without_personal_data(personal_data::find_in_serial(id, claimed))

@@ -55,10 +55,12 @@ shapes! {
 fn whole_record(record: &Record) -> Checked {
     body(record.body.as_ref())?;
     super::exchange_id(record, record.occurred_at)?;
+
     let is_fact = record::kind(record).is_some_and(|kind| kind.row().nature == Nature::Fact);
     if is_fact && record.actor.is_none() {
         return Err(Fault::invalid("is missing: a fact must name the system that acted")).at("actor");
     }
+
     match (record::is_confidential(record), record.supervisor) {
         (true, 0) => {
             Err(Fault::invalid("is missing: a confidential record must name its supervising bureau"))
@@ -96,6 +98,7 @@ fn body(body: Option<&Body>) -> Checked {
     macro_rules! each {
         ($body:expr, $($kind:ident)+) => { match $body { $(Body::$kind(body) => body.check()),+ } };
     }
+
     let Some(body) = body else {
         return missing().at("body");
     };

@@ -139,6 +139,7 @@ impl LeafProof {
                 (record, record_digest(suite, blind, bytes), terms_digest)
             }
         };
+
         if content_digest(suite, &record_digest, &terms_digest) != stub.content {
             return Err(LeafError::Content);
         }
@@ -196,6 +197,7 @@ fn check_body(
 fn check_record(stub: &Stub, ledger: &LedgerId, bytes: &[u8]) -> Result<v1::Record, LeafError> {
     let kind = Kind::from_number(stub.kind).ok_or(LeafError::UnknownKind(stub.kind))?;
     let record = record::read(bytes, ledger)?;
+
     let time = record.occurred_at.unwrap_or_default();
     let parts = [
         ("kind", record::kind(&record) == Some(kind)),
@@ -212,12 +214,14 @@ fn check_record(stub: &Stub, ledger: &LedgerId, bytes: &[u8]) -> Result<v1::Reco
 
 fn check_ledger_record(stub: &Stub, blind: &Blind, bytes: &[u8]) -> Result<(), LeafError> {
     let kind = Kind::from_number(stub.kind).ok_or(LeafError::UnknownKind(stub.kind))?;
+
     let mut reader = Reader::new(bytes);
     let fits = match kind {
         Kind::Derived => StateDigest::read(&mut reader).is_ok() && reader.end().is_ok(),
         Kind::Prune => bytes.len() == PRUNE_LENGTH,
         _ => false,
     };
+
     if !fits || *blind != Blind::ZERO {
         return Err(LeafError::LedgerRecord(stub.kind));
     }

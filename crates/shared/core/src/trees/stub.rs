@@ -72,6 +72,7 @@ impl Stub {
             | if self.historic { HISTORIC } else { 0 }
             | if self.confidential { CONFIDENTIAL } else { 0 }
             | if self.imprecise { IMPRECISE } else { 0 };
+
         bytes[4..8].copy_from_slice(&self.submitter.0.to_be_bytes());
         bytes[8..16].copy_from_slice(&self.accepted_at.0.to_be_bytes());
         bytes[16..24].copy_from_slice(&self.verdict.0.to_be_bytes());
@@ -88,10 +89,12 @@ impl Stub {
         if bytes[0] != Self::VERSION {
             return Err(StubError::UnknownVersion(bytes[0]));
         }
+
         let class = RetentionClass::from_number(bytes[3] & 0b111);
         let Some(class) = class.filter(|_| bytes[3] & UNKNOWN_BITS == 0) else {
             return Err(StubError::UnknownBits(bytes[3]));
         };
+
         let word = |at: usize| {
             let eight = bytes[at..at + 8].try_into().expect("eight bytes of a fixed array");
             u64::from_be_bytes(eight)

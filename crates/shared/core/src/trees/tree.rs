@@ -99,6 +99,7 @@ impl Frontier {
     pub fn push(&mut self, leaf: Hash, mut completed: impl FnMut(u8, u64, Hash)) {
         let (mut hash, mut index) = (leaf, self.size);
         completed(0, index, hash);
+
         for level in 1..=64_u8 {
             if index & 1 == 0 {
                 break;
@@ -108,6 +109,7 @@ impl Frontier {
             index >>= 1;
             completed(level, index, hash);
         }
+
         self.peaks.push(hash);
         self.size += 1;
     }
@@ -118,21 +120,25 @@ impl Frontier {
     pub fn extend(&mut self, leaves: Vec<Hash>, mut completed: impl FnMut(u8, u64, &[Hash])) {
         let (mut row, mut first) = (leaves, self.size);
         self.size += row.len() as u64;
+
         let mut peaks = Vec::new();
         for level in 0..=64_u8 {
             if row.is_empty() {
                 break;
             }
             completed(level, first, &row);
+
             if first & 1 == 1 {
                 row.insert(0, self.peaks.pop().expect("a set bit of the size has its peak"));
             }
             if row.len() % 2 == 1 {
                 peaks.extend(row.pop());
             }
+
             first >>= 1;
             row = self.suite.nodes(self.tree, row.as_chunks().0);
         }
+
         self.peaks.extend(peaks.into_iter().rev());
     }
 

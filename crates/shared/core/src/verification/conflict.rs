@@ -101,6 +101,7 @@ impl Conflict {
     pub fn verify(&self) -> Result<(), ConflictError> {
         let first_s = self.signed_at(&self.first, "first")?;
         let second_s = self.signed_at(&self.second, "second")?;
+
         let (first, second) = (&self.first.body, &self.second.body);
         let contradicts = first.origin == second.origin
             && match &self.ground {
@@ -111,10 +112,12 @@ impl Conflict {
                     first.suite == second.suite && one.hash != other.hash
                 }
                 Ground::TimeWentBack => {
-                    (first.size < second.size && first_s > second_s)
-                        || (second.size < first.size && second_s > first_s)
+                    let first_is_smaller_and_later = first.size < second.size && first_s > second_s;
+                    let second_is_smaller_and_later = second.size < first.size && second_s > first_s;
+                    first_is_smaller_and_later || second_is_smaller_and_later
                 }
             };
+
         if contradicts { Ok(()) } else { Err(ConflictError::NoConflict) }
     }
 
@@ -138,14 +141,17 @@ impl Conflict {
         if bytes.len() > TEXT_BYTES_MAX {
             return Err(ConflictError::TooLarge(bytes.len()));
         }
+
         let mut lines = Lines::new(bytes)?;
         let title = lines.next(Self::TITLE)?;
         if title != Self::TITLE {
             return Err(ConflictError::UnknownTitle(title.chars().take(64).collect()));
         }
+
         let expected = "key and a verifier key";
         let key = lines.next(expected)?.strip_prefix("key ").and_then(|text| VerifierKey::parse(text).ok());
         let key = lines.require(key, expected)?;
+
         let expected = "ground same-size, ground time-went-back, or ground subtree <level> <index>";
         let ground = lines.next(expected)?.strip_prefix("ground ");
         let position = match lines.require(ground, expected)? {
@@ -158,12 +164,14 @@ impl Conflict {
             }
         };
         let is_time = ground == Some("time-went-back");
+
         let (first, first_proof) = read_side(&mut lines, position.is_some())?;
         let (second, second_proof) = read_side(&mut lines, position.is_some())?;
         if lines.peek().is_some() {
             lines.next("the end")?;
             return Err(lines.unexpected("the end of the file").into());
         }
+
         // Parse the checkpoints last, so that a broken file is malformed even if they have a later format.
         let (first, second) = (Checkpoint::parse(&first)?, Checkpoint::parse(&second)?);
         let ground = match (position, first_proof, second_proof) {
@@ -193,6 +201,7 @@ impl SubtreeProof {
 impl fmt::Display for Conflict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{}\nkey {}", Self::TITLE, self.key)?;
+
         let proofs = match &self.ground {
             Ground::SameSize => {
                 writeln!(f, "ground same-size")?;
@@ -207,6 +216,7 @@ impl fmt::Display for Conflict {
                 Some((first, second))
             }
         };
+
         write_side(f, &self.first, proofs.map(|(first, _)| first))?;
         write_side(f, &self.second, proofs.map(|(_, second)| second))
     }
@@ -234,14 +244,17 @@ fn read_side(
     if !has_proof {
         return Ok((note, None));
     }
+
     let expected = "hash and 32 bytes in canonical base64";
     let hash = lines.next(expected)?.strip_prefix("hash ").and_then(array_from_base64);
     let hash = Hash(lines.require(hash, expected)?);
+
     let mut path = Vec::new();
     while let Some(text) = lines.peek().and_then(|line| line.strip_prefix("path ")) {
         lines.next("path")?;
         let hash = array_from_base64(text).filter(|_| path.len() < 62);
         path.push(Hash(lines.require(hash, "path and 32 bytes in canonical base64, at most 62 times")?));
     }
+
     Ok((note, Some(SubtreeProof { hash, path })))
 }

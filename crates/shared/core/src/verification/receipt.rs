@@ -112,14 +112,18 @@ impl Receipt {
         if bytes.trim_ascii_start().starts_with(b"{") {
             return Err(ReceiptError::Json);
         }
+
         let mut lines = Lines::new(bytes)?;
         let suite = read_title(&mut lines)?;
+
         let expected = "extra and canonical base64";
         let extra = lines.next(expected)?.strip_prefix("extra ").and_then(from_base64);
         let extra = lines.require(extra, expected)?;
+
         let expected = "index and a leaf index, without leading zeros";
         let index = lines.next(expected)?.strip_prefix("index ").and_then(decimal);
         let index = LeafIndex(lines.require(index, expected)?);
+
         let mut path = Vec::new();
         loop {
             let line = lines.next("a path's hash, or the empty line before the checkpoint")?;
@@ -129,10 +133,12 @@ impl Receipt {
             let hash = array_from_base64(line).filter(|_| path.len() < PATH_LENGTH_MAX);
             path.push(Hash(lines.require(hash, "32 bytes in canonical base64, at most 62 times")?));
         }
+
         let checkpoint = Checkpoint::parse(lines.rest().as_bytes())?;
         if !checkpoint.is_ordered() {
             return Err(ReceiptError::LineOrder);
         }
+
         let extra = canonical::decode(&extra).map_err(ExtraError::Message)?;
         Ok(Self::from_extra(&extra, suite, index, path, checkpoint)?)
     }
@@ -158,6 +164,7 @@ impl Receipt {
             },
             None => return Err(ExtraError::Field("open or withheld")),
         };
+
         let leaf = LeafProof { index, stub: array(&extra.stub, "stub")?, content, path };
         Ok(Self {
             suite,
@@ -179,6 +186,7 @@ impl Receipt {
                 })
             }
         };
+
         v1::ReceiptExtra {
             stub: self.leaf.stub.to_vec(),
             content: Some(content),
@@ -248,11 +256,13 @@ fn read_title(lines: &mut Lines<'_>) -> Result<Suite, ReceiptError> {
     if title == C2SP_TITLE {
         return Ok(Suite::Sha256);
     }
+
     let suite = title.strip_prefix(MUNIMENT_TITLE).and_then(Suite::from_name);
     // A sha256 ledger's receipts have C2SP's title only.
     if let Some(suite) = suite.filter(|suite| *suite != Suite::Sha256) {
         return Ok(suite);
     }
+
     if TITLES.iter().any(|start| title.starts_with(start)) {
         return Err(ReceiptError::UnknownTitle(title.chars().take(64).collect()));
     }

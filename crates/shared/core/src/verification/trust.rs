@@ -237,23 +237,28 @@ impl TrustFile {
         if bytes.len() > TRUST_BYTES_MAX {
             return Err(TrustError::TooLarge);
         }
+
         foreign::check(bytes)?;
         let Object(json): Object<TrustJson> = serde_json::from_slice(bytes)?;
+
         let suite = Suite::from_name(&json.suite).ok_or_else(|| TrustError::Suite(json.suite.clone()))?;
         let ledger_id = LedgerId::from_hex(&json.ledger_id);
         let ledger_id =
             required(ledger_id, "ledger_id", &json.ledger_id, "64 lower-case hexadecimal digits")?;
+
         if json.bureaus_recomputed != RECOMPUTED {
             let value = "another list".to_owned();
             let expected = "root and members";
             return Err(TrustError::Field { field: "bureaus_recomputed", value, expected });
         }
+
         let epochs = json.epochs.iter().map(|Object(epoch)| epoch);
         let last = epochs.clone().filter_map(|epoch| Some((epoch.epoch, &epoch.last.as_ref()?.0)));
         let last_checkpoints = last
             .map(|(epoch, last)| Ok((epoch, last.to_checkpoint()?)))
             .collect::<Result<_, TrustError>>()?;
         let epochs = epochs.map(|epoch| epoch.to_list(&json.origin)).collect::<Result<_, _>>()?;
+
         let trust = Self { epochs, origin: json.origin, suite, ledger_id, last_checkpoints };
         trust.validate()?;
         Ok(trust)
@@ -287,6 +292,7 @@ impl TrustFile {
                 return Err(TrustError::KeyType { epoch: list.epoch, suite: self.suite });
             }
         }
+
         let follows =
             |a: &MemberList, b: &MemberList| a.epoch.checked_add(1) == Some(b.epoch) && a.from < b.from;
         let of_ledger = |list: &MemberList| list.origin == self.origin;
@@ -294,6 +300,7 @@ impl TrustFile {
         {
             return Err(TrustError::Epochs);
         }
+
         for (epoch, last) in &self.last_checkpoints {
             let position = self.epochs.iter().position(|list| list.epoch == *epoch);
             let own =
@@ -325,7 +332,10 @@ impl EpochJson {
     fn to_list(&self, origin: &str) -> Result<MemberList, TrustError> {
         let members = self.members.iter().map(|Object(member)| member.to_member());
         let members = members.collect::<Result<_, _>>()?;
-        let (epoch, from, q, f) = (self.epoch, TreeSize(self.from), self.q, self.f);
+        let epoch = self.epoch;
+        let from = TreeSize(self.from);
+        let q = self.q;
+        let f = self.f;
         Ok(MemberList { origin: origin.to_owned(), epoch, from, q, f, members })
     }
 }
@@ -346,6 +356,7 @@ impl MemberJson {
         let key = |text: &str, field| {
             required(VerifierKey::parse(text).ok(), field, text, "a verifier key of a known type")
         };
+
         let admission_key = array_from_base64(&self.admission_key);
         let text = &self.admission_key;
         Ok(Member {

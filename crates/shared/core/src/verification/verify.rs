@@ -54,6 +54,7 @@ fn rests_on_old_keys(trust: &TrustFile, body: &CheckpointBody) -> bool {
 
 fn verify_cached(bytes: &[u8], trust: &TrustFile, cache: &Cache) -> Verification {
     let mut steps = Vec::new();
+
     let title = bytes.split(|byte| *byte == b'\n').next();
     let is_conflict =
         title.is_some_and(|title| title.starts_with(b"muniment/") && title.ends_with(b"/conflict"));
@@ -62,6 +63,7 @@ fn verify_cached(bytes: &[u8], trust: &TrustFile, cache: &Cache) -> Verification
     } else {
         Verifier { trust, steps: &mut steps, cache }.receipt(bytes)
     };
+
     match result {
         Ok(proven) => {
             Verification { outcome: Outcome::Verified, steps, failure: None, proven: Some(Box::new(proven)) }
@@ -78,6 +80,7 @@ fn verify_conflict(bytes: &[u8], trust: &TrustFile) -> Failure {
         Ok(conflict) => conflict,
         Err(error) => return Failure::of_conflict(&error),
     };
+
     let is_known = |list: &MemberList| {
         list.members.iter().any(|member| {
             member.cosigning_key == conflict.key || member.log_key.as_ref() == Some(&conflict.key)
@@ -87,6 +90,7 @@ fn verify_conflict(bytes: &[u8], trust: &TrustFile) -> Failure {
         let reason = format!("the trust file does not know the key {}", conflict.key);
         return Failure::new(Step::Conflict, Outcome::Undecidable, reason);
     }
+
     let how = match conflict.ground {
         Ground::SameSize => "signed two different checkpoints of the same size",
         Ground::Subtree { .. } => "signed two trees that differ in their common leaves",
@@ -113,22 +117,30 @@ impl<'a> Verifier<'a> {
             failure
         })?;
         self.steps.push(Step::Format);
+
         let body = &receipt.checkpoint.body;
         self.same_ledger(Step::Ledger, receipt.suite, body)?;
         self.steps.push(Step::Ledger);
+
         let checked = receipt.leaf.check(receipt.suite, &self.trust.ledger_id);
         let leaf = checked.map_err(|error| Failure::of_leaf(&error))?;
         self.steps.extend([Step::Stub, Step::Record, Step::Content]);
+
         receipt.leaf.verify_inclusion(body).map_err(|error| Failure::tampered(Step::Inclusion, error))?;
         self.steps.push(Step::Inclusion);
+
         let epochs = self.epochs(&receipt.handovers, body)?;
         self.steps.push(Step::Handover);
+
         let members = self.members(&epochs, &receipt.checkpoint)?;
         self.steps.push(Step::Members);
+
         let cosigned = self.cosigned(&receipt.checkpoint, members)?;
         self.steps.push(Step::Cosignatures);
+
         let signer = self.admission(&receipt, &leaf, &epochs)?;
         self.steps.push(Step::Admission);
+
         let existed =
             Existed { accepted_at: leaf.stub.accepted_at, no_later_than_s: cosigned.existed_no_later_than_s };
         Ok(Proven {
@@ -160,6 +172,7 @@ impl<'a> Verifier<'a> {
         } else {
             return Ok(());
         };
+
         Err(Failure::new(step, Outcome::Undecidable, reason))
     }
 
@@ -172,6 +185,7 @@ impl<'a> Verifier<'a> {
         let trust = self.trust;
         let mut epochs = Cow::from(&trust.epochs);
         let mut last = None;
+
         for handover in handovers {
             let body = &handover.checkpoint.body;
             let epoch = body.members_epoch;
@@ -180,6 +194,7 @@ impl<'a> Verifier<'a> {
                 return Err(Failure::tampered(Step::Handover, reason));
             }
             last = Some(epoch);
+
             // An epoch up to the trust file's newest needs no proof, but the receipt may have its handover.
             let newest = epochs.last().expect("a trust file has an epoch");
             if epoch <= newest.epoch {
@@ -188,10 +203,12 @@ impl<'a> Verifier<'a> {
             if newest.epoch.checked_add(1) != Some(epoch) {
                 return Err(undecidable_epoch(Step::Handover, epoch, trust));
             }
+
             self.same_ledger(Step::Handover, body.suite, body)?;
             let new = handover.verify(newest).map_err(|error| Failure::of_handover(&error))?;
             epochs.to_mut().push(new);
         }
+
         Ok(epochs)
     }
 
@@ -203,11 +220,13 @@ impl<'a> Verifier<'a> {
     ) -> Result<&'b MemberList, Failure> {
         let body = &checkpoint.body;
         let refuse = |reason: String| Failure::tampered(Step::Members, reason);
+
         let position = epochs.iter().position(|list| list.epoch == body.members_epoch);
         let position =
             position.ok_or_else(|| undecidable_epoch(Step::Members, body.members_epoch, self.trust))?;
         let members = &epochs[position];
         let epoch = members.epoch;
+
         if self.cache.members_digest(members, body.suite) != body.members_digest {
             let other = format!("the checkpoint's member list differs from that of epoch {epoch}");
             let is_known = |line| {
@@ -225,18 +244,22 @@ impl<'a> Verifier<'a> {
             );
             return Err(Failure::new(Step::Members, Outcome::Undecidable, reason));
         }
+
         // Revocation is by size: an epoch's keys are valid from its first size to just before the next's.
         let ended = epochs.get(position + 1).is_some_and(|next| body.size >= next.from);
         if body.size < members.from || ended {
             let size = body.size;
             return Err(refuse(format!("epoch {epoch}'s members were not in force at size {size}")));
         }
-        if let Some(last) = self.trust.last_checkpoints.get(&epoch)
-            && (body.size > last.size || (body.size == last.size && body.root != last.root))
-        {
-            let size = last.size;
-            return Err(refuse(format!("epoch {epoch} ended with another checkpoint, of size {size}")));
+
+        if let Some(last) = self.trust.last_checkpoints.get(&epoch) {
+            let is_fork = body.size == last.size && body.root != last.root;
+            if body.size > last.size || is_fork {
+                let size = last.size;
+                return Err(refuse(format!("epoch {epoch} ended with another checkpoint, of size {size}")));
+            }
         }
+
         Ok(members)
     }
 
@@ -265,10 +288,12 @@ impl<'a> Verifier<'a> {
             (None, 1..) => return Err(refused("the receipt has no admission")),
             (_, 0) => return Err(refused("a record written by the ledger must not have an admission")),
         };
+
         let statement = self.statement(proof, leaf, receipt.suite)?;
         let in_force = in_force(epochs, receipt.leaf.index)?;
         let bureau =
             in_force.by_number(number).map_or_else(|| format!("bureau {number}"), |m| m.code.clone());
+
         match (in_force.by_admission_key(&statement.public_key), &receipt.binding) {
             (Some(signer), None) if signer.number == number => {
                 Ok(Some(Signer { bureau, key_bound_at: None }))
@@ -299,6 +324,7 @@ impl<'a> Verifier<'a> {
     ) -> Result<AdmissionStatement, Failure> {
         let statement =
             AdmissionStatement::decode(&proof.statement).map_err(|error| Failure::of_statement(&error))?;
+
         if !is_timely(statement.signed_at, leaf.stub.accepted_at) {
             let (signed_at, accepted_at) = (statement.signed_at, leaf.stub.accepted_at);
             return Err(refused(format!(
@@ -306,11 +332,13 @@ impl<'a> Verifier<'a> {
                  ledger accepted the record"
             )));
         }
+
         let tree = TreeAt { suite, tree: Tree::Admission, size: TreeSize(u64::from(statement.records)) };
         let digest = suite.leaf(Tree::Admission, &leaf.record_digest.0);
         let position = LeafIndex(u64::from(proof.position));
         tree.verify_inclusion(position, digest, &proof.path, statement.root)
             .map_err(|error| refused(format!("admission: {error}")))?;
+
         let signed = statement.verify_once(&self.trust.origin, &self.cache.signatures);
         signed.map_err(|error| refused(format!("admission: {error}")))?;
         Ok(statement)
@@ -330,18 +358,21 @@ impl<'a> Verifier<'a> {
         if index >= receipt.leaf.index {
             return Err(refused("the record that binds the key does not precede this record"));
         }
+
         let checked = binding.leaf.check(receipt.suite, &self.trust.ledger_id);
         let bound = checked.map_err(|error| Failure::of_leaf(&error).in_step(Step::Admission))?;
         binding
             .leaf
             .verify_inclusion(&receipt.checkpoint.body)
             .map_err(|error| refused(format!("the record that binds the key: {error}")))?;
+
         let Some(Body::CertificateBound(body)) =
             bound.record.as_ref().and_then(|record| record.body.as_ref())
         else {
             return Err(refused(format!("leaf {index} binds no key")));
         };
         let valid = body.valid.as_ref().is_none_or(|valid| valid.contains(leaf.stub.accepted_at));
+
         // A bureau with a member binds its own keys; another bureau's record about it does not count. For one
         // without a member, a majority of member bureaus binds them, which the cosigners attest.
         let bureau = leaf.stub.submitter;
@@ -350,6 +381,7 @@ impl<'a> Verifier<'a> {
         if body.admission_key != statement.public_key || !own || !valid {
             return Err(refused(format!("leaf {index} does not bind this key to this bureau for that time")));
         }
+
         let signed = self.statement(&binding.admission, &bound, receipt.suite)?;
         let signer = in_force(epochs, index)?.by_admission_key(&signed.public_key);
         if signer.is_none_or(|signer| signer.number != bound.stub.submitter) {
@@ -357,6 +389,7 @@ impl<'a> Verifier<'a> {
                 "leaf {index}, which binds the key, was not signed by its submitter's node"
             )));
         }
+
         Ok(())
     }
 }

@@ -69,8 +69,10 @@ impl<'a> FileVerifier<'a> {
             let reason = format!("line {} has over {LINE_BYTES_MAX} bytes", self.line);
             return Err(AnswerFailure::format(Outcome::Malformed, reason));
         }
-        let (line, number) =
-            (line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(line).trim_ascii(), self.line);
+
+        let line = line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(line).trim_ascii();
+        let number = self.line;
+
         match &mut self.answer {
             _ if line.is_empty() => {}
             Some(answer) => return answer.page(&message(line, number, "page")?),
@@ -88,6 +90,7 @@ impl<'a> FileVerifier<'a> {
                 None => return Err(AnswerFailure::format(Outcome::Malformed, "this is not a saved answer")),
             },
         }
+
         Ok(Vec::new())
     }
 

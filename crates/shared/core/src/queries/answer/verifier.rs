@@ -81,9 +81,11 @@ impl AnswerVerifier {
             ExtraError::Checkpoint(error) => AnswerFailure::format(Outcome::Malformed, error),
             other => AnswerFailure::format(Outcome::Malformed, other),
         };
+
         let checkpoint = Checkpoint::parse(&head.checkpoint).map_err(|error| unreadable(error.into()))?;
         let handovers: Result<Vec<_>, _> = head.handovers.iter().map(Handover::from_message).collect();
         let question = head.question.clone().unwrap_or_default();
+
         Ok(Self {
             allows_withheld: !question.needs_records(),
             question,
@@ -140,6 +142,7 @@ impl AnswerVerifier {
         let (statement, proofs, hashes) = read(page)?;
         self.check_statement(&statement, &proofs)?;
         let signers = if self.needs_signatures { self.signers_of(&statement, page)? } else { Vec::new() };
+
         let body = &self.checkpoint.checkpoint.body;
         let leaf_hash = |proof: &LeafProof| (proof.index, body.suite.leaf(Tree::Ledger, &proof.stub));
         let leaf_hashes: Vec<_> = proofs.iter().map(leaf_hash).collect();
@@ -149,6 +152,7 @@ impl AnswerVerifier {
             let included = tree.verify_multiproof(&leaf_hashes, &hashes, body.root);
             included.map_err(|error| AnswerFailure::tampered("inclusion", error))?;
         }
+
         self.next = statement.range.end;
         self.signers.extend(signers);
         Ok(leaves)
@@ -165,8 +169,10 @@ impl AnswerVerifier {
     }
 
     fn check_statement(&self, statement: &Statement, proofs: &[LeafProof]) -> Result<(), AnswerFailure> {
-        let (body, range) = (&self.checkpoint.checkpoint.body, &statement.range);
+        let body = &self.checkpoint.checkpoint.body;
+        let range = &statement.range;
         let leaves: Vec<LeafIndex> = proofs.iter().map(|proof| proof.index).collect();
+
         let (step, reason) = if (statement.ledger_id, statement.size, statement.root)
             != (self.ledger_id, body.size, body.root)
         {
@@ -188,6 +194,7 @@ impl AnswerVerifier {
         } else {
             return Ok(());
         };
+
         Err(AnswerFailure::tampered(step, reason))
     }
 
@@ -198,6 +205,7 @@ impl AnswerVerifier {
     ) -> Result<Vec<BureauNumber>, AnswerFailure> {
         let members = &self.checkpoint.members;
         let refuse = |reason: String| Err(AnswerFailure::tampered("signatures", reason));
+
         let mut signers = Vec::new();
         for v1::AnswerSignature { bureau, signature } in &page.signatures {
             let bureau = BureauNumber(*bureau);
@@ -210,6 +218,7 @@ impl AnswerVerifier {
             }
             signers.push(bureau);
         }
+
         if signers.len() < members.q as usize {
             return refuse(format!("{} bureaus signed a page, but {} must", signers.len(), members.q));
         }
@@ -223,6 +232,7 @@ impl AnswerVerifier {
                 let failure = Failure::of_leaf(&error);
                 Failure { reason: format!("leaf {index}: {}", failure.reason), ..failure }
             })?;
+
         if matches!(proof.content, Content::Withheld { .. }) && !self.allows_withheld {
             let reason = format!("leaf {index} is withheld, but this question returns only readable records");
             return Err(AnswerFailure::tampered("match", reason));
@@ -233,6 +243,7 @@ impl AnswerVerifier {
                 format!("leaf {index} does not match the question"),
             ));
         }
+
         Ok(AnswerLeaf { index, content: proof.content, checked })
     }
 }
@@ -240,13 +251,16 @@ impl AnswerVerifier {
 /// Splits a page into its parts and checks their shape.
 fn read(page: &v1::AnswerPage) -> Result<(Statement, Vec<LeafProof>, Vec<Hash>), AnswerFailure> {
     let malformed = |reason: &str| AnswerFailure::format(Outcome::Malformed, reason);
+
     if page.statement.first().is_some_and(|version| *version > Statement::VERSION) {
         let reason = "a page has a later version: use a newer build";
         return Err(AnswerFailure::format(Outcome::Undecidable, reason));
     }
+
     let mut reader = Reader::new(&page.statement);
     let statement = Statement::read(&mut reader).ok().flatten().filter(|_| reader.end().is_ok());
     let statement = statement.ok_or_else(|| malformed("a page's statement is not 161 bytes of version 1"))?;
+
     if page.records.len() > PAGE_RECORDS_MAX {
         return Err(malformed("a page has over 1,000 records"));
     }
@@ -255,6 +269,7 @@ fn read(page: &v1::AnswerPage) -> Result<(Statement, Vec<LeafProof>, Vec<Hash>),
     let (proofs, hashes) = proofs
         .zip(hashes)
         .ok_or_else(|| malformed("a field of a page is missing or has the wrong length"))?;
+
     Ok((statement, proofs, hashes))
 }
 
@@ -272,6 +287,7 @@ fn leaf_proof(record: &v1::AnswerRecord) -> Option<LeafProof> {
             terms_digest: hash(&withheld.terms_digest)?,
         },
     };
-    let (index, stub) = (LeafIndex(record.leaf_index), record.stub[..].try_into().ok()?);
+    let index = LeafIndex(record.leaf_index);
+    let stub = record.stub[..].try_into().ok()?;
     Some(LeafProof { index, stub, content, path: Vec::new() })
 }

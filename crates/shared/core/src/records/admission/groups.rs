@@ -49,6 +49,7 @@ impl GroupRoots {
             let at = TreeAt { suite, tree: Tree::Admission, size: tree.size() };
             at.inclusion_path(&tree, LeafIndex(u64::from(index)))
         };
+
         let mut hashes = path(&mut leaves(suite, group), position % GROUP_RECORDS)?;
         hashes.extend(path(&mut self.0.iter().copied(), position / GROUP_RECORDS)?);
         Ok(hashes)

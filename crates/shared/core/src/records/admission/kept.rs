@@ -60,10 +60,12 @@ impl KeptAdmission {
                 let count = u32::try_from(absent.len()).expect("at most 2,048 records");
                 let mut bytes = admission.encode();
                 bytes.extend_from_slice(&count.to_be_bytes());
+
                 for (position, digest) in absent {
                     bytes.extend_from_slice(&position.to_be_bytes());
                     bytes.extend_from_slice(&digest.0);
                 }
+
                 if groups.0.len() > 1 {
                     groups.0.iter().for_each(|root| bytes.extend_from_slice(&root.0));
                 }
@@ -85,12 +87,15 @@ impl KeptAdmission {
             reader.end()?;
             return Ok(Self::Derived(statement));
         }
+
         let admission = Admission::read(&mut reader)?;
         let records = admission.record_count();
+
         let count = u64::from(reader.u32()?);
         if count >= records {
             return Err(KeptAdmissionError::Absent { records });
         }
+
         let mut absent = Vec::new();
         for _ in 0..count {
             absent.push((reader.u32()?, Hash(reader.array()?)));
@@ -99,6 +104,7 @@ impl KeptAdmission {
         if !ascend || absent.last().is_some_and(|(last, _)| u64::from(*last) >= records) {
             return Err(KeptAdmissionError::Absent { records });
         }
+
         let groups = match GroupRoots::count(records) {
             1 => vec![admission.root],
             count => (0..count).map(|_| reader.array().map(Hash)).collect::<Result<_, _>>()?,

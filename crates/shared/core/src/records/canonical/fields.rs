@@ -77,7 +77,8 @@ impl<'a> Fields<'a> {
     /// A list with one field for each value.
     pub(crate) fn repeated<T: Value>(&mut self, number: u64, values: &mut Vec<T>) -> Option<()> {
         // Counting first is cheaper than growing the list.
-        let (mut ahead, mut count) = (Self { ..*self }, 0);
+        let mut ahead = Self { ..*self };
+        let mut count = 0;
         while ahead.is_at(number, DELIMITED) {
             delimited(&mut ahead.rest)?;
             ahead.advance()?;

@@ -90,15 +90,19 @@ impl TagKeys {
     /// [`IndexError`] names the line.
     pub fn from_index(bytes: &[u8]) -> Result<Self, IndexError> {
         const YEAR: &str = "the next year and its 1 to 8 checks, or `destroyed`; at most 100 years";
+
         let mut lines = Lines::new(bytes)?;
         lines.exactly(TITLE)?;
+
         let origin = Some(lines.next("an origin")?).filter(|origin| is_origin(origin));
         let origin = lines.require(origin, "an origin")?;
         let suite = lines.next("a suite")?.strip_prefix("suite ").and_then(Suite::from_name);
         let suite = lines.require(suite, "a suite")?;
         let bureau = lines.next("a bureau")?.strip_prefix("bureau ").and_then(decimal::<u32>);
         let bureau = lines.require(bureau.filter(|number| *number > 0), "a bureau")?;
+
         let mut keys = Self::new(origin, suite, BureauNumber(bureau));
+
         while keys.years.is_empty() || lines.peek().is_some() {
             let words = lines.next(YEAR)?.split_once(' ');
             let (year, checks) = lines.require(words, YEAR)?;
@@ -106,6 +110,7 @@ impl TagKeys {
                 |year: &Year| keys.years().next_back().is_none_or(|last| last.next() == Some(*year));
             let year = decimal(year).and_then(Year::new).filter(follows);
             let year = lines.require(year.filter(|_| keys.years.len() < YEARS_MAX), YEAR)?;
+
             let entry = if checks == "destroyed" {
                 Entry::Destroyed
             } else {
@@ -116,10 +121,11 @@ impl TagKeys {
                     })
                 };
                 let listed = checks.split(' ').map(listed).collect::<Option<Vec<_>>>();
-                Entry::Listed(lines.require(listed.filter(|it| it.len() <= KEYS_PER_YEAR_MAX), YEAR)?)
+                Entry::Listed(lines.require(listed.filter(|checks| checks.len() <= KEYS_PER_YEAR_MAX), YEAR)?)
             };
             keys.years.insert(year, entry);
         }
+
         Ok(keys)
     }
 
@@ -131,7 +137,9 @@ impl TagKeys {
         for (year, entry) in &self.years {
             let check = match entry {
                 Entry::Destroyed => "destroyed".to_owned(),
-                Entry::Listed(keys) => keys.iter().map(|it| hex(&it.check)).collect::<Vec<_>>().join(" "),
+                Entry::Listed(keys) => {
+                    keys.iter().map(|listed| hex(&listed.check)).collect::<Vec<_>>().join(" ")
+                }
             };
             writeln!(text, "{year} {check}").expect("writing to a String does not fail");
         }
@@ -204,7 +212,7 @@ impl TagKeys {
     pub fn supply_at(&mut self, year: Year, position: usize, supplied: TagKey) -> Result<(), KeyError> {
         let check = supplied.check(self.suite, &self.origin);
         let Some(Entry::Listed(keys)) = self.years.get_mut(&year) else { return Err(KeyError::Wrong(year)) };
-        keys.get_mut(position).filter(|it| it.check == check).ok_or(KeyError::Wrong(year))?.key =
+        keys.get_mut(position).filter(|listed| listed.check == check).ok_or(KeyError::Wrong(year))?.key =
             Some(supplied);
         Ok(())
     }
@@ -219,7 +227,7 @@ impl TagKeys {
     /// # Errors
     /// [`KeyError`] says why there is none.
     pub fn key(&self, year: Year) -> Result<&TagKey, KeyError> {
-        self.listed(year)?.last().and_then(|it| it.key.as_ref()).ok_or(KeyError::Missing(year))
+        self.listed(year)?.last().and_then(|listed| listed.key.as_ref()).ok_or(KeyError::Missing(year))
     }
 
     /// All keys of a year, oldest first.
@@ -227,7 +235,7 @@ impl TagKeys {
     /// # Errors
     /// [`KeyError`] says why one is lacking.
     pub fn keys(&self, year: Year) -> Result<Vec<&TagKey>, KeyError> {
-        self.listed(year)?.iter().map(|it| it.key.as_ref().ok_or(KeyError::Missing(year))).collect()
+        self.listed(year)?.iter().map(|listed| listed.key.as_ref().ok_or(KeyError::Missing(year))).collect()
     }
 
     fn listed(&self, year: Year) -> Result<&[Listed], KeyError> {

@@ -66,6 +66,7 @@ impl Person {
     pub fn parse(text: &str) -> Result<Self, PersonError> {
         let (scheme, value) = text.split_once(':').ok_or(PersonError::NoScheme)?;
         let (scheme, value) = (scheme.trim_matches(is_padding), value.trim_matches(is_padding));
+
         if !is_scheme(scheme) {
             return Err(PersonError::Scheme);
         }
@@ -75,6 +76,7 @@ impl Person {
         if let Some(at) = value.bytes().position(|byte| !byte.is_ascii_graphic()) {
             return Err(PersonError::Character { position: at + 1 });
         }
+
         let bytes = scheme.len() + 1 + value.len();
         if bytes > IDENTIFIER_BYTES_MAX {
             return Err(PersonError::TooLong { bytes });

@@ -45,7 +45,9 @@ impl TermMemo {
                 known.key
             }
             None => {
-                let (field, value, key) = (term.field, term.value().to_vec(), term.key(self.suite));
+                let field = term.field;
+                let value = term.value().to_vec();
+                let key = term.key(self.suite);
                 self.known.push(KnownTerm { field, value, key });
                 key
             }

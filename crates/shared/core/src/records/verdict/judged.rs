@@ -45,8 +45,10 @@ impl Judged {
         if let Some(record) = record {
             return Self::of_record(stub.rules, verdict, record);
         }
+
         Verdict::judged_by(stub.rules)?;
         let kind = Kind::from_number(stub.kind)?;
+
         // The verdict reveals some fields: an access without A01 cites an authorisation, and one with I01 has
         // no stream.
         let may_cite = !verdict.has(Flag::A01);
@@ -59,10 +61,12 @@ impl Judged {
             purpose: is_stated,
             certificate: is_stated,
         };
+
         let Stub { rules, historic, confidential, .. } = *stub;
         let fields = StubFields { rules, kind, historic, confidential, verdict };
         let [Verdict(least), Verdict(most)] =
             [stated(false, cites), stated(true, may_cite)].map(|stated| fields.judged(stated));
+
         let flags = least & most | verdict.0;
         Some(Self { flags: Verdict(flags), if_stated: Verdict((least | most) & !flags) })
     }
@@ -72,7 +76,8 @@ impl Judged {
     pub fn of_record(rules: RulesVersion, verdict: Verdict, record: &Record) -> Option<Self> {
         Verdict::judged_by(rules)?;
         let body = record.body.as_ref()?;
-        let (kind, confidential) = (Kind::of(body), is_confidential(record));
+        let kind = Kind::of(body);
+        let confidential = is_confidential(record);
         let fields = StubFields { rules, kind, historic: record.historic, confidential, verdict };
         Some(Self { flags: fields.judged(Stated::in_record(record, body)), if_stated: Verdict::NONE })
     }
@@ -85,11 +90,13 @@ impl StubFields {
         if rules >= RulesVersion::FOLLOW_UP && stated.import_stream {
             first.0 &= !Verdict::NONE.with(Flag::S01).with(Flag::S02).0;
         }
+
         let nature = kind.row().nature;
         let is_submitted = matches!(nature, Nature::Fact | Nature::Decision);
         if rules == RulesVersion::FIRST || !is_submitted || verdict.has(Flag::X01) {
             return first;
         }
+
         let is_in_file_order = rules >= RulesVersion::PARTIES && stated.import_stream;
         let second = [
             (Flag::A09, first.has(Flag::A05)),
@@ -117,8 +124,10 @@ impl Stated {
             Body::DataDestroyed(report) => (report.authorisation, false, false),
             _ => (None, false, false),
         };
+
         let certificate = record.actor.as_ref().is_some_and(|actor| !actor.certificate.is_empty());
-        let (stream, authorisation) = (record.stream.is_some(), authorisation.is_some());
+        let stream = record.stream.is_some();
+        let authorisation = authorisation.is_some();
         let import_stream = record.stream.as_ref().is_some_and(|stream| is_import_stream(&stream.id));
         Self { stream, import_stream, authorisation, items, purpose, certificate }
     }
@@ -135,12 +144,14 @@ fn judged(kind: Kind, historic: bool, verdict: Verdict, stated: Stated) -> Verdi
     if nature == Nature::Ledger {
         return Verdict::NONE;
     }
+
     let judged = Verdict::NONE.with(Flag::X01);
     let judged = if stated.stream { judged.with(Flag::S01).with(Flag::S02) } else { judged.with(Flag::I01) };
     // A decision that breaks another rule is refused, not flagged. A failed rule (X01) leaves no other flag.
     if nature != Nature::Fact || verdict.has(Flag::X01) {
         return judged;
     }
+
     let mut judged = judged.with(Flag::T01).with(Flag::T02);
     if is_use(kind) || kind == Kind::DeliveryAcknowledged {
         judged = judged.with(Flag::S03).with(Flag::S04);
@@ -151,6 +162,7 @@ fn judged(kind: Kind, historic: bool, verdict: Verdict, stated: Stated) -> Verdi
     if stated.authorisation {
         judged.0 |= against_authorisation(kind, verdict, stated).0;
     }
+
     // An imported record is expected to be late, and its authorisation to be recorded after the event.
     let late = Verdict::NONE.with(Flag::T01).with(Flag::A04);
     if historic { Verdict(judged.0 & !late.0) } else { judged }
@@ -163,14 +175,17 @@ fn against_authorisation(kind: Kind, verdict: Verdict, stated: Stated) -> Verdic
         Kind::UsageReported | Kind::DataDestroyed => false,
         _ => return Verdict::NONE,
     };
+
     let mut judged = Verdict::NONE.with(Flag::A02);
     if !known {
         return judged;
     }
+
     judged.raise(Flag::A03);
     if !verdict.has(Flag::A03) {
         judged.raise(Flag::A04);
     }
+
     if is_use(kind) {
         judged = judged.with(Flag::A05).with(Flag::A07);
     }
@@ -180,6 +195,7 @@ fn against_authorisation(kind: Kind, verdict: Verdict, stated: Stated) -> Verdic
     if kind == Kind::AccessExecuted && stated.purpose {
         judged.raise(Flag::A08);
     }
+
     judged
 }
 

@@ -33,6 +33,7 @@ type Bytes = [u8; OUT_LEN];
 /// `blake3::hash` of each input.
 pub(super) fn hash_each(inputs: &HashInputs) -> Vec<Hash> {
     let mut hashes = vec![Hash([0; OUT_LEN]); inputs.len()];
+
     // Group the inputs by their number of blocks before the last. Inputs of one block, or of more than a
     // chunk, gain nothing and are hashed directly.
     let mut chains: [Vec<(usize, &[u8])>; CHUNK_LEN / BLOCK_LEN] = Default::default();
@@ -42,6 +43,7 @@ pub(super) fn hash_each(inputs: &HashInputs) -> Vec<Hash> {
             _ => hashes[position] = Hash(blake3::hash(input).into()),
         }
     }
+
     let platform = Platform::detect();
     macro_rules! each_length {
         ($($blocks:literal)+) => {
@@ -69,11 +71,13 @@ fn hash_chains<const HEAD: usize>(platform: Platform, inputs: &[(usize, &[u8])],
     for inputs in inputs.chunks(LANES) {
         let heads = inputs.iter().filter_map(|(_, input)| input.first_chunk::<HEAD>());
         let chaining = compress_lanes(platform, heads, &IV, 0, 0);
+
         for ((position, input), chaining) in inputs.iter().zip(chaining) {
             let last = &input[HEAD..];
             let mut block = [0; BLOCK_LEN];
             block[..last.len()].copy_from_slice(last);
             let length = u8::try_from(last.len()).expect("the last block has 1 to 64 bytes");
+
             let mut state = words(&chaining);
             platform.compress_in_place(&mut state, &block, length, 0, CHUNK_END | ROOT);
             hashes[*position] = Hash(bytes(&state));
@@ -91,6 +95,7 @@ fn compress_lanes<'a, const LENGTH: usize>(
 ) -> [Bytes; LANES] {
     let mut lanes = Vec::with_capacity(LANES);
     lanes.extend(inputs);
+
     let mut out = [[0; OUT_LEN]; LANES];
     platform.hash_many(
         &lanes,

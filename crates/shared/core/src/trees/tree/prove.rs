@@ -83,6 +83,7 @@ impl TreeAt {
         let Some((first, end)) = self.subtree(level, index) else {
             return Err(ProveError::Index { index: LeafIndex(index), size: self.size });
         };
+
         let (mut a, mut b) = (0, self.size.0);
         let mut path = Vec::with_capacity(64);
         while b - a > end - first {
@@ -95,6 +96,7 @@ impl TreeAt {
                 a = middle;
             }
         }
+
         path.reverse();
         Ok(path)
     }
@@ -115,6 +117,7 @@ impl TreeAt {
         if from.0 == 0 {
             return Ok(Vec::new());
         }
+
         let (mut a, mut b) = (0, self.size.0);
         let mut path = Vec::with_capacity(64);
         while from.0 < b {
@@ -127,6 +130,7 @@ impl TreeAt {
                 a = middle;
             }
         }
+
         // The subtree `[a, b)` ends where the older tree ends. If it starts at 0, it is the older tree, whose
         // root the verifier already has.
         if a > 0 {
@@ -153,6 +157,7 @@ impl TreeAt {
         if let Some(last) = leaves.last().filter(|last| last.0 >= self.size.0) {
             return Err(ProveError::Index { index: *last, size: self.size });
         }
+
         let mut proof = Vec::new();
         self.emit(reader, 0, self.size.0, leaves, &mut proof)?;
         Ok(proof)

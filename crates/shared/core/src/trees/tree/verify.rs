@@ -83,6 +83,7 @@ impl TreeAt {
         let Some((first, end)) = self.subtree(level, index) else {
             return Err(ProofError::Index { index: LeafIndex(index), size: self.size });
         };
+
         let (mut a, mut b) = (0, self.size.0);
         let mut siblings = Vec::with_capacity(64);
         while b - a > end - first {
@@ -95,6 +96,7 @@ impl TreeAt {
                 a = middle;
             }
         }
+
         exact_length(path, siblings.len())?;
         let hash = siblings.into_iter().rev().zip(path).fold(hash, |hash, (side, other)| match side {
             Sibling::Left => self.suite.node(self.tree, other, &hash),
@@ -122,6 +124,7 @@ impl TreeAt {
             exact_length(path, 0)?;
             return leads_to(self.suite.empty(self.tree), old_root);
         }
+
         let (mut a, mut b) = (0, self.size.0);
         let mut siblings = Vec::with_capacity(64);
         while from.0 < b {
@@ -134,12 +137,14 @@ impl TreeAt {
                 a = middle;
             }
         }
+
         // The subtree [a, b) that ends where the older tree ends: that tree, or the path's first hash.
         exact_length(path, siblings.len() + usize::from(a > 0))?;
         let (seed, path) = match path.split_first() {
             Some((first, rest)) if a > 0 => (*first, rest),
             _ => (old_root, path),
         };
+
         let (mut old, mut new) = (seed, seed);
         for (side, other) in siblings.into_iter().rev().zip(path) {
             match side {
@@ -150,6 +155,7 @@ impl TreeAt {
                 Sibling::Right => new = self.suite.node(self.tree, &new, other),
             }
         }
+
         leads_to(old, old_root)?;
         leads_to(new, root)
     }
@@ -171,6 +177,7 @@ impl TreeAt {
         if let Some((index, _)) = leaves.last().filter(|(last, _)| last.0 >= self.size.0) {
             return Err(ProofError::Index { index: *index, size: self.size });
         }
+
         exact_length(proof, count(0, self.size.0, leaves))?;
         let mut hashes = proof.iter();
         let hash = self.fold(0, self.size.0, leaves, &mut hashes).ok_or(ProofError::Root)?;

@@ -26,6 +26,7 @@ pub(super) fn check(bytes: &[u8]) -> Result<(), TrustError> {
     if file.get::<[String; 3]>("bureaus_recomputed").is_some_and(|list| list == format_8001::RECOMPUTED) {
         return Err(TrustError::Format8001);
     }
+
     let epochs: Vec<&RawValue> = file.get("epochs").unwrap_or_default();
     let members = |epoch| parse::<Fields<'_>>(epoch)?.get::<Vec<IgnoredAny>>("members");
     match epochs.into_iter().filter_map(members).find(|members| members.len() > MEMBERS_MAX) {

@@ -41,6 +41,7 @@ impl Failure {
             | ReceiptError::Extra(_)
             | ReceiptError::Checkpoint(_) => Outcome::Malformed,
         };
+
         Self::new(Step::Format, outcome, error)
     }
 
