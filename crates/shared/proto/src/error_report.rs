@@ -160,18 +160,21 @@ impl ErrorReport {
     pub fn from_rpc_status(status: &tonic_types::Status) -> Result<Self, Unreported> {
         let details = status.check_error_details_vec();
         let details = details.map_err(|error| Unreported::Malformed(error.to_string()))?;
+
         let mut infos = details.iter().filter_map(|detail| match detail {
             ErrorDetail::ErrorInfo(info) if info.domain == DOMAIN => Some(info),
             _ => None,
         });
         let (code, message) = (Code::from(status.code), status.message.clone());
         let Some(info) = infos.next() else { return Err(Unreported::Bare { code, message }) };
+
         if infos.next().is_some() {
             return Err(Unreported::Malformed("there is more than one ErrorInfo".to_owned()));
         }
         let Some(reason) = Reason::ALL.iter().copied().find(|reason| reason.name() == info.reason) else {
             return Err(Unreported::UnknownReason { reason: info.reason.clone(), code, message });
         };
+
         let metadata = info.metadata.iter().map(|(key, value)| (key.clone(), value.clone())).collect();
         let mut report = Self { reason, message, metadata, violations: Vec::new(), retry_after: None };
         details.into_iter().for_each(|detail| report.add_detail(detail));
@@ -194,6 +197,7 @@ impl ErrorReport {
 
     fn add_detail(&mut self, detail: ErrorDetail) {
         let violation = |subject, description| Violation { subject, description };
+
         match detail {
             ErrorDetail::RetryInfo(info) => self.retry_after = info.retry_delay,
             ErrorDetail::BadRequest(bad) => {
@@ -220,6 +224,7 @@ impl ErrorReport {
         });
         let omitted = (omitted > 0).then(|| (metadata::OMITTED.to_owned(), omitted.to_string()));
         let metadata: BTreeMap<String, String> = metadata.chain(omitted).collect();
+
         let mut details = ErrorDetails::with_error_info(
             self.reason.name(),
             DOMAIN,
@@ -228,6 +233,7 @@ impl ErrorReport {
         if self.retry_after.is_some() {
             details.set_retry_info(self.retry_after);
         }
+
         let unnamed = [Violation { subject: "request".to_owned(), description: self.message.clone() }];
         let violations = if self.violations.is_empty() { &unnamed[..] } else { &self.violations };
         for Violation { subject, description } in violations.iter().take(VIOLATIONS_MAX) {
@@ -246,6 +252,7 @@ impl ErrorReport {
                 }
             }
         }
+
         details
     }
 }

@@ -60,6 +60,7 @@ impl TryFrom<Option<v1::ResponseHeader>> for Header {
             let node_id = node_id("header.leader.node_id", hint.node_id)?;
             Ok::<_, FieldError>(Leader { node_id, client_address: hint.client_address })
         });
+
         Ok(Self {
             ledger_id: ledger_id("header.ledger_id", &header.ledger_id)?,
             node_id: node_id("header.node_id", header.node_id)?,

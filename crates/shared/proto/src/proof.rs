@@ -135,6 +135,7 @@ impl TryFrom<&v1::ConsistencyPath> for ConsistencyProof {
         if from.0 == 0 || from >= to {
             return Err(FieldError::invalid("from_size", "must be from 1 to below to_size"));
         }
+
         match message.hashes.as_chunks() {
             (hashes, []) if hashes.len() <= CONSISTENCY_PATH_MAX => {
                 Ok(Self { from, to, path: hashes.iter().copied().map(Hash).collect() })

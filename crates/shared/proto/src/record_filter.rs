@@ -98,17 +98,20 @@ impl TryFrom<Option<v1::RecordFilter>> for RecordFilter {
             let detail = format!("has {} kinds, at most {KINDS_MAX} are allowed", filter.kinds.len());
             return Err(FieldError::invalid("filter.kinds", detail));
         }
+
         let numbered = filter.kinds.iter().enumerate();
         let kinds = numbered.map(|(index, number)| kind(&format!("filter.kinds[{index}]"), *number));
         let mut kinds = kinds.collect::<Result<Vec<_>, _>>()?;
         kinds.sort_unstable();
         kinds.dedup();
+
         let (from, until) = (filter.accepted_from_ms, filter.accepted_until_ms);
         if until != 0 && until <= from {
             let detail = "must be after accepted_from_ms, or 0 for an open end";
             return Err(FieldError::invalid("filter.accepted_until_ms", detail));
         }
         let until = if until == 0 { u64::MAX } else { until };
+
         Ok(Self {
             submitter: filter.submitter.map(BureauNumber),
             kinds,
@@ -160,15 +163,18 @@ impl PageToken {
         if request.page_token.is_empty() {
             return Ok(None);
         }
+
         let bytes = URL_SAFE_NO_PAD.decode(&request.page_token).ok();
         let Some(bytes) = bytes.and_then(|bytes| <[u8; TOKEN_LENGTH]>::try_from(bytes).ok()) else {
             return Err(FieldError::invalid(field, "is not a page token: pass next_page_token unchanged"));
         };
+
         let (version, rest) = bytes.split_at(1);
         let (pinned, rest) = rest.split_at(8);
         let (next, digest) = rest.split_at(8);
         let number = |bytes: &[u8]| bytes.iter().fold(0_u64, |number, byte| number << 8 | u64::from(*byte));
         let token = Self { pinned: TreeSize(number(pinned)), next: LeafIndex(number(next)) };
+
         if version != [TOKEN_VERSION] || token.next.0 > token.pinned.0 {
             return Err(FieldError::invalid(
                 field,
@@ -180,6 +186,7 @@ impl PageToken {
                 "was issued for other arguments: only page_size and stale_ok may change between pages";
             return Err(FieldError::invalid(field, detail));
         }
+
         Ok(Some(token))
     }
 }

@@ -29,14 +29,17 @@ impl Route {
             let detail = format!("names ledger {}; this node belongs to {ledger}", self.ledger_id);
             return Err(FieldError::new(Reason::LedgerIdMismatch, "route.ledger_id", detail));
         }
+
         if self.to != me {
             let detail = format!("names node {}; this is node {me}: check its address", self.to);
             return Err(FieldError::new(Reason::NotPermitted, "route.to_node_id", detail));
         }
+
         if self.from == me {
             let detail = format!("names node {me}, which is the recipient");
             return Err(FieldError::new(Reason::NotPermitted, "route.from_node_id", detail));
         }
+
         Ok(())
     }
 }

@@ -60,6 +60,7 @@ impl TryFrom<v1::StoredRecord> for StoredRecord {
     fn try_from(record: v1::StoredRecord) -> Result<Self, FieldError> {
         let stub = Stub::decode(&array("stub", &record.stub)?);
         let stub = stub.map_err(|error| FieldError::invalid("stub", error.to_string()))?;
+
         let verdict = record.verdict.as_ref().ok_or_else(|| FieldError::missing("verdict"))?;
         let agreements = [
             ("kind", record.kind == i32::from(stub.kind)),
@@ -72,6 +73,7 @@ impl TryFrom<v1::StoredRecord> for StoredRecord {
         if let Some((field, _)) = agreements.iter().find(|(_, agrees)| !agrees) {
             return Err(FieldError::invalid(*field, "does not match the stub"));
         }
+
         let content = match (record.content, record.withheld) {
             (Some(content), false) => {
                 let blind = blind("content.blind", &content.blind)?;
@@ -88,6 +90,7 @@ impl TryFrom<v1::StoredRecord> for StoredRecord {
                 ));
             }
         };
+
         Ok(Self { leaf: LeafIndex(record.leaf_index), stub, content })
     }
 }

@@ -198,13 +198,15 @@ fn all<W, T>(
     values: Vec<W>,
     convert: impl Fn(W) -> Result<T, FieldError>,
 ) -> Result<Vec<T>, RequestError> {
-    let (mut converted, mut errors) = (Vec::with_capacity(values.len()), Vec::new());
+    let mut converted = Vec::with_capacity(values.len());
+    let mut errors = Vec::new();
     for (index, value) in values.into_iter().enumerate() {
         match convert(value) {
             Ok(value) => converted.push(value),
             Err(error) => errors.push(error.within(format_args!("{field}[{index}]"))),
         }
     }
+
     RequestError::of(errors).map_or(Ok(converted), Err)
 }
 
@@ -237,12 +239,14 @@ fn admission(bytes: &[u8], expected: &[admission::Submission]) -> Result<Option<
     if bytes.len() > ADMISSION_BYTES_MAX {
         return Err(too_large(field, "bytes", bytes.len(), ADMISSION_BYTES_MAX));
     }
+
     let admission =
         Admission::decode(bytes).map_err(|error| FieldError::invalid(field, error.to_string()))?;
     if admission.submissions != expected {
         let detail = "was signed for different request IDs or a different number of records";
         return Err(FieldError::new(Reason::BadSignature, field, detail));
     }
+
     Ok(Some(admission))
 }
 

@@ -67,6 +67,7 @@ impl TryFrom<v1::SubmittedRecord> for SubmittedRecord {
 
     fn try_from(record: v1::SubmittedRecord) -> Result<Self, FieldError> {
         let level = Level::from_wire("level", record.level)?.ok_or_else(|| FieldError::missing("level"))?;
+
         let place = match (record.leaf_index, &record.verdict) {
             (Some(leaf), Some(verdict)) => Some(Place {
                 leaf: LeafIndex(leaf),
@@ -77,6 +78,7 @@ impl TryFrom<v1::SubmittedRecord> for SubmittedRecord {
             (None, None) => return Err(FieldError::missing("leaf_index")),
             _ => return Err(FieldError::invalid("verdict", "must be present if and only if leaf_index is")),
         };
+
         if record.compared != place.is_some() {
             return Err(FieldError::invalid("compared", "must be true if and only if leaf_index is present"));
         }
