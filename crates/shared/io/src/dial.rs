@@ -21,6 +21,7 @@ pub async fn connect(name: impl ToSocketAddrs) -> io::Result<TcpStream> {
     let mut waiting = alternating(lookup_host(name).await?.collect());
     let mut attempts = FuturesUnordered::new();
     let mut failure = io::Error::new(io::ErrorKind::NotFound, "the name has no address");
+
     loop {
         attempts.extend(waiting.pop_front().map(TcpStream::connect));
         tokio::select! {

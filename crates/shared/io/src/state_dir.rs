@@ -23,13 +23,15 @@ const DIRECTORY_MODES: (u32, u32) = (0o700, 0o2775);
 /// # Errors
 /// If one cannot be created.
 pub fn create_all(dir: &Path) -> io::Result<()> {
-    let missing = dir.ancestors().take_while(|it| !it.as_os_str().is_empty() && !it.is_dir());
+    let missing =
+        dir.ancestors().take_while(|ancestor| !ancestor.as_os_str().is_empty() && !ancestor.is_dir());
     for dir in missing.collect::<Vec<_>>().into_iter().rev() {
         match DirBuilder::new().mode(0o700).create(dir) {
             // Another process was faster.
             Err(_) if dir.is_dir() => continue,
             created => created?,
         }
+
         // The parent's owner could have replaced it with a symbolic link by now.
         let created =
             rustix::fs::open(dir, OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty())?;
