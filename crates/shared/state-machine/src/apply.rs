@@ -31,8 +31,10 @@ pub(crate) fn apply(ledger: &mut Ledger, at: EntryPosition, batch: &VerifiedBatc
     if needed > known {
         return Err(Halt::UnknownRules { log_index, needed, known });
     }
+
     // This refuses a state that an earlier fault left half changed.
     ledger.state.settle(log_index)?;
+
     let mut run = BatchRun::new(ledger, log_index);
     match &batch.content {
         Err(error) => run.alarm(Alarm::NoBatch { log_index, error: *error }),
@@ -57,10 +59,12 @@ pub(crate) fn apply(ledger: &mut Ledger, at: EntryPosition, batch: &VerifiedBatc
                 };
                 run.applied.parts.push(outcome);
             }
+
             run.hash_contents();
             run.end(header);
         }
     }
+
     run.ledger.state.head.log_index = log_index;
     run.ledger.state.head.raft_term = raft_term;
     Ok(run.applied)
@@ -80,6 +84,7 @@ impl<'a> BatchRun<'a> {
             members_changed: false,
             alarms: Vec::new(),
         };
+
         Self { ledger, log_index, applied, located: admission::LastLocated::default() }
     }
 
@@ -95,7 +100,8 @@ impl<'a> BatchRun<'a> {
         state.expire_streams();
         self.applied.accepted_at = state.head.accepted_at;
         if header.rules != in_force {
-            let (log_index, named) = (self.log_index, header.rules);
+            let log_index = self.log_index;
+            let named = header.rules;
             self.alarm(Alarm::RulesDiffer { log_index, raft_term, named, in_force });
         }
     }
@@ -104,6 +110,7 @@ impl<'a> BatchRun<'a> {
     fn end(&mut self, header: &BatchHeader) {
         let state = &mut self.ledger.state;
         let TreeSize(size) = state.head.size;
+
         if let Some(mut members) = state.next_members.take() {
             members.from = TreeSize(size);
             state.begin_epoch(members);
@@ -112,6 +119,7 @@ impl<'a> BatchRun<'a> {
         if let Some(rules) = state.next_rules.take() {
             state.head.rules = rules;
         }
+
         let crosses = self.applied.size.0 / SEAL_EVERY_LEAVES != size / SEAL_EVERY_LEAVES;
         self.applied.seal |= header.seal != SealMark::None || crosses;
         self.applied.derive = header.seal == SealMark::Derive;

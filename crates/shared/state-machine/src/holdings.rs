@@ -119,6 +119,7 @@ impl Count {
             }
             Counted::Moved(after) => after.owner(held.name).unwrap_or(held.recorded_by),
         };
+
         if to != from {
             *(held.count)(self.holdings.entry([from, to]).or_default()) += 1;
         }
@@ -129,21 +130,25 @@ impl<'a> Held<'a> {
     fn of(object: &'a Object, now: UnixMillis) -> Option<Self> {
         let is_unrevoked = |from: Option<UnixMillis>| from.is_none_or(|from| now < from);
         let held = |name, recorded_by, count| Some(Self { name, recorded_by, count });
+
         match object {
-            Object::CatalogueEntry(it) if it.withdrawn.is_none() => {
-                held(&it.provider, it.submitter, |all| &mut all.data_sets)
+            Object::CatalogueEntry(entry) if entry.withdrawn.is_none() => {
+                held(&entry.provider, entry.submitter, |all| &mut all.data_sets)
             }
-            Object::Application(it) if it.state == ApplicationState::Open => {
-                held(&it.applicant, it.submitter, |all| &mut all.applications)
+            Object::Application(application) if application.state == ApplicationState::Open => {
+                held(&application.applicant, application.submitter, |all| &mut all.applications)
             }
-            Object::Authorisation(it)
-                if is_unrevoked(it.revoked_from)
-                    && it.versions.last().is_some_and(|last| now < last.valid.until.max(last.effective)) =>
+            Object::Authorisation(grant)
+                if is_unrevoked(grant.revoked_from)
+                    && grant
+                        .versions
+                        .last()
+                        .is_some_and(|last| now < last.valid.until.max(last.effective)) =>
             {
-                held(&it.grantor, it.submitter, |all| &mut all.authorisations)
+                held(&grant.grantor, grant.submitter, |all| &mut all.authorisations)
             }
-            Object::Licence(it) if is_unrevoked(it.revoked_from) && now < it.valid.until => {
-                held(&it.issuer, it.submitter, |all| &mut all.licences)
+            Object::Licence(licence) if is_unrevoked(licence.revoked_from) && now < licence.valid.until => {
+                held(&licence.issuer, licence.submitter, |all| &mut all.licences)
             }
             _ => None,
         }

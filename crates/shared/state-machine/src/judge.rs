@@ -74,6 +74,7 @@ impl LedgerState {
             let is_new = self.objects.put_encoded(&key, object);
             self.bureaus += usize::from(is_bureau && is_new);
         }
+
         if let Some(side) = side {
             self.exchanges.insert(side);
         }

@@ -59,6 +59,7 @@ impl Ledger {
         if LedgerState::digest_of_dump(founding, &mut dump())? != state_digest.state_digest {
             return Err(RestoreError::DigestMismatch("the world state"));
         }
+
         let ledger = Self::restore(founding, dump(), keep)?;
         let state = ledger.view();
         if state.members().digest(founding.suite) != state_digest.members_digest {
@@ -67,6 +68,7 @@ impl Ledger {
         if state.head().rules != state_digest.rules {
             return Err(RestoreError::DigestMismatch("the rules version"));
         }
+
         Ok(ledger)
     }
 
@@ -128,12 +130,14 @@ impl Ledger {
             let bit = u8::try_from(bit).expect("a verdict has 64 bits");
             terms::term_key(suite, terms::Field::Flag, &[bit])
         });
+
         let context = VerifyContext {
             suite,
             origin: founding.origin.as_str().into(),
             ledger_id: founding.ledger_id(),
             signatures: HeldSignatures::default(),
         };
+
         let versions: Vec<Arc<dyn Rules>> = vec![
             Arc::new(V1),
             Arc::new(V2::new(founding)),
@@ -142,6 +146,7 @@ impl Ledger {
             Arc::new(V5::new(founding)),
             Arc::new(V6::new(founding)),
         ];
+
         Self { context, state, versions, flag_keys: Arc::new(flag_keys) }
     }
 

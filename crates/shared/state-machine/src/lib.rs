@@ -9,6 +9,24 @@
 //!
 //! Must never: do I/O of its own, read a clock, the environment or configuration, run async code, or let
 //! the seed or the order of a hash table, the number of threads or a float affect a result.
+//!
+//! # Design of the rules
+//!
+//! Each version in [`rules`] wraps the frozen code of the one before. `docs/reference/compatibility.md` lists
+//! the versions. [`Ledger`] selects the one in force, and `Replay` judges stored leaves again for an audit.
+//!
+//! - Rules and read rights compare names only through `ReadState::is_same_party` and `Names::owner`, so all
+//!   versions share that code.
+//! - Every member checks the limits of a record's fields before it applies the rules. Loosening a limit
+//!   therefore needs a new rules version too (`record::check_rules` in `muniment-core`). Otherwise, during an
+//!   upgrade, new builds would accept a record that old builds refuse.
+//! - One request ID or sequence number can be used with at most three different contents. A fourth is refused
+//!   with `REQUEST_ID_REUSED`. The error is not `OVERLOADED`, because clients would retry that forever.
+//! - An admission that produced no leaf is not stored. Otherwise retries would fill the disk.
+//! - Governance and key records are checked twice. The API requires an administrator's certificate, and the
+//!   state machine requires that a node's key signed the admission. Without the second check, a client could
+//!   sign such a record itself, and bypass the first check by sending it through another bureau's node.
+//! - A bureau cannot revoke another member's keys, because it could then lock that member out.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
 

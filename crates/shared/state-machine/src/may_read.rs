@@ -112,6 +112,7 @@ pub fn may_read<'a>(
     if record.submitter == caller.0 || record.supervisor == caller.0 || is_overseer(bureau) {
         return MayRead::Yes;
     }
+
     match &record.body {
         Some(body) if Kind::of(body).row().nature == Nature::Governance || reader.is_party(body) => {
             MayRead::Yes
@@ -177,8 +178,8 @@ pub fn may_read_among<L: Leaves>(
             MayRead::IfCommonEntry(published) => return Ok(!leaves.stub(published)?.confidential),
             MayRead::IfAccusedIn(case) => {
                 let stub = leaves.stub(case)?;
-                let ground = leaves.record(case, &stub)?.and_then(|it| CaseGround::of(&stub, &it));
-                return Ok(!stub.confidential && ground.is_some_and(|it| it.bureau == caller));
+                let ground = leaves.record(case, &stub)?.and_then(|opened| CaseGround::of(&stub, &opened));
+                return Ok(!stub.confidential && ground.is_some_and(|ground| ground.bureau == caller));
             }
             MayRead::IfMayReadTarget(target) => (target, Some(record.submitter)),
             MayRead::IfReply => match ReplyNote::of(leaf, &leaves.stub(leaf)?, &record) {
@@ -186,13 +187,15 @@ pub fn may_read_among<L: Leaves>(
                 None => return Ok(false),
             },
         };
+
         let stub = leaves.stub(target)?;
-        if submitter.is_some_and(|it| it != stub.submitter.0) {
+        if submitter.is_some_and(|bureau| bureau != stub.submitter.0) {
             return Ok(false);
         }
         let Some(next) = leaves.record(target, &stub)? else { return Ok(false) };
         (leaf, record) = (target, Cow::Owned(next));
     }
+
     Ok(false)
 }
 
@@ -310,6 +313,7 @@ impl<'a> Reader<'a> {
     /// As [`Reader::is_party`], for facts, licences and oversight. Each new kind must be matched explicitly.
     fn is_party_of_fact(&self, body: &Body) -> bool {
         let under = |leaf: Option<&v1::Leaf>| self.is_party_of_leaf(leaf);
+
         match body {
             Body::AccessExecuted(body) => {
                 self.owns_any(&[&body.provider, &body.consumer]) || under(body.authorisation.as_ref())
@@ -417,7 +421,7 @@ impl<'a> Reader<'a> {
     /// Whether the caller provides a data set catalogued by then, or published it for its provider.
     fn provides(&self, data_set: &String) -> bool {
         let is_earlier =
-            |entry: &&CatalogueEntry| entry.versions.first().is_some_and(|it| it.leaf < self.leaf);
+            |entry: &&CatalogueEntry| entry.versions.first().is_some_and(|first| first.leaf < self.leaf);
         let entry = self.state.get::<CatalogueEntry>(data_set).filter(is_earlier);
         entry.is_some_and(|entry| {
             self.owns(&entry.provider) || self.recorded_for(&entry.provider, entry.submitter)
@@ -435,7 +439,9 @@ impl<'a> Reader<'a> {
     }
 
     fn is_party_of_objection(&self, leaf: Option<&v1::Leaf>) -> bool {
-        self.cited(leaf).is_some_and(|it: &Objection| self.recorded(it.submitter) || self.owns(&it.provider))
+        self.cited(leaf).is_some_and(|objection: &Objection| {
+            self.recorded(objection.submitter) || self.owns(&objection.provider)
+        })
     }
 
     fn is_party_of_dispute(&self, leaf: Option<&v1::Leaf>) -> bool {

@@ -127,10 +127,12 @@ impl Replay {
     ) -> Result<Result<(), Deviation>, StoreFault> {
         let begun = self.begin(stub);
         let judged = submitted.map_or(Ok(Verdict::NONE), |submitted| self.judge(stub, submitted));
+
         let head = &mut self.ledger.state.head;
         head.size = TreeSize::after(head.size.next_leaf());
         let log_index = head.log_index;
         self.ledger.state.settle(log_index)?;
+
         Ok(begun.and(judged).and_then(|computed| match computed == stub.verdict {
             true => Ok(()),
             false => Err(Deviation::Verdict { stated: stub.verdict, computed }),
@@ -157,9 +159,11 @@ impl Replay {
             members.from = *from;
             state.begin_epoch(members);
         }
+
         state.head.size = skipped.end;
         self.begin(stub)?;
         let applied = record.record.body.as_ref().map(|body| self.apply_rules(stub, record, body));
+
         self.ledger.state.head.size = TreeSize::after(leaf);
         applied.transpose().map(drop)
     }
@@ -167,7 +171,9 @@ impl Replay {
     /// Does what the ledger does between two batches.
     fn begin(&mut self, stub: &Stub) -> Result<(), Deviation> {
         let state = &mut self.ledger.state;
-        let (size, before) = (state.head.size, state.head.accepted_at);
+        let size = state.head.size;
+        let before = state.head.accepted_at;
+
         // One batch has one time, so a later time is a later batch.
         let is_new_batch = stub.accepted_at > before;
         if let Some(mut members) = state.next_members.take_if(|_| is_new_batch || self.epochs.contains(&size))
@@ -178,8 +184,10 @@ impl Replay {
         if let Some(rules) = state.next_rules.take_if(|next| is_new_batch || *next == stub.rules) {
             state.head.rules = rules;
         }
+
         state.head.accepted_at = before.max(stub.accepted_at);
         state.expire_streams();
+
         if stub.rules != state.head.rules {
             return Err(Deviation::Rules(stub.rules));
         }
@@ -201,6 +209,7 @@ impl Replay {
     ) -> Result<Verdict, Deviation> {
         let Submitted { record, bytes, .. } = submitted;
         let state = &self.ledger.state;
+
         let mut inputs = HashInputs::new();
         let hashes = push_side(&mut inputs, record, bytes).then(|| state.suite.hash_each(&inputs));
         let candidate = Candidate {
@@ -214,11 +223,13 @@ impl Replay {
             occurred: Period::claimed(record.occurred_at.as_ref()),
             side: hashes.map(|hashes| side_of(&hashes[0], &hashes[1])),
         };
+
         let accepted = if stub.verdict.has(Flag::X01) {
             Accepted { verdict: Verdict::NONE.with(Flag::X01), ..Accepted::default() }
         } else {
             self.ledger.rules().judge(state, &candidate).map_err(Deviation::Refused)?
         };
+
         self.ledger.state.apply_effects(accepted.effects);
         Ok(accepted.verdict)
     }
@@ -228,9 +239,12 @@ impl Replay {
         let Some(v1::Stream { id, sequence }) = &submitted.record.stream else {
             return Ok(Verdict(stub.verdict.0 & Verdict::NONE.with(Flag::I01).0));
         };
+
         let state = &mut self.ledger.state;
         let name = stream_name(state.suite, stub.submitter, id);
-        let (located, digest) = (state.objects.locate::<Stream>(&name), short_digest(submitted.digest));
+        let located = state.objects.locate::<Stream>(&name);
+        let digest = short_digest(submitted.digest);
+
         let flags =
             match state.objects.get_located(&located).unwrap_or(&Stream::new()).status(*sequence, &digest) {
                 SequenceStatus::New => Verdict::NONE,
@@ -243,6 +257,7 @@ impl Replay {
                     return Err(Deviation::Duplicate);
                 }
             };
+
         let leaf = state.head.size.next_leaf();
         state.add_to_stream(name, &located, StreamContent { sequence: *sequence, leaf, digest });
         Ok(flags)

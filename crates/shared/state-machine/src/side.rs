@@ -29,9 +29,11 @@ pub(crate) fn push_side(inputs: &mut HashInputs, record: &v1::Record, bytes: &[u
         Body::DeliveryAcknowledged(receipt) => (v1::Side::Consumer.into(), receipt.exchange.as_str()),
         _ => return false,
     };
+
     let kind = Kind::of(body).number();
     let submitter = record.submitter.to_be_bytes();
     inputs.push([NAME, &submitter, &[kind], &side.to_be_bytes(), exchange.as_bytes()]);
+
     let time = record.occurred_at.unwrap_or_default();
     let (from, until) = (time.from_ms.to_be_bytes(), time.end().0.to_be_bytes());
     inputs.push([CONTENT, &from, &until, body_bytes(bytes)]);
@@ -66,7 +68,7 @@ pub(crate) fn body_bytes(bytes: &[u8]) -> &[u8] {
 
 /// The bytes of a message before and after one of its fields.
 fn without_field(message: &[u8], number: u64) -> [&[u8]; 2] {
-    let [start, end] = [number, number + 1].map(|it| offset_of(message, it).unwrap_or(message.len()));
+    let [start, end] = [number, number + 1].map(|field| offset_of(message, field).unwrap_or(message.len()));
     [&message[..start], &message[end..]]
 }
 
@@ -79,6 +81,7 @@ fn offset_of(message: &[u8], number: u64) -> Option<usize> {
         if tag >> 3 >= number {
             return Some(field);
         }
+
         let value = varint(message, &mut at)?;
         // Fields are varints (wire type 0) or have a length (wire type 2).
         if tag & 7 == 2 {

@@ -84,9 +84,11 @@ impl LedgerState {
     pub fn found(founding: &Founding) -> Self {
         let mut objects = Objects::new(founding.suite);
         let mut names = Names::default();
+
         for founder in &founding.founders {
             let key = AdmissionKey { bureau: founder.number, certificate: None, retired: false };
             let node = Node { bureau: founder.number, rules_max: founding.rules, removed: false };
+
             for identifier in founder.identifiers() {
                 objects.put(&identifier, BureauCode(founder.number));
             }
@@ -95,6 +97,7 @@ impl LedgerState {
             objects.put(&founder.admission_key, key);
             objects.put(&founder.node_id, node);
         }
+
         let head = Head {
             size: TreeSize(0),
             accepted_at: UnixMillis(0),
@@ -104,6 +107,7 @@ impl LedgerState {
             derived_size: TreeSize(0),
             derived_leaf: LeafIndex(0),
         };
+
         Self {
             suite: founding.suite,
             head,
@@ -124,12 +128,15 @@ impl LedgerState {
     /// a batch, because verifiers find them in the list that is in force at a leaf.
     pub(crate) fn begin_epoch(&mut self, members: MemberList) {
         let ended = std::mem::replace(&mut self.members, Arc::new(members));
+
         for member in ended.members.iter().filter(|member| self.members.by_node_id(member.node_id).is_none())
         {
-            let (bureau, rules_max) = (member.number, self.head.rules);
+            let bureau = member.number;
+            let rules_max = self.head.rules;
             self.objects.put(&member.node_id, Node { bureau, rules_max, removed: true });
             self.objects
                 .put(&member.admission_key, AdmissionKey { bureau, certificate: None, retired: true });
+
             // Its keys may have been stolen, so its open approvals must not count for the bureau's next node.
             if let Some(Proposals(mut proposals)) = self.objects.get(&()).cloned() {
                 for open in proposals.iter_mut().filter(|proposal| proposal.adopted.is_none()) {
@@ -139,6 +146,7 @@ impl LedgerState {
                 self.objects.put(&(), Proposals(proposals));
             }
         }
+
         // Do this second, because a replacement may have the keys of the node that left.
         for member in &self.members.members {
             let key = AdmissionKey { bureau: member.number, certificate: None, retired: false };
@@ -159,6 +167,7 @@ impl LedgerState {
             stream.insert(content, now);
             self.streams.update(name, before, stream);
         });
+
         if let Some(name) = self.streams.longest_unused() {
             let located = self.objects.locate(&name);
             self.objects.update(&located, |stream: &mut Stream| {

@@ -144,11 +144,13 @@ impl DecodedBatch {
     /// [`BatchError`]: the entry has no effect ([`VerifiedBatch::refused`]).
     pub fn decode(bytes: Bytes) -> Result<Self, BatchError> {
         let Batch { header, parts } = Batch::decode(&bytes)?;
+
         let start = bytes.as_ptr().addr();
         let range = |record: &[u8]| {
             let from = record.as_ptr().addr() - start;
             from..from + record.len()
         };
+
         let into_owned = |part| match part {
             Part::Admission { admission, records } => {
                 let records = records.iter().map(|record| (record.blind, range(record.bytes))).collect();
@@ -156,6 +158,7 @@ impl DecodedBatch {
             }
             Part::Derived(statement) => DecodedPart::Derived(statement),
         };
+
         let parts = parts.into_iter().map(into_owned).collect();
         Ok(Self { header, bytes, parts })
     }
@@ -211,11 +214,13 @@ impl DecodedBatch {
             let digests = record_digests(context.suite, records);
             check_admission(context, admission, &digests).map(|(name, groups)| (digests, name, groups))
         });
+
         let (digests, name, groups) = match verified {
             Ok(Ok(digests)) => digests,
             Ok(Err(rejection)) => return VerifiedAdmission::dropped(admission, rejection, false),
             Err(_) => return VerifiedAdmission::dropped(admission, fault(), true),
         };
+
         let mut is_fault = false;
         let mut memo = TermMemo::new(context.suite);
         let mut checked = records.iter().zip(digests).map(|((blind, range), record_digest)| {
@@ -226,7 +231,9 @@ impl DecodedBatch {
             });
             VerifiedRecord { blind: *blind, bytes, record_digest, content }
         });
-        let (mut records, mut inputs) = (Vec::with_capacity(checked.len()), HashInputs::new());
+
+        let mut records = Vec::with_capacity(checked.len());
+        let mut inputs = HashInputs::new();
         // Work in chunks, so that records are hashed while they are still in the CPU cache.
         while checked.len() > 0 {
             let first = records.len();
@@ -235,6 +242,7 @@ impl DecodedBatch {
                 return VerifiedAdmission::dropped(admission, fault(), true);
             }
         }
+
         let content = Ok(SignedRecords { name, records, groups });
         VerifiedAdmission { admission: admission.clone(), content, fault: is_fault }
     }
@@ -247,7 +255,10 @@ impl VerifiedPart {
             VerifiedContent::Admission(VerifiedAdmission { content: Ok(signed), .. }) => &signed.records[..],
             _ => &[],
         };
-        records.iter().filter_map(|record| record.content.as_ref().ok()).map(|it| (&it.record, it.side))
+        records
+            .iter()
+            .filter_map(|record| record.content.as_ref().ok())
+            .map(|checked| (&checked.record, checked.side))
     }
 }
 
@@ -291,6 +302,7 @@ fn check_admission(
     if groups.root(context.suite) != admission.root {
         return Err(refuse("the admission's root is not that of its records: sign again".to_owned()));
     }
+
     let statement = admission.statement(context.suite);
     statement
         .verify_once(&context.origin, &context.signatures)
@@ -310,8 +322,10 @@ fn check_record(
         term_keys: Vec::new(),
         side: None,
     });
+
     record::decode_into(&mut checked.record, bytes, Some(&context.ledger_id))?;
     checked.kind = record::kind(&checked.record).ok_or_else(fault)?;
+
     let terms = terms_of(&checked.record, checked.kind);
     checked.term_keys = memo.keys(&terms, Verdict::NONE);
     Ok(checked)

@@ -77,9 +77,11 @@ impl BatchRun<'_> {
         if admission.fault {
             self.alarm(Alarm::VerifyFault { log_index, part });
         }
+
         let signed = admission.content.as_ref().map_err(Clone::clone);
         let signed = signed.and_then(|signed| Ok((signed, self.signer(admission, signed.name)?)));
         self.ledger.state.settle(log_index)?;
+
         let (SignedRecords { name, records, groups }, signer) = match signed {
             Ok(signer) => signer,
             Err(rejection) => {
@@ -90,14 +92,17 @@ impl BatchRun<'_> {
                 return Ok(AdmissionOutcome { outcomes, dropped: Some(rejection) });
             }
         };
+
         let records = &*within_rules(records, self.ledger.state.head.rules);
         let valid = records.iter().filter_map(|record| record.content.as_ref().ok());
         self.ledger.state.exchanges.prefetch(valid.filter_map(|checked| checked.side.as_ref()));
+
         let leaves_before = self.applied.leaves.len();
         let mut outcomes = Vec::with_capacity(records.len());
         for (submission, range) in admission.submissions() {
             self.submission(signer, submission, range, records, part, &mut outcomes)?;
         }
+
         // Remember the refusals that depend on the state, because a resend could succeed. Invalid bytes stay
         // invalid, and a record that was refused for overload was not judged.
         let is_judged = |outcome: &Outcome| match outcome {
@@ -109,6 +114,7 @@ impl BatchRun<'_> {
             .zip(records)
             .filter(|(outcome, record)| is_judged(outcome) && record.content.is_ok());
         let mut refused = refused.map(|(outcome, _)| outcome).peekable();
+
         if !signer.was_refused && refused.peek().is_some() {
             let state = &mut self.ledger.state;
             if state.requests.is_full_for(signer.bureau, state.bureaus) {
@@ -118,22 +124,27 @@ impl BatchRun<'_> {
                 state.requests.insert_refused(signer.bureau, *name);
             }
         }
+
         if self.applied.leaves.len() > leaves_before {
             let absent = (0..).zip(&outcomes).zip(records);
             let absent = absent
                 .filter(|((_, outcome), _)| !matches!(outcome, Outcome::Appended { .. }))
                 .map(|((position, _), record)| (position, record.record_digest));
-            let (admission, absent) = (admission.admission.clone(), absent.collect());
+            let admission = admission.admission.clone();
+            let absent = absent.collect();
             let kept = KeptAdmission::Admission { admission, absent, groups: groups.clone() };
             self.applied.admissions.push(kept.encode());
         }
+
         Ok(AdmissionOutcome { outcomes, dropped: None })
     }
 
     /// The signer of an admission, if its signature is timely and its key is valid now.
     fn signer(&self, admission: &VerifiedAdmission, name: RequestId) -> Result<Signer, Rejection> {
-        let (state, accepted_at) = (&self.ledger.state, self.applied.accepted_at);
-        let (key, signed_at) = (&admission.admission.public_key, admission.admission.signed_at);
+        let state = &self.ledger.state;
+        let accepted_at = self.applied.accepted_at;
+        let key = &admission.admission.public_key;
+        let signed_at = admission.admission.signed_at;
         if !is_timely(signed_at, accepted_at) {
             return Err(untimely(signed_at, accepted_at));
         }
@@ -154,6 +165,7 @@ impl BatchRun<'_> {
         let Submission { request_id, count } = submission;
         let first = u32::try_from(range.start).expect("at most 2,048 records");
         let records = &records[range];
+
         // A stream's record is deduplicated by sequence number alone. Only others need the request ID.
         let needs_id = records.iter().any(is_checked_without_stream);
         let digest = needs_id.then(|| submission_digest(self.ledger.state.suite, records));
@@ -164,11 +176,14 @@ impl BatchRun<'_> {
             Some(digest) => self.status(signer.bureau, request_id, count, digest),
             None => SubmissionStatus::New(0),
         };
+
         let has_log_rows =
             self.ledger.state.head.rules >= RulesVersion::FOLLOW_UP && request_id.is_for_log_rows();
         let has_sole_reports = is_for_sole_report(&self.ledger.state, request_id);
         let first_leaf = self.ledger.state.head.size.next_leaf();
-        let (first_outcome, leaves_before) = (outcomes.len(), self.applied.leaves.len());
+        let first_outcome = outcomes.len();
+        let leaves_before = self.applied.leaves.len();
+
         for (offset, record) in (0..).zip(records) {
             let source = Source {
                 signer,
@@ -186,9 +201,11 @@ impl BatchRun<'_> {
             self.ledger.state.settle(self.log_index)?;
             outcomes.push(outcome);
         }
+
         if let Some(leaf) = self.applied.leaves.get_mut(leaves_before) {
             leaf.first_of = Some(request_id);
         }
+
         let (SubmissionStatus::New(content), Some(digest)) = (status, digest) else { return Ok(()) };
         let appended = |outcome: &Outcome| matches!(outcome, Outcome::Appended { .. });
         let outcomes = &outcomes[first_outcome..];
@@ -196,12 +213,14 @@ impl BatchRun<'_> {
             .iter()
             .zip(records)
             .any(|(outcome, record)| appended(outcome) && is_checked_without_stream(record));
+
         if any {
             let absent = (0..).zip(outcomes).filter(|(_, outcome)| !appended(outcome));
             let absent = absent.map(|(position, _)| position).collect();
             let key = RequestKey { submitter: signer.bureau, request_id, content };
             self.ledger.state.requests.insert(key, Request { first_leaf, count, digest, absent });
         }
+
         Ok(())
     }
 
@@ -209,6 +228,7 @@ impl BatchRun<'_> {
         let state = &self.ledger.state;
         let refuse =
             |reason, detail: &str| SubmissionStatus::Refused(Rejection::new(reason, "request_id", detail));
+
         if !id.is_uuid_v7() {
             return refuse(Reason::RequestIdRequired, "is no UUIDv7: make one for each submission");
         }
@@ -217,6 +237,7 @@ impl BatchRun<'_> {
                           submit what is missing under a new id";
             return refuse(Reason::Expired, detail);
         }
+
         match state.requests.status(bureau, id, count, digest, state.bureaus) {
             RequestStatus::New => SubmissionStatus::New(0),
             RequestStatus::Reused(content) => SubmissionStatus::New(content),
@@ -237,6 +258,7 @@ impl BatchRun<'_> {
         if let Err(rejection) = check_submitter(state.objects.get_located(bureau), source.signer, checked) {
             return Outcome::Rejected(rejection);
         }
+
         let located = checked.record.stream.as_ref();
         let located = located.map(|stream| self.located.stream(state, submitter, &stream.id));
         let stream = located.as_ref().map(|(_, located)| located);
@@ -244,12 +266,14 @@ impl BatchRun<'_> {
             Ok(fresh) => fresh,
             Err(outcome) => return outcome,
         };
+
         if source.signer.was_refused {
             return Outcome::Rejected(refused_before());
         }
         let Some(body) = &checked.record.body else {
             return Outcome::Rejected(Rejection::new(Reason::InvalidRecord, "body", "is missing"));
         };
+
         let candidate = Candidate {
             record: &checked.record,
             bytes: &record.bytes,
@@ -261,12 +285,14 @@ impl BatchRun<'_> {
             occurred: Period::claimed(checked.record.occurred_at.as_ref()),
             side: checked.side,
         };
+
         if (source.has_log_rows || is_imported(state, &checked.record)) && is_copy(state, &candidate) {
             return Outcome::Duplicate { leaf: None };
         }
         if source.has_sole_reports && is_exchange_taken(state, &candidate) {
             return Outcome::Duplicate { leaf: None };
         }
+
         // Judging changes nothing, so unwinding out of it leaves the state as it was.
         let judged = catch_unwind(AssertUnwindSafe(|| self.ledger.rules().judge(state, &candidate)));
         let accepted = match judged {
@@ -278,10 +304,12 @@ impl BatchRun<'_> {
                 Accepted { verdict: Verdict::NONE.with(Flag::X01), effects: Effects::none() }
             }
         };
+
         let verdict = Verdict(accepted.verdict.0 | flags.0);
         let reused_request_id = flags.has(Flag::I01);
         let admitted =
             Admitted { record, checked, submitter, verdict, part: source.part, position: source.position };
+
         if let Some(((name, located), content)) = located.zip(stream) {
             self.ledger.state.add_to_stream(name, &located, content);
         }
@@ -344,12 +372,14 @@ fn deduplicate(
             }),
         };
     };
+
     let refuse =
         |reason, detail: &str| Err(Outcome::Rejected(Rejection::new(reason, "stream.sequence", detail)));
     let sequence = stream.sequence;
     if sequence == u64::MAX {
         return refuse(Reason::InvalidRecord, "is the last number there is: begin a new stream");
     }
+
     let digest = short_digest(&record.record_digest);
     let sequence_status = match state.objects.get_located(located) {
         Some(known) => known.status(sequence, &digest),
@@ -359,6 +389,7 @@ fn deduplicate(
         }
         None => Stream::new().status(sequence, &digest),
     };
+
     let flags = match sequence_status {
         SequenceStatus::New => Verdict::NONE,
         SequenceStatus::AfterGap | SequenceStatus::Reused if is_imported(state, &checked.record) => {
@@ -374,6 +405,7 @@ fn deduplicate(
             return refuse(Reason::RequestIdReused, &detail);
         }
     };
+
     Ok((flags, Some(StreamContent { sequence, leaf: state.head.size.next_leaf(), digest })))
 }
 
@@ -384,6 +416,7 @@ fn check_submitter(
     checked: &CheckedRecord,
 ) -> Result<(), Rejection> {
     let refuse = |reason, detail: &str| Err(Rejection::new(reason, "submitter", detail));
+
     let Some(bureau) = bureau else {
         return refuse(Reason::UnknownBureau, "is no bureau of this ledger");
     };
@@ -396,6 +429,7 @@ fn check_submitter(
     if bureau.suspended && checked.kind.row().nature != Nature::Fact {
         return refuse(Reason::UnknownBureau, "is suspended: it may report facts, not decide");
     }
+
     // Only a node may bind a key, so that a receipt under that key leads to a member's node in one step. And
     // a stolen service key must not be able to govern the ledger.
     let needs_node =
@@ -404,6 +438,7 @@ fn check_submitter(
         let detail = "signed with a client's key: submit what binds a key or governs the ledger through a node of the bureau";
         return refuse(Reason::BadSignature, detail);
     }
+
     Ok(())
 }
 
@@ -411,7 +446,9 @@ fn check_submitter(
 fn within_rules(records: &[VerifiedRecord], rules: RulesVersion) -> Cow<'_, [VerifiedRecord]> {
     let mut within = Cow::Borrowed(records);
     for (position, verified) in records.iter().enumerate() {
-        if let Ok(Err(error)) = verified.content.as_ref().map(|it| record::check_rules(&it.record, rules)) {
+        if let Ok(Err(error)) =
+            verified.content.as_ref().map(|checked| record::check_rules(&checked.record, rules))
+        {
             within.to_mut()[position].content = Err(error.into());
         }
     }

@@ -31,6 +31,7 @@ impl BatchRun<'_> {
     pub(super) fn commit(&mut self, admitted: &Admitted<'_>, effects: Effects) -> LeafIndex {
         let Admitted { record, checked, submitter, verdict, part, position } = *admitted;
         self.ledger.state.apply_effects(effects);
+
         let term_keys = self.with_flags(&checked.term_keys, verdict);
         let kind = checked.kind;
         let time = checked.record.occurred_at.unwrap_or_default();
@@ -47,6 +48,7 @@ impl BatchRun<'_> {
             occurred_at: UnixMillis(time.from_ms),
             content: PENDING,
         };
+
         // A governance record seals its batch even if the leader did not request it.
         self.applied.seal |= kind.row().nature == Nature::Governance;
         self.append(Leaf {
@@ -69,6 +71,7 @@ impl BatchRun<'_> {
         let suite = self.ledger.state.suite;
         let record_digest = digest::record_digest(suite, &Blind::ZERO, bytes);
         let term_keys = vec![muniment_core::terms::Term::kind(kind).key(suite)];
+
         let accepted_at = self.applied.accepted_at;
         let stub = Stub {
             kind: kind.number(),
@@ -83,6 +86,7 @@ impl BatchRun<'_> {
             occurred_at: accepted_at,
             content: PENDING,
         };
+
         self.append(Leaf {
             stub,
             blind: Blind::ZERO,
@@ -128,16 +132,19 @@ impl BatchRun<'_> {
 
     /// Completes the batch's stubs. Their content depends on the verdicts, and is hashed in bulk.
     pub(super) fn hash_contents(&mut self) {
-        let (suite, mut inputs) = (self.ledger.state.suite, HashInputs::new());
+        let suite = self.ledger.state.suite;
+        let mut inputs = HashInputs::new();
         for leaves in self.applied.leaves.chunks_mut(CHUNK_LEAVES) {
             inputs.clear();
             leaves.iter().for_each(|leaf| digest::push_salt(&mut inputs, &leaf.blind));
             let salts = suite.hash_each(&inputs);
+
             inputs.clear();
             for (leaf, salt) in leaves.iter().zip(&salts) {
                 digest::push_terms(&mut inputs, Salt::from_hash(salt), &leaf.term_keys);
             }
             let terms_digests = suite.hash_each(&inputs);
+
             inputs.clear();
             for (leaf, terms_digest) in leaves.iter().zip(&terms_digests) {
                 digest::push_content(&mut inputs, &leaf.record_digest, terms_digest);

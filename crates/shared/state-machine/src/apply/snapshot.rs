@@ -29,24 +29,31 @@ impl BatchRun<'_> {
             }
             return Err(refusal);
         }
+
         let state_digest = &verified.statement.state_digest;
         let leaf = self.commit_own(Kind::Derived, &state_digest.encode(), part);
+
         let head = &mut self.ledger.state.head;
         (head.derived_size, head.derived_leaf) = (state_digest.size, leaf);
         self.applied.admissions.push(KeptAdmission::Derived(verified.statement.clone()).encode());
+
         Ok(leaf)
     }
 
     fn check_statement(&self, verified: &VerifiedStatement) -> Result<(), SnapshotRefusal> {
-        let (state, state_digest) = (&self.ledger.state, &verified.statement.state_digest);
-        let (size, log_index) = (state_digest.size, state_digest.log_index);
+        let state = &self.ledger.state;
+        let state_digest = &verified.statement.state_digest;
+        let size = state_digest.size;
+        let log_index = state_digest.log_index;
         let signers = verified.signers.as_ref().map_err(|()| SnapshotRefusal::Fault)?;
+
         if size > state.head.size || log_index > state.head.log_index {
             return Err(SnapshotRefusal::Beyond { size, log_index });
         }
         if size <= state.head.derived_size {
             return Err(SnapshotRefusal::Superseded { size, newest: state.head.derived_size });
         }
+
         let members = signers.iter().filter_map(|key| state.members.by_admission_key(key));
         let bureaus: BTreeSet<_> = members.map(|member| member.number).collect();
         let held = u32::try_from(bureaus.len()).expect("at most 64 signatures");
@@ -54,6 +61,7 @@ impl BatchRun<'_> {
         if held < needed {
             return Err(SnapshotRefusal::Signatures { size, held, needed });
         }
+
         Ok(())
     }
 }

@@ -75,7 +75,8 @@ impl Grant {
     /// time, and of those that have taken effect since. `None` if one of them has none.
     #[must_use]
     pub fn quota_rows(&self, record: &v1::Record, counted_at: UnixMillis) -> Option<u64> {
-        let (known, occurred) = (self.authorisation(), Period::claimed(record.occurred_at.as_ref()));
+        let known = self.authorisation();
+        let occurred = Period::claimed(record.occurred_at.as_ref());
         let applies = |position: usize| usage::instants(known, position, &occurred).is_some();
         let since = known.versions.iter().enumerate().skip_while(|(position, _)| !applies(*position));
         let counting =
@@ -90,7 +91,9 @@ impl Grant {
         let Some(candidate) = candidate(leaf, stub, record).filter(|_| !stub.verdict.has(Flag::X01)) else {
             return;
         };
-        let (known, mut effects) = (self.authorisation(), Effects::none());
+
+        let known = self.authorisation();
+        let mut effects = Effects::none();
         let changed = match candidate.body {
             Body::AuthorisationAmended(body) => body.terms.as_ref().map(|terms| {
                 let mut changed = known.clone();
@@ -109,6 +112,7 @@ impl Grant {
             }
             _ => None,
         };
+
         changed.into_iter().for_each(|changed| effects.put(&self.leaf, changed));
         self.objects.extend(effects.objects);
     }
@@ -127,22 +131,27 @@ pub fn recheck(
     let Some(candidate) = candidate(leaf, stub, record) else {
         return Rechecked { verdict: Verdict::NONE, takes_rows: false };
     };
+
     let state = GrantState { grant, names, rules: stub.rules };
     let mut accepted = Accepted { verdict: usage::judge(&state, &candidate), effects: Effects::none() };
     if stub.rules >= RulesVersion::MEMBERSHIP {
         transfer::judge(&state, &candidate, &mut accepted);
     }
+
     let is_counter = |object: &Object| RowsUsed::of(object).is_some() || QuotaRows::of(object).is_some();
     Rechecked {
         verdict: Verdict(accepted.verdict.0 & Rechecked::FLAGS.0),
-        takes_rows: grant.is_some_and(|it| it.authorisation().is_under_quota(candidate.occurred.from))
+        takes_rows: grant.is_some_and(|grant| grant.authorisation().is_under_quota(candidate.occurred.from))
             && accepted.effects.objects.iter().any(|(_, object)| is_counter(object)),
     }
 }
 
 pub(super) fn candidate<'a>(leaf: LeafIndex, stub: &Stub, record: &'a v1::Record) -> Option<Candidate<'a>> {
-    let (body, occurred) = (record.body.as_ref()?, Period::claimed(record.occurred_at.as_ref()));
-    let (kind, submitter, accepted_at) = (Kind::of(body), stub.submitter, stub.accepted_at);
+    let body = record.body.as_ref()?;
+    let occurred = Period::claimed(record.occurred_at.as_ref());
+    let kind = Kind::of(body);
+    let submitter = stub.submitter;
+    let accepted_at = stub.accepted_at;
     Some(Candidate { record, bytes: &[], body, kind, submitter, leaf, accepted_at, occurred, side: None })
 }
 

@@ -168,6 +168,7 @@ impl Replay {
                 _ => {}
             }
         }
+
         known
     }
 

@@ -66,6 +66,7 @@ fn fact(state: &LedgerState, candidate: &Candidate<'_>) -> Accepted {
     if let Body::ObjectionRaised(objection) = candidate.body {
         accepted.effects = oversight::objection_raised(candidate, objection);
     }
+
     if let Some(side) = candidate.side.filter(|_| state.rules() >= RulesVersion::FOLLOW_UP) {
         super::v4::repeats::judge(state, candidate, side, &mut accepted);
     } else if let Some(side) = candidate.side {
@@ -75,6 +76,7 @@ fn fact(state: &LedgerState, candidate: &Candidate<'_>) -> Accepted {
             Some(_) => accepted.verdict.raise(Flag::S03),
         }
     }
+
     accepted
 }
 

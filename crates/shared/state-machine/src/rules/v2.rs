@@ -54,6 +54,7 @@ impl Rules for V2 {
             Ok(Accepted { verdict, effects: decide()? })
         };
         let by_majority = |effects: Effects| proposal::count(state, candidate, effects);
+
         // A majority decides who joins and leaves. Any member may record the steps that follow from that.
         match (candidate.body, MembershipDocument::of(candidate.body)) {
             (_, Some(MembershipDocument::Invitation(text))) => {
@@ -74,7 +75,9 @@ fn extend(state: &impl ReadState, candidate: &Candidate<'_>, mut accepted: Accep
     if candidate.kind.row().nature == Nature::Governance {
         return Ok(accepted);
     }
-    let (now, effects) = (candidate.accepted_at, &mut accepted.effects);
+
+    let now = candidate.accepted_at;
+    let effects = &mut accepted.effects;
     if state.object::<HistoryStart>(&()).is_none() {
         effects.put(&(), HistoryStart { at: now });
     }
@@ -92,6 +95,7 @@ fn extend(state: &impl ReadState, candidate: &Candidate<'_>, mut accepted: Accep
         Body::OnwardTransferConsented(body) => transfer::consented(state, candidate, body, effects)?,
         _ => transfer::judge(state, candidate, &mut accepted),
     }
+
     envelope::judge(state, candidate, &mut accepted);
     Ok(accepted)
 }

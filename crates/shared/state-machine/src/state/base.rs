@@ -51,6 +51,7 @@ impl Base {
     pub(super) fn get(&self, key: &[u8]) -> Result<Option<Arc<Object>>, StoreFault> {
         // The fault may be that the content is wrong, so it also ends the use of the cache.
         self.store.fault().map_or(Ok(()), Err)?;
+
         let old = {
             let mut cache = self.cache();
             if let Some(found) = cache.young.get(key) {
@@ -58,6 +59,7 @@ impl Base {
             }
             cache.old.remove(key)
         };
+
         let found = match old {
             Some(found) => found,
             None => {
@@ -65,6 +67,7 @@ impl Base {
                 value.map(|value| self.decode(key, &value)).transpose()?.map(Arc::new)
             }
         };
+
         let bytes = memory_bytes(key, found.as_deref());
         let evicted = self.cache().insert(key, found.clone(), bytes);
         // Freeing a generation takes milliseconds, so the lock is released first.

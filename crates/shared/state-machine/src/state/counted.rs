@@ -17,7 +17,8 @@ impl Authorisation {
     /// The claimed time from which uses count against a quota, if it ever had one. Nobody could know an
     /// amendment before it was recorded.
     pub(crate) fn quota_start(&self) -> Option<UnixMillis> {
-        let (position, first) = self.versions.iter().enumerate().find(|(_, it)| it.quota_rows > 0)?;
+        let (position, first) =
+            self.versions.iter().enumerate().find(|(_, version)| version.quota_rows > 0)?;
         Some(if position == 0 { UnixMillis(0) } else { first.effective.max(first.accepted_at) })
     }
 

@@ -123,8 +123,11 @@ impl LedgerState {
         keep: Keep,
     ) -> Result<Self, RestoreError> {
         skip_header(founding, dump)?;
+
         let mut collected = Collected::new(founding, keep);
-        let (mut before, mut key, mut value) = (Vec::new(), Vec::new(), Vec::new());
+        let mut before = Vec::new();
+        let mut key = Vec::new();
+        let mut value = Vec::new();
         for bucket in 0..BUCKETS {
             for position in 0..u32::from_be_bytes(array(dump)?) {
                 read_block(dump, &mut key)?;
@@ -136,6 +139,7 @@ impl LedgerState {
                 std::mem::swap(&mut before, &mut key);
             }
         }
+
         check_end(dump)?;
         collected.finish(founding)
     }
@@ -147,16 +151,21 @@ impl LedgerState {
     /// If the bytes are not in the shape of a dump of this ledger.
     pub fn digest_of_dump(founding: &Founding, dump: &mut dyn Read) -> Result<Hash, RestoreError> {
         const PIECE_BYTES: usize = 64 * 1024;
+
         skip_header(founding, dump)?;
-        let (mut digest, mut piece) = (Digest::new(founding.suite), Vec::new());
+        let mut digest = Digest::new(founding.suite);
+        let mut piece = Vec::new();
+
         for _ in 0..BUCKETS {
             digest.begin_bucket();
             for _ in 0..2 * u64::from(u32::from_be_bytes(array(dump)?)) {
                 let length = array(dump)?;
                 piece.extend_from_slice(&length);
                 let mut left = u32::from_be_bytes(length) as usize;
+
                 while left > 0 || piece.len() >= PIECE_BYTES {
-                    let (start, taken) = (piece.len(), left.min(PIECE_BYTES));
+                    let start = piece.len();
+                    let taken = left.min(PIECE_BYTES);
                     piece.resize(start + taken, 0);
                     dump.read_exact(&mut piece[start..])?;
                     left -= taken;
@@ -167,9 +176,11 @@ impl LedgerState {
                     }
                 }
             }
+
             digest.update(&piece);
             piece.clear();
         }
+
         check_end(dump)?;
         Ok(digest.finish())
     }
@@ -215,6 +226,7 @@ impl Collected {
         if let Keep::InStore(storage) = &keep {
             objects.attach(storage.clone(), None);
         }
+
         Self {
             keep,
             head: None,
@@ -232,6 +244,7 @@ impl Collected {
     fn take(&mut self, bucket: usize, key: &[u8], value: &[u8]) -> Result<(), RestoreError> {
         let layout = |error| RestoreError::Layout { bucket, error };
         let prefix = key.first().copied().unwrap_or(0);
+
         match prefix {
             PREFIX_HEAD => {
                 read::<()>(key, 1).map_err(layout)?;
@@ -254,15 +267,18 @@ impl Collected {
             prefix => {
                 let object = Object::read(key, value).map_err(layout)?;
                 let object = object.ok_or(RestoreError::Prefix { bucket, prefix })?;
+
                 self.bureaus += usize::from(Bureau::of(&object).is_some());
                 if let Some(stream) = Stream::of(&object) {
                     self.streams.update(read(key, 1).map_err(layout)?, None, stream);
                 }
                 Names::update(&mut self.names, key, &object);
+
                 self.objects.put_encoded(key, object);
                 self.objects.make_room(None)?;
             }
         }
+
         Ok(())
     }
 
@@ -280,6 +296,7 @@ impl Collected {
         if members.origin != founding.origin {
             return Err(RestoreError::Contradiction("the member list is of another origin"));
         }
+
         let follows = |&(submitter, id, content): &(u32, [u8; 16], u8)| {
             matches!(content, 0 | REFUSED) || self.contents.contains(&(submitter, id, content - 1))
         };
@@ -289,6 +306,7 @@ impl Collected {
         if !self.streams.is_within_limits() {
             return Err(RestoreError::Contradiction("there are more streams than a state holds"));
         }
+
         self.sides.sort_unstable_by_key(|(_, side)| side.number);
         let first = self.sides.first().map_or(0, |(_, side)| side.number);
         // No ledger gets so far, and numbering further sides must not overflow.
@@ -300,12 +318,15 @@ impl Collected {
         if too_many || gaps {
             return Err(RestoreError::Contradiction("the exchange sides are not one window"));
         }
+
         let sides = self.sides.into_iter().map(|(name, side)| SideReport { name, content: side.content });
         let exchanges = ExchangeWindow::restored(first, sides);
+
         // Only a spill with a position makes the store usable after a restart.
         if self.objects.base.is_some() {
             self.objects.spill_now(Some(head.log_index))?;
         }
+
         Ok(LedgerState {
             loaded: Loaded::default(),
             suite: founding.suite,

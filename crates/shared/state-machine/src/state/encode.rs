@@ -134,8 +134,10 @@ impl Bucket {
     fn merge<E: From<StoreFault>>(&self, stored: Option<(&Base, usize)>, each: Sink<'_, E>) -> Result<(), E> {
         let encoded = |object: &Encoded| &self.bytes[object.key.start - BLOCK_HEAD..object.value_end];
         let mut own = self.objects.iter().peekable();
+
         if let Some((base, bucket)) = stored {
-            let (mut result, mut object) = (Ok(()), Vec::new());
+            let mut result = Ok(());
+            let mut object = Vec::new();
             let mut take = |key: &[u8], value: &[u8]| {
                 while let Some(next) = own.next_if(|own| self.bytes[own.key.clone()] <= *key) {
                     each(encoded(next))?;
@@ -143,17 +145,20 @@ impl Bucket {
                         return Ok(());
                     }
                 }
+
                 object.clear();
                 put_block(&mut object, |out| out.extend_from_slice(key));
                 put_block(&mut object, |out| out.extend_from_slice(value));
                 each(&object)
             };
+
             base.scan(bucket, &mut |key, value| {
                 result = take(key, value);
                 result.is_ok()
             })?;
             result?;
         }
+
         own.try_for_each(|next| each(encoded(next)))
     }
 
@@ -172,9 +177,11 @@ impl Bucket {
             }
             Ok(())
         })?;
+
         let mut encoded_count = Vec::with_capacity(4);
         put_count(count, &mut encoded_count);
         out(Piece::Count(&encoded_count))?;
+
         if bytes <= BUFFERED_BYTES_MAX {
             return out(Piece::Objects(buffer));
         }
@@ -209,6 +216,7 @@ impl StateView {
     pub fn dump<E: From<StoreFault>>(&self, ledger_id: &LedgerId, out: Sink<'_, E>) -> Result<Hash, E> {
         out(DUMP_TITLE)?;
         out(&ledger_id.0)?;
+
         let mut digest = Digest::new(self.suite);
         self.encode(self.objects.base.as_deref(), &mut |piece| match piece {
             Piece::Count(bytes) => {
@@ -220,6 +228,7 @@ impl StateView {
                 out(bytes)
             }
         })?;
+
         Ok(digest.finish())
     }
 
@@ -242,7 +251,9 @@ impl StateView {
     ) -> Result<(), E> {
         let buckets = self.windowed_buckets();
         let singletons = self.singletons();
-        let (mut objects, mut buffer) = (Bucket::default(), Vec::new());
+        let mut objects = Bucket::default();
+        let mut buffer = Vec::new();
+
         for first in (0..BUCKETS).step_by(GATHERED_BUCKETS) {
             for (bucket, here) in (first..).zip(self.gather(&buckets, first)) {
                 objects.clear();
@@ -255,10 +266,12 @@ impl StateView {
                 for (_, key, value) in singletons.iter().filter(|(number, ..)| *number == bucket) {
                     objects.add(|out| out.extend_from_slice(key), |out| out.extend_from_slice(value));
                 }
+
                 objects.sort();
                 objects.encode(base.map(|base| (base, bucket)), &mut buffer, out)?;
             }
         }
+
         Ok(())
     }
 

@@ -51,7 +51,8 @@ layout! {
 impl Bureau {
     /// The bureau of a founder or an invited node, before any `bureau_updated`.
     pub(crate) fn of_node(node: &NodeEntry) -> Self {
-        let (code, region) = (node.code.clone(), node.region.clone());
+        let code = node.code.clone();
+        let region = node.region.clone();
         Self { code, name: String::new(), region, level: 0, roles: Vec::new(), suspended: false }
     }
 }

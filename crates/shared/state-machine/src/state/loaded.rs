@@ -37,6 +37,7 @@ impl Loaded {
                 });
                 Box::new(Link { key: key.into(), object, next: OnceLock::new() })
             });
+
             if *link.key == *key {
                 return link.object.as_deref();
             }

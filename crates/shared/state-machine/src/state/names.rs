@@ -57,6 +57,7 @@ impl Names {
         fn decoded<K: Layout>(key: &[u8]) -> K {
             K::take(&mut Reader::new(&key[1..])).expect("an object is stored under a key of its type")
         }
+
         match object {
             Object::BureauCode(BureauCode(bureau)) => {
                 Arc::make_mut(this).own.insert(decoded(key), *bureau);
@@ -127,7 +128,7 @@ impl Names {
         let by_prefix = self.prefixes.iter().filter_map(|(length, all)| all.get(name.get(..*length)?));
         let listing = self.listed.get(name).into_iter().chain(by_prefix).flatten().copied();
         listing
-            .max_by_key(|bureau| (!self.is_suspended(*bureau), self.list(*bureau).map(|it| it.leaf)))
+            .max_by_key(|bureau| (!self.is_suspended(*bureau), self.list(*bureau).map(|list| list.leaf)))
             .or(own)
     }
 

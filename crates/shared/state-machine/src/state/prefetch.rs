@@ -38,6 +38,7 @@ impl LedgerState {
     fn warm(&self, base: &Base, mut wanted: Vec<Wanted>) {
         let is_warm = |key: &[u8]| base.is_cached(key) || self.objects.unspilled(key).is_some();
         wanted.retain(|(key, _)| !is_warm(key));
+
         let bytes = AtomicU64::new(0);
         // A fault is permanent, so the record that needs the object gets it again.
         let load = |key: &[u8]| {
@@ -45,6 +46,7 @@ impl LedgerState {
             bytes.fetch_add(memory_bytes(key, found.as_deref()), Ordering::Relaxed);
             found.is_some()
         };
+
         base.snapshot.in_parallel(wanted.len(), &|number| {
             let (key, then) = &wanted[number];
             // More would evict what was loaded.
@@ -60,13 +62,15 @@ impl LedgerState {
         base: &Base,
         records: impl Iterator<Item = (&'a v1::Record, Option<SideReport>)>,
     ) -> Vec<Wanted> {
-        let (mut keys, mut has_quota) = (Vec::new(), BTreeMap::new());
+        let mut keys = Vec::new();
+        let mut has_quota = BTreeMap::new();
         for (record, side) in records {
             let (exchange, is_consumer) = match &record.body {
-                Some(Body::AccessExecuted(it)) => (&it.exchange, it.side() == v1::Side::Consumer),
-                Some(Body::DataDelivered(it)) => (&it.exchange, false),
+                Some(Body::AccessExecuted(access)) => (&access.exchange, access.side() == v1::Side::Consumer),
+                Some(Body::DataDelivered(delivery)) => (&delivery.exchange, false),
                 _ => continue,
             };
+
             let submitter = BureauNumber(record.submitter);
             if let Some(grant) = cited(record) {
                 if !*has_quota.entry(grant).or_insert_with(|| self.has_quota(base, grant)) {
@@ -77,6 +81,7 @@ impl LedgerState {
             }
             keys.extend(side.map(|side| encode_key::<FirstReport>(&(submitter, side.content))));
         }
+
         has_quota.retain(|_, has_quota| *has_quota);
         keys.extend(has_quota.keys().map(encode_key::<QuotaRows>));
         keys.into_iter().map(|key| (key, Vec::new())).collect()
@@ -86,18 +91,20 @@ impl LedgerState {
     fn has_quota(&self, base: &Base, grant: LeafIndex) -> bool {
         let key = encode_key::<Authorisation>(&grant);
         let has_quota =
-            |object: &Object| Authorisation::of(object).is_some_and(|it| it.quota_start().is_some());
+            |object: &Object| Authorisation::of(object).is_some_and(|grant| grant.quota_start().is_some());
         match self.objects.unspilled(&key) {
             Some(object) => has_quota(object),
-            None => base.is_cached(&key) && matches!(base.get(&key), Ok(Some(it)) if has_quota(&it)),
+            None => base.is_cached(&key) && matches!(base.get(&key), Ok(Some(object)) if has_quota(&object)),
         }
     }
 
     fn wanted<'a>(&self, records: impl Iterator<Item = &'a v1::Record>) -> Vec<Wanted> {
         let mut wanted = Vec::new();
-        let (mut grants, mut data_sets, mut certificates) =
-            (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+        let mut grants = BTreeSet::new();
+        let mut data_sets = BTreeSet::new();
+        let mut certificates = BTreeSet::new();
         let has_terms = self.head.rules >= RulesVersion::LICENCE_TERMS;
+
         let mut add_licence = |issuer: &str, licence: &String| {
             for key in self.names_of_party(issuer).map(|name| (name.to_owned(), licence.clone())) {
                 let terms = has_terms.then(|| encode_key::<LicenceTerms>(&key));
@@ -105,6 +112,7 @@ impl LedgerState {
                 wanted.push((encode_key::<Licence>(&key), then));
             }
         };
+
         for record in records {
             match &record.body {
                 Some(
@@ -128,9 +136,13 @@ impl LedgerState {
                 }
                 _ => {}
             }
+
             let certificate = record.actor.as_ref().and_then(|actor| actor.certificate[..].try_into().ok());
-            certificates.extend(certificate.map(|it: [u8; 32]| (BureauNumber(record.submitter), it)));
+            certificates.extend(
+                certificate.map(|fingerprint: [u8; 32]| (BureauNumber(record.submitter), fingerprint)),
+            );
         }
+
         let grant =
             |leaf: &LeafIndex| (encode_key::<Authorisation>(leaf), vec![encode_key::<RowsUsed>(leaf)]);
         wanted.extend(grants.iter().map(grant));

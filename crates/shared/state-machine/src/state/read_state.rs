@@ -19,8 +19,8 @@ pub(crate) trait ReadState {
     /// Whether two names are one party: equal or, from rules version 3, two names of one bureau.
     fn is_same_party(&self, one: &str, other: &str) -> bool {
         let bureau = |name| self.names().bureau(name);
-        one == other
-            || self.rules() >= RulesVersion::PARTIES && bureau(one).is_some() && bureau(one) == bureau(other)
+        let is_same_bureau = || bureau(one).is_some() && bureau(one) == bureau(other);
+        one == other || self.rules() >= RulesVersion::PARTIES && is_same_bureau()
     }
 
     /// A name, and then the other names of the same party.

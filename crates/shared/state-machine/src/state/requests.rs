@@ -175,6 +175,7 @@ impl RequestWindow {
             if usize::from(content) == CONTENTS_PER_NAME_MAX {
                 return RequestStatus::Exhausted;
             }
+
             let Some(request) = self.get(submitter, request_id, content) else {
                 return match content {
                     _ if self.is_full_for(submitter, bureaus) => RequestStatus::Full,
@@ -186,6 +187,7 @@ impl RequestWindow {
                 return RequestStatus::Duplicate(request);
             }
         }
+
         RequestStatus::Exhausted
     }
 
@@ -215,6 +217,7 @@ impl RequestWindow {
         let Some(oldest) = now.0.checked_sub(REQUEST_ID_WINDOW_MS).map(|oldest| oldest / SLOT_MS) else {
             return;
         };
+
         // Check first, because `make_mut` would copy the table even if nothing has expired.
         while self.log.slots.first_key_value().is_some_and(|(slot, _)| *slot < oldest) {
             let expired = Arc::make_mut(&mut self.log.slots).pop_first();

@@ -94,10 +94,12 @@ impl Stream {
         if sequence > self.next {
             return SequenceStatus::AfterGap;
         }
+
         if sequence < self.floor {
             let is_missing = self.gap_of(sequence).is_some();
             return if is_missing { SequenceStatus::New } else { SequenceStatus::TooOld };
         }
+
         let first = self.contents.partition_point(|content| content.sequence < sequence);
         let same_sequence = self.contents.range(first..).take_while(|content| content.sequence == sequence);
         let mut others = 0;
@@ -107,6 +109,7 @@ impl Stream {
             }
             others += 1;
         }
+
         match others {
             0 => SequenceStatus::New,
             CONTENTS_PER_NAME_MAX.. => SequenceStatus::Exhausted,
@@ -126,8 +129,10 @@ impl Stream {
             self.fill(content.sequence);
             return;
         }
+
         // The last number, `u64::MAX`, is refused earlier, so there is always a next one.
         self.next = self.next.max(content.sequence.saturating_add(1));
+
         // Make room first, because exceeding the capacity would double the stream's memory.
         if self.contents.len() == STREAM_CONTENTS_MAX {
             let lowest = self.contents.front().map_or(0, |content| content.sequence).min(content.sequence);
@@ -136,6 +141,7 @@ impl Stream {
                 return;
             }
         }
+
         let at = self.contents.partition_point(|other| other.sequence <= content.sequence);
         self.contents.insert(at, content);
     }

@@ -91,6 +91,7 @@ impl StateView {
     ) -> Result<(), StoreFault> {
         let own = self.objects.in_memory(bucket);
         own.iter().filter(|(key, _)| prefixes.contains(&key[0])).for_each(|(_, object)| each(object));
+
         let Some(base) = &self.objects.base else { return Ok(()) };
         let mut result = Ok(());
         base.scan(bucket, &mut |key, value| {

@@ -24,12 +24,14 @@ pub(super) fn applied(
     body: &v1::SharingApplied,
 ) -> Result<Effects, Rejection> {
     check_acts_for(state, candidate, &body.applicant, "sharing_applied.applicant")?;
+
     let field = "sharing_applied.data_sets";
     let providers = body.data_sets.iter().map(|data_set| Ok(&entry(state, data_set, field)?.provider));
     let providers = providers.collect::<Result<Vec<_>, Rejection>>()?;
     if providers.windows(2).any(|pair| !state.is_same_party(pair[0], pair[1])) {
         return Err(refuse(field, "are of several providers: apply to each by itself"));
     }
+
     let application = Application {
         submitter: candidate.submitter,
         applicant: body.applicant.clone(),
@@ -67,6 +69,7 @@ pub(super) fn granted(
         &body.data_sets,
         [&field("grantor"), &field("data_sets")],
     )?;
+
     let mut authorisation = first_version(candidate, body);
     let mut effects = Effects::none();
     if body.application.is_some() {
@@ -76,9 +79,11 @@ pub(super) fn granted(
         if !state.is_same_party(&application.applicant, &body.grantee) {
             return Err(refuse(&field, "was made by another applicant than the grantee"));
         }
+
         authorisation.applicant = Some(application.submitter);
         effects.put(&leaf, Application { state: ApplicationState::Granted, ..application.clone() });
     }
+
     effects.put(&candidate.leaf, authorisation);
     Ok(effects)
 }
@@ -121,12 +126,14 @@ pub(super) fn amended(
     let field = |name: &str| format!("authorisation_amended.{name}");
     let (leaf, authorisation) = unrevoked(state, candidate, body.authorisation.as_ref())?;
     let terms = body.terms.as_ref().ok_or_else(|| refuse(&field("terms"), "is missing"))?;
+
     if !state.is_same_party(&terms.grantor, &authorisation.grantor)
         || !state.is_same_party(&terms.grantee, &authorisation.grantee)
     {
         return Err(refuse(&field("terms"), "must keep grantor and grantee: grant a new authorisation"));
     }
     check_grantor(state, candidate, &terms.grantor, &terms.data_sets, [&field("terms.data_sets"); 2])?;
+
     let effective = UnixMillis(body.effective_ms);
     if authorisation.versions.last().is_some_and(|last| effective < last.effective) {
         let detail =
@@ -136,6 +143,7 @@ pub(super) fn amended(
     if authorisation.versions.len() == CHANGES_MAX {
         return Err(refuse(&field("authorisation"), "has too many versions: grant a new authorisation"));
     }
+
     let mut authorisation = authorisation.clone();
     authorisation.versions.push(version(candidate, effective, terms).into());
     Ok(Effects::of(&leaf, authorisation))
@@ -158,6 +166,7 @@ pub(in crate::rules) fn suspend(
 ) -> Result<Authorisation, Rejection> {
     let field = |name: &str| format!("authorisation_suspended.{name}");
     let from = not_before_acceptance(candidate, body.effective_ms);
+
     let mut authorisation = authorisation.clone();
     let is_open = |last: &mut Suspension| last.period.until == Period::ALWAYS.until;
     if let Some(open) = authorisation.suspensions.pop_if(is_open)
@@ -165,6 +174,7 @@ pub(in crate::rules) fn suspend(
     {
         return Err(refuse(&field("authorisation"), "is suspended already"));
     }
+
     if authorisation.suspensions.last().is_some_and(|last| from < last.period.until) {
         let detail = "lies before the last suspension ended: use a later time, or revoke the authorisation";
         return Err(refuse(&field("effective_ms"), detail));
@@ -172,6 +182,7 @@ pub(in crate::rules) fn suspend(
     if authorisation.suspensions.len() == CHANGES_MAX {
         return Err(refuse(&field("authorisation"), "was suspended too often: revoke it"));
     }
+
     let period = Period { from, until: Period::ALWAYS.until };
     authorisation.suspensions.push(Suspension { leaf: candidate.leaf, period });
     Ok(authorisation)
@@ -192,15 +203,18 @@ pub(in crate::rules) fn resume(
     body: &v1::AuthorisationResumed,
 ) -> Result<Authorisation, Rejection> {
     let field = |name: &str| format!("authorisation_resumed.{name}");
+
     let mut authorisation = authorisation.clone();
     let open = authorisation.suspensions.last_mut().filter(|last| last.period.until == Period::ALWAYS.until);
     let Some(suspension) = open else {
         return Err(refuse(&field("authorisation"), "is not suspended"));
     };
+
     let until = not_before_acceptance(candidate, body.effective_ms);
     if until < suspension.period.from {
         return Err(refuse(&field("effective_ms"), "lies before its suspension"));
     }
+
     suspension.period.until = until;
     Ok(authorisation)
 }
@@ -258,6 +272,7 @@ fn controlled<'a>(
     let authorisation = state
         .get::<Authorisation>(&leaf)
         .ok_or_else(|| refuse(&field, "is no authorisation: name a grant's leaf"))?;
+
     if !controls(state, candidate, &authorisation.grantor, authorisation.submitter) {
         return Err(refuse(&field, "was granted by another bureau, which alone may change it"));
     }
@@ -294,6 +309,7 @@ fn check_grantor(
             return Err(refuse(field, "provides through another bureau, which must submit this itself"));
         }
     }
+
     Ok(())
 }
 

@@ -22,6 +22,7 @@ pub(super) fn published(
         let detail = "is in the catalogue, or was: update it, or use a new code";
         return Err(refuse("catalogue_published.data_set", detail));
     }
+
     check_acts_for(state, candidate, &body.provider, "catalogue_published.provider")?;
     if state.rules() >= RulesVersion::PARTIES {
         check_acts_for(state, candidate, &body.data_set, "catalogue_published.data_set")?;
@@ -29,6 +30,7 @@ pub(super) fn published(
     if body.version != 1 {
         return Err(refuse("catalogue_published.version", "must be 1 for a new entry"));
     }
+
     let entry = CatalogueEntry {
         submitter: candidate.submitter,
         provider: body.provider.clone(),
@@ -48,12 +50,14 @@ pub(super) fn updated(
     let field = |name: &str| format!("catalogue_updated.entry.{name}");
     let body = body.entry.as_ref().ok_or_else(|| refuse("catalogue_updated.entry", "is missing"))?;
     let entry = own_entry(state, candidate, &body.data_set, &field("data_set"))?;
+
     if !state.is_same_party(&body.provider, &entry.provider) {
         return Err(refuse(&field("provider"), "can't change: publish the data set under a new code"));
     }
     if usize::try_from(body.version) != Ok(entry.versions.len() + 1) || entry.versions.len() == VERSIONS_MAX {
         return Err(refuse(&field("version"), "must be one more than the version in force"));
     }
+
     let mut entry = entry.clone();
     entry.versions.push(version(candidate, body));
     entry.items = body.items.iter().map(|item| item.code.clone()).collect();

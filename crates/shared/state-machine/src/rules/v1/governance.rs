@@ -43,6 +43,7 @@ pub(in crate::rules) fn effects_of(
 ) -> Result<Effects, Rejection> {
     let adopt = |known: Option<&Adopted>, version: u32| adopted(candidate, known, version);
     let not_yet = |detail: &str| Err(refuse(candidate.kind.row().name, detail));
+
     match candidate.body {
         Body::BureauRegistered(body) => registered(state, body),
         Body::BureauUpdated(body) => updated(state, body),
@@ -70,6 +71,7 @@ pub(in crate::rules) fn effects_of(
 
 fn registered(state: &LedgerState, body: &v1::BureauRegistered) -> Result<Effects, Rejection> {
     let number = BureauNumber(body.number);
+
     if number.0 == 0 || state.get::<Bureau>(&number).is_some() {
         return Err(refuse("bureau_registered.number", "is taken: numbers are never reused"));
     }
@@ -82,6 +84,7 @@ fn registered(state: &LedgerState, body: &v1::BureauRegistered) -> Result<Effect
     if state.get::<BureauCode>(&body.code).is_some() {
         return Err(refuse("bureau_registered.code", "is registered already"));
     }
+
     let bureau = Bureau {
         code: body.code.clone(),
         name: body.name.clone(),
@@ -144,12 +147,14 @@ fn rules_adopted(
     let Some(next) = next.map(RulesVersion) else {
         return Err(refuse(field, "must be one more than the version in force"));
     };
+
     let knows =
         |member: &Member| state.get::<Node>(&member.node_id).is_some_and(|node| node.rules_max >= next);
     if !state.upcoming_members().members.iter().all(knows) {
         let detail = "is not known to every member's build: each must record its capabilities first";
         return Err(refuse(field, detail));
     }
+
     let mut effects = Effects { rules: Some(next), ..Effects::none() };
     if next == RulesVersion::FOLLOW_UP {
         effects.put(&(), CountingStart { at: candidate.accepted_at });

@@ -21,16 +21,20 @@ pub(super) fn issued(
     body: &v1::LicenceIssued,
 ) -> Result<Effects, Rejection> {
     check_acts_for(state, candidate, &body.issuer, "licence_issued.issuer")?;
+
     // Otherwise a bureau could take a name's numbers before it has an owner, and revoke them for good.
     let takes_over = |known: &Licence| {
         state.rules() >= RulesVersion::FOLLOW_UP
             && known.submitter != candidate.submitter
             && state.names().owner(&body.issuer) == Some(candidate.submitter)
     };
-    if state.get::<Licence>(&state.licence_key(&body.issuer, &body.licence)).is_some_and(|it| !takes_over(it))
+    if state
+        .get::<Licence>(&state.licence_key(&body.issuer, &body.licence))
+        .is_some_and(|known| !takes_over(known))
     {
         return Err(refuse("licence_issued.licence", "was issued before: change it, or use a new number"));
     }
+
     Ok(Effects::of(&state.licence_key(&body.issuer, &body.licence), as_issued(candidate, body)))
 }
 

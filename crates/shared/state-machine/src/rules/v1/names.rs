@@ -22,6 +22,7 @@ pub(in crate::rules) fn check_acts_for(
     field: &str,
 ) -> Result<(), Rejection> {
     let is_founders = || name.split_once(':').is_some_and(|(scheme, _)| scheme == FOUNDERS_SCHEME);
+
     match state.names().owner(name) {
         Some(owner) if owner == candidate.submitter => Ok(()),
         Some(owner) if state.names().bureau(name) == Some(owner) => {

@@ -70,7 +70,9 @@ fn answered(
     if objection.answered.is_some() {
         return Err(refuse(field, "is answered already"));
     }
+
     check_acts_for(state, candidate, &objection.provider, field)?;
+
     // A provider that is not a bureau answers through the bureau that published its data set.
     // From rules version 5, no other bureau's entry keeps the owner of the provider's name from answering.
     let is_owner =
@@ -79,6 +81,7 @@ fn answered(
     if entry.is_some_and(|entry| !controls(state, candidate, &entry.provider, entry.submitter)) {
         return Err(refuse(field, "concerns a data set of another bureau, which must answer itself"));
     }
+
     Ok(Effects::of(&leaf, Objection { answered: Some(candidate.leaf), ..objection.clone() }))
 }
 

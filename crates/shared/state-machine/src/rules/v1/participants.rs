@@ -27,6 +27,7 @@ pub(super) fn certificate_bound(
             "is none for this record: receipts of what its key signs show it to everybody",
         ));
     }
+
     let fingerprint = array(&body.fingerprint, &field("fingerprint"))?;
     let is_its_digest = || Suite::Sha256.hash(&[&body.certificate]).0 == fingerprint;
     if !body.certificate.is_empty() && !is_its_digest() {
@@ -35,9 +36,11 @@ pub(super) fn certificate_bound(
     if state.get::<Certificate>(&(bureau, fingerprint)).is_some() {
         return Err(refuse(&field("fingerprint"), "is bound already, or was: bind a new certificate"));
     }
+
     let valid = Period::of(body.valid.as_ref());
     let certificate = Certificate { leaf: candidate.leaf, valid, revoked_from: None };
     let mut effects = Effects::of(&(bureau, fingerprint), certificate);
+
     if !body.admission_key.is_empty() {
         let public_key = array(&body.admission_key, &field("admission_key"))?;
         let proof = array(&body.possession, &field("possession"))?;
@@ -53,11 +56,13 @@ pub(super) fn certificate_bound(
                 ),
             },
         )?;
+
         if state.get::<AdmissionKey>(&public_key).is_some() {
             return Err(refuse(&field("admission_key"), "is bound already: make a new key"));
         }
         effects.put(&public_key, AdmissionKey { bureau, certificate: Some(fingerprint), retired: false });
     }
+
     for_bureau(state, candidate, bureau, effects)
 }
 
@@ -73,10 +78,12 @@ pub(super) fn certificate_revoked(
     let Some(known) = state.get::<Certificate>(&(bureau, fingerprint)) else {
         return Err(refuse(field, "is not bound to this bureau"));
     };
+
     let from = not_before_acceptance(candidate, body.effective_ms);
     if known.revoked_from.is_some_and(|known| !is_brought_forward(candidate, known, from)) {
         return Err(refuse(field, "was revoked before, or is from an earlier time on"));
     }
+
     let revoked = Certificate { revoked_from: Some(from), ..known.clone() };
     for_bureau(state, candidate, bureau, Effects::of(&(bureau, fingerprint), revoked))
 }
@@ -91,6 +98,7 @@ fn for_bureau(
     if bureau == candidate.submitter {
         return Ok(effects);
     }
+
     let field = format!("{}.bureau", candidate.kind.row().name);
     if state.get::<Bureau>(&bureau).is_none() {
         return Err(refuse(&field, "is no bureau of this ledger"));
@@ -98,6 +106,7 @@ fn for_bureau(
     if state.upcoming_members().by_number(bureau).is_some() {
         return Err(refuse(&field, "is another bureau with a member: it decides about its own certificates"));
     }
+
     check_member(state, candidate)?;
     proposal::count(state, candidate, effects)
 }

@@ -28,6 +28,7 @@ pub(in crate::rules) fn count(
 ) -> Result<Effects, Rejection> {
     let digest = digest(state.suite(), candidate.bytes);
     let mut proposals = recent(state, candidate);
+
     let find = |is_match: &dyn Fn(&Proposal) -> bool| {
         proposals.iter().position(|proposal| proposal.digest == digest && is_match(proposal))
     };
@@ -35,6 +36,7 @@ pub(in crate::rules) fn count(
     let known = find(&|proposal| proposal.adopted.is_none())
         .or_else(|| find(&|proposal| approval_of(proposal, candidate.submitter).is_none()));
     let position = known.unwrap_or(proposals.len());
+
     if known.is_none() {
         let is_own = |proposal: &&Proposal| {
             proposal.adopted.is_none()
@@ -46,18 +48,24 @@ pub(in crate::rules) fn count(
         }
         proposals.push(Proposal { digest, approvals: Vec::new(), adopted: None });
     }
+
     let proposal = &mut proposals[position];
     if let Some(before) = approval_of(proposal, candidate.submitter) {
         let detail = format!("was submitted by this bureau before, as leaf {}, and waits", before.leaf);
         return Err(refuse(candidate.kind.row().name, &detail));
     }
-    let (bureau, leaf, accepted_at) = (candidate.submitter, candidate.leaf, candidate.accepted_at);
+
+    let bureau = candidate.submitter;
+    let leaf = candidate.leaf;
+    let accepted_at = candidate.accepted_at;
     proposal.approvals.push(Approval { bureau, leaf, accepted_at });
+
     let mut effects = Effects::none();
     if proposal.adopted.is_none() && has_majority(state, proposal) {
         proposal.adopted = Some(leaf);
         effects = adopted;
     }
+
     effects.put(&(), Proposals(proposals));
     Ok(effects)
 }
@@ -79,12 +87,14 @@ pub(super) fn withdrawn(
 ) -> Result<Effects, Rejection> {
     let leaf = body.proposal.as_ref().map_or(LeafIndex(u64::MAX), |leaf| LeafIndex(leaf.index));
     let is_match = |approval: &Approval| approval.leaf == leaf && approval.bureau == candidate.submitter;
+
     let mut proposals = recent(state, candidate);
     let waiting = proposals.iter_mut().filter(|proposal| proposal.adopted.is_none());
     let Some(proposal) = waiting.into_iter().find(|proposal| proposal.approvals.iter().any(is_match)) else {
         let detail = "is no leaf with which this bureau proposed or approved what still waits";
         return Err(refuse("proposal_withdrawn.proposal", detail));
     };
+
     proposal.approvals.retain(|approval| !is_match(approval));
     proposals.retain(|proposal| !proposal.approvals.is_empty());
     Ok(Effects::of(&(), Proposals(proposals)))

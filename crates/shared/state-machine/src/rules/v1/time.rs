@@ -8,9 +8,11 @@ use crate::judge::Candidate;
 
 /// Judges the claimed time. A decision from the future is refused, a fact is flagged.
 pub(in crate::rules) fn judge(candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
-    let (now, occurred) = (candidate.accepted_at.0, &candidate.occurred);
+    let now = candidate.accepted_at.0;
+    let occurred = &candidate.occurred;
     let is_fact = candidate.kind.row().nature == Nature::Fact;
     let mut verdict = Verdict::NONE;
+
     if occurred.from.0 > now.saturating_add(FUTURE_MS) {
         if !is_fact {
             let detail = "is more than 5 minutes in the future: set the clock, and record the decision when it is made";
@@ -18,10 +20,12 @@ pub(in crate::rules) fn judge(candidate: &Candidate<'_>) -> Result<Verdict, Reje
         }
         verdict.raise(Flag::T02);
     }
+
     // The last instant that the time may mean is one before its end.
     let last = occurred.until.0.saturating_sub(1);
     if is_fact && !candidate.record.historic && now.saturating_sub(last) > LATE_REPORT_MS {
         verdict.raise(Flag::T01);
     }
+
     Ok(verdict)
 }

@@ -33,6 +33,7 @@ pub(in crate::rules) fn judge(state: &impl ReadState, candidate: &Candidate<'_>)
             (Some(_), None) => Verdict::NONE,
         }
     };
+
     match candidate.body {
         Body::AccessExecuted(access) => {
             let AccessExecuted { data_set, consumer, items, purpose, .. } = access;
@@ -79,6 +80,7 @@ pub(in crate::rules) fn covered(
     judge_version: impl Fn(&AuthorisationVersion) -> Verdict,
 ) -> Verdict {
     let occurred = &candidate.occurred;
+
     let mut best: Option<Verdict> = None;
     for (position, version) in authorisation.versions.iter().enumerate() {
         let instants = instants(authorisation, position, occurred);
@@ -91,6 +93,7 @@ pub(in crate::rules) fn covered(
             best = if better { Some(verdict) } else { best };
         }
     }
+
     best.unwrap_or_else(|| {
         let in_effect =
             authorisation.versions.iter().rev().find(|version| version.effective <= occurred.from);
@@ -134,6 +137,7 @@ pub(in crate::rules) fn check_terms(
 ) -> Verdict {
     let lacks =
         |covered: &[String], used: &str| covered.binary_search_by(|one| one.as_str().cmp(used)).is_err();
+
     let mut verdict = Verdict::NONE;
     if lacks(&version.data_sets, used.data_set) {
         verdict.raise(Flag::A05);
@@ -144,10 +148,12 @@ pub(in crate::rules) fn check_terms(
     if !version.purposes.is_empty() && !used.purpose.is_empty() && lacks(&version.purposes, used.purpose) {
         verdict.raise(Flag::A08);
     }
+
     let is_processor =
         !version.processor.is_empty() && state.is_same_party(&version.processor, used.consumer);
     if !state.is_same_party(&authorisation.grantee, used.consumer) && !is_processor {
         verdict.raise(Flag::A07);
     }
+
     verdict
 }

@@ -15,6 +15,7 @@ pub(super) fn judge(state: &impl ReadState, candidate: &Candidate<'_>, accepted:
     if is_confidential(record) && !is_supervisor(state, BureauNumber(record.supervisor)) {
         accepted.verdict.raise(Flag::V01);
     }
+
     // Skip the checks below: an older system had other certificates, and exports its rows in any order.
     if record.historic {
         return;
@@ -23,6 +24,7 @@ pub(super) fn judge(state: &impl ReadState, candidate: &Candidate<'_>, accepted:
     if certificate.is_some_and(|fingerprint| !is_valid(state, candidate, fingerprint)) {
         accepted.verdict.raise(Flag::C01);
     }
+
     if let Some(stream) = record.stream.as_ref().filter(|_| candidate.kind.row().nature == Nature::Fact) {
         judge_clock(state, candidate, stream, accepted);
     }
@@ -53,10 +55,12 @@ fn judge_clock(
     if clock.is_some_and(|clock| stream.sequence <= clock.sequence) {
         return;
     }
+
     let last = candidate.occurred.until.0.saturating_sub(1);
     if clock.is_some_and(|clock| clock.at.0.saturating_sub(last) > FUTURE_MS) {
         accepted.verdict.raise(Flag::T03);
     }
+
     // A time that is flagged as wrong must not make its successor look wrong.
     if !accepted.verdict.has(Flag::T02) {
         accepted.effects.put(&name, StreamClock { sequence: stream.sequence, at: candidate.occurred.from });

@@ -30,6 +30,7 @@ pub(super) fn changed(
     if terms.len() >= CONDITIONS_MAX {
         return Err(refuse("licence_changed.licence", "was changed too often: issue a new licence"));
     }
+
     terms.push(conditions_from(candidate.accepted_at, body.valid, body.consent_required));
     effects.put(&key, LicenceHistory { terms });
     Ok(())
@@ -52,6 +53,7 @@ pub(in crate::rules) fn history(
     if let Some(history) = state.object::<LicenceHistory>(key) {
         return history.terms.clone();
     }
+
     let current = |licence: &Licence| Conditions {
         from: history_start(state, candidate),
         valid: licence.valid.clone(),
@@ -77,9 +79,11 @@ pub(in crate::rules) fn judge(
 ) -> Verdict {
     let unknown = Conditions { from: UnixMillis(0), valid: Period::ALWAYS, consent_required: false };
     let ends = history.iter().map(|next| next.from).chain([Period::ALWAYS.until]);
+
     let verdicts = std::iter::once(&unknown).chain(history).zip(ends).filter_map(|(terms, until)| {
         let from = if rules >= RulesVersion::FOLLOW_UP { UnixMillis(0) } else { terms.from };
         let instants = occurred.overlap(&Period { from, until })?;
+
         let mut verdict = Verdict::NONE;
         if !instants.overlap(&terms.valid).is_some_and(|valid| is_in_force(licence, &valid)) {
             verdict.raise(Flag::L01);
@@ -89,12 +93,14 @@ pub(in crate::rules) fn judge(
         }
         Some(verdict)
     });
+
     verdicts.min_by_key(|verdict| verdict.0.count_ones()).unwrap_or_default()
 }
 
 /// Whether the licence is neither suspended nor revoked at some of these instants.
 pub(in crate::rules) fn is_in_force(licence: &Licence, instants: &Period) -> bool {
-    let mut suspensions: Vec<&Period> = licence.suspensions.iter().map(|it| &it.period).collect();
+    let mut suspensions: Vec<&Period> =
+        licence.suspensions.iter().map(|suspension| &suspension.period).collect();
     suspensions.sort_unstable_by_key(|period| period.from);
     let skip = |from: UnixMillis, period: &&Period| if period.contains(from) { period.until } else { from };
     let first = suspensions.iter().fold(instants.from, skip);

@@ -30,7 +30,9 @@ pub(super) fn invited(
     let invitation = Invitation::decode(text)
         .and_then(|read| read.request().check_ledger(&state.members().origin, state.suite()).map(|()| read))
         .map_err(|error| refuse(DOCUMENT, &format!("is not a valid invitation: {error}")))?;
-    let (node, mut changes) = (invitation.node(), changes(state));
+
+    let node = invitation.node();
+    let mut changes = changes(state);
     let refused = |detail: &str| Err(refuse(DOCUMENT, detail));
     if state.get::<Node>(&node.node_id).is_some() {
         return refused("gives out a node ID that is taken: create the invitation again");
@@ -38,6 +40,7 @@ pub(super) fn invited(
     if changes.bytes() > CHANGES_BYTES_MAX {
         return refused("finds no room: this ledger has had too many membership changes");
     }
+
     let earlier: Vec<NodeEntry> = changes.invitations().map(|earlier| earlier.node().clone()).collect();
     let open: Vec<&NodeEntry> = earlier.iter().filter(|other| is_open(state, other.node_id)).collect();
     if open.iter().any(|other| other.number == node.number) {
@@ -46,6 +49,7 @@ pub(super) fn invited(
     if open.len() == OPEN_MAX {
         return refused("finds too many open invitations: cancel one first");
     }
+
     let shares_identity = |other: &NodeEntry| {
         let (ours, theirs) = (&node.contact, &other.contact);
         ours.trust_domain == theirs.trust_domain || ours.ca_certificate == theirs.ca_certificate
@@ -76,7 +80,8 @@ pub(super) fn admitted(state: &LedgerState, body: &v1::MemberAdmitted) -> Result
 /// A member leaves at the end of the batch, or an invitation is cancelled.
 pub(super) fn removed(state: &LedgerState, body: &v1::MemberRemoved) -> Result<Effects, Rejection> {
     let field = "member_removed.node_id";
-    let (node_id, bureau) = (NodeId(body.node_id), BureauNumber(body.bureau));
+    let node_id = NodeId(body.node_id);
+    let bureau = BureauNumber(body.bureau);
     if state.get::<Node>(&node_id).is_none_or(|node| node.removed || node.bureau != bureau) {
         return Err(refuse(field, "is neither the member nor an invited node of this bureau"));
     }
@@ -84,7 +89,9 @@ pub(super) fn removed(state: &LedgerState, body: &v1::MemberRemoved) -> Result<E
     let mut changes = changes(state);
     let is_cancelled = |node: &NodeEntry| node.number == bureau && is_open(state, node.node_id);
     let cancelled = changes.invitations().find(|invitation| is_cancelled(invitation.node()));
-    changes.invitations.retain(|text| cancelled.as_ref().is_none_or(|it| it.to_string() != *text));
+    changes
+        .invitations
+        .retain(|text| cancelled.as_ref().is_none_or(|invitation| invitation.to_string() != *text));
 
     let mut effects = if is_open(state, node_id) {
         Effects::of(&(), changes)
@@ -105,14 +112,17 @@ pub(super) fn completed(state: &LedgerState, note: &[u8]) -> Result<Effects, Rej
     let mut changes = changes(state);
     let outgoing =
         changes.outgoing().ok_or_else(|| refuse(DOCUMENT, "completes no change: none is under way"))?;
+
     let invalid =
         |error: &dyn std::fmt::Display| refuse(DOCUMENT, &format!("is not a valid handover: {error}"));
     let mut checkpoint = Checkpoint::parse(note).map_err(|error| invalid(&error))?;
+
     // Every later receipt carries this note, so drop the signatures that prove nothing.
     let lists = [&outgoing, state.members()];
     checkpoint.lines.retain(|line| lists.iter().any(|list| list.by_cosigning_line(line).is_some()));
     let handover = Handover { members: state.members().encode(), checkpoint };
     handover.verify(&outgoing).map_err(|error| invalid(&error))?;
+
     changes.notes.push(handover.checkpoint.to_note());
     Ok(Effects::of(&(), changes))
 }
@@ -135,7 +145,8 @@ const fn earliest_start(state: &LedgerState) -> TreeSize {
 
 /// The member list with an invited node, or why it cannot be a member.
 fn with_node(state: &LedgerState, invitation: &Invitation) -> Result<MemberList, String> {
-    let (node, members) = (invitation.node(), state.upcoming_members());
+    let node = invitation.node();
+    let members = state.upcoming_members();
     let replaced = members.by_number(node.number);
     if replaced.map(|member| member.node_id) != invitation.replaces() {
         return Err("must replace its bureau's member, if and only if it has one".to_owned());
@@ -143,10 +154,12 @@ fn with_node(state: &LedgerState, invitation: &Invitation) -> Result<MemberList,
     if replaced.is_some_and(|member| member.code != node.code) {
         return Err("must have the code of the member that it replaces".to_owned());
     }
+
     let keeps_key = replaced.is_some_and(|member| member.admission_key == node.admission_key);
     if !keeps_key && state.get::<AdmissionKey>(&node.admission_key).is_some() {
         return Err("has an admission key that was used before: create new keys".to_owned());
     }
+
     let members = members.changed(invitation.replaces(), Some(node.member()), earliest_start(state));
     check_room(&members, state.head().rules)?;
     members.validate().map_err(|error| format!("gives an invalid member list: {error}"))?;
@@ -179,6 +192,7 @@ fn registered(state: &LedgerState, node: &NodeEntry) -> Result<Effects, Rejectio
     if is_known && owners.is_empty() {
         return Err(refuse(DOCUMENT, "gives out a bureau number that is taken: create the invitation again"));
     }
+
     let mut effects = Effects::none();
     if !is_known {
         effects.put(&node.number, Bureau::of_node(node));
@@ -201,6 +215,7 @@ fn begin_change(
             "must wait until the previous change is complete: see `muniment member list`",
         ));
     }
+
     changes.ended.push(state.members().to_string());
     Ok(Effects { members: Some(members), ..Effects::of(&(), changes) })
 }

@@ -36,13 +36,19 @@ impl<'a> Transfer<'a> {
             Body::AccessExecuted(access) => {
                 let v1::AccessExecuted { exchange, provider, consumer, data_set, items, purpose, .. } =
                     access;
-                let (cited, side, rows) = (access.authorisation, access.side(), access.rows);
+
+                let cited = access.authorisation;
+                let side = access.side();
+                let rows = access.rows;
                 let used = DataUse { data_set, consumer, items, purpose };
                 Some(Self { exchange, cited, provider, data_set, side, rows, used })
             }
             Body::DataDelivered(delivery) => {
                 let v1::DataDelivered { exchange, provider, consumer, data_set, .. } = delivery;
-                let (cited, side, rows) = (delivery.authorisation, v1::Side::Provider, delivery.rows);
+
+                let cited = delivery.authorisation;
+                let side = v1::Side::Provider;
+                let rows = delivery.rows;
                 let used = DataUse { data_set, consumer, items: &[], purpose: "" };
                 Some(Self { exchange, cited, provider, data_set, side, rows, used })
             }
@@ -97,6 +103,7 @@ pub(in crate::rules) fn consented(
         let detail = "has too many consents under this authorisation: grant a new one";
         return Err(refuse("onward_transfer_consented.recipient", detail));
     }
+
     consents
         .given
         .push(Consent { accepted_at: candidate.accepted_at, period: Period::of(body.period.as_ref()) });
@@ -110,8 +117,10 @@ pub(in crate::rules) fn judge(state: &impl ReadState, candidate: &Candidate<'_>,
     if is_closed(state, candidate, &transfer) {
         accepted.verdict.raise(Flag::A10);
     }
+
     let Some(leaf) = transfer.cited.map(|cited| LeafIndex(cited.index)) else { return };
     let Some(known) = state.object::<Authorisation>(&leaf) else { return };
+
     let is_onward = is_onward(state, known, transfer.provider);
     // An onward transfer takes no more rows from the grantor, and nor does a repeated report.
     let has_rows = transfer.rows_under(state, known, candidate) > 0;
@@ -121,6 +130,7 @@ pub(in crate::rules) fn judge(state: &impl ReadState, candidate: &Candidate<'_>,
     } else {
         takes_rows.then(|| count(state, candidate, (leaf, known), &transfer, &mut accepted.effects))
     };
+
     let is_over = |version: &AuthorisationVersion| version.quota_rows > 0 && total > Some(version.quota_rows);
     // A late report's total includes uses under later versions, so it may use their quota too.
     let last_allowing = known.versions.iter().rfind(|version| {
@@ -134,6 +144,7 @@ pub(in crate::rules) fn judge(state: &impl ReadState, candidate: &Candidate<'_>,
     if !is_onward && !known.versions.iter().any(|version| exceeds(version)) {
         return;
     }
+
     let has_consent = is_onward && has_consent(state, candidate, leaf, transfer.used.consumer);
     let version_flags = covered(known, candidate, |version| {
         let mut verdict = check_terms(state, known, version, &transfer.used);
@@ -145,6 +156,7 @@ pub(in crate::rules) fn judge(state: &impl ReadState, candidate: &Candidate<'_>,
         }
         if exceeds(version) { verdict.with(Flag::A09) } else { verdict }
     });
+
     accepted.verdict = Verdict(without(accepted.verdict, &VERSION_FLAGS).0 | version_flags.0);
 }
 
@@ -165,12 +177,15 @@ fn count(
     let side =
         if transfer.side == v1::Side::Consumer { &mut used.by_consumer } else { &mut used.by_provider };
     *side = side.saturating_add(transfer.rows);
-    let (total, submitter) = (*side, candidate.submitter);
+    let total = *side;
+    let submitter = candidate.submitter;
+
     let is_submitters =
         |name: &str, recorded_by| state.names().owner(name).or(recorded_by) == Some(submitter);
     let is_grantor = is_submitters(&known.grantor, Some(known.submitter));
     let is_grantee = is_submitters(&known.grantee, known.applicant)
         || known.versions.iter().any(|version| is_submitters(&version.processor, None));
+
     let counts = if state.rules() < RulesVersion::PARTIES {
         // A bureau that recorded the grant or its application counts after losing the name.
         is_grantor || is_grantee || known.submitter == submitter || known.applicant == Some(submitter)
@@ -179,6 +194,7 @@ fn count(
     } else {
         is_grantor
     };
+
     if counts {
         effects.put(&leaf, used);
     }
@@ -211,8 +227,11 @@ pub(in crate::rules) fn is_closed(
         return false;
     }
 
-    let withdrawn =
-        || state.object::<Withdrawal>(data_set).map_or_else(|| history_start(state, candidate), |it| it.at);
+    let withdrawn = || {
+        state
+            .object::<Withdrawal>(data_set)
+            .map_or_else(|| history_start(state, candidate), |withdrawal| withdrawal.at)
+    };
     let end = entry.withdrawn.map_or(Period::ALWAYS.until, |_| withdrawn());
     let not_shared = i32::from(v1::ShareClass::NotShared).unsigned_abs();
     // The first version also applies to the time before it was published.

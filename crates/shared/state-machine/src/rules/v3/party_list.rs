@@ -22,6 +22,7 @@ pub(super) fn adopted(
         let detail = "names no bureau: write parties/NUMBER, with a number from `muniment bureau list`";
         refuse("vocabulary_adopted.name", &format!("{} {detail}", vocabulary.name))
     })?;
+
     let mut effects = governance::effects_of(state, candidate)?;
     let listed = state.names().list(bureau).map_or(&[][..], |list| &list.parties);
     // Check only new entries, or a bureau registered later under a listed prefix would freeze the list.
@@ -32,6 +33,7 @@ pub(super) fn adopted(
             })?;
         }
     }
+
     effects.put(&bureau, PartyList::of(&vocabulary.words, candidate.leaf));
     Ok(effects)
 }
@@ -40,24 +42,31 @@ pub(super) fn adopted(
 fn check_new(state: &LedgerState, bureau: BureauNumber, entry: Entry<'_>) -> Result<(), String> {
     let names = state.names();
     let code_of = |number| state.get::<Bureau>(&number).map_or("", |bureau| &bureau.code);
+
     entry.check().map_err(|error| format!("cannot be listed: {error}"))?;
     if names.is_suspended(bureau) {
         return Err(format!("cannot go to {}, which is suspended: choose another bureau", code_of(bureau)));
     }
-    if let Some((name, other)) = names.own_names().find(|it| entry.covers(it.0) && !names.is_suspended(it.1))
+
+    if let Some((name, other)) =
+        names.own_names().find(|&(name, owner)| entry.covers(name) && !names.is_suspended(owner))
     {
         let remedy = "leave it out, or list a longer prefix; only a suspended bureau's names can move";
         return Err(format!("covers {name}, the own name of bureau {}: {remedy}", code_of(other)));
     }
+
     let is_of_bureaus = entry.0.split_once(':').is_some_and(|(scheme, _)| scheme == FOUNDERS_SCHEME);
     if is_of_bureaus && names.bureau(entry.0).is_none() {
         return Err("is reserved for bureaus: list only the exact name of a suspended one".to_owned());
     }
+
     for (other, list) in names.lists().filter(|(other, _)| *other != bureau && !names.is_suspended(*other)) {
         if let Some(party) = list.parties.iter().find(|party| entry.overlaps(Entry(&party.code))) {
-            let (code, other) = (&party.code, code_of(other));
+            let code = &party.code;
+            let other = code_of(other);
             return Err(format!("overlaps {code} on the list of {other}: remove it from that list first"));
         }
     }
+
     Ok(())
 }

@@ -78,6 +78,7 @@ impl<'a> Edit<'a> {
             "exchange" => changed.side = CountedSide::new(suite, grant, is_consumer, self.value),
             _ => return None,
         }
+
         Some(changed)
     }
 

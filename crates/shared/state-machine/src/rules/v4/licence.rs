@@ -18,12 +18,13 @@ pub(in crate::rules) fn suspensions(
     candidate: &Candidate<'_>,
     stated: &Period,
 ) -> Vec<Suspension> {
-    let with_start = known.iter().filter(|it| it.period.from == stated.from);
-    let replaced: BTreeSet<LeafIndex> = with_start.map(|it| it.leaf).collect();
+    let with_start = known.iter().filter(|suspension| suspension.period.from == stated.from);
+    let replaced: BTreeSet<LeafIndex> = with_start.map(|suspension| suspension.leaf).collect();
     let (replaced, mut all): (Vec<_>, Vec<_>) =
-        known.iter().cloned().partition(|it| replaced.contains(&it.leaf));
+        known.iter().cloned().partition(|suspension| replaced.contains(&suspension.leaf));
+
     let ahead = Period { from: candidate.accepted_at, ..Period::ALWAYS };
-    let periods = replaced.iter().map(|it| &it.period).chain([&ahead]);
+    let periods = replaced.iter().map(|suspension| &suspension.period).chain([&ahead]);
     let mut periods: Vec<Period> = periods.filter_map(|period| period.overlap(stated)).collect();
     periods.sort_unstable_by_key(|period| period.from);
     periods.dedup_by(|next, last| {
@@ -33,6 +34,7 @@ pub(in crate::rules) fn suspensions(
         }
         touches
     });
+
     let empty = |at: UnixMillis| Period { from: at, until: at };
     let start = periods.first().is_some_and(|first| first.from != stated.from).then(|| empty(stated.from));
     all.extend(start.into_iter().chain(periods).map(|period| Suspension { leaf: candidate.leaf, period }));

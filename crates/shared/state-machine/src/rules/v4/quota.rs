@@ -25,17 +25,21 @@ pub(in crate::rules) fn count(
     if has_quota && !known.is_under_quota(candidate.occurred.from) {
         return None;
     }
-    let (submitter, is_consumer) = (candidate.submitter, transfer.side == v1::Side::Consumer);
+
+    let submitter = candidate.submitter;
+    let is_consumer = transfer.side == v1::Side::Consumer;
     let is_counted = uses_side(state, known, is_consumer, submitter);
     let rows = transfer.rows_under(state, known, candidate);
     let mut added = if is_served(candidate) { rows } else { 0 };
     let summed = || state.object::<RowsUsed>(&grant).cloned().unwrap_or_default();
+
     if !has_quota || predates_counting(state, known, candidate) {
         if is_counted {
             effects.put(&grant, adjusted(summed(), is_consumer, [0, added]).0);
         }
         return None;
     }
+
     // A prediction has no side, and so belongs to no earlier exchange.
     let is_prediction = candidate.side.is_none();
     if state.rules() >= RulesVersion::UNSTATED_LIMITS && !is_prediction && !is_party(state, known, submitter)
@@ -43,6 +47,7 @@ pub(in crate::rules) fn count(
         // Its flag would tell a stranger how many rows are left.
         return None;
     }
+
     if is_counted && !is_prediction {
         let report = CountedReport {
             side: CountedSide::new(state.suite(), grant, is_consumer, transfer.exchange),
@@ -54,10 +59,12 @@ pub(in crate::rules) fn count(
         [_, added] = change(state, submitter, &report, 0, effects);
         effects.put(&(submitter, candidate.leaf), report);
     }
+
     let (used, mut total) = adjusted(counted(state, grant), is_consumer, [0, added]);
     if is_counted {
         effects.put(&grant, QuotaRows { used });
     }
+
     // An upgrade must not reopen a spent quota at the gateways. Unlike a flag, a refusal can be undone.
     if is_prediction {
         (_, total) = adjusted(summed(), is_consumer, [0, total]);
@@ -137,11 +144,13 @@ pub(super) fn correct(
         let [lost, _] = change(&CountedReport { rows: 0, ..report.clone() }, report.counted());
         [lost, change(&changed, 0)[1]]
     };
+
     // A bureau that has lost the name must not use up its successor's rows.
     let may_add = || state.get(&grant).is_some_and(|known| uses_side(state, known, is_consumer, submitter));
     if (changed.counted() > report.counted() || rows[1] > rows[0]) && !may_add() {
         return None;
     }
+
     effects.put(&grant, QuotaRows { used: adjusted(counted(state, grant), is_consumer, rows).0 });
     effects.objects.extend(exchanges.objects);
     effects.put(&(submitter, target.leaf), changed);
@@ -196,11 +205,14 @@ fn change(
     let key = (submitter, report.side);
     let mut rows = state.object::<ExchangeRows>(&key).cloned().unwrap_or_default();
     let before = rows.counted();
+
     let own = if report.is_delivery { &mut rows.delivered } else { &mut rows.accessed };
     *own = own.saturating_sub(previous.into()).saturating_add(report.counted().into());
     let after = rows.counted();
+
     effects.put(&key, rows);
-    [before.saturating_sub(after), after.saturating_sub(before)].map(|it| it.try_into().unwrap_or(u64::MAX))
+    [before.saturating_sub(after), after.saturating_sub(before)]
+        .map(|difference| difference.try_into().unwrap_or(u64::MAX))
 }
 
 fn counted(state: &impl ReadState, grant: LeafIndex) -> RowsUsed {

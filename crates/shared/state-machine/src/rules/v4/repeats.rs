@@ -37,6 +37,7 @@ pub(in crate::rules) fn judge(
         if let Some(&FirstReport { leaf: report }) = state.get(&(submitter, side.content)) {
             // The retry's leaf may be the only one that its submitter knows, and can correct.
             let key = (submitter, report);
+
             if state.get::<CountedReport>(&key).is_some() || state.get::<UncountedReport>(&key).is_some() {
                 let link = CountedLink { report, is_correction: false };
                 accepted.effects.put(&(submitter, candidate.leaf), link);
@@ -45,6 +46,7 @@ pub(in crate::rules) fn judge(
         }
         accepted.effects.put(&(submitter, side.content), FirstReport { leaf: candidate.leaf });
     }
+
     let name = match state.exchanges().content(&side.name) {
         None => side.name,
         Some(first) if first[..HALF] == side.content[..HALF] => return accepted.verdict.raise(Flag::S04),
@@ -57,6 +59,7 @@ pub(in crate::rules) fn judge(
             name
         }
     };
+
     let mut content = side.content;
     content[HALF..].copy_from_slice(&row_of(state, candidate));
     accepted.effects.side = Some(SideReport { name, content });
@@ -92,7 +95,7 @@ pub(crate) fn is_copy(state: &LedgerState, candidate: &Candidate<'_>) -> bool {
 /// can share a position, so S01 and S02 would mean nothing.
 pub(crate) fn is_imported(state: &LedgerState, record: &v1::Record) -> bool {
     state.rules() >= RulesVersion::FOLLOW_UP
-        && record.stream.as_ref().is_some_and(|it| is_import_stream(&it.id))
+        && record.stream.as_ref().is_some_and(|stream| is_import_stream(&stream.id))
 }
 
 /// The name under which a report is remembered that is not its side's first.

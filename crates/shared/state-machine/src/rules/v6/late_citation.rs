@@ -110,6 +110,7 @@ fn edited(state: &LedgerState, kept: &UncountedReport, edit: &Edit<'_>) -> Optio
             None => changed.report = edit.applied(state.suite(), &kept.report)?,
         },
     }
+
     Some(changed)
 }
 
