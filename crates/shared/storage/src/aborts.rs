@@ -35,11 +35,15 @@ impl Aborts {
 
     fn parse(text: &str) -> Option<Self> {
         let mut lines = text.strip_suffix('\n')?.split('\n');
-        let (title, log_index, count, build) = (lines.next()?, lines.next()?, lines.next()?, lines.next()?);
+        let title = lines.next()?;
+        let log_index = lines.next()?;
+        let count = lines.next()?;
+        let build = lines.next()?;
         if title != TITLE || lines.next().is_some() {
             return None;
         }
-        let (log_index, count) = (LogIndex(log_index.parse().ok()?), count.parse().ok()?);
+        let log_index = LogIndex(log_index.parse().ok()?);
+        let count = count.parse().ok()?;
         Some(Self { log_index, count, build: build.to_owned() })
     }
 

@@ -23,6 +23,7 @@ pub(crate) fn new_damage_dir(
 ) -> Result<PathBuf, StorageError> {
     let parent = data_dir.join(DAMAGED);
     let numbered = (1_u32..).map(|number| parent.join(format!("{number:04}")));
+
     for path in numbered {
         if !is_dir(disk, &path)? {
             disk.create_dir_all(&path).at("create", &path)?;
@@ -31,6 +32,7 @@ pub(crate) fn new_damage_dir(
             return Ok(path);
         }
     }
+
     Err(StorageError::refused(format!("{} holds 2^32 directories", parent.display())))
 }
 

@@ -63,12 +63,15 @@ impl DataDir {
         disk.create_dir_all(path).at("create", path)?;
         sync_ancestors(&*disk, path)?;
         let lock = lock_data_dir(&*disk, path)?;
+
         let mut repairs = Vec::new();
         for name in [DAMAGED, INCOMING, REPAIR, PLACING] {
             repairs.extend(move_aside_non_directory(&*disk, &path.join(name))?);
         }
+
         repairs.extend(restore_from_copy(&*disk, path, IDENTITY_FILE, |_| ())?);
         identity.claim(&*disk, path)?;
+
         for name in [CURRENT_FILE, DERIVED_FILE, DERIVING_FILE].map(|name| format!("ledger/{name}")) {
             repairs.extend(restore_from_copy(&*disk, path, &name, progress)?);
             repairs.extend(move_aside_if_damaged(&*disk, path, &name)?);
@@ -77,9 +80,11 @@ impl DataDir {
             repairs.extend(restore_from_copy(&*disk, path, name, |_| ())?);
             repairs.extend(move_aside_if_damaged(&*disk, path, name)?);
         }
+
         put_in_place::recover(&*disk, path)?;
         clear_placing(&*disk, path)?;
         repairs.extend(replace_stale_current(&*disk, &path.join("ledger"))?);
+
         Ok(Self { disk, path: path.to_owned(), identity: identity.clone(), lock: lock.into(), repairs })
     }
 
@@ -93,7 +98,9 @@ impl DataDir {
     /// until both values are dropped.
     #[must_use]
     pub fn with_disk(&self, disk: Arc<dyn Disk>) -> Self {
-        let (path, identity, repairs) = (self.path.clone(), self.identity.clone(), self.repairs.clone());
+        let path = self.path.clone();
+        let identity = self.identity.clone();
+        let repairs = self.repairs.clone();
         Self { disk, path, identity, lock: Arc::clone(&self.lock), repairs }
     }
 
@@ -196,26 +203,31 @@ impl DataDir {
     /// # Errors
     /// If disk I/O fails.
     pub fn rewind_to_snapshot(&mut self, purged: Option<LogIndex>) -> Result<(), StorageError> {
-        let (disk, ledger_dir) = (&*self.disk, self.ledger_dir());
+        let disk = &*self.disk;
+        let ledger_dir = self.ledger_dir();
         let found = list(disk, &ledger_dir)?;
+
         let matches_files = |point: &Current| {
             let mut common = point.lengths.iter().filter(|(file, _)| file.is_common());
             common.all(|(file, length)| found.get(file).is_some_and(|found_length| found_length >= length))
         };
         let is_reached_by_log =
             |point: &Current| point.point.position.map(|position| position.log_index) >= purged;
+
         let snapshot =
             load_valid(disk, &ledger_dir, DERIVED_FILE)?.filter(is_reached_by_log).filter(matches_files);
         let point = match snapshot {
             None => load_valid(disk, &ledger_dir, CURRENT_FILE)?.filter(matches_files),
             snapshot => snapshot,
         };
+
         let (name, what) = match &point {
             Some(_) => ("ledger/world", "ledger/world: no state dump reaches the start of the Raft log"),
             None => ("ledger", "ledger: no recovery point matches its files, so they are rebuilt"),
         };
         let unusable = self.path.join(name);
         let has_dumps = disk.list(&dumps(&ledger_dir)).is_ok_and(|dumps| !dumps.is_empty());
+
         if has_dumps || point.is_none() && found.keys().any(|file| file.is_common()) {
             let damage_dir = new_damage_dir(disk, &self.path, what)?;
             for entry in disk.list(&unusable).at("list", &unusable)? {
@@ -229,11 +241,13 @@ impl DataDir {
                     )?;
                 }
             }
+
             self.repairs.push(format!(
                 "{what}; the old files are kept in {}, and may be deleted",
                 damage_dir.display()
             ));
         }
+
         disk.create_dir_all(&unusable).at("create", &unusable)?;
         let point = point.unwrap_or_else(|| Current::empty(&self.identity));
         store_as_current(disk, &ledger_dir, point)

@@ -44,11 +44,13 @@ pub(crate) fn restore_from_copy<T: PartialOrd>(
     let path = data_dir.join(name);
     let copy = copy_of(&path);
     let (original, second) = (read_valid(disk, &path)?, read_valid(disk, &copy)?);
+
     // The copy is written last, so no crash leaves it newer than the file.
     let is_older = original
         .as_deref()
         .zip(second.as_deref())
         .is_some_and(|(original, second)| progress(original) < progress(second));
+
     match (original.filter(|_| !is_older), second) {
         (Some(original), second) => {
             if second.is_none() && is_dir(disk, &copy).unwrap_or(false) {
@@ -68,6 +70,7 @@ pub(crate) fn restore_from_copy<T: PartialOrd>(
                 false => "its digest does not match",
             };
             let found = format!("{name}: {what}; restored from its copy");
+
             let damage_dir = new_damage_dir(disk, data_dir, &found)?;
             move_aside(disk, &path, &damage_dir, name)?;
             replace_file(disk, &path, &second)?;
@@ -88,12 +91,14 @@ pub(crate) fn move_aside_if_damaged(
     if matches!(exists(disk, &path), Ok(false)) || read_valid(disk, &path)?.is_some() {
         return Ok(None);
     }
+
     let found = format!("{name}: the digests of both the file and its copy do not match");
     let damage_dir = new_damage_dir(disk, data_dir, &found)?;
     for path in [&copy_of(&path), &path] {
         let name = path.strip_prefix(data_dir).unwrap_or(path).display().to_string();
         move_aside(disk, path, &damage_dir, &name)?;
     }
+
     Ok(Some(found))
 }
 
@@ -108,7 +113,9 @@ pub(crate) fn describe_damage(disk: &dyn Disk, path: &Path) -> Result<Option<Str
     if read_valid(disk, path)?.is_some() {
         return Ok(None);
     }
-    let (is_there, copy) = (exists(disk, path)?, copy_of(path));
+
+    let is_there = exists(disk, path)?;
+    let copy = copy_of(path);
     let found = match (is_there, read_valid(disk, &copy)?.is_some()) {
         (true, true) => format!("its digest does not match{RESTORED_FROM_COPY}"),
         (false, true) => format!("it is missing{RESTORED_FROM_COPY}"),

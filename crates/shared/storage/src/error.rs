@@ -76,6 +76,7 @@ impl StorageError {
         /// `EIO`, `ELOOP` and `EUCLEAN`, which have no `ErrorKind`: a bad sector, a loop of symbolic links
         /// and a damaged file system.
         const UNREADABLE: [i32; 3] = [5, 40, 117];
+
         match self {
             Self::Corrupt { .. } => true,
             Self::Io { action: "open" | "read" | "measure", error, .. } => {

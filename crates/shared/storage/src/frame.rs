@@ -110,9 +110,11 @@ impl Chain {
         buffer.extend_from_slice(&self.sequence.to_be_bytes());
         buffer.extend_from_slice(&[0; 4]);
         payload(buffer);
+
         let seed = self.seed();
         let crc = frame_crc(seed, &buffer[start..]);
         buffer[start + CHECKED_HEADER..start + FRAME_HEADER].copy_from_slice(&crc.to_be_bytes());
+
         self.previous = crc;
         self.sequence += 1;
         seed

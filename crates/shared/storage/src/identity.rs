@@ -117,6 +117,7 @@ impl Identity {
     pub fn load(disk: &dyn Disk, data_dir: &Path) -> Result<Option<Self>, IdentityError> {
         let path = data_dir.join(IDENTITY_FILE);
         let found = Self::load_from(disk, &path);
+
         let is_lost = match &found {
             Ok(found) => found.is_none(),
             Err(IdentityError::Storage(error)) => error.is_damage(),
@@ -125,6 +126,7 @@ impl Identity {
         if !is_lost {
             return found;
         }
+
         match Self::load_from(disk, &copy_of(&path)) {
             Ok(Some(copy)) => Ok(Some(copy)),
             _ if found.is_err() => Err(IdentityError::Damaged { path }),
@@ -149,6 +151,7 @@ impl Identity {
         let Some(found) = Self::load(disk, data_dir)? else {
             return Ok(replace_both(disk, &path, &self.encode())?);
         };
+
         if found.ledger_id != self.ledger_id {
             return Err(IdentityError::OtherLedger {
                 path,
@@ -163,6 +166,7 @@ impl Identity {
                 expected: self.describe(),
             });
         }
+
         Ok(())
     }
 
@@ -178,14 +182,17 @@ impl Identity {
         let mut bytes = MAGIC.to_vec();
         bytes.extend_from_slice(&FORMAT_VERSION.to_be_bytes());
         bytes.extend_from_slice(&self.ledger_id.0);
+
         for text in [self.origin.as_str(), self.suite.name()] {
             let length = u32::try_from(text.len()).expect("origins and suite names are short");
             bytes.extend_from_slice(&length.to_be_bytes());
             bytes.extend_from_slice(text.as_bytes());
         }
+
         bytes.extend_from_slice(&self.bureau.0.to_be_bytes());
         bytes.extend_from_slice(&self.node_id.0.to_be_bytes());
         bytes.extend_from_slice(&self.incarnation.to_be_bytes());
+
         bytes.extend_from_slice(blake3::hash(&bytes).as_bytes());
         bytes
     }
@@ -195,6 +202,7 @@ impl Identity {
         let Some((MAGIC, rest)) = bytes.split_first_chunk::<8>() else {
             return Err(damaged("not an identity file").into());
         };
+
         // Check the version first: a later format may have a different layout.
         let version = rest.first_chunk().map(|version| u16::from_be_bytes(*version));
         match version {
@@ -202,12 +210,14 @@ impl Identity {
             Some(found) => return Err(IdentityError::Format { path: path.to_owned(), found }),
             None => return Err(damaged("the file is truncated").into()),
         }
+
         let Some((content, digest)) = bytes.split_last_chunk::<32>() else {
             return Err(damaged("the file is truncated").into());
         };
         if blake3::hash(content).as_bytes() != digest {
             return Err(damaged("the digest at its end does not match").into());
         }
+
         let identity = Self::read(&content[10..]).map_err(|error| damaged(&error.to_string()))?;
         Ok(identity.ok_or_else(|| damaged("unknown suite, or an origin that is not UTF-8"))?)
     }
@@ -215,13 +225,18 @@ impl Identity {
     fn read(content: &[u8]) -> Result<Option<Self>, ShapeError> {
         let mut reader = Reader::new(content);
         let ledger_id = LedgerId(reader.array()?);
-        let (origin, suite) = (reader.block()?, reader.block()?);
-        let (bureau, node_id, incarnation) = (reader.u32()?, reader.u64()?, reader.u64()?);
+        let origin = reader.block()?;
+        let suite = reader.block()?;
+        let bureau = reader.u32()?;
+        let node_id = reader.u64()?;
+        let incarnation = reader.u64()?;
         reader.end()?;
+
         let suite = str::from_utf8(suite).ok().and_then(Suite::from_name);
         let (Ok(origin), Some(suite)) = (str::from_utf8(origin), suite) else {
             return Ok(None);
         };
+
         Ok(Some(Self {
             ledger_id,
             origin: origin.to_owned(),

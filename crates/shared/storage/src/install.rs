@@ -81,19 +81,23 @@ impl Incoming {
         manifest: Manifest,
         expected: (TreeSize, Hash),
     ) -> Result<Self, StorageError> {
-        let (disk, identity) = (data_dir.disk(), data_dir.identity().clone());
+        let disk = data_dir.disk();
+        let identity = data_dir.identity().clone();
         if manifest.current.ledger_id != identity.ledger_id || (manifest.size(), manifest.root()) != expected
         {
             let (size, root) = expected;
             let what = format!("the peer's files are of another ledger, size or root than {size}, {root}");
             return Err(StorageError::refused(what));
         }
+
         let point = &manifest.current.point;
         if point.dump.is_none_or(|dump| Some(dump.position) != point.position) {
             // Replay from an older dump would need entries that the local log does not have.
             return Err(StorageError::refused("the peer's files have no state dump for their last entry"));
         }
-        let (ledger_dir, dir) = (data_dir.ledger_dir(), data_dir.path().join(INCOMING));
+
+        let ledger_dir = data_dir.ledger_dir();
+        let dir = data_dir.path().join(INCOMING);
         let local = Current::load(&*disk, &ledger_dir)?.unwrap_or_else(|| Current::empty(&identity));
         // An earlier attempt's data starts where the local files ended at that time.
         let base = match Plan::load(&*disk, &dir)?.map(|plan| plan.base) {
@@ -106,26 +110,31 @@ impl Incoming {
                 local
             }
         };
+
         if base.point.size > manifest.size() {
             let what =
                 format!("the peer's files end at {}, this node's at {}", manifest.size(), base.point.size);
             return Err(StorageError::refused(what));
         }
+
         let plan = Plan { base, manifest };
         let files = plan.files();
         let wanted =
             files.iter().map(|file| (file.name.clone(), file.bytes - plan.start(&file.name))).collect();
         let kept = prune_files(&*disk, &dir, "", &wanted)?;
+
         // The lengths come from the peer, which must not be able to fill the disk. Bytes that are appended to
         // an existing file briefly exist twice.
         let tails = wanted.iter().filter(|(name, _)| plan.start(name) > 0).map(|(_, bytes)| bytes);
         let bytes = wanted.values().chain(tails).fold(0_u64, |sum, bytes| sum.saturating_add(*bytes));
         data_dir.ensure_space(bytes.saturating_sub(kept))?;
+
         for name in directories() {
             let path = dir.join(name);
             disk.create_dir_all(&path).at("create", &path)?;
         }
         plan.store(&*disk, &dir)?;
+
         Ok(Self { disk, identity, ledger_dir, dir, plan, dump_cursors: OnceLock::new() })
     }
 
@@ -190,6 +199,7 @@ impl Incoming {
             leaf_check,
             &mut report,
         )?;
+
         if let Some(finding) = report.findings.first() {
             let path = self.dir.join(&finding.file);
             return Err(StorageError::corrupt(&path, finding.offset, finding.what.as_str()));
@@ -199,6 +209,7 @@ impl Incoming {
                 self.dump_error(0, "the state dump's end offsets do not match the recovery point".to_owned())
             );
         }
+
         Ok(())
     }
 
@@ -260,9 +271,12 @@ impl IncomingFile {
         if !exists(disk, &path)? {
             return Self::begin(disk, dir, expected, start);
         }
+
         let handle = disk.open(&path).at("open", &path)?;
-        let (present, total) = (handle.len().at("measure", &path)?, expected.bytes - start);
+        let present = handle.len().at("measure", &path)?;
+        let total = expected.bytes - start;
         let kept = if present >= total { total } else { present - present % RANGE_BYTES };
+
         handle.set_len(kept).at("cut", &path)?;
         Ok(Self { handle, path, start, end: expected.bytes, offset: start + kept })
     }
@@ -283,11 +297,13 @@ impl IncomingFile {
             false if required > 0 => return Err(StorageError::corrupt(&path, 0, "it is missing")),
             false => Self::begin(disk, dir, expected, 0)?,
         };
+
         file.offset = file.handle.len().at("measure", &file.path)?.min(file.end);
         if file.offset < required {
             let what = format!("it has {} bytes instead of {required}", file.offset);
             return Err(StorageError::corrupt(&file.path, file.offset, what));
         }
+
         file.handle.set_len(file.offset).at("cut", &file.path)?;
         Ok(file)
     }
@@ -382,6 +398,7 @@ pub fn install(
         }
         file.finish()?;
     }
+
     incoming.finish(Ok(leaf_check))?.install(data_dir)
 }
 
@@ -398,6 +415,7 @@ fn prune_files(
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(0),
         other => other.at("list", &path)?,
     };
+
     let mut kept = 0;
     for entry in entries {
         let name = if below.is_empty() { entry.name } else { format!("{below}/{}", entry.name) };
@@ -405,6 +423,7 @@ fn prune_files(
             kept += prune_files(disk, dir, &name, wanted)?;
             continue;
         }
+
         let path = dir.join(&name);
         let length = disk.open(&path).and_then(|file| file.len()).at("measure", &path)?;
         if wanted.get(&name).is_some_and(|bytes| length <= *bytes) {
@@ -413,6 +432,7 @@ fn prune_files(
             disk.remove_file(&path).at("remove", &path)?;
         }
     }
+
     Ok(kept)
 }
 

@@ -31,6 +31,7 @@ pub fn check_log_start(
         Err(StorageError::Corrupt { .. }) => return Ok(()),
         current => current?,
     };
+
     let synced = applied(current.as_ref());
     // The next start installs a fetched snapshot, which closes the gap.
     let incoming = ledger_dir.with_file_name(INCOMING).join(CURRENT_FILE);
@@ -42,6 +43,7 @@ pub fn check_log_start(
         );
         return Err(StorageError::corrupt(&path, 0, what));
     }
+
     if current.is_none() { check_no_evidence(disk, ledger_dir) } else { Ok(()) }
 }
 
@@ -58,10 +60,12 @@ pub fn check_log_end(disk: &dyn Disk, ledger_dir: &Path, log: &Recovered) -> Res
         Err(StorageError::Corrupt { .. }) => Ok(None),
         point => point.map(|point| applied(point.as_ref())),
     };
+
     let synced = applied(CURRENT_FILE)?;
     if log.last.max(applied(DERIVED_FILE)?) >= synced {
         return Ok(());
     }
+
     let what = format!(
         "the log is truncated: its last entry is {}, but entries up to {} were applied from it",
         index(log.last),

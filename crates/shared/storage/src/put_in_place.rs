@@ -67,33 +67,41 @@ impl Plan {
 
 /// Moves the data in `ledger.incoming` into `ledger`, and replaces `CURRENT` last. Repeatable after a crash.
 pub(crate) fn put_in_place(disk: &dyn Disk, data_dir: &Path) -> Result<(), StorageError> {
-    let (ledger, incoming) = (data_dir.join(LEDGER), data_dir.join(INCOMING));
+    let ledger = data_dir.join(LEDGER);
+    let incoming = data_dir.join(INCOMING);
     let (Some(plan), Some(current)) = (Plan::load(disk, &incoming)?, Current::load(disk, &incoming)?) else {
         return Err(StorageError::corrupt(&incoming.join(MANIFEST_FILE), 0, "it is missing"));
     };
+
     let files = plan.files();
     for ManifestFile { name, .. } in &files {
         let path = ledger.join(name);
         let parent = path.parent().unwrap_or(&ledger);
         disk.create_dir_all(parent).at("create", parent)?;
     }
+
     // Flush the directories first: a file moved into a directory that a crash then undoes would be lost.
     sync_dirs(disk, &ledger)?;
     disk.sync_dir(data_dir).at("flush directory", data_dir)?;
+
     for ManifestFile { name, .. } in files {
-        let (fetched, path, start) = (incoming.join(&name), ledger.join(&name), plan.start(&name));
+        let fetched = incoming.join(&name);
+        let path = ledger.join(&name);
+        let start = plan.start(&name);
         if start > 0 {
             append(disk, &fetched, &path, start)?;
         } else if exists(disk, &fetched)? {
             disk.rename(&fetched, &path).at("put in place", &path)?;
         }
     }
+
     // The members signed this point and the local log continues from it. So it becomes the certified
     // snapshot, and any pending one is obsolete.
     current.clone().common().store_as(disk, &ledger.join(DERIVED_FILE))?;
     remove_both(disk, &ledger.join(DERIVING_FILE))?;
     sync_dirs(disk, &ledger)?;
     current.store(disk, &ledger)?;
+
     // Removing a directory is not atomic, so first remove the file that marks an unfinished installation.
     let finished = incoming.join(CURRENT_FILE);
     disk.remove_file(&finished).at("remove", &finished)?;
@@ -115,10 +123,12 @@ fn append(disk: &dyn Disk, from: &Path, to: &Path, start: u64) -> Result<(), Sto
 
 /// Finishes an interrupted [`put_in_place`]. Keeps a partial fetch, unless this node reached its size itself.
 pub(crate) fn recover(disk: &dyn Disk, data_dir: &Path) -> Result<(), StorageError> {
-    let (ledger, incoming) = (data_dir.join(LEDGER), data_dir.join(INCOMING));
+    let ledger = data_dir.join(LEDGER);
+    let incoming = data_dir.join(INCOMING);
     if exists(disk, &incoming.join(CURRENT_FILE))? {
         return put_in_place(disk, data_dir);
     }
+
     // An unreadable plan comes from another build, or a crash left only part of it.
     if let Ok(Some(plan)) = Plan::load(disk, &incoming) {
         let local = match Current::load(disk, &ledger) {
@@ -131,6 +141,7 @@ pub(crate) fn recover(disk: &dyn Disk, data_dir: &Path) -> Result<(), StorageErr
             return Ok(());
         }
     }
+
     remove_dir(disk, &incoming)
 }
 
@@ -140,7 +151,9 @@ pub(crate) fn recover(disk: &dyn Disk, data_dir: &Path) -> Result<(), StorageErr
 /// the copies back, because they may have bytes that are intact on no other member. Otherwise no repair may
 /// follow to remove them, so they are removed now, and any file that is still damaged is fetched again.
 pub(crate) fn clear_placing(disk: &dyn Disk, data_dir: &Path) -> Result<(), StorageError> {
-    let (placing, ledger, repair) = (data_dir.join(PLACING), data_dir.join(LEDGER), data_dir.join(REPAIR));
+    let placing = data_dir.join(PLACING);
+    let ledger = data_dir.join(LEDGER);
+    let repair = data_dir.join(REPAIR);
     for file in list(disk, &placing)?.into_keys() {
         if !exists(disk, &file.path(&ledger))? {
             remove_dir(disk, &repair)?;

@@ -62,11 +62,14 @@ impl Repair {
     /// # Errors
     /// [`StorageError::Corrupt`] if `CURRENT` is damaged, which no peer has. Otherwise a disk error.
     pub fn begin(data_dir: &DataDir) -> Result<Self, StorageError> {
-        let (disk, ledger_dir) = (data_dir.disk(), data_dir.ledger_dir());
+        let disk = data_dir.disk();
+        let ledger_dir = data_dir.ledger_dir();
         clear_placing(&*disk, data_dir.path())?;
+
         let Some(current) = Current::load(&*disk, &ledger_dir)? else {
             return Err(StorageError::corrupt(&ledger_dir.join(CURRENT_FILE), 0, "it is missing"));
         };
+
         Ok(Self {
             disk,
             identity: data_dir.identity().clone(),
@@ -96,7 +99,9 @@ impl Repair {
         let overlay = self.overlay();
         let Self { identity, current, .. } = &self;
         let check = CopyCheck { disk: &overlay, dir: &overlay.dir, identity, current, leaf_check };
-        let (mut report, mut changed) = (Report::default(), BTreeSet::new());
+
+        let mut report = Report::default();
+        let mut changed = BTreeSet::new();
         for file in &self.copied {
             if let Some(bytes) = self.changed_bytes(*file)? {
                 changed.insert(*file);
@@ -105,9 +110,11 @@ impl Repair {
             // The finding may have been caused by another file, in which case it still shows.
             check.check_file(*file, &mut report)?;
         }
+
         if changed.is_empty() || !report.is_sound() {
             return Ok(Checked::Damaged(self, report.findings));
         }
+
         self.copied = changed;
         self.local_findings.extend_from_slice(known);
         Ok(Checked::Sound(VerifiedRepair(self)))
@@ -119,11 +126,13 @@ impl Repair {
         let path = file.path(&self.copies_dir());
         let copy = self.disk.open(&path).at("open", &path)?;
         let local = self.disk.open(&file.path(&self.ledger_dir())).ok();
+
         let mut changed: Option<Range<u64>> = None;
         for (offset, length) in ranges(0, end) {
             let mut fetched = vec![0; usize::try_from(length).unwrap_or(0)];
             let mut local_bytes = fetched.clone();
             copy.read_at(&mut fetched, offset).at("read", &path)?;
+
             // Where the local file is unreadable, every byte of the copy counts as changed.
             let is_readable =
                 local.as_ref().is_some_and(|local| local.read_at(&mut local_bytes, offset).is_ok());
@@ -134,6 +143,7 @@ impl Repair {
                 changed = Some(changed.map_or(first, |changed| changed.start)..last + 1);
             }
         }
+
         Ok(changed)
     }
 
@@ -146,9 +156,11 @@ impl Repair {
         let mut report = check_ledger(&overlay, &overlay.dir, &self.identity, leaf_check)?;
         // The next start recovers from damage in the files that are local to this node.
         report.findings.retain(|found| found.is_in_common_file() || found.file == CURRENT_FILE);
+
         if report.is_sound() {
             return Ok(Checked::Sound(VerifiedRepair(self)));
         }
+
         let is_local = |finding: &&Finding| {
             LedgerFile::parse(&finding.file).is_none_or(|file| !self.copied.contains(&file))
         };
@@ -289,6 +301,7 @@ impl VerifiedRepair {
                 "root at {size} of {checked} leaves that were checked"
             )));
         }
+
         let overlay = self.0.overlay();
         let tree = TreeAt { suite: self.0.identity.suite, tree: Tree::Ledger, size };
         let node = |level: u8, index: u64| {
@@ -299,6 +312,7 @@ impl VerifiedRepair {
             file.read_at(&mut hash, offset).at("read", &path)?;
             Ok(Hash(hash))
         };
+
         tree.root(&Nodes(node)).map_err(|error| match error {
             ProveError::Read(error) => error,
             other => StorageError::refused(other.to_string()),
@@ -316,26 +330,32 @@ impl VerifiedRepair {
     /// If disk I/O fails.
     pub fn put_in_place(self) -> Result<Option<PathBuf>, StorageError> {
         let Repair { disk, data_dir, copied, local_findings, .. } = &self.0;
-        let (ledger, fetched, copies) = (self.0.ledger_dir(), self.0.copies_dir(), data_dir.join(PLACING));
+        let ledger = self.0.ledger_dir();
+        let fetched = self.0.copies_dir();
+        let copies = data_dir.join(PLACING);
         if copied.is_empty() {
             remove_dir(&**disk, &fetched)?;
             return Ok(None);
         }
+
         // The copies' bytes were flushed when they were fetched. Now flush their names.
         sync_dirs(&**disk, &fetched)?;
         // This name tells a start that no further repair may come to use or remove the copies.
         disk.rename(&fetched, &copies).at("rename", &fetched)?;
         disk.sync_dir(data_dir).at("flush directory", data_dir)?;
+
         let found: String = local_findings.iter().map(|finding| format!("{finding}\n")).collect();
         let damage_dir = new_damage_dir(&**disk, data_dir, &found)?;
         for file in copied {
             let damaged = file.path(&ledger);
             move_aside(&**disk, &damaged, &damage_dir, &file.relative())?;
+
             let parent = damaged.parent().unwrap_or(&ledger);
             disk.create_dir_all(parent).at("create", parent)?;
             disk.rename(&file.path(&copies), &damaged).at("put in place", &damaged)?;
             disk.sync_dir(parent).at("flush directory", parent)?;
         }
+
         // After these flushes the replacement survives any crash.
         sync_dirs(&**disk, &damage_dir)?;
         disk.sync_dir(data_dir).at("flush directory", data_dir)?;

@@ -73,12 +73,14 @@ impl SegmentHeader {
             return Err(StorageError::corrupt(path, 0, "the segment's header is truncated"));
         }
         file.read_at(&mut bytes, 0).at("read", path)?;
+
         let version = u16::from_be_bytes([bytes[8], bytes[9]]);
         if &bytes[..8] == MAGIC && version != FORMAT_VERSION {
             let what =
                 format!("format version {version} is unknown to this build, which knows {FORMAT_VERSION}");
             return Err(StorageError::corrupt(path, 8, what));
         }
+
         let mut sequence = [0; 8];
         sequence.copy_from_slice(&bytes[20..28]);
         let first_sequence = first_sequence.unwrap_or(u64::from_be_bytes(sequence));
@@ -86,6 +88,7 @@ impl SegmentHeader {
         if bytes != expected.encode() {
             return Err(StorageError::corrupt(path, 0, "the segment's header does not belong to this file"));
         }
+
         Ok(expected)
     }
 }
@@ -145,20 +148,26 @@ impl<'a> FrameScanner<'a> {
             return Ok(None);
         };
         let header = FrameHeader::read(header.try_into().expect("the view has the length asked for"));
-        let (seed, offset, sequence) = (self.chain.seed(), self.offset, self.chain.sequence);
+
+        let seed = self.chain.seed();
+        let offset = self.offset;
+        let sequence = self.chain.sequence;
         let kind = FrameKind::from_number(header.kind);
         let Some(kind) = kind.filter(|_| header.sequence == sequence) else {
             return Ok(None);
         };
+
         let Some(frame) = self.view(header.frame_length())? else {
             return Ok(None);
         };
         if frame_crc(seed, frame) != header.crc {
             return Ok(None);
         }
+
         self.chain.sequence += 1;
         self.chain.previous = header.crc;
         self.offset += header.frame_length();
+
         let start = usize::try_from(offset - self.window_at).expect("the frame lies in the window");
         let length = usize::try_from(header.frame_length()).expect("the frame lies in the window");
         let payload = &self.window[start + FRAME_HEADER..start + length];
@@ -170,6 +179,7 @@ impl<'a> FrameScanner<'a> {
         if length > self.end.saturating_sub(self.offset) {
             return Ok(None);
         }
+
         let window_end = self.window_at + self.window.len() as u64;
         if self.offset + length > window_end {
             let wanted = length.max(WINDOW).min(self.end - self.offset);
@@ -178,6 +188,7 @@ impl<'a> FrameScanner<'a> {
             self.file.read_at(&mut self.window, self.offset).at("read", self.path)?;
             self.window_at = self.offset;
         }
+
         let start = usize::try_from(self.offset - self.window_at).expect("the window was just placed");
         let length = usize::try_from(length).expect("the window holds it");
         Ok(Some(&self.window[start..start + length]))

@@ -63,14 +63,17 @@ impl SnapshotDir {
         for path in directories().into_iter().map(|name| self.dir.join(name)) {
             self.disk.create_dir_all(&path).at("create", &path)?;
         }
+
         let mut files = manifest.files();
         files.retain(|file| held_bytes(base, &file.name) < file.bytes);
+
         let found = list(&*self.disk, &self.dir)?;
         let lacks = |file: &ManifestFile| {
             let present = LedgerFile::parse(&file.name).and_then(|file| found.get(&file).copied());
             file.bytes.saturating_sub(present.unwrap_or(0))
         };
         ensure_space(&*self.disk, &self.dir, files.iter().map(lacks).fold(0, u64::saturating_add))?;
+
         Ok(files)
     }
 
@@ -90,6 +93,7 @@ impl SnapshotDir {
         let Current { point, cursors, .. } = &manifest.current;
         let dump = point.dump.filter(|dump| Some(dump.position) == point.position);
         let dump = dump.ok_or_else(|| StorageError::refused("the snapshot has no state dump"))?;
+
         let read = check_dump(&*self.disk, &self.dir, self.identity.ledger_id, &dump);
         let read = read.and_then(|state| {
             let what = "its end offsets do not match the manifest";
@@ -99,6 +103,7 @@ impl SnapshotDir {
                 what,
             ))
         });
+
         match read {
             Ok(state) => Ok(Ok(state)),
             Err(error) => Finding::from_error(&self.dir, &error).map(Err).ok_or(error),
@@ -116,7 +121,8 @@ impl SnapshotDir {
         leaf_check: LeafCheck<'_>,
     ) -> Result<Report, StorageError> {
         let base = base.map_or_else(|| Current::empty(&self.identity), |base| base.current.clone());
-        let (mut report, points) = (Report::default(), (&base, &manifest.current));
+        let mut report = Report::default();
+        let points = (&base, &manifest.current);
         check_beyond(&*self.disk, &self.dir, &self.identity, points, leaf_check, &mut report)?;
         drop_findings_in_missing_files(&mut report);
         Ok(report)
@@ -166,6 +172,7 @@ impl SnapshotDir {
         let evidence =
             list(&*self.disk, &self.dir)?.into_iter().map(|(file, bytes)| (file.relative(), bytes));
         let dumps = dump_names(&*self.disk, &self.dir)?.into_iter().map(|name| (format!("world/{name}"), 0));
+
         for (name, bytes) in evidence.chain(dumps) {
             let path = self.dir.join(&name);
             match held_bytes(manifest, &name) {
@@ -176,6 +183,7 @@ impl SnapshotDir {
                 _ => {}
             }
         }
+
         Ok(())
     }
 }

@@ -26,6 +26,7 @@ use crate::side_files::SideFile;
 pub fn clear_unused(disk: &Arc<dyn Disk>, path: &Path, found: &Identity) -> Result<bool, OpenError> {
     let data = DataDir::open(Arc::clone(disk), path, found)?;
     let (_, log, _) = raft_log::open(data.disk(), &data.raft_dir(), Options::default())?;
+
     // A damaged or lost file might have shown that the node took part.
     let has_damaged = disk.list(&path.join(DAMAGED)).is_ok_and(|entries| !entries.is_empty());
     let is_used = !data.repairs().is_empty()
@@ -41,6 +42,7 @@ pub fn clear_unused(disk: &Arc<dyn Disk>, path: &Path, found: &Identity) -> Resu
     if is_used {
         return Ok(false);
     }
+
     drop(log);
     // Remove the identity last, so that a crash leaves an empty directory of the same ledger. A leftover copy
     // would be taken for that of a damaged file.
@@ -49,5 +51,6 @@ pub fn clear_unused(disk: &Arc<dyn Disk>, path: &Path, found: &Identity) -> Resu
     remove_dir(&**disk, &data.raft_dir())?;
     remove_both(&**disk, &path.join(IDENTITY_FILE))?;
     disk.sync_dir(path).at("flush directory", path)?;
+
     Ok(true)
 }

@@ -76,6 +76,7 @@ impl<'a> Admissions<'a> {
                     None => {}
                 }
             }
+
             if !self.advance(report)? {
                 return Ok(Slot::None);
             }
@@ -101,6 +102,7 @@ impl<'a> Admissions<'a> {
     ) {
         let Some(OpenAdmission { location, covered: Some(covered) }) = &mut self.open else { return };
         let Some(signer) = &covered.signer else { return };
+
         if covered.signs_for.replace(submitter) != Some(submitter)
             && let Err(what) = leaf_check.signer(leaf, submitter, signer)
         {
@@ -125,10 +127,12 @@ impl<'a> Admissions<'a> {
 
     fn advance(&mut self, report: &mut Report) -> Result<bool, StorageError> {
         self.close_current(report);
+
         let Some(item) = self.frames.next(report)? else {
             return Ok(false);
         };
         report.counts.admissions += 1;
+
         let location = item.location;
         let covered = match self.read(&item) {
             Ok(covered) => covered,
@@ -137,12 +141,14 @@ impl<'a> Admissions<'a> {
                 None
             }
         };
+
         self.open = Some(OpenAdmission { location, covered });
         Ok(true)
     }
 
     fn close(&self, open: OpenAdmission, report: &mut Report) {
         let Some(mut covered) = open.covered else { return };
+
         if covered.free.next().is_some() {
             self.report(
                 open.location,
@@ -151,6 +157,7 @@ impl<'a> Admissions<'a> {
             );
             return;
         }
+
         // The root cannot be computed if a record was unreadable.
         let digests: Option<Vec<Hash>> = covered.digests.into_iter().collect();
         let Some(((root, groups), digests)) = covered.roots.zip(digests) else { return };
@@ -175,6 +182,7 @@ impl<'a> Admissions<'a> {
         if *kind != FrameKind::Admission {
             return Err(format!("a {kind:?} frame among the admissions"));
         }
+
         let covered = match KeptAdmission::decode(payload).map_err(|error| error.to_string())? {
             KeptAdmission::Admission { admission, absent, groups } => {
                 self.admission(&admission, absent, groups)
@@ -191,12 +199,14 @@ impl<'a> Admissions<'a> {
         groups: GroupRoots,
     ) -> Result<Covered, String> {
         admission.verify_signature(self.suite, self.origin).map_err(|error| error.to_string())?;
+
         let count = u32::try_from(admission.record_count()).map_err(|error| error.to_string())?;
         let mut digests = vec![None; count as usize];
         for (position, digest) in absent {
             digests[position as usize] = Some(digest);
         }
         let free: Vec<u32> = (0..count).filter(|position| digests[*position as usize].is_none()).collect();
+
         let roots = Some((admission.root, groups));
         let signer = Some(admission.public_key);
         Ok(Covered { roots, digests, signer, signs_for: None, free: free.into_iter() })

@@ -42,31 +42,39 @@ pub fn fsck(disk: &Arc<dyn Disk>, data_dir: &Path, leaf_check: LeafCheck<'_>) ->
     if !was_written && !entries.iter().any(|entry| entry.name.starts_with(IDENTITY_FILE)) {
         return Err(OpenError::NoDataDir { path: data_dir.to_owned() });
     }
+
     let _lock = lock_data_dir(&**disk, data_dir)?;
     let mut report = Report::default();
     let Some(identity) = load_identity(&**disk, data_dir, &mut report)? else { return Ok(report) };
-    let (ledger_dir, raft_dir) = (data_dir.join("ledger"), data_dir.join("raft"));
+
+    let ledger_dir = data_dir.join("ledger");
+    let raft_dir = data_dir.join("raft");
     if !was_written {
         report.notes.push(
             "nothing was ever written here, or all of it is lost; any other members still have it".to_owned(),
         );
         return Ok(report);
     }
+
     let mut ledger = check_ledger(&**disk, &ledger_dir, &identity, leaf_check)?;
     drop_findings_in_missing_files(&mut ledger);
     check_small_files(&**disk, data_dir, &mut report)?;
+
     report.counts = ledger.counts;
     report.notes = ledger.notes;
     let in_data_dir = |finding: Finding| Finding { file: format!("ledger/{}", finding.file), ..finding };
     report.findings.extend(ledger.findings.into_iter().map(in_data_dir));
+
     if identity.is_replica() {
         return Ok(report);
     }
+
     let log = crate::raft_log::check(disk, &raft_dir).and_then(|log| {
         check_log_start(&**disk, &ledger_dir, log.purged)?;
         check_log_end(&**disk, &ledger_dir, &log)?;
         Ok(log.frames)
     });
+
     match log {
         Ok(frames) => report.counts.log_frames = frames,
         Err(StorageError::Corrupt { path, offset, what }) => {
@@ -75,6 +83,7 @@ pub fn fsck(disk: &Arc<dyn Disk>, data_dir: &Path, leaf_check: LeafCheck<'_>) ->
         }
         Err(error) => return Err(error.into()),
     }
+
     Ok(report)
 }
 
@@ -94,6 +103,7 @@ fn check_small_files(disk: &dyn Disk, data_dir: &Path, report: &mut Report) -> R
             None => duplicated.push(name),
         }
     }
+
     let in_ledger = [CURRENT_FILE, DERIVED_FILE, DERIVING_FILE].map(|name| format!("ledger/{name}"));
     for name in in_ledger.iter().map(String::as_str).chain(duplicated) {
         let path = data_dir.join(name);
@@ -103,6 +113,7 @@ fn check_small_files(disk: &dyn Disk, data_dir: &Path, report: &mut Report) -> R
             report.find(name, 0, 0, "its digest does not match; the next start rewrites it");
         }
     }
+
     Ok(())
 }
 
@@ -118,6 +129,7 @@ fn load_identity(
         Err(IdentityError::Storage(StorageError::Corrupt { what, offset, .. })) => (offset, what),
         Err(error) => return Err(error.into()),
     };
+
     let copy = Identity::load(disk, data_dir).ok().flatten();
     let instead = if copy.is_some() { RESTORED_FROM_COPY } else { "" };
     report.find(IDENTITY_FILE, offset, 0, format!("{what}{instead}"));
@@ -138,12 +150,14 @@ pub(crate) fn check_ledger(
         }
         return Ok(report);
     };
+
     check_current(disk, dir, identity, &current, leaf_check, &mut report)?;
     for name in [DERIVED_FILE, DERIVING_FILE] {
         if let Some(point) = load_point(disk, dir, identity, name, &mut report)? {
             check_snapshot(disk, dir, identity, (name, &point), &current, &mut report)?;
         }
     }
+
     // A start may fall back to any other dump. A name without a log index is that of an unfinished dump.
     for name in dump_names(disk, dir)?.into_iter().filter(|name| log_index_of(name).is_some()) {
         let file = format!("world/{name}");
@@ -156,6 +170,7 @@ pub(crate) fn check_ledger(
             Err(error) => return Err(error),
         }
     }
+
     Ok(report)
 }
 
@@ -175,6 +190,7 @@ fn load_point(
         Err(StorageError::Corrupt { offset, what, .. }) => (offset, what),
         Err(error) => return Err(error),
     };
+
     match Current::load_from(disk, &copy_of(&path)) {
         Ok(Some(copy)) if copy.ledger_id == identity.ledger_id => {
             report.find(name, offset, 0, format!("{what}{RESTORED_FROM_COPY}"));
@@ -185,6 +201,7 @@ fn load_point(
         Ok(_) | Err(StorageError::Corrupt { .. }) => report.find(name, offset, 0, what),
         Err(error) => return Err(error),
     }
+
     Ok(None)
 }
 
@@ -203,6 +220,7 @@ fn check_snapshot(
         let what = format!("{file} has {} bytes in the recovery point, {length} here", reached(file));
         report.find(name, 0, 0, what);
     }
+
     check_state_dump(disk, dir, identity, point, report)
 }
 
@@ -215,6 +233,7 @@ fn check_state_dump(
 ) -> Result<(), StorageError> {
     let Some(dump) = &point.point.dump else { return Ok(()) };
     let file = format!("world/{}", dump.file_name());
+
     match check_dump(disk, dir, identity.ledger_id, dump) {
         Ok(_) => {}
         Err(StorageError::Corrupt { offset, what, .. }) => report.find(file, offset, dump.bytes, what),
@@ -250,6 +269,7 @@ pub(crate) fn check_current(
     report: &mut Report,
 ) -> Result<(), StorageError> {
     check_beyond(disk, dir, identity, (&Current::empty(identity), current), leaf_check, report)?;
+
     for tier in Tier::ALL {
         let sequence = Sequence::Checkpoints(tier);
         let mut notes = Frames::new(disk, dir, sequence, lengths(current, sequence));
@@ -258,6 +278,7 @@ pub(crate) fn check_current(
             report.counts.checkpoints += u64::from(!is_pin);
         }
     }
+
     check_state_dump(disk, dir, identity, current, report)
 }
 
@@ -279,6 +300,7 @@ pub(crate) fn for_each_note(
             }
         }
     }
+
     Ok(())
 }
 
@@ -307,6 +329,7 @@ pub(crate) fn check_lengths(
             report.notes.push(format!("{file}: {} bytes beyond the recovery point", length - synced));
         }
     }
+
     let live = live_segments(&found, &current.lengths);
     for (file, length) in &found {
         if !current.lengths.contains_key(file) {
@@ -315,9 +338,11 @@ pub(crate) fn check_lengths(
             report.notes.push(format!("{file}: {length} bytes, {why} in a recovery point"));
         }
     }
+
     if let Some((bytes, width)) = current.row_length_mismatch() {
         let size = current.point.size;
         report.find(CURRENT_FILE, 0, 0, format!("{bytes} bytes of {width} for {size} leaves"));
     }
+
     Ok(())
 }

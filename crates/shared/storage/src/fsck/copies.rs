@@ -71,9 +71,11 @@ impl CopyCheck<'_> {
         report: &mut Report,
     ) -> Result<(), StorageError> {
         let rows = |number: u32, width: usize| {
-            let (first, width) = (u64::from(number) * ROWS_PER_FILE, width as u64);
+            let first = u64::from(number) * ROWS_PER_FILE;
+            let width = width as u64;
             first + bytes.start / width..first + bytes.end.div_ceil(width)
         };
+
         match file {
             LedgerFile::Tree(level, number) => self.hashes(level, rows(number, 32), report),
             LedgerFile::Stubs(number) => self.leaves(rows(number, Stub::LENGTH), report),
@@ -106,9 +108,11 @@ impl CopyCheck<'_> {
     /// Whether a level's hashes from position `first` on, with their stored siblings, lead to the recovery
     /// point's root.
     fn leads_to_root(&self, level: u8, first: u64, hashes: Vec<Hash>) -> Result<bool, StorageError> {
-        let (suite, RecoveryPoint { size, root, .. }) = (self.identity.suite, &self.current.point);
+        let suite = self.identity.suite;
+        let RecoveryPoint { size, root, .. } = &self.current.point;
         let (mut level, mut first, mut row) = (level, first, hashes);
         let mut peaks = BTreeMap::new();
+
         while !row.is_empty() {
             if first & 1 == 1 {
                 first -= 1;
@@ -123,9 +127,11 @@ impl CopyCheck<'_> {
                     peaks.extend(row.pop().map(|hash| (level, hash)));
                 }
             }
+
             row = suite.nodes(Tree::Ledger, row.as_chunks().0);
             (level, first) = (level + 1, first / 2);
         }
+
         let peak =
             |level: u8, index| peaks.get(&level).map_or_else(|| self.hash(level, index), |hash| Ok(*hash));
         Ok(Frontier::open(suite, Tree::Ledger, *size, peak)?.root() == *root)
@@ -155,6 +161,7 @@ impl CopyCheck<'_> {
         let Some((first, last)) = self.changed_frames(sequence, segment, bytes, report)? else {
             return Ok(());
         };
+
         match self.leaves_of(sequence, (segment, first), (segment, last))? {
             Some(leaves) => self.leaves(leaves, report),
             None => {
@@ -184,11 +191,13 @@ impl CopyCheck<'_> {
                 changed = Some((changed.map_or(offset, |(first, _)| first), offset));
             }
         }
+
         let is_last = !self.current.lengths.contains_key(&sequence.file(segment + 1));
         if is_last && Some(frames.end()) != self.current.cursors.of(sequence) {
             let file = sequence.file(segment).relative();
             report.find(file, bytes.start, 0, "the frames do not end where the recovery point says");
         }
+
         Ok(changed)
     }
 
@@ -221,6 +230,7 @@ impl CopyCheck<'_> {
                 _ => high = middle,
             }
         }
+
         Ok(low)
     }
 
@@ -285,6 +295,7 @@ impl CopyCheck<'_> {
         if expected != Some((segment, offset)) {
             report.find(frames.name(segment), offset.into(), 0, "no leaf belongs to this record");
         }
+
         Ok(())
     }
 
@@ -305,15 +316,18 @@ impl CopyCheck<'_> {
             report.find(file.relative(), offset, 0, "more leaves than are checked together");
             return Ok(None);
         }
+
         let leaf = |stub: [u8; Stub::LENGTH]| self.identity.suite.leaf(Tree::Ledger, &stub);
         let hashes: Result<Vec<Hash>, _> = leaves.clone().map(|_| stubs.next().map(leaf)).collect();
         if !self.leads_to_root(0, leaves.start, hashes?)? {
             report.find(file.relative(), offset, 0, "the stubs do not match the root");
             return Ok(None);
         }
+
         let base = self.point_at(leaves.start, self.cursors(leaves.clone(), report)?)?;
         let end = self.point_at(leaves.end, self.current.cursors)?;
         let mut checked = Leaves::new(self.disk, self.dir, self.identity, (&base, &end), self.leaf_check)?;
+
         if end.point.size == self.current.point.size {
             checked.check(report)?;
         } else {
@@ -332,7 +346,8 @@ impl CopyCheck<'_> {
 
     /// How many of these leaves come before a second admission begins.
     fn count_in_admission(&self, leaves: impl Iterator<Item = u64>) -> Result<u64, StorageError> {
-        let (mut admission, mut count) = (None, 0);
+        let mut admission = None;
+        let mut count = 0;
         for index in leaves {
             let frame_at =
                 self.first_with_frame(Sequence::Admissions, index..index + 1)?.map(|(_, frame)| frame);
@@ -349,6 +364,7 @@ impl CopyCheck<'_> {
         if leaves.start == 0 {
             return Ok(Cursors::default());
         }
+
         let mut cursors = self.current.cursors;
         for class in RetentionClass::ALL {
             let sequence = Sequence::Records(class);
@@ -356,9 +372,11 @@ impl CopyCheck<'_> {
                 *cursors.records(class) = self.cursor(sequence, frame, report)?;
             }
         }
+
         if let Some((_, frame)) = self.first_with_frame(Sequence::Admissions, leaves)? {
             cursors.admissions = self.cursor(Sequence::Admissions, frame, report)?;
         }
+
         Ok(cursors)
     }
 
@@ -369,14 +387,15 @@ impl CopyCheck<'_> {
         (segment, offset): FramePosition,
         report: &mut Report,
     ) -> Result<Cursor, StorageError> {
-        let (mut frames, mut cursor) =
-            (self.segments(sequence, segment..=segment), Cursor { segment, ..Cursor::default() });
+        let mut frames = self.segments(sequence, segment..=segment);
+        let mut cursor = Cursor { segment, ..Cursor::default() };
         while let Some(item) = frames.next(report)? {
             if item.location.offset == offset {
                 return Ok(Cursor { sequence: item.sequence, ..cursor });
             }
             cursor = frames.cursor();
         }
+
         report.find(sequence.file(segment).relative(), u64::from(offset), 0, "no frame begins here");
         Ok(cursor)
     }

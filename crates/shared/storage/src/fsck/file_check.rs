@@ -52,13 +52,16 @@ pub fn newest_files(data_dir: &DataDir) -> Result<Vec<LedgerFile>, StorageError>
 /// # Errors
 /// If disk I/O fails. Damage is reported as a [`Finding`], not as an error.
 pub fn check_file(data_dir: &DataDir, file: LedgerFile) -> Result<Vec<Finding>, StorageError> {
-    let (disk, dir) = (data_dir.disk(), data_dir.ledger_dir());
+    let disk = data_dir.disk();
+    let dir = data_dir.ledger_dir();
     let mut report = Report::default();
     let Some(current) = Current::load(&*disk, &dir)? else { return Ok(Vec::new()) };
     let Some(length) = current.lengths.get(&file).copied() else { return Ok(Vec::new()) };
+
     let file_check =
         FileCheck { disk: &*disk, dir: &dir, suite: data_dir.identity().suite, current: &current };
     let checked = file_check.check(file, length, &mut report);
+
     // A newer recovery point may have removed a checkpoint segment meanwhile.
     let is_gone = || Ok(Current::load(&*disk, &dir)?.is_some_and(|now| !now.lengths.contains_key(&file)));
     if (checked.is_err() || !report.findings.is_empty()) && is_gone()? {
@@ -128,10 +131,12 @@ impl FileCheck<'_> {
         let first = u64::from(number) * ROWS_PER_FILE;
         let mut stubs = self.rows::<{ Stub::LENGTH }>(first, count, LedgerFile::Stubs);
         let mut hashes = self.rows::<32>(first, count, |number| LedgerFile::Tree(0, number));
+
         for index in first..first + count {
             if self.suite.leaf(Tree::Ledger, &stubs.next()?) != Hash(hashes.next()?) {
                 let (file, offset) = hashes.locate(index);
                 report.find(file.relative(), offset, 32, "the leaf hash does not match its stub");
+
                 let (file, offset) = stubs.locate(index);
                 report.find(
                     file.relative(),
@@ -141,6 +146,7 @@ impl FileCheck<'_> {
                 );
             }
         }
+
         Ok(())
     }
 
@@ -150,6 +156,7 @@ impl FileCheck<'_> {
         let below = level - 1;
         let mut children =
             self.rows::<32>(2 * first, 2 * count, move |number| LedgerFile::Tree(below, number));
+
         for row in first..first + count {
             let (left, right) = (Hash(children.next()?), Hash(children.next()?));
             if self.suite.node(Tree::Ledger, &left, &right) != Hash(parents.next()?) {
@@ -157,6 +164,7 @@ impl FileCheck<'_> {
                 report.find(file.relative(), offset, 32, "the hash does not match its two children");
             }
         }
+
         Ok(())
     }
 }

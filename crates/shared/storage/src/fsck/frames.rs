@@ -50,6 +50,7 @@ impl<'a> Frames<'a> {
     ) -> Self {
         let chain = Chain { generation: 0, sequence: 0, previous: 0 };
         let segment = lengths.first_key_value().map_or(0, |(first, _)| *first);
+
         Self {
             disk,
             dir,
@@ -75,7 +76,8 @@ impl<'a> Frames<'a> {
         start: Cursor,
     ) -> Self {
         let chain = start.chain();
-        let (segment, start) = (start.segment, Some(start));
+        let segment = start.segment;
+        let start = Some(start);
         Self { segment, chain, start, lost: false, ..Self::new(disk, dir, sequence, lengths) }
     }
 
@@ -138,29 +140,35 @@ impl<'a> Frames<'a> {
             return Ok(false);
         };
         let length = *length;
+
         // Checkpoint frames and segments may have been dropped, so the header gives the first frame number.
         self.lost |= matches!(self.sequence, Sequence::Checkpoints(_));
         self.segment = *segment;
+
         let file = self.sequence.file(self.segment);
         let path = file.path(self.dir);
         self.bytes =
             if exists(self.disk, &path)? { read_up_to(self.disk, &path, length)? } else { Vec::new() };
         self.open = true;
+
         if let Some(start) = self.start.take().filter(|start| start.offset > 0) {
             // The start is inside the segment, after its header.
             self.at = usize::try_from(start.offset).unwrap_or(usize::MAX).min(self.bytes.len());
             return Ok(true);
         }
+
         if std::mem::take(&mut self.lost) {
             self.chain.sequence = self.stated_first_sequence().unwrap_or(self.chain.sequence);
         }
         let header = self.sequence.header(self.segment, self.chain.sequence);
         self.chain = header.chain();
         self.other_previous = None;
+
         if self.bytes.get(..SEGMENT_HEADER) != Some(header.encode().as_slice()) {
             let what = "the segment's header does not belong to this file";
             report.find(file.relative(), 0, SEGMENT_HEADER as u64, what);
         }
+
         self.at = SEGMENT_HEADER.min(self.bytes.len());
         Ok(true)
     }
@@ -173,11 +181,13 @@ impl<'a> Frames<'a> {
     }
 
     fn frame(&mut self, report: &mut Report) -> Item {
-        let (sequence, offset) = (self.chain.sequence, self.at);
+        let sequence = self.chain.sequence;
+        let offset = self.at;
         if let Some((end, chain, item)) = self.valid_frame(offset, sequence, self.chain.previous) {
             self.step(end, chain);
             return item;
         }
+
         // Perhaps only the previous frame's checksum field was damaged.
         if let Some(previous) = self.other_previous.take()
             && let Some((end, chain, item)) = self.valid_frame(offset, sequence, previous)
@@ -185,6 +195,7 @@ impl<'a> Frames<'a> {
             self.step(end, chain);
             return item;
         }
+
         self.skip_damaged(report)
     }
 
@@ -194,9 +205,11 @@ impl<'a> Frames<'a> {
 
     /// Reports the current frame as damaged and finds the next one.
     fn skip_damaged(&mut self, report: &mut Report) -> Item {
-        let (sequence, offset) = (self.chain.sequence, self.at);
+        let sequence = self.chain.sequence;
+        let offset = self.at;
         let seed = self.chain.seed();
         let candidates = self.previous_candidates(offset, seed);
+
         let next = (offset + FRAME_HEADER..self.bytes.len()).find_map(|at| {
             let found =
                 |previous: &u32| self.valid_frame(at, sequence + 1, *previous).map(|_| (at, *previous));
@@ -204,12 +217,15 @@ impl<'a> Frames<'a> {
         });
         self.lost = next.is_none();
         let end = next.map_or(self.bytes.len(), |(at, _)| at);
+
         // Without a next frame, the extent of the damage is unknown.
         let length = next.map_or(0, |_| (end - offset) as u64);
         let name = self.name(self.segment);
         report.find(name, offset as u64, length, format!("frame {sequence} fails its checksum"));
+
         self.chain.sequence += 1;
         self.chain.previous = next.map_or(0, |(_, previous)| previous);
+
         let narrow = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
         let location = FrameLocation {
             segment: self.segment,
@@ -243,11 +259,13 @@ impl<'a> Frames<'a> {
         let header = self.header(at).filter(|header| header.sequence == sequence)?;
         let end = at.checked_add(usize::try_from(header.frame_length()).ok()?)?;
         let frame = self.bytes.get(at..end)?;
+
         let chain = Chain { sequence, previous, ..self.chain };
         let seed = chain.seed();
         if frame_crc(seed, frame) != header.crc {
             return None;
         }
+
         let location = FrameLocation {
             segment: self.segment,
             offset: u32::try_from(at).ok()?,

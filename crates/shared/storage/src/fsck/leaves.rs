@@ -80,6 +80,7 @@ impl<'a> Leaves<'a> {
     ) -> Result<Self, StorageError> {
         let suite = identity.suite;
         let (first, size) = (base.point.size.0, current.point.size.0);
+
         // A recovery point lies between two entries, so no admission spans it.
         let frames = |sequence: Sequence, start: Cursor| {
             Frames::starting_at(disk, dir, sequence, lengths(current, sequence), start)
@@ -88,6 +89,7 @@ impl<'a> Leaves<'a> {
             let start = base.cursors.records[usize::from(class.number())];
             Records { frames: frames(Sequence::Records(class), start), ahead: None, count: start.sequence }
         });
+
         Ok(Self {
             identity,
             leaf_check,
@@ -131,8 +133,10 @@ impl<'a> Leaves<'a> {
 
     /// Cross-checks the files in order, while all CPUs do the slowest part: checking records against stubs.
     fn check_each(&mut self, report: &mut Report) -> Result<(), StorageError> {
-        let (identity, leaf_check) = (self.identity, self.leaf_check);
-        let (mut before, mut leaves) = ((Vec::new(), Vec::new()), self.read_chunk(report)?);
+        let identity = self.identity;
+        let leaf_check = self.leaf_check;
+        let mut before = (Vec::new(), Vec::new());
+        let mut leaves = self.read_chunk(report)?;
         while !leaves.is_empty() {
             let check_records = || {
                 leaves
@@ -140,6 +144,7 @@ impl<'a> Leaves<'a> {
                     .map(|some| check_records(some, identity, leaf_check))
                     .collect()
             };
+
             let (results, following) = rayon::join(check_records, || {
                 self.cross_check_all(&before, report)?;
                 self.read_chunk(report)
@@ -147,6 +152,7 @@ impl<'a> Leaves<'a> {
             before = (leaves, results);
             leaves = following?;
         }
+
         self.cross_check_all(&before, report)
     }
 
@@ -163,12 +169,14 @@ impl<'a> Leaves<'a> {
     /// Reads the next leaves and checks their hashes in the tree. Returns no leaves at the end.
     fn read_chunk(&mut self, report: &mut Report) -> Result<Vec<StoredLeaf>, StorageError> {
         let left = usize::try_from(self.size.saturating_sub(self.next)).unwrap_or(usize::MAX);
-        let (mut leaves, mut bytes) =
-            (Vec::with_capacity(left.min(AHEAD_BYTES / size_of::<StoredLeaf>())), 0);
+        let mut leaves = Vec::with_capacity(left.min(AHEAD_BYTES / size_of::<StoredLeaf>()));
+        let mut bytes = 0;
+
         while self.next < self.size && bytes < AHEAD_BYTES {
             let stubs = (self.next..self.size).take(CHUNK_LEAVES).map(|_| self.stubs.next());
             let stubs = stubs.collect::<Result<Vec<_>, _>>()?;
             let states = self.tree.leaves(&stubs, |index| self.stubs.locate(index), report)?;
+
             for (stub, state) in stubs.into_iter().zip(states) {
                 let found = self.read(stub, state, report)?;
                 bytes += size_of::<StoredLeaf>()
@@ -176,6 +184,7 @@ impl<'a> Leaves<'a> {
                 leaves.push(found);
             }
         }
+
         Ok(leaves)
     }
 
@@ -201,8 +210,10 @@ impl<'a> Leaves<'a> {
         state: StubState,
         report: &mut Report,
     ) -> Result<StoredLeaf, StorageError> {
-        let (index, row) = (LeafIndex(self.next), self.addresses.next()?);
+        let index = LeafIndex(self.next);
+        let row = self.addresses.next()?;
         self.next += 1;
+
         let stub = match Stub::decode(&stub_bytes) {
             _ if state == StubState::Damaged => None,
             Ok(stub) => Some(stub),
@@ -212,12 +223,14 @@ impl<'a> Leaves<'a> {
                 None
             }
         };
+
         let stated = Address::decode(index, &row);
         let class = stub.map(|stub| stub.class).or(stated.map(|address| address.class));
         let item = match class {
             Some(class) => self.records[usize::from(class.number())].next(report)?,
             None => None,
         };
+
         Ok(StoredLeaf { index, stub_bytes, stub, stated, class, item })
     }
 
@@ -234,11 +247,13 @@ impl<'a> Leaves<'a> {
             let length = FRAME_HEADER as u64 + u64::from(item.location.length);
             report.find(file, u64::from(item.location.offset), length, what.as_str());
         }
+
         let slot = self.slot(found.stub.as_ref(), found.stated.as_ref(), report)?;
         self.admissions.fill(slot, result.digest);
         if let Some(stub) = &found.stub {
             self.admissions.check_signer(self.leaf_check, found.index, stub.submitter, report);
         }
+
         self.check_address(found, result.digest, slot, report);
         Ok(())
     }
@@ -263,9 +278,11 @@ impl<'a> Leaves<'a> {
             let (file, offset) = self.addresses.locate(found.index.0);
             report.find(file.relative(), offset, ADDRESS_LENGTH as u64, what);
         };
+
         let Some(stated) = &found.stated else {
             return wrong("the row fails its checksum");
         };
+
         // A damaged frame's length is uncertain, and its checksum failure is already reported.
         let sound = found.item.as_ref().filter(|item| item.content.is_some());
         if found.class.is_some_and(|class| class != stated.class)
@@ -276,6 +293,7 @@ impl<'a> Leaves<'a> {
         if digest.is_some_and(|digest| digest != stated.record_digest) {
             return wrong("the row's digest does not match the record");
         }
+
         match slot {
             Slot::Unknown => {}
             Slot::At(location, position) => {
@@ -305,6 +323,7 @@ fn check_records(leaves: &[StoredLeaf], identity: &Identity, leaf_check: LeafChe
         Some(OpenLeaf { stub: &found.stub_bytes, blind, record })
     });
     let mut checked = leaf_check.records(identity, &whole.collect::<Vec<_>>()).into_iter();
+
     let results = leaves.iter().zip(&records).map(|(found, record)| {
         let Some((blind, record)) = record else {
             let is_valid = found.item.as_ref().is_some_and(|item| item.content.is_some());
@@ -313,6 +332,7 @@ fn check_records(leaves: &[StoredLeaf], identity: &Identity, leaf_check: LeafChe
                 mismatch: is_valid.then(|| "there is no record here".to_owned()),
             };
         };
+
         let digest = || Some(record_digest(identity.suite, blind, record));
         match found.stub.map(|_| checked.next().expect("each leaf that is asked about is answered")) {
             None => RecordResult { digest: digest(), mismatch: None },
@@ -323,6 +343,7 @@ fn check_records(leaves: &[StoredLeaf], identity: &Identity, leaf_check: LeafChe
             }
         }
     });
+
     results.collect()
 }
 
@@ -335,6 +356,7 @@ impl Records<'_> {
             Some(item) => Some(item),
             None => self.frames.next(report)?,
         };
+
         match item {
             Some(item) if item.sequence > sequence => {
                 self.ahead = Some(item);

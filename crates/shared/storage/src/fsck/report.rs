@@ -53,6 +53,7 @@ impl Report {
                 && before.offset + before.length == offset
                 && (&before.file, &before.what) == (&found.file, &found.what)
         };
+
         match self.findings.iter_mut().rev().take(MERGE_WINDOW).find(is_adjacent) {
             Some(before) => before.length += length,
             None => self.findings.push(found),

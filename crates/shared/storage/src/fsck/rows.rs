@@ -71,6 +71,7 @@ impl<'a, const N: usize> Rows<'a, N> {
     fn fill(&mut self, row: u64) -> Result<(), StorageError> {
         let (number, offset) = locate_row(row, N as u64);
         let path = (self.file)(number).path(self.dir);
+
         if self.open.as_ref().is_none_or(|(open, _)| *open != number) {
             self.buffer.clear();
             match self.disk.open(&path) {
@@ -82,11 +83,13 @@ impl<'a, const N: usize> Rows<'a, N> {
                 Err(error) => return Err(StorageError::io("open", &path, error)),
             }
         }
+
         let Some((_, file)) = &self.open else { return Ok(()) };
         let in_file = ROWS_PER_FILE - row % ROWS_PER_FILE;
         let rows = ROWS_AHEAD.min(in_file).min(self.count.saturating_sub(row).max(1));
         let remaining = file.len().at("measure", &path)?.saturating_sub(offset);
         let bytes = (rows * N as u64).min(remaining);
+
         self.buffer.resize(usize::try_from(bytes).unwrap_or(0), 0);
         self.buffer_at = row;
         file.read_at(&mut self.buffer, offset).at("read", &path)

@@ -47,12 +47,14 @@ impl<'a> TreeCheck<'a> {
                 Rows::starting_at(disk, dir, first, count, move |number| LedgerFile::Tree(level, number))
             })
             .collect();
+
         let peak = |level: u8, row| levels[usize::from(level)].at(row).map(Hash);
         let frontier = Frontier::open(suite, Tree::Ledger, base.size, peak)?;
         if frontier.root() != base.root {
             let what = format!("this node's hashes do not match its root at size {}", base.size);
             return Err(StorageError::corrupt(&dir.join("tree"), 0, what));
         }
+
         Ok(Self { suite, size, root: point.root, frontier, levels })
     }
 
@@ -73,6 +75,7 @@ impl<'a> TreeCheck<'a> {
                     self.resolve_mismatch(&hashes[..position], computed, stored, locate(index), report)?;
             }
         }
+
         let mut compared = Ok(());
         self.frontier.extend(hashes, |level, first, hashes| {
             report.counts.nodes += hashes.len() as u64;
@@ -105,12 +108,14 @@ impl<'a> TreeCheck<'a> {
         let stub_is_right = self.matches_parent(before, computed)?;
         let stored_is_right = self.matches_parent(before, stored)?;
         let (file, offset) = self.levels[0].locate(self.frontier.size().0 + before.len() as u64);
+
         if !stored_is_right {
             report.find(file.relative(), offset, 32, "the leaf hash does not match its stub");
         }
         if !stub_is_right {
             report.find(stub_file.relative(), stub_offset, 64, "the stub does not match its leaf hash");
         }
+
         Ok(if stored_is_right { (stored, StubState::Damaged) } else { (computed, StubState::Sound) })
     }
 

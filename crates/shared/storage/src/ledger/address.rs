@@ -50,14 +50,17 @@ impl Address {
     pub(crate) fn encode(&self, leaf: LeafIndex) -> [u8; ADDRESS_LENGTH] {
         let (segment, offset) = self.admission.unwrap_or((NO_ADMISSION, 0));
         let FrameLocation { segment: record_segment, offset: record_offset, length, seed } = self.record;
+
         let mut bytes = [0; ADDRESS_LENGTH];
         let words = [record_segment, record_offset, length, seed, segment, offset];
         for (at, word) in words.into_iter().enumerate() {
             bytes[4 * at..4 * at + 4].copy_from_slice(&word.to_be_bytes());
         }
+
         bytes[24..26].copy_from_slice(&self.position.to_be_bytes());
         bytes[26] = self.class.number();
         bytes[28..CHECKSUM_OFFSET].copy_from_slice(&self.record_digest.0);
+
         let crc = checksum(leaf, &bytes);
         bytes[CHECKSUM_OFFSET..].copy_from_slice(&crc.to_be_bytes());
         bytes

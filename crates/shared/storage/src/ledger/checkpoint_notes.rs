@@ -86,7 +86,8 @@ impl CheckpointNotes {
         let mut state = Self::default();
         // Read the most recent tier last, so that the newest note of each size wins.
         for tier in [Tier::Forever, Tier::Minutes, Tier::Recent] {
-            let (mut notes, mut pins) = (Vec::new(), Vec::new());
+            let mut notes = Vec::new();
+            let mut pins = Vec::new();
             let mut each = |frame: CheckpointFrame<'_>, location: FrameLocation| match frame {
                 CheckpointFrame::Note { size, signed_at, .. } => {
                     notes.push((size, Note { tier, location, signed_at }))
@@ -94,17 +95,20 @@ impl CheckpointNotes {
                 CheckpointFrame::Pin { first, last } => pins.push((first, last)),
             };
             state.tiers[tier as usize] = Segments::open(tier, files, live, synced, &mut each)?;
+
             state.pins.extend(pins);
             if let Some((_, Note { signed_at, .. })) = notes.last() {
                 state.now_s = signed_at.map(|signed_at| signed_at.time_s).or(state.now_s);
             }
             state.notes.extend(notes);
         }
+
         // A directory that was never thinned does not record which notes belong to snapshots, so pin all.
         let newest = state.notes.last_key_value().map_or(TreeSize(0), |(size, _)| *size);
         if state.pins.is_empty() {
             state.pin(TreeSize(0), newest);
         }
+
         // A snapshot installed from a peer was not pinned by any local recovery point.
         snapshots.iter().for_each(|size| state.pin(*size, *size));
         Ok(state)
@@ -130,6 +134,7 @@ impl CheckpointNotes {
         if let Some(size) = snapshot {
             self.pin(size, size);
         }
+
         for first in std::mem::take(&mut self.unwritten) {
             let last = self.pins.get(&first).copied().unwrap_or(first);
             self.tiers[Tier::Forever as usize].push(
@@ -138,6 +143,7 @@ impl CheckpointNotes {
                 &CheckpointFrame::Pin { first, last },
             )?;
         }
+
         let mut dropped = Vec::new();
         for tier in [Tier::Recent, Tier::Minutes] {
             let (Some(age_s), Some(now_s)) = (self.ages.age_s(tier), self.now_s) else { continue };
@@ -150,6 +156,7 @@ impl CheckpointNotes {
                 }
             }
         }
+
         let lengths = self.tiers.iter().flat_map(Segments::lengths).collect();
         Ok(Thinned { lengths, dropped })
     }
@@ -161,12 +168,14 @@ impl CheckpointNotes {
         let here: Vec<(TreeSize, Note, Tier)> =
             here.map(|(size, note)| (*size, *note, self.tier_of(*size, note))).collect();
         let (survivors, expired): (Vec<_>, Vec<_>) = here.into_iter().partition(|(_, _, to)| *to > tier);
+
         // Read everything before writing, so that an unreadable note changes nothing.
         let survivors: Result<Vec<_>, StorageError> =
             survivors.into_iter().map(|(size, note, to)| Ok((size, note.read(files)?, to))).collect();
         for (size, note, to) in survivors? {
             self.append(files, to, &CheckpointFrame::note(size, &note))?;
         }
+
         for (size, _, _) in expired {
             self.notes.remove(&size);
         }
@@ -192,12 +201,14 @@ impl CheckpointNotes {
         frame: &CheckpointFrame<'_>,
     ) -> Result<(), StorageError> {
         let location = self.tiers[tier as usize].push(files, self.ages.span_s(tier), frame)?;
+
         if let CheckpointFrame::Note { size, signed_at, .. } = *frame {
             self.notes.insert(size, Note { tier, location, signed_at });
             if tier == Tier::Recent {
                 self.now_s = signed_at.map(|signed_at| signed_at.time_s).or(self.now_s);
             }
         }
+
         Ok(())
     }
 }

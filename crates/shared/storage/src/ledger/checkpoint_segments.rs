@@ -111,12 +111,14 @@ impl Segments {
     ) -> Result<Self, StorageError> {
         let mut segments = Self::new(tier);
         let of_tier = |file: &LedgerFile| matches!(file, LedgerFile::Checkpoints(of, _) if *of == tier);
+
         for file in live.iter().copied().filter(of_tier) {
             let LedgerFile::Checkpoints(_, number) = file else { continue };
             if !segments.read(files, number, synced.get(&file).copied(), each)? {
                 files.remove(file)?;
             }
         }
+
         Ok(segments)
     }
 
@@ -128,9 +130,11 @@ impl Segments {
         synced: Option<u64>,
         each: &mut dyn FnMut(CheckpointFrame<'_>, FrameLocation),
     ) -> Result<bool, StorageError> {
-        let (handle, path) = (files.open(self.file(number))?, files.path(self.file(number)));
+        let handle = files.open(self.file(number))?;
+        let path = files.path(self.file(number));
         let file_length = handle.len().at("measure", &path)?;
         let end = if self.tier == Tier::Recent { file_length } else { synced.unwrap_or(0) };
+
         // Earlier frames may have been dropped, so a flushed segment's header gives its first frame number.
         let known = synced.is_none().then_some(self.cursor.sequence);
         let SegmentHeader { kind, class, generation, .. } = self.sequence().header(number, 0);
@@ -140,6 +144,7 @@ impl Segments {
             Err(StorageError::Corrupt { .. }) if synced.is_none() => return Ok(false),
             Err(error) => return Err(error),
         };
+
         let mut segment = Segment::default();
         let mut scanner = FrameScanner::new(&handle, &path, header.chain(), SEGMENT_HEADER as u64, end);
         let mut valid_end = SEGMENT_HEADER as u64;
@@ -151,6 +156,7 @@ impl Segments {
             each(content, FrameLocation { segment: number, offset, length, seed: frame.seed });
             valid_end = frame.offset + FRAME_HEADER as u64 + frame.payload.len() as u64;
         }
+
         let chain = scanner.chain();
         if valid_end < synced.unwrap_or(0) || valid_end < scanner.offset() {
             let what = format!("checkpoint frame {} fails its checksum, or is not a frame", chain.sequence);
@@ -159,6 +165,7 @@ impl Segments {
         if self.tier == Tier::Recent && valid_end < file_length {
             handle.set_len(valid_end).at("cut the torn tail of", &path)?;
         }
+
         segment.length = valid_end;
         self.list.insert(number, segment);
         let offset = u32::try_from(valid_end).unwrap_or(u32::MAX);
@@ -166,6 +173,7 @@ impl Segments {
         if valid_end >= SEGMENT_BYTES {
             self.begin_next();
         }
+
         Ok(true)
     }
 
@@ -182,6 +190,7 @@ impl Segments {
         {
             self.begin_next();
         }
+
         let (kind, number) = content.parts();
         let rest: &[u8] = match content {
             CheckpointFrame::Note { note, .. } => note,
@@ -189,7 +198,9 @@ impl Segments {
         };
         let length = u32::try_from(8 + rest.len());
         let length = length.map_err(|_| StorageError::refused("a checkpoint note of 4 GiB"))?;
-        let (mut extents, mut cursor) = (Extents::default(), self.cursor);
+
+        let mut extents = Extents::default();
+        let mut cursor = self.cursor;
         let location = cursor.push(self.sequence(), &mut extents, kind, length, |payload| {
             payload.extend_from_slice(&number.to_be_bytes());
             payload.extend_from_slice(rest);
@@ -197,6 +208,7 @@ impl Segments {
         for extent in &extents.list {
             files.append(extent.file, extent.offset, &extent.bytes)?;
         }
+
         self.cursor = cursor;
         let segment = self.list.entry(location.segment).or_default();
         segment.length = u64::from(location.offset) + FRAME_HEADER as u64 + u64::from(location.length);

@@ -61,10 +61,13 @@ fn open_notes_only(
     if current.ledger_id != identity.ledger_id {
         return Err(StorageError::corrupt(&dir.join(CURRENT_FILE), 10, "it belongs to another ledger"));
     }
+
     let snapshots = Snapshots::load(&**disk, dir)?;
-    let (suite, empty) = (identity.suite, Current::empty(identity).point);
+    let suite = identity.suite;
+    let empty = Current::empty(identity).point;
     let mut repairs = Vec::new();
     let (files, notes) = open_notes(disk, dir, &mut current, &snapshots.sizes(), &mut repairs)?;
+
     let shared = Shared::new(files, identity.ledger_id, empty, snapshots, (notes, repairs));
     let shared = Arc::new(shared);
     let checkpoints = Checkpoints::new(Arc::clone(&shared));

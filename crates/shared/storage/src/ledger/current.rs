@@ -66,13 +66,15 @@ impl Current {
             dump: None,
             leaf: None,
         };
-        let (ledger_id, cursors) = (identity.ledger_id, Cursors::default());
+        let ledger_id = identity.ledger_id;
+        let cursors = Cursors::default();
         Self { ledger_id, point, cursors, lengths: BTreeMap::new() }
     }
 
     /// The header of a state dump at this point.
     pub(super) fn dump_header(&self) -> DumpHeader {
-        let (size, position) = (self.point.size, self.point.position.unwrap_or_default());
+        let size = self.point.size;
+        let position = self.point.position.unwrap_or_default();
         DumpHeader { ledger_id: self.ledger_id, size, position, cursors: self.cursors }
     }
 
@@ -128,12 +130,14 @@ impl Current {
         let mut bytes = MAGIC.to_vec();
         bytes.extend_from_slice(&FORMAT_VERSION.to_be_bytes());
         bytes.extend_from_slice(&self.ledger_id.0);
+
         let RecoveryPoint { position, membership, size, root, record_bytes: _, dump, leaf } = &self.point;
         bytes.push(u8::from(position.is_some()));
         write_position(&mut bytes, position.unwrap_or_default());
         write_block(&mut bytes, membership);
         bytes.extend_from_slice(&size.0.to_be_bytes());
         bytes.extend_from_slice(&root.0);
+
         bytes.push(u8::from(dump.is_some()));
         if let Some(dump) = dump {
             bytes.extend_from_slice(&dump.size.0.to_be_bytes());
@@ -141,10 +145,13 @@ impl Current {
             bytes.extend_from_slice(&dump.bytes.to_be_bytes());
             bytes.extend_from_slice(&dump.digest);
         }
+
         bytes.push(u8::from(leaf.is_some()));
         bytes.extend_from_slice(&leaf.map_or(0, LeafIndex::get).to_be_bytes());
+
         self.cursors.write(&mut bytes);
         lengths::write(&mut bytes, &self.lengths);
+
         bytes.extend_from_slice(blake3::hash(&bytes).as_bytes());
         bytes
     }
@@ -157,10 +164,12 @@ impl Current {
         let Some((content, _)) = content else {
             return Err(damaged("its digest does not match".to_owned()));
         };
+
         let version = u16::from_be_bytes([content[8], content[9]]);
         if version != FORMAT_VERSION {
             return Err(damaged(format!("format version {version}; this build knows {FORMAT_VERSION}")));
         }
+
         let current = Self::read(&content[10..]).map_err(|error| damaged(error.to_string()))?;
         current.ok_or_else(|| damaged("it lists an unknown file, or impossible lengths".to_owned()))
     }
@@ -168,11 +177,13 @@ impl Current {
     fn read(content: &[u8]) -> Result<Option<Self>, ShapeError> {
         let mut reader = Reader::new(content);
         let ledger_id = LedgerId(reader.array()?);
+
         let has_position = reader.u8()? != 0;
         let position = read_position(&mut reader)?;
         let membership = reader.block()?.to_vec();
         let size = TreeSize(reader.u64()?);
         let root = Hash(reader.array()?);
+
         let dump = match reader.u8()? {
             0 => None,
             _ => Some(StateDumpRef {
@@ -182,16 +193,21 @@ impl Current {
                 digest: reader.array()?,
             }),
         };
-        let (has_leaf, leaf) = (reader.u8()? != 0, LeafIndex(reader.u64()?));
+
+        let has_leaf = reader.u8()? != 0;
+        let leaf = LeafIndex(reader.u64()?);
         let leaf = has_leaf.then_some(leaf);
+
         let cursors = Cursors::read(&mut reader)?;
         let Some(lengths) = lengths::read(&mut reader)? else { return Ok(None) };
         reader.end()?;
+
         // With this bound, no sum of lengths overflows.
         let claimed = lengths.values().copied().chain(dump.map(|dump| dump.bytes));
         if claimed.fold(size.0, u64::saturating_add) > CLAIMED_MAX {
             return Ok(None);
         }
+
         let position = has_position.then_some(position);
         let record_bytes = record_bytes(&lengths);
         let point = RecoveryPoint { position, membership, size, root, record_bytes, dump, leaf };

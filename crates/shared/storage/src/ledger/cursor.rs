@@ -77,17 +77,20 @@ impl Cursor {
             extents.at(sequence.file(self.segment), 0).extend_from_slice(&header.encode());
             self.offset = u32::try_from(SEGMENT_HEADER).expect("a header has 32 bytes");
         }
+
         let (segment, offset) = (self.segment, self.offset);
         let buffer = extents.at(sequence.file(segment), u64::from(offset));
         let mut chain = self.chain();
         let before = buffer.len();
         let seed = chain.push(buffer, kind, length, payload);
         let written = u32::try_from(buffer.len() - before).expect("a frame is far below 4 GiB");
+
         (self.previous, self.sequence) = (chain.previous, chain.sequence);
         self.offset += written;
         if u64::from(self.offset) >= SEGMENT_BYTES {
             (self.segment, self.offset, self.previous) = (segment + 1, 0, 0);
         }
+
         FrameLocation { segment, offset, length, seed }
     }
 

@@ -60,6 +60,7 @@ impl Damage {
         if !self.is_known() {
             return Ok(());
         }
+
         match self.findings.lock().iter().find(|finding| finding.overlaps(name, offset, length)) {
             None => Ok(()),
             Some(found) => {

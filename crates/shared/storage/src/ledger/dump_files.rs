@@ -32,6 +32,7 @@ pub(crate) fn open_dump(
     if found.reference == *reference {
         return Ok(found);
     }
+
     // Tell a damaged file from an intact one that is misplaced.
     found.checked()?;
     Err(StorageError::corrupt(&path, 0, "it is not the state dump that the recovery point refers to"))
@@ -63,6 +64,7 @@ fn older_dump(
             dump => return dump.map(Some),
         }
     }
+
     Ok(None)
 }
 
@@ -80,13 +82,16 @@ pub fn newest_partial_dump(
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
         entries => entries.at("list", dir)?,
     };
+
     let newest = entries.iter().rfind(|entry| log_index_of(&entry.name).is_some_and(|index| index <= upto));
     let Some(newest) = newest else { return Ok(None) };
+
     let path = dir.join(&newest.name);
     let dump = DumpedState::open(disk, &path, PARTIAL, ledger_id)?;
     if dump.reference.file_name() == newest.name {
         return Ok(Some(dump));
     }
+
     dump.checked()?;
     Err(StorageError::corrupt(&path, 0, "it is not the state dump that its name says"))
 }
@@ -104,12 +109,14 @@ pub(super) fn load_valid_dump(
         Ok(dumped) => return Ok(Some(dumped)),
         Err(error) => error,
     };
+
     let Some(found) = Finding::from_error(dir, &error) else { return Err(error) };
     let older = older_dump(disk, dir, ledger_id, &reference)?;
     let instead = older.as_ref().map_or_else(
         || "all entries are replayed".to_owned(),
         |dumped| format!("entries after {} are replayed", dumped.reference.position.log_index),
     );
+
     repairs.push(format!("ledger/{found}; {instead}"));
     Ok(older)
 }

@@ -52,9 +52,12 @@ impl DumpedState {
         if bytes < HEADER as u64 + DIGEST_BYTES {
             return Err(damaged(MISMATCH));
         }
-        let (mut header, mut digest) = ([0; HEADER], [0; 32]);
+
+        let mut header = [0; HEADER];
+        let mut digest = [0; 32];
         file.read_at(&mut header, 0).at("read", path)?;
         file.read_at(&mut digest, bytes - DIGEST_BYTES).at("read", path)?;
+
         let mut reader = Reader::new(&header);
         let short = |_| damaged("the state dump's header is truncated");
         let head = reader.take(10).map_err(short)?;
@@ -62,11 +65,13 @@ impl DumpedState {
         let size = TreeSize(reader.u64().map_err(short)?);
         let position = read_position(&mut reader).map_err(short)?;
         let cursors = Cursors::read(&mut reader).map_err(short)?;
+
         let reference = StateDumpRef { size, position, bytes, digest };
         let dump = Self { reference, cursors, file, path: path.to_owned() };
         if head == [magic.as_slice(), &FORMAT_VERSION.to_be_bytes()].concat() && found == ledger_id {
             return Ok(dump);
         }
+
         dump.checked()?;
         Err(damaged("the state dump belongs to another ledger or format"))
     }
@@ -101,17 +106,20 @@ impl DumpReader {
         let left = reference.bytes - DIGEST_BYTES - self.offset;
         let length = usize::try_from(left).map_or(BUFFER_BYTES, |left| left.min(BUFFER_BYTES));
         self.buffer.resize(length, 0);
+
         // After an error, nothing of the buffer is passed on.
         self.taken = length;
         if length > 0 {
             file.read_at(&mut self.buffer, self.offset).at("read", path)?;
             self.hasher.update(&self.buffer);
         }
+
         let is_first = self.offset == 0;
         self.offset += length as u64;
         if left == length as u64 && *self.hasher.finalize().as_bytes() != reference.digest {
             return Err(StorageError::corrupt(path, 0, MISMATCH));
         }
+
         self.taken = if is_first { HEADER } else { 0 };
         Ok(length > 0)
     }

@@ -45,13 +45,16 @@ impl DumpWriter {
         header: DumpHeader,
     ) -> Result<Self, StorageError> {
         let file = disk.create(&path).at("create", &path)?;
+
         let mut buffer = magic.to_vec();
         buffer.extend_from_slice(&FORMAT_VERSION.to_be_bytes());
         buffer.extend_from_slice(&header.ledger_id.0);
         buffer.extend_from_slice(&header.size.0.to_be_bytes());
         write_position(&mut buffer, header.position);
         header.cursors.write(&mut buffer);
-        let (disk, hasher) = (Arc::clone(disk), blake3::Hasher::new());
+
+        let disk = Arc::clone(disk);
+        let hasher = blake3::Hasher::new();
         Ok(Self { disk, file, path, header, hasher, buffer, offset: 0, flushed: 0 })
     }
 
@@ -87,7 +90,8 @@ impl DumpWriter {
         self.file.sync_data().at("flush", &self.path)?;
         let DumpHeader { size, position, .. } = self.header;
         let reference = StateDumpRef { size, position, bytes: self.offset, digest };
-        let (dir, path) = (self.path.parent().unwrap_or(Path::new(".")), self.path.with_extension(""));
+        let dir = self.path.parent().unwrap_or(Path::new("."));
+        let path = self.path.with_extension("");
         self.disk.rename(&self.path, &path).at("put in place", &path)?;
         self.disk.sync_dir(dir).at("flush directory", dir)?;
         Ok(reference)

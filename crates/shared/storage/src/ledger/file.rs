@@ -45,6 +45,7 @@ impl LedgerFile {
     pub fn parse(relative: &str) -> Option<Self> {
         let (dir, number) = relative.rsplit_once('/')?;
         let number: u32 = number.parse().ok()?;
+
         let file = match dir {
             "admissions" => Self::Admissions(number),
             "addresses" => Self::Addresses(number),
@@ -63,6 +64,7 @@ impl LedgerFile {
                 _ => return None,
             },
         };
+
         // Accept only the canonical spelling of a number, so that each file has one name.
         (file.relative() == relative).then_some(file)
     }

@@ -153,12 +153,14 @@ pub(crate) fn list(disk: &dyn Disk, dir: &Path) -> Result<BTreeMap<LedgerFile, u
     let mut pending: Vec<String> = directories();
     // Checkpoint tiers are found by descending from their parent directory, like tree levels.
     pending.retain(|name| !matches!(name.as_str(), "world" | "records") && !name.starts_with("checkpoints/"));
+
     while let Some(name) = pending.pop() {
         let path = dir.join(&name);
         let entries = match disk.list(&path) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => continue,
             other => other.at("list", &path)?,
         };
+
         for entry in entries {
             let relative = format!("{name}/{}", entry.name);
             if entry.is_dir {
@@ -175,5 +177,6 @@ pub(crate) fn list(disk: &dyn Disk, dir: &Path) -> Result<BTreeMap<LedgerFile, u
             }
         }
     }
+
     Ok(found)
 }

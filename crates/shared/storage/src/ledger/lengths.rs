@@ -54,6 +54,7 @@ pub(super) fn are_implied(lengths: &BTreeMap<LedgerFile, u64>, size: TreeSize, c
     let rows = |file: &dyn Fn(u32) -> LedgerFile, count: u64, width: usize| {
         Some((file(u32::try_from(count / ROWS_PER_FILE).ok()?), count % ROWS_PER_FILE * width as u64))
     };
+
     let leaves = [
         rows(&LedgerFile::Stubs, size.0, Stub::LENGTH),
         rows(&LedgerFile::Addresses, size.0, ADDRESS_LENGTH),
@@ -61,7 +62,9 @@ pub(super) fn are_implied(lengths: &BTreeMap<LedgerFile, u64>, size: TreeSize, c
     let tree = (0..64)
         .map(|level| rows(&|number| LedgerFile::Tree(level, number), size.0 >> level, size_of::<Hash>()));
     let sequences = RetentionClass::ALL.into_iter().map(Sequence::Records).chain([Sequence::Admissions]);
-    let segments = sequences.map(|it| cursors.of(it).map(|end| (it.file(end.segment), end.offset.into())));
+    let segments = sequences
+        .map(|sequence| cursors.of(sequence).map(|end| (sequence.file(end.segment), end.offset.into())));
+
     let mut left = lengths.clone();
     let mut remove_sequence = |(open, bytes): (LedgerFile, u64)| {
         left.remove(&open) == (bytes > 0).then_some(bytes)
@@ -70,6 +73,7 @@ pub(super) fn are_implied(lengths: &BTreeMap<LedgerFile, u64>, size: TreeSize, c
                 if full.is_some() { found == full } else { found >= Some(SEGMENT_BYTES) }
             })
     };
+
     leaves.into_iter().chain(tree).chain(segments).all(|end| end.is_some_and(&mut remove_sequence))
         && left.is_empty()
 }
@@ -81,6 +85,7 @@ pub(super) fn write(bytes: &mut Vec<u8>, lengths: &BTreeMap<LedgerFile, u64>) {
             runs.push(Run { last: file, length, closed: Vec::new() });
         }
     }
+
     let count = |count: usize| u32::try_from(count).expect("far fewer than 2^32").to_be_bytes();
     bytes.extend(count(runs.len()));
     for Run { last, length, closed } in runs {
@@ -97,21 +102,27 @@ pub(super) fn write(bytes: &mut Vec<u8>, lengths: &BTreeMap<LedgerFile, u64>) {
 
 /// Returns `None` if the list has files that no ledger can have.
 pub(super) fn read(reader: &mut Reader<'_>) -> Result<Option<BTreeMap<LedgerFile, u64>>, ShapeError> {
-    let (mut lengths, mut row_files) = (BTreeMap::new(), 0);
+    let mut lengths = BTreeMap::new();
+    let mut row_files = 0;
     for _ in 0..reader.u32()? {
-        let (name, length, closed) = (reader.block()?, reader.u64()?, reader.u32()?);
+        let name = reader.block()?;
+        let length = reader.u64()?;
+        let closed = reader.u32()?;
         let Some(last) = str::from_utf8(name).ok().and_then(LedgerFile::parse) else { return Ok(None) };
+
         let full = full_bytes(last);
         row_files += full.map_or(0, |_| u64::from(closed));
         if row_files > ROW_FILES_MAX {
             return Ok(None);
         }
+
         for back in (1..=closed).rev() {
             let Some(file) = last.before(back) else { return Ok(None) };
             lengths.insert(file, full.map_or_else(|| reader.u32().map(u64::from), Ok)?);
         }
         lengths.insert(last, length);
     }
+
     Ok(Some(lengths))
 }
 

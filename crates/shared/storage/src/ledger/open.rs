@@ -64,6 +64,7 @@ pub fn open_from(
 ) -> Result<OpenLedger, StorageError> {
     let mut repairs = Vec::new();
     make_directories(&*disk, dir, &mut repairs)?;
+
     let mut current = match Current::load(&*disk, dir)? {
         Some(current) => current,
         None => create_current(&*disk, dir, identity)?,
@@ -72,11 +73,14 @@ pub fn open_from(
         let what = format!("it belongs to ledger {}, not {}", current.ledger_id, identity.ledger_id);
         return Err(StorageError::corrupt(&dir.join(super::current::CURRENT_FILE), 10, what));
     }
+
     // `CURRENT` may be only in the page cache, and must be durable before anything relies on it.
     disk.sync_dir(dir).at("flush directory", dir)?;
+
     let snapshots = Snapshots::load(&*disk, dir)?;
     let (files, notes) = open_notes(&disk, dir, &mut current, &snapshots.sizes(), &mut repairs)?;
     truncate_files(&*disk, dir, &current)?;
+
     let state = match partial {
         Ok(Some(partial)) => Some(partial),
         unusable => {
@@ -86,18 +90,22 @@ pub fn open_from(
             full
         }
     };
+
     let size = state.as_ref().map_or(TreeSize(0), |dumped| dumped.reference.size);
     let cursors = state.as_ref().map(|dumped| dumped.cursors).unwrap_or_default();
+
     let point = current.point.clone();
     let shared = Shared::new(files, identity.ledger_id, point, snapshots, (notes, repairs));
     let restart_bytes = state.as_ref().map_or(0, |dumped| dumped.reference.bytes).into();
     let shared = Arc::new(Shared { restart_bytes, ..shared });
     // Unreferenced dumps are removed only at the next recovery point, so that a failed start leaves them all.
     shared.find_older_dump()?;
+
     let checkpoints = Checkpoints::new(Arc::clone(&shared));
     let suite = identity.suite;
     let view = View { shared: Arc::clone(&shared), suite };
     let frontier = Frontier::open(suite, Tree::Ledger, size, |level, index| view.node(level, index))?;
+
     let mut lengths = current.lengths;
     lengths.retain(|file, _| file.is_common());
     let RecoveryPoint { size: replay_size, root: replay_root, .. } = current.point;
@@ -115,6 +123,7 @@ pub fn open_from(
         unsynced: 0,
         scratch: Vec::new(),
     };
+
     Ok(OpenLedger { writer, view, checkpoints, state })
 }
 
@@ -124,6 +133,7 @@ fn make_directories(disk: &dyn Disk, dir: &Path, repairs: &mut Vec<String>) -> R
         repairs.extend(move_aside_non_directory(disk, &path)?);
         disk.create_dir_all(&path).at("create", &path)?;
     }
+
     // The directories of tree levels are created as the ledger grows.
     let tree = dir.join("tree");
     for level in disk.list(&tree).at("list", &tree)? {
@@ -132,6 +142,7 @@ fn make_directories(disk: &dyn Disk, dir: &Path, repairs: &mut Vec<String>) -> R
             repairs.extend(move_aside_non_directory(disk, &tree.join(level.name))?);
         }
     }
+
     for path in [dir.join("records"), dir.join("checkpoints"), dir.to_owned()] {
         disk.sync_dir(&path).at("flush directory", &path)?;
     }
@@ -171,6 +182,7 @@ fn truncate_files(disk: &dyn Disk, dir: &Path, current: &Current) -> Result<(), 
             return Err(StorageError::corrupt(&file.path(dir), length, what));
         }
     }
+
     let live = live_segments(&found, &current.lengths);
     for (file, length) in found {
         let path = file.path(dir);
@@ -184,5 +196,6 @@ fn truncate_files(disk: &dyn Disk, dir: &Path, current: &Current) -> Result<(), 
             _ => {}
         }
     }
+
     Ok(())
 }

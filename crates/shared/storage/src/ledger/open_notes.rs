@@ -39,6 +39,7 @@ pub(super) fn open_notes(
             set_length(&mut current.lengths, *file, length);
         }
     }
+
     loop {
         // Use new handles for each attempt, because old ones would refer to files that were moved aside.
         let files = Files::new(Arc::clone(disk), dir);
@@ -52,11 +53,13 @@ pub(super) fn open_notes(
             }
             Err(error) => error,
         };
+
         let damage = Finding::from_error(dir, &error);
         let Some((file, damage)) = damage.and_then(|found| Some((LedgerFile::parse(&found.file)?, found)))
         else {
             return Err(error);
         };
+
         let length = drop_damaged_tail(&**disk, dir, file, &damage)?;
         set_length(&mut found, file, length);
         set_length(&mut current.lengths, file, length);
@@ -78,11 +81,13 @@ fn drop_damaged_tail(
     let valid_end = damage.offset;
     let kept =
         if valid_end > SEGMENT_HEADER as u64 { read_up_to(disk, &path, valid_end)? } else { Vec::new() };
+
     let aside = new_damage_dir(disk, dir.parent().unwrap_or(dir), &format!("{damage}\n"))?;
     move_aside(disk, &path, &aside, &file.relative())?;
     if !kept.is_empty() {
         replace_file(disk, &path, &kept)?;
     }
+
     Ok(kept.len() as u64)
 }
 

@@ -56,11 +56,14 @@ impl View {
         let follows = |one: &Address, next: &Address| {
             one.records_file() == next.records_file() && end(one) == u64::from(next.record.offset)
         };
+
         let mut read = || {
-            let (addresses, mut bytes) = (self.addresses(leaves.start.0..leaves.end.0)?, Vec::new());
+            let addresses = self.addresses(leaves.start.0..leaves.end.0)?;
+            let mut bytes = Vec::new();
             for run in addresses.chunk_by(follows).flat_map(|run| run.chunks(FRAMES_PER_READ)) {
                 bytes.resize(run.iter().map(Address::frame_length).sum(), 0);
                 self.shared.files.read(run[0].records_file(), run[0].record.offset.into(), &mut bytes)?;
+
                 let mut rest = &bytes[..];
                 for address in run {
                     let (frame, later) = rest.split_at(address.frame_length());
@@ -71,6 +74,7 @@ impl View {
             }
             Ok(())
         };
+
         self.shared.files.track_damage(read())
     }
 
@@ -105,17 +109,20 @@ impl View {
             let what = format!("leaf {} of a ledger of {size}", leaves.end.saturating_sub(1));
             return Err(StorageError::refused(what));
         }
+
         let mut rows = Vec::new();
         let mut next = leaves.start;
         while next < leaves.end {
             let end = leaves.end.min((next / ROWS_PER_FILE + 1) * ROWS_PER_FILE);
             let count = usize::try_from(end - next).expect("at most a file's rows");
             let (number, offset) = locate_row(next, N as u64);
+
             let mut bytes = vec![0; count * N];
             self.shared.files.read(file(number), offset, &mut bytes)?;
             rows.extend(bytes.as_chunks::<N>().0);
             next = end;
         }
+
         Ok(rows)
     }
 }

@@ -75,18 +75,22 @@ impl RecoveryPointJob {
 
     fn make(self) -> Result<Current, StorageError> {
         let Self { shared, point: mut current, dump, partial_dump, is_snapshot } = self;
-        let (files, header) = (&shared.files, current.dump_header());
+        let files = &shared.files;
+        let header = current.dump_header();
+
         // Take the lengths before the flush, so that all bytes that they cover become durable.
         let Thinned { lengths, dropped } =
             shared.checkpoints.lock().thin(files, is_snapshot.then_some(header.size))?;
         current.lengths.extend(lengths);
         files.sync()?;
+
         let write = |dir: &PathBuf, magic, content| -> Result<StateDumpRef, StorageError> {
             let temporary = dir.join(file_name(header.size, header.position)).with_extension("tmp");
             let written = DumpWriter::create(&files.disk, temporary, magic, header)?.write(content)?;
             shared.restart_bytes.store(written.bytes, Ordering::Relaxed);
             Ok(written)
         };
+
         let full = dump.map(|content| write(&directory(&files.dir), FULL, content)).transpose()?;
         current.point.dump = full.or(shared.recovery_point().dump);
         let partial = partial_dump.map(|PartialDump { dir, content }| {
@@ -94,11 +98,13 @@ impl RecoveryPointJob {
             Ok::<_, StorageError>((write(&dir, PARTIAL, content)?.file_name(), dir))
         });
         let partial = partial.transpose()?;
+
         current.store(&*files.disk, &files.dir)?;
         // No recovery point refers to these now. The next open removes any that reappears after a crash.
         dropped.into_iter().try_for_each(|file| files.remove(file))?;
         shared.set_recovery_point(current.point.clone());
         shared.remove_other_dumps()?;
+
         // Until `CURRENT` was replaced, a start needed the previous partial dump.
         if let Some((name, dir)) = partial {
             for other in
@@ -108,6 +114,7 @@ impl RecoveryPointJob {
                 files.disk.remove_file(&dir.join(other.name)).ok();
             }
         }
+
         Ok(current)
     }
 }

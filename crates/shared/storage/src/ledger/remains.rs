@@ -165,7 +165,8 @@ impl Remains {
     }
 
     fn row<const WIDTH: usize>(&self, file: impl FnOnce(u32) -> LedgerFile, row: u64) -> Option<[u8; WIDTH]> {
-        let ((number, offset), mut bytes) = (locate_row(row, WIDTH as u64), [0; WIDTH]);
+        let (number, offset) = locate_row(row, WIDTH as u64);
+        let mut bytes = [0; WIDTH];
         self.read(file(number), offset, &mut bytes).map(|()| bytes)
     }
 

@@ -41,9 +41,12 @@ impl Writer {
         leaves: &[SalvagedLeaf],
     ) -> Result<(), StorageError> {
         self.shared.files.health.check()?;
-        let (mut extents, first) = (Extents::default(), self.size().0);
+
+        let mut extents = Extents::default();
+        let first = self.size().0;
         let admission = admission.map(|kept| {
-            let (cursor, fill) = (&mut self.cursors.admissions, |out: &mut Vec<u8>| out.extend(kept));
+            let cursor = &mut self.cursors.admissions;
+            let fill = |out: &mut Vec<u8>| out.extend(kept);
             let place = cursor.push(
                 Sequence::Admissions,
                 &mut extents,
@@ -53,15 +56,19 @@ impl Writer {
             );
             (place.segment, place.offset)
         });
+
         for (index, leaf) in (first..).zip(leaves) {
             let SalvagedLeaf { class, position, record_digest, .. } = *leaf;
-            let (cursor, fill) = (self.cursors.records(class), |out: &mut Vec<u8>| out.extend(&leaf.payload));
+            let cursor = self.cursors.records(class);
+            let fill = |out: &mut Vec<u8>| out.extend(&leaf.payload);
             let bytes = length(leaf.payload.len());
             let record = cursor.push(Sequence::Records(class), &mut extents, FrameKind::Record, bytes, fill);
+
             let address = Address { class, record, admission, position, record_digest };
             extents.push_row(LedgerFile::Addresses, index, &address.encode(LeafIndex(index)));
             extents.push_row(LedgerFile::Stubs, index, &leaf.stub.unwrap_or([0; Stub::LENGTH]));
         }
+
         self.frontier.extend(leaves.iter().map(|leaf| leaf.hash).collect(), |level, first, hashes| {
             extents.push_rows(
                 |number| LedgerFile::Tree(level, number),
@@ -69,6 +76,7 @@ impl Writer {
                 hashes.iter().map(|hash| hash.0),
             );
         });
+
         let written = extents.list.iter().try_for_each(|extent| self.write(extent));
         written.map_err(|error| self.shared.files.health.fail(error))
     }

@@ -96,6 +96,7 @@ impl Shared {
         let recovery_point = self.recovery_point();
         let before = self.older_dump.lock().clone();
         let mut others = names(&**disk, dir)?;
+
         let Snapshots { certified, pending } = self.snapshots.lock().clone();
         let points = [Some(recovery_point), certified, pending].into_iter().flatten();
         let referenced = points.filter_map(|point| point.dump.as_ref().map(StateDumpRef::file_name));
@@ -103,6 +104,7 @@ impl Shared {
         for name in referenced.chain(before).chain(unfinished) {
             others.remove(&name);
         }
+
         for name in others {
             let path = directory(dir).join(name);
             match disk.remove_file(&path) {
@@ -111,6 +113,7 @@ impl Shared {
                 removed => removed.at("remove", &path)?,
             }
         }
+
         Ok(())
     }
 }

@@ -43,7 +43,8 @@ impl SnapshotJob {
     /// # Errors
     /// If disk I/O fails.
     pub fn begin(self, reserve_bytes: u64) -> Result<SnapshotWriter, StorageError> {
-        let (files, header) = (&self.shared.files, self.point.dump_header());
+        let files = &self.shared.files;
+        let header = self.point.dump_header();
         let name = format!("{}.new", file_name(header.size, header.position));
         *self.shared.unfinished_dump.lock() = Some(name.clone());
         let dump = DumpWriter::create(&files.disk, directory(&files.dir).join(name), FULL, header)?;
@@ -74,7 +75,8 @@ impl SnapshotWriter {
         let shared = Arc::clone(&self.job.shared);
         let _guard = shared.lock_snapshots()?;
         self.job.point.point.dump = Some(self.dump.finish()?);
-        let (files, point) = (&shared.files, &self.job.point);
+        let files = &shared.files;
+        let point = &self.job.point;
         point
             .store_as(&*files.disk, &files.dir.join(DERIVING_FILE))
             .map_err(|error| files.health.fail(error))?;
@@ -165,14 +167,17 @@ impl View {
         leaf: LeafIndex,
     ) -> Result<Option<RecoveryPoint>, StorageError> {
         self.end_pending(at, |shared, written| {
-            let (disk, dir) = (&*shared.files.disk, &shared.files.dir);
+            let disk = &*shared.files.disk;
+            let dir = &shared.files.dir;
             let pending = dir.join(DERIVING_FILE);
             let Some(mut current) = Current::load_from(disk, &pending)? else {
                 return Err(StorageError::corrupt(&pending, 0, "it is missing"));
             };
+
             current.point.leaf = Some(leaf);
             current.point.dump.map_or(Ok(()), |dump| shared.start_from(written, dump))?;
             current.store_as(disk, &dir.join(DERIVED_FILE))?;
+
             *shared.snapshots.lock() = Snapshots { certified: Some(current.point.clone()), pending: None };
             Ok(current.point)
         })
@@ -199,7 +204,9 @@ impl View {
         at: LogIndex,
         end: impl FnOnce(&Shared, &mut Option<Current>) -> Result<T, StorageError>,
     ) -> Result<Option<T>, StorageError> {
-        let (shared, files) = (&*self.shared, &self.shared.files);
+        let shared = &*self.shared;
+        let files = &self.shared.files;
+
         let mut written = match shared.lock_snapshots() {
             Err(StorageError::Refused { .. }) => return Ok(None),
             locked => locked?,
@@ -207,11 +214,13 @@ impl View {
         if shared.pending_at(at).is_none() {
             return Ok(None);
         }
+
         let ended = end(shared, &mut written).and_then(|ended| {
             // If the file reappears after a crash, it is ended again or replaced by the next snapshot.
             remove_both(&*files.disk, &files.dir.join(DERIVING_FILE))?;
             shared.remove_other_dumps().map(|()| Some(ended))
         });
+
         ended.map_err(|error| files.health.fail(error))
     }
 }

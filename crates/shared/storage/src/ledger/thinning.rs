@@ -74,9 +74,11 @@ impl CheckpointAges {
         after: Option<SignedAt>,
     ) -> Tier {
         let (Some(before), Some(this), Some(after)) = (before, this, after) else { return Tier::Forever };
+
         let ends = |span_s: u64| this.time_s / span_s.max(1) != after.time_s / span_s.max(1);
         // Keep both sides of an epoch change: the handover, and the last note of the old members alone.
         let changes_epoch = before.epoch != this.epoch || this.epoch != after.epoch;
+
         if changes_epoch || ends(self.hour_s) {
             Tier::Forever
         } else if ends(self.minute_s) {

@@ -29,7 +29,9 @@ impl UpperNodes {
         if let Some(hash) = self.0.lock().get(&(level, index)) {
             return Ok(*hash);
         }
+
         let hash = read()?;
+
         let mut cache = self.0.lock();
         if cache.len() >= CACHED_MAX {
             cache.clear();

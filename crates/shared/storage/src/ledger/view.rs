@@ -69,7 +69,8 @@ impl View {
     /// # Errors
     /// If disk I/O fails.
     pub fn intact_dump(&self) -> Result<Option<DumpedState>, StorageError> {
-        let (files, dump) = (&self.shared.files, self.recovery_point().dump);
+        let files = &self.shared.files;
+        let dump = self.recovery_point().dump;
         load_valid_dump(&*files.disk, &files.dir, (self.shared.ledger_id, dump), &mut Vec::new())
     }
 
@@ -166,6 +167,7 @@ impl View {
             let what = format!("no complete subtree {index} at level {level} of a tree of {size}");
             return Err(StorageError::refused(what));
         }
+
         let Shared { files, upper_nodes, .. } = &*self.shared;
         let read = || {
             let mut hash = [0; 32];
@@ -173,6 +175,7 @@ impl View {
             files.read(LedgerFile::Tree(level, number), offset, &mut hash)?;
             Ok(Hash(hash))
         };
+
         // A damaged range is not served from memory either.
         if files.damage.is_known() { read() } else { upper_nodes.get(level, index, read) }
     }
@@ -224,12 +227,14 @@ impl View {
             let offset = u64::from(address.record.offset);
             StorageError::corrupt(&path, offset, "the record's frame fails its checksum")
         };
+
         let (header, payload) = frame.split_first_chunk::<FRAME_HEADER>().ok_or_else(damaged)?;
         let header = FrameHeader::read(header);
         let whole = header.length == address.record.length && header.kind == FrameKind::Record as u8;
         if !whole || frame_crc(address.record.seed, frame) != header.crc {
             return Err(damaged());
         }
+
         let (blind, record) = payload.split_first_chunk().ok_or_else(damaged)?;
         Ok((Blind(*blind), record))
     }
@@ -257,19 +262,23 @@ impl View {
     fn read_admission(&self, segment: u32, offset: u32) -> Result<KeptAdmission, StorageError> {
         let (file, offset) = (LedgerFile::Admissions(segment), u64::from(offset));
         let damaged = |what: String| StorageError::corrupt(&self.shared.files.path(file), offset, what);
+
         let mut header = [0; FRAME_HEADER];
         self.shared.files.read(file, offset, &mut header)?;
         let header = FrameHeader::read(&header);
+
         let end = self.shared.files.open(file)?.len();
         let end = end.map_err(|error| StorageError::io("measure", &self.shared.files.path(file), error))?;
         if offset + header.frame_length() > end {
             return Err(damaged("the frame's length is wrong".to_owned()));
         }
+
         let mut payload = vec![0; header.length as usize];
         self.shared.files.read(file, offset + FRAME_HEADER as u64, &mut payload)?;
         if header.kind != FrameKind::Admission as u8 {
             return Err(damaged("there is no admission here".to_owned()));
         }
+
         KeptAdmission::decode(&payload).map_err(|error| damaged(error.to_string()))
     }
 }

@@ -148,7 +148,9 @@ impl Writer {
             let what = format!("no recovery point at size {size}: replay has not reached {target}");
             return Err(StorageError::refused(what));
         }
-        let (RecoveryPointMeta { position, membership }, lengths) = (meta, self.lengths.clone());
+
+        let RecoveryPointMeta { position, membership } = meta;
+        let lengths = self.lengths.clone();
         let point = RecoveryPoint {
             position: Some(position),
             membership,
@@ -159,6 +161,7 @@ impl Writer {
             leaf: None,
         };
         let point = Current { ledger_id: self.shared.ledger_id, point, cursors: self.cursors, lengths };
+
         Ok(RecoveryPointJob {
             shared: Arc::clone(&self.shared),
             point,
@@ -190,6 +193,7 @@ impl Writer {
                 (location.segment, location.offset)
             })
             .collect();
+
         let first = frontier.size().next_leaf().0;
         let addresses: Vec<Address> = batch
             .leaves
@@ -202,16 +206,19 @@ impl Writer {
                     payload.extend_from_slice(&leaf.blind.0);
                     payload.extend_from_slice(leaf.record);
                 });
+
                 let admission = leaf.admission.map(|number| positions[number as usize]);
                 let position = u16::try_from(leaf.position).expect("the shape was checked");
                 let record_digest = leaf.record_digest;
                 Address { class: leaf.class, record, admission, position, record_digest }
             })
             .collect();
+
         let rows = (first..).zip(&addresses).map(|(leaf, address)| address.encode(LeafIndex(leaf)));
         extents.push_rows(LedgerFile::Addresses, first, rows);
         let stubs: Vec<[u8; Stub::LENGTH]> = batch.leaves.iter().map(|leaf| leaf.stub).collect();
         extents.push_rows(LedgerFile::Stubs, first, stubs.iter().copied());
+
         frontier.extend(suite.leaves(Tree::Ledger, &stubs), |level, first, hashes| {
             let rows = hashes.iter().map(|hash| hash.0);
             extents.push_rows(|number| LedgerFile::Tree(level, number), first, rows);
@@ -227,6 +234,7 @@ impl Writer {
         if known > 0 {
             self.compare(*file, *offset, &bytes[..known])?;
         }
+
         let end = offset + bytes.len() as u64;
         if known < bytes.len() {
             self.shared.files.append(*file, offset + known as u64, &bytes[known..])?;
@@ -236,6 +244,7 @@ impl Writer {
             }
             self.lengths.insert(*file, end);
         }
+
         Ok(())
     }
 
@@ -256,12 +265,14 @@ impl Writer {
         if self.replay_lengths.is_empty() || self.is_replaying() {
             return Ok(());
         }
+
         if self.size() == self.replay_size && self.root() != self.replay_root {
             let path = self.shared.files.dir.join(super::current::CURRENT_FILE);
             let (root, stored) = (self.root(), self.replay_root);
             let what = format!("it has root {stored}, but replaying this node's log gives {root}");
             return Err(StorageError::corrupt(&path, 0, what));
         }
+
         if self.size() > self.replay_size {
             self.replay_lengths.clear();
         }
@@ -287,10 +298,12 @@ fn validate_batch(batch: &AppendBatch<'_>) -> Result<(), StorageError> {
                 format!("a leaf at position {position} of admission {admission:?}: the batch has none");
             return Err(StorageError::refused(what));
         }
+
         if leaf.stub[3] & 0b111 != leaf.class.number() {
             return Err(StorageError::refused("a leaf's class is not the one in its stub"));
         }
     }
+
     Ok(())
 }
 

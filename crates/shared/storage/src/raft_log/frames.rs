@@ -141,6 +141,7 @@ impl<'a> Frame<'a> {
     /// Decodes a payload; `None` for a kind that has no `Frame` variant.
     pub(super) fn read(kind: FrameKind, payload: &'a [u8]) -> Result<Option<Self>, ShapeError> {
         let mut reader = Reader::new(payload);
+
         Ok(Some(match kind {
             FrameKind::Entry => Self::Entry {
                 index: LogIndex(reader.u64()?),
@@ -159,7 +160,8 @@ impl<'a> Frame<'a> {
                 Self::Intent(intent)
             }
             FrameKind::Truncate => {
-                let (kept, index) = (reader.u8()? != 0, LogIndex(reader.u64()?));
+                let kept = reader.u8()? != 0;
+                let index = LogIndex(reader.u64()?);
                 reader.end()?;
                 Self::TruncateAfter { last_kept: kept.then_some(index) }
             }

@@ -47,20 +47,24 @@ pub fn open(
     if options.segment_bytes > u64::from(u32::MAX) {
         return Err(StorageError::refused("a Raft log segment has at most 4 GiB"));
     }
+
     disk.create_dir_all(dir).at("create", dir)?;
     if let Some(parent) = dir.parent() {
         disk.sync_dir(parent).at("flush directory", parent)?;
     }
+
     let (generations, spares) = list_contiguous(&disk, dir)?;
     let mut segments = Segments::new(disk, dir, options, &spares);
     let mut found = Vec::with_capacity(generations.len());
     for generation in generations {
         found.push(open_segment(&segments, generation)?);
     }
+
     if found.is_empty() {
         let header = SegmentHeader { kind: SegmentKind::RaftLog, class: 0, generation: 1, first_sequence: 0 };
         found.push((segments.activate(1, &header.encode())?, header));
     }
+
     let replay = Replay::over(&found)?;
     begin(segments, found, replay)
 }
@@ -82,6 +86,7 @@ pub fn open_after_damage(
     let (generations, spares) = list(&disk, dir)?;
     let segments = Segments::new(disk, dir, options, &spares);
     let Some(last) = generations.last().copied() else { return Ok(None) };
+
     let mut found: Vec<(Segment, SegmentHeader)> = Vec::new();
     for generation in &generations {
         if found.last().is_some_and(|(before, _)| before.generation + 1 != *generation) {
@@ -92,6 +97,7 @@ pub fn open_after_damage(
             segment => found.push(segment?),
         }
     }
+
     if found.last().is_none_or(|(segment, _)| segment.generation != last) {
         return Ok(None);
     }
@@ -99,9 +105,11 @@ pub fn open_after_damage(
     if replay.index.slots.is_empty() {
         return Ok(None);
     }
+
     let first = found.first().map_or(0, |(segment, _)| segment.generation);
     let before = generations.into_iter().filter(|generation| *generation < first);
     let before = before.map(|generation| Name::Segment(generation).path(dir)).collect();
+
     let (writer, reader, _) = begin(segments, found, replay)?;
     Ok(Some((writer, reader, before)))
 }
@@ -115,11 +123,13 @@ fn begin(
     let (active, _) = found.pop().expect("a log has at least one segment");
     replay.secure_tail(&active, segments.options.segment_bytes)?;
     let recovered = replay.recovered(&active.path);
+
     let Replay { index, chain, offset, .. } = replay;
     let end = active.file.len().at("measure", &active.path)?;
     let index = Arc::new(RwLock::new(index));
     let reader = LogReader { index: Arc::clone(&index) };
     drop(found);
+
     let mut writer = LogWriter {
         index,
         segments,
@@ -132,6 +142,7 @@ fn begin(
         is_unsynced: false,
         buffer: Vec::new(),
     };
+
     writer.write_witness()?;
     Ok((writer, reader, recovered))
 }
@@ -161,11 +172,13 @@ fn inspect<T>(
         }
         other => other?,
     };
+
     let segments = Segments::new(Arc::clone(disk), dir, Options::default(), &spares);
     let mut found = Vec::with_capacity(generations.len());
     for generation in generations {
         found.push(open_segment(&segments, generation)?);
     }
+
     let tail = found.last().map_or(dir, |(segment, _)| &segment.path);
     Ok(read(&Replay::over(&found)?, tail))
 }
@@ -184,7 +197,8 @@ fn list_contiguous(disk: &Arc<dyn Disk>, dir: &Path) -> Result<(Vec<u64>, Vec<u6
 
 /// Generations in use, ascending, and numbers of spares.
 fn list(disk: &Arc<dyn Disk>, dir: &Path) -> Result<(Vec<u64>, Vec<u64>), StorageError> {
-    let (mut generations, mut spares) = (Vec::new(), Vec::new());
+    let mut generations = Vec::new();
+    let mut spares = Vec::new();
     for entry in disk.list(dir).at("list", dir)? {
         match Name::parse(&entry.name) {
             Some(Name::Segment(generation)) => generations.push(generation),
@@ -263,6 +277,7 @@ impl Replay {
             }
             return Ok(Some(replay));
         }
+
         Ok(None)
     }
 
@@ -272,7 +287,9 @@ impl Replay {
         let count = index.slots.len() as u64;
         let purged = index.purged.as_ref().map(|purged| purged.upto);
         let last = if count > 0 { Some(LogIndex(index.first + count - 1)) } else { purged };
-        let (segments, frames, tail_offset) = (index.segments.len(), *frames, *offset);
+        let segments = index.segments.len();
+        let frames = *frames;
+        let tail_offset = *offset;
         Recovered { segments, frames, tail: tail.to_owned(), tail_offset, last, purged }
     }
 
@@ -286,10 +303,12 @@ impl Replay {
         let key = slot_key(segment.generation)?;
         self.index.segments.insert(key, segment.clone());
         self.groups.clear();
+
         let end = segment.file.len().at("measure", &segment.path)?;
         let start = SEGMENT_HEADER as u64;
         let mut scanner = FrameScanner::new(&segment.file, &segment.path, header.chain(), start, end);
         let stop = next.map_or(u64::MAX, |next| next.first_sequence);
+
         loop {
             let before = scanner.chain();
             if before.sequence == stop {
@@ -299,11 +318,13 @@ impl Replay {
             self.frame(segment, key, before, &frame)?;
         }
         (self.chain, self.offset) = (scanner.chain(), scanner.offset());
+
         // The first segment starts empty. A later one gets its name only after its first group is durable.
         if header.first_sequence > 0 && (self.groups.is_empty() || self.offset < self.first_group_end) {
             let what = format!("frame {} fails its checksum, which was durable", self.chain.sequence);
             return Err(StorageError::corrupt(&segment.path, self.offset, what));
         }
+
         if next.is_none() {
             return check_torn_tail(segment, self.chain, self.offset);
         }
@@ -313,6 +334,7 @@ impl Replay {
                 format!("frame {} fails its checksum, and a later segment follows", self.chain.sequence);
             return Err(StorageError::corrupt(&segment.path, self.offset, what));
         }
+
         Ok(())
     }
 
@@ -325,11 +347,13 @@ impl Replay {
     ) -> Result<(), StorageError> {
         let wrong = |what: String| StorageError::corrupt(&segment.path, scanned.offset, what);
         self.frames += 1;
+
         if scanned.kind == FrameKind::Group {
             let group = Group::read(scanned.payload).map_err(|error| wrong(format!("group: {error}")))?;
             if group.previous != before.previous || group.durable > before.sequence {
                 return Err(wrong("a group contradicts the frames before it".to_owned()));
             }
+
             self.durable = group.durable;
             if self.groups.is_empty() {
                 self.first_group_end = scanned.offset + u64::from(group.bytes);
@@ -337,6 +361,7 @@ impl Replay {
             self.groups.push((before.sequence, scanned.offset));
             return Ok(());
         }
+
         let frame = match Frame::read(scanned.kind, scanned.payload) {
             Ok(Some(frame)) => frame,
             Ok(None) => return Err(wrong(format!("a {:?} frame in a Raft log", scanned.kind))),
@@ -348,6 +373,7 @@ impl Replay {
                 return Err(wrong(format!("entry {index} follows entry {}", self.index.first + count - 1)));
             }
         }
+
         let slot = Slot {
             segment: key,
             offset: u32::try_from(scanned.offset).map_err(|_| wrong("offset above 4 GiB".to_owned()))?,

@@ -108,12 +108,14 @@ impl LogReader {
         let index = self.index.read();
         let mut runs: Vec<Run> = Vec::new();
         let mut bytes = 0_u64;
+
         for number in range.start.0.max(index.first)..range.end.0 {
             let Some(slot) = index.slot(number) else { break };
             bytes += u64::from(slot.length);
             if !runs.is_empty() && bytes > max_bytes {
                 break;
             }
+
             match runs.last_mut() {
                 Some(run) if run.can_include(slot) => run.slots.push(slot),
                 _ => {
@@ -123,6 +125,7 @@ impl LogReader {
                 }
             }
         }
+
         Ok(runs)
     }
 }
@@ -139,15 +142,18 @@ impl Run {
             [only] => (only, only),
             [] => return Ok(()),
         };
+
         let start = u64::from(first.offset);
         let length = usize::try_from(last.end() - start).expect("a run fits a segment");
         let mut bytes = vec![0; length];
         self.segment.file.read_at(&mut bytes, start).at("read", &self.segment.path)?;
+
         for slot in &self.slots {
             let from = usize::try_from(u64::from(slot.offset) - start).expect("offsets of a run ascend");
             let to = usize::try_from(slot.end() - start).expect("offsets of a run ascend");
             entries.push(self.entry(slot, &bytes[from..to])?);
         }
+
         Ok(())
     }
 
@@ -156,11 +162,13 @@ impl Run {
             let what = "an entry fails its checksum after it was written";
             StorageError::corrupt(&self.segment.path, u64::from(slot.offset), what)
         };
+
         let (header, payload) = frame.split_at(FRAME_HEADER);
         let header = FrameHeader::read(header.try_into().map_err(|_| damaged())?);
         if header.crc != frame_crc(slot.seed, frame) {
             return Err(damaged());
         }
+
         match Frame::read(FrameKind::Entry, payload) {
             Ok(Some(Frame::Entry { index, raft_term, bytes })) => {
                 Ok(StoredEntry { index, raft_term, bytes: bytes.to_vec() })

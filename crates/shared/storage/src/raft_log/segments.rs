@@ -78,11 +78,13 @@ impl Segments {
             self.create_spare()?;
         }
         let spare = self.spares.pop().expect("one was just prepared");
+
         let file = self.disk.open(&spare).at("open", &spare)?;
         // The spare may be too short, if other options applied or a crash interrupted its creation.
         file.allocate(self.options.segment_bytes).at("allocate", &spare)?;
         file.write_at(start, 0).at("write the start of", &spare)?;
         file.sync_data().at("flush the start of", &spare)?;
+
         let path = Name::Segment(generation).path(&self.dir);
         self.disk.rename(&spare, &path).at("put in place", &path)?;
         self.disk.sync_dir(&self.dir).at("flush directory", &self.dir)?;

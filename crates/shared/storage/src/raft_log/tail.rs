@@ -20,10 +20,12 @@ pub(super) fn check_torn_tail(segment: &Segment, chain: Chain, offset: u64) -> R
     let end = segment.file.len().at("measure", &segment.path)?;
     let mut at = offset;
     let mut window = Vec::new();
+
     while at + GROUP_FRAME as u64 <= end {
         let length = usize::try_from(end - at).unwrap_or(usize::MAX).min(WINDOW);
         window.resize(length, 0);
         segment.file.read_at(&mut window, at).at("read", &segment.path)?;
+
         // Nearly all bytes after a tail are zero or from an earlier generation, so look for the mark first.
         let starts = memchr::memmem::find_iter(&window[MARK_OFFSET..], &GROUP_MARK);
         let mut frames = starts.filter_map(|start| window.get(start..start + GROUP_FRAME));
@@ -35,9 +37,11 @@ pub(super) fn check_torn_tail(segment: &Segment, chain: Chain, offset: u64) -> R
             );
             return Err(StorageError::corrupt(&segment.path, offset, what));
         }
+
         // A group frame may straddle two windows.
         at += (length - (GROUP_FRAME - 1)) as u64;
     }
+
     Ok(())
 }
 

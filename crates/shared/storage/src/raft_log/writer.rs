@@ -111,6 +111,7 @@ impl LogWriter {
             let index = self.index.read();
             (index.next(), index.first)
         };
+
         for frame in frames {
             match frame {
                 Frame::Entry { index, .. } => {
@@ -127,8 +128,10 @@ impl LogWriter {
                 Frame::Purge { upto, .. } => next = Some(next.unwrap_or(0).max(upto.0 + 1)),
                 Frame::Vote(_) | Frame::Committed(_) | Frame::Intent(_) => {}
             }
+
             self.check_size(frame)?;
         }
+
         Ok(())
     }
 
@@ -137,15 +140,18 @@ impl LogWriter {
             Frame::Vote(bytes) | Frame::Committed(bytes) | Frame::Purge { log_id: bytes, .. } => bytes.len(),
             Frame::Entry { .. } | Frame::Intent(_) | Frame::TruncateAfter { .. } => 0,
         };
+
         // Each segment starts with a group that repeats vote, hint, intent and purge.
         let reserve = SEGMENT_HEADER as u64 + 2 * GROUP_FRAME + 4 * 64 + 3 * STATE_BYTES_MAX as u64;
         let room = self.segments.options.segment_bytes.saturating_sub(reserve);
         let needed = frame_bytes(frame);
+
         if state > STATE_BYTES_MAX || needed > room {
             let kind = frame.kind();
             let what = format!("{kind:?} frame of {needed} bytes: a segment has room for {room}");
             return Err(StorageError::refused(what));
         }
+
         Ok(())
     }
 
@@ -160,12 +166,15 @@ impl LogWriter {
         self.buffer.clear();
         let mut chain = self.chain;
         let buffered = push_group(&mut chain, self.durable, frames, &mut self.buffer);
+
         let segment = slot_key(self.active.generation)?;
         let start = u32::try_from(self.offset).expect("a segment has at most 4 GiB");
         self.active.file.write_at(&self.buffer, self.offset).at("write", &self.active.path)?;
+
         self.offset += self.buffer.len() as u64;
         self.chain = chain;
         self.is_unsynced |= !frames.is_empty();
+
         let mut index = self.index.write();
         for (frame, BufferedFrame { offset, length, seed }) in frames.iter().zip(buffered) {
             index.apply(frame, Slot { segment, offset: start + offset, length, seed });
@@ -178,6 +187,7 @@ impl LogWriter {
     /// it gets its name. From then on the segment that first held them may be recycled, even after a crash.
     fn roll(&mut self) -> Result<(), StorageError> {
         self.flush()?;
+
         let generation = self.active.generation + 1;
         let header = SegmentHeader {
             kind: SegmentKind::RaftLog,
@@ -185,6 +195,7 @@ impl LogWriter {
             generation,
             first_sequence: self.chain.sequence,
         };
+
         let (purged, vote, committed, intent) = {
             let index = self.index.read();
             (index.purged.clone(), index.vote.clone(), index.committed.clone(), index.intent)
@@ -196,18 +207,22 @@ impl LogWriter {
         state.extend(vote.as_deref().map(Frame::Vote));
         state.extend(committed.as_deref().map(Frame::Committed));
         state.extend(intent.map(Frame::Intent));
+
         self.buffer.clear();
         self.buffer.extend_from_slice(&header.encode());
         let mut chain = header.chain();
         push_group(&mut chain, self.durable, &state, &mut self.buffer);
         self.active = self.segments.activate(generation, &self.buffer)?;
+
         let mut index = self.index.write();
         index.segments.insert(slot_key(generation)?, self.active.clone());
         drop(index);
+
         self.chain = chain;
         self.durable = chain.sequence;
         self.offset = self.buffer.len() as u64;
         self.end = self.active.file.len().at("measure", &self.active.path)?;
+
         self.segments.prepare_spare()
     }
 
@@ -244,6 +259,7 @@ fn push_group(
     let bytes = GROUP_FRAME + frames.iter().map(frame_bytes).sum::<u64>();
     let bytes = u32::try_from(bytes).expect("a group fits a segment of at most 4 GiB");
     Group { durable, previous: chain.previous, bytes }.push(chain, buffer);
+
     let mut buffered = Vec::with_capacity(frames.len());
     for frame in frames {
         let offset = u32::try_from(buffer.len()).expect("a group fits a segment of at most 4 GiB");
@@ -251,6 +267,7 @@ fn push_group(
         let seed = chain.push(buffer, frame.kind(), length, |payload| frame.write(payload));
         buffered.push(BufferedFrame { offset, length, seed });
     }
+
     buffered
 }
 
