@@ -19,14 +19,19 @@ pub fn with_dump(
     meta: RecoveryPointMeta,
     ledger: &Ledger,
 ) -> Result<RecoveryPointJob, StorageError> {
-    let (state, ledger_id, log_index) = (ledger.view(), ledger.ledger_id(), meta.position.log_index);
+    let state = ledger.view();
+    let ledger_id = ledger.ledger_id();
+    let log_index = meta.position.log_index;
     let Some(store) = ObjectStore::of(ledger.store()) else {
         return writer
             .prepare_recovery_point(meta, Some(Box::new(move |out| state.dump_memory(&ledger_id, out))));
     };
-    let (job, dir) = (writer.prepare_recovery_point(meta, None)?, store.dumps_dir());
+
+    let job = writer.prepare_recovery_point(meta, None)?;
+    let dir = store.dumps_dir();
     *store.dumped_at.lock() = Some(log_index);
     store.is_kept.store(true, Ordering::SeqCst);
+
     let content: StateDump = Box::new(move |out| {
         out(&state.store_snapshot().to_be_bytes());
         state.dump_memory(&ledger_id, out);

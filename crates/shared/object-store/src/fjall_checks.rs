@@ -53,7 +53,10 @@ fn check_table_list(dir: &Path) -> io::Result<()> {
 
 /// fjall allocates memory for this count before it verifies it, and a failed allocation aborts the process.
 fn section_count(table: &Path) -> io::Result<u32> {
-    let (file, mut position, mut magic, mut count) = (fs::File::open(table)?, [0; 8], [0; 4], [0; 4]);
+    let file = fs::File::open(table)?;
+    let mut position = [0; 8];
+    let mut magic = [0; 4];
+    let mut count = [0; 4];
     file.read_exact_at(&mut position, file.metadata()?.len().saturating_sub(16))?;
     let position = u64::from_le_bytes(position);
     file.read_exact_at(&mut magic, position)?;

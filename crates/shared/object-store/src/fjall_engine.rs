@@ -81,6 +81,7 @@ impl FjallTable {
         fjall_checks::check(dir)?;
         let builder = Database::builder(dir).worker_threads(1).cache_size(CACHE_BYTES);
         let database = builder.max_cached_files(Some(OPEN_FILES_MAX)).open().map_err(io_error)?;
+
         // Filters and indexes grow with the table, so they too must go through the cache.
         let options = || {
             KeyspaceCreateOptions::default()
@@ -124,6 +125,7 @@ impl FjallTable {
         loop {
             // This fails once a compaction has failed.
             self.database.persist(PersistMode::Buffer)?;
+
             if self.keyspace.l0_table_count() < LEVEL_0_TABLES_MAX {
                 break;
             }
@@ -133,6 +135,7 @@ impl FjallTable {
             }
             std::thread::sleep(COMPACTION_POLL_INTERVAL);
         }
+
         let mut ingestion = self.keyspace.start_ingestion()?;
         for (key, value) in rows {
             match value {
@@ -140,6 +143,7 @@ impl FjallTable {
                 None => ingestion.write_tombstone(key)?,
             }
         }
+
         self.versions.publish(|| ingestion.finish())
     }
 }

@@ -102,7 +102,7 @@ impl ObjectStore {
             let rows = self.table()?.snapshot();
             let Some(value) = rows.get(&POSITION_KEY)? else { return Ok((Position::default(), None)) };
             let mut reader = Reader::new(&value);
-            let [number, upto] = [reader.u64(), reader.u64()].map(|it| it.map_err(io::Error::other));
+            let [number, upto] = [reader.u64(), reader.u64()].map(|read| read.map_err(io::Error::other));
             let position = Position { number: number?, upto: Some(LogIndex(upto?)) };
             *self.position.lock() = position;
             Ok((position, Some(self.snapshot(rows, position))))
@@ -171,7 +171,8 @@ impl Store for ObjectStore {
         let _guard = self.writing.lock();
         self.guarded("write", || {
             self.has_unfinished_write.store(true, Ordering::SeqCst);
-            let (table, position) = (self.table()?, Position { number: self.position().number + 1, upto });
+            let table = self.table()?;
+            let position = Position { number: self.position().number + 1, upto };
             // The parts of a dump do not overlap without this row, so they need no merging.
             let row = upto.map(|upto| {
                 (POSITION_KEY.to_vec(), [position.number, upto.0].map(u64::to_be_bytes).concat())

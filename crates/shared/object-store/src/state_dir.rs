@@ -104,11 +104,13 @@ impl StateDir {
     pub fn resume(&self, founding: &Founding, point: &RecoveryPoint) -> Result<Option<Resumed>, String> {
         let Some(position) = point.position else { return Ok(None) };
         let numbers: Vec<u64> = self.stores.lock().keys().rev().copied().collect();
+
         for number in numbers {
             let dumps = self.path.join(number.to_string()).join("dumps");
             let dump = newest_partial_dump(&*self.disk, &dumps, founding.ledger_id(), position.log_index);
             let is_current =
-                |dump: &DumpedState| Some(dump.reference.position) >= point.dump.map(|it| it.position);
+                |dump: &DumpedState| Some(dump.reference.position) >= point.dump.map(|full| full.position);
+
             if let Some(dump) = dump.map_err(|error| error.to_string())?.filter(is_current) {
                 let ledger =
                     self.read(founding, self.open(number), &dump).map_err(|error| error.to_string())?;
@@ -158,13 +160,17 @@ impl StateDir {
         store: Arc<ObjectStore>,
         dump: &DumpedState,
     ) -> Result<Ledger, Box<dyn std::error::Error>> {
-        let (mut reader, mut named) = (dump.reader(), [0; 8]);
+        let mut reader = dump.reader();
+        let mut named = [0; 8];
         reader.read_exact(&mut named)?;
-        let (named, dumped_at) = (u64::from_be_bytes(named), Some(dump.reference.position.log_index));
+        let named = u64::from_be_bytes(named);
+        let dumped_at = Some(dump.reference.position.log_index);
+
         if named == 0 {
             // The dump has the whole state, and a crash may have interrupted the table's creation.
             store.remove_unopened_table()?;
         }
+
         let (position, snapshot) = store.reopen()?;
         if position.number < named {
             return Err("the object store is older than its partial dump".into());
@@ -172,8 +178,10 @@ impl StateDir {
         if position.upto > dumped_at {
             return Err("the node stopped between a spill and its partial dump".into());
         }
+
         let has_all = position.number > named && position.upto == dumped_at;
         let ledger = Ledger::restore(founding, reader, if has_all { Keep::Nothing } else { Keep::InMemory })?;
+
         *store.dumped_at.lock() = dumped_at;
         Ok(ledger.with_storage(Storage { store, spill_bytes: self.options.spill_bytes }, snapshot))
     }
