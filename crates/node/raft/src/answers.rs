@@ -50,10 +50,13 @@ pub(crate) async fn collect<R: Environment>(
 ) -> Result<Vec<v1::AnswerSignature>, Unsigned> {
     let members = core.membership.now();
     let list = members.at(statement.size);
+
     let mut message = Kind::Question.message();
     message.extend(Statement { leaves: scope_marker(scope), ..statement.clone() }.encode());
     put_block(&mut message, &canonical::encode(question));
-    let (message, timeout) = (Bytes::from(message), timeout.min(PEER_TIMEOUT));
+    let message = Bytes::from(message);
+    let timeout = timeout.min(PEER_TIMEOUT);
+
     let mut replies = FuturesUnordered::new();
     for member in &list.members {
         let message = message.clone();
@@ -61,7 +64,10 @@ pub(crate) async fn collect<R: Environment>(
             async move { (member, request_signature(core, member, statement, message, timeout).await) },
         );
     }
-    let (mut signatures, mut shorter, mut failures) = (Vec::new(), Vec::new(), Vec::new());
+
+    let mut signatures = Vec::new();
+    let mut shorter = Vec::new();
+    let mut failures = Vec::new();
     while let Some((member, reply)) = replies.next().await {
         match reply {
             Some((theirs, signature)) if theirs == *statement => {
@@ -78,11 +84,13 @@ pub(crate) async fn collect<R: Environment>(
             }
             None => failures.push(format!("{} did not sign", member.code)),
         }
+
         if signatures.len() >= list.q as usize {
             signatures.sort_unstable_by_key(|signature| signature.bureau);
             return Ok(signatures);
         }
     }
+
     shorter.sort_unstable();
     match shorter.into_iter().nth_back(list.q as usize - signatures.len() - 1) {
         Some(until) => Err(Unsigned::Shorter(until)),
@@ -107,10 +115,13 @@ async fn request_signature<R: Environment>(
     if member.node_id == core.me {
         return Some((statement.clone(), sign(core, statement)?.to_vec()));
     }
+
     let call = core.transport.call(member.node_id, Lane::Bulk, message);
     let reply = R::Runtime::timeout(timeout, call).await.ok()?.ok()?;
+
     let mut reader = Reader::new(&reply);
-    let (theirs, signature) = (Statement::read(&mut reader).ok()??, &reply[reader.at()..]);
+    let theirs = Statement::read(&mut reader).ok()??;
+    let signature = &reply[reader.at()..];
     theirs.is_signed(core.membership.origin(), member, signature).then(|| (theirs, signature.to_vec()))
 }
 
@@ -127,9 +138,11 @@ pub(crate) async fn respond<R: Environment>(
 ) -> Result<Option<Bytes>, CodecError> {
     let Some(requested) = Statement::read(reader)? else { return Ok(None) };
     // Require the canonical form, so that a member never signs a question that it understands only in part.
-    let question = canonical::decode(reader.block()?).ok().filter(|it: &v1::Question| it.check().is_ok());
+    let question =
+        canonical::decode(reader.block()?).ok().filter(|question: &v1::Question| question.check().is_ok());
     let Some(question) = question else { return Ok(None) };
     reader.end()?;
+
     Ok(own_statement(core, from, question, &requested).await.and_then(|own| {
         let signature = sign(core, &own)?;
         Some([own.encode(), signature.to_vec()].concat().into())
@@ -143,9 +156,11 @@ async fn own_statement<R: Environment>(
     requested: &Statement,
 ) -> Option<Statement> {
     let (evaluator, permit) = core.answering.admit(from)?;
+
     let reached =
         core.published.wait_for(|| Some(core.published.view()).filter(|view| view.size >= requested.size));
     let view = R::Runtime::timeout(core.timings.peer_call, reached).await.ok()?;
+
     let suite = core.membership.suite();
     let is_own = requested.ledger_id == core.membership.now().verifier.trust().ledger_id
         && requested.root == root_at(suite, requested.size, &view.files).ok()?
@@ -158,6 +173,7 @@ async fn own_statement<R: Environment>(
 
     let marked = Scope::ALL.into_iter().find(|scope| scope_marker(*scope) == requested.leaves);
     let scope = marked.unwrap_or(Scope::Ledger);
+
     let matches = evaluator.evaluate(question, scope, view, requested.range.clone(), permit).await?;
     Some(requested.with_matches(suite, matches.until, &matches.leaves))
 }

@@ -163,12 +163,14 @@ impl RateLimiter {
         let RateLimits { records_per_second, bytes_per_second, .. } = self.limits;
         let buckets = self.buckets(bureau, now);
         let over = |rate, limit, retry_after| Err(OverRate { bureau, rate, limit, retry_after });
+
         if let Some(wait) = buckets.records.fill(records_per_second, now) {
             return over(Rate::Records, records_per_second, wait);
         }
         if let Some(wait) = buckets.bytes.fill(bytes_per_second, now) {
             return over(Rate::Bytes, bytes_per_second, wait);
         }
+
         buckets.records.take(records);
         buckets.bytes.take(bytes);
         Ok(())

@@ -256,6 +256,7 @@ impl<R: Environment> Handle<R> {
             // Such a node takes no part in Raft, and follows no leader.
             return Err(ReadError::NotReadable(state.to_string()));
         }
+
         let waited = timeout.min(self.core.timings.submit);
         let mut confirmed = None;
         let read = async {
@@ -270,6 +271,7 @@ impl<R: Environment> Handle<R> {
                 }
             }
         };
+
         let result = R::Runtime::timeout(waited, read).await;
         result.map_err(|_| match confirmed {
             None => ReadError::NoQuorum(waited),
@@ -301,6 +303,7 @@ impl<R: Environment> Handle<R> {
             }
             core.lifecycle.first_damage().map(|what| Err(ReadError::Damaged(what)))
         };
+
         let applied = core.published.wait_for(poll);
         match core.space.full().filter(|_| core.space.is_stalled()) {
             None => applied.await,
@@ -329,7 +332,8 @@ impl<R: Environment> Handle<R> {
     /// As [`Self::view`].
     pub fn view_or_last_known(&self) -> Result<Arc<LedgerView>, ReadError> {
         self.view().or_else(|error| {
-            let (core, view) = (&self.core, self.core.published.view());
+            let core = &self.core;
+            let view = self.core.published.view();
             let is_stranded = core.lifecycle.is_recovering() && core.quorum_lost().is_some();
             let is_complete = core.lifecycle.first_damage().is_none()
                 && (1..=view.size.0).contains(&core.cosigned.size().0);
@@ -401,17 +405,21 @@ impl<R: Environment> Handle<R> {
         // Clone at once: a borrowed watch blocks openraft's core.
         let metrics = core.raft.metrics().borrow_watched().clone();
         let view = core.published.view();
+
         // The metrics can lag behind a stored vote. A deposed leader must not seem to lead the new Raft term.
         let vote = core.tail.vote().filter(|_| metrics.state != ServerState::Leader);
         let voted_term = vote.map_or(0, |vote| vote.leader_id.term);
+
         let (alarms, alarms_raised) = core.lifecycle.alarms();
         let disk_available_bytes = core.space.available_bytes();
+
         // A leader cut off from a majority learns of no successor, and may have been replaced long ago.
         let lease = 2 * core.timings.election_max;
         let peers = core.membership.peers();
         let lacks_quorum = metrics.state == ServerState::Leader
             && !peers.is_empty()
             && metrics.last_quorum_acked.is_none_or(|acked| acked.elapsed() > lease);
+
         Status {
             node_id: core.me,
             state: core.lifecycle.state(),

@@ -212,6 +212,7 @@ impl Lifecycle {
                 );
             }
         }
+
         *self.shared.damage.lock() = findings;
     }
 
@@ -299,10 +300,12 @@ impl Lifecycle {
     pub fn alarm(&self, code: AlarmCode, text: String) {
         let alarm = Alarm { code, text };
         tracing::error!(%alarm, "alarm");
+
         let mut alarms = self.shared.alarms.lock();
         if alarms.kept.last() == Some(&alarm) {
             return;
         }
+
         alarms.raised += 1;
         if alarms.kept.len() == ALARMS_MAX {
             // An alarm that a peer can trigger repeatedly must not evict those with other codes.
@@ -312,6 +315,7 @@ impl Lifecycle {
             let oldest = alarms.kept.iter().position(|kept| Some(kept.code) == evicted).unwrap_or_default();
             alarms.kept.remove(oldest);
         }
+
         alarms.kept.push(alarm);
     }
 

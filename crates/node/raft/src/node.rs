@@ -112,13 +112,16 @@ type Prepared<R> = (Parts<R>, StateMachine<<R as Environment>::Runtime>, Queues<
 /// Opens the directory, replays, and starts every worker.
 fn prepare<R: Environment>(options: Options<R>, mode: SnapshotMode) -> Result<Prepared<R>, StartError> {
     let recovered = recover(&options)?;
+
     let lifecycle = Lifecycle::default();
     let clock = UptimeClock::<R>::start();
     let gauges = Gauges::default();
     let mut queues = Queues::<R>::new();
     let (running, ended) = mpsc::channel(1);
+
     let Recovered { data_dir, log_writer, log_files, tail, opened, checkpoints, log_id, membership, .. } =
         recovered;
+
     let current = CurrentSnapshot::new(mode, data_dir.disk(), data_dir.ledger_dir());
     lifecycle.report_repairs(data_dir.repairs());
     lifecycle.report_repairs(opened.files().repairs());
@@ -127,14 +130,18 @@ fn prepare<R: Environment>(options: Options<R>, mode: SnapshotMode) -> Result<Pr
         let own = RaftSnapshotMeta { last_log_id: log_id, last_membership: membership.clone() };
         current.ensure_covers(tail.purged(), own);
     }
+
     let workers =
         Workers { environment: options.environment.clone(), data_dir, running, lifecycle: lifecycle.clone() };
     let published = Published::new(opened.view());
+
     let (queue, log_worker) =
         log_queue(log_writer, Arc::clone(&workers.data_dir), tail.clone(), lifecycle.clone(), gauges.clone());
     workers.start("log", LogWorker::run(log_worker));
+
     let (reads, read_worker) = log_reads(tail, lifecycle.clone());
     workers.start("log reads", read_worker.run());
+
     let verify_stage = VerifyStage::start(&workers, opened.context(), gauges.clone(), &lifecycle);
     let state_machine = StateMachine {
         reads: reads.clone(),
@@ -148,13 +155,16 @@ fn prepare<R: Environment>(options: Options<R>, mode: SnapshotMode) -> Result<Pr
         queued_bytes_max: options.limits.queued_bytes_max,
         backlog: None,
     };
+
     let (files, files_worker) = files(&workers.data_dir, lifecycle.clone());
     workers.start("files", files_worker.run());
+
     let durable_states = DurableStates::restore(workers.data_dir.load(SideFile::DurableStates)?.as_deref());
     let signatures = opened.context().signatures;
     let members =
         Membership::new(recovered.roster, recovered.own, Arc::clone(&options.transport), signatures.clone());
     members.update_from(&published.view().state).map_err(|error| StartError::Replay(error.to_string()))?;
+
     let parts = Parts {
         membership: Arc::new(members),
         state_dir: recovered.state_dir,
@@ -176,6 +186,7 @@ fn prepare<R: Environment>(options: Options<R>, mode: SnapshotMode) -> Result<Pr
         snapshot_made: Arc::new(Notify::new()),
         ended,
     };
+
     parts.start_sealing(&workers, &mut queues, &checkpoints, log_files.last_intent())?;
     parts.start_apply(&workers, &mut queues, opened, verify_stage)?;
     parts.start_sync(&workers, &mut queues);
@@ -237,6 +248,7 @@ impl<R: Environment> Parts<R> {
             let checkpoint = checkpoint.map_err(|error| StartError::Replay(error.to_string()))?;
             self.cosigned.set(Arc::new(checkpoint));
         }
+
         let worker = SealWorker {
             tasks: queues.seals.take_receiver(),
             gossip: queues.gossip.sender(),
@@ -265,6 +277,7 @@ impl<R: Environment> Parts<R> {
             intent_unproven: last_intent.is_some(),
             may_lack_intents: self.reads.tail.may_lack_intents(),
         };
+
         workers.start("seal", worker.run());
         Ok(())
     }
@@ -283,6 +296,7 @@ impl<R: Environment> Parts<R> {
             snapshots: queues.snapshots.sender(),
             tasks: queues.seals.sender(),
         };
+
         let commands = queues.apply.take_receiver();
         let reopening = Reopening {
             data_dir: Arc::clone(&workers.data_dir),
@@ -295,13 +309,19 @@ impl<R: Environment> Parts<R> {
             lifecycle: self.lifecycle.clone(),
             repairs: queues.repairs.sender(),
         };
+
         let build = self.options.build;
         let aborts = workers.data_dir.aborts(build)?;
+
         let make = {
-            let (published, notary) = (self.published.clone(), Arc::clone(&self.options.notary));
-            let (lifecycle, gauges) = (self.lifecycle.clone(), self.gauges.clone());
-            let (timings, limits) = (self.options.timings.clone(), self.options.limits.clone());
-            let (clock, membership) = (self.clock, Arc::clone(&self.membership));
+            let published = self.published.clone();
+            let notary = Arc::clone(&self.options.notary);
+            let lifecycle = self.lifecycle.clone();
+            let gauges = self.gauges.clone();
+            let timings = self.options.timings.clone();
+            let limits = self.options.limits.clone();
+            let clock = self.clock;
+            let membership = Arc::clone(&self.membership);
             move |machine: Machine, reopening: Reopening| ApplyWorker {
                 snapshot_bytes: machine.files.certified_snapshot().map_or(0, |point| point.record_bytes),
                 machine,
@@ -323,6 +343,7 @@ impl<R: Environment> Parts<R> {
                 reopening,
             }
         };
+
         match opened {
             Opened::Intact(machine) => workers.start("apply", make(*machine, reopening).run()),
             Opened::Damaged(closed) => {
@@ -360,12 +381,14 @@ impl<R: Environment> Parts<R> {
             reserve_bytes: self.options.limits.keep_free_bytes(),
             last: None,
         };
+
         workers.start("snapshot", worker.run());
     }
 
     async fn start_raft(&self, state_machine: StateMachine<R::Runtime>) -> Result<RaftOf<R>, StartError> {
         let refused = |error: &dyn std::fmt::Display| StartError::Raft(error.to_string());
         let config = raft_config(&self.options.timings, self.has_peers()).map_err(|error| refused(&error))?;
+
         let network = NetworkFactory::<R>::new(
             Arc::clone(&self.options.transport),
             self.leases.clone(),
@@ -379,6 +402,7 @@ impl<R: Environment> Parts<R> {
             self.reads.clone(),
             self.gauges.clone(),
         );
+
         let node_id = self.options.node_id.0;
         let raft = RaftOf::<R>::new(node_id, Arc::new(config), network, log, state_machine).await;
         raft.map_err(|error| refused(&error))
@@ -388,6 +412,7 @@ impl<R: Environment> Parts<R> {
         let gate = self.vote_gate();
         let options = self.options;
         let snapshots = Snapshots::new(queues.derive.sender(), self.leases, queues.fetches.sender());
+
         let me = options.node_id;
         let router = Router {
             me,
@@ -397,6 +422,7 @@ impl<R: Environment> Parts<R> {
             lifecycle: self.lifecycle.clone(),
             timings: options.timings.clone(),
         };
+
         let membership = self.membership;
         let space = DiskSpace::new(
             options.disk,
@@ -405,12 +431,14 @@ impl<R: Environment> Parts<R> {
             self.published.clone(),
             self.lifecycle.clone(),
         );
+
         let peers = Arc::new(PeerHealth::new(
             Arc::clone(&membership),
             self.clock,
             self.capacities,
             self.durable_states,
         ));
+
         let time = Timekeeper {
             environment: options.environment.clone(),
             uptime: self.clock,
@@ -419,7 +447,9 @@ impl<R: Environment> Parts<R> {
             published: self.published.clone(),
             submit_timeout: options.timings.submit,
         };
-        let (lifecycle, tail) = (self.lifecycle, self.reads.tail);
+
+        let lifecycle = self.lifecycle;
+        let tail = self.reads.tail;
         let voting = Voting::new(
             raft.clone(),
             Arc::clone(&membership),
@@ -428,6 +458,7 @@ impl<R: Environment> Parts<R> {
             self.rollback_check,
             gate,
         );
+
         Core {
             me,
             peers,
@@ -461,17 +492,21 @@ impl<R: Environment> Parts<R> {
     }
 
     fn start_tasks(self, raft: RaftOf<R>, mut queues: Queues<R>) -> Arc<Core<R>> {
-        let (key, founding) = (self.options.keys.admission.clone(), self.options.roster.founding().clone());
+        let key = self.options.keys.admission.clone();
+        let founding = self.options.roster.founding().clone();
         let snapshot_made = Arc::clone(&self.snapshot_made);
         let core = Arc::new(self.into_core(raft, &queues));
+
         let proposer = Proposer::new(&core, queues.proposals.take_receiver());
         let submissions = queues.submissions.take_receiver();
         let admitter = Admitter { submissions, core: Arc::clone(&core), key };
         core.spawn("proposer", proposer.run());
         core.spawn("admitter", admitter.run());
+
         let fetches = queues.fetches.take_receiver();
         core.spawn("catch-up", fetch::run(Arc::clone(&core), founding.clone(), fetches));
         core.spawn("repair", repair::run(Arc::clone(&core), founding, queues.repairs.take_receiver()));
+
         start_side_tasks(&core, queues, snapshot_made);
         core
     }
@@ -483,16 +518,20 @@ fn start_side_tasks<R: Environment>(core: &Arc<Core<R>>, mut queues: Queues<R>, 
     core.spawn("roster", roster_exchange::persist(Arc::clone(core)));
     core.spawn("membership changes", driver::run(Arc::clone(core)));
     core.spawn("learners", learners::run(Arc::clone(core)));
+
     core.spawn("scrub", scrub::run(Arc::clone(core)));
     core.spawn("clocks", clocks::run(Arc::clone(core)));
     core.spawn("quorum", quorum::run(Arc::clone(core)));
     core.spawn("disk watch", disk_watch::run(Arc::clone(core)));
+
     core.spawn("gossip", tasks::gossip(Arc::clone(core), queues.gossip.take_receiver()));
     core.spawn("divergence", divergence::run(Arc::clone(core), queues.divergences.take_receiver()));
     core.spawn("derive", derive::run(Arc::clone(core), queues.derive.take_receiver()));
+
     core.spawn("rollback check", rollback_check::run(Arc::clone(core)));
     core.spawn("durable states", rollback_check::store_periodically(Arc::clone(core)));
     core.spawn("recovery", rejoin::finish_recovery(Arc::clone(core)));
+
     core.spawn("ticks", tasks::ticks(Arc::clone(core)));
     core.spawn("end of Raft", tasks::watch_raft(Arc::clone(core)));
     core.spawn("snapshots", retention::announce_snapshots(Arc::clone(core), snapshot_made));
@@ -522,5 +561,6 @@ fn raft_config(timings: &Timings, has_peers: bool) -> Result<Config, openraft::C
         allow_log_reversion: Some(false),
         ..Config::default()
     };
+
     config.validate()
 }

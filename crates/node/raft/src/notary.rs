@@ -63,11 +63,13 @@ pub fn root_at(suite: Suite, size: TreeSize, files: &View) -> Result<Hash, Stora
     if published == size {
         return Ok(root);
     }
+
     let unreadable = |error| match error {
         ProveError::Read(error) => error,
         other => StorageError::Refused { what: other.to_string() },
     };
     let found = TreeAt { suite, tree: Tree::Ledger, size }.root(&TreeReader(files)).map_err(unreadable)?;
+
     // The head's root was computed leaf by leaf while applying. A root read from the files is used only if it
     // is consistent with that one, so that a damaged hash is never signed.
     let head = TreeAt { suite, tree: Tree::Ledger, size: published };

@@ -46,6 +46,7 @@ impl<R: Environment> Service<R> {
         let mut reader = Reader::new(&message);
         let kind = Kind::read(&mut reader);
         let state = core.membership.now().roster.standing(from);
+
         let result = match kind {
             Ok(Kind::Roster) => roster_exchange::respond(&core, &mut reader).map(Some),
             // A removed node may only learn that it was removed.
@@ -80,6 +81,7 @@ impl<R: Environment> Service<R> {
             Ok(Kind::ReadIndex) => Ok(Self::read_index(&core, &mut reader).await),
             Err(error) => Err(error),
         };
+
         result.unwrap_or_else(|error| {
             tracing::warn!(from = from.0, %error, "refused a peer's message");
             None
@@ -104,16 +106,19 @@ impl<R: Environment> Service<R> {
         if !core.voting.votes() || !flow_control::accepts_raft_from(core, from) {
             return Ok(None);
         }
+
         let reply = match kind {
             Kind::Vote | Kind::PreVote => {
                 let request = raft::read_vote_request(reader, core.tail.vote())?;
                 reader.end()?;
+
                 if !flow_control::is_plausible_term(core, from, request.vote.leader_id.term) {
                     return Ok(None);
                 }
                 if kind == Kind::Vote && request.vote.leader_id.voted_for == from.0 {
                     core.peers.durable_states.note_vote(from, request.vote.leader_id.term);
                 }
+
                 if !core.voting.may_vote_for(request.last_log_id) {
                     return Ok(None);
                 }
@@ -158,10 +163,12 @@ impl<R: Environment> Service<R> {
     ) -> Result<Option<Bytes>, CodecError> {
         let signed = peer::read_signed_body(reader)?;
         reader.end()?;
+
         let (sender, response) = oneshot::channel();
         if core.workers.seals.send(SealTask::Request(from, signed, sender)).is_err() {
             return Ok(None);
         }
+
         Ok(response.await.ok().map(|signed| {
             let mut bytes = Vec::new();
             peer::put_signed_body(&mut bytes, &signed);
@@ -179,8 +186,10 @@ impl<R: Environment> Service<R> {
     ) -> Result<Option<Bytes>, CodecError> {
         let (vote, log_id) = raft::read_snapshot_request(reader)?;
         reader.end()?;
+
         // The leader pauses between retries, so hold its request during a fetch and install right after.
         R::Runtime::timeout(4 * core.timings.peer_call, core.snapshots.catch_up.fetched()).await.ok();
+
         // openraft trusts any sender of a snapshot, so accept only the leader that the vote names.
         let is_leader = vote.committed
             && vote.leader_id.voted_for == from.0
@@ -189,6 +198,7 @@ impl<R: Environment> Service<R> {
             && flow_control::accepts_raft_from(core, from)
             && core.voting.votes()
             && !core.voting.refuses_term(vote.leader_id.term);
+
         if is_accepted && core.lifecycle.is_damaged() {
             *core.snapshots.leader_snapshot.lock() = log_id.map(|log_id| LogIndex(log_id.index));
             return Ok(None);
@@ -196,6 +206,7 @@ impl<R: Environment> Service<R> {
         let Some(log_id) = log_id.filter(|_| is_accepted) else {
             return Ok(None);
         };
+
         // Clone at once: a borrowed watch blocks openraft's core.
         let committed = core.raft.metrics().borrow_watched().local_committed;
         if committed >= Some(log_id) {
@@ -204,6 +215,7 @@ impl<R: Environment> Service<R> {
             let response = core.raft.install_full_snapshot(vote, core.current.empty()).await;
             return Ok(response.ok().map(|response| codec::encode_vote(&response.vote).into()));
         }
+
         let Some(snapshot) = core.snapshots.catch_up.take_or_begin(from, log_id) else { return Ok(None) };
         let (done, installed) = oneshot::channel();
         let node = Arc::clone(core);
@@ -213,13 +225,15 @@ impl<R: Environment> Service<R> {
             node.snapshots.catch_up.end();
             drop(done.send(response));
         });
+
         let response = installed.await.ok().and_then(Result::ok);
         Ok(response.map(|response| codec::encode_vote(&response.vote).into()))
     }
 
     /// Offers the newest snapshot to a member that has fewer leaves and needs one at a given entry or later.
     fn offer(core: &Core<R>, from: NodeId, reader: &mut Reader<'_>) -> Result<Option<Bytes>, CodecError> {
-        let (held, from_entry) = (TreeSize(reader.u64()?), LogIndex(reader.u64()?));
+        let held = TreeSize(reader.u64()?);
+        let from_entry = LogIndex(reader.u64()?);
         reader.end()?;
         Ok(snapshot_server::offer(core, from, held, from_entry))
     }
@@ -266,6 +280,7 @@ impl<R: Environment> PeerService for Service<R> {
     fn respond_stream(&self, from: NodeId, requests: BoxStream<'static, Bytes>) -> BoxStream<'static, Bytes> {
         let core = Arc::clone(&self.core);
         let node = Arc::clone(&core);
+
         // A refused request ends the stream, and the leader resends it on another. A partly accepted request
         // ends the stream at once, because the leader may have nothing else to send for hours.
         let start = Some((requests, node, Received::default()));
@@ -278,10 +293,12 @@ impl<R: Environment> PeerService for Service<R> {
                 append.then(|| raft::read_append(&mut reader, &message).ok()).flatten();
 
             let received_bytes = received.bytes_after(node.published.view().log_index);
+
             let accepted = flow_control::filter_append(&node, from, request?, received_bytes)?;
             received.add(&accepted.request.entries);
             Some((accepted.request, accepted.is_complete.then_some((requests, node, received))))
         });
+
         let responses = core.raft.stream_append(decoded.boxed());
         let encoded = responses.scan((), move |(), response| {
             let encoded = |result| core.capacity().append_to(&raft::encode_stream_result(&result));

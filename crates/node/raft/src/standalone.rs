@@ -49,12 +49,14 @@ pub fn replay_whole_log(
     let log = open_own_log(data_dir, raft_log::Options::default(), false)?;
     let (mut machine, checkpoints) =
         open_machine((data_dir, state_dir), founding, None, &log.tail, CheckpointAges::DEFAULT, None)?;
+
     loop {
         let next = machine.next_index().0;
         let entries = log.tail.read(next..u64::MAX, READ_BYTES).map_err(|error| replay(&error))?;
         if entries.first().is_none_or(|entry| entry.log_id.index != next) {
             return Ok((machine, checkpoints));
         }
+
         entries
             .into_iter()
             .try_for_each(|entry| machine.apply_entry(entry))

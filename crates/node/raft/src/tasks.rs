@@ -35,13 +35,16 @@ pub(crate) async fn gossip<R: Environment>(
             }
         };
         let Some(signed) = signed else { return };
+
         let mut message = Kind::Cosignature.message();
         put_signed_body(&mut message, &signed);
         let message = bytes::Bytes::from(message);
+
         for peer in core.membership.others() {
             let call = core.transport.call(peer, Lane::Urgent, message.clone());
-            let (call, seals) =
-                (R::Runtime::timeout(core.timings.peer_call, call), core.workers.seals.clone());
+            let call = R::Runtime::timeout(core.timings.peer_call, call);
+            let seals = core.workers.seals.clone();
+
             calls.push(async move {
                 if let Ok(Ok(response)) = call.await
                     && let Ok(signed) = read_signed_body(&mut muniment_core::reader::Reader::new(&response))
@@ -67,6 +70,7 @@ pub(crate) async fn watch_raft<R: Environment>(core: Arc<Core<R>>) {
             break "panicked".to_owned();
         }
     };
+
     // Raft also stops when the node is shut down.
     if !core.lifecycle.has_stopped() {
         core.lifecycle.fail(format!("Raft has stopped: {reason}"));

@@ -53,7 +53,8 @@ fn whole<T>(
     read: impl FnOnce(&mut Reader<'_>) -> Result<T, CodecError>,
     put: impl FnOnce(&mut Vec<u8>, &T),
 ) -> Option<Vec<u8>> {
-    let (mut reader, mut encoded) = (Reader::new(bytes), Vec::new());
+    let mut reader = Reader::new(bytes);
+    let mut encoded = Vec::new();
     put(&mut encoded, &read(&mut reader).ok()?);
     reader.end().is_ok().then_some(encoded)
 }

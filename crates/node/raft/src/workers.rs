@@ -18,7 +18,8 @@ pub(crate) struct Workers<R> {
 
 impl<R: Environment> Workers<R> {
     pub(crate) fn start(&self, name: &'static str, work: impl Future<Output = ()> + Send + 'static) {
-        let (running, data_dir) = (self.running.clone(), Arc::clone(&self.data_dir));
+        let running = self.running.clone();
+        let data_dir = Arc::clone(&self.data_dir);
         let work = self.lifecycle.clone().guard(name, work);
         self.environment.spawn_worker(name, async move {
             work.await;

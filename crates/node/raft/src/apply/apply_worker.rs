@@ -106,6 +106,7 @@ impl<R: Environment> ApplyWorker<R> {
                     Ok(())
                 }
             };
+
             match done {
                 Ok(()) => {}
                 Err(halt @ (ApplyError::Halt(_) | ApplyError::Aborted(_))) => {
@@ -139,17 +140,20 @@ impl<R: Environment> ApplyWorker<R> {
         let Some(BacklogExtent { upto, bytes: mut left }) = backlog.take() else { return Ok(()) };
         loop {
             self.repair_if_damaged().await?;
+
             let next = self.machine.position.map_or(0, |position| position.index + 1);
             if next > upto.index || self.lifecycle.has_stopped() {
                 // An installed snapshot may have skipped some of the entries.
                 self.gauges.sub_unapplied(left);
                 return Ok(());
             }
+
             let entries = self.reopening.tail.read(next..upto.index + 1, BACKLOG_BYTES);
             let entries = entries.map_err(|error| unreadable(next, &error))?;
             if entries.first().is_none_or(|entry| entry.log_id.index != next) {
                 return Err(unreadable(next, &"it is missing"));
             }
+
             let take = |RaftEntry { log_id, payload }| {
                 // The verify stage counts these bytes again, so the leader always sees this node's lag.
                 let counted = batch_bytes(&payload).min(left);
@@ -158,6 +162,7 @@ impl<R: Environment> ApplyWorker<R> {
                 CommittedEntry { log_id, content: self.verify_stage.submit(payload), responder: None }
             };
             let entries: Vec<CommittedEntry<_>> = entries.into_iter().map(take).collect();
+
             for entry in entries {
                 self.apply_guarded(entry).await?;
             }
@@ -166,6 +171,7 @@ impl<R: Environment> ApplyWorker<R> {
 
     async fn apply_guarded(&mut self, entry: CommittedEntry<R::Runtime>) -> Result<(), ApplyError> {
         let CommittedEntry { log_id, content, responder } = entry;
+
         // After a restart or an installed snapshot, openraft may deliver entries that are already applied.
         if self.machine.position.is_some_and(|position| position.index >= log_id.index) {
             if let Content::Batch { bytes, .. } = content {
@@ -174,6 +180,7 @@ impl<R: Environment> ApplyWorker<R> {
             }
             return Ok(());
         }
+
         let batch = match content {
             Content::Blank => None,
             Content::Membership(membership) => {
@@ -191,11 +198,13 @@ impl<R: Environment> ApplyWorker<R> {
                 Some((bytes, verified))
             }
         };
+
         let index = LogIndex(log_id.index);
         let crashed_twice = |aborts: &&Aborts| aborts.log_index == index && aborts.count >= ABORTS_MAX;
         if let Some(aborts) = self.aborts.as_ref().filter(crashed_twice) {
             return Err(ApplyError::Aborted(aborts.clone()));
         }
+
         let mut rebuilds = 0;
         let outcome = loop {
             // The rules catch their own panics. Any other panic must not leave a half-applied state in
@@ -210,6 +219,7 @@ impl<R: Environment> ApplyWorker<R> {
             }
             rebuilds += 1;
         };
+
         if let Some(responder) = responder {
             responder.send(EntryResponse(outcome.map(Arc::new)));
         }
@@ -262,38 +272,47 @@ impl<R: Environment> ApplyWorker<R> {
             self.published.publish(self.machine.publish());
             return Ok(None);
         };
+
         let now = self.clock.elapsed();
         let Step { mut applied, background_sync, diverged } = self.machine.apply(log_id, batch)?;
         self.gauges.sub_unapplied(bytes);
         self.machine.recent.push(std::mem::take(&mut applied.leaves), applied.size);
+
         let view = self.machine.publish();
         // Every membership record seals its batch.
         if applied.seal {
             self.update_members(&view.state);
         }
         self.published.publish(view);
+
         for alarm in &applied.alarms {
             self.lifecycle.alarm(AlarmCode::of_ledger(alarm), alarm.to_string());
         }
+
         let change = bytes as u64;
         self.schedule.add(change, now);
+
         // Sending fails only if the node has stopped.
         if let Some(diverged) = diverged {
             self.outputs.divergences.send(diverged).ok();
         }
+
         if self.notary.seals(applied.seal, applied.size) {
             self.gauges.mark_unsigned(self.clock.now_ms());
             let mark = SealMark { size: applied.size, at: self.clock.elapsed() };
             drop(self.outputs.seals.send(SealTask::Mark(mark)));
         }
+
         if applied.derive {
             self.mark_snapshot()?;
         }
         self.gauges
             .set_since_snapshot_bytes(self.machine.writer.record_bytes().saturating_sub(self.snapshot_bytes));
+
         if let Some(job) = background_sync {
             drop(self.outputs.syncs.send(SyncTask::Background(job)));
         }
+
         Ok(Some(EntryOutcome {
             log_index: LogIndex(log_id.index),
             accepted_at: applied.accepted_at,
@@ -347,6 +366,7 @@ impl<R: Environment> ApplyWorker<R> {
         make: impl FnOnce(Machine, Reopening) -> Self,
     ) {
         let Some((machine, checkpoints)) = reopening.repair_and_open(missing).await else { return };
+
         // As after any reopening, the seal worker, the snapshot and the readers must learn of the files.
         let mut worker = make(machine, reopening);
         let taken = worker.publish_files(checkpoints).await;
@@ -354,6 +374,7 @@ impl<R: Environment> ApplyWorker<R> {
             Ok(()) => worker.lifecycle.clear_damage(),
             Err(error) => return worker.lifecycle.fail(format!("cannot open the repaired files: {error}")),
         }
+
         worker.run().await;
     }
 
@@ -363,16 +384,19 @@ impl<R: Environment> ApplyWorker<R> {
             return Ok(());
         }
         self.lifecycle.set_damage(self.machine.files.damage());
+
         // Make a recovery point first, so that nothing lies beyond it that a repair would lose.
         let (done, made) = oneshot::channel();
         self.sync(Dump::Reuse, Some(done))?;
         if let Ok(made) = made.await {
             made?;
         }
+
         self.machine.files.abandon_snapshots();
         let Some((machine, checkpoints)) = self.reopening.repair_and_open(Missing::Bytes).await else {
             return Ok(());
         };
+
         match self.switch_to(machine, checkpoints).await {
             Ok(()) => self.lifecycle.clear_damage(),
             Err(error) => self.lifecycle.fail(format!("cannot open the repaired files: {error}")),

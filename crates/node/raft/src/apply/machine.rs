@@ -89,7 +89,8 @@ impl Machine {
         position: Option<RaftLogId>,
         membership: RaftStoredMembership,
     ) -> Self {
-        let (sealed_size, recent) = (TreeSize(0), RecentLeaves::default());
+        let sealed_size = TreeSize(0);
+        let recent = RecentLeaves::default();
         Self { ledger, writer, files, position, membership, sealed_size, recent, prefixes: VecDeque::new() }
     }
 
@@ -156,14 +157,17 @@ impl Machine {
             Some(Err(StorageError::Corrupt { .. })) | None => None,
             Some(compared) => compared?,
         };
+
         let applied = self.ledger.apply(at, batch)?;
         let appended = self.append(&applied)?;
         assert_eq!(appended.size, applied.size, "state and tree grow by the same leaves");
+
         self.position = Some(log_id);
         if applied.seal {
             self.sealed_size = applied.size;
         }
         self.remember_prefix();
+
         Ok(Step { applied, background_sync: appended.background_sync, diverged })
     }
 
@@ -201,6 +205,7 @@ impl Machine {
                 position: leaf.position,
             })
             .collect();
+
         let admissions: Vec<&[u8]> = applied.admissions.iter().map(Vec::as_slice).collect();
         self.writer.append(&AppendBatch { admissions: &admissions, leaves: &leaves })
     }

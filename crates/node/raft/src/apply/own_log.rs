@@ -38,6 +38,7 @@ pub(crate) fn open_own_log(
         Ok(entries) => entries.is_empty(),
         Err(error) => error.kind() == std::io::ErrorKind::NotFound,
     };
+
     let log = match open_complete(data_dir, options, vote_file, has_peers) {
         Err(StartError::Storage(damage)) if has_peers => {
             let found = Finding::from_error(data_dir.path(), &damage).ok_or(damage)?;
@@ -48,6 +49,7 @@ pub(crate) fn open_own_log(
             } else {
                 format!("{found}. The whole Raft log was moved aside")
             };
+
             // Unless an earlier loss is still recorded, only the other members know how this node voted.
             let vote_file =
                 vote_file.map_or_else(|| VoteFile::after_term(0, Lacks::Votes), VoteFile::after_loss);
@@ -56,12 +58,14 @@ pub(crate) fn open_own_log(
         }
         log => log?,
     };
+
     // `VOTE` may be older than the log after a crash between the two writes. An earlier release may also have
     // written it without a loss.
     let newest = VoteFile::during(log.tail.loss(), log.tail.vote());
     if newest != vote_file {
         VoteFile::store(newest, data_dir)?;
     }
+
     Ok(log)
 }
 
@@ -76,6 +80,7 @@ fn open_complete(
     let (writer, files, found) = open_files(data_dir, options, has_peers)?;
     let tail = LogTail::open(files.clone(), vote_file.and_then(|vote_file| vote_file.loss));
     let tail = tail.map_err(|error| StartError::Replay(error.to_string()))?;
+
     if vote_file.is_some_and(|vote_file| vote_file.is_newer_than(tail.vote())) {
         let what = "the log is truncated: it lacks this node's latest vote".to_owned();
         return Err(StorageError::Corrupt { path: found.tail, offset: found.tail_offset, what }.into());
@@ -83,6 +88,7 @@ fn open_complete(
     if !tail.lacks_entries() {
         check_log_end(&*data_dir.disk(), &data_dir.ledger_dir(), &found)?;
     }
+
     Ok(OwnLog { writer, files, tail })
 }
 
@@ -93,20 +99,24 @@ fn open_files(
     options: Options,
     has_peers: bool,
 ) -> Result<(LogWriter, LogReader, raft_log::Recovered), StartError> {
-    let (disk, dir) = (data_dir.disk(), data_dir.raft_dir());
+    let disk = data_dir.disk();
+    let dir = data_dir.raft_dir();
     let open = || raft_log::open(Arc::clone(&disk), &dir, options);
     let damage = match open() {
         Err(error) if has_peers => error,
         opened => return Ok(opened?),
     };
+
     let Some(found) = Finding::from_error(data_dir.path(), &damage) else { return Err(damage.into()) };
     let Some((mut writer, reader, before)) = raft_log::open_after_damage(Arc::clone(&disk), &dir, options)?
     else {
         return Err(damage.into());
     };
+
     let first = reader.first_index().unwrap_or_default();
     let entry = reader.read(first..LogIndex(first.0 + 1), 1)?.pop();
     let committed = reader.committed().map(|hint| decode_log_id(&hint)).transpose()?;
+
     let upto = match (entry, committed) {
         (Some(entry), Some(hint)) if hint.index >= first.0 => {
             RaftLogId::new(RaftLogLeader::new(entry.raft_term.0), first.0)
@@ -115,11 +125,13 @@ fn open_files(
         (_, Some(hint)) if hint.index + 1 == first.0 => hint,
         _ => return Err(damage.into()),
     };
+
     data_dir.put_aside(&before, format!("{found}. The Raft log now starts after entry {}", upto.index))?;
     let log_id = encode_log_id(&upto);
     writer.write_group(&[Frame::Purge { upto: LogIndex(upto.index), log_id: &log_id }])?;
     writer.close()?;
     drop(reader);
+
     Ok(open()?)
 }
 
@@ -159,8 +171,8 @@ fn begin_log(data_dir: &DataDir, options: Options, vote_file: Option<VoteFile>) 
     let snapshot = data_dir.certified_snapshot()?;
     let raft_state = snapshot.map(|point| decode_raft_state(&point.membership)).transpose()?;
     let purged = raft_state.and_then(|(log_id, _)| log_id);
-    let (vote, log_id) =
-        (vote_file.map(|vote_file| encode_vote(&vote_file.vote)), purged.as_ref().map(encode_log_id));
+    let vote = vote_file.map(|vote_file| encode_vote(&vote_file.vote));
+    let log_id = purged.as_ref().map(encode_log_id);
     let mut frames: Vec<Frame<'_>> = vote.iter().map(|vote| Frame::Vote(vote)).collect();
     if let (Some(purged), Some(log_id)) = (purged, &log_id) {
         frames.push(Frame::Purge { upto: LogIndex(purged.index), log_id });

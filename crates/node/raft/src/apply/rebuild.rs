@@ -27,22 +27,27 @@ impl Reopening {
         let (_rebuilding, ended) = oneshot::channel();
         // Fails only if the node has stopped.
         self.repairs.send(RepairRequest::Store(ended)).ok();
+
         let found = Finding { file: STATE_DIR.to_owned(), offset: 0, length: 0, what: fault.to_string() };
         self.lifecycle.set_damage(vec![found]);
+
         self.state_dir.clear();
         machine.ledger = Ledger::found(&self.founding);
+
         let mut rebuilt = self.replayed(machine);
         for _ in 1..ATTEMPTS {
             if matches!(rebuilt, Err(StartError::Store(_) | StartError::Restore(RestoreError::Store(_)))) {
                 rebuilt = self.replayed(machine);
             }
         }
+
         machine.ledger = rebuilt?;
         Ok(())
     }
 
     fn replayed(&self, machine: &Machine) -> Result<Ledger, StartError> {
         let failed = |what: &dyn std::fmt::Display| StartError::Replay(what.to_string());
+
         let dump = machine.files.intact_dump()?;
         let mut next = dump.as_ref().map_or(0, |dump| dump.reference.position.log_index.0 + 1);
         let reader = dump.map(|dump| self.lifecycle.until_stopped(dump.reader()));
@@ -50,7 +55,9 @@ impl Reopening {
         if let Some(rules) = &self.rules {
             ledger = ledger.judged_by(Arc::clone(rules));
         }
-        let (context, end) = (ledger.context(), machine.next_index().0);
+
+        let context = ledger.context();
+        let end = machine.next_index().0;
         while next < end && !self.lifecycle.has_stopped() {
             let entries = self.tail.read(next..end, READ_BYTES).map_err(|error| failed(&error))?;
             if entries.first().is_none_or(|entry| entry.log_id.index != next) {
@@ -58,6 +65,7 @@ impl Reopening {
                     "it has no entry {next}; a restart fetches another member's state"
                 )));
             }
+
             for entry in entries {
                 let (log_index, raft_term) =
                     (LogIndex(entry.log_id.index), RaftTerm(entry.log_id.leader_id.term));
@@ -73,6 +81,7 @@ impl Reopening {
                 next = log_index.0 + 1;
             }
         }
+
         let (found, size) = (ledger.state().head().size, machine.size());
         if next == end && found == size {
             return Ok(ledger);

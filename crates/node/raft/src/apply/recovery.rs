@@ -107,15 +107,19 @@ impl Opened {
 pub(crate) fn recover<R: Environment>(options: &Options<R>) -> Result<Recovered, StartError> {
     let (identity, own) = identity(options)?;
     let mut data_dir = DataDir::open(Arc::clone(&options.disk), &options.data_dir, &identity)?;
+
     let mut roster = stored_roster(options.roster.clone(), &*options.disk, &options.data_dir)?;
     roster.drop_open_invitations(Some(options.node_id));
     let has_peers =
         roster.voting_lists().iter().flat_map(MemberList::node_ids).any(|id| id != options.node_id);
+
     let log = open_own_log(&mut data_dir, options.limits.log_options(), has_peers)?;
     let OwnLog { writer: log_writer, files: log_files, tail } = log;
+
     let state =
         StateOptions { engine: options.environment.engine(), spill_bytes: options.limits.spill_bytes };
     let state_dir = StateDir::new(data_dir.disk(), data_dir.path(), state);
+
     let open = |data_dir: &DataDir| {
         if let Some(upto) = awaited_entry(data_dir, &tail)? {
             return Err(StartError::LogLost(upto));
@@ -123,6 +127,7 @@ pub(crate) fn recover<R: Environment>(options: &Options<R>) -> Result<Recovered,
         let ages = options.timings.checkpoints;
         open_machine((data_dir, &state_dir), roster.founding(), options.rules.as_ref(), &tail, ages, None)
     };
+
     let machine = match open(&data_dir) {
         // The log may continue from an older state or the beginning. Otherwise another member has a state.
         Err(StartError::NoState(_)) if has_peers || tail.purged().is_none() => {
@@ -131,13 +136,16 @@ pub(crate) fn recover<R: Environment>(options: &Options<R>) -> Result<Recovered,
         }
         opened => opened,
     };
+
     let (opened, checkpoints, log_id, membership) = match machine {
         Ok((machine, checkpoints)) => {
-            let (log_id, membership) = (machine.position, machine.membership.clone());
+            let log_id = machine.position;
+            let membership = machine.membership.clone();
             (Opened::Intact(Box::new(machine)), checkpoints, log_id, membership)
         }
         Err(error) => open_closed(&data_dir, (&roster, has_peers), tail.purged(), error)?,
     };
+
     let data_dir = Arc::new(data_dir);
     Ok(Recovered {
         data_dir,
@@ -172,7 +180,8 @@ type ClosedParts = (Opened, Checkpoints, Option<RaftLogId>, RaftStoredMembership
 /// members need no log, because they end at a snapshot.
 fn awaited_entry(data_dir: &DataDir, tail: &LogTail) -> Result<Option<LogIndex>, StorageError> {
     let index = |point: Option<RecoveryPoint>| Some(point?.position?.log_index);
-    let (synced, snapshot) = (index(data_dir.recovery_point()?), index(data_dir.certified_snapshot()?));
+    let synced = index(data_dir.recovery_point()?);
+    let snapshot = index(data_dir.certified_snapshot()?);
     let last = tail.last().map(|log_id| LogIndex(log_id.index));
     Ok(synced.filter(|_| tail.lacks_entries() && last.max(snapshot) < synced))
 }
@@ -189,14 +198,17 @@ fn open_closed(
             (Finding::from_error(&data_dir.ledger_dir(), lost), Missing::State)
         }
         StartError::LogLost(upto) => {
-            let (file, what) = (RAFT_DIR.to_owned(), error.to_string());
+            let file = RAFT_DIR.to_owned();
+            let what = error.to_string();
             (Some(Finding { file, offset: 0, length: 0, what }), Missing::Log(*upto))
         }
         _ => (repairable_damage(data_dir, &error), Missing::Bytes),
     };
+
     let Some(found) = found else { return Err(error) };
     let closed =
         muniment_storage::ledger::open_closed(data_dir.disk(), &data_dir.ledger_dir(), data_dir.identity())?;
+
     // Raft continues from the start of its log, and committed entries wait for the state. A newer snapshot
     // also counts as applied. Otherwise openraft would install it first, and wait for that.
     let state = match missing {
@@ -208,6 +220,7 @@ fn open_closed(
         (log_id, _) if log_id < purged => (purged, possible_voters(roster)?),
         state => state,
     };
+
     let opened = Closed { ledger: Ledger::found(roster.founding()), files: closed.view, found, missing };
     Ok((Opened::Damaged(Box::new(opened)), closed.checkpoints, log_id, membership))
 }
@@ -261,21 +274,25 @@ fn open_once(
     ages: CheckpointAges,
     restored: Option<Ledger>,
 ) -> Result<(Machine, Checkpoints), StartError> {
-    let (disk, ledger_dir) = (data_dir.disk(), data_dir.ledger_dir());
+    let disk = data_dir.disk();
+    let ledger_dir = data_dir.ledger_dir();
     let purged = tail.purged().map(|log_id| LogIndex(log_id.index));
     check_log_start(&*disk, &ledger_dir, purged).map_err(|error| match error {
         lost @ StorageError::Corrupt { .. } => StartError::NoState(lost),
         error => error.into(),
     })?;
+
     let (mut partial, restored) = resume((data_dir, state_dir), founding, restored)?;
     // Without the log after it, the files are opened at their full dump, which is no newer. That fails below.
     partial
         .iter_mut()
-        .for_each(|it| drop(it.take_if(|dump| purged > Some(dump.reference.position.log_index))));
+        .for_each(|found| drop(found.take_if(|dump| purged > Some(dump.reference.position.log_index))));
     let is_resumed = matches!(partial, Ok(Some(_)));
+
     let opened = muniment_storage::ledger::open_from(disk, &ledger_dir, data_dir.identity(), partial)?;
     let OpenLedger { writer, view, checkpoints, state } = opened;
     checkpoints.set_ages(ages);
+
     let dumped_at = state.as_ref().map(|dumped| dumped.reference.position.log_index);
     if let Some(purged) = purged.filter(|purged| dumped_at < Some(*purged)) {
         let what = format!(
@@ -285,12 +302,14 @@ fn open_once(
         let path = ledger_dir.join("CURRENT");
         return Err(StartError::NoState(StorageError::Corrupt { path, offset: 0, what }));
     }
+
     if !is_resumed {
         state_dir.clear();
     }
     if let Some(bytes) = state.as_ref().map(|dumped| dumped.reference.bytes).filter(|_| restored.is_none()) {
         tracing::info!(bytes, "restoring the state from its full dump");
     }
+
     let ledger =
         match restored.filter(|ledger| is_resumed || Some(ledger.state().head().log_index) == dumped_at) {
             Some(ledger) => ledger,
@@ -300,9 +319,11 @@ fn open_once(
         Some(rules) => ledger.judged_by(Arc::clone(rules)),
         None => ledger,
     };
+
     let (log_id, membership) = decode_raft_state(&view.recovery_point().membership)?;
     let repairs = view.repairs().join(". ");
     let mut machine = Machine::new(ledger, writer, view, None, membership);
+
     if let Some(log_id) = log_id {
         let replayed = replay(&mut machine, tail, dumped_at, log_id);
         if matches!(replayed, Err(StartError::Store(_))) {
@@ -316,6 +337,7 @@ fn open_once(
         })?;
         machine.position = Some(log_id);
     }
+
     Ok((machine, checkpoints))
 }
 
@@ -332,6 +354,7 @@ pub fn resume(
     let Some(point) = data_dir.recovery_point()?.filter(|_| restored.is_none()) else {
         return Ok((Ok(None), restored));
     };
+
     Ok(match state_dir.resume(founding, &point) {
         Ok(Some(resumed)) => (Ok(Some(resumed.dump)), Some(resumed.ledger)),
         Ok(None) => (Ok(None), None),
@@ -350,8 +373,10 @@ type Partial = Result<Option<DumpedState>, String>;
 fn identity<R>(options: &Options<R>) -> Result<(Identity, NodeEntry), StartError> {
     let founding = options.roster.founding();
     founding.validate().map_err(|error| StartError::Founding(error.to_string()))?;
+
     let unknown = || StartError::Founding(format!("it does not list node {}", options.node_id));
     let own = options.roster.node(options.node_id).ok_or_else(unknown)?;
+
     let identity = Identity {
         ledger_id: founding.ledger_id(),
         origin: founding.origin.clone(),
@@ -377,18 +402,21 @@ fn replay(
             StartError::Replay(halt.to_string())
         }
     };
+
     let context = machine.ledger.context();
     let mut next = dumped_at.map_or(0, |index| index.0 + 1);
     while next <= recovery_point.index {
         let entries = tail.read(next..recovery_point.index + 1, REPLAY_BYTES);
         let entries = entries.map_err(|error| StartError::Replay(error.to_string()))?;
         let first = entries.first().map(|entry| entry.log_id.index);
+
         if first != Some(next) {
             return Err(StartError::Replay(format!(
                 "the recovery point is at log index {}, but the log has no entry {next}",
                 recovery_point.index
             )));
         }
+
         for entry in entries {
             if let RaftPayload::Normal(data) = &entry.payload {
                 machine.apply(entry.log_id, &verify_batch(&context, data.0.clone())).map_err(failed)?;
@@ -396,12 +424,14 @@ fn replay(
             next = entry.log_id.index + 1;
         }
     }
+
     if machine.writer.is_replaying() {
         let (reached, needed) = (machine.size(), machine.files.recovery_point().size);
         return Err(StartError::Replay(format!(
             "it ends at tree size {reached}, but the recovery point is at {needed}"
         )));
     }
+
     machine.writer.publish();
     Ok(())
 }

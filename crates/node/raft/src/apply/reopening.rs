@@ -45,10 +45,12 @@ impl Reopening {
         loop {
             let all_checked = self.repair(missing).await?;
             missing = Missing::Bytes;
+
             let error = match self.open(None) {
                 Ok(opened) => return Some(opened),
                 Err(error) => error,
             };
+
             // Unless all files were checked, there may be more damage than was known.
             let Some(found) = repairable_damage(&self.data_dir, &error).filter(|_| !all_checked) else {
                 self.lifecycle.fail(format!("cannot open the repaired files: {error}"));
@@ -98,5 +100,6 @@ fn put_in_place(data_dir: &DataDir, files: &SnapshotFiles) -> Result<Option<Ledg
             files.install(data_dir).map(|()| Some(state))
         }
     };
+
     installed.map_err(|error| error.to_string())
 }

@@ -58,11 +58,13 @@ impl<Rt: AsyncRuntime> StateMachine<Rt> {
             self.membership = RaftStoredMembership::new(Some(log_id), membership.clone());
         }
         self.last = Some(log_id);
+
         // Always queue an entry whose proposer waits for the outcome. There are few of those, because a
         // leader refuses submissions long before this limit.
         if responder.is_none() && self.leave_in_log(&entry)? {
             return Ok(());
         }
+
         self.backlog = None;
         let content = self.verify_stage.submit(entry.payload);
         let command = ApplyCommand::Entry(CommittedEntry { log_id, content, responder });
@@ -77,11 +79,13 @@ impl<Rt: AsyncRuntime> StateMachine<Rt> {
             if self.gauges.unapplied_bytes() <= self.queued_bytes_max {
                 return Ok(false);
             }
+
             let left = BacklogExtent { upto: entry.log_id, bytes };
             let backlog = Backlog::begin(left);
             self.backlog = Some(backlog.clone());
             self.commands.send(ApplyCommand::Backlog(backlog)).map_err(|_| self.stopped())?;
         }
+
         self.gauges.add_unapplied(bytes);
         Ok(true)
     }
@@ -113,6 +117,7 @@ impl<Rt: AsyncRuntime> RaftStateMachine<TypeConfig<Rt>> for StateMachine<Rt> {
                     self.hand_on((found.ok_or_else(missing)?, None))?;
                 }
             }
+
             self.hand_on((entry, responder))?;
         }
         Ok(())

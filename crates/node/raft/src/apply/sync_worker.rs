@@ -48,6 +48,7 @@ impl SyncWorker {
                     result
                 }
             };
+
             if let Err(error) = result {
                 self.lifecycle.fail(format!("cannot write a recovery point: {error}"));
             }

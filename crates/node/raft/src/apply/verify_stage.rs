@@ -39,7 +39,8 @@ impl VerifyStage {
     ) -> Self {
         let start = |_| {
             let (sender, mut jobs) = mpsc::unbounded_channel::<ToVerify>();
-            let (context, lifecycle) = (context.clone(), lifecycle.clone());
+            let context = context.clone();
+            let lifecycle = lifecycle.clone();
             workers.start("verify", async move {
                 while let Some(ToVerify { bytes, done }) = lifecycle.next(&mut jobs).await {
                     // The apply worker stops waiting when the node stops.
@@ -48,6 +49,7 @@ impl VerifyStage {
             });
             sender
         };
+
         Self { workers: (0..VERIFY_WORKERS).map(start).collect(), context, gauges, next: 0 }
     }
 
@@ -59,9 +61,11 @@ impl VerifyStage {
             RaftPayload::Membership(membership) => return Content::Membership(membership),
             RaftPayload::Normal(data) => data.0,
         };
+
         let length = bytes.len();
         let apply_is_idle = self.gauges.unapplied_bytes() == 0;
         self.gauges.add_unapplied(length);
+
         let verifying = if apply_is_idle {
             Verifying::Inline(self.context.clone(), bytes)
         } else {

@@ -68,9 +68,11 @@ const fn id_of(state_digest: &StateDigest) -> SnapshotId {
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>, mut tasks: mpsc::UnboundedReceiver<DeriveTask>) {
     let mut board = DigestBoard { core: Arc::clone(&core), own: BTreeMap::new(), waiting: BTreeMap::new() };
     let mut sent_at = core.time.uptime.elapsed();
+
     while !core.lifecycle.has_stopped() {
         let next = R::Runtime::timeout(RESEND_INTERVAL, core.lifecycle.next(&mut tasks)).await;
         let has_new_digest = matches!(next, Ok(Some(DeriveTask::Own(..))));
+
         match next {
             Ok(None) => return,
             Ok(Some(DeriveTask::Own(state_digest, signature))) => board.add_own(state_digest, signature),
@@ -84,8 +86,10 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>, mut tasks: mpsc::Unb
             }
             Err(_) => {}
         }
+
         board.prune();
         board.propose();
+
         let now = core.time.uptime.elapsed();
         if has_new_digest || now.saturating_sub(sent_at) >= RESEND_INTERVAL {
             sent_at = now;
@@ -113,7 +117,9 @@ impl<R: Environment> DigestBoard<R> {
         if size <= self.core.published.view().state.head().derived_size {
             return;
         }
-        let (origin, members) = (self.core.membership.origin(), self.core.membership.now());
+
+        let origin = self.core.membership.origin();
+        let members = self.core.membership.now();
         let id = id_of(&statement.state_digest);
         let Some(own) = self.own.get_mut(&id) else {
             let received = self.waiting.entry(id).or_default();
@@ -125,11 +131,13 @@ impl<R: Environment> DigestBoard<R> {
             }
             return;
         };
+
         let mut contradicting: Vec<BureauNumber> = Vec::new();
         for signature in &statement.signatures {
             let Some(member) = members.in_force().by_admission_key(&signature.public_key) else {
                 continue;
             };
+
             if own.state_digest == statement.state_digest
                 && own.signatures.contains_key(&signature.public_key)
             {
@@ -138,12 +146,14 @@ impl<R: Environment> DigestBoard<R> {
             if statement.state_digest.verify(origin, signature).is_err() {
                 continue;
             }
+
             if own.state_digest == statement.state_digest {
                 own.signatures.insert(signature.public_key, *signature);
             } else {
                 contradicting.push(member.number);
             }
         }
+
         if !contradicting.is_empty() {
             let bureaus: Vec<String> = contradicting.iter().map(ToString::to_string).collect();
             let text =
@@ -164,14 +174,17 @@ impl<R: Environment> DigestBoard<R> {
         let core = &self.core;
         let members = core.membership.now();
         let list = members.in_force();
+
         // Signatures from before a membership change may not count any more.
         let has_quorum = |own: &&mut OwnDigest| {
             own.signatures.keys().filter(|key| list.by_admission_key(key).is_some()).count()
                 >= list.q as usize
         };
+
         if core.router.leader() != Some(core.me) || !core.lifecycle.is_running() {
             return;
         }
+
         let complete = self.own.values_mut().rev().find(has_quorum);
         let Some(own) = complete else { return };
         if let Some(proposed) = &mut own.proposed {
@@ -181,6 +194,7 @@ impl<R: Environment> DigestBoard<R> {
                 Err(oneshot::error::TryRecvError::Closed) | Ok(Err(_)) => {}
             }
         }
+
         let bytes = Bytes::from(Part::Derived(own.statement()).encode());
         let part = SignedPart { bytes, records: 1, wait: Wait::Committed };
         own.proposed = core.router.hand_to_proposer(part);
@@ -192,10 +206,12 @@ impl<R: Environment> DigestBoard<R> {
             let mut message = Kind::Derived.message();
             message.extend_from_slice(&own.statement().encode());
             let message = Bytes::from(message);
+
             for peer in self.core.membership.others() {
                 let call = self.core.transport.call(peer, Lane::Urgent, message.clone());
                 let call = R::Runtime::timeout(self.core.timings.peer_call, call);
                 let tasks = self.core.snapshots.tasks.clone();
+
                 drop(R::Runtime::spawn(async move {
                     let Ok(Ok(response)) = call.await else { return };
                     let mut reader = Reader::new(&response);

@@ -72,12 +72,14 @@ pub(crate) async fn run<R: Environment>(
             index = log_id.index,
             "too far behind for log replication: fetching a snapshot"
         );
+
         // A snapshot's files are the same on all members, so try another member first after a failure.
         let source = {
             let mut peers = core.membership.peers();
             peers.sort_by_key(|peer| (*peer < from, *peer));
             peers.get(failures).copied()
         };
+
         // If the leader has a newer snapshot by now, its next request will be to install that one.
         let from_entry = LogIndex(log_id.index);
         let state = match fetch_snapshot(&core, &founding, (from, source.unwrap_or(from)), from_entry).await {
@@ -100,6 +102,7 @@ pub(crate) async fn run<R: Environment>(
                 CatchUpState::Idle(core.snapshots.catch_up.progress())
             }
         };
+
         core.snapshots.catch_up.set(state);
     }
 }
@@ -115,15 +118,19 @@ pub(crate) async fn fetch_snapshot<R: Environment>(
     let held = core.published.view().files.recovery_point();
     let request = offer_request(held.size, from_entry);
     let offer = request_offer(core, from, &request).await?;
+
     let offer = offer
         .check(core.membership.now().verifier.trust(), (held.size, held.root))
         .map_err(|error| error.to_string())?;
     if offer.meta.last_log_id.is_none_or(|log_id| log_id.index < from_entry.0) {
         return Err("it offers an older snapshot than requested".to_owned());
     }
-    let (manifest, expected) = (offer.manifest.clone(), (offer.manifest.size(), offer.manifest.root()));
+
+    let manifest = offer.manifest.clone();
+    let expected = (offer.manifest.size(), offer.manifest.root());
     let begun = on_disk(core, move |data| Incoming::begin(data, manifest, expected)).await;
     let incoming = begun.map_err(|error| error.to_string())?;
+
     let source = Source::peers(source);
     let taking = std::pin::pin!(fetch_and_check(core, founding, &source, &offer, (held.size, incoming)));
     match futures::future::select(taking, std::pin::pin!(renew_lease(core, from, request))).await {
@@ -158,28 +165,34 @@ async fn fetch_and_check<R: Environment>(
     let size = offer.manifest.size();
     let mut meter = Meter::new(core, Purpose::CatchUp, size);
     meter.begin_fetch(incoming.bytes());
+
     let mut fetch = async |files: Vec<ManifestFile>| {
         for about in files {
-            let (incoming, name) = (Arc::clone(&incoming), about.name.clone());
+            let incoming = Arc::clone(&incoming);
+            let name = about.name.clone();
             let file = on_disk(core, move |_| incoming.file(&about)).await?;
             fetch_file(core, source, &name, file, &mut meter).await?;
         }
         Ok(())
     };
+
     let dump = offer.manifest.dump_name();
     let (dump, evidence) = incoming.files().into_iter().partition(|file| Some(&file.name) == dump.as_ref());
     fetch(dump).await?;
+
     let reading = Arc::clone(&incoming);
     let restored = restore(core, founding, offer, on_disk(core, move |_| reading.state()).await?);
     let fetched = fetch(evidence).await;
     // Wait even if fetching failed, or the next attempt would restore a second whole state concurrently.
     let restored = restored.await;
     fetched?;
+
     let restored = restored.map_err(|_| FetchError::Stopped)?;
     // The fetched files are not at fault, so the next attempt keeps them.
     if let Err(OfferError::Dump(error @ RestoreError::Store(_))) = &restored {
         return Err(FetchError::Storage(StorageError::Refused { what: error.to_string() }));
     }
+
     let incoming = Arc::into_inner(incoming).expect("every job that had it has ended");
     let check = restored.as_ref().map(|state| meter.state_check(state.view())).map_err(ToString::to_string);
     let checked = on_disk(core, move |_| {
@@ -187,6 +200,7 @@ async fn fetch_and_check<R: Environment>(
             incoming.finish(check.as_ref().map(|check| check as LeafCheck<'_>).map_err(Clone::clone))?;
         Ok(FetchedSnapshot { files, state: restored.expect("files are not taken without their state") })
     });
+
     meter.track_check(size.0.saturating_sub(held.0), checked).await
 }
 
@@ -198,8 +212,11 @@ fn restore<R: Environment>(
     dump: DumpedState,
 ) -> oneshot::Receiver<Result<Ledger, OfferError>> {
     let (done, restored) = oneshot::channel();
-    let (founding, offer) = (founding.clone(), offer.clone());
-    let (lifecycle, keep) = (core.lifecycle.clone(), Keep::InStore(core.state_dir.storage()));
+    let founding = founding.clone();
+    let offer = offer.clone();
+    let lifecycle = core.lifecycle.clone();
+    let keep = Keep::InStore(core.state_dir.storage());
+
     // The receiver is gone only if the node has stopped.
     let work = async move {
         drop(done.send(offer.restore(&founding, || lifecycle.until_stopped(dump.reader()), keep)))
@@ -269,6 +286,7 @@ async fn request_offer<R: Environment>(
         }
         R::Runtime::sleep(OFFER_RETRY_INTERVAL).await;
     }
+
     // Only the leader's snapshot lets replication resume. It may be older than the files that this node has
     // from another member.
     if core.router.leader() == Some(from) {
@@ -310,7 +328,9 @@ pub(crate) async fn fetch_file<R: Environment>(
 ) -> Result<(), FetchError> {
     meter.add_existing(file.fetched_bytes());
     let mut missing = file.missing();
-    let (mut under_way, mut at_once) = (FuturesOrdered::new(), 1_usize);
+    let mut under_way = FuturesOrdered::new();
+    let mut at_once = 1_usize;
+
     loop {
         let free = at_once.saturating_sub(under_way.len());
         under_way.extend(missing.by_ref().take(free).map(|(offset, length)| async move {
@@ -318,15 +338,19 @@ pub(crate) async fn fetch_file<R: Environment>(
             let response = fetch_range(core, source, name, offset, length).await;
             (response, core.time.uptime.elapsed().saturating_sub(sent_at))
         }));
+
         let Some((response, took)) = meter.wait(under_way.next()).await else { break };
         let bytes = response.map_err(FetchError::NoResponse)?;
+
         // All ranges in flight share the link, even after a timeout, so reduce them before any is late.
         let is_quick = took < range_timeout(core) / 4;
         at_once = if is_quick { (at_once + 1).min(RANGES_IN_FLIGHT_MAX) } else { at_once.div_ceil(2) };
+
         let length = bytes.len() as u64;
         file = on_disk(core, move |_| file.write(&bytes).map(|()| file)).await?;
         meter.add_fetched(length);
     }
+
     on_disk(core, move |_| file.finish()).await
 }
 
@@ -349,6 +373,7 @@ async fn fetch_range<R: Environment>(
     let others = core.membership.peers().into_iter().filter(|peer| *peer != from);
     let sources: Vec<NodeId> = std::iter::once(from).chain(others).collect();
     let mut is_damaged = false;
+
     for (tries, peer) in (1..).zip(sources.iter().cycle().take(RANGE_TRIES.max(sources.len()))) {
         let call = core.transport.call(*peer, Lane::Bulk, range_request(name, offset, length));
         match R::Runtime::timeout(range_timeout(core), call).await {
@@ -362,18 +387,22 @@ async fn fetch_range<R: Environment>(
             Ok(Ok(bytes)) => is_damaged |= bytes.is_empty(),
             Ok(Err(_)) | Err(_) => {}
         }
+
         if core.lifecycle.has_stopped() || is_damaged && tries >= sources.len() {
             break;
         }
     }
+
     if source.or_own
         && let Some(bytes) = own_range(core, name, offset, length).await
     {
         return Ok(bytes);
     }
+
     if !is_damaged || length < 2 || core.lifecycle.has_stopped() {
         return Err(format!("no member returned {length} bytes at offset {offset} of {name}"));
     }
+
     let half = length / 2;
     let first = Box::pin(fetch_range(core, source, name, offset, half)).await?;
     let second = Box::pin(fetch_range(core, source, name, offset + half, length - half)).await?;

@@ -95,9 +95,11 @@ impl<'a, R: Environment> Meter<'a, R> {
             0 => (fetched_bytes - self.existing_bytes, bytes.saturating_sub(fetched_bytes)),
             _ => (checked_leaves, leaves - checked_leaves),
         };
+
         let now = self.core.time.uptime.elapsed();
         let left = time_left(now.saturating_sub(self.step_begun), done, to_do);
         (self.progress.checked_leaves, self.progress.left) = (checked_leaves, left);
+
         let what = match self.purpose {
             Purpose::CatchUp => {
                 self.core.snapshots.catch_up.set(CatchUpState::Fetching(Some(self.progress)));
@@ -108,11 +110,14 @@ impl<'a, R: Environment> Meter<'a, R> {
                 "repairing files"
             }
         };
+
         if now.saturating_sub(self.logged_at) < LOG_INTERVAL {
             return;
         }
+
         self.logged_at = now;
-        let (size, seconds_left) = (size.0, left.map(|left| left.as_secs()));
+        let size = size.0;
+        let seconds_left = left.map(|left| left.as_secs());
         tracing::info!(size, fetched_bytes, bytes, checked_leaves, leaves, seconds_left, "{what}");
     }
 }

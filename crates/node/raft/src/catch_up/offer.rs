@@ -91,7 +91,8 @@ impl Offer {
         let mut reader = Reader::new(bytes);
         let manifest = reader.block()?.to_vec();
         let receipt = reader.block()?.to_vec();
-        let (snapshot_path, held) = (read_path(&mut reader)?, read_path(&mut reader)?);
+        let snapshot_path = read_path(&mut reader)?;
+        let held = read_path(&mut reader)?;
         reader.end()?;
         Ok(Self { manifest, receipt, snapshot_path, held })
     }
@@ -103,12 +104,14 @@ impl Offer {
     pub fn check(&self, trust: &TrustFile, held: (TreeSize, Hash)) -> Result<CheckedOffer, OfferError> {
         let manifest = Manifest::decode(&self.manifest)?;
         let (leaf, state_digest) = self.state_digest(trust, manifest.root(), held)?;
+
         let suite = trust.suite;
         let position = EntryPosition { log_index: state_digest.log_index, raft_term: state_digest.raft_term };
         let (meta_log_id, last_membership) = decode_raft_state(manifest.membership())?;
         let last_log_id = meta_log_id.filter(|log_id| {
             log_id.index == state_digest.log_index.0 && log_id.leader_id.term == state_digest.raft_term.0
         });
+
         let matches = [
             ("its ledger ID", manifest.ledger_id() == trust.ledger_id),
             ("its leaf", manifest.leaf() == Some(leaf)),
@@ -118,9 +121,11 @@ impl Offer {
             // The index root covers no runs yet, so it is the same at every size.
             ("its index root", state_digest.index_root == root_of_no_runs(suite)),
         ];
+
         if let Some((what, _)) = matches.into_iter().find(|(_, matches)| !matches) {
             return Err(OfferError::Unproven(format!("{what} does not match the signed state digest")));
         }
+
         Ok(CheckedOffer { manifest, state_digest, meta: RaftSnapshotMeta { last_log_id, last_membership } })
     }
 
@@ -136,23 +141,28 @@ impl Offer {
         if let Some(failure) = verify::verify(&self.receipt, trust).failure {
             return Err(unproven(format!("receipt of the state digest's leaf: {}", failure.reason)));
         }
+
         let receipt = Receipt::decode(&self.receipt).map_err(|error| unproven(error.to_string()))?;
         let kind = receipt.leaf.stub[1];
         let Content::Open { record, .. } = &receipt.leaf.content else {
             return Err(unproven("the record of the state digest's leaf is withheld".to_owned()));
         };
+
         if Kind::from_number(kind) != Some(Kind::Derived) {
             return Err(unproven(format!(
                 "the receipt is for a leaf of kind {kind}, not for a state digest"
             )));
         }
+
         let mut reader = Reader::new(record);
         let state_digest = StateDigest::read(&mut reader).map_err(|error| unproven(error.to_string()))?;
         reader.end()?;
+
         let body = &receipt.checkpoint.body;
         let tree = TreeAt { suite: trust.suite, tree: Tree::Ledger, size: body.size };
         tree.verify_consistency(state_digest.size, root, &self.snapshot_path, body.root)
             .map_err(|error| unproven(format!("consistency proof for the snapshot's root: {error}")))?;
+
         let (size, root) = held;
         tree.verify_consistency(size, root, &self.held, body.root).map_err(|error| {
             unproven(format!(
@@ -160,6 +170,7 @@ impl Offer {
                  member can, this node has diverged: move its data directory aside and investigate"
             ))
         })?;
+
         Ok((receipt.leaf.index, state_digest))
     }
 }
@@ -185,6 +196,7 @@ impl CheckedOffer {
     ) -> Result<Ledger, OfferError> {
         let ledger = Ledger::restore_certified(founding, dump, &self.state_digest, keep)?;
         let state = ledger.view();
+
         let outgoing = state.get::<Changes>(&()).and_then(Changes::outgoing);
         let lists: Vec<MemberList> = outgoing.into_iter().chain([state.members().clone()]).collect();
         if !voters::is_proven(&lists, None, self.meta.last_membership.membership()) {

@@ -33,9 +33,11 @@ pub(crate) async fn announce_snapshots<R: Environment>(core: Arc<Core<R>>, snaps
 
 /// Offers each snapshot whose derived leaf is cosigned, and purges the log up to it.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
-    let (mut confirmed, mut request_at) = (TreeSize(0), Duration::ZERO);
+    let mut confirmed = TreeSize(0);
+    let mut request_at = Duration::ZERO;
     while !core.lifecycle.has_stopped() {
         let now = core.time.uptime.elapsed();
+
         // A node that is fetching a snapshot will have one when that arrives.
         let is_fetching = core.snapshots.catch_up.progress().is_some();
         if now >= request_at
@@ -45,8 +47,10 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         {
             request_at = now + SNAPSHOT_RETRY_INTERVAL;
         }
+
         let committed = core.raft.metrics().borrow_watched().local_committed;
         core.snapshots.catch_up.discard_up_to(committed);
+
         let view = core.published.view();
         let (size, leaf) = (view.state.head().derived_size, view.state.head().derived_leaf);
         let is_cosigned = (leaf.0 + 1..=view.size.0).contains(&core.cosigned.size().0);
@@ -56,10 +60,12 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             // Fails only if the node has stopped.
             drop(core.workers.apply.send(ApplyCommand::Offer(leaf)));
         }
+
         if let Some(upto) = purgeable(&core) {
             // Fails only when Raft has stopped.
             drop(core.raft.trigger().purge_log(upto.0).await);
         }
+
         R::Runtime::sleep(POLL_INTERVAL).await;
     }
 }

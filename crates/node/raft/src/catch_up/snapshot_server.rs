@@ -41,9 +41,11 @@ pub(crate) fn offer<R: Environment>(
         core.snapshots.leases.release(to);
         return None;
     }
+
     if manifest.dump_name().is_some_and(|name| core.snapshots.is_damaged(&name)) {
         return None;
     }
+
     core.snapshots.leases.lease(to, core.time.uptime.now_ms());
     offer_of(core, &manifest, held).map(|offer| offer.encode().into())
 }
@@ -57,7 +59,8 @@ pub(crate) fn offer_of<R: Environment>(core: &Core<R>, manifest: &Manifest, held
     let files = &view.files;
     let tree = TreeAt { suite: core.membership.suite(), tree: Tree::Ledger, size: checkpoint.body.size };
     let path = |from| tree.consistency_path(&TreeReader(files), from).ok();
-    let (snapshot_path, held) = (path(manifest.size())?, path(held)?);
+    let snapshot_path = path(manifest.size())?;
+    let held = path(held)?;
     Some(Offer { manifest: manifest.encode(), receipt: receipt.encode(), snapshot_path, held })
 }
 
@@ -152,19 +155,23 @@ pub(crate) async fn file_range<R: Environment>(
     let name = read_text(reader)?;
     let (offset, length) = (reader.u64()?, u64::from(reader.u32()?));
     reader.end()?;
+
     if core.snapshots.is_damaged(&name) {
         core.snapshots.leases.release(to);
         return Ok(None);
     }
+
     // Never serve known damage. An empty response means that other parts of the range may be available.
     if has_damage(core, &name, offset, length) {
         return Ok(Some(Bytes::new()));
     }
+
     let wanted = name.clone();
     let read = core.workers.files.run(move |data| {
         let source = DirectorySource::new(data.disk(), &data.ledger_dir());
         source.read(&wanted, offset, length.min(RANGE_BYTES))
     });
+
     Ok(match read.await {
         Some(Ok(bytes)) => Some(bytes.into()),
         Some(Err(_)) => {

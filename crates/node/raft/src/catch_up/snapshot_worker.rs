@@ -69,7 +69,8 @@ impl<R: Environment> SnapshotWorker<R> {
 
     fn sign(&mut self, state: &StateView, job: Option<SnapshotJob>) {
         let began_ms = self.clock.now_ms();
-        let (dumped, ended_ms) = (self.dump(state, job), self.clock.now_ms());
+        let dumped = self.dump(state, job);
+        let ended_ms = self.clock.now_ms();
         self.gauges.set_next_snapshot_ms(ended_ms + REST_FACTOR * (ended_ms - began_ms));
         let Ok(digest) = dumped else { return };
         self.last = Some((state.head().log_index, digest));
@@ -118,9 +119,11 @@ impl<R: Environment> SnapshotWorker<R> {
             Err(StorageError::Corrupt { .. }) => return Ok(()),
             record => record?,
         };
+
         let certified = StateDigest::read(&mut Reader::new(&record));
         let certified = certified.map_err(|error| StorageError::Refused { what: error.to_string() })?;
         let at = certified.log_index;
+
         match self.digest_at(&files, at) {
             Ok(None) => return Ok(()),
             Ok(Some(own)) if own == certified.state_digest => {
@@ -139,6 +142,7 @@ impl<R: Environment> SnapshotWorker<R> {
                 self.lifecycle.alarm(AlarmCode::SnapshotDamaged, format!("{what}; it is not offered"))
             }
         }
+
         files.discard_snapshot(at)
     }
 

@@ -43,14 +43,17 @@ enum Step {
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     while !core.lifecycle.has_stopped() {
         R::Runtime::sleep(core.timings.heartbeat).await;
+
         let view = core.published.view();
         let leads = core.router.leader() == Some(core.me) && core.lifecycle.is_running();
         let Some(changes) = view.state.get::<Changes>(&()).filter(|_| leads) else { continue };
+
         // Clone at once: a borrowed watch blocks openraft's core.
         let config = Arc::clone(&core.raft.server_metrics().borrow_watched().membership_config);
         if !is_applied(&config, &view) {
             continue;
         }
+
         let members = core.membership.now();
         let step = successor(&core, &members, &config).map(Step::TransferLeadership);
         let step = step.or_else(|| configure(&core, &members, &config).map(Step::Configure));
@@ -59,6 +62,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         else {
             continue;
         };
+
         let done = R::Runtime::timeout(core.timings.submit, execute(&core, &config, step)).await;
         if let Err(error) = done.unwrap_or_else(|_| Err("it timed out".to_owned())) {
             tracing::warn!(%error, "a step of a membership change failed; retrying");
@@ -88,8 +92,11 @@ fn successor<R: Environment>(
     let view = core.published.view();
     let can_record = |node: NodeId| {
         let member = members.in_force().by_node_id(node);
-        member.and_then(|member| view.state.get::<Bureau>(&member.number)).is_some_and(|it| !it.suspended)
+        member
+            .and_then(|member| view.state.get::<Bureau>(&member.number))
+            .is_some_and(|bureau| !bureau.suspended)
     };
+
     if can_record(core.me) || !members.is_changing() && open_invitations(members).next().is_none() {
         return None;
     }
@@ -104,21 +111,26 @@ fn configure<R: Environment>(
     config: &RaftStoredMembership,
 ) -> Option<ChangeMembers<u64, EmptyNode>> {
     let target: BTreeSet<u64> = members.list().node_ids().map(|node| node.0).collect();
-    let invited: BTreeSet<u64> = open_invitations(members).map(|it| it.node().node_id.0).collect();
+    let invited: BTreeSet<u64> =
+        open_invitations(members).map(|invitation| invitation.node().node_id.0).collect();
     let nodes: BTreeSet<u64> = config.nodes().map(|(node, _)| *node).collect();
     let responds = |node: &u64| obstacles::size_of(core, NodeId(*node)).is_some();
+
     if members.unproven.is_none() && *config.membership().get_joint_config() != [target.clone()] {
         if !target.is_subset(&nodes) {
             return Some(ChangeMembers::AddNodes(target.iter().map(|node| (*node, EmptyNode {})).collect()));
         }
+
         // Without a majority of the new voters, the joint configuration would stop all commits.
         let has_majority = target.iter().filter(|node| responds(node)).count() >= members.list().majority();
         let is_stored = core.membership.stored_epoch() == members.list().epoch;
         return (has_majority && is_stored).then_some(ChangeMembers::ReplaceAllVoters(target));
     }
+
     if let Some(node) = invited.difference(&nodes).find(|node| responds(node)) {
         return Some(ChangeMembers::AddNodes([(*node, EmptyNode {})].into()));
     }
+
     let is_wanted =
         |node: &u64| invited.contains(node) || members.in_force().by_node_id(NodeId(*node)).is_some();
     let cancelled: BTreeSet<u64> =
@@ -135,13 +147,15 @@ fn record<R: Environment>(
 ) -> Option<Body> {
     if !changes.is_under_way() {
         let ready = open_invitations(members)
-            .find(|it| obstacles::admission_obstacle(core, members, it).is_none())?;
+            .find(|invitation| obstacles::admission_obstacle(core, members, invitation).is_none())?;
         return Some(Body::MemberAdmitted(ready.admission()));
     }
+
     let voters: BTreeSet<u64> = members.list().node_ids().map(|node| node.0).collect();
     if members.unproven.is_some() || *config.membership().get_joint_config() != [voters] {
         return None;
     }
+
     let note = members.roster.handovers_to(members.list().epoch).last()?.checkpoint.to_note();
     Some(MembershipDocument::Completion(note.as_bytes()).to_body())
 }
@@ -182,15 +196,18 @@ async fn submit<R: Environment>(core: &Core<R>, body: Body) -> Result<(), String
         ..Record::default()
     };
     let bytes = record::encode(&record).map_err(|error| error.to_string())?;
+
     // The record is public, so neither its blind nor its request ID needs to be unpredictable.
     let digest = core.membership.suite().hash(&[&bytes]).0;
     let blind = Blind(std::array::from_fn(|at| digest[at]));
     let request_id = RequestId::new(now, std::array::from_fn(|at| digest[16 + at]));
     let records = vec![NewRecord { blind, bytes: bytes.into() }];
+
     let (done, result) = oneshot::channel();
     let submissions = vec![Submission { request_id, records, wait: Wait::Cosigned }];
     // If the admitter has stopped, `done` is dropped.
     drop(core.workers.submissions.send(Waiting { submissions, done }));
+
     let outcome = result.await.map_err(|_| "the node has stopped")?.map_err(|error| error.to_string())?;
     match outcome.outcomes.first() {
         Some(Outcome::Rejected(rejection)) => Err(rejection.to_string()),

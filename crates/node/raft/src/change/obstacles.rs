@@ -31,7 +31,8 @@ pub struct NodeReport {
 pub(crate) fn node_reports<R: Environment>(core: &Core<R>) -> Vec<NodeReport> {
     let members = core.membership.now();
     let report = |node_id: NodeId| {
-        let state = members.roster.standing(node_id).filter(|it| *it != Standing::Removed)?;
+        let state = members.roster.standing(node_id).filter(|standing| *standing != Standing::Removed)?;
+
         let is_in_force = members.in_force().by_node_id(node_id).is_some();
         let was_member = members.roster.voting_lists()[0].by_node_id(node_id).is_some();
         let waits_for = match members.roster.invitation(node_id) {
@@ -42,9 +43,12 @@ pub(crate) fn node_reports<R: Environment>(core: &Core<R>) -> Vec<NodeReport> {
             }
             _ => None,
         };
-        let (size, is_healthy) = (size_of(core, node_id), is_healthy(core, node_id));
+
+        let size = size_of(core, node_id);
+        let is_healthy = is_healthy(core, node_id);
         Some(NodeReport { node_id, state, size, is_healthy, waits_for })
     };
+
     members.roster.nodes().filter_map(|node| report(node.node_id)).collect()
 }
 
@@ -85,7 +89,8 @@ pub(crate) fn admission_obstacle<R: Environment>(
     members: &Members,
     invitation: &Invitation,
 ) -> Option<String> {
-    let (node, list) = (invitation.node(), members.in_force());
+    let node = invitation.node();
+    let list = members.in_force();
     if let Some(full) = room::full_list(list, core.published.view().state.head().rules, invitation) {
         return Some(full);
     }
@@ -93,20 +98,24 @@ pub(crate) fn admission_obstacle<R: Environment>(
     let Some(size) = size_of(core, node.node_id) else {
         return Some(why_silent(core, node.node_id));
     };
+
     if !is_healthy(core, node.node_id) {
         let all = core.published.view().size;
         return Some(cut_off_from_leader(core, list, node.node_id).unwrap_or_else(|| {
             format!("it is not ready, and has {size} of {all} records; see its `/readyz?verbose`")
         }));
     }
+
     if members.is_changing() {
         return Some("another change must complete first".to_owned());
     }
+
     // Two nodes that sign with one key would sooner or later produce a conflict file for that key.
     let twin = list.members.iter().find(|member| member.cosigning_key == node.cosigning_key);
     if let Some(twin) = twin.filter(|twin| size_of(core, twin.node_id).is_some()) {
         return Some(format!("node {} has the same keys, and must be stopped first", twin.node_id));
     }
+
     missing_quorum_with(core, list, invitation)
 }
 
@@ -181,10 +190,12 @@ fn missing_quorum<R: Environment>(
         joining.is_some_and(|joining| joining.cosigning_key == member.cosigning_key)
             || is_healthy(core, member.node_id)
     };
+
     [("before", old), ("after", new)].into_iter().find_map(|(when, list)| {
         let (up, down): (Vec<&Member>, Vec<&Member>) = list.members.iter().partition(signs);
         let down: Vec<&str> = down.iter().map(|member| member.code.as_str()).collect();
         let lost = if up.len() < list.majority() { "Raft majority" } else { "signing quorum" };
+
         (up.len() < list.q as usize).then(|| {
             format!(
                 "the {} members {when} the change have no {lost}: {} must sign, and {} are healthy; first \

@@ -42,6 +42,7 @@ pub(crate) async fn fetch<R: Environment>(core: Arc<Core<R>>) {
                 core.spawn("roster request", request_roster(Arc::clone(&core), peer));
             }
         }
+
         R::Runtime::sleep(POLL_INTERVAL).await;
     }
 }
@@ -82,6 +83,7 @@ pub(crate) async fn persist<R: Environment>(core: Arc<Core<R>>) {
         if core.lifecycle.is_running() {
             core.membership.set_current();
         }
+
         if reach(&core.membership.now().roster) > stored {
             let roster = core.membership.proven();
             let text = roster.encode();
@@ -92,22 +94,26 @@ pub(crate) async fn persist<R: Environment>(core: Arc<Core<R>>) {
                 }
                 None => return,
             }
+
             core.membership.note_stored(roster.epoch());
             let nodes: Vec<String> = roster.members().node_ids().map(|node| node.to_string()).collect();
             let is_complete = roster.completed() == roster.epoch();
             tracing::info!(epoch = roster.epoch(), nodes = nodes.join(" "), is_complete, "members changed");
         }
+
         let roster = &core.membership.now().roster;
         let is_removed = match roster.standing(core.me) {
             Some(Standing::Removed) => true,
             Some(Standing::Invited) => {
-                core.published.view().state.get::<Node>(&core.me).is_some_and(|it| it.removed)
+                core.published.view().state.get::<Node>(&core.me).is_some_and(|node| node.removed)
             }
             _ => false,
         };
+
         if is_removed && reach(roster) == stored {
             return core.lifecycle.fail(removal_notice(roster, core.me));
         }
+
         R::Runtime::sleep(core.timings.heartbeat).await;
     }
 }
@@ -118,6 +124,7 @@ pub fn removal_notice(roster: &Roster, node: NodeId) -> String {
     let last = roster.lists().iter().rposition(|list| list.by_node_id(node).is_some());
     let next = last.and_then(|last| roster.lists().get(last + 1));
     let successor = next.zip(roster.node(node)).and_then(|(next, node)| next.by_number(node.number));
+
     let what = match (next, successor) {
         (None, _) => "had its invitation cancelled; ask for a new one".to_owned(),
         (Some(next), Some(successor)) => {
@@ -131,5 +138,6 @@ pub fn removal_notice(roster: &Roster, node: NodeId) -> String {
             next.from
         ),
     };
+
     format!("{}: node {node} {what}", AlarmCode::MemberRemoved)
 }

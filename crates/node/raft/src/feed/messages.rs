@@ -84,6 +84,7 @@ impl Request {
             Self::BackedUp => (5, Vec::new()),
             Self::AdvanceTime { lag_ms } => (6, vec![*lag_ms]),
         };
+
         let mut bytes = vec![kind];
         bytes.extend(numbers.into_iter().flat_map(u64::to_be_bytes));
         if let Self::Range { name, .. } = self {
@@ -107,6 +108,7 @@ impl Request {
             6 => Self::AdvanceTime { lag_ms: reader.u64()? },
             found => return Err(CodecError::Unknown { what: "feed request", found }),
         };
+
         reader.end()?;
         Ok(request)
     }
@@ -142,11 +144,13 @@ impl Entries {
             checkpoint: reader.block()?.to_vec(),
             entries: None,
         };
+
         if read_bool(&mut reader, "entries flag")? {
             let count = read_count(&mut reader, "entries", ENTRIES_MAX)?;
             let entries = (0..count).map(|_| decode_entry(&bytes.slice_ref(reader.block()?)));
             response.entries = Some(entries.collect::<Result<_, _>>()?);
         }
+
         reader.end()?;
         Ok(response)
     }
@@ -168,7 +172,9 @@ impl Certified {
     /// If the bytes are not a snapshot.
     pub fn decode(bytes: &[u8]) -> Result<Self, OfferError> {
         let mut reader = Reader::new(bytes);
-        let (roster, offer, checkpoint) = (reader.block()?, reader.block()?, reader.block()?);
+        let roster = reader.block()?;
+        let offer = reader.block()?;
+        let checkpoint = reader.block()?;
         reader.end()?;
         Ok(Self { roster: roster.to_vec(), offer: Offer::decode(offer)?, checkpoint: checkpoint.to_vec() })
     }

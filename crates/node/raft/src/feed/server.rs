@@ -76,6 +76,7 @@ impl FeedServer {
     pub async fn respond(&self, request: &[u8]) -> Result<Bytes, FeedError> {
         let request = Request::decode(request).map_err(|error| FeedError::Request(error.to_string()))?;
         self.node.view_or_last_known()?;
+
         let response = match request {
             Request::Entries { next, size, roster } => {
                 let news = self.node.core.cosigned.wait(TreeSize(size.0.saturating_add(1)));
@@ -102,6 +103,7 @@ impl FeedServer {
                 Bytes::new()
             }
         };
+
         Ok(response)
     }
 
@@ -109,7 +111,8 @@ impl FeedServer {
         &self,
         read: impl FnOnce(&Member) -> Result<T, ReadError> + Send + 'static,
     ) -> Result<T, ReadError> {
-        let (permit, core) = (Arc::clone(&self.reads).acquire_owned().await, Arc::clone(&self.node.core));
+        let permit = Arc::clone(&self.reads).acquire_owned().await;
+        let core = Arc::clone(&self.node.core);
         let done = tokio::task::spawn_blocking(move || {
             let _permit = permit;
             read(&core)
@@ -121,6 +124,7 @@ impl FeedServer {
     async fn request_snapshot(&self) {
         let view = self.node.core.published.view();
         let offered = view.files.certified_snapshot().map(|snapshot| snapshot.size);
+
         {
             let mut last_request = self.last_request.lock();
             if last_request
@@ -130,6 +134,7 @@ impl FeedServer {
             }
             *last_request = Some((Instant::now(), view.size));
         }
+
         if !snapshot_server::request_snapshot(&self.node.core).await {
             *self.last_request.lock() = None;
         }
@@ -139,9 +144,12 @@ impl FeedServer {
 fn entries(core: &Member, next: LogIndex, size: TreeSize, known: (u64, u64)) -> Result<Entries, ReadError> {
     // Read them in this order, so that the view and the roster cover the checkpoint.
     let checkpoint = core.cosigned.latest();
-    let (view, members) = (core.published.view(), core.membership.now());
+    let view = core.published.view();
+    let members = core.membership.now();
+
     let offered = view.files.certified_snapshot().map_or(0, |snapshot| snapshot.size.0);
     let is_purged = || core.tail.purged().is_some_and(|purged| purged.index >= next.0);
+
     let entries = if checkpoint.as_ref().is_none_or(|checkpoint| checkpoint.body.size <= size) {
         Some(Vec::new())
     } else if is_purged()
@@ -156,6 +164,7 @@ fn entries(core: &Member, next: LogIndex, size: TreeSize, known: (u64, u64)) -> 
             read => Some(read.map_err(|error| ReadError::NotReadable(error.to_string()))?),
         }
     };
+
     let is_known = known == (members.roster.epoch(), members.roster.completed());
     Ok(Entries {
         leader: core.router.leader(),

@@ -23,9 +23,11 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Polls until the node stops. A node whose clock is wrong does not campaign, and transfers leadership.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
-    let (mut was_off, mut was_ahead) = (false, false);
+    let mut was_off = false;
+    let mut was_ahead = false;
     while !core.lifecycle.has_stopped() {
         poll(&core).await;
+
         let off = core.time.unsynced_ms();
         core.voting.abstain(Abstention::Clock, off.is_some());
         if let Some(ahead) = off {
@@ -38,6 +40,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
                     ),
                 );
             }
+
             // Choose only a healthy peer. Two members that disagree each take the other's clock for right,
             // and would pass leadership back and forth indefinitely.
             let peers = core.membership.peers();
@@ -51,11 +54,13 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             }
         }
         was_off = off.is_some();
+
         let ahead = core.time.ledger_ahead();
         if let (Some(ahead), false) = (&ahead, was_ahead) {
             core.lifecycle.alarm(AlarmCode::LedgerAhead, ahead.clone());
         }
         was_ahead = ahead.is_some();
+
         R::Runtime::sleep(POLL_INTERVAL).await;
     }
 }
@@ -68,6 +73,7 @@ pub(crate) fn response<R: Environment>(core: &Core<R>) -> Bytes {
 async fn poll<R: Environment>(core: &Core<R>) {
     let request = Bytes::from(Kind::Clock.message());
     let peers = core.membership.peers();
+
     let mut responses: FuturesUnordered<_> = peers
         .iter()
         .map(|peer| {
@@ -76,12 +82,14 @@ async fn poll<R: Environment>(core: &Core<R>) {
             async move {
                 let response = R::Runtime::timeout(core.timings.peer_call, call).await;
                 let received_at = core.time.uptime.elapsed();
+
                 let late = |_| format!("no response within {} ms", core.timings.peer_call.as_millis());
                 let response =
                     response.map_err(late).and_then(|response| response.map_err(|error| error.reason));
                 let sample = response.and_then(|response| {
                     let theirs =
                         response.as_ref().try_into().map_err(|_| "its response is not a timestamp")?;
+
                     let took = received_at.saturating_sub(sent_at);
                     let one_way = took / 2;
                     let read_at = u64::try_from((received_at - one_way).as_millis()).unwrap_or(u64::MAX);
@@ -92,6 +100,7 @@ async fn poll<R: Environment>(core: &Core<R>) {
             }
         })
         .collect();
+
     while let Some((peer, sample)) = responses.next().await {
         match sample {
             Ok(sample) => core.peers.clocks.note(peer, sample),

@@ -74,25 +74,33 @@ struct Flush {
 }
 
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
-    let (mut watched, mut slow_at) = (None::<Flush>, None);
-    let (mut were_peers_full, mut was_too_slow) = (false, false);
+    let mut watched = None::<Flush>;
+    let mut slow_at = None;
+    let mut were_peers_full = false;
+    let mut was_too_slow = false;
+
     let alarm_if_new = |code: AlarmCode, why: Option<String>, was: &mut bool| {
         let is_new = !std::mem::replace(was, why.is_some());
         if let Some(why) = why.filter(|_| is_new) {
             core.lifecycle.alarm(code, why);
         }
     };
+
     while !core.lifecycle.has_stopped() {
         let due = core.time.uptime.elapsed() + POLL_INTERVAL;
         R::Runtime::sleep(POLL_INTERVAL).await;
+
         if let Some(flush) = &mut watched {
             // Do not count time during which the process was paused.
             flush.seen_at += core.time.uptime.elapsed().saturating_sub(due);
         }
+
         alarm_if_new(AlarmCode::StorageFull, flow_control::peer_disks_full(&core), &mut were_peers_full);
         alarm_if_new(AlarmCode::SlowVote, too_slow_to_elect(&core), &mut was_too_slow);
         step_down_if_full(&core).await;
-        let (number, now) = (core.gauges.flush_under_way(), core.time.uptime.elapsed());
+
+        let number = core.gauges.flush_under_way();
+        let now = core.time.uptime.elapsed();
         if watched.as_ref().is_none_or(|flush| Some(flush.number) != number) {
             watched = number.map(|number| Flush {
                 number,
@@ -106,9 +114,11 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
                 core.voting.abstain(Abstention::SlowDisk, false);
             }
         }
+
         let Some(flush) = &mut watched else { continue };
         flush.overtaken_at =
             flush.overtaken_at.or_else(|| (core.tail.committed() > flush.last).then_some(now));
+
         let took = now.saturating_sub(flush.seen_at);
         if took > STUCK_FLUSH {
             let seconds = STUCK_FLUSH.as_secs();
@@ -116,6 +126,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
                 .fail(format!("a flush of the Raft log did not finish within {seconds} s; check the disk"));
             return;
         }
+
         if took > SLOW_FLUSH {
             if slow_at.replace(now).is_none() {
                 core.lifecycle.alarm(

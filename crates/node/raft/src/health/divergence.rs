@@ -41,6 +41,7 @@ async fn settle<R: Environment>(core: &Core<R>, divergence: Divergence) {
         let mut request = Kind::RootPrefix.message();
         request.extend_from_slice(&size.0.to_be_bytes());
         let request = Bytes::from(request);
+
         let mut responses: FuturesUnordered<_> = core
             .membership
             .peers()
@@ -50,6 +51,7 @@ async fn settle<R: Environment>(core: &Core<R>, divergence: Divergence) {
                 R::Runtime::timeout(core.timings.peer_call, call)
             })
             .collect();
+
         let (mut with_us, mut against_us) = (1, 0);
         while let Some(response) = responses.next().await {
             if let Ok(Ok(prefix)) = response {
@@ -57,12 +59,14 @@ async fn settle<R: Environment>(core: &Core<R>, divergence: Divergence) {
                 against_us += usize::from(prefix == leaders[..]);
             }
         }
+
         if against_us >= majority {
             let reason =
                 format!("a majority has a different root at tree size {size}: this node's tree is wrong");
             core.lifecycle.halt(AlarmCode::TreeDiverged, reason);
             return;
         }
+
         if with_us >= majority {
             // The leader is wrong. Without this node's acknowledgements it loses its quorum, and an election
             // follows.
@@ -70,6 +74,7 @@ async fn settle<R: Environment>(core: &Core<R>, divergence: Divergence) {
             core.lifecycle.set_root_disputed(false);
             return;
         }
+
         if core.lifecycle.has_stopped() {
             return;
         }

@@ -65,24 +65,31 @@ struct CommitProgress {
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let mut polled = BTreeSet::new();
     let mut progress = CommitProgress { committed: None, at_ms: core.time.uptime.now_ms() };
-    let (mut was_lost, mut was_unreached, mut stepped_down_ms) = (false, false, 0);
-    let (mut polled_at, mut leader) = (core.time.uptime.elapsed(), None);
+    let mut was_lost = false;
+    let mut was_unreached = false;
+    let mut stepped_down_ms = 0;
+    let mut polled_at = core.time.uptime.elapsed();
+    let mut leader = None;
     // A new member that waits for the bootstrap or for its approval has no quorum to lose.
     let mut has_taken_part = false;
+
     while !core.lifecycle.has_stopped() {
         for peer in core.membership.others().into_iter().filter(|peer| polled.insert(*peer)) {
             core.spawn("peer health poll", poll_peer(Arc::clone(&core), peer));
         }
+
         let since_poll = core.time.uptime.elapsed().saturating_sub(polled_at);
         polled_at += since_poll;
         if since_poll > PAUSE_THRESHOLD {
             core.peers.reports.note_pause(as_ms(since_poll));
         }
+
         let leads = core.router.leader();
         if let Some(leads) = leads.filter(|_| leads != leader) {
             tracing::info!("node {leads} is now the leader");
         }
         leader = leads;
+
         update_written_at(&core, &mut progress);
         let lost = core.quorum_lost();
         has_taken_part |= lost.is_none() && core.tail.last().is_some();
@@ -99,18 +106,22 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             _ => {}
         }
         was_lost = lost.is_some();
+
         let unreached = unreached(&core);
         if let (Some(unreached), false) = (&unreached, was_unreached) {
             core.lifecycle.alarm(AlarmCode::NotReached, unreached.clone());
         }
         was_unreached = unreached.is_some();
-        let (is_unreachable, is_halted) = (core.peers.is_unreachable(), core.lifecycle.is_halted());
+
+        let is_unreachable = core.peers.is_unreachable();
+        let is_halted = core.lifecycle.is_halted();
         // Step down, or this node's heartbeats would prevent electing a reachable leader that can write.
         core.voting.abstain(Abstention::Unreached, is_unreachable);
         core.voting.abstain(Abstention::Halted, is_halted);
         if is_unreachable || is_halted {
             core.transfer_leadership().await;
         }
+
         let now = core.time.uptime.now_ms();
         if leader == Some(core.me)
             && now.saturating_sub(progress.at_ms.max(stepped_down_ms)) > as_ms(STALL_TIMEOUT)
@@ -118,6 +129,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             stepped_down_ms = now;
             core.spawn("leader step-down", step_down_if_blocked(Arc::clone(&core)));
         }
+
         R::Runtime::sleep(POLL_INTERVAL).await;
     }
 }
@@ -127,6 +139,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
 /// may be elected, and it was never written. Otherwise it is committed with the next leader's first entry.
 async fn step_down_if_blocked<R: Environment>(core: Arc<Core<R>>) {
     let Some(index) = flow_control::first_future_entry(&core, positions(&core).1) else { return };
+
     // The others must be a majority without this node.
     let can_elect = 2 * core.peers.present().len() > core.membership.voters();
     let what = match can_elect {
@@ -137,13 +150,16 @@ async fn step_down_if_blocked<R: Environment>(core: Arc<Core<R>>) {
         AlarmCode::FutureTimestamp,
         format!("entry {index} blocks commits because most clocks were ahead when it was written; {what}"),
     );
+
     if !can_elect {
         return;
     }
+
     let be_silent = |is_silent: bool| {
         core.voting.abstain(Abstention::FutureTimestamp, is_silent);
         core.raft.runtime_config().heartbeat(!is_silent);
     };
+
     be_silent(true);
     let another_leads = async {
         while core.router.leader().is_none_or(|leader| leader == core.me) {
@@ -163,6 +179,7 @@ async fn poll_peer<R: Environment>(core: Arc<Core<R>>, peer: NodeId) {
             R::Runtime::sleep(POLL_INTERVAL).await;
             continue;
         }
+
         let sent_at = core.time.uptime.now_ms();
         match request_report(&core, peer, 0, RESPONSE_TIMEOUT).await {
             Ok(report) => {
@@ -176,6 +193,7 @@ async fn poll_peer<R: Environment>(core: Arc<Core<R>>, peer: NodeId) {
             }
             Err(fault) => core.peers.reports.note_fault(peer, fault),
         }
+
         R::Runtime::sleep(POLL_INTERVAL).await;
     }
 }
@@ -197,6 +215,7 @@ fn dispensable(members: &[(NodeId, Vec<NodeId>)]) -> Vec<NodeId> {
 pub(crate) fn health_report<R: Environment>(core: &Core<R>, others: &PeerReports) -> HealthReport {
     let leads = core.router.leader() == Some(core.me);
     let ago = core.time.uptime.now_ms().saturating_sub(core.peers.reports.written_at_ms());
+
     let healthy_voters = healthy_voters(core, others);
     let reached_by = |node: NodeId| match others.get(&node) {
         _ if node == core.me => healthy_voters.clone(),
@@ -204,8 +223,10 @@ pub(crate) fn health_report<R: Environment>(core: &Core<R>, others: &PeerReports
     };
     let members = core.membership.now();
     let reached: Vec<_> = members.list().node_ids().map(|node| (node, reached_by(node))).collect();
+
     // A ledger that cannot commit now would not commit with one member fewer either.
     let dispensable = if core.quorum_lost().is_some() { Vec::new() } else { dispensable(&reached) };
+
     let size = core.published.view().size.0;
     HealthReport { healthy_voters, dispensable, written_ago_ms: leads.then_some(ago), size }
 }
@@ -217,11 +238,13 @@ pub(crate) async fn peer_reports<R: Environment>(core: &Core<R>, rounds: u8) -> 
     let Some(left) = rounds.checked_sub(1) else {
         return core.peers.reports.reports(core.time.uptime.now_ms());
     };
+
     let began_ms = core.time.uptime.now_ms();
     let mut shared = core.peers.reports.polls[usize::from(left)].lock().await;
     if shared.at_ms.is_some_and(|at_ms| at_ms >= began_ms) {
         return shared.reports.clone();
     }
+
     let limit = PROMPT_TIMEOUT * u32::from(rounds);
     let poll_peer = async |peer: &NodeId| Some((*peer, request_report(core, *peer, left, limit).await.ok()?));
     shared.reports =
@@ -282,6 +305,7 @@ fn positions<R: Environment>(core: &Core<R>) -> (Option<u64>, Option<u64>) {
 pub(crate) fn unreached<R: Environment>(core: &Core<R>) -> Option<String> {
     const REMEDY: &str = "open its peer port, or correct its address on the other members";
     let responding = core.peers.responding();
+
     if core.peers.is_unreachable() {
         let shortest =
             core.membership.peers().iter().filter_map(|peer| core.peers.uncalled_by(*peer)).min()?;
@@ -292,6 +316,7 @@ pub(crate) fn unreached<R: Environment>(core: &Core<R>) -> Option<String> {
             responding.join(", ")
         ));
     }
+
     let leader = core.router.leader().filter(|leader| responding.contains(leader))?;
     // The others' last calls may have arrived slightly later.
     let lasting =

@@ -42,6 +42,7 @@ pub(crate) async fn finish_recovery<R: Environment>(core: Arc<Core<R>>) {
         if let Some(committed) = metrics.last_applied {
             core.published.wait_applied(muniment_core::LogIndex(committed.index)).await;
         }
+
         // A log being refilled is confirmed piece by piece. If no peer remembers this node's last signature,
         // all have restarted since, so an entry of the current Raft term follows all that it signed.
         let is_current = !may_lack_intents
@@ -53,6 +54,7 @@ pub(crate) async fn finish_recovery<R: Environment>(core: Arc<Core<R>>) {
             }
             core.lifecycle.run();
         }
+
         R::Runtime::sleep(if core.lifecycle.is_recovering() {
             core.timings.heartbeat
         } else {
@@ -78,10 +80,12 @@ pub(crate) async fn try_rejoin<R: Environment>(core: &Core<R>) {
         let responses = core.voting.rollback_check.lock();
         (responses.lost_state.clone(), responses.are_intact(&core.membership.now()), responses.vote_term)
     };
+
     // The node may have become leader before it learned of the loss.
     core.transfer_leadership().await;
     // If no peer reported a loss, the whole ledger has less than this node signed, so it cannot rejoin.
     let Some(lost_state) = lost_state else { return };
+
     if !are_intact {
         core.lifecycle.update_rollback_reason(rollback_reason(core));
         let is_recorded =
@@ -90,16 +94,19 @@ pub(crate) async fn try_rejoin<R: Environment>(core: &Core<R>) {
             return;
         }
     }
+
     let own_term = core.tail.vote().map_or(0, |vote| vote.leader_id.term);
     // Start a new Raft term even if a loss is already recorded: durable state has been added since.
     let lacks = if are_intact { Lacks::Entries } else { Lacks::Votes };
     let VoteFile { vote, loss } = VoteFile::after_term(own_term.max(vote_term), lacks);
     loss.into_iter().for_each(|loss| core.tail.begin_loss(loss));
+
     let is_granted = adopt_vote(core, vote).await;
     if !is_granted || !are_intact {
         // The vote is refused if an earlier message changed the vote or the log, or the node has stopped.
         return;
     }
+
     core.voting.rollback_check.lock().lost_state = None;
     core.lifecycle.alarm(
         AlarmCode::Rejoining,
@@ -125,8 +132,10 @@ fn rollback_reason<R: Environment>(core: &Core<R>) -> String {
     let voters = core.membership.now().other_voters();
     let silent = voters.iter().filter(|peer| !responses.from.contains_key(peer));
     let silent: Vec<String> = silent.map(|peer| format!("node {peer} has not responded")).collect();
+
     let lacking = responses.from.iter().filter(|(peer, is_intact)| voters.contains(peer) && !**is_intact);
     let lacking = lacking.map(|(peer, _)| format!("node {peer} has not yet confirmed its own durable state"));
+
     let awaited: Vec<String> = silent.into_iter().chain(lacking).collect();
     let awaited = if awaited.is_empty() { "all have responded".to_owned() } else { awaited.join(", ") };
     format!(

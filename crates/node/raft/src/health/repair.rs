@@ -81,6 +81,7 @@ pub(crate) async fn run<R: Environment>(
     while let Some(request) = core.lifecycle.next(&mut requests).await {
         core.voting.abstain(Abstention::Damaged, true);
         step_down(&core).await;
+
         let (missing, done) = match request {
             RepairRequest::Files { missing, done } => (missing, done),
             RepairRequest::Store(ended) => {
@@ -89,6 +90,7 @@ pub(crate) async fn run<R: Environment>(
                 continue;
             }
         };
+
         let repaired = repair(&core, &founding, missing).await;
         core.snapshots.set_repair(None);
         if let Some(all_checked) = repaired {
@@ -112,6 +114,7 @@ async fn repair<R: Environment>(core: &Core<R>, founding: &Founding, missing: Mi
             }
             Missing::Log(upto) => await_log(core, founding, upto).await.map(|()| false),
         };
+
         // The checks need the state, which the waiting apply worker cannot rebuild.
         if let Some(fault) = core.published.view().state.fault().filter(|_| attempt.is_err()) {
             core.state_dir.clear();
@@ -119,6 +122,7 @@ async fn repair<R: Environment>(core: &Core<R>, founding: &Founding, missing: Mi
                 .fail(format!("the object store failed during a repair: {fault}; a restart rebuilds it"));
             return None;
         }
+
         match attempt {
             Ok(all_checked) => return Some(all_checked),
             Err(RepairError::Transient(reason)) => {
@@ -136,6 +140,7 @@ async fn repair<R: Environment>(core: &Core<R>, founding: &Founding, missing: Mi
             }
             Err(RepairError::Stopped) => return None,
         }
+
         R::Runtime::sleep(RETRY_INTERVAL).await;
     }
 }
@@ -154,6 +159,7 @@ async fn install_snapshot<R: Environment>(
         if !is_needed() {
             return Ok(());
         }
+
         let fetched = fetch_snapshot(core, founding, (*from, *from), from_entry).await;
         let installed = match fetched {
             Ok((_, FetchedSnapshot { files, .. })) => {
@@ -164,6 +170,7 @@ async fn install_snapshot<R: Environment>(
             Err(reason) => Err(reason),
         };
         core.snapshots.catch_up.end();
+
         match installed {
             Ok((size, installed)) => {
                 installed?;
@@ -175,10 +182,12 @@ async fn install_snapshot<R: Environment>(
             }
             Err(reason) => refusal = format!("node {from}: {reason}"),
         }
+
         if core.lifecycle.has_stopped() {
             return Err(RepairError::Stopped);
         }
     }
+
     Err(RepairError::Transient(refusal))
 }
 
@@ -189,8 +198,10 @@ async fn await_log<R: Environment>(
     founding: &Founding,
     upto: LogIndex,
 ) -> Result<(), RepairError> {
-    let (mut last, mut arrived_at) = (None, core.time.uptime.elapsed());
+    let mut last = None;
+    let mut arrived_at = core.time.uptime.elapsed();
     let last_entry = || core.tail.last().map(|log_id| LogIndex(log_id.index));
+
     while core.time.uptime.elapsed().saturating_sub(arrived_at) < LOG_SILENT_MAX {
         let offered = core.snapshots.leader_snapshot.lock().take();
         if let Some(offered) = offered {
@@ -200,6 +211,7 @@ async fn await_log<R: Environment>(
             }
             break;
         }
+
         let now = last_entry();
         if now >= Some(upto) {
             return Ok(());
@@ -207,11 +219,13 @@ async fn await_log<R: Environment>(
         if now > last {
             (last, arrived_at) = (now, core.time.uptime.elapsed());
         }
+
         if core.lifecycle.has_stopped() {
             return Err(RepairError::Stopped);
         }
         R::Runtime::sleep(core.timings.heartbeat).await;
     }
+
     let installed = install_snapshot(core, founding, upto, || last_entry() < Some(upto)).await;
     if installed.is_err() {
         snapshot_server::request_snapshot(core).await;
@@ -252,15 +266,19 @@ async fn fetch_known<R: Environment>(
     let mut known = core.lifecycle.damage();
     let mut repair = core.workers.files.run(Repair::begin).await.ok_or(RepairError::Stopped)??;
     let mut meter = Meter::new(core, Purpose::Repair, repair.size());
+
     loop {
         let suspects = repair.suspects(&known)?;
         if suspects.is_empty() {
             core.workers.files.run(|_| repair.discard()).await.ok_or(RepairError::Stopped)??;
             return Ok(None);
         }
+
         repair = fetch(core, from, repair, suspects, &mut meter).await?;
-        let (findings, by_state) = (known.clone(), meter.state_check(core.published.view().state.clone()));
+        let findings = known.clone();
+        let by_state = meter.state_check(core.published.view().state.clone());
         let checked = core.workers.files.run(move |_| repair.check_copies(&findings, &by_state));
+
         match checked.await.ok_or(RepairError::Stopped)?? {
             Checked::Sound(sound) => return Ok(Some(sound)),
             Checked::Damaged(damaged, findings) => {
@@ -274,8 +292,10 @@ async fn fetch_known<R: Environment>(
 /// Checks everything, fetches what is damaged, checks everything again, and puts the copies in place.
 async fn repair_all<R: Environment>(core: &Core<R>) -> Result<(), RepairError> {
     let mut repair = core.workers.files.run(Repair::begin).await.ok_or(RepairError::Stopped)??;
-    let (size, mut found) = (repair.size(), String::new());
+    let size = repair.size();
+    let mut found = String::new();
     let mut meter = Meter::new(core, Purpose::Repair, size);
+
     for round in 0..CHECKS_FOR_EACH_PEER * core.membership.peers().len().max(1) {
         let by_state = meter.state_check(core.published.view().state.clone());
         let checked = meter.track_check(size.0, core.workers.files.run(move |_| repair.check(&by_state)));
@@ -286,17 +306,20 @@ async fn repair_all<R: Environment>(core: &Core<R>) -> Result<(), RepairError> {
                 findings
             }
         };
+
         if round == 0 {
             // Nothing is fetched yet, so all findings are in this node's own files. Record where they are.
             core.lifecycle.set_damage(findings.clone());
             core.published.view().files.add_damage(findings.clone());
         }
         found = findings.first().map(ToString::to_string).unwrap_or_default();
+
         let needed = repair.needed(&findings)?;
         let peers = core.membership.peers();
         let Some(from) = peers.get(round / CHECKS_FOR_EACH_PEER) else { break };
         repair = fetch(core, *from, repair, needed, &mut meter).await?;
     }
+
     core.workers.files.run(|_| repair.discard()).await.ok_or(RepairError::Stopped)??;
     Err(RepairError::NoValidCopy(format!(
         "no peer has a copy that matches this node's root; first mismatch: {found}"
@@ -312,6 +335,7 @@ async fn fetch<R: Environment>(
 ) -> Result<Repair, RepairError> {
     let source = Source::peers_or_own(from);
     meter.begin_fetch(files.iter().map(|file| file.bytes).sum());
+
     for about in files {
         let name = about.name.clone();
         let begun = core.workers.files.run(move |_| repair.copy(&about).map(|copy| (repair, copy))).await;
@@ -327,6 +351,7 @@ async fn put_in_place<R: Environment>(core: &Core<R>, sound: VerifiedRepair) -> 
     let members = core.membership.now();
     let put = core.workers.files.run(move |_| {
         let (size, _) = sound.tree_head();
+
         let against = match sound.newest_note()? {
             None => format!("this node's own root at size {size}"),
             Some((signed_size, note)) => {
@@ -341,9 +366,11 @@ async fn put_in_place<R: Environment>(core: &Core<R>, sound: VerifiedRepair) -> 
                 format!("the root that the members signed at size {signed_size}")
             }
         };
+
         // Only now that they are checked up to a signed root does any file of this node change.
         Ok((sound.put_in_place()?, against))
     });
+
     let (kept, against) = put.await.ok_or(RepairError::Stopped)??;
     match kept {
         Some(kept) => core.lifecycle.alarm(AlarmCode::EvidenceRepaired, format!(

@@ -185,10 +185,12 @@ pub(crate) fn rollback_response<R: Environment>(core: &Core<R>, from: NodeId) ->
     if let Some(vote) = vote.filter(|vote| vote.leader_id.voted_for == from.0) {
         durable.vote_term = durable.vote_term.max(vote.leader_id.term);
     }
+
     if !core.voting.rollback_check.lock().from.contains_key(&from) {
         // A peer that sends requests is up, so poll it now. The notification is kept for the next wait.
         core.voting.rollback_check.peer_seen.notify_one();
     }
+
     let response = RollbackResponse {
         durable,
         last: core.last_log_id(),
@@ -241,17 +243,20 @@ pub(crate) async fn ask<R: Environment>(
 /// Compares a member's response with this node's current durable state. That is no less than at startup,
 /// and includes all that the node has made durable since.
 fn check_response<R: Environment>(core: &Core<R>, peer: NodeId, response: &RollbackResponse) {
-    let (me, members) = (core.membership.own(), core.membership.now());
+    let me = core.membership.own();
+    let members = core.membership.now();
     // There may be voters that this node does not know of. It polls again when it has that roster.
     if response.epoch > members.roster.epoch() {
         return core.membership.note_behind();
     }
+
     // Refuse an implausible Raft term, because this node may have to start the one after it.
     if !flow_control::is_plausible_term(core, peer, response.newest_term())
         || is_of_other_history(core, peer, response)
     {
         return;
     }
+
     let mut own = own_durable_state(core);
     if let Some((body, time_s)) = response.durable.signed_by(&me.cosigning_key)
         && body.size > own.signed
@@ -263,6 +268,7 @@ fn check_response<R: Environment>(core: &Core<R>, peer: NodeId, response: &Rollb
         // Adopt the signature in any case. Sending fails only if the node has stopped.
         drop(core.workers.seals.send(SealTask::SignedBefore(body, time_s)));
     }
+
     let missing = own.find_loss(&response.durable, &me.cosigning_key).filter(|_| !members.is_invited());
     core.voting.rollback_check.note(peer, response);
     if let Some(missing) = missing {
@@ -281,11 +287,13 @@ fn is_of_other_history<R: Environment>(core: &Core<R>, peer: NodeId, response: &
         own.committed && other.committed && own.leader_id.term == other.leader_id.term && own != other
     };
     let Some((own, other)) = core.tail.vote().zip(response.vote).filter(is_rival) else { return false };
+
     let what = format!(
         "in Raft term {} node {peer} followed node {}, but this node followed node {}: a member lost its \
          vote in a disk rollback, and acknowledged records are missing from the ledger",
         own.leader_id.term, other.leader_id.voted_for, own.leader_id.voted_for
     );
+
     let others = {
         let mut responses = core.voting.rollback_check.lock();
         if !responses.rivals.insert(peer) {
@@ -293,6 +301,7 @@ fn is_of_other_history<R: Environment>(core: &Core<R>, peer: NodeId, response: &
         }
         responses.rivals.len()
     };
+
     if 2 * others > core.membership.peers().len() + 1 {
         core.lifecycle.halt(AlarmCode::ConflictingLeaders, what);
     } else {
@@ -309,11 +318,13 @@ pub(crate) async fn ensure_can_bootstrap<R: Environment>(core: &Core<R>) -> Resu
     core.voting.rollback_check.bootstraps.store(true, Ordering::Relaxed);
     // Earlier responses may be days old.
     core.voting.rollback_check.lock().from.clear();
+
     loop {
         poll_rollback_check(core).await;
         if let Some(reason) = core.lifecycle.reason().filter(|_| core.lifecycle.is_rolled_back()) {
             return Err(InitializeError(reason));
         }
+
         let (all_connected, last) = {
             let responses = core.voting.rollback_check.lock();
             (responses.are_intact(&core.membership.now()), responses.last)
@@ -322,6 +333,7 @@ pub(crate) async fn ensure_can_bootstrap<R: Environment>(core: &Core<R>) -> Resu
             let what = "it is already bootstrapped: a member's log ends at log index";
             return Err(InitializeError(format!("{what} {}", last.index)));
         }
+
         if all_connected {
             return Ok(());
         }
@@ -338,8 +350,10 @@ pub(crate) fn not_bootstrapped<R: Environment>(core: &Core<R>) -> Option<String>
     if core.tail.last().is_some() || responses.last.is_some() || core.published.view().log_index.is_some() {
         return None;
     }
+
     let peers = core.membership.peers();
     let silent = peers.iter().filter(|peer| !responses.from.contains_key(peer));
+
     // Include why a peer does not respond. It may be up, but with another founding file.
     let fault = |peer: &NodeId| core.peers.clocks.silence(*peer, core.time.uptime.now_ms()).fault;
     let describe = |peer: &NodeId| match fault(peer) {
@@ -347,9 +361,11 @@ pub(crate) fn not_bootstrapped<R: Environment>(core: &Core<R>) -> Option<String>
         fault => format!("{peer} ({fault})"),
     };
     let silent: Vec<String> = silent.map(describe).collect();
+
     let bootstraps = core.voting.rollback_check.bootstraps.load(Ordering::Relaxed);
     let unconfirmed = responses.from.iter().filter(|(_, is_intact)| !**is_intact);
     let unconfirmed: Vec<String> = unconfirmed.map(|(peer, _)| peer.to_string()).collect();
+
     match (bootstraps, &silent[..]) {
         (true, []) if unconfirmed.is_empty() => Some("the ledger is being bootstrapped".to_owned()),
         (true, []) => Some(format!(

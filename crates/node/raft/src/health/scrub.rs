@@ -24,13 +24,16 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let newest = core.workers.files.run(newest_files).await;
     check_all(&core, newest, Duration::ZERO).await;
     core.lifecycle.set_checked();
+
     let mut is_first_pass = true;
     while !core.lifecycle.has_stopped() {
         snapshot_server::check_snapshot(&core).await;
+
         let Some(Ok(mut files)) = core.workers.files.run(synced_files).await else {
             check_suspects(&core, core.timings.scrub).await;
             continue;
         };
+
         let count = u32::try_from(files.len()).unwrap_or(u32::MAX).max(1);
         let interval = core.timings.scrub / count;
         if files.is_empty() {
@@ -42,6 +45,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             check_suspects(&core, wait).await;
             check_until_intact(&core, files.remove(0)).await;
         }
+
         check_all(&core, Some(Ok(files)), interval).await;
     }
 }
@@ -49,7 +53,8 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
 /// The position of the next of `count` files to check, and how long to wait for it. The clock decides, so a
 /// restart continues the pass although no position is stored.
 fn resume(since_1970: Duration, interval: Duration, count: usize) -> (usize, Duration) {
-    let (now, interval) = (since_1970.as_nanos(), interval.as_nanos().max(1));
+    let now = since_1970.as_nanos();
+    let interval = interval.as_nanos().max(1);
     let next = usize::try_from((now / interval) % count as u128).unwrap_or(0);
     (next, Duration::from_nanos(u64::try_from(interval - now % interval).unwrap_or(u64::MAX)))
 }
@@ -69,6 +74,7 @@ async fn check_all<R: Environment>(
                 .alarm(AlarmCode::CheckFailed, format!("cannot list evidence files: {error}"));
         }
     };
+
     for file in files {
         if !interval.is_zero() {
             check_suspects(core, interval).await;
@@ -99,11 +105,13 @@ async fn check_until_intact<R: Environment>(core: &Core<R>, file: LedgerFile) {
     let mut is_intact = false;
     while !is_intact {
         wait_repaired(core).await;
+
         let checked = core.workers.files.run(move |data| {
             // A file that cannot be read counts as damaged too.
             let found = |error| Finding::from_error(&data.ledger_dir(), &error).ok_or(error);
             check_file(data, file).or_else(|error| found(error).map(|found| vec![found]))
         });
+
         is_intact = match checked.await {
             None => return,
             Some(Ok(findings)) => !note_damage(core, findings),

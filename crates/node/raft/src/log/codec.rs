@@ -184,6 +184,7 @@ pub(crate) fn read_membership(reader: &mut Reader<'_>) -> Result<RaftMembership,
         }
         configs.push(voters);
     }
+
     let mut nodes = BTreeMap::new();
     for _ in 0..read_count(reader, "nodes", NODES_MAX)? {
         let id = reader.u64()?;
@@ -192,6 +193,7 @@ pub(crate) fn read_membership(reader: &mut Reader<'_>) -> Result<RaftMembership,
         }
         nodes.insert(id, EmptyNode {});
     }
+
     if configs.is_empty() && nodes.is_empty() {
         return Ok(RaftMembership::default());
     }
@@ -229,6 +231,7 @@ pub(crate) fn put_entry(bytes: &mut Vec<u8>, entry: &RaftEntry) {
     bytes.reserve(32 + data_length);
     bytes.push(ENTRY_FORMAT);
     put_log_id(bytes, &entry.log_id);
+
     match &entry.payload {
         RaftPayload::Blank => bytes.push(0),
         RaftPayload::Normal(data) => {
@@ -254,6 +257,7 @@ pub fn decode_entry(bytes: &Bytes) -> Result<RaftEntry, CodecError> {
         ENTRY_FORMAT => {}
         found => return Err(CodecError::Unknown { what: "entry format", found }),
     }
+
     let log_id = read_log_id(&mut reader)?;
     let payload = match reader.u8()? {
         0 => RaftPayload::Blank,
@@ -270,6 +274,7 @@ pub fn decode_entry(bytes: &Bytes) -> Result<RaftEntry, CodecError> {
         }
         found => return Err(CodecError::Unknown { what: "entry content", found }),
     };
+
     reader.end()?;
     Ok(RaftEntry { log_id, payload })
 }

@@ -72,7 +72,8 @@ pub(crate) fn log_queue(
 ) -> (LogQueue, LogWorker) {
     let (sender, receiver) = mpsc::unbounded_channel();
     let queue = LogQueue { jobs: sender, lifecycle: lifecycle.clone() };
-    let (vote, has_vote_file) = (tail.vote(), tail.loss().is_some());
+    let vote = tail.vote();
+    let has_vote_file = tail.loss().is_some();
     (queue, LogWorker { jobs: receiver, writer, data_dir, vote, has_vote_file, tail, lifecycle, gauges })
 }
 
@@ -113,17 +114,21 @@ impl LogWorker {
                 bytes += job.write.bytes();
                 group.push(job);
             }
+
             self.gauges.toggle_flush();
             let result = self.write_group(&group);
             self.gauges.toggle_flush();
+
             if let Err(error) = &result {
                 // A failed flush leaves the disk's content unknown. The node stops, and a restart reads it.
                 self.lifecycle.fail(format!("Raft log: {error}"));
             }
+
             for job in group {
                 (job.done)(result.clone());
             }
         }
+
         if self.lifecycle.failure().is_none()
             // The newest commit mark is written with the next group, so write an empty one.
             && let Err(error) = self.write_group(&[]).and_then(|()| self.writer.close())
@@ -137,10 +142,12 @@ impl LogWorker {
         if let Some(reason) = self.lifecycle.failure() {
             return Err(StorageError::Refused { what: format!("the node has failed: {reason}") });
         }
+
         let encoded: Vec<Vec<u8>> = group.iter().filter_map(|job| job.write.encoded()).collect();
         let committed = self.tail.take_new_committed().map(|log_id| codec::encode_log_id(&log_id));
         let mut next = encoded.iter();
         let mut next = || next.next().expect("one encoding for each vote and purge");
+
         let mut frames = Vec::with_capacity(group.len() + 1);
         let mut last_entry = None;
         for job in group {
@@ -161,12 +168,15 @@ impl LogWorker {
             }
         }
         frames.extend(committed.as_deref().map(Frame::Committed));
+
         if frames.is_empty() {
             return Ok(());
         }
+
         self.record_loss(group)?;
         self.writer.write_group(&frames)?;
         self.writer.sync()?;
+
         if let Some(index) = last_entry {
             self.tail.mark_written(index);
         }

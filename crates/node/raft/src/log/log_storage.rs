@@ -55,7 +55,8 @@ impl<Rt: AsyncRuntime> RaftLogReader<TypeConfig<Rt>> for LogReads {
     where
         RB: RangeBounds<u64> + Clone + Debug + OptionalSend,
     {
-        let (range, reads) = (half_open(&range), self.clone());
+        let range = half_open(&range);
+        let reads = self.clone();
         let log_end = self.tail.last().map_or(0, |last| last.index + 1);
         let given = self.omissions.shorten(range.start..range.end.min(log_end));
         futures::stream::iter(given).flat_map(move |part| entries_in_steps(reads.clone(), part))
@@ -124,12 +125,14 @@ impl<Rt: AsyncRuntime> RaftLogStorage<TypeConfig<Rt>> for LogStorage<Rt> {
         if self.reads.tail.vote().is_some_and(|vote| vote.leader_id.voted_for == self.me.0) {
             entries.iter().for_each(|entry| self.reads.omissions.note_proposed(entry.log_id.index));
         }
+
         let queued = entries.iter().map(|entry| QueuedEntry {
             index: LogIndex(entry.log_id.index),
             raft_term: RaftTerm(entry.log_id.leader_id.term),
             bytes: codec::encode_entry(entry),
         });
         let write = Write::Entries(queued.collect());
+
         self.reads.tail.append(entries.into_iter());
         self.queue
             .push(write, Box::new(move |result| callback.io_completed(result.map_err(io::Error::other))));
@@ -163,6 +166,7 @@ pub(crate) fn entries_in_steps(
         if range.is_empty() {
             return None;
         }
+
         match reads.read(range.clone(), READ_BYTES_MAX).await {
             Ok(entries) => {
                 let mut buffered = entries.into_iter();
@@ -172,6 +176,7 @@ pub(crate) fn entries_in_steps(
                     let error = io::Error::other(format!("the log has no entry {}", range.start));
                     return missing.then_some((Err(error), (reads, range.end..range.end, buffered)));
                 };
+
                 let next =
                     buffered.as_slice().last().map_or(entry.log_id.index, |last| last.log_id.index) + 1;
                 Some((Ok(entry), (reads, next..range.end, buffered)))
@@ -179,6 +184,7 @@ pub(crate) fn entries_in_steps(
             Err(error) => Some((Err(error), (reads, range.end..range.end, Vec::new().into_iter()))),
         }
     };
+
     Box::pin(futures::stream::unfold((reads, range, Vec::new().into_iter()), step))
 }
 

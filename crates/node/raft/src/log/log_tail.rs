@@ -49,11 +49,13 @@ impl LogTail {
         let purged = files.purged().map(|purged| decode_log_id(purged.log_id)).transpose()?;
         let committed = files.committed().map(decode_log_id).transpose()?;
         let vote = files.vote().map(|bytes| codec::decode_vote(&bytes).map_err(damaged)).transpose()?;
+
         let last_index = files.last_index().map(|index| index.0);
         let last = match last_index {
             Some(index) => read_files(&files, index..index + 1, 1)?.pop().map(|entry| entry.log_id),
             None => purged,
         };
+
         let state = State {
             entries: VecDeque::new(),
             bytes: 0,
@@ -206,6 +208,7 @@ impl LogTail {
     pub(crate) fn read(&self, range: Range<u64>, bytes_max: usize) -> io::Result<Vec<RaftEntry>> {
         let mut found: Vec<RaftEntry> = Vec::new();
         let mut bytes = 0;
+
         let mut take = |entry: RaftEntry, found: &mut Vec<RaftEntry>| {
             bytes += weight(&entry);
             let fits = found.is_empty() || bytes <= bytes_max;
@@ -214,12 +217,14 @@ impl LogTail {
             }
             fits
         };
+
         let on_disk = {
             let state = self.state.lock();
             let end = range.end.min(state.last.map_or(0, |last| last.index + 1));
             let first_cached = state.entries.front().map_or(end, |entry| entry.log_id.index);
             range.start..end.min(first_cached)
         };
+
         if !on_disk.is_empty() {
             let limit = u64::try_from(bytes_max).unwrap_or(u64::MAX);
             for entry in read_files(&self.files, on_disk.clone(), limit)? {
@@ -231,11 +236,13 @@ impl LogTail {
                 return Ok(found);
             }
         }
+
         let state = self.state.lock();
         let first_cached = state.entries.front().map_or(u64::MAX, |entry| entry.log_id.index);
         // The log may begin after the start of the range: earlier entries never existed, or were purged.
         let next = found.last().map_or(range.start.max(on_disk.end), |last| last.log_id.index + 1);
         let skip = usize::try_from(next.saturating_sub(first_cached)).unwrap_or(usize::MAX);
+
         if next < first_cached {
             // Either the entries were written and evicted since the first lock, or there are no more.
             let more = state.last.is_some_and(|last| next <= last.index) && next < range.end;
@@ -245,11 +252,13 @@ impl LogTail {
             }
             return Ok(found);
         }
+
         for entry in state.entries.iter().skip(skip).take_while(|entry| entry.log_id.index < range.end) {
             if !take(entry.clone(), &mut found) {
                 break;
             }
         }
+
         Ok(found)
     }
 }
@@ -263,6 +272,7 @@ fn weight(entry: &RaftEntry) -> usize {
 fn read_files(files: &LogReader, range: Range<u64>, bytes_max: u64) -> io::Result<Vec<RaftEntry>> {
     let stored =
         files.read(LogIndex(range.start)..LogIndex(range.end), bytes_max).map_err(io::Error::other)?;
+
     stored
         .into_iter()
         .map(|stored| {

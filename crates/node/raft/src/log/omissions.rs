@@ -40,6 +40,7 @@ impl Omissions {
         let proposed = state.proposed.range(range.start..kept.start).map(|index| *index..index + 1);
         let given: Vec<Range<u64>> = proposed.chain([kept]).collect();
         state.proposed = state.proposed.split_off(&range.end);
+
         let mut next = range.start;
         for part in &given {
             if next < part.start {
@@ -47,6 +48,7 @@ impl Omissions {
             }
             next = part.end;
         }
+
         given
     }
 

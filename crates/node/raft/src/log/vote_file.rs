@@ -105,6 +105,7 @@ impl VoteFile {
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut reader = Reader::new(bytes);
         let vote = read_vote(&mut reader)?;
+
         let loss = if read_bool(&mut reader, "mark of a loss")? {
             let last_vote = read_vote(&mut reader)?;
             let lacks = match reader.u8()? {
@@ -117,6 +118,7 @@ impl VoteFile {
         } else {
             None
         };
+
         reader.end()?;
         Ok(Self { vote, loss })
     }

@@ -30,9 +30,11 @@ pub(crate) fn merged<Rt: AsyncRuntime>(
         {
             request = later;
         }
+
         let urgent = last_urgent(&request).or(urgent).filter(|urgent| request.leader_commit < Some(*urgent));
         Some((request, (rest, urgent)))
     });
+
     futures::stream::iter([first]).chain(rest)
 }
 

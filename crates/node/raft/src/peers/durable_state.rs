@@ -251,6 +251,7 @@ impl OwnDurableState {
                 self.vote_term
             ));
         }
+
         if let Some(Acknowledged { leader_term, log_id }) = durable.acknowledged
             // A later Raft term's leader may have truncated the log, and then has the acknowledgement.
             && leader_term == self.vote_term
@@ -263,6 +264,7 @@ impl OwnDurableState {
                 log_id.index
             ));
         }
+
         let (body, _) = durable.signed_by(key)?;
         let signed = Some(body.size).filter(|size| *size > self.signed)?;
         Some(format!(

@@ -85,12 +85,16 @@ impl HealthReport {
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut reader = Reader::new(bytes);
-        let (ago, size, healthy_voters) = (reader.u64()?, reader.u64()?, reader.u64()?);
+        let ago = reader.u64()?;
+        let size = reader.u64()?;
+        let healthy_voters = reader.u64()?;
+
         let all = (bytes.len() / size_of::<u64>()).saturating_sub(3) as u64;
         let mut nodes = |count: u64| (0..count).map(|_| reader.u64().map(NodeId)).collect::<Result<_, _>>();
         let (healthy_voters, dispensable) =
             (nodes(healthy_voters.min(all))?, nodes(all.saturating_sub(healthy_voters))?);
         reader.end()?;
+
         Ok(Self {
             healthy_voters,
             dispensable,

@@ -120,11 +120,15 @@ impl Membership {
         signatures: HeldSignatures,
     ) -> Self {
         let founding = proven.founding();
-        let (ledger_id, suite, origin) = (founding.ledger_id(), founding.suite, founding.origin.clone());
+        let ledger_id = founding.ledger_id();
+        let suite = founding.suite;
+        let origin = founding.origin.clone();
         let stored_epoch = AtomicU64::new(proven.epoch());
+
         let sources = Sources { proven, applied: None, is_current: false };
         let members = sources.members(own.node_id, &signatures);
         transport.set_roster(&members.roster);
+
         Self {
             own,
             ledger_id,
@@ -272,7 +276,8 @@ impl Sources {
         handovers: impl IntoIterator<Item = Handover>,
         me: NodeId,
     ) -> Result<(), RosterError> {
-        let (mut roster, known) = (self.with_invitations(), self.proven.epoch());
+        let mut roster = self.with_invitations();
+        let known = self.proven.epoch();
         let mut later =
             handovers.into_iter().filter(|handover| handover.checkpoint.body.members_epoch > known);
         later.try_for_each(|handover| roster.hand_over(handover))?;

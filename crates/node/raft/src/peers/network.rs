@@ -82,9 +82,12 @@ impl<R: Environment> NetworkFactory<R> {
     }
 
     fn client(&self, target: u64) -> PeerClient<R> {
-        let (transport, leases, capacities) =
-            (Arc::clone(&self.transport), self.leases.clone(), self.capacities.clone());
-        let (to, durable_states) = (NodeId(target), self.durable_states.clone());
+        let transport = Arc::clone(&self.transport);
+        let leases = self.leases.clone();
+        let capacities = self.capacities.clone();
+        let to = NodeId(target);
+        let durable_states = self.durable_states.clone();
+
         PeerClient {
             to,
             transport,
@@ -128,6 +131,7 @@ impl<R: Environment> PeerClient<R> {
                 return Err(RaftUnreachable::new(&late));
             }
         };
+
         decode(&response).map_err(|error| RaftUnreachable::new(&error))
     }
 }
@@ -145,7 +149,8 @@ impl Exchange {
         self: &Arc<Self>,
         requests: impl Stream<Item = T> + Send + 'static,
     ) -> impl Stream<Item = T> + Send + 'static {
-        let (taken, ended) = (Arc::clone(self), Arc::clone(self));
+        let taken = Arc::clone(self);
+        let ended = Arc::clone(self);
         let end = futures::stream::poll_fn(move |_| {
             ended.ended.store(true, Ordering::SeqCst);
             Poll::Ready(None)
@@ -183,6 +188,7 @@ fn until_it_ends<'s, T: Send + 's, A: Send + 's, E: Send + 's>(
         async move {
             let (mut responses, keep_open) = open?;
             let response = responses.next().await?;
+
             match &response {
                 Ok(Ok(_)) => {
                     exchange.note_response();
@@ -194,6 +200,7 @@ fn until_it_ends<'s, T: Send + 's, A: Send + 's, E: Send + 's>(
             Some((response, None))
         }
     };
+
     futures::stream::unfold(Some((responses, keep_open)), step).boxed()
 }
 
@@ -233,26 +240,33 @@ impl<R: Environment> NetStreamAppend<Config<R>> for PeerClient<R> {
     where
         S: Stream<Item = AppendEntriesRequest<Config<R>>> + OptionalSend + Unpin + 'static,
     {
-        let (transport, capacities) = (Arc::clone(&self.transport), self.capacities.clone());
-        let (to, durable_states) = (self.to, self.durable_states.clone());
+        let transport = Arc::clone(&self.transport);
+        let capacities = self.capacities.clone();
+        let to = self.to;
+        let durable_states = self.durable_states.clone();
+
         // openraft sends no heartbeat while one is unanswered. Without a limit, one lost response would stop them all.
         let limit = self.sends_heartbeats.then(|| R::Runtime::sleep(option.hard_ttl()));
         Box::pin(async move {
             let mut input = input;
+
             // Only the first request has the leader's Raft term, and openraft may end a stream without any.
             let Some(first) = input.next().await else {
                 return Ok(futures::stream::empty().boxed() as BoxStream<'s, _>);
             };
             // All requests of a stream come from one leader in one Raft term.
             let leader_term = first.vote.leader_id.term;
+
             let (keep_open, closed) = oneshot::channel::<Infallible>();
             let exchange = Arc::new(Exchange::default());
+
             let requests = exchange.counted(commit_notices::merged(first, input)).map(|request| {
                 let mut bytes = Kind::Append.message();
                 messages::put_append(&mut bytes, &request);
                 Bytes::from(bytes)
             });
             let requests = requests.take_until(closed).boxed();
+
             let decode = move |bytes: Bytes| -> Result<AppendResult<Config<R>>, CodecError> {
                 let (response, report) = Capacity::split(&bytes)?;
                 capacities.note(to, report);
@@ -265,12 +279,14 @@ impl<R: Environment> NetStreamAppend<Config<R>> for PeerClient<R> {
                 }
                 Ok(result)
             };
+
             let responses = transport.stream(to, requests).map(move |response| match response {
                 Ok(bytes) => {
                     decode(bytes).map_err(|error| RPCError::Unreachable(RaftUnreachable::new(&error)))
                 }
                 Err(error) => Err(RPCError::Unreachable(RaftUnreachable::new(&error))),
             });
+
             let responses = until_it_ends(responses.boxed(), keep_open, exchange);
             Ok(match limit {
                 Some(limit) => responses.take_until(limit).boxed(),
@@ -327,11 +343,13 @@ impl<R: Environment> NetSnapshot<Config<R>> for PeerClient<R> {
         self.installs = true;
         let mut bytes = Kind::Snapshot.message();
         messages::put_snapshot_request(&mut bytes, &vote, snapshot.meta.last_log_id.as_ref());
+
         let own = vote.leader_id.term;
         let decode = |bytes: &[u8]| {
             let vote = codec::decode_vote(bytes)?;
             check_term(own, &vote).map(|()| vote)
         };
+
         let vote = self.call(bytes, &option, decode).await;
         let vote = vote.map_err(StreamingError::Unreachable)?;
         self.leases.release(self.to);

@@ -122,6 +122,7 @@ pub(crate) fn encode_submit_response(response: &Result<SubmissionOutcome, Submit
             put_refusal(&mut bytes, refusal);
         }
     }
+
     bytes.into()
 }
 
@@ -142,6 +143,7 @@ pub(crate) fn decode_submit_response(
         2 => Err(SubmitError::NotWritten(read_refusal(&mut reader)?)),
         found => return Err(CodecError::Unknown { what: "submit answer", found }),
     };
+
     reader.end()?;
     Ok(response)
 }

@@ -36,6 +36,7 @@ pub(crate) fn read_append<Rt: AsyncRuntime>(
     let vote = read_vote(reader)?;
     let prev_log_id = read_optional_log_id(reader)?;
     let leader_commit = read_optional_log_id(reader)?;
+
     let count = read_count(reader, "entries", ENTRIES_MAX)?;
     let mut entries = Vec::new();
     for _ in 0..count {
@@ -43,6 +44,7 @@ pub(crate) fn read_append<Rt: AsyncRuntime>(
         let end = reader.at();
         entries.push(decode_entry(&message.slice(end - block.len()..end))?);
     }
+
     Ok(AppendEntriesRequest { vote, prev_log_id, entries, leader_commit })
 }
 
@@ -63,6 +65,7 @@ pub(crate) fn encode_stream_result<Rt: AsyncRuntime>(result: &AppendResult<TypeC
             put_vote(&mut bytes, vote);
         }
     }
+
     bytes.into()
 }
 
@@ -80,6 +83,7 @@ pub(crate) fn decode_stream_result<Rt: AsyncRuntime>(
         3 => Err(AppendError::HigherVote(read_vote(&mut reader)?)),
         found => return Err(CodecError::Unknown { what: "append answer", found }),
     };
+
     reader.end()?;
     Ok(result)
 }
@@ -98,7 +102,8 @@ pub(crate) fn read_vote_request<Rt: AsyncRuntime>(
     reader: &mut Reader<'_>,
     own: Option<RaftVote>,
 ) -> Result<VoteRequest<TypeConfig<Rt>>, CodecError> {
-    let (vote, last_log_id) = (read_vote(reader)?, read_optional_log_id(reader)?);
+    let vote = read_vote(reader)?;
+    let last_log_id = read_optional_log_id(reader)?;
     let is_transfer = read_bool(reader, "transfer mark")?;
     let asked =
         |own: &RaftVote| is_transfer && vote.leader_id.term.checked_sub(1) == Some(own.leader_id.term);

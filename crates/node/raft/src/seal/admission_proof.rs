@@ -46,10 +46,12 @@ pub(crate) fn admission_proof(
 ) -> Result<Option<AdmissionProof>, ReceiptError> {
     let Some(AdmissionOfLeaf { kept, position }) = files.admission(leaf)? else { return Ok(None) };
     let KeptAdmission::Admission { admission, absent, groups } = kept else { return Ok(None) };
+
     let statement = admission.statement(suite);
     let first = position - position % GROUP_RECORDS;
     let group = first..statement.records.min(first + GROUP_RECORDS);
     let digests = digests(files, (leaf, position), &absent, group)?;
+
     let path = groups.inclusion_path(suite, position, digests);
     let path = path.map_err(|error| ReceiptError::Unreadable { leaf, what: error.to_string() })?;
     Ok(Some(AdmissionProof { statement: statement.encode(), position, path }))
@@ -67,10 +69,12 @@ fn digests(
         let absent = absent.partition_point(|(absent, _)| *absent < position);
         u64::from(position) - absent as u64
     };
+
     let (leaf, position) = known;
     let first = leaf.0.saturating_sub(leaves_before(position));
     let leaf = |position| LeafIndex(first + leaves_before(position));
     let mut locations = files.leaf_addresses(leaf(positions.start)..leaf(positions.end))?.into_iter();
+
     let digest = |position: u32| match absent.binary_search_by_key(&position, |(absent, _)| *absent) {
         Ok(found) => Some(absent[found].1),
         Err(_) => locations.next().map(|location| location.record_digest),

@@ -142,18 +142,22 @@ impl Board {
         if body.origin != self.membership.origin() {
             return Reaction::Nothing;
         }
+
         self.note_signers(&body, signed);
         if size <= self.cosigned {
             return Reaction::Nothing;
         }
+
         let Some(candidate) = self.candidates.get_mut(&size) else {
             self.keep_waiting(size, signed);
             return Reaction::Wanted(size);
         };
+
         let agrees = candidate.body == body;
         let members = self.membership.now();
         let list = members.at(size);
         let outgoing = (agrees && list.epoch > members.list().epoch).then(|| members.list());
+
         let valid: Vec<(BureauNumber, Line)> = signed
             .signatures
             .iter()
@@ -165,14 +169,17 @@ impl Board {
                 is_valid.then(|| (member.number, line.clone()))
             })
             .collect();
+
         // Try even without new signatures: the existing ones suffice once a peer has sent the handover.
         if agrees {
             candidate.signatures.extend(valid.into_iter().map(|(_, line)| (key_of(&line), line)));
             return self.complete(size, list, outgoing.is_some());
         }
+
         if valid.is_empty() {
             return Reaction::Nothing;
         }
+
         let by = self.contradictions.entry((size, signed.body.clone())).or_default();
         by.extend(valid.into_iter().map(|(number, _)| number));
         Reaction::Contradicted { size, by: by.iter().copied().collect() }
@@ -223,14 +230,17 @@ impl Board {
         let candidate = &self.candidates[&size];
         let lines = candidate.signatures.values().cloned().collect();
         let mut checkpoint = Checkpoint { body: candidate.body.clone(), lines };
+
         if checkpoint.verify_once(list, &self.signatures).is_err() {
             return Reaction::Nothing;
         }
+
         checkpoint.sort_lines();
         let handover = || Handover { members: list.encode(), checkpoint: checkpoint.clone() };
         if is_handover && self.membership.prove(handover()).is_err() {
             return Reaction::Nothing;
         }
+
         self.cosigned = size;
         self.candidates.retain(|at, _| *at > size);
         self.waiting.retain(|at, _| *at > size);

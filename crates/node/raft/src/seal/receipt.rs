@@ -55,11 +55,13 @@ pub fn prove(
 ) -> Result<ProvenReceipt, ReceiptError> {
     let receipt = assemble(roster, view, leaf, checkpoint)?;
     let text = receipt.encode();
+
     let verification = verifier.verify(&text);
     let Some(failure) = verification.failure else {
         let record = verification.proven.and_then(|proven| proven.record);
         return Ok(ProvenReceipt { receipt, text, record });
     };
+
     let reason = format!("{:?}: {}", failure.step, failure.reason);
     lifecycle
         .alarm(AlarmCode::ProofInvalid, format!("this node's proof for leaf {leaf} is invalid: {reason}"));
@@ -73,12 +75,14 @@ pub(crate) fn assemble(
     leaf: LeafIndex,
     checkpoint: &Checkpoint,
 ) -> Result<Receipt, ReceiptError> {
-    let (suite, files) = (roster.founding().suite, &view.files);
+    let suite = roster.founding().suite;
+    let files = &view.files;
     let admission = admission_proof(suite, files, leaf)?;
     let binding = match &admission {
         Some(admission) => binding(suite, view, leaf, admission, checkpoint)?,
         None => None,
     };
+
     Ok(Receipt {
         suite,
         leaf: leaf_proof(suite, files, leaf, checkpoint)?,
@@ -103,12 +107,14 @@ fn binding(
     if view.state.members().by_admission_key(&key).is_some() {
         return Ok(None);
     }
+
     let bound = view.state.read(|state| {
         let key = state.get::<AdmissionKey>(&key)?;
         Some(state.get::<Certificate>(&(key.bureau, key.certificate?)).map(|certificate| certificate.leaf))
     });
     let Some(bound) = bound.map_err(ReadError::from)? else { return Ok(None) };
     let bound = bound.ok_or_else(|| unreadable("the certificate of its key is not known".to_owned()))?;
+
     let admission = admission_proof(suite, &view.files, bound)?;
     let admission = admission.ok_or_else(|| unreadable(format!("leaf {bound} has no admission")))?;
     Ok(Some(KeyBinding { leaf: leaf_proof(suite, &view.files, bound, checkpoint)?, admission }))

@@ -84,6 +84,7 @@ impl<R: Environment> SealWorker<R> {
                 }
                 next = self.tasks.try_recv().ok();
             }
+
             if let Some(mark) = newest_mark {
                 match self.seal(mark).await {
                     Ok(()) => {}
@@ -94,6 +95,7 @@ impl<R: Environment> SealWorker<R> {
                     }
                 }
             }
+
             if !self.is_damaged() {
                 self.process_waiting();
             }
@@ -123,11 +125,13 @@ impl<R: Environment> SealWorker<R> {
             self.postponed = Some(mark);
             return Ok(());
         }
+
         let size = mark.size;
         if !self.signs(size) {
             self.gauges.clear_unsigned();
             return Ok(());
         }
+
         let body = self.body(size)?;
         let digest = self.digest(&body);
         if !self.agrees_with_last_intent(size, digest)? {
@@ -137,6 +141,7 @@ impl<R: Environment> SealWorker<R> {
             }
             return Ok(());
         }
+
         let clock_s = self.environment.now().0 / 1000;
         let time_s = self.last_intent.map_or(clock_s, |last| last.time_s.max(clock_s));
         let intent = Intent { size, time_s, body_digest: digest };
@@ -144,16 +149,19 @@ impl<R: Environment> SealWorker<R> {
         // will never sign another body of this size or a smaller size.
         self.log.write(Write::Intent(intent)).await?;
         self.last_intent = Some(intent);
+
         let line = self.keys.cosigning.sign(&body, time_s);
         let signed = SignedBody { body: body.to_text(), signatures: vec![line] };
         let earlier = self.board.form(body);
         self.cosigned.set_signed(size);
         self.signed = Some(mark);
         self.gauges.clear_unsigned();
+
         self.receive(&signed);
         for signatures in earlier {
             self.receive(&signatures);
         }
+
         // Fails only if the node has stopped.
         drop(self.gossip.send(signed));
         Ok(())
@@ -177,6 +185,7 @@ impl<R: Environment> SealWorker<R> {
         if size < last.size {
             return Ok(false);
         }
+
         if std::mem::take(&mut self.intent_unproven) {
             let now = if size == last.size {
                 digest
@@ -194,6 +203,7 @@ impl<R: Environment> SealWorker<R> {
                 return Ok(false);
             }
         }
+
         if size == last.size && digest != last.body_digest {
             self.lifecycle.halt(
                 AlarmCode::TreeDiverged,
@@ -264,11 +274,13 @@ impl<R: Environment> SealWorker<R> {
             checkpoint.lines.push(key.sign(&checkpoint.body));
             checkpoint.sort_lines();
         }
+
         let size = checkpoint.body.size;
         if let Err(error) = self.checkpoints.append(size, checkpoint.to_note().as_bytes()) {
             self.lifecycle.fail(format!("cannot store checkpoint {size}: {error}"));
             return;
         }
+
         if let Some(mark) = self.signed.filter(|mark| mark.size == size) {
             self.gauges.set_seal_round(self.clock.elapsed().saturating_sub(mark.at));
         }

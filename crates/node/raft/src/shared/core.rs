@@ -75,6 +75,7 @@ impl<R: Environment> Core<R> {
         if self.router.leader() != Some(self.me) || self.membership.peers().is_empty() {
             return;
         }
+
         let now = self.time.uptime.now_ms();
         let healthy: Vec<NodeId> = self
             .membership
@@ -84,6 +85,7 @@ impl<R: Environment> Core<R> {
             .filter(|peer| self.peers.reports.is_healthy(*peer, now))
             .collect();
         let candidates = if healthy.is_empty() { self.membership.peers() } else { healthy };
+
         let turn = self.voting.next_offer(candidates.len());
         // Fails only when Raft has stopped.
         drop(self.raft.trigger().transfer_leader(candidates[turn].0).await);

@@ -79,6 +79,7 @@ impl DiskSpace {
         let available = self.disk.available_bytes(&self.data_dir).unwrap_or(0);
         let reserve = self.reserve_bytes();
         let is_full = available < reserve;
+
         if is_full && !self.was_full.swap(is_full, Ordering::Relaxed) {
             self.lifecycle.alarm(
                 AlarmCode::StorageFull,
@@ -90,6 +91,7 @@ impl DiskSpace {
         } else if !is_full {
             self.was_full.store(false, Ordering::Relaxed);
         }
+
         available
     }
 }

@@ -51,6 +51,7 @@ impl fmt::Display for QuorumLost {
                 write!(f, "no majority for {lasting} s, nodes {} do not respond", missing.join(", "))?;
             }
         }
+
         f.write_str(": writes through this member fail, and reads of the latest state may fail")?;
         let mut faults = self.missing.iter().filter(|silence| !silence.fault.is_empty());
         faults.try_for_each(|silence| write!(f, "; node {}: {}", silence.node, silence.fault))

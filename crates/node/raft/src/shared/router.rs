@@ -62,6 +62,7 @@ impl<R: Environment> Router<R> {
                 let before = std::mem::replace(&mut unknown, true);
                 let response = self.deliver_once(&part).await;
                 unknown = before;
+
                 match response {
                     Err(SubmitError::NotWritten(Refusal::NotLeader { .. })) => {}
                     // A leader that has halted steps down, so retry.
@@ -73,12 +74,14 @@ impl<R: Environment> Router<R> {
                     }
                     response => return response,
                 }
+
                 if let Some(reason) = self.lifecycle.failure() {
                     return Err(SubmitError::OutcomeUnknown(reason));
                 }
                 R::Runtime::sleep(RETRY_DELAY).await;
             }
         };
+
         match R::Runtime::timeout(waited, tries).await {
             Ok(response) => response,
             Err(_) if unknown => {
@@ -96,6 +99,7 @@ impl<R: Environment> Router<R> {
             Some(leader) => {
                 let call = self.transport.call(leader, Lane::Bulk, encode_submit(part));
                 let response = R::Runtime::timeout(self.timings.peer_call * 5, call).await;
+
                 let lost = |why: String| SubmitError::OutcomeUnknown(why);
                 let bytes = response
                     .map_err(|_| lost(format!("node {leader} did not respond in time")))?

@@ -178,6 +178,7 @@ impl CatchUp {
                 drop(self.fetches.send(FetchRequest { from, log_id }));
             }
         }
+
         None
     }
 

@@ -73,7 +73,8 @@ impl AdmissionQueue {
         let records = waiting.submissions.iter().flat_map(|submission| &submission.records);
         let streams =
             records.filter_map(|record| Some(StreamOfRecord::decode(record.bytes.clone()).ok()?.stream?.id));
-        let (streams, bytes) = (streams.collect(), waiting.submissions.iter().map(weight).sum());
+        let streams = streams.collect();
+        let bytes = waiting.submissions.iter().map(weight).sum();
         let is_urgent = waiting.submissions.iter().all(Submission::is_urgent);
         self.queued.push_back(Queued { records: waiting.records(), waiting, bytes, streams, is_urgent });
     }
@@ -84,32 +85,40 @@ impl AdmissionQueue {
         &mut self,
         may_go: impl FnOnce(bool, Wait) -> bool,
     ) -> Option<(Vec<Waiting>, Streams)> {
-        let (mut bytes, mut records, mut is_full) = (BATCH_HEADER_LENGTH + PART_OVERHEAD, 0, false);
-        let (mut chosen, mut held) = (Vec::new(), BTreeSet::new());
-        for (position, it) in self.queued.iter().enumerate() {
+        let mut bytes = BATCH_HEADER_LENGTH + PART_OVERHEAD;
+        let mut records = 0;
+        let mut is_full = false;
+        let mut chosen = Vec::new();
+        let mut held = BTreeSet::new();
+        for (position, queued) in self.queued.iter().enumerate() {
             let is_held = |stream| self.in_flight.contains(stream) || held.contains(stream);
-            let differs = |first: &usize| self.queued[*first].is_urgent != it.is_urgent;
-            if it.streams.iter().any(is_held) || chosen.first().is_some_and(differs) {
-                held.extend(&it.streams);
+            let differs = |first: &usize| self.queued[*first].is_urgent != queued.is_urgent;
+            if queued.streams.iter().any(is_held) || chosen.first().is_some_and(differs) {
+                held.extend(&queued.streams);
                 continue;
             }
-            (bytes, records) = (bytes + it.bytes, records + it.records);
+
+            (bytes, records) = (bytes + queued.bytes, records + queued.records);
             is_full = !chosen.is_empty() && (bytes > BATCH_BYTES_MAX || records > BATCH_RECORDS_MAX);
             if is_full {
                 break;
             }
             chosen.push(position);
         }
+
         let wait = Wait::of_all(chosen.iter().map(|position| self.queued[*position].waiting.wait()));
         if chosen.is_empty() || !may_go(is_full, wait) {
             return None;
         }
-        let (mut group, mut streams) = (Vec::with_capacity(chosen.len()), Streams::new());
+
+        let mut group = Vec::with_capacity(chosen.len());
+        let mut streams = Streams::new();
         for (removed, position) in chosen.into_iter().enumerate() {
             let taken = self.queued.remove(position - removed)?;
             streams.extend(taken.streams);
             group.push(taken.waiting);
         }
+
         self.in_flight.extend(streams.iter().cloned());
         Some((group, streams))
     }

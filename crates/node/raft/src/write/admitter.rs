@@ -39,6 +39,7 @@ pub(crate) fn check(submissions: &[Submission]) -> Result<(), Refusal> {
     if submissions.is_empty() || submissions.iter().any(|submission| submission.records.is_empty()) {
         return Err(Refusal::Empty);
     }
+
     let mut records = submissions.iter().flat_map(|submission| &submission.records);
     let count = records.clone().count();
     if count > BATCH_RECORDS_MAX {
@@ -47,6 +48,7 @@ pub(crate) fn check(submissions: &[Submission]) -> Result<(), Refusal> {
     if let Some(large) = records.find(|record| record.bytes.len() > RECORD_BYTES_MAX) {
         return too_large("bytes of one record", large.bytes.len(), RECORD_BYTES_MAX);
     }
+
     let limit = BATCH_BYTES_MAX - BATCH_HEADER_LENGTH - PART_OVERHEAD;
     let weight = submissions.iter().map(weight).sum();
     if weight > limit {
@@ -67,13 +69,16 @@ fn not_a_member() -> Refusal {
 
 impl<R: Environment> Admitter<R> {
     pub(crate) async fn run(mut self) {
-        let (mut queue, mut flights) = (AdmissionQueue::default(), FuturesUnordered::new());
+        let mut queue = AdmissionQueue::default();
+        let mut flights = FuturesUnordered::new();
         let mut next_at = Duration::ZERO;
         // How many admissions in flight the leader may hold for its next seal. They block no other kind.
         let mut patient = 0;
+
         loop {
             let window = Window::of(window::to_leader(&self.core) + window::to_majority(&self.core));
-            let (now, mut pause) = (self.core.time.uptime.elapsed(), None);
+            let now = self.core.time.uptime.elapsed();
+            let mut pause = None;
             loop {
                 let may_go = |is_full: bool, wait: Wait| {
                     let ahead = flights.len() - if wait == Wait::CosignedOnly { 0 } else { patient };
@@ -88,9 +93,10 @@ impl<R: Environment> Admitter<R> {
                 flights.push(self.send(group, streams).map(move |streams| (streams, is_patient)));
                 next_at = now + PACE;
             }
+
             let mut stopped = std::pin::pin!(self.core.lifecycle.stopped().fuse());
             let mut pause =
-                std::pin::pin!(pause.map_or_else(Fuse::terminated, |it| R::Runtime::sleep(it).fuse()));
+                std::pin::pin!(pause.map_or_else(Fuse::terminated, |delay| R::Runtime::sleep(delay).fuse()));
             futures::select_biased! {
                 () = stopped => return,
                 (streams, is_patient) = flights.select_next_some() => {
@@ -103,6 +109,7 @@ impl<R: Environment> Admitter<R> {
                 },
                 () = pause => {}
             }
+
             while let Ok(waiting) = self.submissions.try_recv() {
                 queue.push(waiting);
             }
@@ -111,12 +118,14 @@ impl<R: Environment> Admitter<R> {
 
     /// Signs and delivers one admission, and then returns its streams.
     fn send(&self, group: Vec<Waiting>, streams: Streams) -> BoxFuture<'static, Streams> {
-        let (core, key) = (Arc::clone(&self.core), self.key.clone());
+        let core = Arc::clone(&self.core);
+        let key = self.key.clone();
         Box::pin(async move {
             let result = match core.time.signing_time().await {
                 Ok(now) => core.router.deliver(sign(&core, &key, now, &group)).await,
                 Err(refusal) => Err(refusal.into()),
             };
+
             let result = match result {
                 // This node signed the admission, so an expired signature means that its clock is wrong.
                 Err(SubmitError::NotWritten(Refusal::Rejected(rejection)))
@@ -132,6 +141,7 @@ impl<R: Environment> Admitter<R> {
                 }
                 result => result,
             };
+
             send_outcomes(group, &result);
             streams
         })
@@ -150,9 +160,12 @@ fn sign<R: Environment>(core: &Core<R>, key: &SigningKey, now: UnixMillis, group
             count: u32::try_from(submission.records.len()).expect("check bounds a submission"),
         })
         .collect();
-    let (suite, origin) = (core.membership.suite(), core.membership.origin());
+
+    let suite = core.membership.suite();
+    let origin = core.membership.origin();
     let digests = record_digests(suite, records.iter().map(|record| (&record.blind, record.bytes)));
     let admission = Admission::sign(suite, origin, key, now, submissions, digests);
+
     SignedPart {
         bytes: encode_admission_part(&admission, &records).into(),
         records: u32::try_from(records.len()).expect("the queue bounds a part"),

@@ -29,6 +29,7 @@ pub(crate) fn charge(
         let sender = sender.filter(|_| from != me);
         return sender.map(|bureau| (Payer { bureau, is_relayed: false }, records));
     };
+
     // If the key cannot be read, the sender pays.
     let signer = state.signer(&admission.public_key, state.head().accepted_at).ok().flatten();
     // A part from this node itself was already verified by its request validation.

@@ -74,7 +74,9 @@ pub(crate) enum Offer<'a> {
 impl Offer<'_> {
     fn bytes(self) -> usize {
         match self {
-            Self::Own(all) => all.iter().flat_map(|it| &it.records).map(|record| record.bytes.len()).sum(),
+            Self::Own(all) => {
+                all.iter().flat_map(|submission| &submission.records).map(|record| record.bytes.len()).sum()
+            }
             Self::Part(part) => part.bytes.len(),
         }
     }
@@ -87,7 +89,8 @@ impl Offer<'_> {
                 all.iter().all(Submission::is_urgent).then_some(state.get::<Node>(&core.me)?.bureau)
             }
             Self::Part(part) => {
-                Part::read_records(&part.bytes).filter(|all| all.iter().all(|it| is_urgent(it.bytes)))?;
+                Part::read_records(&part.bytes)
+                    .filter(|all| all.iter().all(|record| is_urgent(record.bytes)))?;
                 // Only its signer pays. The sender must not, or any caller could use up that member's share.
                 let admission = Part::read_admission(&part.bytes).ok()?;
                 admission.verify_signature(core.membership.suite(), core.membership.origin()).ok()?;
@@ -106,10 +109,12 @@ pub(crate) fn admit<R: Environment>(core: &Core<R>, offer: Offer<'_>) -> Result<
         state @ NodeState::RolledBack(_) => return Err(Refusal::RolledBack(state.to_string())),
         state => return Err(Refusal::NotRunning(state.to_string())),
     }
+
     let leads = core.router.leader() == Some(core.me);
     if let Some(ahead_ms) = core.time.unsynced_ms().filter(|_| leads) {
         return Err(Refusal::ClockUnsynced { ahead_ms });
     }
+
     let own = core.capacity();
     let present = if leads { core.peers.present() } else { Vec::new() };
     let quorum = if leads { quorum_capacity(core, own, &present) } else { own };
@@ -117,11 +122,13 @@ pub(crate) fn admit<R: Environment>(core: &Core<R>, offer: Offer<'_>) -> Result<
     check_load(core, own, quorum).map_err(|overloaded| {
         core.quorum_lost().map_or(overloaded, |lost| Refusal::NoQuorum { waited: lost.lasting })
     })?;
+
     if !leads {
         // A follower only signs and forwards, which needs no disk space. No other member signs for this
         // bureau, so a refusal would shut it out of a ledger that has space.
         return Ok(core.gauges.count_waiting(bytes));
     }
+
     let spare_bytes = own.spare_bytes.min(quorum.spare_bytes);
     let may_use_reserve = |bureau| {
         let member = core.membership.now().list().by_number(bureau).map(|member| member.number);
@@ -137,6 +144,7 @@ pub(crate) fn admit<R: Environment>(core: &Core<R>, offer: Offer<'_>) -> Result<
         nodes.sort_unstable();
         return Err(Refusal::StorageFull { nodes });
     }
+
     Ok(core.gauges.count_waiting(bytes))
 }
 
@@ -151,6 +159,7 @@ pub(crate) fn peer_disks_full<R: Environment>(core: &Core<R>) -> Option<String> 
     if core.router.leader() != Some(core.me) || own.spare_bytes <= ONLY_URGENT {
         return None;
     }
+
     let present = core.peers.present();
     (quorum_capacity(core, own, &present).spare_bytes <= ONLY_URGENT).then(|| {
         let full: Vec<String> = core
@@ -172,6 +181,7 @@ pub(crate) fn peer_disks_full<R: Environment>(core: &Core<R>) -> Option<String> 
 fn check_load<R: Environment>(core: &Core<R>, own: Capacity, quorum: Capacity) -> Result<(), Refusal> {
     let retry_after = core.timings.seal_interval;
     let overloaded = |what| Refusal::Overloaded { what, retry_after };
+
     if own.unapplied_bytes > core.limits.unapplied_bytes_max {
         return Err(overloaded("apply"));
     }
@@ -181,6 +191,7 @@ fn check_load<R: Environment>(core: &Core<R>, own: Capacity, quorum: Capacity) -
     if core.gauges.waiting_bytes() > core.limits.waiting_bytes_max {
         return Err(overloaded("too many submissions are waiting"));
     }
+
     let lag_max = u64::try_from(core.limits.seal_lag_max.as_millis()).unwrap_or(u64::MAX);
     // Ignore the seal lag during a repair: this node signs nothing, and the others can still take writes.
     if !core.lifecycle.is_damaged() && core.gauges.seal_lag_ms(core.time.uptime.now_ms()) > lag_max {
@@ -208,10 +219,12 @@ pub(crate) fn filter_append<R: Environment>(
     if !accepts_raft_from(core, from) {
         return None;
     }
+
     if request.vote.leader_id.term < own_term(core) {
         // Raft will refuse this outdated term. It may just be delayed, so it says nothing about its sender.
         return Some(Accepted { request, is_complete: true });
     }
+
     if let Some(index) = would_undo(core, &request) {
         core.lifecycle.halt(
             AlarmCode::CommittedEntryLost,
@@ -222,6 +235,7 @@ pub(crate) fn filter_append<R: Environment>(
         );
         return None;
     }
+
     core.voting.contact.lock().note(from, core.time.read_clocks());
     let accepted = filter_entries(core, from, request, received_bytes);
     if !accepted.as_ref().is_some_and(|accepted| accepted.is_complete) {
@@ -241,12 +255,14 @@ fn filter_entries<R: Environment>(
     if sent == 0 {
         return Some(Accepted { request, is_complete: true });
     }
+
     if let Some(first) = first_unproven_voters(core, from, &request) {
         request.entries.truncate(first);
         if request.entries.is_empty() {
             return None;
         }
     }
+
     let reserve = core.space.reserve_bytes();
     let unapplied_bytes = received_bytes.max(core.gauges.unapplied_bytes());
     let available = core.space.available_bytes().saturating_sub(DISK_BYTES_PER_BYTE * unapplied_bytes);
@@ -256,6 +272,7 @@ fn filter_entries<R: Environment>(
             return None;
         }
     }
+
     let stamps = stamps(core, &request);
     if let Some(first) = stamps.iter().position(|stamped| *stamped == Stamped::Ahead) {
         core.lifecycle.alarm(
@@ -271,6 +288,7 @@ fn filter_entries<R: Environment>(
             return None;
         }
     }
+
     // Accept an old timestamp: the entry may have waited for a majority, and refusal could stop the ledger.
     if stamps.contains(&Stamped::Behind) && !is_left_behind(core, from) {
         core.lifecycle.alarm(
@@ -281,6 +299,7 @@ fn filter_entries<R: Environment>(
             ),
         );
     }
+
     let is_complete = request.entries.len() == sent;
     Some(Accepted { request, is_complete })
 }
@@ -307,8 +326,10 @@ fn first_unproven_voters<R: Environment>(core: &Core<R>, from: NodeId, request: 
         let is_later = current.log_id().is_some_and(|log_id| (1..entry.log_id.index).contains(&log_id.index));
         !voters::is_proven(&roster.lists()[..stored], is_later.then(|| current.membership()), proposed)
     };
+
     let first = request.entries.iter().position(is_unproven)?;
     core.membership.note_behind();
+
     let mut contact = core.voting.contact.lock();
     if contact.refuses_for_ms(request.entries[first].log_id, core.time.uptime.now_ms()) > ROSTER_WAIT_MS {
         let text = format!(
@@ -326,10 +347,12 @@ fn would_undo<R: Environment>(core: &Core<R>, request: &Append<R>) -> Option<u64
     if Some(request.vote.leader_id.term) < core.tail.vote().map(|vote| vote.leader_id.term) {
         return None;
     }
+
     let committed = core.tail.committed()?;
     // A state installed from another member says nothing about a log that ends before it.
     let applied = core.published.view().log_index.map_or(0, |index| index.0);
     let applied = if core.tail.last().is_some_and(|last| last.index >= applied) { applied } else { 0 };
+
     let theirs = request.prev_log_id.into_iter().chain(request.entries.iter().map(|entry| entry.log_id));
     let theirs: Vec<RaftLogId> =
         theirs.take_while(|log_id| log_id.index <= committed.index.max(applied)).collect();
@@ -338,6 +361,7 @@ fn would_undo<R: Environment>(core: &Core<R>, request: &Append<R>) -> Option<u64
     if theirs.last() == Some(&committed) {
         return None;
     }
+
     // Purged or currently unreadable entries are not compared. A healthy leader resends hardly any.
     let own = core.tail.read(first..last + 1, usize::MAX).unwrap_or_default();
     let differs = |own: &&RaftEntry| {
@@ -393,9 +417,11 @@ fn is_left_behind<R: Environment>(core: &Core<R>, leader: NodeId) -> bool {
 /// Classifies the timestamps of a request's entries. A committed entry defines the ledger's time,
 /// whatever this node's clock says. An entry already in the log was judged when it arrived.
 fn stamps<R: Environment>(core: &Core<R>, request: &Append<R>) -> Vec<Stamped> {
-    let (committed, last) = (request.leader_commit.map(|log_id| log_id.index), core.tail.last());
+    let committed = request.leader_commit.map(|log_id| log_id.index);
+    let last = core.tail.last();
     let (now, ledger_time) = (core.time.environment.now().0, core.time.ledger_time().0);
     let contact = core.voting.contact.lock();
+
     let stamped = |entry: &RaftEntry| match &entry.payload {
         RaftPayload::Normal(data) if Some(entry.log_id.index) > committed && !is_in_log(entry, last) => {
             // Apply refuses an entry that is not a batch, in the same way on every member.
@@ -408,6 +434,7 @@ fn stamps<R: Environment>(core: &Core<R>, request: &Append<R>) -> Vec<Stamped> {
         }
         RaftPayload::Normal(_) | RaftPayload::Blank | RaftPayload::Membership(_) => None,
     };
+
     request.entries.iter().map(|entry| stamped(entry).unwrap_or(Stamped::Now)).collect()
 }
 

@@ -126,7 +126,9 @@ impl PartQueue {
 
     /// Takes parts for one entry: one of each node in turn, while they fit.
     fn take(&mut self) -> Vec<Proposal> {
-        let (mut taken, mut bytes, mut records) = (Vec::new(), BATCH_HEADER_LENGTH, 0);
+        let mut taken = Vec::new();
+        let mut bytes = BATCH_HEADER_LENGTH;
+        let mut records = 0;
         while let Some(node) = self.next_node() {
             let waiting = self.parts.get_mut(&node).expect("next_node answers a node with parts");
             let part = &waiting.front().expect("a node without parts is removed").part;
@@ -135,6 +137,7 @@ impl PartQueue {
             if !fits && !taken.is_empty() {
                 break;
             }
+
             taken.extend(waiting.pop_front());
             if waiting.is_empty() {
                 self.parts.remove(&node);
@@ -145,6 +148,7 @@ impl PartQueue {
             self.bytes -= part_bytes;
             self.records -= part_records;
         }
+
         taken
     }
 
@@ -195,6 +199,7 @@ impl<R: Environment> Proposer<R> {
                 let flight = self.propose(parts).await;
                 flights.push(flight);
             }
+
             let event = {
                 let mut stopped = std::pin::pin!(self.core.lifecycle.stopped().fuse());
                 let mut timer = self.until_seal_is_due(flights.len()).fuse();
@@ -208,6 +213,7 @@ impl<R: Environment> Proposer<R> {
                     () = timer => Event::Time,
                 }
             };
+
             match event {
                 Event::Completed(flight) => self.complete(flight),
                 Event::Proposed(Some(proposal)) => self.enqueue(proposal),
@@ -215,6 +221,7 @@ impl<R: Environment> Proposer<R> {
                 Event::EntryWanted => self.is_entry_wanted = true,
                 Event::Time => {}
             }
+
             while let Ok(proposal) = self.proposals.try_recv() {
                 self.enqueue(proposal);
             }
@@ -225,11 +232,13 @@ impl<R: Environment> Proposer<R> {
     /// then reached Raft, and parts queued earlier keep their order.
     fn enqueue(&mut self, mut proposal: Proposal) {
         if self.core.raft.is_leader() {
-            let (view, part) = (self.core.published.view(), &proposal.part);
+            let view = self.core.published.view();
+            let part = &proposal.part;
             let ledger = (self.core.membership.suite(), self.core.membership.origin());
             let charge = charge(&view.state, ledger, self.core.me, proposal.from, part);
             if let Some((payer, records)) = charge {
-                let (bytes, now) = (part.bytes.len(), self.core.time.uptime.elapsed());
+                let bytes = part.bytes.len();
+                let now = self.core.time.uptime.elapsed();
                 let admitted = self.rates_of(payer).admit(payer.bureau, records, bytes, now);
                 if let Err(over) = admitted {
                     // A submitter that has stopped waiting retries with the same request ID.
@@ -239,6 +248,7 @@ impl<R: Environment> Proposer<R> {
                 proposal.charged = Some(payer);
             }
         }
+
         self.queue.push(proposal);
     }
 
@@ -259,11 +269,13 @@ impl<R: Environment> Proposer<R> {
         if !self.hold().is_zero() {
             return None;
         }
+
         let is_slow = self.pace.latency > SLOW_LATENCY;
         if !self.queue.is_empty() && self.window().has_room(in_flight, self.queue.fills_an_entry() || is_slow)
         {
             return Some(self.queue.take());
         }
+
         let sealed_too_late = || self.may_seal_alone(in_flight) && self.seal_wait().is_zero();
         let snapshot_too_late =
             || self.snapshot_is_due() && self.core.time.uptime.elapsed() >= self.pace.quiet_until;
@@ -313,18 +325,23 @@ impl<R: Environment> Proposer<R> {
         if !self.may_mark() || !self.core.lifecycle.may_sign() {
             return false;
         }
+
         let view = self.core.published.view();
         let derived_size = view.state.head().derived_size;
         let leaves = view.size.0.saturating_sub(derived_size.0);
         let bytes = self.core.gauges.since_snapshot_bytes();
         let limits = &self.core.limits;
+        let reaches_limit = leaves >= limits.derived_leaves || bytes >= limits.derived_bytes;
+
         // A dump rewrites the whole state. Waiting for half as many bytes of records bounds its cost per
         // record.
-        let has_grown = (leaves >= limits.derived_leaves || bytes >= limits.derived_bytes)
-            && (view.state.store().is_none() || bytes >= self.core.dump_bytes() / 2);
+        let is_worth_a_dump = || view.state.store().is_none() || bytes >= self.core.dump_bytes() / 2;
+        let has_grown = reaches_limit && is_worth_a_dump();
         let is_wanted =
             has_grown || self.core.gauges.is_snapshot_wanted() || self.snapshot_helps_member(bytes);
-        let (now, last) = (self.core.time.uptime.elapsed(), self.pace.last_snapshot);
+
+        let now = self.core.time.uptime.elapsed();
+        let last = self.pace.last_snapshot;
         let is_certified = last.is_none_or(|(_, size)| derived_size > size);
         // A new snapshot before the last one's derived leaf would replace it, and none would ever be offered.
         let has_ended = is_certified
@@ -374,6 +391,7 @@ impl<R: Environment> Proposer<R> {
         let view = self.core.published.view();
         let proposed_at = self.core.time.environment.now();
         self.is_entry_wanted = false;
+
         let count = proposals.len();
         let proposals = self.timely(proposals, proposed_at.max(view.state.head().accepted_at));
         if proposals.is_empty() && count > 0 {
@@ -381,18 +399,21 @@ impl<R: Environment> Proposer<R> {
             let flight = Flight { parts: Vec::new(), mark: SealMark::None, proposed_at: now, result: None };
             return Box::pin(std::future::ready(flight));
         }
+
         let waits = proposals.iter().any(|proposal| proposal.part.wait != Wait::Committed);
         let interval = self.pace.interval(&self.core.timings, waits, self.core.gauges.seal_round());
         if !proposals.is_empty() {
             self.pace.is_shared =
                 proposals.iter().map(|proposal| record_count(&proposal.part)).sum::<usize>() > 1;
         }
+
         let sealed = proposals.is_empty() || now.saturating_sub(self.pace.last_mark) >= interval;
         let mark = match (self.snapshot_is_due(), sealed) {
             (true, _) => SealMark::Derive,
             (false, true) => SealMark::Seal,
             (false, false) => SealMark::None,
         };
+
         let header = BatchHeader {
             rules: view.state.head().rules,
             ledger_id: self.core.membership.ledger_id(),
@@ -403,6 +424,7 @@ impl<R: Environment> Proposer<R> {
         };
         let bytes: Vec<&Bytes> = proposals.iter().map(|proposal| &proposal.part.bytes).collect();
         let data = EntryData(encode_batch(&header, &bytes).into());
+
         if mark == SealMark::Derive {
             self.pace.last_snapshot = Some((now, self.core.published.view().state.head().derived_size));
             self.core.gauges.snapshot_marked();
@@ -411,10 +433,12 @@ impl<R: Environment> Proposer<R> {
             self.pace.last_mark = now;
         }
         self.pace.cosigned_waits = mark == SealMark::None && (self.pace.cosigned_waits || waits);
+
         let (responder, receiver) = OneshotResponder::new_pair();
         let sent = self.core.raft.client_write_ff(data, Some(responder)).await.is_ok();
         let parts = proposals.into_iter().map(|proposal| (proposal.charged, proposal.done)).collect();
         let mut flight = Flight { parts, mark, proposed_at: now, result: None };
+
         Box::pin(async move {
             if sent {
                 flight.result = receiver.await.ok();
@@ -451,6 +475,7 @@ impl<R: Environment> Proposer<R> {
             Some(Err(error)) => Err(refusal(error)),
             None => Err(SubmitError::OutcomeUnknown("Raft stopped before it responded".to_owned())),
         };
+
         if flight.mark == SealMark::Derive && result.is_err() {
             self.pace.last_snapshot = None;
             self.core.gauges.want_snapshot();
@@ -460,6 +485,7 @@ impl<R: Environment> Proposer<R> {
             self.pace.last_mark = Duration::ZERO;
             self.pace.quiet_until = self.core.time.uptime.elapsed() + self.core.timings.heartbeat / 4;
         }
+
         for (part, (charged, done)) in flight.parts.into_iter().enumerate() {
             self.done(charged);
             let response = match &result {
@@ -484,6 +510,7 @@ fn part_result(outcome: &Arc<EntryOutcome>, part: usize) -> PartResult {
             return Err(SubmitError::NotWritten(Refusal::NotRunning(why)));
         }
     };
+
     Ok(SubmissionOutcome {
         outcomes,
         accepted_at: outcome.accepted_at,

@@ -18,6 +18,7 @@ pub(crate) fn is_proven(
             |list: &&MemberList| list.node_ids().map(|node| node.0).collect::<BTreeSet<_>>() == *voters;
         proven.iter().filter(has_them).map(|list| list.epoch).collect()
     };
+
     let sets = proposed.get_joint_config();
     let from =
         current.and_then(|current| current.get_joint_config().first()).map(epochs_of).unwrap_or_default();

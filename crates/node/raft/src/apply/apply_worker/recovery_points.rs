@@ -32,12 +32,14 @@ impl<R: Environment> ApplyWorker<R> {
         {
             return Ok(());
         }
+
         match self.machine.ledger.poll_store() {
             // The published view would keep the spilled objects in memory.
             Ok(true) => self.published.publish(self.machine.publish()),
             Ok(false) => {}
             Err(fault) => self.rebuild(&fault).await?,
         }
+
         if let Some(meta) =
             self.machine.ledger.is_spill_due().then(|| self.machine.recovery_point_meta()).flatten()
         {
@@ -47,13 +49,17 @@ impl<R: Environment> ApplyWorker<R> {
             drop(spill.map(|spill| self.outputs.syncs.send(SyncTask::Spill(spill))));
             return Ok(());
         }
-        let (now, last_bytes) = (self.clock.elapsed(), self.machine.files.restart_dump_bytes());
-        let (limits, timings) = (&self.limits, &self.timings);
+
+        let now = self.clock.elapsed();
+        let last_bytes = self.machine.files.restart_dump_bytes();
+        let limits = &self.limits;
+        let timings = &self.timings;
         if self.schedule.is_dump_due(limits.world_dump_bytes, timings.state_dump, last_bytes, now)
             || muniment_object_store::is_dump_due(&self.machine.ledger) && self.has_room(last_bytes)
         {
             return self.sync(Dump::Write, None);
         }
+
         let is_due =
             self.schedule.since_sync.is_due(limits.recovery_point_bytes, timings.recovery_point, now);
         if is_due { self.sync(Dump::Reuse, None) } else { Ok(()) }
@@ -61,17 +67,23 @@ impl<R: Environment> ApplyWorker<R> {
 
     /// Starts a snapshot. The snapshot worker writes its dump, and signs its state digest.
     pub(super) fn mark_snapshot(&mut self) -> Result<(), ApplyError> {
-        let (state, files) = (self.machine.ledger.view(), &self.machine.files);
+        let state = self.machine.ledger.view();
+        let files = &self.machine.files;
+
         let full_bytes = files.recovery_point().dump.map_or(0, |dump| dump.bytes);
         let has_room = self.has_room(full_bytes.max(files.restart_dump_bytes()));
         // A start uses no partial dump that is older than the full one.
         let dump = if has_room && state.store().is_some() { Dump::Write } else { Dump::Reuse };
         let Some(mut point) = self.prepare(dump)? else { return Ok(()) };
-        let (job, (done, synced)) = (has_room.then(|| point.snapshot()), oneshot::channel());
+
+        let job = has_room.then(|| point.snapshot());
+        let (done, synced) = oneshot::channel();
         self.snapshot_bytes = self.machine.writer.record_bytes();
+
         // Each waiting mark holds a view in memory, and only the newest snapshot is of use.
         self.last_mark.lock().take();
         self.last_mark = Arc::new(Mutex::new(Some(SnapshotMark { state, job, synced })));
+
         // These fail only if the node has stopped.
         drop(self.outputs.syncs.send(SyncTask::RecoveryPoint { job: Box::new(point), done: Some(done) }));
         drop(self.outputs.snapshots.send(SnapshotTask::Mark(Arc::clone(&self.last_mark))));
