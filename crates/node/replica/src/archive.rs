@@ -74,8 +74,8 @@ impl Archive {
         roster: &Roster,
         losses: Losses,
     ) -> Result<Self, CopyError> {
-        let (data_dir, roster) =
-            (open_dir(dir, roster.founding())?, stored_roster(roster.clone(), &FileDisk, dir)?);
+        let data_dir = open_dir(dir, roster.founding())?;
+        let roster = stored_roster(roster.clone(), &FileDisk, dir)?;
         let copy = LocalCopy::open((&data_dir, &state_dir(dir, spill_bytes)), roster.founding(), None)?;
         Ok(Self { checkpoint: copy.checkpoint(&roster)?, data_dir, copy, roster, losses })
     }
@@ -130,27 +130,33 @@ fn convert(source: &Path, (dir, spill_bytes): (&Path, u64), roster: &Roster) -> 
     if lock.as_ref().is_err_and(|error| error.kind() == ErrorKind::WouldBlock) {
         return Err(OpenError::Locked { path: source.join("LOCK") }.into());
     }
+
     let identity = Identity::load(&ReadOnlyDisk, source).map_err(OpenError::from)?;
     let identity = identity.ok_or_else(|| CopyError::Invalid("its file `identity` is missing".to_owned()))?;
     let has_log = fs::read_dir(source.join(RAFT_DIR)).is_ok_and(|mut segments| segments.next().is_some());
     if !identity.is_replica() && !has_log {
         return Err(CopyError::Invalid("its Raft log is missing".to_owned()));
     }
+
     let work = dir.join("work");
     copy_dir(source, &work)?;
     let mut opened = DataDir::open(Arc::new(FileDisk), &work, &identity)?;
     let state_dir = state_dir(&work, spill_bytes);
+
     let copy = if identity.is_replica() {
         LocalCopy::open((&opened, &state_dir), roster.founding(), None)?
     } else {
         let (machine, checkpoints) = replay_whole_log(&mut opened, &state_dir, roster.founding())?;
         LocalCopy { machine, checkpoints }
     };
+
     // This also reads every object, so a damaged store is found here.
     copy.sync_whole(None)?;
     drop(copy);
+
     let roster = stored_roster(roster.clone(), &FileDisk, &work)?;
     drop(opened);
+
     let moved = ["ledger", STATE_DIR].into_iter().try_for_each(|name| {
         match fs::rename(work.join(name), dir.join(name)) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
@@ -165,6 +171,7 @@ fn convert(source: &Path, (dir, spill_bytes): (&Path, u64), roster: &Roster) -> 
 pub(super) fn copy_dir(from: &Path, to: &Path) -> Result<(), CopyError> {
     let failed = |error| CopyError::io("copy", from, &error);
     fs::create_dir_all(to).map_err(failed)?;
+
     for entry in fs::read_dir(from).map_err(failed)? {
         let (path, name) = entry.map(|entry| (entry.path(), entry.file_name())).map_err(failed)?;
         if NOT_COPIED.iter().any(|skipped| name == *skipped) {
@@ -176,6 +183,7 @@ pub(super) fn copy_dir(from: &Path, to: &Path) -> Result<(), CopyError> {
             copy_file(&path, &to.join(name)).map_err(|error| CopyError::io("copy", &path, &error))?;
         }
     }
+
     fs::File::open(to).and_then(|dir| dir.sync_all()).map_err(failed)
 }
 

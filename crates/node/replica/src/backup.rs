@@ -143,10 +143,12 @@ impl Backup {
         let (content, _) = content.ok_or("its checksum does not match: it is changed or truncated")?;
         let content = content.strip_prefix(MAGIC).and_then(<[u8]>::split_first_chunk);
         let (time, certified) = content.ok_or("it has an unknown format; use the release that wrote it")?;
+
         let certified = Certified::decode(certified).map_err(|error| error.to_string())?;
         let roster = Roster::decode(&certified.roster).map_err(|error| error.to_string())?;
         let snapshot = Snapshot::verify(&certified, &roster, None).map_err(|error| error.to_string())?;
         let checkpoint = snapshot.checkpoint.clone().ok_or("it has no checkpoint of its leaves")?;
+
         Ok(Self {
             dir: dir.to_owned(),
             created_at: UnixMillis(u64::from_be_bytes(*time)),
@@ -165,6 +167,7 @@ impl Backup {
             let what = "is not a backup; name the directory that `munimentd backup create` wrote";
             return Err(CopyError::Refused(format!("{} {what}", dir.display())));
         }
+
         let whole = |file: &str, what: String| Finding { file: file.to_owned(), offset: 0, length: 0, what };
         let backup = match Self::read(dir)? {
             Ok(backup) => backup,
@@ -173,9 +176,11 @@ impl Backup {
                 return Ok(BackupCheck { backup: None, report });
             }
         };
+
         progress.begin(backup.checkpoint.body.size, 0);
         let scope = part.map_or(Scope::Beyond(None), Scope::Part);
         let mut report = check(&backup.files(), scope, &backup.snapshot, progress)?;
+
         let founding = backup.roster().founding().encode();
         match fs::read(dir.join(FOUNDING)) {
             Ok(found) if found == founding => {}
@@ -185,6 +190,7 @@ impl Backup {
             }
             Err(error) => return Err(CopyError::io("read", &dir.join(FOUNDING), &error)),
         }
+
         Ok(BackupCheck { backup: Some(backup), report })
     }
 
@@ -201,10 +207,12 @@ impl Backup {
         let (_lock, earlier) = claim(dir, roster)?;
         let roster = earlier.as_ref().map_or(roster, |earlier| later(roster, earlier.roster()));
         feed.set_roster(roster);
+
         let files = files_of(Arc::new(FileDisk), dir, roster);
         let base = earlier.as_ref().map(Self::manifest);
         let held = base.map(|base| (base.size(), base.root()));
         let held_size = held.map_or(TreeSize(0), |(size, _)| size);
+
         let size = block_on(request_size(feed)).map_err(CopyError::Member)?;
         if size < held_size {
             let what = format!("has {held_size} leaves, but the ledger has only {size}: it was rolled back");
@@ -218,6 +226,7 @@ impl Backup {
                 "the ledger has no records yet, so there is nothing to back up".into(),
             ));
         }
+
         // An idle ledger's last leaf may certify its snapshot. Another snapshot would only add a leaf.
         let mut min_size = TreeSize(size.0.saturating_sub(1).max(1));
         let mut failure = CopyError::Member("the member has no checkpoint for its snapshot".to_owned());
@@ -226,10 +235,12 @@ impl Backup {
             let snapshot = Snapshot::verify(&certified, roster, held)?;
             let manifest = &snapshot.offer.manifest;
             min_size = TreeSize(manifest.size().0 + 1);
+
             let is_current = manifest.size() >= size || manifest.leaf() == Some(manifest.size().next_leaf());
             if snapshot.checkpoint.is_none() || !is_current {
                 continue;
             }
+
             match extend(&files, base, &snapshot, feed, progress) {
                 Ok(bytes) => {
                     commit(dir, &files, certified, &snapshot)?;
@@ -241,6 +252,7 @@ impl Backup {
                 Err(error) => return Err(error),
             }
         }
+
         Err(failure)
     }
 
@@ -263,7 +275,11 @@ fn refuse_special(path: &Path, depth: usize) -> Result<(), CopyError> {
         )));
     }
     let Some(below) = depth.checked_sub(1) else { return Ok(()) };
-    fs::read_dir(path).into_iter().flatten().flatten().try_for_each(|it| refuse_special(&it.path(), below))
+    fs::read_dir(path)
+        .into_iter()
+        .flatten()
+        .flatten()
+        .try_for_each(|entry| refuse_special(&entry.path(), below))
 }
 
 fn files_of(disk: Arc<dyn Disk>, dir: &Path, roster: &Roster) -> SnapshotDir {
@@ -284,16 +300,19 @@ fn claim(dir: &Path, roster: &Roster) -> Result<(Box<dyn DiskLock>, Option<Backu
     let failed = |error| refused(format!("cannot be written: {error}"));
     // Only the owner may read the directory, because a backup has confidential records.
     let create = |dir: &Path| fs::DirBuilder::new().recursive(true).mode(0o700).create(dir).map_err(failed);
+
     create(dir)?;
     let is_used = FileDisk.list(dir).map_err(failed)?.iter().any(|entry| entry.name != "lost+found");
     if is_used && !Backup::is_at(dir)? {
         return Err(refused("is neither empty nor a backup; name a new directory".to_owned()));
     }
+
     create(&dir.join(EVIDENCE))?;
     let lock = FileDisk.lock(&dir.join(LOCK)).map_err(|error| match error.kind() {
         ErrorKind::WouldBlock => refused("is being written by another backup; wait for it".to_owned()),
         _ => failed(error),
     })?;
+
     let earlier = dir.join(BACKUP).exists().then(|| Backup::read(dir)).transpose()?.transpose();
     let earlier =
         earlier.map_err(|what| refused(format!("is damaged ({BACKUP}: {what}); name a new directory")))?;
@@ -315,9 +334,11 @@ fn extend(
 ) -> Result<u64, CopyError> {
     const REMEDY: &str = "use the member's release. If `munimentd backup verify` then finds the earlier backup damaged, name a new \
          directory";
+
     let missing = files.prepare(base, &snapshot.offer.manifest)?;
     let bytes = missing.iter().map(|file| file.bytes - held_bytes(base, &file.name)).sum();
     progress.begin(snapshot.offer.manifest.size(), bytes);
+
     // Copy the state dump first, because the member deletes it when it has a later snapshot.
     for about in missing.iter().rev() {
         let file = files.file(base, about).map_err(|error| match error {
@@ -329,10 +350,12 @@ fn extend(
         progress.add_bytes(file.offset() - held_bytes(base, &about.name));
         Source::Member(feed).copy(&about.name, file, progress)?;
     }
+
     let Some(finding) = check(files, Scope::Beyond(base), snapshot, progress)?.findings.into_iter().next()
     else {
         return Ok(bytes);
     };
+
     files.trim(base)?;
     Err(CopyError::Invalid(format!("the copy is damaged, or needs a newer release: {finding}; {REMEDY}")))
 }
@@ -382,8 +405,10 @@ fn commit(
     // A backup is verified from an empty tree, so `held` needs no proof. Store the roster that verified it.
     certified.offer.held.clear();
     certified.roster = snapshot.roster.encode();
+
     let mut bytes = [MAGIC, &SystemEnvironment.now().0.to_be_bytes()[..], &certified.encode()].concat();
     bytes.extend_from_slice(&checksum(&bytes));
+
     files.commit(&dir.join(FOUNDING), &snapshot.roster.founding().encode())?;
     files.commit(&dir.join(BACKUP), &bytes)?;
     files.trim(Some(&snapshot.offer.manifest))

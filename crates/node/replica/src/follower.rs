@@ -55,7 +55,8 @@ struct Stoppable(Arc<dyn Feed>, Lifecycle);
 
 impl Feed for Stoppable {
     fn call(&self, request: Bytes) -> BoxFuture<'static, Result<Bytes, String>> {
-        let (call, lifecycle) = (self.0.call(request), self.1.clone());
+        let call = self.0.call(request);
+        let lifecycle = self.1.clone();
         let until_stopped = async move {
             match select(std::pin::pin!(lifecycle.stopped()), call).await {
                 Either::Left(_) => Err("the replica is stopping".to_owned()),
@@ -86,6 +87,7 @@ fn start(mut options: ReplicaOptions) -> Result<Arc<Shared>, CopyError> {
     let mut data_dir = open_dir(&options.data_dir, &founding)?;
     options.roster = stored_roster(options.roster, &FileDisk, &options.data_dir)?;
     let state_dir = state_dir(&options.data_dir, options.spill_bytes);
+
     let mut copy = match LocalCopy::open((&data_dir, &state_dir), &founding, None) {
         Err(StartError::Storage(damage @ StorageError::Corrupt { .. })) if options.feed.is_some() => {
             discard(&mut data_dir, &damage.to_string())?;
@@ -93,7 +95,9 @@ fn start(mut options: ReplicaOptions) -> Result<Arc<Shared>, CopyError> {
         }
         opened => opened?,
     };
-    let (view, feed) = (copy.machine.publish(), options.feed.clone());
+
+    let view = copy.machine.publish();
+    let feed = options.feed.clone();
     // An archive may also have leaves that no checkpoint covers. Clients show those as unproven.
     let is_served = |size: TreeSize| size == view.size || feed.is_none() && size < view.size;
     let checkpoint = stored_checkpoint(&copy, &options.roster, is_served)?;
@@ -104,11 +108,14 @@ fn start(mut options: ReplicaOptions) -> Result<Arc<Shared>, CopyError> {
             data_dir.path().display()
         )));
     }
+
     let (running, ended) = mpsc::channel(1);
     let shared = Arc::new(Shared::new(options, view.clone(), ended));
     shared.lifecycle.report_repairs(data_dir.repairs());
     checkpoint.into_iter().for_each(|checkpoint| shared.publish(view.clone(), checkpoint));
-    let (lifecycle, followed) = (shared.lifecycle.clone(), Arc::clone(&shared));
+
+    let lifecycle = shared.lifecycle.clone();
+    let followed = Arc::clone(&shared);
     thread::spawn(move || {
         let _running = running;
         let Some(feed) = feed else {
@@ -122,6 +129,7 @@ fn start(mut options: ReplicaOptions) -> Result<Arc<Shared>, CopyError> {
             }
             return drop((copy, data_dir));
         };
+
         let follower = Follower {
             shared: followed,
             feed: Stoppable(feed, lifecycle.clone()),
@@ -133,10 +141,12 @@ fn start(mut options: ReplicaOptions) -> Result<Arc<Shared>, CopyError> {
             next_sync: Instant::now(),
             syncing: None,
         };
+
         if let Err(panic) = catch_unwind(AssertUnwindSafe(|| follower.run())) {
             lifecycle.fail(format!("following the member panicked: {}", panic_message(&*panic)));
         }
     });
+
     Ok(shared)
 }
 
@@ -172,6 +182,7 @@ impl Follower {
                     moved.map_or_else(|error| error.to_string(), |()| "a restart fetches it again".into());
                 return lifecycle.fail(format!("the replica's copy is damaged: {damage}; {next}"));
             }
+
             let synced = self.tend_store().and_then(|()| Ok(self.sync_if_due()?));
             match synced.and_then(|()| self.step()) {
                 Err(CopyError::State(StartError::Store(fault)))
@@ -189,9 +200,11 @@ impl Follower {
                 Err(error) => lifecycle.fail(error.to_string()),
             }
         }
+
         let checkpoint = self.served();
-        let synced =
-            self.finish_sync().and_then(|()| checkpoint.map_or(Ok(()), |it| self.copy.sync(Some(&it))));
+        let synced = self
+            .finish_sync()
+            .and_then(|()| checkpoint.map_or(Ok(()), |served| self.copy.sync(Some(&served))));
         if let Err(error) = synced {
             lifecycle.fail(format!("cannot write a recovery point: {error}"));
         }
@@ -206,10 +219,13 @@ impl Follower {
         let Some(meta) = is_due.then(|| self.copy.machine.recovery_point_meta()).flatten() else {
             return Ok(());
         };
+
         self.finish_sync()?;
         let spill = is_spill_due.then(|| self.copy.machine.ledger.begin_spill(meta.position.log_index));
         let spill = spill.transpose().map_err(StartError::from)?.flatten();
-        let (job, next) = (self.copy.prepare_sync(self.served().as_deref())?, self.next_sync);
+        let job = self.copy.prepare_sync(self.served().as_deref())?;
+        let next = self.next_sync;
+
         let write = move || {
             job.map(RecoveryPointJob::run).transpose()?;
             spill.into_iter().for_each(|spill| spill.run());
@@ -248,13 +264,16 @@ impl Follower {
     /// Sends one request to the member and handles its response.
     fn step(&mut self) -> Result<(), CopyError> {
         let roster = self.shared.roster();
-        let (next, size) = (self.copy.machine.next_index(), self.copy.machine.size());
+        let next = self.copy.machine.next_index();
+        let size = self.copy.machine.size();
         let request = Request::Entries { next, size, roster: (roster.epoch(), roster.completed()) };
         let response = block_on(self.feed.call(request.encode())).map_err(CopyError::Member)?;
         let response = Entries::decode(&response).map_err(CopyError::invalid("the member's response"))?;
+
         if !response.roster.is_empty() {
             self.update_roster(merged(&roster, &response.roster)?)?;
         }
+
         let latest = verified_checkpoint(&self.shared.roster(), &response.checkpoint)?;
         let latest_size = latest.as_ref().map(|latest| latest.body.size);
         match (response.entries, latest) {
@@ -270,6 +289,7 @@ impl Follower {
             (Some(_), None) if size.0 == 0 && response.is_current => self.shared.lifecycle.run(),
             (Some(_), None) => {}
         }
+
         let has_latest = latest_size.map_or(size.0 == 0, |latest| latest <= self.shared.cosigned.size());
         let fault = (!response.is_current).then(|| "its member does not reach a majority".to_owned());
         self.note_contact(has_latest && response.is_current, fault);
@@ -302,6 +322,7 @@ impl Follower {
         if entries.is_empty() {
             return Err(CopyError::Member("its member has not applied its own latest checkpoint".to_owned()));
         }
+
         for entry in entries {
             if self.copy.machine.size() >= latest.body.size || self.shared.lifecycle.is_halted() {
                 break;
@@ -310,12 +331,14 @@ impl Follower {
                 let (found, next) = (entry.log_id.index, self.copy.machine.next_index());
                 return Err(CopyError::Invalid(format!("the member sent entry {found} instead of {next}")));
             }
+
             match self.copy.machine.apply_entry(entry) {
                 Ok(()) => {}
                 Err(ApplyError::Storage(error)) => return Err(error.into()),
                 Err(ApplyError::Store(fault)) => return Err(StartError::from(fault).into()),
                 Err(halt) => self.shared.lifecycle.halt(AlarmCode::ApplyHalted, halt.to_string()),
             }
+
             // Keep the target until it is reached: a slow replica would never catch a moving one.
             let target = self.target.take().unwrap_or_else(|| latest.clone());
             if self.copy.machine.size() < target.body.size {
@@ -325,6 +348,7 @@ impl Follower {
             }
             self.tend_store()?;
         }
+
         if self.copy.machine.size() >= latest.body.size && self.shared.cosigned.size() < latest.body.size {
             self.reach(latest.clone())?;
         }
@@ -333,7 +357,8 @@ impl Follower {
 
     /// Checks a checkpoint that brings no new leaves.
     fn compare(&mut self, latest: Checkpoint) -> Result<(), StorageError> {
-        let (size, files) = (latest.body.size, &self.copy.machine.files);
+        let size = latest.body.size;
+        let files = &self.copy.machine.files;
         if size == self.copy.machine.size() {
             return self.reach(latest);
         }
@@ -374,8 +399,11 @@ impl Follower {
             return Ok(());
         }
         self.finish_sync()?;
-        let (began, durable) = (Instant::now(), self.copy.machine.files.recovery_point().size);
-        if let Some(checkpoint) = self.served().filter(|it| it.body.size > durable && began >= self.next_sync)
+
+        let began = Instant::now();
+        let durable = self.copy.machine.files.recovery_point().size;
+        if let Some(checkpoint) =
+            self.served().filter(|served| served.body.size > durable && began >= self.next_sync)
         {
             let next = move |_| Instant::now() + SYNC_DELAY_MAX.min(SYNC_DELAY_FACTOR * began.elapsed());
             let job = self.copy.prepare_sync(Some(&checkpoint))?;
@@ -403,18 +431,21 @@ impl Follower {
 
     fn install(&mut self) -> Result<(), CopyError> {
         self.finish_sync()?;
+
         let held = self.copy.machine.files.recovery_point();
         let min_size = self.min_snapshot.max(self.copy.machine.size());
         tracing::info!(size = self.copy.machine.size().0, "too far behind for the log: fetching a snapshot");
         let certified = request_snapshot(&self.feed, held.size, min_size)?;
         let snapshot = Snapshot::verify(&certified, &self.shared.roster(), Some((held.size, held.root)))?;
         self.update_roster(snapshot.roster.clone())?;
+
         let manifest = &snapshot.offer.manifest;
         let later = TreeSize(manifest.size().0 + 1);
         if manifest.position().is_none_or(|position| position.log_index < self.copy.machine.next_index()) {
             self.min_snapshot = later;
             return Ok(());
         }
+
         let installed = Source::Member(&self.feed).install(
             (&self.data_dir, &self.state_dir),
             &snapshot,
@@ -423,6 +454,7 @@ impl Follower {
         if matches!(installed, Err(CopyError::Invalid(_))) {
             self.min_snapshot = later;
         }
+
         self.copy =
             LocalCopy::open((&self.data_dir, &self.state_dir), snapshot.roster.founding(), Some(installed?))?;
         self.target = None;

@@ -46,17 +46,19 @@ impl LocalCopy {
         founding: &Founding,
         restored: Option<Ledger>,
     ) -> Result<Self, StartError> {
-        let (dir, (partial, restored)) =
-            (data_dir.ledger_dir(), resume((data_dir, state_dir), founding, restored)?);
+        let dir = data_dir.ledger_dir();
+        let (partial, restored) = resume((data_dir, state_dir), founding, restored)?;
         let is_resumed = matches!(partial, Ok(Some(_)));
         let OpenLedger { writer, view, checkpoints, state } =
             muniment_storage::ledger::open_from(data_dir.disk(), &dir, data_dir.identity(), partial)?;
+
         let point = view.recovery_point();
         if state.as_ref().map(|dumped| dumped.reference.position) != point.position {
             let what =
                 "the state dump of the recovery point, or its object store, is damaged or missing".to_owned();
             return Err(StorageError::Corrupt { path: dir.join("world"), offset: 0, what }.into());
         }
+
         if !is_resumed {
             state_dir.clear();
         }
@@ -64,6 +66,7 @@ impl LocalCopy {
             Some(restored) => restored,
             None => state_dir.restore(founding, state.map(|dumped| dumped.reader()))?,
         };
+
         let copy = Self { machine: Machine::at_recovery_point(ledger, writer, view)?, checkpoints };
         if muniment_object_store::is_dump_due(&copy.machine.ledger) {
             copy.sync(None)?;
@@ -86,6 +89,7 @@ impl LocalCopy {
         if let Some(checkpoint) = checkpoint {
             self.checkpoints.append(checkpoint.body.size, checkpoint.to_note().as_bytes())?;
         }
+
         let is_dumped = files.recovery_point().dump.is_some_and(|dump| dump.position == meta.position);
         match is_dumped && ledger.store().is_none() {
             true => writer.prepare_recovery_point(meta, None).map(Some),
@@ -96,8 +100,8 @@ impl LocalCopy {
     /// Like `sync`, but with a full dump, so that `ledger/` is complete without `state/`.
     pub(crate) fn sync_whole(&self, checkpoint: Option<&Checkpoint>) -> Result<(), StartError> {
         let Some(mut point) = self.prepare_sync(checkpoint)? else { return Ok(()) };
-        let (snapshot, ledger) =
-            (self.machine.ledger.store().map(|_| point.snapshot()), &self.machine.ledger);
+        let snapshot = self.machine.ledger.store().map(|_| point.snapshot());
+        let ledger = &self.machine.ledger;
         let point = point.run()?;
         if let Some(snapshot) = snapshot.filter(|_| point.dump.map(|dump| dump.position) != point.position) {
             let mut writer = snapshot.begin(0)?;

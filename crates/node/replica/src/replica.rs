@@ -96,6 +96,7 @@ impl Shared {
             has_caught_up: is_offline,
             fault: is_offline.then(|| OFFLINE.to_owned()),
         };
+
         Self {
             members: Mutex::new(members_of(options.roster.clone())),
             options,
@@ -181,8 +182,10 @@ impl Replica {
         self.view()?;
         let feed =
             self.0.options.feed.as_deref().ok_or_else(|| ReadError::Unconfirmed(OFFLINE.to_owned()))?;
-        let (waited, began) = (max_wait.min(READ_TIMEOUT), Instant::now());
+        let waited = max_wait.min(READ_TIMEOUT);
+        let began = Instant::now();
         let mut fault = "its member does not respond".to_owned();
+
         let confirm = async {
             loop {
                 match self.confirm(feed).await {
@@ -193,6 +196,7 @@ impl Replica {
             }
         };
         let size = timeout(waited, confirm).await.map_err(|_| ReadError::Unconfirmed(fault))?;
+
         let what = format!("a cosigned checkpoint of {size} leaves");
         // An empty ledger has no checkpoint.
         if size.0 > 0 {
@@ -282,9 +286,11 @@ impl Replica {
     #[must_use]
     pub fn status(&self) -> Status {
         let Shared { options, lifecycle, published, cosigned, progress, .. } = &*self.0;
-        let (view, (alarms, alarms_raised)) = (published.view(), lifecycle.alarms());
+        let view = published.view();
+        let (alarms, alarms_raised) = lifecycle.alarms();
         let disk_available_bytes = FileDisk.available_bytes(&options.data_dir).unwrap_or_default();
         let contact = self.0.contact();
+
         Status {
             leader: contact.leader,
             raft_term: contact.raft_term,

@@ -51,6 +51,7 @@ impl Backup {
             return refused(format!("the backup of {origin} does not match the founding file: {error}"));
         }
         roster.drop_open_invitations(Some(identity.node_id));
+
         if roster.members().node_ids().eq([identity.node_id]) {
             return refused(
                 "this ledger's only member would sign a second history from the backup on; use `munimentd recover`"
@@ -61,11 +62,13 @@ impl Backup {
             let remedy = "stop its node and move it away, or set `data` to a new directory";
             return refused(format!("{} has been used, and is never overwritten; {remedy}", dir.display()));
         }
+
         let data_dir = DataDir::open(Arc::new(FileDisk), dir, identity)?;
         store_roster(&data_dir, &roster)?;
         let dirs = (&data_dir, &state_dir(dir, spill_bytes));
         let state = Source::Backup(self.files().source()).install(dirs, &self.snapshot, progress)?;
         LocalCopy::open(dirs, roster.founding(), Some(state))?.sync(Some(self.checkpoint()))?;
+
         if !identity.is_replica() {
             let may_have_voted = roster.standing(identity.node_id) != Some(Standing::Invited);
             begin_restored_log(&data_dir, log_segment_bytes, may_have_voted)?;

@@ -78,6 +78,7 @@ impl Salvage {
         progress: &Progress,
     ) -> Result<Self, CopyError> {
         let mut salvage = Self::identify(source, (dir, spill_bytes), roster)?;
+
         let copy = dir.join("copy");
         let copied = match salvage.layout {
             Layout::Backup(_) => Archive::of_backup(source, (&copy, spill_bytes), roster, progress),
@@ -91,22 +92,26 @@ impl Salvage {
             ) => return Err(error),
             Err(error) => {
                 // The user knows the source's name, not the copy's.
-                let named =
-                    |text: String, it: &Path| text.replace(&*it.to_string_lossy(), &source.to_string_lossy());
+                let named = |text: String, path: &Path| {
+                    text.replace(&*path.to_string_lossy(), &source.to_string_lossy())
+                };
                 salvage.damage = Some(named(named(error.to_string(), &copy.join("work")), &copy));
                 fs::remove_dir_all(&copy).ok();
             }
         }
+
         let size = salvage.copied.as_ref().map(|archive| archive.view().size);
         let latest = salvage.copied.as_ref().and_then(|archive| archive.checkpoint.clone());
         if let Some(latest) = latest.filter(|latest| Some(latest.body.size) == size) {
             salvage.notes = vec![latest];
         } else if !matches!(salvage.layout, Layout::Backup(_)) {
-            let (remains, origin) = (Remains::new(&salvage.evidence()), &roster.founding().origin);
+            let remains = Remains::new(&salvage.evidence());
+            let origin = &roster.founding().origin;
             salvage.notes =
                 remains.checkpoint_segments().flat_map(|bytes| notes_in(&bytes, origin)).collect();
             salvage.notes.sort_by_key(|note| std::cmp::Reverse(note.body.size));
         }
+
         Ok(salvage)
     }
 
@@ -122,6 +127,7 @@ impl Salvage {
             {
                 return Err(foreign(&own.founding().origin));
             }
+
             // The last checkpoint covers exactly its leaves. The one before is that of the offer's receipt.
             let notes = notes_in(&bytes, &founding.origin).into_iter().rev().collect();
             (
@@ -132,8 +138,10 @@ impl Salvage {
         } else {
             let has_log = source.join(RAFT_DIR).exists();
             let layout = match Identity::load(&ReadOnlyDisk, source) {
-                Ok(Some(it)) if it.ledger_id != founding.ledger_id() => return Err(foreign(&it.origin)),
-                Ok(Some(it)) if it.is_replica() => Layout::Replica,
+                Ok(Some(identity)) if identity.ledger_id != founding.ledger_id() => {
+                    return Err(foreign(&identity.origin));
+                }
+                Ok(Some(identity)) if identity.is_replica() => Layout::Replica,
                 Ok(Some(_)) => Layout::Member,
                 _ if has_log => Layout::Member,
                 _ if source.join("ledger").exists() => Layout::Replica,
@@ -142,12 +150,14 @@ impl Salvage {
                 }
                 Err(error) => return Err(CopyError::Refused(error.to_string())),
             };
+
             (
                 layout,
                 Vec::new(),
                 stored_roster(roster.clone(), &ReadOnlyDisk, source).unwrap_or_else(|_| roster.clone()),
             )
         };
+
         Ok(Self {
             source: source.to_owned(),
             dir: dir.to_owned(),
@@ -187,10 +197,12 @@ impl Salvage {
         (checkpoints, others): (&[Checkpoint], &[PathBuf]),
         progress: &Progress,
     ) -> Result<Salvaged, CopyError> {
-        let (suite, dir) = (roster.founding().suite, self.dir.join("rebuilt"));
+        let suite = roster.founding().suite;
+        let dir = self.dir.join("rebuilt");
         let copies: Vec<Remains> =
             [self.evidence()].iter().chain(others).map(|dir| Remains::new(dir)).collect();
         let copied = self.copied.as_ref().map(|archive| archive.view().size.0);
+
         let offer = match &self.layout {
             Layout::Backup(Some(offer)) => {
                 offer.check(&roster.trust_file(), (TreeSize(0), suite.empty(Tree::Ledger))).ok()
@@ -198,23 +210,28 @@ impl Salvage {
             _ => None,
         };
         let offered = offer.as_ref().map(|offer| (offer.manifest.size().0, offer.manifest.root().0));
-        let stated = checkpoints.iter().chain(&self.notes).map(|it| (it.body.size.0, it.body.root.0));
-        let (mut roots, held) = (stated.chain(offered).collect::<Roots>(), copies[0].leaves());
+
+        let stated = checkpoints.iter().chain(&self.notes).map(|note| (note.body.size.0, note.body.root.0));
+        let mut roots = stated.chain(offered).collect::<Roots>();
+        let held = copies[0].leaves();
         roots.retain(|(size, _)| copied.is_none_or(|copied| (copied + 1..=held).contains(size)));
         let matches = Hashes::new(suite, &copies, &roots).matches();
+
         let checkpoint =
-            self.largest(checkpoints, roster, |it| matches.contains(&(it.body.size.0, it.body.root.0)));
+            self.largest(checkpoints, roster, |note| matches.contains(&(note.body.size.0, note.body.root.0)));
         let cosigned = checkpoint.as_ref().map_or(0, |checkpoint| checkpoint.body.size.0);
         let proven =
-            offered.filter(|it| matches.contains(it)).map_or(cosigned, |(size, _)| size.max(cosigned));
+            offered.filter(|head| matches.contains(head)).map_or(cosigned, |(size, _)| size.max(cosigned));
+
         if copied >= Some(proven) {
             // The latest stored checkpoint may be damaged, or ahead of the leaves.
             let found = self.copied.as_ref().and_then(|archive| {
-                self.largest(&[], roster, |it| archive.root_at(it.body.size) == Some(it.body.root))
+                self.largest(&[], roster, |note| archive.root_at(note.body.size) == Some(note.body.root))
             });
             self.copied.iter_mut().for_each(|archive| archive.checkpoint.clone_from(&found));
             return Ok(Salvaged { archive: self.copied, unused: Vec::new() });
         }
+
         let state_dir = state_dir(&self.dir, self.spill_bytes);
         let rebuild = Rebuild { dir: &dir, state_dir, roster, copies: &copies, roots: &roots, progress };
         let has_log = matches!(self.layout, Layout::Member) && copied.is_none();
@@ -224,11 +241,13 @@ impl Salvage {
             Some(found) => found,
             None => (rebuild.write(proven, self.state_at(proven, &rebuild, offer.as_ref()))?, checkpoint),
         };
+
         let size = rebuilt.copy.machine.size().0;
         // Leaves beyond an intact recovery point or a backup's manifest were never completely written.
         let held = copied.or(offered.map(|(size, _)| size)).unwrap_or(held);
         let mut unused = unused(is_log_lost, cosigned..proven, size..held);
         unused.extend(rebuilt.wrong_signer.iter().map(|what| format!("an admission is invalid: {what}")));
+
         let has_stub = (0..size).any(|leaf| rebuilt.losses.of(leaf) != Some(LostPart::Stub));
         let archive =
             has_stub.then(|| rebuilt.finish(checkpoint.as_ref(), roster, self.spill_bytes)).transpose()?;
@@ -243,7 +262,7 @@ impl Salvage {
         fits: impl Fn(&Checkpoint) -> bool,
     ) -> Option<Checkpoint> {
         let own = self.notes.iter().filter(|note| fits(note)).find_map(|note| cosigned(note, roster));
-        verified.iter().filter(|it| fits(it)).cloned().chain(own).max_by_key(|it| it.body.size)
+        verified.iter().filter(|note| fits(note)).cloned().chain(own).max_by_key(|note| note.body.size)
     }
 
     /// Its state dump at `size` leaves. A backup's must be the one that the members signed.
@@ -260,6 +279,7 @@ impl Salvage {
             };
             Some((ledger?, Some(dump.reference.position)))
         };
+
         rebuild.copies[0]
             .dumps(founding.ledger_id())
             .filter(|dump| dump.reference.size.0 == size)
@@ -278,6 +298,7 @@ impl Salvage {
         let Some(log) = Log::open(&self.source.join(RAFT_DIR), &self.dir.join(RAFT_DIR)) else {
             return Ok(None);
         };
+
         let dumps = rebuild.copies[0].dumps(founding.ledger_id());
         let mut states =
             dumps.filter(|dump| dump.reference.position.log_index.0 + 1 >= log.first.0).filter_map(|dump| {
@@ -292,14 +313,16 @@ impl Salvage {
         let empty = (log.first.0 == 0)
             .then(|| (0, (Ledger::found(founding).with_storage(rebuild.state_dir.storage(), None), None)));
         let Some((size, state)) = empty.or_else(|| states.next()) else { return Ok(None) };
+
         let mut rebuilt = rebuild.write(size, Some(state))?;
         if rebuilt.copy.machine.size().0 < size || !log.apply_to(&mut rebuilt.copy)? {
             return Ok(None);
         }
+
         let files = &rebuilt.copy.machine.files;
         let checkpoint = self.largest(checkpoints, rebuild.roster, |Checkpoint { body, .. }| {
             body.size <= files.size()
-                && root_at(founding.suite, body.size, files).is_ok_and(|it| it == body.root)
+                && root_at(founding.suite, body.size, files).is_ok_and(|root| root == body.root)
         });
         let cosigned = checkpoint.as_ref().map_or(0, |checkpoint| checkpoint.body.size.0);
         Ok((cosigned >= size.max(proven)).then_some((rebuilt, checkpoint)))

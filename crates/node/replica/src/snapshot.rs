@@ -28,6 +28,7 @@ impl Snapshot {
         let held = held.unwrap_or((TreeSize(0), roster.founding().suite.empty(Tree::Ledger)));
         let offer =
             certified.offer.check(&roster.trust_file(), held).map_err(CopyError::invalid("the snapshot"))?;
+
         let checkpoint = verified_checkpoint(&roster, &certified.checkpoint)?;
         let checkpoint = checkpoint.filter(|checkpoint| checkpoint.body.size == offer.manifest.size());
         if checkpoint.as_ref().is_some_and(|checkpoint| checkpoint.body.root != offer.manifest.root()) {

@@ -66,11 +66,13 @@ impl Source<'_> {
         mut file: IncomingFile,
         progress: &Progress,
     ) -> Result<(), CopyError> {
-        let (mut missing, mut requested) = (file.missing(), VecDeque::new());
+        let mut missing = file.missing();
+        let mut requested = VecDeque::new();
         loop {
             let free = RANGES_AHEAD - requested.len();
             requested.extend(missing.by_ref().take(free).map(|range| (range.1, self.range(name, range))));
             let Some((length, response)) = requested.pop_front() else { return Ok(file.finish()?) };
+
             let bytes = block_on(response)?;
             if bytes.len() as u64 != length {
                 return Err(CopyError::Invalid(format!(
@@ -78,6 +80,7 @@ impl Source<'_> {
                     bytes.len()
                 )));
             }
+
             file.write(&bytes)?;
             progress.add_bytes(length);
         }
@@ -97,16 +100,19 @@ impl Source<'_> {
             }
             other => other.into(),
         };
+
         let (size, root) = (offer.manifest.size(), offer.manifest.root());
         let held = data_dir.recovery_point()?.map_or(0, |point| point.size.0);
         let incoming = Incoming::begin(data_dir, offer.manifest.clone(), (size, root))?;
         progress.begin(size, incoming.bytes());
+
         // Copy the state dump first, because the member deletes it when it has a later snapshot.
         for about in incoming.files().iter().rev() {
             let file = incoming.file(about)?;
             progress.add_bytes(file.fetched_bytes());
             self.copy(&about.name, file, progress)?;
         }
+
         let dump = incoming.state().map_err(damaged)?;
         let state =
             match offer.restore(roster.founding(), || dump.reader(), Keep::InStore(state_dir.storage())) {
@@ -116,6 +122,7 @@ impl Source<'_> {
                 }
                 state => state,
             };
+
         let check = state.as_ref().map(|state| progress.check(size.0.saturating_sub(held), state.view()));
         let check = check.as_ref().map(|check| check as _).map_err(ToString::to_string);
         incoming.finish(check).map_err(damaged)?.install(data_dir)?;
@@ -129,16 +136,18 @@ pub(crate) fn request_snapshot(
     held: TreeSize,
     min_size: TreeSize,
 ) -> Result<Certified, CopyError> {
-    let (began, timeout) =
-        (Instant::now(), SNAPSHOT_TIMEOUT + Duration::from_secs(min_size.0 / LEAVES_PER_SECOND));
+    let began = Instant::now();
+    let timeout = SNAPSHOT_TIMEOUT + Duration::from_secs(min_size.0 / LEAVES_PER_SECOND);
     while began.elapsed() < timeout {
         let response = block_on(feed.call(Request::Snapshot { held, min_size }.encode()));
         let response = response.map_err(CopyError::Member)?;
+
         if !response.is_empty() {
             return Certified::decode(&response).map_err(CopyError::invalid("the snapshot"));
         }
         std::thread::sleep(POLL_INTERVAL);
     }
+
     Err(CopyError::Member(format!(
         "the members certified no snapshot of {min_size} leaves within {} s; that takes as many signatures as a \
          checkpoint",

@@ -58,11 +58,13 @@ impl<'a> Hashes<'a> {
                 Some(self.suite.node(Tree::Ledger, left, right)) == parent
             })
         };
+
         let has_root = |hash: &Hash| {
             let mut frontier = self.frontier.clone();
             frontier.push(*hash, |_, _, _| ());
             self.roots.contains(&(leaf + 1, frontier.root().0))
         };
+
         self.candidates(leaf).find(has_parent).or_else(|| self.candidates(leaf).find(has_root))
     }
 }

@@ -60,21 +60,26 @@ impl<'a, H: Iterator<Item = Hash>> Leaves<'a, H> {
     }
 
     fn read(&mut self, hash: Hash) -> Found {
-        let (index, suite, copies) = (self.next, self.founding.suite, self.copies);
+        let index = self.next;
+        let suite = self.founding.suite;
+        let copies = self.copies;
         self.next += 1;
+
         let is_its = |stub: &[u8; Stub::LENGTH]| suite.leaf(Tree::Ledger, stub) == hash;
         let stub = copies.iter().filter_map(|copy| copy.stub(index)).find(is_its);
         let address = copies.iter().find_map(|copy| copy.address(index));
         let class = stub.and_then(|stub| Stub::decode(&stub).ok()).map(|stub| stub.class);
         let class = class.or(address.map(|address| address.class));
+
         let (payload, checked) = class.and_then(|class| self.record(stub.as_ref(), class, address)).unzip();
         let digest = checked.as_ref().map(|checked| checked.record_digest);
+
         let leaf = SalvagedLeaf {
             hash,
             stub,
             class: class.unwrap_or(RetentionClass::Permanent),
             payload: payload.unwrap_or_default(),
-            record_digest: digest.or(address.map(|it| it.record_digest)).unwrap_or(Hash([0; 32])),
+            record_digest: digest.or(address.map(|stored| stored.record_digest)).unwrap_or(Hash([0; 32])),
             position: 0,
         };
         Found { leaf, checked, admission_at: address.and_then(|address| address.admission) }
@@ -87,16 +92,19 @@ impl<'a, H: Iterator<Item = Hash>> Leaves<'a, H> {
         class: RetentionClass,
         address: Option<StoredAddress>,
     ) -> Option<(Vec<u8>, CheckedLeaf)> {
-        let (copies, expected) = (self.copies, self.records[usize::from(class.number())]);
+        let copies = self.copies;
+        let expected = self.records[usize::from(class.number())];
         let addressed = address.map(|address| (address.record, address.record_bytes));
         let stated = copies.iter().filter_map(|copy| Some((expected, copy.stated_bytes(expected)?)));
         let mut locations = addressed.into_iter().chain(stated).peekable();
         let likeliest = locations.peek().copied();
+
         let found = locations.find_map(|(start, bytes)| {
             let stub = stub?;
             let mut payloads = copies.iter().filter_map(|copy| copy.payload(start, bytes));
             payloads.find_map(|payload| Some(((start, bytes), self.checked(stub, &payload)?, payload)))
         });
+
         if let Some((start, bytes)) = found.as_ref().map(|(location, ..)| *location).or(likeliest) {
             self.records[usize::from(class.number())] = start.after(bytes);
         }
@@ -116,6 +124,7 @@ impl<'a, H: Iterator<Item = Hash>> Leaves<'a, H> {
         // The expected frame may be a damaged one whose leaves were already yielded, so try the next too.
         let stated = self.copies.iter().filter_map(|copy| copy.stated_bytes(self.admissions));
         let skipped = stated.map(|bytes| self.admissions.after(bytes));
+
         addressed.into_iter().chain([self.admissions]).chain(skipped).find_map(|start| {
             self.copies.iter().find_map(|copy| {
                 let lengths = copy.stated_bytes(start).into_iter();
@@ -133,12 +142,16 @@ impl<'a, H: Iterator<Item = Hash>> Leaves<'a, H> {
         match KeptAdmission::decode(payload).ok()? {
             KeptAdmission::Derived(statement) => {
                 let digest = record_digest(*suite, &Blind::ZERO, &statement.state_digest.encode());
-                let is_signed =
-                    statement.signatures.iter().all(|it| statement.state_digest.verify(origin, it).is_ok());
+                let is_signed = statement
+                    .signatures
+                    .iter()
+                    .all(|signature| statement.state_digest.verify(origin, signature).is_ok());
                 (is_signed && digest == self.ahead.front()?.leaf.record_digest).then(|| (vec![0], None))
             }
             KeptAdmission::Admission { admission, absent, groups } => {
-                let (mut leaves, mut positions, mut digests) = (self.ahead.iter(), Vec::new(), Vec::new());
+                let mut leaves = self.ahead.iter();
+                let mut positions = Vec::new();
+                let mut digests = Vec::new();
                 for position in 0..u16::try_from(admission.record_count()).ok()? {
                     match absent.binary_search_by_key(&u32::from(position), |(absent, _)| *absent) {
                         Ok(at) => digests.push(absent[at].1),
@@ -148,6 +161,7 @@ impl<'a, H: Iterator<Item = Hash>> Leaves<'a, H> {
                         }
                     }
                 }
+
                 let covers =
                     GroupRoots::over(*suite, digests) == groups && groups.root(*suite) == admission.root;
                 let is_valid = covers && admission.verify_signature(*suite, origin).is_ok();
@@ -170,9 +184,11 @@ impl<H: Iterator<Item = Hash>> Iterator for Leaves<'_, H> {
             let found = self.read(hash);
             self.ahead.push_back(found);
         }
+
         let Some((start, payload, (positions, signer))) = self.admission() else {
             return Some(Group { leaves: vec![self.ahead.pop_front()?], admission: None, signer: None });
         };
+
         self.admissions = start.after(payload.len() as u64);
         let mut leaves: Vec<Found> = self.ahead.drain(..positions.len()).collect();
         leaves.iter_mut().zip(positions).for_each(|(found, position)| found.leaf.position = position);

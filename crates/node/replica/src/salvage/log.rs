@@ -39,6 +39,7 @@ impl Log {
             if entries.first().is_none_or(|entry| entry.index != copy.machine.next_index()) {
                 return Ok(false);
             }
+
             for stored in entries {
                 let Ok(entry) = decode_entry(&stored.bytes.into()) else { return Ok(false) };
                 match copy.machine.apply_entry(entry) {
@@ -49,6 +50,7 @@ impl Log {
                 }
             }
         }
+
         copy.machine.publish();
         Ok(true)
     }

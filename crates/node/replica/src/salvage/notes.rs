@@ -9,7 +9,8 @@ const DASH: &[u8] = "\u{2014} ".as_bytes();
 /// An origin's unverified checkpoints in these bytes, in order, each with the signature lines that parse.
 pub(super) fn notes_in(bytes: &[u8], origin: &str) -> Vec<Checkpoint> {
     let first_line = format!("{origin}\n");
-    let starts = bytes.windows(first_line.len()).enumerate().filter(|(_, it)| *it == first_line.as_bytes());
+    let starts =
+        bytes.windows(first_line.len()).enumerate().filter(|(_, window)| *window == first_line.as_bytes());
     starts.filter_map(|(start, _)| note_at(&bytes[start..])).collect()
 }
 

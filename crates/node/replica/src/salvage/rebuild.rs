@@ -53,22 +53,29 @@ impl Rebuild<'_> {
         if self.dir.exists() {
             fs::remove_dir_all(self.dir).map_err(|error| CopyError::io("remove", self.dir, &error))?;
         }
+
         let founding = self.roster.founding();
         let data_dir = open_dir(self.dir, founding)?;
         let OpenLedger { mut writer, view, checkpoints, .. } =
             muniment_storage::ledger::open(data_dir.disk(), &data_dir.ledger_dir(), data_dir.identity())?;
+
         let mut judge =
             Judge { replay: Replay::new(self.roster).with_storage(self.state_dir.storage()), previous: None };
-        let (mut losses, mut signers) = (Losses::default(), BTreeMap::new());
+        let mut losses = Losses::default();
+        let mut signers = BTreeMap::new();
+
         self.progress.begin(TreeSize(size), 0);
         let done = self.progress.check(size, judge.replay.view()).checked_leaves;
         let hashes =
             (0..size).zip(Hashes::new(founding.suite, self.copies, self.roots)).map(|(_, hash)| hash);
+
         for Group { leaves, admission, signer } in Leaves::new(founding, self.copies, hashes) {
             // A leaf that the ledger wrote itself is proven without an admission.
-            let is_own = |found: &Found| found.checked.as_ref().is_some_and(|it| it.record.is_none());
+            let is_own =
+                |found: &Found| found.checked.as_ref().is_some_and(|checked| checked.record.is_none());
             let admission = admission.or_else(|| (!leaves.iter().all(is_own)).then(Vec::new));
             let has_lost_admission = admission.as_ref().is_some_and(Vec::is_empty);
+
             for (index, found) in (writer.size().0..).zip(&leaves) {
                 let stub = found.leaf.stub.and_then(|stub| Stub::decode(&stub).ok());
                 match (&stub, &found.checked) {
@@ -84,16 +91,20 @@ impl Rebuild<'_> {
                     losses.not_in_state.insert(stub.map(|stub| stub.kind), LeafIndex(index));
                 }
             }
+
             let leaves: Vec<_> = leaves.into_iter().map(|found| found.leaf).collect();
             writer.append_salvaged(admission.as_deref(), &leaves)?;
             done.store(writer.size().0, Ordering::Relaxed);
         }
+
         writer.publish();
         let (ledger, position) = state.unwrap_or_else(|| judge.into_state());
         let state = ledger.view();
+
         let checked = signers.iter().map(|((key, bureau), leaf)| state.check_signer(*leaf, *bureau, key));
         let checked = checked.collect::<Result<Vec<_>, _>>().map_err(StartError::from)?;
         let wrong_signer = checked.into_iter().find_map(Result::err);
+
         let position = position.map(|at| log_id(at.raft_term.0, at.log_index.0));
         let machine = Machine::after(ledger, writer, view, position);
         Ok(Rebuilt { data_dir, copy: LocalCopy { machine, checkpoints }, losses, wrong_signer })
