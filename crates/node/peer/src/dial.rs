@@ -151,6 +151,7 @@ impl Dialler {
         let stream = muniment_io::dial::connect(&self.address).await?;
         tcp::send_promptly(&stream)?;
         tcp::detect_dead_peer(&stream)?;
+
         let connector = TlsConnector::from(Arc::clone(&self.config));
         let mut stream = connector.connect(self.server_name.clone(), stream).await?;
         if !self.greeting.is_empty() {
@@ -158,12 +159,14 @@ impl Dialler {
             stream.write_all(self.greeting).await.ok();
             stream.flush().await.ok();
         }
+
         // In TLS 1.3, the client's handshake ends before the server has checked its certificate. The server's
         // unprompted first frame (RFC 9113 3.4) shows that it accepts it. Waiting for that turns an alert
         // into a failed dial, with a reason and a back-off, instead of a connection that breaks later.
         if stream.fill_buf().await?.is_empty() {
             return Err(DialError::Closed);
         }
+
         let (_, session) = stream.get_ref();
         let chain = session.peer_certificates().unwrap_or_default();
         let guard = if self.is_for_lists { None } else { Some(self.trust.enter(chain, Purpose::Server)?.1) };
@@ -175,16 +178,19 @@ impl Dialler {
         let mut failures = self.failures();
         let before = failures.count;
         let address = &self.address;
+
         let Some(error) = error else {
             *failures = Failures::default();
             drop(failures);
             tracing::info!(address, failed = before, "connected to a peer");
             return;
         };
+
         failures.count = before.saturating_add(1);
         let pause = PAUSE_MIN.saturating_mul(1 << before.min(8)).min(PAUSE_MAX);
         failures.last = Some((error.clone(), Instant::now() + pause));
         drop(failures);
+
         if before == 0 {
             tracing::warn!(address, %error, "cannot connect to a peer; retrying");
         }

@@ -8,6 +8,22 @@
 //! loses its open connections; a message arrives only if it is from the node that it names, in this ledger.
 //!
 //! Must never: decide anything about records, write to the store, or interpret a message's payload.
+//!
+//! # Design
+//!
+//! - A connection over a limit is closed without a `GOAWAY`, which clients would report as a rate limit.
+//! - When a certificate in a connection's chain expires, the whole chain is verified again. The connection is not
+//!   simply closed, because the chain may be valid without that certificate.
+//! - A certificate's role is part of its URI, not an extension. Released nodes refuse a role that they do not
+//!   know, but would ignore an extension, and with it the restriction.
+//! - An outside certificate must have the segment `outside` in its URI (`docs/outside.md`). This keeps
+//!   certificates that were bound for other purposes from gaining access.
+//! - The peer port ignores the keys that the ledger revokes, so that consensus does not depend on the state.
+//! - Each CA's revocation list is accepted or refused on its own. Otherwise one bad list could block another that
+//!   revokes a stolen certificate.
+//! - The lists do not travel through the ledger, because an expired list can be the reason why it has stopped.
+//! - A fetched list can only renew an installed one. Otherwise any member could pass on an old list of a bureau
+//!   that no longer issues lists, and the other nodes would refuse all its certificates once that list expired.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
 

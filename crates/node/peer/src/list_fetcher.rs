@@ -82,6 +82,7 @@ impl ListFetcher {
                 transport.newer_lists(peer, versions).await
             }
         };
+
         fetched.unwrap_or_else(|reason| {
             tracing::debug!(node = self.asked.map(|node| node.0), reason, "cannot ask for revocation lists");
             Vec::new()

@@ -76,8 +76,9 @@ impl MemberLink {
     /// If the address is not `host:port`.
     pub fn new(options: MemberLinkOptions<'_>) -> Result<Arc<Self>, TransportError> {
         let MemberLinkOptions { ledger_id, member, address, trust, credentials, runtime } = options;
-        let (name, timings) =
-            (SpiffeId::node(&member.contact.trust_domain, &member.code), TransportTimings::default());
+        let name = SpiffeId::node(&member.contact.trust_domain, &member.code);
+        let timings = TransportTimings::default();
+
         let connect = || {
             let _on_that_runtime = runtime.enter();
             let dialler = dialler_of((member.node_id, &name, address), trust, credentials, &timings);
@@ -85,8 +86,10 @@ impl MemberLink {
                 channel((endpoint, dialler.for_client_port()), &timings, Lane::Bulk)
             })
         };
-        let (feed, calls) = (FeedServiceClient::new(connect()?), connect()?);
+        let feed = FeedServiceClient::new(connect()?);
+        let calls = connect()?;
         let feed = feed.max_decoding_message_size(FRAME_BYTES_MAX);
+
         Ok(Arc::new(Self {
             ledger_id,
             member: member.clone(),
@@ -125,10 +128,12 @@ impl MemberLink {
     pub async fn forward(&self, mut request: Request<Body>) -> Result<Response<Body>, ForwardError> {
         *request.version_mut() = Version::HTTP_2;
         let mut channel = self.calls.clone();
+
         let call = async {
             poll_fn(|context| channel.poll_ready(context)).await?;
             channel.call(request).await
         };
+
         call.await.map_err(|error| {
             let mut causes =
                 std::iter::successors(Some(&error as &dyn std::error::Error), |error| error.source());
@@ -155,7 +160,8 @@ fn failure(status: &tonic::Status) -> String {
 impl Feed for MemberLink {
     fn call(&self, payload: Bytes) -> BoxFuture<'static, Result<Bytes, String>> {
         let request = FetchRequest { ledger_id: Bytes::copy_from_slice(&self.ledger_id.0), payload };
-        let (mut feed, address) = (self.feed.clone(), self.address.clone());
+        let mut feed = self.feed.clone();
+        let address = self.address.clone();
         let call = self.runtime.spawn(async move {
             let response = timeout(CALL_MAX, feed.fetch(request)).await.map_err(|_| timed_out(CALL_MAX))?;
             response.map(|response| response.into_inner().payload).map_err(|status| failure(&status))

@@ -89,11 +89,13 @@ impl PeerProbe {
             Ok(diallers) => diallers,
             Err(error) => return ProbeResult { problems: vec![error.to_string()], ..ProbeResult::default() },
         };
+
         let dial = async |(node, dialler): &(NodeId, Dialler)| {
             dialler.probe().await.err().map(|error| (*node, error))
         };
         let failed: Vec<_> = join_all(diallers.iter().map(dial)).await.into_iter().flatten().collect();
         let has_majority = 2 * (diallers.len() + 1 - failed.len()) > diallers.len() + 1;
+
         let problem = |(node, error): &(NodeId, DialError)| match error {
             DialError::Alerted(_) if self.is_newcomer() => Some(format!("node {node}: {NOT_INVITED}")),
             DialError::Alerted(reason) => Some(format!(
@@ -104,6 +106,7 @@ impl PeerProbe {
             }
             error => (!has_majority).then(|| format!("cannot open a new connection to node {node}: {error}")),
         };
+
         let problems = failed.iter().filter_map(problem).collect();
         let mut failed: Vec<NodeId> = failed.into_iter().map(|(node, _)| node).collect();
         failed.sort_unstable();
@@ -112,15 +115,18 @@ impl PeerProbe {
 
     /// Presents each new certificate to all peers until they accept it, and records refusals. Never returns.
     pub async fn run(self, credentials: Arc<Credentials>) {
-        let (mut probed_chain, mut is_waiting) = (Vec::new(), false);
+        let mut probed_chain = Vec::new();
+        let mut is_waiting = false;
         // Each peer's latest response, if it gave one.
         let mut results: BTreeMap<NodeId, Result<(), String>> = BTreeMap::new();
+
         loop {
             sleep(POLL_INTERVAL).await;
             let chain = credentials.chain();
             if chain != probed_chain {
                 (probed_chain, results) = (chain, BTreeMap::new());
             }
+
             let diallers = self.diallers().unwrap_or_default();
             results.retain(|probed, _| diallers.iter().any(|(node, _)| node == probed));
             let open = diallers.iter().filter(|(node, _)| !matches!(results.get(node), Some(Ok(()))));
@@ -130,6 +136,7 @@ impl PeerProbe {
                 Err(DialError::Alerted(reason)) => Some((node, Err(reason))),
                 Err(_) => None,
             }));
+
             let refusal = results.iter().find_map(|(node, result)| Some((node, result.as_ref().err()?)));
             if self.is_newcomer() {
                 if let Some((node, _)) = refusal.filter(|_| !is_waiting) {
@@ -138,6 +145,7 @@ impl PeerProbe {
                 is_waiting = refusal.is_some();
                 continue;
             }
+
             if let Some((node, reason)) = refusal
                 && !credentials.was_refused()
             {

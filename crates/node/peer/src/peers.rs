@@ -65,14 +65,16 @@ impl Peers {
     pub fn get(&self, id: NodeId) -> Option<Peer> {
         let table = self.table.read();
         let mut peer = table.listed.get(&id)?.clone();
+
         let advertised = table.advertised.get(&id);
-        let peer_address = advertised.map(|it| &it.peer).filter(|address| !address.is_empty());
+        let peer_address = advertised.map(|given| &given.peer).filter(|address| !address.is_empty());
         if let Some(address) = self.configured.get(&id).or(peer_address) {
             peer.address.clone_from(address);
         }
-        if let Some(address) = advertised.map(|it| &it.client).filter(|address| !address.is_empty()) {
+        if let Some(address) = advertised.map(|given| &given.client).filter(|address| !address.is_empty()) {
             peer.client_address.clone_from(address);
         }
+
         Some(peer)
     }
 
@@ -85,7 +87,9 @@ impl Peers {
 
     /// Stores the addresses that a node advertises. They are ignored if one is not `host:port`.
     pub fn advertise(&self, id: NodeId, addresses: Advertised) {
-        let is_valid = [&addresses.peer, &addresses.client].iter().all(|it| it.is_empty() || is_address(it));
+        let is_valid = [&addresses.peer, &addresses.client]
+            .iter()
+            .all(|address| address.is_empty() || is_address(address));
         if is_valid && self.advertised_by(id) != addresses {
             let Advertised { peer, client } = &addresses;
             tracing::info!(node = id.0, peer, client, "a node advertises other addresses");

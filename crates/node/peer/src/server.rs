@@ -124,14 +124,19 @@ impl PeerServer {
     async fn listen(options: PeerServerOptions) -> Result<Self, PeerServerError> {
         let PeerServerOptions { ledger_id, me, peers, trust, credentials, listen, service, .. } = options;
         let config = server_config(&trust, &credentials, ServerPolicy::peers())?;
+
         let fault = |error| PeerServerError::Listen { address: listen, error };
         let listener = TcpListener::bind(listen).await.map_err(fault)?;
         let address = listener.local_addr().map_err(fault)?;
+
         let (stop, stopped) = watch::channel(false);
         let cutters = Arc::new(Mutex::new(Vec::new()));
+
         let mut incoming =
             accept(listener, config, Arc::clone(&trust), None, options.accept, &*options.supervisor);
-        let (port, closed) = (incoming.port(), incoming.closed());
+        let port = incoming.port();
+        let closed = incoming.closed();
+
         let listed = Arc::clone(&cutters);
         let incoming = incoming.inspect(move |connection| {
             if let Ok(connection) = connection {
@@ -140,6 +145,7 @@ impl PeerServer {
                 listed.extend(connection.cutter());
             }
         });
+
         let lanes = Lanes::new(&options.lanes);
         let handler = Handler { ledger_id, me, peers, trust, service, lanes, stopped: stopped.clone() };
         let server = Server::builder()
@@ -157,6 +163,7 @@ impl PeerServer {
                     .max_decoding_message_size(FRAME_BYTES_MAX)
                     .max_encoding_message_size(FRAME_BYTES_MAX),
             );
+
         let serving = async move {
             let served = server.serve_with_incoming_shutdown(incoming, end(stopped)).await;
             if let Err(error) = served {
@@ -187,6 +194,7 @@ impl PeerServer {
         if let Some(port) = port {
             port.close().await;
         }
+
         if timeout(deadline, &mut task).await.is_err() {
             let open = std::mem::take(&mut *cutters.lock());
             let cut = open.iter().filter(|connection| connection.cut()).count();
@@ -223,19 +231,23 @@ impl Handler {
         if bearer.role != Role::Node {
             return Err(Refused::NotNode { id });
         }
+
         let route = route.ok_or(Refused::NoRoute)?;
         if route.ledger_id[..] != self.ledger_id.0 {
             return Err(Refused::OtherLedger(self.ledger_id));
         }
+
         let (from, to) = (NodeId(route.from_node_id), NodeId(route.to_node_id));
         if to != self.me {
             return Err(Refused::OtherAddressee { me: self.me, to });
         }
+
         let peer = self.peers.get(from).filter(|peer| peer.bureau == bearer.bureau && peer.id == id);
         // A replaced CA can still issue a certificate in the name of its bureau's new node.
         if peer.is_none_or(|peer| bearer.is_former && peer.standing != Standing::Removed) {
             return Err(Refused::OtherSender { id, from });
         }
+
         let (peer, client) = (route.from_peer_address.clone(), route.from_client_address.clone());
         self.peers.advertise(from, Advertised { peer, client });
         self.peers.set_heartbeat_ms(from, route.from_heartbeat_ms);
@@ -276,6 +288,7 @@ impl Rpc for Handler {
             Ok((from, self.lanes.enter(lane, message.payload.len())?))
         });
         let (from, _permit) = admitted.map_err(|refused| self.refuse(&request, refused))?;
+
         let response = self.service.respond(from, request.into_inner().payload).await;
         let answered = response.is_some();
         Ok(Response::new(pb::CallResponse { answered, payload: response.unwrap_or_default() }))
@@ -289,6 +302,7 @@ impl Rpc for Handler {
     ) -> Result<Response<Self::AppendStream>, Status> {
         let bearer = bearer(&request);
         let first = timeout(FIRST_MESSAGE_TIMEOUT, request.get_mut().message()).await.unwrap_or(Ok(None))?;
+
         let admitted = first.ok_or(Refused::EmptyStream).and_then(|first| {
             let from = self.sender(bearer.as_deref(), first.route.as_ref())?;
             within_limit(&first.payload)?;
@@ -298,9 +312,11 @@ impl Rpc for Handler {
             Ok((from, first.payload, self.lanes.open_stream()?))
         });
         let (from, first, permit) = admitted.map_err(|refused| self.refuse(&request, refused))?;
+
         let fault = Fault::default();
         let rest = later_requests(request.into_inner(), fault.clone());
         let requests = futures::stream::iter([first]).chain(rest).take_until(end(self.stopped.clone()));
+
         let responses = self.service.respond_stream(from, requests.boxed());
         let responses = responses.map(|payload| Ok(pb::AppendResponse { payload }));
         let end = futures::stream::once(async move {
@@ -351,6 +367,7 @@ fn later_requests(
                 return None;
             }
         };
+
         let checked =
             if message.route.is_some() { Err(Refused::SecondRoute) } else { within_limit(&message.payload) };
         match checked {

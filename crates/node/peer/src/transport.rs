@@ -181,6 +181,7 @@ impl GrpcTransport {
         let unreachable = |reason: String| Unreachable { to, reason };
         let peer = self.options.peers.get(to).filter(|_| to != self.options.me);
         let peer = peer.ok_or_else(|| unreachable("it is not a node of this ledger".to_owned()))?;
+
         let mut links = self.links.lock();
         if links.get(&to).is_none_or(|link| link.address != peer.address) {
             // tonic spawns each connection's worker on the current runtime.
@@ -190,6 +191,7 @@ impl GrpcTransport {
             let (urgent, bulk) = (connect(Lane::Urgent)?, connect(Lane::Bulk)?);
             links.insert(to, Link { address: peer.address, urgent, bulk });
         }
+
         Ok(match lane {
             Lane::Urgent => links[&to].urgent.clone(),
             Lane::Bulk => links[&to].bulk.clone(),
@@ -230,6 +232,7 @@ pub(crate) fn dialler_of(
     let endpoint = Endpoint::from_shared(format!("https://{address}")).map_err(|_| fault())?;
     let host = endpoint.uri().host().ok_or_else(fault)?;
     let host = host.trim_start_matches('[').trim_end_matches(']').to_owned();
+
     // The name is only sent as SNI. The server is authenticated by its certificate's SPIFFE ID.
     let server_name = ServerName::try_from(host).map_err(|_| fault())?;
     let config = client_config(trust, credentials, name.clone())?;
@@ -271,6 +274,7 @@ pub(crate) fn channel(
         Lane::Urgent => (URGENT_WINDOW, URGENT_WINDOW, timings.keep_alive_timeout),
         Lane::Bulk => (BULK_STREAM_WINDOW, BULK_CONNECTION_WINDOW, timings.bulk_keep_alive_timeout),
     };
+
     endpoint
         .initial_stream_window_size(stream_window)
         .initial_connection_window_size(connection_window)
@@ -291,6 +295,7 @@ impl Transport for GrpcTransport {
             Lane::Bulk => (self.options.timings.bulk_call, pb::Lane::Bulk),
         };
         let route = Some(self.route_to(to));
+
         async move {
             let unreachable = |reason| Unreachable { to, reason };
             let mut client = client?;
@@ -300,12 +305,15 @@ impl Transport for GrpcTransport {
                     request.len()
                 )));
             }
+
             let message = pb::CallRequest { route, lane: on_wire.into(), payload: request };
             let mut message = tonic::Request::new(message);
             message.set_timeout(limit);
+
             let response = timeout(limit, client.call(message)).await;
             let response = response.map_err(|_| unreachable(timed_out(limit)))?;
             let response = response.map_err(|status| unreachable(description(&status)))?.into_inner();
+
             if response.answered {
                 Ok(response.payload)
             } else {
@@ -321,11 +329,14 @@ impl Transport for GrpcTransport {
         requests: BoxStream<'static, Bytes>,
     ) -> BoxStream<'static, Result<Bytes, Unreachable>> {
         let client = self.client(to, Lane::Bulk);
-        let (route, limit) = (self.route_to(to), self.options.timings.stream_response);
+        let route = self.route_to(to);
+        let limit = self.options.timings.stream_response;
+
         let opened = async move {
             let mut requests = requests;
             // Wait for the first request before dialling, because the caller may have none.
             let Some(first) = requests.next().await else { return futures::stream::empty().boxed() };
+
             let pending = ClosableRequests::new(requests);
             let responses = open(client, (to, route), first, pending.clone(), limit).await;
             match responses {
@@ -336,13 +347,16 @@ impl Transport for GrpcTransport {
                 }
             }
         };
+
         opened.flatten_stream().boxed()
     }
 
     fn set_roster(&self, roster: &Roster) {
         self.options.trust.set_roster(roster);
         self.options.peers.set_roster(roster);
-        self.links.lock().retain(|node, _| roster.standing(*node).is_some_and(|it| it != Standing::Removed));
+        self.links
+            .lock()
+            .retain(|node, _| roster.standing(*node).is_some_and(|standing| standing != Standing::Removed));
     }
 }
 
@@ -391,6 +405,7 @@ impl Responses {
                 }
             }
         });
+
         responses.boxed()
     }
 

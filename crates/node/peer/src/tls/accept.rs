@@ -145,9 +145,11 @@ pub fn accept(
     let (sender, connections) = mpsc::channel(WAITING_MAX);
     let open = Connections::new(options);
     let counts = open.counts().clone();
+
     let weak_ledger = ledger.as_ref().map_or_else(Weak::new, Arc::downgrade);
     let sweeping = sweep(open.downgrade(), Arc::downgrade(&trust), weak_ledger);
     supervisor.spawn("ending old connections", Box::pin(sweeping));
+
     let lingering = Semaphore::new(LINGERING_MAX);
     let accepting = AcceptLoop {
         acceptor: TlsAcceptor::from(config),
@@ -158,6 +160,7 @@ pub fn accept(
         lingering,
         logged: Mutex::default(),
     };
+
     let port = Port(supervisor.spawn("accepting connections", Box::pin(Arc::new(accepting).run(listener))));
     Incoming { connections, port: Some(port), counts }
 }
@@ -213,12 +216,14 @@ impl AcceptLoop {
                 accepted = listener.accept() => accepted,
                 () = self.connections.closed() => return,
             };
+
             match accepted {
                 Ok((stream, remote_address)) => {
                     let Some(handshake) = self.open.begin_handshake(remote_address.ip()) else {
                         tracing::debug!(%remote_address, "closed a connection: too many handshakes");
                         continue;
                     };
+
                     let id = handshake.id();
                     let connecting = Arc::clone(&self).connect(stream, remote_address, handshake);
                     self.open.set_handshake_task(id, tokio::spawn(connecting).abort_handle());
@@ -236,12 +241,14 @@ impl AcceptLoop {
         let result = timeout(limit, self.shake_hands(stream, remote_address)).await;
         // Release the slot now, so that a refused client that reads slowly does not block other handshakes.
         drop(handshake);
+
         let Failed { error, stream } = match result {
             // Sending fails only if the port is closing, and the connection is then dropped with it.
             Ok(Ok(connection)) => return drop(self.connections.send(connection).await),
             Ok(Err(failed)) => failed,
             Err(_) => HandshakeError::TimedOut(limit).into(),
         };
+
         let Some(reason) = error.reason() else { return };
         self.open.counts().count(reason);
         // Anyone can cause refusals in bulk, so a metric counts them and the log has one per second.
@@ -250,6 +257,7 @@ impl AcceptLoop {
         } else {
             tracing::warn!(%remote_address, %error, "refused a connection");
         }
+
         if let (Some(stream), Ok(_permit)) = (stream, self.lingering.try_acquire()) {
             linger(stream).await;
         }
@@ -270,14 +278,17 @@ impl AcceptLoop {
             Ok(0) | Err(_) => return Err(HandshakeError::Probe.into()),
             Ok(_) => {}
         }
+
         if let Some(what) = not_tls(start) {
             return Err(Failed { error: HandshakeError::NoTls(what), stream: Some(stream) });
         }
+
         tcp::send_promptly(&stream)?;
         let mut stream = match self.acceptor.accept(stream).into_fallible().await {
             Ok(stream) => stream,
             Err((error, stream)) => return Err(Failed { error: error.into(), stream: Some(stream) }),
         };
+
         let (_, session) = stream.get_ref();
         let (identity, guard) = match session.peer_certificates() {
             Some(chain) => {
@@ -292,10 +303,12 @@ impl AcceptLoop {
             }
             None => (None, self.trust.enter_anonymous()),
         };
-        let group = identity.as_ref().map_or(Group::Anonymous, |it| match it.role {
-            Role::Admin => Group::Administrators(it.bureau),
-            _ => Group::Bureau(it.bureau),
+
+        let group = identity.as_ref().map_or(Group::Anonymous, |bearer| match bearer.role {
+            Role::Admin => Group::Administrators(bearer.bureau),
+            _ => Group::Bureau(bearer.bureau),
         });
+
         match self.open.enter(group, guard.cutter()) {
             Ok(slot) => {
                 let info = ConnectionInfo { remote_address, identity, cutter: guard.cutter() };

@@ -67,11 +67,13 @@ pub fn server_config(
     if policy.http1 {
         alpn.push(b"http/1.1".to_vec());
     }
+
     let resolver = Arc::clone(credentials);
     let mut config = ServerConfig::builder_with_provider(provider())
         .with_protocol_versions(&[&TLS13])?
         .with_client_cert_verifier(Arc::new(ClientVerifier::new(Arc::clone(trust), policy)))
         .with_cert_resolver(resolver);
+
     config.alpn_protocols = alpn;
     config.session_storage = Arc::new(NoServerSessionStorage {});
     config.send_tls13_tickets = 0;
@@ -105,6 +107,7 @@ pub(crate) fn client_config_by(
         .dangerous()
         .with_custom_certificate_verifier(verifier)
         .with_client_cert_resolver(resolver);
+
     config.alpn_protocols = vec![b"h2".to_vec()];
     config.resumption = Resumption::disabled();
     config.enable_early_data = false;

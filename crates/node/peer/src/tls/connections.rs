@@ -170,7 +170,8 @@ impl Full {
 
 impl Connections {
     pub(super) fn new(options: AcceptOptions) -> Self {
-        let (counts, table) = (ClosedCounts::default(), Mutex::default());
+        let counts = ClosedCounts::default();
+        let table = Mutex::default();
         Self { shared: Arc::new(Shared { options, counts, table }) }
     }
 
@@ -189,16 +190,20 @@ impl Connections {
     /// Takes a slot for a handshake. At the cap it evicts one of the host with the most, so that no host can
     /// block all others, or else the oldest if that is slow. Otherwise `None`: the connection is closed.
     pub(super) fn begin_handshake(&self, from: IpAddr) -> Option<Handshake> {
-        let (mut table, host) = (self.shared.table.lock(), host(from));
+        let mut table = self.shared.table.lock();
+        let host = host(from);
+
         let mut evicted = None;
         if table.handshakes.len() >= self.shared.options.handshakes_max {
             self.shared.counts.count(Closed::Handshakes);
             let id = table.evictable_for(host)?;
             evicted = table.handshakes.remove(&id).and_then(|pending| pending.task);
         }
+
         let id = table.take_id();
         table.handshakes.insert(id, PendingHandshake { host, since: Instant::now(), task: None });
         drop(table);
+
         // Abort outside the lock, because an ending task takes it.
         evicted.iter().for_each(AbortHandle::abort);
         Some(Handshake { id, shared: Arc::clone(&self.shared) })
@@ -219,6 +224,7 @@ impl Connections {
         if table.open.len() >= connections_max {
             return Err(Full::Port(connections_max));
         }
+
         let own = table.of.get(&of).copied().unwrap_or_default();
         match of {
             Group::Bureau(bureau) | Group::Administrators(bureau) if own >= connections_per_bureau_max => {
@@ -229,6 +235,7 @@ impl Connections {
             }
             _ => {}
         }
+
         let id = table.take_id();
         let spoke = Arc::new(AtomicBool::new(false));
         table.open.insert(id, Open { cutter, since: Instant::now(), spoke: Arc::clone(&spoke) });
@@ -240,6 +247,7 @@ impl Connections {
     /// Cuts every connection that is too old, or has been silent for too long since its handshake.
     pub(super) fn sweep(&self) {
         let AcceptOptions { handshake_timeout, age_max, .. } = self.shared.options;
+
         for open in self.shared.table.lock().open.values() {
             let age = open.since.elapsed();
             let reason = if !open.spoke.load(Ordering::Relaxed) && age > handshake_timeout {
@@ -249,6 +257,7 @@ impl Connections {
             } else {
                 continue;
             };
+
             if open.cutter.cut() {
                 self.shared.counts.count(reason);
             }
@@ -280,8 +289,10 @@ impl Table {
         for pending in self.handshakes.values() {
             *of.entry(pending.host).or_default() += 1;
         }
+
         let own = of.get(&host).copied().unwrap_or_default();
         let (most, count) = of.into_iter().max_by_key(|(_, count)| *count)?;
+
         // Do not evict if the new handshake would give `host` just as many.
         let is_of_busiest_host = |pending: &PendingHandshake| count > own + 1 && pending.host == most;
         let (id, _) =

@@ -71,7 +71,8 @@ impl Credentials {
         expected: Option<ExpectedIdentity>,
     ) -> Result<Arc<Self>, CredentialsError> {
         let current = ArcSwap::from_pointee(read(certificate_file, key_file, expected.as_ref())?);
-        let (certificate_file, key_file) = (certificate_file.to_owned(), key_file.to_owned());
+        let certificate_file = certificate_file.to_owned();
+        let key_file = key_file.to_owned();
         let (was_refused, is_refused_by_peer) = Default::default();
         Ok(Arc::new(Self { certificate_file, key_file, expected, current, was_refused, is_refused_by_peer }))
     }
@@ -192,6 +193,7 @@ impl ExpectedIdentity {
             trust.remember(id, chain, *purpose);
             Ok(())
         });
+
         let uses: Vec<&str> = purposes.iter().map(|purpose| purpose.extended_key_usage()).collect();
         found.map_err(|found| {
             format!(
@@ -220,14 +222,17 @@ fn read(
 ) -> Result<CertifiedKey, CredentialsError> {
     let fault = |file: &Path, reason: String| CredentialsError { file: file.to_owned(), reason };
     let of_certificate = |reason: String| fault(certificate_file, reason);
+
     let chain = certificates(certificate_file).map_err(of_certificate)?;
     let key = private_key(key_file).map_err(|reason| fault(key_file, reason))?;
+
     let signing = provider().key_provider.load_private_key(key);
     let signing = signing.map_err(|_| {
         let reason =
             format!("the key is not usable; create a key and certificate with one of {KINDS_OF_KEYS}");
         fault(key_file, reason)
     })?;
+
     let certified = CertifiedKey::new(chain, signing);
     match certified.keys_match() {
         // If the key's type cannot be compared, a mismatch fails at the first handshake.
@@ -244,6 +249,7 @@ fn read(
         }
         Err(error) => return Err(of_certificate(error.to_string())),
     }
+
     expected.map_or(Ok(()), |expected| expected.check(&certified.cert)).map_err(of_certificate)?;
     Ok(certified)
 }

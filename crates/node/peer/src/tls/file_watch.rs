@@ -59,6 +59,7 @@ impl FileWatch {
                 poll();
                 poll
             });
+
             poll = match polled.await.map_err(JoinError::try_into_panic) {
                 Ok(poll) => poll,
                 Err(Ok(panic)) => std::panic::resume_unwind(panic),
@@ -89,14 +90,17 @@ impl Watched {
         // Credentials also depend on the revocation lists, but changes to those are logged separately.
         let own = self.source.own_files();
         let should_log = stamps.iter().take(own).ne(self.stamps.iter().take(own));
+
         if has_changed {
             (self.stamps, self.readings) = (stamps, READINGS);
         }
+
         // Unusable files may become usable without changing, such as a certificate that is not valid yet.
         if self.readings == 0 && self.fault.is_none() && !self.source.is_stale() {
             return;
         }
         self.readings = self.readings.saturating_sub(1);
+
         let what = self.source.what();
         match self.source.reload() {
             Ok(cut) => {

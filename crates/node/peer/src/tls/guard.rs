@@ -54,7 +54,9 @@ pub struct Cutter(Weak<Bearer>);
 impl OpenConnections {
     pub(super) fn enter(&self, chain: Vec<CertificateDer<'static>>, purpose: Purpose) -> Guard {
         let verify_at = AtomicU64::new(next_expiry(&chain, UnixTime::now()));
-        let (cut, reader, writer) = (AtomicBool::new(false), AtomicWaker::new(), AtomicWaker::new());
+        let cut = AtomicBool::new(false);
+        let reader = AtomicWaker::new();
+        let writer = AtomicWaker::new();
         let bearer = Arc::new(Bearer { chain, purpose, verify_at, cut, reader, writer });
         let mut table = self.shared.lock();
         let id = table.next;

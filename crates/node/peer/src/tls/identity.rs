@@ -125,7 +125,9 @@ impl Identity {
         let SpiffeId { trust_domain, role, name } = id;
         let certificate = Sha256::digest(der).into();
         let (key, expires_at) = parse_x509_certificate(der)
-            .map(|(_, it)| (Sha256::digest(it.public_key().raw).into(), it.validity().not_after.timestamp()))
+            .map(|(_, parsed)| {
+                (Sha256::digest(parsed.public_key().raw).into(), parsed.validity().not_after.timestamp())
+            })
             .expect("its name was read from it");
         Self { bureau, trust_domain, role, name, certificate, key, expires_at, is_former, is_outside: false }
     }
@@ -161,11 +163,13 @@ fn only_uri(der: &[u8]) -> Result<String, IdentityError> {
     if !rest.is_empty() {
         return Err(IdentityError::Malformed(format!("{} trailing bytes", rest.len())));
     }
+
     // This also fails if the extension occurs twice.
     let names = certificate
         .subject_alternative_name()
         .map_err(|error| IdentityError::Malformed(error.to_string()))?
         .map_or(&[][..], |extension| &extension.value.general_names);
+
     let mut uris = Vec::new();
     for name in names {
         match name {
@@ -177,6 +181,7 @@ fn only_uri(der: &[u8]) -> Result<String, IdentityError> {
             _ => {}
         }
     }
+
     let [uri] = uris[..] else { return Err(IdentityError::UriNames(uris.len())) };
     Ok(uri.to_owned())
 }

@@ -119,11 +119,12 @@ impl LedgerTrust {
     pub(super) fn cut_refused(&self, now: UnixTime) {
         for (identity, connections) in self.open_issued() {
             if let Err(refusal) = self.verify_issued(&identity)
-                && connections.iter().filter(|it| it.cut()).count() > 0
+                && connections.iter().filter(|connection| connection.cut()).count() > 0
             {
                 tracing::warn!(%refusal, "closed its open connections");
             }
         }
+
         for bearer in self.open.bearers() {
             if let Some(Err(refusal)) = bearer.chain.first().and_then(|leaf| self.verify(leaf, now))
                 && bearer.cut()

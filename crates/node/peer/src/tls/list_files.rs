@@ -57,6 +57,7 @@ impl ListFiles {
         for (number, files) in &self.by_bureau {
             listed.files.extend(files.iter().map(|file| (Owner::Number(*number), file.clone())));
         }
+
         for directory in &self.directories {
             match entries(directory) {
                 Ok(files) => files.into_iter().for_each(|file| match code_of(&file) {
@@ -72,6 +73,7 @@ impl ListFiles {
                 }),
             }
         }
+
         listed
     }
 }

@@ -152,6 +152,7 @@ impl RevocationLists {
     /// expired list replaces a valid one. A faulty list is reported, and does not block the others.
     pub(super) fn load(files: &[PathBuf], signers: &Signers<'_>, current: &Self) -> (Self, Findings) {
         let (found, mut findings) = find(files, signers);
+
         // A list that does not name its signing key replaces all of its issuer's lists that left the files.
         let is_replaced = |(issuer, _): &Scope| {
             found.keys().any(|(name, [authority, _])| name == issuer && authority.is_empty())
@@ -163,6 +164,7 @@ impl RevocationLists {
                 (scope.clone(), ScopeLists { is_in_files, ..entry.clone() })
             })
             .collect();
+
         for (scope, found) in found {
             let entry = match current.0.get(&scope) {
                 Some(used) => {
@@ -174,6 +176,7 @@ impl RevocationLists {
             };
             lists.insert(scope, entry);
         }
+
         (Self(lists), findings)
     }
 
@@ -226,13 +229,17 @@ fn advice(error: &webpki::Error) -> String {
         }
         _ => return error.to_string(),
     };
+
     format!("{what} ({error})")
 }
 
 /// The lists in the files that are for one CA and its intermediate CAs.
 fn find(files: &[PathBuf], signers: &Signers<'_>) -> (BTreeMap<Scope, Vec<RevocationList>>, Findings) {
-    let (mut found, mut findings, mut seen) = (BTreeMap::new(), Findings::default(), Vec::new());
+    let mut found = BTreeMap::new();
+    let mut findings = Findings::default();
+    let mut seen = Vec::new();
     let subject = signers.ca.subject();
+
     for file in files {
         let about = |reason| RevocationError { file: file.clone(), reason };
         let (lists, damaged) = read(file).unwrap_or_else(|reason| (Vec::new(), vec![reason]));
@@ -251,6 +258,7 @@ fn find(files: &[PathBuf], signers: &Signers<'_>) -> (BTreeMap<Scope, Vec<Revoca
         }
         findings.faults.extend(damaged.into_iter().map(about));
     }
+
     let has_list = found.keys().any(|(issuer, _)| issuer == subject.as_raw());
     if let Some(file) = files.first().filter(|_| !has_list && findings.faults.is_empty()) {
         let about = |cause: &str| RevocationError {
@@ -259,19 +267,22 @@ fn find(files: &[PathBuf], signers: &Signers<'_>) -> (BTreeMap<Scope, Vec<Revoca
         };
         let refused = "so that CA's certificates are refused; add its list";
         match &seen[..] {
-            [Signer::Other(code), rest @ ..] if rest.iter().all(|it| matches!(it, Signer::Other(_))) => {
+            [Signer::Other(code), rest @ ..]
+                if rest.iter().all(|signer| matches!(signer, Signer::Other(_))) =>
+            {
                 findings.faults.push(about(&format!("; this is the file of bureau {code}")));
             }
-            _ if seen.iter().any(|it| matches!(it, Signer::SameName)) => {
+            _ if seen.iter().any(|signer| matches!(signer, Signer::SameName)) => {
                 let cause = format!(" (one has its name, but the bureau's CA did not sign it), {refused}");
                 findings.gaps.push(about(&cause));
             }
-            _ if seen.iter().any(|it| matches!(it, Signer::Sibling)) => {
+            _ if seen.iter().any(|signer| matches!(signer, Signer::Sibling)) => {
                 findings.gaps.push(about(&format!(" (only from another CA of that bureau), {refused}")));
             }
             _ => findings.gaps.push(about(&format!(", {refused}"))),
         }
     }
+
     (found, findings)
 }
 
@@ -313,9 +324,11 @@ fn add<'a>(
         if of_bureau.iter().any(|sibling| has_signed(sibling, &list)) {
             return Ok(Signer::Sibling);
         }
+
         if let Some((code, _)) = of_others.iter().find(|(_, other)| has_signed(other, &list)) {
             return Ok(Signer::Other(code));
         }
+
         if list.issuer().as_raw() == ca.subject().as_raw() {
             let key = issuer_key(list.extensions());
             if key.is_some() && key == own_key(ca.extensions()) {
@@ -325,8 +338,10 @@ fn add<'a>(
         }
         check_issuer_signature(&list, issuers)?;
     }
+
     let (scope, found) = usable(der, &list, file)?;
     let others = lists.entry(scope).or_default();
+
     // The bureau's CA has one key. An intermediate CA may have several, with a list for each.
     if others.iter().any(|other| other.age != found.age && found.key.is_none() && !is_of_ca) {
         return Err(format!(
@@ -336,6 +351,7 @@ fn add<'a>(
             list.issuer()
         ));
     }
+
     others.push(found);
     Ok(Signer::Wanted)
 }
@@ -351,18 +367,25 @@ fn usable(
         let how = "issue a version 2 list (in OpenSSL's configuration: `crlnumber` and `crl_extensions`)";
         return Err(format!("it is a version 1 list; {how}"));
     }
+
     let extension = |oid: &Oid<'_>| {
         let found = list.extensions().iter().find(|extension| extension.oid == *oid);
         found.map_or_else(Vec::new, |extension| extension.value.to_vec())
     };
     let parts = [&AUTHORITY_KEY_IDENTIFIER, &ISSUING_DISTRIBUTION_POINT].map(extension);
     let scope = (list.issuer().as_raw().to_vec(), parts);
-    let (issued, now) = (list.last_update().timestamp(), ASN1Time::now().timestamp());
+
+    let issued = list.last_update().timestamp();
+    let now = ASN1Time::now().timestamp();
     let age = (issued.min(now), list.crl_number().cloned().unwrap_or_default());
-    let (key, end) = (issuer_key(list.extensions()), list.next_update().map(|end| end.timestamp()));
+    let key = issuer_key(list.extensions());
+    let end = list.next_update().map(|end| end.timestamp());
+
     let owned = OwnedCertRevocationList::from_der(der).map_err(|error| advice(&error))?;
     let was_ahead = issued > now;
-    let (issuer, signature) = (list.issuer().to_string(), list.signature_value.data.to_vec());
+    let issuer = list.issuer().to_string();
+    let signature = list.signature_value.data.to_vec();
+
     let found = RevocationList {
         list: owned.into(),
         der: Bytes::copy_from_slice(der),
@@ -407,6 +430,7 @@ impl ScopeLists {
         let found = Self::new(found);
         let (new, used) = (&found.list, &self.list);
         let both = "certificates revoked by either are refused";
+
         let reason = if used.is_newer_than(new) && used.is_clearly_newer_than(new) {
             format!("is older than list {}, which stays in use", used.age.1)
         } else if used.is_newer_than(new) {
@@ -417,8 +441,10 @@ impl ScopeLists {
             let Self { list, others, .. } = self.clone();
             return found.with_others(others.into_iter().chain([list]));
         };
+
         let reason = format!("list {} of {} {reason}", new.age.1, new.issuer);
         faults.push(RevocationError { file: new.file.clone(), reason });
+
         let Self { list, others, .. } = found;
         Self { is_in_files: true, ..self.clone() }.with_others(others.into_iter().chain([list]))
     }
@@ -452,8 +478,10 @@ fn check_issuer_signature(
     let key = issuer_key(list.extensions());
     let is_named = |issuer: &&X509Certificate<'_>| {
         let own = own_key(issuer.extensions());
-        issuer.subject().as_raw() == list.issuer().as_raw() && (key.is_none() || own.is_none() || key == own)
+        let may_be_its_key = key.is_none() || own.is_none() || key == own;
+        issuer.subject().as_raw() == list.issuer().as_raw() && may_be_its_key
     };
+
     let mut named = issuers.iter().filter(is_named).peekable();
     if named.peek().is_none() || named.any(|issuer| list.verify_signature(issuer.public_key()).is_ok()) {
         return Ok(());
@@ -486,10 +514,13 @@ fn read(file: &Path) -> Result<(Vec<CertificateRevocationListDer<'static>>, Vec<
     if bytes.first() == Some(&0x30) {
         return Ok((vec![CertificateRevocationListDer::from(bytes)], Vec::new()));
     }
+
     let begins = |at: &usize| bytes[*at..].starts_with(BEGIN);
     let begins: Vec<usize> = (0..bytes.len()).filter(begins).collect();
     let ends = begins.iter().skip(1).copied().chain([bytes.len()]);
-    let (mut lists, mut damaged) = (Vec::new(), Vec::new());
+
+    let mut lists = Vec::new();
+    let mut damaged = Vec::new();
     // Parse each section separately, because valid lists may follow a damaged one.
     for section in begins.iter().zip(ends).map(|(begin, end)| &bytes[*begin..end]) {
         match CertificateRevocationListDer::from_pem_slice(section) {
@@ -497,6 +528,7 @@ fn read(file: &Path) -> Result<(Vec<CertificateRevocationListDer<'static>>, Vec<
             Err(_) => damaged.push(pem::fault(section, pem::Wanted::RevocationList)),
         }
     }
+
     if begins.is_empty() {
         Err(pem::fault(&bytes, pem::Wanted::RevocationList))
     } else {

@@ -186,7 +186,8 @@ pub enum Refusal {
 #[must_use]
 pub fn out_of_date(ca_certificate: &[u8]) -> Option<String> {
     let (_, certificate) = parse_x509_certificate(ca_certificate).ok()?;
-    let (validity, now) = (certificate.validity(), ASN1Time::now());
+    let validity = certificate.validity();
+    let now = ASN1Time::now();
     if now > validity.not_after {
         Some(format!("it expired on {}, and now it is {now}", validity.not_after))
     } else if now < validity.not_before {
@@ -241,14 +242,17 @@ impl Trust {
             reloading: Mutex::new(()),
             undecided: Undecided::default(),
         };
+
         let mut seen: Vec<(String, Vec<u8>)> = Vec::new();
         for about in roster.founding().founders.iter().map(|founder| BureauTrust::of(founder, true)) {
-            let (domain, key) = (about.trust_domain.clone(), Bureau::open(about)?.1);
+            let domain = about.trust_domain.clone();
+            let key = Bureau::open(about)?.1;
             if let Some((other, _)) = seen.iter().find(|other| other.0 == domain || other.1 == key) {
                 return Err(TrustError::Shared(other.clone(), domain));
             }
             seen.push((domain, key));
         }
+
         trust.set_authorities(roster, |_, _| {});
         trust.load_first_lists()?;
         Ok(Arc::new(trust))
@@ -266,11 +270,14 @@ impl Trust {
     /// `prepare` is called with each new CA and the full set, before that CA verifies any certificate.
     fn set_authorities(&self, roster: &Roster, prepare: impl Fn(&Bureau, &[Arc<Bureau>])) {
         let _guard = self.reloading.lock();
+
         let is_removed = |node: &NodeEntry| roster.standing(node.node_id) == Some(Standing::Removed);
         let mut wanted: Vec<BureauTrust> =
             roster.nodes().map(|node| BureauTrust::of(node, is_removed(node))).collect();
         wanted.sort_by_key(|about| about.is_former);
-        let (known, mut bureaus) = (self.bureaus.load_full(), Vec::<Arc<Bureau>>::new());
+
+        let known = self.bureaus.load_full();
+        let mut bureaus = Vec::<Arc<Bureau>>::new();
         for about in wanted {
             let is_same = |other: &BureauTrust| {
                 other.trust_domain == about.trust_domain && other.ca_certificate == about.ca_certificate
@@ -278,6 +285,7 @@ impl Trust {
             if bureaus.iter().any(|bureau| is_same(&bureau.about)) {
                 continue;
             }
+
             match known.iter().find(|bureau| bureau.about == about) {
                 Some(bureau) => bureaus.push(Arc::clone(bureau)),
                 None => match Bureau::open(about) {
@@ -287,6 +295,7 @@ impl Trust {
                 },
             }
         }
+
         if bureaus.iter().map(|bureau| &bureau.about).ne(known.iter().map(|bureau| &bureau.about)) {
             let is_new = |bureau: &&Arc<Bureau>| !known.iter().any(|old| Arc::ptr_eq(old, bureau));
             bureaus.iter().filter(is_new).for_each(|new| prepare(new, &bureaus));
@@ -344,6 +353,7 @@ impl Trust {
     ) -> Result<Identity, Refusal> {
         let leaf = chain.first().ok_or(Refusal::NoCertificate)?;
         let id = SpiffeId::of_certificate(leaf)?;
+
         let mut refusal = None;
         for bureau in self.bureaus.load().iter().filter(|bureau| bureau.about.trust_domain == id.trust_domain)
         {
@@ -359,6 +369,7 @@ impl Trust {
                 Err(_) => {}
             }
         }
+
         match refusal {
             Some(error) => Err(Refusal::Chain { id, error }),
             None => Err(IdentityError::UnknownTrustDomain(id.trust_domain).into()),
@@ -374,6 +385,7 @@ impl Trust {
         now: UnixTime,
     ) -> Result<(), webpki::Error> {
         let (leaf, intermediates) = chain.split_first().ok_or(webpki::Error::UnknownIssuer)?;
+
         let lists = revocations.lists_for(chain);
         let revocation = RevocationOptionsBuilder::new(&lists).ok().map(|options| {
             options
@@ -382,19 +394,23 @@ impl Trust {
                 .with_expiration_policy(expiration)
                 .build()
         });
+
         let usage = match purpose {
             Purpose::Server => KeyUsage::server_auth(),
             Purpose::Client => KeyUsage::client_auth(),
         };
+
         // rustls' own verifiers do not fit: the one for servers requires a host name in the certificate, and
         // both hide the lists that a reload must check again.
         let leaf = EndEntityCert::try_from(leaf)?;
         let algorithms = self.provider.signature_verification_algorithms.all;
         let roots = &bureau.roots.roots;
         let path = leaf.verify_for_usage(algorithms, roots, intermediates, now, usage, revocation, None)?;
+
         if lists.is_empty() && bureau.list_file.load().is_some() {
             return Err(webpki::Error::UnknownRevocationStatus);
         }
+
         let below = path.intermediate_certificates().map(|issuer| issuer.der());
         for certificate in chain.iter().take(1).map(|leaf| CertificateDer::from(&**leaf)).chain(below) {
             let Ok((_, certificate)) = parse_x509_certificate(&certificate) else { continue };
@@ -405,6 +421,7 @@ impl Trust {
                 return Err(webpki::Error::CertRevoked);
             }
         }
+
         // Remember only the verified path, because other certificates in the chain prove nothing.
         let mut issuers = bureau.issuers.lock();
         for issuer in path.intermediate_certificates() {
@@ -412,6 +429,7 @@ impl Trust {
                 issuers.insert(issuer.der().to_vec());
             }
         }
+
         Ok(())
     }
 
@@ -434,7 +452,8 @@ impl Trust {
 
     /// Remembers a valid chain, so that new lists can be checked to cover it.
     pub(super) fn remember(&self, id: &SpiffeId, chain: &[CertificateDer<'_>], purpose: Purpose) {
-        if let Some(bureau) = self.bureaus.load().iter().find(|it| it.about.trust_domain == id.trust_domain)
+        if let Some(bureau) =
+            self.bureaus.load().iter().find(|bureau| bureau.about.trust_domain == id.trust_domain)
             && let Some(Ok((_, leaf))) = chain.first().map(|leaf| parse_x509_certificate(leaf))
         {
             let mut newest = bureau.newest.lock();
@@ -442,6 +461,7 @@ impl Trust {
                 newest.insert(id.to_string(), chain[0].to_vec());
             }
             drop(newest);
+
             let issuer = (leaf.issuer().as_raw().to_vec(), issuer_key(leaf.extensions()));
             let chain = chain.iter().map(|certificate| certificate.clone().into_owned()).collect();
             let mut last = bureau.last.lock();
@@ -504,6 +524,7 @@ impl Bureau {
     fn open(about: BureauTrust) -> Result<(Self, Vec<u8>), TrustError> {
         let BureauTrust { trust_domain, ca_certificate, .. } = &about;
         let fault = |reason| TrustError::CaCertificate { trust_domain: trust_domain.clone(), reason };
+
         let key = {
             let (_, ca) = parse_x509_certificate(ca_certificate).map_err(|error| fault(error.to_string()))?;
             if !ca.is_ca() {
@@ -511,8 +532,10 @@ impl Bureau {
             }
             ca.public_key().raw.to_vec()
         };
+
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from(ca_certificate.clone())).map_err(|error| fault(error.to_string()))?;
+
         let revocations = ArcSwap::from_pointee(RevocationLists::default());
         let (list_file, deny_list, last, newest, issuers) = Default::default();
         Ok((Self { about, roots, revocations, list_file, deny_list, last, newest, issuers }, key))
@@ -527,6 +550,7 @@ fn describe(error: &webpki::Error) -> String {
         let time = seconds.and_then(|seconds| ASN1Time::from_timestamp(seconds).ok());
         time.map_or_else(|| "an unknown time".to_owned(), |time| time.to_string())
     };
+
     match (error, missing_list(error)) {
         (_, Some(list)) => format!("has an unknown revocation status: {list} ({error})"),
         (webpki::Error::CertNotValidYet { time, not_before }, _) => {
@@ -558,6 +582,7 @@ fn cause(error: &webpki::Error) -> String {
         }
         _ => return error.to_string(),
     };
+
     cause.to_owned()
 }
 

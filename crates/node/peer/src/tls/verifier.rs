@@ -61,13 +61,16 @@ impl ClientCertVerifier for ClientVerifier {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
-        if let Some(verified) = self.policy.ledger.as_ref().and_then(|it| it.verify(end_entity, now)) {
+        if let Some(verified) = self.policy.ledger.as_ref().and_then(|ledger| ledger.verify(end_entity, now))
+        {
             return verified.map(|_| ClientCertVerified::assertion()).map_err(alert);
         }
+
         let chain = chain(end_entity, intermediates);
         let verified = self.trust.verify(&chain, Purpose::Client, now);
         verified.as_ref().err().into_iter().for_each(|refusal| self.trust.undecided.record(refusal));
         let identity = verified.map_err(alert)?;
+
         if identity.is_former || !self.policy.names.contains(&identity.spiffe_id()) {
             Refusal::unless_role(&identity, &self.policy.roles).map_err(alert)?;
         }
@@ -159,6 +162,7 @@ fn alert(refusal: Refusal) -> Error {
         Refusal::Outside { reason: NotPinned::Undecided, .. } => return Error::General(refusal.to_string()),
         _ => return CertificateError::Other(OtherError(Arc::new(refusal))).into(),
     };
+
     match *error {
         webpki::Error::CertExpired { time, not_after } => {
             CertificateError::ExpiredContext { time, not_after }.into()

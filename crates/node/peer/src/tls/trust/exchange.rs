@@ -106,6 +106,7 @@ impl Trust {
         if is_renewed {
             self.cut_invalid();
         }
+
         refusals
     }
 
@@ -158,6 +159,7 @@ impl Trust {
                 }
             }
         }
+
         (verified, refusals)
     }
 }
@@ -165,7 +167,8 @@ impl Trust {
 impl Bureau {
     /// Adds those of the fetched lists that are its own and authentic. The caller must hold `Trust::reloading`.
     pub(super) fn restore(&self, fetched: &[SignedList]) {
-        let (ca, lists) = (self.ca(), self.revocations.load_full());
+        let ca = self.ca();
+        let lists = self.revocations.load_full();
 
         for scope in lists.scopes(&ca) {
             let own = fetched.iter().filter(|list| list.scope == scope.id);

@@ -55,6 +55,7 @@ impl ListState {
                 Some(RevocationError { file: setting.file, reason: format!("cannot read `crls`: {reason}") })
             }
         });
+
         let mut listed = self.files.load().list();
         listed.faults.extend(fault);
         listed
@@ -87,16 +88,21 @@ impl Trust {
     pub fn reload_revocations(&self) -> Result<usize, RevocationErrors> {
         let _guard = self.reloading.lock();
         self.lists.is_stale.store(false, Ordering::Relaxed);
-        let (listed, all) = (self.lists.list(), self.bureaus.load());
+
+        let listed = self.lists.list();
+        let all = self.bureaus.load();
         let mut findings = unassigned(&listed, &all);
         all.iter().for_each(|bureau| findings.extend(self.reload_lists(bureau, &listed, &all)));
+
         let Findings { mut faults, gaps, remarks } = findings;
         faults.extend(gaps);
         faults.dedup();
         self.lists.was_refused.store(!faults.is_empty(), Ordering::Relaxed);
+
         let remarks = Arc::new(remarks.iter().map(ToString::to_string).collect::<BTreeSet<_>>());
         let before = self.lists.remarks.swap(Arc::clone(&remarks));
         remarks.difference(&before).for_each(|remark| tracing::warn!("{remark}"));
+
         let cut = self.cut_invalid();
         if faults.is_empty() { Ok(cut) } else { Err(RevocationErrors(faults)) }
     }
@@ -104,7 +110,9 @@ impl Trust {
     /// A mistake in the files must neither lock a bureau out nor end its revocation checks. So its first
     /// lists apply only once they are complete, and its last ones stay if the files disappear.
     fn reload_lists(&self, bureau: &Bureau, listed: &Listed, all: &[Arc<Bureau>]) -> Findings {
-        let (files, before, code) = (bureau.files(listed), bureau.list_file.load_full(), &bureau.about.code);
+        let files = bureau.files(listed);
+        let before = bureau.list_file.load_full();
+        let code = &bureau.about.code;
         let Some(first) = files.first() else {
             let gone = |file: Arc<PathBuf>| RevocationError {
                 file: PathBuf::clone(&file),
@@ -114,16 +122,19 @@ impl Trust {
             };
             return Findings { faults: before.map(gone).into_iter().collect(), ..Findings::default() };
         };
+
         let (lists, mut findings) = bureau.load_lists(&files, all);
         if findings.is_complete() {
             findings.faults.extend(self.uncovered(bureau, &lists.in_files(), first));
         }
+
         if before.is_some() || findings.is_complete() {
             bureau.use_lists(lists, first);
         } else {
             let reason = format!("this process checks no list of bureau {code} until that is fixed");
             findings.gaps.push(RevocationError { file: first.clone(), reason });
         }
+
         findings
     }
 
@@ -133,19 +144,23 @@ impl Trust {
         let now = UnixTime::now();
         let open = self.open.bearers();
         let newest = bureau.newest.lock().clone();
+
         let is_newest = |shown: &Arc<PresentedChain>| newest.values().any(|leaf| **leaf == *shown.chain[0]);
         let last = bureau.last.lock();
         let last: Vec<_> = last.values().filter(|shown| is_newest(shown)).cloned().collect();
         let open = open.iter().map(|bearer| (&bearer.chain, bearer.purpose));
+
         for (chain, purpose) in open.chain(last.iter().map(|last| (&last.chain, last.purpose))) {
             let Some(Ok(id)) = chain.first().map(|leaf| SpiffeId::of_certificate(leaf)) else { continue };
             let verify = |lists: &RevocationLists| {
                 let lists = (lists, ExpirationPolicy::Enforce);
                 self.verify_under(bureau, lists, chain, purpose, now)
             };
+
             if id.trust_domain != bureau.about.trust_domain || verify(&bureau.revocations.load()).is_err() {
                 continue;
             }
+
             if let Err(error) = verify(lists)
                 && error != webpki::Error::CertRevoked
             {
@@ -156,6 +171,7 @@ impl Trust {
                 return Some(RevocationError { file: file.to_owned(), reason });
             }
         }
+
         None
     }
 
@@ -215,10 +231,12 @@ fn unassigned(listed: &Listed, all: &[Arc<Bureau>]) -> Findings {
         reason: "the file is ignored; name it CODE.crl, with its bureau's code".to_owned(),
     };
     findings.remarks.extend(listed.misnamed.iter().map(misnamed));
+
     let known = authorities(all, |bureau| !bureau.about.is_former);
     for (owner, file) in &listed.files {
         let about = |reason| RevocationError { file: file.clone(), reason };
         let of_owner: Vec<_> = all.iter().filter(|bureau| bureau.is(owner)).collect();
+
         if of_owner.is_empty() {
             match check_waiting(file, &known) {
                 Ok(None) => findings.remarks.push(about(format!(
@@ -234,12 +252,13 @@ fn unassigned(listed: &Listed, all: &[Arc<Bureau>]) -> Findings {
             findings.remarks.push(about(format!("{owner} has left the ledger; remove its file from `crls`")));
         }
     }
+
     findings
 }
 
 /// The CA certificates that are wanted, with the codes of their bureaus.
 fn authorities(all: &[Arc<Bureau>], is_wanted: impl Fn(&Bureau) -> bool) -> Vec<(&str, X509Certificate<'_>)> {
-    all.iter().filter(|it| is_wanted(it)).map(|bureau| (&*bureau.about.code, bureau.ca())).collect()
+    all.iter().filter(|bureau| is_wanted(bureau)).map(|bureau| (&*bureau.about.code, bureau.ca())).collect()
 }
 
 impl Bureau {
