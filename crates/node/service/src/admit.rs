@@ -68,14 +68,17 @@ pub(crate) fn decode_into(
             .or_else(|_| record::check_rules(record, in_force()))
     };
     decoded.and_then(within_rules).map_err(|error| FieldError::from(error).within("record"))?;
+
     if record.submitter != caller.bureau.0 {
         let detail = format!("is not bureau {}, to which the caller's certificate belongs", caller.bureau);
         return Err(FieldError::new(Reason::NotPermitted, "record.submitter", detail));
     }
+
     let kind = record::kind(record);
     kind.into_iter().try_for_each(|kind| check_role(caller, kind, record))?;
     check_licence(service, record).map_err(|error| FieldError::from(error).within("record"))?;
     check_import_position(service, record)?;
+
     if let Some(objection) = record.body.as_ref().and_then(|body| service.node.member().ok()?.objection(body))
     {
         let name = kind.map_or("body", |kind| kind.row().name);
@@ -120,13 +123,15 @@ fn check_role(caller: &Caller, kind: Kind, record: &records::Record) -> Result<(
         return Ok(());
     }
 
-    let (role, field) = (caller.role, || format!("record.{}", kind.row().name));
+    let role = caller.role;
+    let field = || format!("record.{}", kind.row().name);
     if rights::is_for_administrators(kind)
         && let Some((reason, detail)) = caller.lacks_admin()
     {
         let detail = format!("governs the ledger or a bureau's signing keys, which {detail}");
         return Err(FieldError::new(reason, field(), detail));
     }
+
     let field = if !rights::may_submit(role, kind) {
         field()
     } else if record.stream.as_ref().is_some_and(|stream| !rights::may_use_stream(role, &stream.id)) {
@@ -134,6 +139,7 @@ fn check_role(caller: &Caller, kind: Kind, record: &records::Record) -> Result<(
     } else {
         return Ok(());
     };
+
     Err(FieldError::new(
         Reason::NotPermitted,
         field,
@@ -149,7 +155,9 @@ pub(crate) fn decode_all<'a>(
     records: impl IntoIterator<Item = &'a NewRecord>,
     path: impl Fn(usize) -> String,
 ) -> Result<bool, RequestError> {
-    let (mut decoded, mut lacks_stream, mut errors) = (records::Record::default(), false, Vec::new());
+    let mut decoded = records::Record::default();
+    let mut lacks_stream = false;
+    let mut errors = Vec::new();
     for (position, record) in records.into_iter().enumerate() {
         match decode_into(&mut decoded, service, caller, &record.bytes) {
             Ok(()) => lacks_stream |= decoded.stream.is_none(),
@@ -188,6 +196,7 @@ pub(crate) fn admit(service: &Service, caller: &Caller, candidates: Candidates) 
         Level::Cosigned if candidates.is_unary => Wait::CosignedOnly,
         Level::Cosigned => Wait::Cosigned,
     };
+
     if let Some(admission) = &candidates.admission {
         check_signature(service, caller.bureau, admission, &candidates)?;
         let submitted: Vec<SubmittedRecord<'_>> = candidates
@@ -198,6 +207,7 @@ pub(crate) fn admit(service: &Service, caller: &Caller, candidates: Candidates) 
         let bytes = encode_admission_part(admission, &submitted).into();
         return Ok(Admitted::Signed(SignedPart { bytes, records, wait }));
     }
+
     if caller.bureau != service.bureau {
         let (own_bureau, caller_bureau) = (service.bureau, caller.bureau);
         let message = format!(
@@ -206,6 +216,7 @@ pub(crate) fn admit(service: &Service, caller: &Caller, candidates: Candidates) 
         );
         return Err(Refused::new(Reason::AttributionRequired, message));
     }
+
     let submission =
         |(request_id, records): (RequestId, Vec<NewRecord>)| Submission { request_id, records, wait };
     Ok(Admitted::Own(candidates.submissions.into_iter().map(submission).collect()))
@@ -222,6 +233,7 @@ fn check_signature(
     let suite = service.suite();
     let signed = service.node.member()?.verify_admission(&admission.statement(suite));
     signed.map_err(|error| bad(error.to_string()))?;
+
     let digests =
         record_digests(suite, candidates.records().map(|record| (&record.blind, &record.bytes[..])));
     if Admission::root_over(suite, digests) != admission.root {
@@ -229,6 +241,7 @@ fn check_signature(
             "was signed over different records, or a different order, than the request has".to_owned()
         ));
     }
+
     let view = service.node.view()?;
     let now = view.state.head().accepted_at;
     // A key that this node does not know yet may be bound in an entry that it has not applied: apply decides.
@@ -254,13 +267,17 @@ pub(crate) async fn deliver(
     // Until it has recovered, the node may lack a revocation that it knew before.
     node.view()?;
     service.access.confirm(caller)?;
+
     let signed_at = match &admitted {
         Admitted::Own(_) => None,
         Admitted::Signed(part) => Part::signed_at(&part.bytes),
     };
+
     // Another bureau must not be able to hide that this one records nothing.
     let role = (caller.bureau == service.bureau).then_some(caller.role);
-    let (caller, log) = (caller.clone(), service.write_log.clone());
+    let caller = caller.clone();
+    let log = service.write_log.clone();
+
     let task = tokio::spawn(async move {
         let outcome = match admitted {
             Admitted::Own(submissions) => node.submit_local_group(submissions).await,
@@ -272,6 +289,7 @@ pub(crate) async fn deliver(
         }
         outcome
     });
+
     let outcome = match timeout_at(deadline.soft, task).await {
         Ok(Ok(outcome)) => outcome,
         Ok(Err(_)) => Err(SubmitError::OutcomeUnknown("this node stopped before it responded".to_owned())),
@@ -279,9 +297,11 @@ pub(crate) async fn deliver(
             Err(SubmitError::OutcomeUnknown("no outcome within 90 % of the call's deadline".to_owned()))
         }
     };
+
     if let Err(SubmitError::NotWritten(Refusal::RateLimited(over))) = &outcome {
         service.metrics.rate_limited(over.bureau);
     }
+
     let outcome = match (outcome, signed_at) {
         (Err(SubmitError::NotWritten(Refusal::Rejected(rejection))), Some(signed_at)) => {
             let rejection = Rejection { field: "admission".to_owned(), ..rejection };
@@ -289,8 +309,9 @@ pub(crate) async fn deliver(
         }
         (outcome, _) => outcome.map_err(Refused::from),
     };
+
     if let Some(role) = role {
-        let result = outcome.as_ref().map_or_else(|it| it.reason().name(), |_| COMMITTED);
+        let result = outcome.as_ref().map_or_else(|refused| refused.reason().name(), |_| COMMITTED);
         service.metrics.ledger.submitted(role, result);
     }
     outcome

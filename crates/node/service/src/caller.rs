@@ -86,6 +86,7 @@ impl Identified for ConnectionInfo {
         } else {
             identity.name.clone()
         };
+
         Some(Caller {
             bureau: identity.bureau,
             role: identity.role,

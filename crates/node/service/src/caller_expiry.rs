@@ -40,8 +40,8 @@ impl CallerExpiry {
     /// Forgets revoked certificates, which nobody has to renew.
     pub(crate) fn list(&self, now: Instant, is_revoked: impl Fn(Hash) -> bool) -> Vec<(String, i64)> {
         let mut callers = self.0.lock();
-        callers.retain(|_, it| now.duration_since(it.used_at) < KEPT && !is_revoked(it.key));
-        callers.iter().map(|(caller, it)| (caller.clone(), it.expires_at)).collect()
+        callers.retain(|_, seen| now.duration_since(seen.used_at) < KEPT && !is_revoked(seen.key));
+        callers.iter().map(|(caller, seen)| (caller.clone(), seen.expires_at)).collect()
     }
 }
 

@@ -20,6 +20,7 @@ impl ClusterService for ClusterApi {
     async fn get_status(&self, request: Request<v1::GetStatusRequest>) -> GrpcResult<v1::GetStatusResponse> {
         call_of(&request)?;
         let node = self.0.node.member()?;
+
         let (status, introduced) = if request.get_ref().ask_members {
             // Use a separate task: the check's file reads outlive a disconnected caller, so its lock must.
             let service = Arc::clone(&self.0);
@@ -33,6 +34,7 @@ impl ClusterService for ClusterApi {
         } else {
             (node.status(), ProbeResult::default())
         };
+
         result(get_status(&self.0, status, introduced))
     }
 
@@ -58,7 +60,8 @@ fn get_status(
     status: NodeStatus,
     introduced: ProbeResult,
 ) -> ApiResult<v1::GetStatusResponse> {
-    let (view, roster) = (service.node.view().ok(), service.node.roster());
+    let view = service.node.view().ok();
+    let roster = service.node.roster();
     let members = roster.members();
     let list = v1::MemberList {
         epoch: members.epoch,
@@ -70,6 +73,7 @@ fn get_status(
             .filter_map(|id| Some(members::member(service, roster.node(id)?)))
             .collect(),
     };
+
     Ok(v1::GetStatusResponse {
         header: Some(service.header_at(status.size)),
         node: Some(node_status(status)),
@@ -90,6 +94,7 @@ fn node_status(status: NodeStatus) -> v1::NodeStatus {
         seconds: lost.lasting.as_secs(),
         missing_node_ids: lost.missing.iter().map(|silence| silence.node.0).collect(),
     });
+
     let (state, state_reason) = match status.state {
         NodeState::Recovering => (v1::NodeState::Recovering, waits_for),
         NodeState::Running => (v1::NodeState::Running, waits_for),
@@ -105,6 +110,7 @@ fn node_status(status: NodeStatus) -> v1::NodeStatus {
         Role::Learner => v1::RaftRole::Learner,
         Role::Shutdown => v1::RaftRole::Shutdown,
     };
+
     v1::NodeStatus {
         quorum_lost,
         carrier_node_ids: status.healthy_voters.iter().map(|node| node.0).collect(),

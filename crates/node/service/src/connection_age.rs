@@ -27,6 +27,7 @@ pub(crate) async fn distribute<C, F: Future<Output = ()>>(
         (sender, serve(min_age.saturating_add(step * number), connections))
     };
     let (mut senders, servers): (Vec<_>, Vec<_>) = (0..AGE_COUNT).map(start).unzip();
+
     let distributing = async {
         let mut numbered = incoming.enumerate();
         while let Some((number, connection)) = numbered.next().await {
@@ -36,6 +37,7 @@ pub(crate) async fn distribute<C, F: Future<Output = ()>>(
         senders.clear();
         std::future::pending().await
     };
+
     tokio::select! {
         _ = join_all(servers) => {}
         () = distributing => {}

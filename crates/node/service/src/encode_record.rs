@@ -27,9 +27,11 @@ pub(crate) fn encode_record(
     if record.submitter == 0 {
         record.submitter = call.caller.bureau.0;
     }
+
     let of_record = |error| FieldError::from(error).within("record");
     record::check(&record, Some(&service.ledger_id)).map_err(of_record)?;
     let bytes = record::encode(&record).map_err(of_record)?;
+
     let blind = if request.blind.is_empty() {
         Blind(random()?)
     } else {
@@ -38,6 +40,7 @@ pub(crate) fn encode_record(
     let digest = record_digest(service.suite(), &blind, &bytes);
     let request_id = RequestId::new(Service::now(), random()?);
     let record = v1::NewRecord { blind: Bytes::copy_from_slice(&blind.0), record: bytes.into() };
+
     Ok(v1::EncodeRecordResponse {
         header: Some(service.header()),
         record: Some(record),

@@ -30,16 +30,20 @@ const HEADER: &str = "muniment-forwarded-for";
 pub(crate) fn original_caller(request: &Request) -> Option<Caller> {
     let header = request.headers().get(HEADER).filter(|_| permissions::is_forwarded(request.uri().path()))?;
     let mut parts = header.to_str().ok()?.splitn(4, '/');
-    let (bureau, role, name) = (parts.next()?.parse().ok()?, parts.next()?, parts.next()?);
+    let bureau = parts.next()?.parse().ok()?;
+    let role = parts.next()?;
+    let name = parts.next()?;
     let role = Role::of_segment(role).filter(|role| *role != Role::Node)?;
     // Other characters could make the name look like further fields of a log line.
     name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-:".contains(&byte)).then_some(())?;
+
     let replica = request.extensions().get::<ConnectionInfo>()?;
     let forwarded = Forwarded {
         address: replica.remote_address,
         key: Hash(replica.identity.as_ref()?.key),
         claims_admin: role == Role::Admin,
     };
+
     Some(Caller {
         bureau: BureauNumber(bureau),
         role: if role == Role::Admin { Role::Client } else { role },
@@ -65,6 +69,7 @@ pub(crate) async fn middleware(
     if !permissions::is_forwarded(request.uri().path()) {
         return next.run(request).await;
     }
+
     if request.uri().path() == permissions::QUERY {
         let (head, body) = request.into_parts();
         let body = axum::body::to_bytes(body, REQUEST_BYTES_MAX).await.unwrap_or_default();
@@ -75,6 +80,7 @@ pub(crate) async fn middleware(
             return next.run(request).await;
         }
     }
+
     forward(link.as_deref(), request).await.unwrap_or_else(|refused| Status::from(refused).into_http())
 }
 
@@ -86,6 +92,7 @@ async fn forward(link: Option<&MemberLink>, mut request: Request) -> ApiResult<R
         )
     };
     let link = link.ok_or_else(offline)?;
+
     let name = request.extensions().get::<Call>().and_then(|call| header_of(&call.caller));
     // This replaces the header if the caller sent one.
     request

@@ -62,10 +62,12 @@ async fn metrics(State(internal): State<Internal>) -> Response {
     service.metrics.other_timings(&service.restart.introductions.with_other_timing());
     service.metrics.observe_index(service.index.status());
     service.metrics.ledger.observe_leaves(&service.index.present_counts(), Service::now());
+
     if let Ok(view) = service.node.view() {
         service.metrics.observe_state(&view);
         service.metrics.ledger.observe_proposals(&view, service.bureau, Service::now());
     }
+
     match service.metrics.text(&status, &internal.public, internal.peer.as_ref()) {
         Ok(text) => ([(CONTENT_TYPE, OPEN_METRICS)], text).into_response(),
         Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),

@@ -47,6 +47,7 @@ impl LedgerAccess {
             }
             return Ok(());
         };
+
         self.check_in(&self.node.view()?.state, caller.bureau, certificate).map_err(|reason| {
             let message = format!("the outside certificate of bureau {} {reason}", caller.bureau);
             Refused::new(
@@ -77,6 +78,7 @@ impl LedgerAccess {
         let bound = bound.map_err(|_| NotPinned::Undecided)?.ok_or(NotPinned::NotBound)?;
         // Revocations are dated by the ledger's time, so a slow local clock must not delay them.
         let now = state.head().accepted_at.max(Service::now());
+
         if self.has_had_member(state, bureau) {
             Err(NotPinned::HadMember)
         } else if bound.revoked_from.is_some_and(|from| from <= now) {

@@ -38,12 +38,14 @@ impl LedgerMetrics {
         if !is_member {
             return;
         }
+
         let help = "This bureau's valid submissions, by the caller's role and by `committed` or the reason of their failure";
         registry.register("muniment_submissions", help, self.submissions.clone());
         // An alert sees a counter's first increase only if the series existed before it.
         for role in Role::callers() {
             drop(self.submissions.get_or_create(&[("role", role.segment()), ("result", COMMITTED)]));
         }
+
         for (name, help, gauge) in [
             (
                 "muniment_storage_full",
@@ -99,7 +101,9 @@ impl LedgerMetrics {
 
     pub(crate) fn observe_proposals(&self, view: &LedgerView, own: BureauNumber, now: UnixMillis) {
         let known = view.state.get::<Proposals>(&()).cloned().unwrap_or_else(Proposals::none);
-        let waits = |it: &&Proposal| it.adopted.is_none() && it.approvals.iter().all(|it| it.bureau != own);
+        let waits = |proposal: &&Proposal| {
+            proposal.adopted.is_none() && proposal.approvals.iter().all(|approval| approval.bureau != own)
+        };
         self.proposals.set(known.recent(now).0.iter().filter(waits).count().try_into().unwrap_or(i64::MAX));
     }
 }

@@ -34,6 +34,7 @@ pub(crate) async fn get_members(
     if request.min_epoch == 0 {
         service.view(request.stale_ok.into(), call.deadline).await?;
     }
+
     while service.node.roster().epoch() < request.min_epoch {
         if call.deadline.left() < POLL_INTERVAL {
             let message = format!("this node has no handover to epoch {}", request.min_epoch);
@@ -41,6 +42,7 @@ pub(crate) async fn get_members(
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
+
     let roster = service.node.roster();
     Ok(v1::GetMembersResponse {
         header: Some(service.header()),
@@ -51,8 +53,10 @@ pub(crate) async fn get_members(
 
 /// Lists the nodes as this one sees them. It needs no quorum, because operators call it during failures.
 pub(crate) fn list_members(service: &Service) -> ApiResult<admin::ListMembersResponse> {
-    let (view, reports, roster) =
-        (service.node.view()?, service.node.member()?.node_reports(), service.node.roster());
+    let view = service.node.view()?;
+    let reports = service.node.member()?.node_reports();
+    let roster = service.node.roster();
+
     let listed = |report: NodeReport| {
         let NodeReport { node_id, state: standing, size, is_healthy, waits_for } = report;
         let replaces = roster.invitation(node_id).and_then(Invitation::replaces);
@@ -61,6 +65,7 @@ pub(crate) fn list_members(service: &Service) -> ApiResult<admin::ListMembersRes
             Standing::Member => admin::Standing::Member,
             Standing::Leaving | Standing::Removed => admin::Standing::Leaving,
         };
+
         Some(admin::ListedNode {
             member: Some(member(service, roster.node(node_id)?)),
             standing: standing.into(),
@@ -71,6 +76,7 @@ pub(crate) fn list_members(service: &Service) -> ApiResult<admin::ListMembersRes
             waits_for: waits_for.unwrap_or_default(),
         })
     };
+
     Ok(admin::ListMembersResponse {
         header: Some(service.header_at(view.size)),
         epoch: roster.epoch(),
@@ -122,6 +128,7 @@ pub(crate) fn member(service: &Service, node: &NodeEntry) -> admin::Member {
         Some(peer) => (peer.address, peer.client_address),
         None => (node.contact.peer_address.clone(), node.contact.client_address.clone()),
     };
+
     admin::Member {
         number: node.number.0,
         code: node.code.clone(),

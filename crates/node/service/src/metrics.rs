@@ -182,8 +182,10 @@ impl Metrics {
             replica_lag: Gauge::default(),
             backed_up: Gauge::default(),
         };
+
         let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         metrics.started.set(i64::try_from(since_1970.as_secs()).unwrap_or(i64::MAX));
+
         let mut registry = metrics.registry.lock();
         metrics.register(&mut registry);
         metrics.ledger.register(&mut registry, is_member);
@@ -193,6 +195,7 @@ impl Metrics {
             metrics.register_replica(&mut registry);
         }
         drop(registry);
+
         metrics
     }
 
@@ -203,6 +206,7 @@ impl Metrics {
         registry.register_with_unit("grpc_server_handling", help, Unit::Seconds, self.handling.clone());
         let help = "Rows read from the secondary index's database";
         registry.register("muniment_index_rows_read", help, self.index_rows_read.clone());
+
         let help = "Time to read, prove and verify one receipt, excluding any wait for its checkpoint";
         registry.register_with_unit(
             "muniment_receipt_making",
@@ -210,6 +214,7 @@ impl Metrics {
             Unit::Seconds,
             self.receipt_making.clone(),
         );
+
         let help = "Submissions, reads, streams and watches refused by a per-bureau limit";
         registry.register("muniment_rate_limited", help, self.rate_limited.clone());
         let help = "Connections that the client port refused or closed, by reason";
@@ -219,6 +224,7 @@ impl Metrics {
         registry.register("muniment_resume_points_beyond", help, self.resume_points_beyond.clone());
         let help = "Streams and connections closed because the client read too slowly";
         registry.register("muniment_slow_readers", help, self.slow_readers.clone());
+
         let help = "Free space on the data directory's file system";
         registry.register_with_unit(
             "muniment_disk_available",
@@ -226,6 +232,7 @@ impl Metrics {
             Unit::Bytes,
             self.disk_available.clone(),
         );
+
         let help = "Unix time at which the port's certificate expires";
         let name = "muniment_certificate_expiry_timestamp";
         registry.register_with_unit(name, help, Unit::Seconds, self.certificate_expiry.clone());
@@ -233,6 +240,7 @@ impl Metrics {
              within 8 days";
         let name = "muniment_caller_certificate_expiry_timestamp";
         registry.register_with_unit(name, help, Unit::Seconds, self.caller_expiry.clone());
+
         let help = "Unix time at which the first revocation list expires, preferring lists near the end of their \
              validity; 0 if there is none";
         let name = "muniment_revocation_lists_expiry_timestamp";
@@ -245,8 +253,10 @@ impl Metrics {
         let help =
             "1 while the port's certificate or key on disk is unusable and the previous one stays in use";
         registry.register("muniment_certificate_refused", help, self.certificate_refused.clone());
+
         let help = "Log lines dropped because standard error was not read in time";
         registry.register("muniment_log_lines_dropped", help, self.log_lines_dropped.clone());
+
         self.register_gauges(registry);
     }
 
@@ -280,6 +290,7 @@ impl Metrics {
                 &self.unbuilt_spans,
             ),
         ];
+
         for (name, help, gauge) in gauges {
             registry.register(name, help, gauge.clone());
         }
@@ -353,6 +364,7 @@ impl Metrics {
             ),
             ("muniment_signs", "1 while this node is able to sign checkpoints", &self.signs),
         ];
+
         for (name, help, gauge) in gauges {
             registry.register(name, help, gauge.clone());
         }
@@ -474,11 +486,13 @@ impl Metrics {
         set(&self.clock_unsynced, u64::from(status.clock_unsynced));
         set(&self.quorum_lost, status.quorum_lost.as_ref().map_or(0, |lost| lost.lasting.as_secs()));
         set(&self.unreached, u64::from(status.unreached.is_some()));
+
         for silence in &status.silences {
             let label = NodeLabel { node_id: silence.node.0 };
             set(&self.peer_silence.get_or_create(&label), silence.lasting.as_secs());
         }
         set(&self.disk_available, status.disk_available_bytes);
+
         let ports = [
             ("client", Some(public), &self.connections_closed),
             ("peer", peer, &self.peer_connections_closed),
@@ -493,7 +507,9 @@ impl Metrics {
                 counter.inner().store(observed.closed.of(reason), Ordering::Relaxed);
             }
         }
-        let (mut text, registry) = (String::new(), self.registry.lock());
+
+        let mut text = String::new();
+        let registry = self.registry.lock();
         self.ledger.observe_status(status);
         encode(&mut text, &registry)?;
         Ok(text)

@@ -110,6 +110,7 @@ impl StreamSlots {
                 .retrying_after(SLOT_RETRY_AFTER)
                 .into());
         }
+
         running.insert(bureau, count + 1);
         Ok(StreamSlot { slots: self.clone(), bureau })
     }

@@ -46,6 +46,7 @@ pub(crate) fn readiness(
         Some(following) => replica_checks(sample, following, limits),
         None => member_checks(sample, limits),
     };
+
     checks.push(Check {
         name: "certificate",
         fault: certificate_fault(credentials),
@@ -60,6 +61,7 @@ pub(crate) fn readiness(
 fn replica_checks(sample: &StatusSample, following: &Following, limits: &ServiceLimits) -> Vec<Check> {
     let Following { lag, has_caught_up, is_offline, fault } = following;
     let status = &sample.status;
+
     let fetching = status.catching_up.map(|work| {
         let CatchUpProgress { fetched_bytes, bytes, checked_leaves, leaves, .. } = work;
         format!("fetched {fetched_bytes} of {bytes} bytes, checked {checked_leaves} of {leaves} leaves")
@@ -68,8 +70,11 @@ fn replica_checks(sample: &StatusSample, following: &Following, limits: &Service
         let why = fault.clone().or(fetching).unwrap_or_else(|| "it is applying its member's log".to_owned());
         format!("this replica has not been current for {} s: {why}", lag.as_secs())
     };
+
     let lost_member = !is_offline && limits.ready_without_member.is_some_and(|limit| *lag > limit);
-    let is_behind = !has_caught_up || lost_member || *lag > LAG_MAX && fault.is_none();
+    let lags_without_fault = *lag > LAG_MAX && fault.is_none();
+    let is_behind = !has_caught_up || lost_member || lags_without_fault;
+
     vec![
         Check::new("running", (status.state != NodeState::Running).then(|| status.state.to_string())),
         Check { name: "lag", fault: is_behind.then(behind), remark: sample.cut_off() },
@@ -85,9 +90,11 @@ fn member_checks(sample: &StatusSample, limits: &ServiceLimits) -> Vec<Check> {
         NodeState::Recovering if status.awaited.is_some() => status.awaited.clone(),
         state => Some(state.to_string()),
     };
+
     let leaderless = sample.leaderless_since.map(|since| since.elapsed());
     let leader = leaderless.filter(|time| *time > limits.ready_grace);
     let lag = lag_entries(status);
+
     vec![
         Check::new("running", running),
         Check::new("leader", leader.map(|time| format!("no leader is known for {} ms", time.as_millis()))),

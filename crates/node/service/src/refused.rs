@@ -53,6 +53,7 @@ impl Refused {
         let Rejection { reason, field, detail } = rejection;
         let is_ahead = *reason == Reason::Expired && client_time > ledger_time;
         let reason = if is_ahead { Reason::ClientClock } else { *reason };
+
         let subject = if field.is_empty() { "record" } else { field };
         let report = |message| ErrorReport::new(reason, message).violating(subject, detail);
         let (what, advice) = match reason {
@@ -64,6 +65,7 @@ impl Refused {
             ),
             _ => return report(format!("{subject}: {detail}")).into(),
         };
+
         let seconds = client_time.0.abs_diff(ledger_time.0) / 1_000;
         let times = format!("{client_time} against {ledger_time} ms since 1970");
         let message = match rejection.reason {
@@ -71,6 +73,7 @@ impl Refused {
             Reason::ClientClock => format!("{subject}: {detail}"),
             _ => format!("{subject}: its time is {seconds} s {what} the ledger's ({times}): {advice}"),
         };
+
         report(message)
             .with(metadata::CLIENT_TIME_MS, client_time)
             .with(metadata::LEDGER_TIME_MS, ledger_time)
@@ -117,6 +120,7 @@ impl From<Refused> for tonic::Status {
 impl From<Refusal> for Refused {
     fn from(refusal: Refusal) -> Self {
         let report = ErrorReport::new(refusal.reason(), refusal.to_string());
+
         match refusal {
             Refusal::Rejected(Rejection { field, detail, .. }) => {
                 report.violating(if field.is_empty() { "admission".to_owned() } else { field }, detail)

@@ -63,10 +63,12 @@ pub(crate) struct RequestValidator {
 impl RequestValidator {
     /// Creates a validator for connections whose information has the type `I`.
     pub(crate) fn of<I: Identified>(service: &Service, replicas: Option<Caller>) -> Arc<Self> {
-        let (limits, metrics) = (service.limits.clone(), service.metrics.clone());
+        let limits = service.limits.clone();
+        let metrics = service.metrics.clone();
         let identify = |extensions: &Extensions| extensions.get::<I>().and_then(Identified::caller);
         let reads = ReadRates::new(limits.reads_per_second);
         let budget = ReadBudget::new(limits.slow_reader, metrics.clone());
+
         Arc::new(Self {
             limits,
             metrics,
@@ -84,14 +86,17 @@ impl RequestValidator {
         let Some(access) = permissions::access_of(path) else {
             return Err(Status::unimplemented("there is no such method"));
         };
+
         let caller = (self.identify)(request.extensions());
-        let is_replica = caller.as_ref().zip(self.replicas.as_ref()).is_some_and(|(it, replicas)| {
-            (it.bureau, it.role, &it.name) == (replicas.bureau, replicas.role, &replicas.name)
+        let is_replica = caller.as_ref().zip(self.replicas.as_ref()).is_some_and(|(bearer, replicas)| {
+            (bearer.bureau, bearer.role, &bearer.name) == (replicas.bureau, replicas.role, &replicas.name)
         });
         let caller = is_replica.then(|| forward::original_caller(request)).flatten().or(caller);
+
         if !access.allows(caller.as_ref().map(|caller| caller.role)) {
             return Err(access_denied(access, caller.as_ref()).into());
         }
+
         let Some(caller) = caller else { return Ok(()) };
         let deadline = Deadline::of(request.headers(), self.limits.call).map_err(|_| {
             let detail = "has passed or is malformed; nothing was done";
@@ -156,7 +161,9 @@ pub(crate) async fn middleware(
     next: Next,
 ) -> Response {
     let method = permissions::methods().find(|method| *method == request.uri().path());
-    let (started, trace) = (Instant::now(), trace_id(request.headers()));
+    let started = Instant::now();
+    let trace = trace_id(request.headers());
+
     let handled = match validator.validate(&mut request).map(|()| method.and_then(permissions::lane_of)) {
         Ok(Some(Lane::Writes)) => validator.run_write(request, next).await,
         Ok(Some(lane)) => validator.run_read(lane, request, next).await,
@@ -164,7 +171,9 @@ pub(crate) async fn middleware(
         Err(status) => Err(status),
     };
     let response = handled.map_or_else(Status::into_http, with_details);
-    let (code, took) = (code_of(response.headers()), started.elapsed());
+
+    let code = code_of(response.headers());
+    let took = started.elapsed();
     validator.metrics.handled(method, code, took);
     trace.into_iter().for_each(|trace| validator.traces.ended(trace, method, (code, took)));
     response
@@ -189,6 +198,7 @@ pub(crate) fn explain(status: &Status) -> Option<ErrorReport> {
     if !status.details().is_empty() {
         return None;
     }
+
     match status.code() {
         // tonic returns this code for an oversized message. Our own errors with this code have details.
         Code::OutOfRange => Some(too_large()),

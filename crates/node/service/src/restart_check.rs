@@ -48,9 +48,11 @@ impl RestartCheck {
         {
             return found.clone();
         }
+
         if let Some((started, _)) = &*last {
             tokio::time::sleep_until(*started + CHECK_INTERVAL_MIN).await;
         }
+
         let started = Instant::now();
         let loaded = self.read_files().await;
         let after_restart = async {
@@ -60,13 +62,15 @@ impl RestartCheck {
             }
         };
         let (hindrances, now) = futures::future::join(after_restart, self.introductions.probe()).await;
+
         let found = ProbeResult { problems: hindrances, ..now };
         *last = Some((started, found.clone()));
         found
     }
 
     async fn read_files(&self) -> Result<PeerProbe, String> {
-        let (trust, credentials) = (Arc::clone(&self.trust), self.credentials.clone());
+        let trust = Arc::clone(&self.trust);
+        let credentials = self.credentials.clone();
         let start_check = Arc::clone(&self.start_check);
         let read = move || {
             // Ignore errors here: a restart may read other files, and `start_check` checks those.

@@ -105,14 +105,18 @@ impl Server {
         let ServerOptions { introductions, start_check, public_address, internal_address, .. } = options;
         let access = LedgerAccess::new(node.clone()).ok_or(StartError::NotAFounder(node.node_id()))?;
         let (policy, replicas) = client_policy(&node, tls.anonymous, &access);
-        let (ledger, config) = (policy.ledger.clone(), server_config(&tls.trust, &tls.credentials, policy)?);
+        let ledger = policy.ledger.clone();
+        let config = server_config(&tls.trust, &tls.credentials, policy)?;
+
         let (public_listener, public_address) = listen(public_address).await?;
         let (internal_listener, internal_address) = listen(internal_address).await?;
 
         let [(stopping, stopping_seen), (draining, draining_seen)] = [false; 2].map(watch::channel);
         let (sealed, sealed_seen) = watch::channel(None);
-        let (status_cache, metrics) = (StatusCache::of(&node), Metrics::new(node.member().is_ok()));
+        let status_cache = StatusCache::of(&node);
+        let metrics = Metrics::new(node.member().is_ok());
         let founding = node.roster().founding().clone();
+
         let index =
             SecondaryIndex::start(lookup_dir, limits.index_block_leaves, founding.ledger_id(), node.clone());
         let parts = ServiceParts {
@@ -130,6 +134,7 @@ impl Server {
         let (reporter, health) = tonic_health::server::health_reporter();
         let validator = RequestValidator::of::<ConnectionInfo>(&service, replicas);
         let routes = public_routes(&service, health.clone(), validator)?;
+
         let age_max = connection_age::max_age(limits.connection_age).saturating_add(limits.connection_grace);
         let accepting = AcceptOptions { age_max: Some(age_max), ..tls.accept };
         let incoming = accept(public_listener, config, tls.trust, ledger, accepting, &node);
@@ -149,13 +154,15 @@ impl Server {
         let internal = spawn(&node, "the internal port", serving);
 
         let (ready, ready_seen) = watch::channel(false);
-        let (watched_index, drain) = (index.clone(), limits.drain);
+        let watched_index = index.clone();
+        let drain = limits.drain;
         let watched_node = node.clone();
         let on_sample = move |sample: &StatusSample| {
             let is_draining = *draining_seen.borrow();
             ready.send_replace(all_pass(&readiness(sample, &limits, &tls.credentials, is_draining)));
             watched_index.check_stuck(&watched_node, limits.index_stuck);
         };
+
         let mut tasks = vec![
             spawn(&node, "following seals", follow_checkpoints(node.clone(), sealed, stopping_seen.clone())),
             spawn(&node, "watching the status", status_cache.run(node.clone(), stopping_seen, on_sample)),
@@ -165,6 +172,7 @@ impl Server {
         if node.member().is_ok() {
             tasks.push(spawn(&node, "following bound keys", crate::bindings::follow(Arc::clone(&service))));
         }
+
         Ok(RunningServer {
             public_address,
             internal_address,
@@ -215,16 +223,19 @@ impl RunningServer {
     pub async fn stop(self) {
         self.draining.send_replace(true);
         self.stopping.send_replace(true);
+
         for mut port in [self.public, self.internal] {
             if tokio::time::timeout(self.drain, &mut port).await.is_err() {
                 tracing::warn!("cancelling calls that did not finish before shutdown");
                 port.abort();
             }
         }
+
         for task in self.tasks {
             task.abort();
         }
         self.write_log.flush();
+
         let index = self.index;
         // This blocks while the index finishes writing a block.
         if let Err(error) = tokio::task::spawn_blocking(move || index.stop()).await {
@@ -258,10 +269,12 @@ async fn serve_public(
 /// its backups' certificate and its own, which can only fetch the feed.
 fn client_policy(node: &Node, anonymous: bool, access: &Arc<LedgerAccess>) -> (ServerPolicy, Option<Caller>) {
     let ledger = Some(LedgerTrust::new(Arc::<LedgerAccess>::clone(access)));
-    let (policy, roster) = (ServerPolicy { ledger, ..ServerPolicy::clients(anonymous) }, node.roster());
+    let policy = ServerPolicy { ledger, ..ServerPolicy::clients(anonymous) };
+    let roster = node.roster();
     let Some(own) = roster.node(node.node_id()).filter(|_| node.member().is_ok()) else {
         return (policy, None);
     };
+
     let domain = &own.contact.trust_domain;
     let (member, replica) = (SpiffeId::node(domain, &own.code), SpiffeId::replica(domain, &own.code));
     let caller = Caller {
@@ -271,6 +284,7 @@ fn client_policy(node: &Node, anonymous: bool, access: &Arc<LedgerAccess>) -> (S
         key: None,
         forwarded: None,
     };
+
     (
         ServerPolicy { names: vec![member, replica, SpiffeId::backup(domain, &own.code)], ..policy },
         Some(caller),
@@ -285,6 +299,7 @@ fn public_routes(
 ) -> Result<Routes, StartError> {
     let ledger = LedgerServiceServer::new(LedgerApi(Arc::clone(service)));
     let cluster = ClusterServiceServer::new(ClusterApi(Arc::clone(service)));
+
     let mut routes = Routes::builder();
     routes
         .add_service(ledger.max_decoding_message_size(MESSAGE_BYTES_MAX))
@@ -293,6 +308,7 @@ fn public_routes(
         .add_service(health.max_decoding_message_size(STANDARD_REQUEST_BYTES_MAX))
         .add_service(reflection().build_v1()?.max_decoding_message_size(STANDARD_REQUEST_BYTES_MAX))
         .add_service(reflection().build_v1alpha()?.max_decoding_message_size(STANDARD_REQUEST_BYTES_MAX));
+
     let mut router = routes.routes().prepare().into_axum_router();
     if let Node::Replica(_, link) = &service.node {
         router = router.layer(middleware::from_fn_with_state(link.clone(), forward::middleware));

@@ -85,6 +85,7 @@ impl Service {
         if let Ok(member) = node.member() {
             member.set_evaluator(Arc::downgrade(&evaluator));
         }
+
         Arc::new(Self {
             _evaluator: evaluator,
             counts: Default::default(),
@@ -128,6 +129,7 @@ impl Service {
             // The cached status may predate the election, and a leader hint saves the caller a search.
             status = Arc::new(self.node.status());
         }
+
         let cosigned_size = self.node.cosigned().map_or(TreeSize(0), |checkpoint| checkpoint.body.size);
         Header {
             ledger_id: self.ledger_id,
@@ -165,6 +167,7 @@ impl Service {
                 if known.is_some_and(|known| known.elapsed() <= max_lag) {
                     return Ok(self.node.view()?);
                 }
+
                 let result = self.linearizable(deadline).await;
                 result.map_err(|refused| match refused.reason() {
                     Reason::NoQuorum => Refused::new(

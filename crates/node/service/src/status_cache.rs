@@ -78,9 +78,11 @@ impl StatusCache {
                 Some(_) => None,
                 None => before.or_else(|| Some(Instant::now())),
             };
+
             let sample = StatusSample { status, leaderless_since, following: node.following() };
             on_sample(&sample);
             *self.newest.lock() = sample;
+
             if stopped_within(&mut stop, POLL_INTERVAL).await {
                 return;
             }
@@ -113,6 +115,7 @@ pub(crate) async fn follow_checkpoints(
             cosigned = node.wait_cosigned(next) => cosigned,
             _ = stop.wait_for(|stop| *stop) => return,
         };
+
         match cosigned.and_then(|checkpoint| Ok(CosignedView { view: node.view()?, checkpoint })) {
             Ok(newest) if newest.view.size >= newest.checkpoint.body.size => {
                 next = TreeSize(newest.checkpoint.body.size.0 + 1);

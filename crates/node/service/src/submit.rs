@@ -28,17 +28,22 @@ pub(crate) async fn submit(
     call: &Call,
     request: v1::SubmitRequest,
 ) -> ApiResult<v1::SubmitResponse> {
-    let (pinned_size, mut consistency) = (request.pinned_size, Vec::new());
+    let pinned_size = request.pinned_size;
+    let mut consistency = Vec::new();
     let trusted_epoch = request.trusted_epoch;
     let submission = Submission::try_from(request)?;
-    let (id, wait_for) = (submission.request_id, submission.wait_for);
+    let id = submission.request_id;
+    let wait_for = submission.wait_for;
+
     let outcome = write(service, &call.caller, submission, |_| "record".to_owned(), call.deadline).await?;
     let Some(first) = outcome.outcomes.first() else {
         return Err(Refused::internal("the node returned no outcome"));
     };
+
     let mut submitted = submitted(service, first, id, &outcome, call.deadline).await?;
     let place = submitted.place;
     tracing::Span::current().record("leaf", place.map(|place| place.leaf.0));
+
     if wait_for == Level::Cosigned
         && let Some(Place { leaf, .. }) = place
         && service.wait_cosigned(needed(first, outcome.size), call.deadline).await
@@ -55,6 +60,7 @@ pub(crate) async fn submit(
             }
         }
     }
+
     Ok(v1::SubmitResponse { header: Some(service.header()), submitted: Some(submitted.into()), consistency })
 }
 
@@ -67,9 +73,12 @@ pub(crate) async fn submit_batch(
 ) -> ApiResult<v1::SubmitBatchResponse> {
     let submission = Submission::try_from(request)?;
     tracing::Span::current().record("records", submission.records.len());
-    let (id, wait_for) = (submission.request_id, submission.wait_for);
+
+    let id = submission.request_id;
+    let wait_for = submission.wait_for;
     let path = |position| format!("records[{position}]");
     let outcome = write(service, &call.caller, submission, path, call.deadline).await?;
+
     let ids = std::iter::repeat_n(id, outcome.outcomes.len());
     let results = results(service, ids, &outcome, wait_for, call.deadline).await;
     Ok(v1::SubmitBatchResponse { header: Some(service.header()), results })
@@ -88,14 +97,17 @@ async fn write(
     // Check the rate limit before decoding, so that a flood cannot use up the CPU time of other bureaus.
     let in_flight = service.rates.admit(caller.bureau, records.len(), bytes);
     let in_flight = in_flight.inspect_err(|_| service.metrics.rate_limited(caller.bureau))?;
+
     if admit::decode_all(service, caller, &records, path)? {
         admit::check_clock(service, request_id)?;
     }
+
     let late = admit::may_expire(service, request_id).then(|| records.clone());
     let candidates =
         Candidates { submissions: vec![(request_id, records)], admission, wait_for, is_unary: true };
     let admitted = admit::admit(service, caller, candidates)?;
     let outcome = admit::deliver(service, caller, admitted, in_flight, deadline).await?;
+
     match (check_request_id(&outcome, request_id), late) {
         (Err(refused), Some(records)) if refused.reason() == Reason::Expired => {
             Err(refused.with_sentence(&describe_earlier_attempt(service, &records, &outcome, deadline).await))
@@ -120,6 +132,7 @@ async fn describe_earlier_attempt(
         }
         Some(leaves)
     };
+
     let leaves = tokio::time::timeout_at(deadline.soft, find_leaves).await.ok().flatten();
     match (leaves.as_deref(), records.len()) {
         (None, _) => {
@@ -156,6 +169,7 @@ pub(crate) async fn results(
     for (id, one) in ids.into_iter().zip(&outcome.outcomes) {
         results.push(submitted(service, one, id, outcome, deadline).await);
     }
+
     let needed = outcome.outcomes.iter().map(|one| needed(one, outcome.size)).max();
     if wait_for == Level::Cosigned
         && let Some(needed) = needed.filter(|size| size.0 > 0)
@@ -164,6 +178,7 @@ pub(crate) async fn results(
         let written = results.iter_mut().filter_map(|result| result.as_mut().ok());
         written.filter(|record| record.place.is_some()).for_each(|record| record.level = Level::Cosigned);
     }
+
     results.into_iter().map(|result| result.map_err(Refused::into_report).into()).collect()
 }
 
@@ -192,6 +207,7 @@ async fn submitted(
         duplicate,
         receipt: Bytes::new(),
     };
+
     match outcome {
         Outcome::Appended { leaf, reused_request_id: true, .. } => Err(admit::reused(*leaf)),
         Outcome::Appended { leaf, verdict, reused_request_id: false } => {

@@ -141,15 +141,18 @@ pub(crate) fn submit_stream(
     let bureau = call.caller.bureau;
     let slot = service.submit_streams.acquire(bureau);
     let slot = slot.inspect_err(|_| service.metrics.rate_limited(bureau))?;
+
     let (outbox, stream) = outbox(RESULTS_WAITING_MAX);
     // The window bounds these channels.
     let (steps, steps_in) = mpsc::unbounded_channel();
     let (written, written_in) = mpsc::unbounded_channel();
     let (wait_for, wait_for_in) = tokio::sync::watch::channel(Level::Committed);
     let window = Window::new(service, slot);
+
     let span = info_span!("record.submit", bureau = call.caller.bureau.0, stream = true);
     let caller = call.caller;
     let service = Arc::clone(service);
+
     let reader = Reader {
         service: Arc::clone(&service),
         caller: caller.clone(),
@@ -166,6 +169,7 @@ pub(crate) fn submit_stream(
         written,
     };
     let responder = Responder { service, window, wait_for: wait_for_in, written: written_in };
+
     tokio::spawn(reader.run(incoming).instrument(span.clone()));
     tokio::spawn(writer.run().instrument(span.clone()));
     tokio::spawn(responder.run(outbox).instrument(span));

@@ -27,7 +27,8 @@ impl TraceLog {
     pub(crate) fn ended(&self, trace: u128, method: Option<&str>, (code, took): (Code, Duration)) {
         let is_notable = !matches!(code, Code::Ok | Code::NotFound) || took >= SLOW;
         if is_notable && self.has_room(Instant::now()) {
-            let (trace_id, ms) = (format!("{trace:032x}"), took.as_millis());
+            let trace_id = format!("{trace:032x}");
+            let ms = took.as_millis();
             tracing::info!(%trace_id, method, ?code, ms, "a call was refused or slow");
         }
     }

@@ -40,14 +40,15 @@ impl WriteLog {
 
     pub(crate) fn flush(&self) {
         let waiting = std::mem::take(&mut *self.0.lock());
+
         for (Caller { bureau, role, name, key, forwarded }, leaves) in waiting {
             for leaves in ranges(leaves).chunks(RANGES_PER_LINE) {
                 tracing::info!(
                     bureau = bureau.0,
                     caller = ?format!("{role}/{name}"),
                     key = key.map(display),
-                    replica = forwarded.as_ref().map(|it| display(it.address)),
-                    replica_key = forwarded.as_ref().map(|it| display(it.key)),
+                    replica = forwarded.as_ref().map(|via| display(via.address)),
+                    replica_key = forwarded.as_ref().map(|via| display(via.key)),
                     leaves = %text(leaves),
                     "wrote"
                 );

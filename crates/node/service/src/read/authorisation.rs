@@ -21,7 +21,8 @@ pub(crate) async fn get_authorisation(
     request: v1::GetAuthorisationRequest,
 ) -> ApiResult<v1::GetAuthorisationResponse> {
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
-    let (header, caller) = (Some(service.header_at(view.size)), call.caller.bureau);
+    let header = Some(service.header_at(view.size));
+    let caller = call.caller.bureau;
     let response = read_state(view, move |state| page(state, caller, &request)).await?;
     Ok(v1::GetAuthorisationResponse { header, ..response })
 }
@@ -38,10 +39,13 @@ fn page(
     if !may_read_authorisation(authorisation, caller, state) {
         return Err(not_a_party());
     }
+
     // Versions are only ever appended, so a position stays valid between calls.
-    let (all, first) = (&authorisation.versions, request.first_version as usize);
+    let all = &authorisation.versions;
+    let first = request.first_version as usize;
     let count = if request.page_size == 0 { all.len() } else { request.page_size as usize };
     let next_version = if first + count < all.len() { request.first_version + request.page_size } else { 0 };
+
     let used = state.rows_used(leaf);
     let state = v1::AuthorisationState {
         leaf_index: leaf.0,

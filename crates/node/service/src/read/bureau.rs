@@ -18,6 +18,7 @@ pub(crate) async fn get_bureau(
     let bureau = view.state.get::<Bureau>(&BureauNumber(request.number));
     let bureau =
         bureau.ok_or_else(|| Refused::not_found(format!("there is no bureau {}", request.number)))?;
+
     Ok(v1::GetBureauResponse {
         header: Some(service.header_at(view.size)),
         code: bureau.code.clone(),

@@ -171,6 +171,7 @@ async fn settle(
 
     Lease::current()?.end_turn();
     let advanced = timeout(waited, Box::pin(service.node.advance_time(lag_ms))).await;
+
     match advanced {
         Ok(Ok((view, time))) => judge(plan, view, just_before(time)).await.map(Settling::Recent),
         _ if may_span => Ok(Settling::Earlier(settled.at)),

@@ -29,7 +29,10 @@ pub(crate) async fn get_record(
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
     let leaf = find(service, call, &view, name).await?;
     tracing::Span::current().record("leaf", leaf.0);
-    let (own_view, index, caller) = (Arc::clone(&view), service.index.clone(), call.caller.reader());
+
+    let own_view = Arc::clone(&view);
+    let index = service.index.clone();
+    let caller = call.caller.reader();
     let (record, dismissal) = blocking(move || {
         let reader = LeafReader { view: &own_view, index: &index, caller, decode: request.decode };
         let stub = reader.stub(leaf)?;
@@ -39,6 +42,7 @@ pub(crate) async fn get_record(
         Ok((reader.stored(leaf, &stub)?, if is_closing { dismissal(&reader, leaf)? } else { None }))
     })
     .await?;
+
     let proof = if request.prove { proof(service, &view, leaf)? } else { None };
     let header = Some(service.header_at(view.size));
     Ok(v1::GetRecordResponse { header, record: Some(record), proof: proof.map(Into::into), dismissal })
@@ -82,7 +86,8 @@ fn proof(service: &Service, view: &LedgerView, leaf: LeafIndex) -> ApiResult<Opt
     else {
         return Ok(None);
     };
-    let (suite, size) = (service.suite(), checkpoint.body.size);
+    let suite = service.suite();
+    let size = checkpoint.body.size;
     let path = TreeAt { suite, tree: Tree::Ledger, size }.inclusion_path(&view.files, leaf);
     let path = path.map_err(prove_error)?;
     let leaf_hash = view.files.node(0, leaf.0)?;

@@ -69,9 +69,10 @@ pub(crate) async fn count_holdings(
     // A call that waits must not keep a view of the state.
     let mut unfinished = service.counts.enter(callers, call.deadline.left() / 2).await?;
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
+
     let of = request.of.ok_or_else(|| FieldError::missing("of"))?;
-    let (header, now) =
-        (Some(service.header_at(view.size)), view.state.head().accepted_at.max(Service::now()));
+    let header = Some(service.header_at(view.size));
+    let now = view.state.head().accepted_at.max(Service::now());
 
     let fresh = match &of {
         Of::Bureau(number) => {
@@ -83,15 +84,19 @@ pub(crate) async fn count_holdings(
         Of::Proposed(list) => Count::moved_by(&view.state, list, now)
             .ok_or_else(|| Refused::not_found("no proposal of this party list waits".to_owned()))?,
     };
+
     let paused = unfinished.take().filter(|paused| paused.of == of && paused.paused_at.elapsed() < PAUSE_MAX);
-    let (mut count, mut is_complete) = (paused.map_or(fresh, |paused| paused.count), false);
+    let mut count = paused.map_or(fresh, |paused| paused.count);
+    let mut is_complete = false;
+
     while let Ok(turn) =
         timeout(call.deadline.left().saturating_sub(TURN), Arc::clone(&service.counts.turn).lock_owned())
             .await
     {
         let view = Arc::clone(&view);
         (count, is_complete) = blocking_for_node(move || {
-            let (_turn, began) = (turn, Instant::now());
+            let _turn = turn;
+            let began = Instant::now();
             loop {
                 let is_complete = count.step(&view.state, now)?;
                 if is_complete || began.elapsed() >= TURN {
@@ -104,11 +109,13 @@ pub(crate) async fn count_holdings(
             break;
         }
     }
+
     if !is_complete {
         let message = format!("{} % of the state is counted; repeat the call to continue", count.percent());
         *unfinished = Some(Unfinished { of, count, paused_at: Instant::now() });
         return Err(Refused::new(Reason::Overloaded, message));
     }
+
     let holdings = count.holdings.into_iter().map(|(bureaus, held)| holding(bureaus, held)).collect();
     Ok(v1::CountHoldingsResponse {
         header,

@@ -115,7 +115,7 @@ impl<'a> LeafReader<'a> {
             Content::Open(records::OpenRecord { blind: body.blind.0.to_vec(), record: body.bytes })
         } else {
             let [record_digest, terms_digest] =
-                [body.record_digest, body.terms_digest].map(|it| it.0.to_vec());
+                [body.record_digest, body.terms_digest].map(|digest| digest.0.to_vec());
             Content::Withheld(records::WithheldRecord { record_digest, terms_digest })
         };
         Ok(records::AnswerRecord { leaf_index: leaf.0, stub: stub.encode().to_vec(), content: Some(content) })
@@ -177,6 +177,7 @@ impl<'a> LeafReader<'a> {
         let (blind, bytes) = self.view.files.record(leaf)?;
         let kind = Kind::from_number(stub.kind);
         let kind = kind.ok_or_else(|| unreadable(leaf, "its kind is unknown to this build"))?;
+
         let record = if kind.is_submitted() {
             let decoded = records::Record::decode(bytes.as_slice());
             Some(decoded.map_err(|error| unreadable(leaf, &error.to_string()))?)

@@ -45,6 +45,7 @@ impl LicenceIssues {
         let Some(issued) = find(index, view, Wanted::of(&by_number, Scope::Providers), used)? else {
             return Ok(false);
         };
+
         let mut cache = self.0.lock();
         if cache.len() >= CACHED_MAX {
             cache.clear();

@@ -70,6 +70,7 @@ pub(crate) async fn list_records(
     let filter = RecordFilter::try_from(request.filter.clone())?;
     let records = page_size(request.page_size)?;
     let token = PageToken::of(&request)?;
+
     let view = match token.and_then(|token| view_with_cosigned(service, token.pinned)) {
         Some(view) => view,
         None => service.view(request.stale_ok.into(), call.deadline).await?,
@@ -78,17 +79,21 @@ pub(crate) async fn list_records(
     if pinned > view.size {
         return Err(service.beyond_tree("the page token's tree size", pinned.0, view.size));
     }
+
     let range = identifiers::leaf_range(request.from_leaf, request.until_leaf, pinned)?;
     let from = token.map_or(range.start, |token| token.next.clamp(range.start, range.end));
+
     let scan = Scan::new(service, call, filter, request.decode);
     let until = range.end;
     let size = view.size;
     let limits = ScanLimits { records, bytes: PAGE_BYTES_MAX };
     let page = scan.in_background(view, from..until, limits).await?;
+
     let has_more = page.next < until;
     let next_page_token =
         if has_more { PageToken { pinned, next: page.next }.encode(&request) } else { String::new() };
     let proof = prove_page(service, call, &page.records).await?;
+
     Ok(v1::ListRecordsResponse {
         header: Some(service.header_at(size)),
         records: page.records,
@@ -161,6 +166,7 @@ impl Scan {
             let mut stubs = reader.stubs(adjacent)?;
             let is_past_period =
                 stubs.last().is_some_and(|(_, stub)| stub.accepted_at >= self.filter.accepted_at.end);
+
             stubs.retain(|(_, stub)| {
                 let is_in_period = stub.accepted_at < self.filter.accepted_at.end;
                 let is_wanted = stub.confidential || !self.filter.confidential_only;

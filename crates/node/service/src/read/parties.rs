@@ -22,11 +22,13 @@ pub(crate) async fn list_parties(
     request: v1::ListPartiesRequest,
 ) -> ApiResult<v1::ListPartiesResponse> {
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
+
     let mut bureaus = BTreeMap::new();
     for (name, bureau) in view.state.names().own_names() {
         let parties = bureaus.entry(bureau).or_insert_with(|| listed(&view.state, bureau));
         parties.own_names.push(name.to_owned());
     }
+
     Ok(v1::ListPartiesResponse {
         header: Some(service.header_at(view.size)),
         rules: view.state.head().rules.0.into(),

@@ -40,11 +40,14 @@ pub(crate) async fn get_receipt(
     Lease::current()?.take_turn().await?;
     let ProvenReceipt { mut receipt, mut text, record } =
         make_receipt(service, leaf, request.trusted_epoch).await?;
-    let (own_view, index, caller) = (Arc::clone(&view), service.index.clone(), call.caller.reader());
+    let own_view = Arc::clone(&view);
+    let index = service.index.clone();
+    let caller = call.caller.reader();
     let may_read = blocking(move || {
         LeafReader { view: &own_view, index: &index, caller, decode: false }.may_read(leaf, record.as_ref())
     })
     .await?;
+
     if !may_read {
         let checked = receipt.leaf.check(service.suite(), &service.ledger_id);
         let checked =
@@ -52,6 +55,7 @@ pub(crate) async fn get_receipt(
         receipt.leaf.withhold(&checked);
         text = receipt.encode();
     }
+
     Ok(v1::GetReceiptResponse {
         header: Some(service.header_at(view.size.max(receipt.checkpoint.body.size))),
         receipt: text.into(),
@@ -92,15 +96,18 @@ pub(crate) async fn get_inclusion_proof(
     if tree_size != 0 && leaf_index >= tree_size {
         return Err(FieldError::invalid("leaf_index", "is not below tree_size").into());
     }
+
     let (view, size) = view_at_size(service, tree_size, call.deadline).await?;
     let leaf = LeafIndex(leaf_index);
     if leaf.0 >= size.0 {
         return Err(Refused::not_found(format!("leaf {leaf} is not below the cosigned size {size}")));
     }
+
     let path = TreeAt { suite: service.suite(), tree: Tree::Ledger, size }.inclusion_path(&view.files, leaf);
     let path = path.map_err(prove_error)?;
     let stub: [u8; Stub::LENGTH] = view.files.stub(leaf)?;
     let leaf_hash = service.suite().leaf(Tree::Ledger, &stub);
+
     let proof = InclusionProof { leaf, size, leaf_hash, path };
     let header = Some(service.header_at(view.size.max(size)));
     Ok(v1::GetInclusionProofResponse { header, proof: Some(proof.into()) })
@@ -120,6 +127,7 @@ pub(crate) async fn get_consistency_proof(
     if to_size != 0 && from_size > to_size {
         return Err(FieldError::invalid("from_size", "is above to_size").into());
     }
+
     let (view, to) = view_at_size(service, to_size, call.deadline).await?;
     let from = TreeSize(from_size);
     if from > to {
@@ -127,6 +135,7 @@ pub(crate) async fn get_consistency_proof(
             "the latest cosigned checkpoint has {to} leaves, fewer than {from}"
         )));
     }
+
     let tree = TreeAt { suite: service.suite(), tree: Tree::Ledger, size: to };
     let path = tree.consistency_path(&view.files, from).map_err(prove_error)?;
     let header = service.header_at(view.size.max(to));
@@ -141,12 +150,14 @@ pub(crate) async fn get_checkpoint(
 ) -> ApiResult<v1::GetCheckpointResponse> {
     // Fail while the node is recovering: it has not yet loaded the checkpoints that it signed before.
     service.node.view()?;
+
     let size = TreeSize(request.min_size);
     if size.0 > 0 && !service.wait_cosigned(size, call.deadline).await {
         return Err(not_cosigned(size));
     }
     let checkpoint = service.node.cosigned();
     let checkpoint = checkpoint.ok_or_else(|| Refused::not_found("no checkpoint is cosigned yet"))?;
+
     Ok(v1::GetCheckpointResponse {
         header: Some(service.header()),
         checkpoint: checkpoint.to_note().into(),
@@ -166,7 +177,9 @@ pub(crate) async fn page_proof(
     if leaves.is_empty() {
         return Ok(None);
     }
-    let (view, tree) = (service.node.view()?, TreeAt { suite: service.suite(), tree: Tree::Ledger, size });
+
+    let view = service.node.view()?;
+    let tree = TreeAt { suite: service.suite(), tree: Tree::Ledger, size };
     // Widely spread leaves need a thousand reads or more.
     let hashes = blocking(move || tree.multiproof(&view.files, &leaves).map_err(prove_error)).await?;
     Ok(Some(PageProof { checkpoint: Checkpoint::clone(checkpoint), hashes }.into()))
@@ -193,10 +206,12 @@ pub(super) async fn view_at_size(
         let checkpoint = checkpoint.ok_or_else(|| Refused::not_found("no checkpoint is cosigned yet"))?;
         return Ok((view, checkpoint.body.size));
     }
+
     let size = TreeSize(requested);
     if size <= view.size {
         return Ok((view, size));
     }
+
     let view = service.view(Freshness::Linearizable, deadline).await?;
     if size > view.size {
         return Err(service.beyond_tree("tree size", requested, view.size));

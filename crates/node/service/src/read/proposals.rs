@@ -19,6 +19,7 @@ pub(crate) async fn list_proposals(
     let known = view.state.get::<Proposals>(&()).cloned().unwrap_or_else(Proposals::none);
     let needed = u32::try_from(view.state.members().majority())
         .map_err(|_| Refused::internal("more members than numbers"))?;
+
     Ok(v1::ListProposalsResponse {
         header: Some(service.header_at(view.size)),
         needed,

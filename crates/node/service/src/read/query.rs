@@ -34,20 +34,25 @@ pub(crate) async fn query(
     call: &Call,
     request: v1::QueryRequest,
 ) -> ApiResult<v1::QueryResponse> {
-    let (question, suite) = (checked_question(service, &request)?, service.suite());
+    let question = checked_question(service, &request)?;
+    let suite = service.suite();
     let (view, size, checkpoint) = pin(service, call, &request).await?;
+
     let is_open = request.by_days && question.is_by_days();
     let caller = call.caller.reader();
     let scope = if is_open { Scope::Ledger } else { permitted(&view, &question, caller).await? };
+
     let from = LeafIndex(request.from_leaf);
     if from.0 >= size.0 {
         return Err(FieldError::invalid("from_leaf", format!("is not below the tree size {size}")).into());
     }
+
     service.index.catch_up(size, call.deadline.within(INDEX_PATIENCE)).await;
     let records = match request.page_size as usize {
         0 => PAGE_RECORDS_MAX,
         requested => requested.min(PAGE_RECORDS_MAX),
     };
+
     let tree = TreeAt { suite, tree: Tree::Ledger, size };
     let index = service.index.clone();
     let own_view = Arc::clone(&view);
@@ -64,7 +69,9 @@ pub(crate) async fn query(
         Ok((root, matches))
     })
     .await?;
-    let (ledger_id, digest) = (service.ledger_id, question.digest(suite));
+
+    let ledger_id = service.ledger_id;
+    let digest = question.digest(suite);
     let empty =
         Statement { ledger_id, size, root, question: digest, range: from..from, count: 0, leaves: root };
     let mut page = evidence::AnswerPage::default();
@@ -72,7 +79,9 @@ pub(crate) async fn query(
         page.signatures = sign(service, call, (&question, &empty), scope, &mut matches).await?;
     }
     page.statement = empty.with_matches(suite, matches.until, &matches.leaves).encode();
-    let (header, index) = (Some(service.header_at(view.size)), service.index.clone());
+
+    let header = Some(service.header_at(view.size));
+    let index = service.index.clone();
     let page = blocking(move || {
         let reader = LeafReader { view: &view, index: &index, caller, decode: false };
         page.records =
@@ -83,6 +92,7 @@ pub(crate) async fn query(
         }
         Ok(page)
     });
+
     Ok(v1::QueryResponse {
         header,
         checkpoint: checkpoint.map(|checkpoint| checkpoint.to_note().into()).unwrap_or_default(),
@@ -106,6 +116,7 @@ async fn permitted(
         );
         return Err(Refused::new(Reason::NotPermitted, message));
     }
+
     let asked = question.clone();
     let scope = read_state(Arc::clone(view), move |state| Ok(may_ask(&asked, caller.bureau, state))).await?;
     scope.ok_or_else(|| {
@@ -125,6 +136,7 @@ fn refuse_early_citations(
     let evidence::Question { flags_any, kinds, submitters, accepted, .. } = question.clone();
     let mut citing = evidence::Question { flags_any, kinds, submitters, accepted, ..Default::default() };
     let limits = ScanLimits { records: PAGE_RECORDS_MAX, bytes: usize::MAX };
+
     for &grant in &question.authorisations {
         citing.authorisations = vec![grant];
         let mut range = page.start..page.end.min(LeafIndex(grant));
@@ -181,6 +193,7 @@ async fn pin(
         checkpoint =
             Some(latest.ok_or_else(|| Refused::not_found("the ledger has no cosigned records yet"))?);
     }
+
     let requested = checkpoint.as_ref().map_or(request.tree_size, |checkpoint| checkpoint.body.size.0);
     let (view, size) = view_at_size(service, requested, call.deadline).await?;
     Ok((view, size, checkpoint))

@@ -34,6 +34,7 @@ pub(crate) fn search(
     let mut candidates = index.candidates(&view.files, Wanted::of(question, scope), start..end);
     let mut leaves = Vec::new();
     let mut bytes = 0;
+
     for leaf in candidates.by_ref() {
         let stub = reader.stub(leaf)?;
         if question.admits(&stub) {
@@ -63,8 +64,9 @@ impl Evaluator for SecondaryIndex {
         range: Range<LeafIndex>,
         permit: OwnedSemaphorePermit,
     ) -> BoxFuture<'static, Option<Matches>> {
+        let index = self.clone();
         // The requesting member chose the range. One match beyond a full page shows that it omitted one.
-        let (index, limits) = (self.clone(), ScanLimits { records: PAGE_RECORDS_MAX + 1, bytes: usize::MAX });
+        let limits = ScanLimits { records: PAGE_RECORDS_MAX + 1, bytes: usize::MAX };
         let searched = tokio::task::spawn_blocking(move || {
             let _permit = permit;
             search(&index, &view, &question, scope, range, limits)

@@ -141,6 +141,7 @@ impl SecondaryIndex {
             wake,
             ended: Mutex::new(ended),
         });
+
         let indexer = Indexer { shared: Arc::clone(&shared), node: node.clone(), wakeups };
         let task_shared = Arc::clone(&shared);
         let indexing = node.guard("secondary index", async move {
@@ -150,6 +151,7 @@ impl SecondaryIndex {
                 resume_unwind(panic);
             }
         });
+
         let thread = std::thread::Builder::new().name("muniment-lookup".to_owned());
         let started = thread.spawn(move || {
             futures::executor::block_on(indexing);
@@ -158,6 +160,7 @@ impl SecondaryIndex {
         if let Err(error) = started {
             node.lifecycle().fail(format!("cannot start the thread of the secondary index: {error}"));
         }
+
         Self { shared }
     }
 

@@ -17,6 +17,7 @@ pub(crate) async fn get_statistics(
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
     let (size, counts) = service.index.counts(view.size, call.deadline).await?;
     let Counts { kinds, flags, submitters, flagged, days, .. } = counts;
+
     let by_kind = kinds.into_iter().map(|(kind, count)| v1::KindCount { kind: i32::from(kind), count });
     let by_flag = Flag::ALL.iter().filter_map(|flag| {
         let count = flags.get(&flag.bit()).copied().filter(|count| *count > 0)?;
@@ -26,6 +27,7 @@ pub(crate) async fn get_statistics(
         submitters.into_iter().map(|(submitter, count)| v1::SubmitterCount { submitter: submitter.0, count });
     let by_day =
         days.into_iter().map(|(day, [count, flagged])| v1::DayCount { day_ms: day * DAY_MS, count, flagged });
+
     Ok(v1::GetStatisticsResponse {
         header: Some(service.header_at(size)),
         by_kind: by_kind.collect(),

@@ -57,6 +57,7 @@ pub(crate) async fn watch_records(
     let filter = RecordFilter::try_from(request.filter)?;
     let bureau = call.caller.bureau;
     let slot = service.watches.acquire(bureau).inspect_err(|_| service.metrics.rate_limited(bureau))?;
+
     let next = LeafIndex(request.from_leaf);
     // Leaves in the local view exist. A leaf beyond it is evidence of a rollback only after a linearizable
     // read confirms that it is missing.
@@ -68,12 +69,14 @@ pub(crate) async fn watch_records(
         }
     }
     catch_up_with_checkpoints(service).await;
+
     let scan = Scan::new(service, call, filter, request.decode);
     let (outbox, stream) = outbox(1);
     let lease = Lease::current()?;
     let caller = call.caller.clone();
     let watch =
         Watch { service: Arc::clone(service), caller, scan, next, lease: Arc::clone(&lease), _slot: slot };
+
     tokio::spawn(lease.scope(watch.run(outbox)));
     Ok(ChargedStream::new(body(stream)))
 }
@@ -107,7 +110,8 @@ fn encode(message: &v1::WatchRecordsResponse) -> ApiResult<Vec<u8>> {
 async fn catch_up_with_checkpoints(service: &Service) {
     let size = service.node.cosigned().map_or(0, |checkpoint| checkpoint.body.size.0);
     let mut sealed = service.cosigned_view.clone();
-    let reached = sealed.wait_for(|sealed| sealed.as_ref().map_or(0, |it| it.checkpoint.body.size.0) >= size);
+    let reached =
+        sealed.wait_for(|sealed| sealed.as_ref().map_or(0, |newest| newest.checkpoint.body.size.0) >= size);
     // A node that is still applying its log starts with what it has.
     timeout(CATCH_UP_TIMEOUT, reached).await.ok();
 }
@@ -125,13 +129,15 @@ impl Watch {
 
     /// Sends records until the watch ends. Returns the reason, or `None` if the reader disconnected.
     async fn deliver(&mut self, outbox: &Outbox<Bytes>) -> Option<Refused> {
-        let (mut sealed, mut stopping) = (self.service.cosigned_view.clone(), self.service.stopping.clone());
+        let mut sealed = self.service.cosigned_view.clone();
+        let mut stopping = self.service.stopping.clone();
         let mut progress_at = Instant::now();
         loop {
             let is_due = progress_at <= Instant::now();
             if is_due {
                 progress_at = Instant::now() + self.service.limits.watch_progress;
             }
+
             let (newest, cut_off) = (sealed.borrow_and_update().clone(), self.cut_off());
             // A cut-off node sends no progress message, which would wrongly claim that nothing is new.
             let progress = is_due && cut_off.is_none();
@@ -140,12 +146,14 @@ impl Watch {
                 None if progress => self.send_empty_progress(outbox).await,
                 None => Ok(true),
             };
+
             match delivered {
                 Ok(true) if cut_off.is_none() => {}
                 Ok(true) => return cut_off,
                 Ok(false) => return None,
                 Err(refused) => return Some(refused),
             }
+
             tokio::select! {
                 changed = sealed.changed() => {
                     if changed.is_err() {
@@ -185,6 +193,7 @@ impl Watch {
             if self.service.is_stopping() {
                 return Err(Service::stopping_error());
             }
+
             if timeout(self.service.limits.slow_reader, self.lease.take_turn()).await.is_err() {
                 return Err(self.too_slow("other watches of this bureau were"));
             }
@@ -194,20 +203,24 @@ impl Watch {
             if let Some(newest) = &*self.service.cosigned_view.borrow() {
                 sealed.view = Arc::clone(&newest.view);
             }
+
             let limits = ScanLimits { records: MESSAGE_RECORDS_MAX, bytes: MESSAGE_BYTES_MAX };
             let scan = self.scan.clone().in_background(Arc::clone(&sealed.view), self.next..until, limits);
             let scanned = scan.await?;
             self.next = scanned.next;
+
             // Leaves that the filter skips need no message until the end of the range.
             if scanned.records.is_empty() && self.next < until {
                 self.lease.end_turn();
                 continue;
             }
+
             if !self.send_records(&sealed, scanned.records, outbox).await? {
                 return Ok(false);
             }
             sent_nothing = false;
         }
+
         if sent_nothing && progress {
             return self.send_records(&sealed, Vec::new(), outbox).await;
         }

@@ -47,6 +47,7 @@ impl Reader {
                     return;
                 }
             };
+
             let refused = match message {
                 Ok(Some(message)) => self.message(message).await.err(),
                 Ok(None) => return,
@@ -56,6 +57,7 @@ impl Reader {
                     None => return,
                 }),
             };
+
             if let Some(refused) = refused {
                 self.send(Step::End(refused));
                 return;
@@ -73,6 +75,7 @@ impl Reader {
             let detail = format!("must be {next}: positions have no gaps");
             return Err(at(position, FieldError::invalid("position", detail)));
         }
+
         self.check_wait_for(message.wait_for).map_err(|error| at(position, error))?;
         self.wait_for_rate(&message).await.map_err(|refused| at(position, refused))?;
         if message.admission.is_empty() {
@@ -86,9 +89,11 @@ impl Reader {
     /// bureau that opens call after call could make the node decode far more than it may write. Fails with
     /// RATE_LIMITED if the call ends or the node stops first.
     async fn wait_for_rate(&self, message: &v1::SubmitStreamRequest) -> Result<(), Refused> {
-        let (service, bureau) = (&self.service, self.caller.bureau);
+        let service = &self.service;
+        let bureau = self.caller.bureau;
         let records = message.items.iter().filter_map(|item| item.record.as_ref());
         let bytes = records.map(|record| record.record.len()).sum();
+
         while let Err(refused) = service.rates.charge(bureau, message.items.len(), bytes) {
             service.metrics.rate_limited(bureau);
             if service.is_stopping() || self.steps.is_closed() {
@@ -116,6 +121,7 @@ impl Reader {
             let message = "this node signs for clients of its own bureau only: sign each message's admission";
             return Err(at(position, ErrorReport::new(Reason::AttributionRequired, message)));
         }
+
         let count = message.items.len();
         // Check the limits on the whole message first. Items are checked below.
         if count == 0 || count > muniment_core::limits::BATCH_RECORDS_MAX {
@@ -128,6 +134,7 @@ impl Reader {
         if let Some(error) = too_large {
             return Err(at(position, error));
         }
+
         let mut items = Vec::with_capacity(count);
         let mut refused = None;
         for (index, item) in (0_u64..).zip(message.items) {
@@ -139,6 +146,7 @@ impl Reader {
                 }
             }
         }
+
         self.next = Some(position + items.len() as u64);
         if !items.is_empty() {
             self.window.acquire(&items).await;

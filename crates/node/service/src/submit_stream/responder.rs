@@ -28,6 +28,7 @@ impl Responder {
                 written = self.written.recv() => written,
                 () = outbox.closed() => break None,
             };
+
             match written {
                 None => break None,
                 Some(Written::End(refused)) => break Some(refused),
@@ -39,6 +40,7 @@ impl Responder {
                         let wait_for = *self.wait_for.borrow();
                         let results = submit::results(&self.service, ids, &outcome, wait_for, deadline);
                         let results = results.await;
+
                         let header = Some(self.service.header());
                         let message = v1::SubmitStreamResponse { header, position, results };
                         match outbox.send(message, self.service.limits.slow_reader).await {
@@ -47,10 +49,12 @@ impl Responder {
                             SendOutcome::TooSlow => break Some(self.too_slow()),
                         }
                     }
+
                     self.window.release(&items);
                 }
             }
         };
+
         outbox.finish(refused);
     }
 

@@ -60,11 +60,13 @@ impl Waiting {
             if count > 0 && (item.goes_alone || is_full) {
                 break;
             }
+
             count += 1;
             if item.goes_alone {
                 break;
             }
         }
+
         self.unsigned.drain(..count).collect()
     }
 }
@@ -82,6 +84,7 @@ impl Writer {
                 }
                 None => return,
             };
+
             if !self.write(group).await {
                 return;
             }
@@ -97,10 +100,12 @@ impl Writer {
                     Err(_) => break,
                 }
             }
+
             let items = waiting.next_group();
             if !items.is_empty() {
                 return Some(Ok(Group { items, admission: None }));
             }
+
             match waiting.then.take() {
                 Some(Step::Signed(items, admission)) => {
                     return Some(Ok(Group { items, admission: Some(admission) }));
@@ -126,6 +131,7 @@ impl Writer {
                 return false;
             }
         };
+
         let not_appended = outcome.outcomes.iter().position(|one| matches!(one, Outcome::Rejected(_)));
         let end = not_appended.and_then(|index| match (&outcome.outcomes[index], items.get(index)) {
             (Outcome::Rejected(rejection), Some(item)) => {
@@ -134,10 +140,12 @@ impl Writer {
             }
             _ => None,
         });
+
         if let Some((index, _)) = &end {
             items.truncate(*index);
             outcome.outcomes.truncate(*index);
         }
+
         self.send(Written::Group { items, outcome });
         let Some((_, refused)) = end else { return !self.written.is_closed() };
         self.send(Written::End(refused));
@@ -163,6 +171,7 @@ impl Writer {
                     refused
                 }
             };
+
             let retries = match refused.reason() {
                 // These have no time limit: the stream waits for as long as its client chooses to.
                 Reason::RateLimited | Reason::Overloaded => true,
@@ -173,6 +182,7 @@ impl Writer {
                 }
                 _ => false,
             };
+
             if !retries || service.is_stopping() || self.written.is_closed() {
                 // A definite refusal of this attempt says nothing about an earlier one.
                 return Err(if is_unknown { unknown(&refused) } else { refused });

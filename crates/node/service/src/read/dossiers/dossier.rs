@@ -82,6 +82,7 @@ impl Dossier {
 
         let mut text = EntryText::default();
         let mut recalled = None;
+
         let (provider, consumer) = match body {
             Body::CataloguePublished(entry) => {
                 text = EntryText::of(entry);

@@ -118,10 +118,16 @@ fn search(
 impl<'a> Transfer<'a> {
     fn of(plan: &'a Plan) -> Result<Self, FieldError> {
         let (citation, provider, consumer, data_set, has_purpose) = match &plan.body {
-            Body::AccessExecuted(it) => {
-                (it.authorisation, &it.provider, &it.consumer, &it.data_set, !it.purpose.is_empty())
+            Body::AccessExecuted(access) => (
+                access.authorisation,
+                &access.provider,
+                &access.consumer,
+                &access.data_set,
+                !access.purpose.is_empty(),
+            ),
+            Body::DataDelivered(delivery) => {
+                (delivery.authorisation, &delivery.provider, &delivery.consumer, &delivery.data_set, false)
             }
-            Body::DataDelivered(it) => (it.authorisation, &it.provider, &it.consumer, &it.data_set, false),
             _ => return Err(FieldError::invalid("check.access", "must be an access or a delivery")),
         };
 

@@ -87,7 +87,8 @@ impl Selection {
         let reads_all = view.state.get::<Bureau>(&caller).is_some_and(is_overseer);
         let is_common = *kind == Kind::CataloguePublished && has_common_catalogue(view.state.head().rules);
         let is_visible = |dossier: &&Dossier| {
-            reads_all || is_common && dossier.supervisor.is_none() || concerns(dossier, caller, names)
+            let is_open_to_all = is_common && dossier.supervisor.is_none();
+            reads_all || is_open_to_all || concerns(dossier, caller, names)
         };
         let matching = candidates
             .take_while(|dossier| dossier.leaf < end && dossier.leaf <= last)

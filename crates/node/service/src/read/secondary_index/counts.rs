@@ -29,14 +29,17 @@ impl Counts {
         if stub.kind == muniment_core::Kind::Anchor.number() {
             self.anchored_at_ms = stub.accepted_at.0;
         }
+
         *self.submitters.entry(stub.submitter).or_default() += 1;
         for bit in stub.verdict.bits() {
             *self.flags.entry(bit).or_default() += 1;
         }
+
         let flagged = u64::from(stub.verdict.0 != 0);
         self.flagged += flagged;
         let day = self.days.entry(stub.occurred_at.min(stub.accepted_at).0 / DAY_MS).or_default();
         *day = [day[0] + 1, day[1] + flagged];
+
         while let Some(oldest) = self.days.first_entry()
             && oldest.key() + DAYS <= stub.accepted_at.0 / DAY_MS
         {
@@ -58,11 +61,13 @@ impl Counts {
                 out.extend_from_slice(&count.to_be_bytes());
             }
         };
+
         table(self.kinds.iter().map(|(kind, count)| (std::slice::from_ref(kind), *count)).collect());
         table(self.flags.iter().map(|(flag, count)| (std::slice::from_ref(flag), *count)).collect());
         let keys: Vec<([u8; 4], u64)> =
             self.submitters.iter().map(|(submitter, count)| (submitter.0.to_be_bytes(), *count)).collect();
         table(keys.iter().map(|(key, count)| (&key[..], *count)).collect());
+
         let days = self.days.iter().flat_map(|(day, [count, flagged])| [*day, *count, *flagged]);
         out.extend([self.flagged, self.days.len() as u64].into_iter().chain(days).flat_map(u64::to_be_bytes));
     }
@@ -78,6 +83,7 @@ impl Counts {
         for _ in 0..reader.u32()? {
             counts.submitters.insert(BureauNumber(reader.u32()?), reader.u64()?);
         }
+
         counts.flagged = reader.u64()?;
         for _ in 0..reader.u64()? {
             counts.days.insert(reader.u64()?, [reader.u64()?, reader.u64()?]);

@@ -154,6 +154,7 @@ impl Indexer {
                     RETRY_INTERVAL
                 }
             };
+
             self.wakeups.recv_timeout(pause).ok();
         }
     }

@@ -119,11 +119,13 @@ fn submission_starts(
             Some((known, firsts)) if known == place => firsts,
             _ => first_positions(&files.kept_admission(place)?),
         };
+
         if let Ok(found) = firsts.binary_search_by_key(&position, |(first, _)| *first) {
             starts.push((request_key(stub.submitter, &firsts[found].1), LeafIndex(leaf)));
         }
         last = Some((place, firsts));
     }
+
     Ok(starts)
 }
 

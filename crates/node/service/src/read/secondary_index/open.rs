@@ -160,6 +160,7 @@ fn remove_partial_snapshots(dir: &Path) -> io::Result<()> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
         Err(error) => return Err(error),
     };
+
     for entry in entries {
         let entry = entry?;
         let name = entry.file_name();
@@ -168,6 +169,7 @@ fn remove_partial_snapshots(dir: &Path) -> io::Result<()> {
             std::fs::remove_file(entry.path())?;
         }
     }
+
     Ok(())
 }
 

@@ -103,7 +103,9 @@ fn encode(mut bucket: Vec<Run>) -> Vec<u8> {
     bucket.sort_unstable_by_key(|run| {
         u64::from(run.key) << 32 | u64::from(run.first) << 16 | u64::from(run.last)
     });
-    let (mut row, mut list) = (Vec::new(), Vec::new());
+
+    let mut row = Vec::new();
+    let mut list = Vec::new();
     for postings in bucket.chunk_by(|a, b| a.key == b.key) {
         let mut next = 0;
         for runs in postings.chunk_by(|a, b| b.first - a.last <= 1) {
@@ -114,10 +116,12 @@ fn encode(mut bucket: Vec<Run>) -> Vec<u8> {
             }
             next = last + 1;
         }
+
         row.extend_from_slice(&postings[0].key.to_be_bytes());
         encode_varint(list.len() as u64, &mut row);
         row.append(&mut list);
     }
+
     row
 }
 
@@ -145,6 +149,7 @@ pub(super) fn runs_in(mut row: &[u8], key: u32, first_leaf: u64) -> Option<Vec<R
             runs.push(first..next);
         }
     }
+
     Some(runs)
 }
 

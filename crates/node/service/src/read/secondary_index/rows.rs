@@ -97,6 +97,7 @@ impl Rows<'_> {
                 value.extend_from_slice(name.as_ref());
                 value.extend_from_slice(&offset.to_be_bytes());
             }
+
             self.database.insert(&tree, &self.key(row), &value)?;
         }
         Ok(())

@@ -91,8 +91,10 @@ pub(super) fn read_block(spans: &Spans, files: &View, span: Span) -> ApiResult<B
 /// Adds the leaves up to `until` to a block. After an error, the block ends before the leaf that failed.
 fn read_into(block: &mut Block, keys: &Keys, files: &View, until: u64) -> ApiResult<()> {
     let leaves = LeafIndex(block.next())..LeafIndex(until);
-    let (stubs, mut all_decoded) = (files.stubs(leaves.clone())?, true);
-    let (mut stubs, mut record) = (stubs.iter(), v1::Record::default());
+    let stubs = files.stubs(leaves.clone())?;
+    let mut all_decoded = true;
+    let mut stubs = stubs.iter();
+    let mut record = v1::Record::default();
 
     let mut add = |bytes: &[u8]| {
         let stub = Stub::decode(stubs.next()?).ok()?;
