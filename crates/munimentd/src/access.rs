@@ -35,7 +35,8 @@ fn non_root_owner(data: &Path) -> Option<(PathBuf, Metadata)> {
 /// Refuses to run as root on another user's data directory, because that user could not open root's files.
 pub(crate) fn check_owner(data: &Path) -> anyhow::Result<()> {
     let Some((path, found)) = non_root_owner(data) else { return Ok(()) };
-    let (path, user) = (path.display(), found.uid());
+    let path = path.display();
+    let user = found.uid();
     let or_root = match data.exists() {
         true => String::new(),
         false => format!(". To run the member as root, create {} first", data.display()),
@@ -93,10 +94,12 @@ pub(crate) fn check_data_dir(data: &Path) -> anyhow::Result<()> {
             )
         });
     }
+
     if !absolute.is_dir() {
         bail!("{} is not a directory; set `data` to the member's data directory", absolute.display());
     }
     check_access(data, Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK, data)?;
+
     for entry in entries(data)? {
         let name = entry.file_name();
         // Skip other entries on the volume, such as ext4's `lost+found`.
@@ -107,6 +110,7 @@ pub(crate) fn check_data_dir(data: &Path) -> anyhow::Result<()> {
             check_tree(&entry.path(), data)?;
         }
     }
+
     Ok(())
 }
 
@@ -129,12 +133,16 @@ fn entries(dir: &Path) -> anyhow::Result<Vec<fs::DirEntry>> {
 /// Checks that this user can open a file. The suggested remedy changes the permissions of `fix_path`.
 fn check_access(path: &Path, access: Access, fix_path: &Path) -> anyhow::Result<()> {
     let Err(error) = probe(path, access) else { return Ok(()) };
-    let (user, file, fix_name) = (geteuid(), path.display(), fix_path.display());
+    let user = geteuid();
+    let file = path.display();
+    let fix_name = fix_path.display();
+
     let blocked_dir = fix_path.ancestors().skip(1).filter(|dir| probe(dir, Access::EXEC_OK).is_err()).last();
     // A file in an inaccessible directory has no readable metadata, so use its nearest ancestor's.
     let found = path.ancestors().find_map(|path| fs::metadata(path).ok());
     let owner = found.map_or(0, |found| found.uid());
     let is_own = owner == user.as_raw();
+
     let remedy = match (error, blocked_dir) {
         (Errno::ROFS, _) => bail!(
             "{file} is on a read-only file system; check the disk or, under systemd, add the data directory \
@@ -145,6 +153,7 @@ fn check_access(path: &Path, access: Access, fix_path: &Path) -> anyhow::Result<
         (_, None) if is_own => format!("chmod --recursive u+rwX {fix_name}"),
         (_, None) => format!("chown --recursive {user} {fix_name}", user = user.as_raw()),
     };
+
     let user = user.as_raw();
     if owner == 0 || is_own {
         bail!("{file} is not accessible to user {user}, who runs the member: {error}; run `{remedy}`");

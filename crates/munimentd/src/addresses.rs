@@ -37,13 +37,16 @@ pub(crate) fn peers(config: &Config, roster: &Roster) -> Peers {
 /// Writes the file whenever a member advertises new addresses. Never returns.
 pub(crate) async fn save_changes(data: PathBuf, peers: Arc<Peers>) {
     let mut saved = read(&data);
+
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         let moved = peers.all().into_iter().map(|(node, _)| (node, peers.advertised_by(node)));
         let moved = moved.filter(|(_, addresses)| *addresses != Advertised::default());
-        let lines: Vec<String> =
-            moved.map(|(node, it)| format!("{node},{},{}\n", it.peer, it.client)).collect();
+        let lines: Vec<String> = moved
+            .map(|(node, advertised)| format!("{node},{},{}\n", advertised.peer, advertised.client))
+            .collect();
         let text = lines.concat();
+
         if text != saved {
             let (file, content) = (data.join(FILE), text.clone());
             if let Ok(Err(error)) = tokio::task::spawn_blocking(move || setup::write(&file, content)).await {

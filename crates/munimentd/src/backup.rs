@@ -101,11 +101,14 @@ pub(crate) fn run(command: &Command, output: Output) -> anyhow::Result<ExitCode>
 
 fn create(dir: &Path, given: &ConfigArguments) -> anyhow::Result<Outcome> {
     let files = LinkFiles::of_backup(&LinkConfig::of_backup(&given.layers()?)?)?;
+
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
     let runtime = runtime.worker_threads(1).enable_all().build().context("cannot start threads")?;
     let link = files.connect(runtime.handle().clone())?;
+
     let (backup, copied) = with_progress(|progress| Backup::create(dir, &files.roster, &*link, progress))?;
     let leaves = backup.checkpoint().body.size;
+
     let text = format!(
         "backed up {leaves} leaves to {}: copied {} of {}",
         dir.display(),
@@ -124,6 +127,7 @@ fn read_trust(file: &Path) -> anyhow::Result<TrustFile> {
 /// The ledger ID alone would let a backup pass that was forged with the keys of a past epoch.
 fn check_trust(backup: &Backup, trust: &TrustFile) -> anyhow::Result<()> {
     let (roster, checkpoint) = (backup.roster(), backup.checkpoint());
+
     let found = roster.founding().ledger_id();
     ensure!(
         found == trust.ledger_id,
@@ -131,16 +135,19 @@ fn check_trust(backup: &Backup, trust: &TrustFile) -> anyhow::Result<()> {
          and give its own ledger's trust file",
         trust.ledger_id
     );
+
     let remedy = "One of the two is forged: compare the trust file with another bureau's";
     if let Some(list) =
-        roster.lists().iter().find(|list| trust.epoch(list.epoch).is_some_and(|it| it != *list))
+        roster.lists().iter().find(|list| trust.epoch(list.epoch).is_some_and(|trusted| trusted != *list))
     {
         bail!("the backup's members of epoch {} differ from the trust file's. {remedy}", list.epoch);
     }
+
     let handovers = roster.handovers_to(checkpoint.body.members_epoch);
     if let Err(failure) = verify_checkpoint(checkpoint.clone(), handovers, trust) {
         bail!("the backup's checkpoint does not verify under the trust file: {}. {remedy}", failure.reason);
     }
+
     Ok(())
 }
 
@@ -179,6 +186,7 @@ fn verify(arguments: &VerifyArguments, output: Output) -> anyhow::Result<ExitCod
             value["part"] = json!(part.to_string());
             value["checked_leaves"] = json!(report.counts.leaves);
         }
+
         print_line(&format!("{value:#}"))?;
     } else {
         report.findings.iter().try_for_each(|finding| print_line(&format!("damaged: {finding}")))?;
@@ -187,6 +195,7 @@ fn verify(arguments: &VerifyArguments, output: Output) -> anyhow::Result<ExitCod
                 "note: a later backup is running or was interrupted; its bytes are not part of this one",
             )?;
         }
+
         let share = part.map(|part| format!("part {part}, with {} of the ", report.counts.leaves));
         match backup.filter(|_| report.is_sound()) {
             Some(backup) => {
@@ -195,13 +204,16 @@ fn verify(arguments: &VerifyArguments, output: Output) -> anyhow::Result<ExitCod
             None => print_line("this backup cannot be restored; create a new one in an empty directory")?,
         }
     }
+
     Ok(if report.is_sound() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 fn summary(backup: &Backup) -> String {
-    let (founding, leaves) = (backup.roster().founding(), backup.checkpoint().body.size);
-    let time =
-        i64::try_from(backup.created_at().0 / 1_000).ok().and_then(|it| ASN1Time::from_timestamp(it).ok());
+    let founding = backup.roster().founding();
+    let leaves = backup.checkpoint().body.size;
+    let time = i64::try_from(backup.created_at().0 / 1_000)
+        .ok()
+        .and_then(|seconds| ASN1Time::from_timestamp(seconds).ok());
     let time = time.map_or_else(|| "an unknown time".to_owned(), |time| time.to_string());
     let (origin, id) = (&founding.origin, founding.ledger_id());
     format!("{leaves} leaves of {origin}, ledger ID {id}, backed up {time} (this time is not signed)")
@@ -227,19 +239,23 @@ fn restore(
         };
         (config.data, roster, identity, sizes)
     };
+
     access::check_owner(&data)?;
     if *if_needed && has_been_used(&data) {
         let text = format!("{} has been used, and is left as it is", data.display());
         return Ok(Outcome::with_message(text, json!({ "restored": false })));
     }
+
     ensure!(
         Backup::is_at(dir)?,
         "{} is not a backup; name the directory that `backup create` wrote",
         dir.display()
     );
+
     let backup = Backup::open(dir)?;
     with_progress(|progress| backup.restore((&data, &identity), &roster, sizes, progress))
         .context("nothing was restored")?;
+
     let next = match replica {
         true => "the replica fetches the rest from its member",
         false => "the member votes once all others have responded and it has caught up",

@@ -67,6 +67,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let _log = logging::start_quietly();
     // All members share one process. Development needs few connections, so the raised limit is not checked.
     descriptors::raise();
+
     // Create a temporary directory only if needed: in a container, `--data` may be the only writable path.
     let scratch = arguments
         .data
@@ -76,6 +77,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         .context("cannot create a temporary directory")?;
     let kept = arguments.data.as_deref();
     let dir = kept.or_else(|| scratch.as_ref().map(tempfile::TempDir::path)).context("a directory")?;
+
     let bureaus: Vec<Bureau> =
         BUREAUS.iter().take(usize::from(arguments.nodes)).map(|about| Bureau::new(dir, *about)).collect();
     let configured: Vec<bool> = bureaus.iter().map(|bureau| bureau.config_file().exists()).collect();
@@ -90,9 +92,11 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     } else if configured.iter().any(|there| !there) {
         bail!("{} has a ledger with fewer than {} members", dir.display(), bureaus.len());
     }
+
     if arguments.files_only {
         return Ok(());
     }
+
     let runtime =
         tokio::runtime::Builder::new_multi_thread().enable_all().build().context("cannot start threads")?;
     let done = runtime.block_on(serve(dir, &bureaus, arguments));
@@ -106,7 +110,8 @@ async fn serve(dir: &Path, bureaus: &[Bureau], arguments: &Arguments) -> anyhow:
     let mut signals = Signals::listen()?;
     let mut members = Vec::with_capacity(bureaus.len());
     for bureau in bureaus {
-        let (own, runtime) = (bureau.clone(), Handle::current());
+        let own = bureau.clone();
+        let runtime = Handle::current();
         let start_check: StartCheck = Arc::new(move || {
             let checked =
                 own.config().and_then(|config| introductions(&config, &Files::read(&config)?, &runtime));
@@ -137,7 +142,8 @@ async fn serve(dir: &Path, bureaus: &[Bureau], arguments: &Arguments) -> anyhow:
     }
 
     let shown = bureaus.iter().filter(|_| arguments.console);
-    let consoles = shown.map(|it| Console::start(dir, it.city.code)).collect::<anyhow::Result<Vec<_>>>()?;
+    let consoles =
+        shown.map(|bureau| Console::start(dir, bureau.city.code)).collect::<anyhow::Result<Vec<_>>>()?;
     print_instructions(dir, bureaus, (&members, &consoles), has_auditor)
         .context("cannot print the ledger's addresses")?;
     while signals.next().await != Signal::Stop {
@@ -164,9 +170,11 @@ fn print_instructions(
         let address = member.public_address();
         writeln!(out, "{:<8} {address}   files {}", bureau.city.name, bureau.dir.display())?;
     }
+
     let (Some(first), Some(member)) = (bureaus.first(), members.first()) else { return Ok(()) };
     let (dir, address) = (first.dir.display(), member.public_address());
     let call = format!("grpcurl -cacert {dir}/ca.pem -cert {dir}/client.pem -key {dir}/client.key {address}");
+
     writeln!(out, "\nTry (every bureau has a context, and one named <bureau>-admin):\n")?;
     let contexts = contexts::file(root);
     let muniment = format!("muniment --config {}", contexts.display());
@@ -177,16 +185,19 @@ fn print_instructions(
         writeln!(out, "  {muniment} --context auditor explore")?;
         writeln!(out, "  {muniment} --context auditor query --flagged")?;
     }
+
     writeln!(out, "\nOr, with grpcurl:\n")?;
     writeln!(out, "  {call} list")?;
     writeln!(out, "  {call} muniment.v1.LedgerService/GetStatistics")?;
     writeln!(out, "  {call} muniment.v1.LedgerService/GetCheckpoint")?;
+
     if !consoles.is_empty() {
         writeln!(out, "\nOpen a bureau's console in a browser. The last founder is the supervisor:\n")?;
     }
     for (bureau, console) in bureaus.iter().zip(consoles) {
         writeln!(out, "  {:<8} {}", bureau.city.name, console.address.trim_end())?;
     }
+
     writeln!(out, "\nCtrl-C ends it.")?;
     out.flush()
 }

@@ -77,7 +77,9 @@ impl Checks {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
-    let (mut checks, now) = (Checks::default(), setup::issue::now());
+    let mut checks = Checks::default();
+    let now = setup::issue::now();
+
     let own = match &arguments.dir {
         Some(dir) => {
             directory::check(dir, now, &mut checks)?;
@@ -86,14 +88,17 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         None => None,
     };
     let layers = own.map_or_else(|| arguments.given.layers(), Ok)?;
+
     if arguments.dir.is_none() || arguments.given.config.is_some() {
         check_configuration(&arguments.given, &mut checks);
     }
+
     let mut address = arguments.member.map_or_else(|| layers.parse("internal.listen"), Ok)?;
     if address.ip().is_unspecified() {
         address.set_ip(Ipv4Addr::LOCALHOST.into());
     }
     let pages = member::check(address, identity(&layers).as_deref(), now, &mut checks);
+
     let json = json!({"problems": checks.problems(), "checks": checks.0});
     if let Some(file) = &arguments.bundle {
         setup::write(
@@ -101,6 +106,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             format!("{:#}\n", bundle(json.clone(), &layers, pages, now)),
         )?;
     }
+
     arguments.output.print(Outcome { text: checks.text(), json })?;
     Ok(if checks.problems() == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }

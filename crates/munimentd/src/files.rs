@@ -41,22 +41,27 @@ impl Files {
         let single = single.into_iter().chain(config.crls.paths());
         let keys = secrets::NAMES.map(|name| (config.keys.join(name), &config.keys));
         access::check_readable(keys.into_iter().chain(single.map(|file| (file.clone(), file))))?;
+
         let mut roster = founding::read(&config.founding)?;
         roster.drop_open_invitations(Some(config.node));
         // What is wrong with the data directory is reported when that is opened.
         let roster = stored_roster(roster.clone(), &FileDisk, &config.data).unwrap_or(roster);
+
         let (founding, founder) = (roster.founding(), founding::node_of(&roster, config.node)?);
         if roster.standing(config.node) == Some(Standing::Removed) {
             anyhow::bail!("{}", muniment_raft::removal_notice(&roster, config.node));
         }
         check_peer_addresses(config, &roster)?;
+
         let keys = secrets::load(&config.keys, &founding.origin, &founder.code, founding.suite)?;
         secrets::check_keys(&keys, founder)?;
+
         let trust = Trust::with_lists(&roster, &config.crls)?;
         ListStore::open(&config.data).restore(&trust);
         // Check the peer port first, so that the error for a shared certificate lists all required usages.
         let peer = credentials(&config.peer, &trust, founder, &[Purpose::Server, Purpose::Client])?;
         let client = credentials(&config.client, &trust, founder, &[Purpose::Server])?;
+
         Ok(Self { roster, keys, trust, client, peer })
     }
 
@@ -71,7 +76,9 @@ impl Files {
                 founder.code
             ))
         };
+
         let members = self.roster.members().node_ids().filter_map(|node| self.roster.node(node));
+
         let unreachable = self.roster.node(config.node).into_iter().flat_map(|own| {
             let (advertised, contact) = (&config.advertised, &own.contact);
             let peer =
@@ -83,6 +90,7 @@ impl Files {
             );
             peer.into_iter().chain(client)
         });
+
         members
             .filter_map(remark)
             .chain(list_remarks(&self.trust))
@@ -158,6 +166,7 @@ fn check_peer_addresses(config: &Config, roster: &Roster) -> anyhow::Result<()> 
                 && other.contact.peer_address == *address
                 && now.is_none_or(|now| *now == founder.contact.peer_address)
         };
+
         if let Some(other) = roster.members().node_ids().filter_map(|id| roster.node(id)).find(is_taken) {
             anyhow::bail!(
                 "peer.addresses: {address} of node {node} is the address of node {} in the founding file",
@@ -165,6 +174,7 @@ fn check_peer_addresses(config: &Config, roster: &Roster) -> anyhow::Result<()> 
             );
         }
     }
+
     Ok(())
 }
 
@@ -174,6 +184,7 @@ pub(crate) fn check_disk(config: &Config) -> anyhow::Result<()> {
     let data = path::absolute(&config.data)?;
     // The directory may not exist yet.
     let Some(disk) = data.ancestors().find_map(|dir| rustix::fs::statvfs(dir).ok()) else { return Ok(()) };
+
     // Exclude the blocks reserved for root.
     let usable = disk.f_blocks.saturating_sub(disk.f_bfree.saturating_sub(disk.f_bavail));
     let (size, needed) = (usable.saturating_mul(disk.f_frsize), reserve.saturating_add(2 * segment));
@@ -183,6 +194,7 @@ pub(crate) fn check_disk(config: &Config) -> anyhow::Result<()> {
          two log segments of disk.log_segment_bytes = {segment}; use a larger disk, or lower these values",
         data.display()
     );
+
     let available = disk.f_bavail.saturating_mul(disk.f_frsize);
     let missing = segment.saturating_sub(allocated(&data.join("raft")));
     anyhow::ensure!(
@@ -191,6 +203,7 @@ pub(crate) fn check_disk(config: &Config) -> anyhow::Result<()> {
          free some space",
         data.display()
     );
+
     Ok(())
 }
 
@@ -203,8 +216,8 @@ fn allocated(log: &Path) -> u64 {
 
 /// A warning if the disk has less free space than the reserve. `None` if the directory does not exist yet.
 fn low_space(config: &Config) -> Option<String> {
-    let (available, reserve) =
-        (FileDisk.available_bytes(&config.data).ok()?, config.limits.disk_reserve_bytes);
+    let available = FileDisk.available_bytes(&config.data).ok()?;
+    let reserve = config.limits.disk_reserve_bytes;
     (available < reserve).then(|| {
         format!(
             "{} has {available} bytes free, below disk.reserve_bytes = {reserve}; the member accepts no \

@@ -160,6 +160,7 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<NewKeys> {
     } else {
         secrets::generate(origin, code, *suite)?
     };
+
     let file = FounderFile {
         code: code.clone(),
         region: bureau.region.clone(),
@@ -172,6 +173,7 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<NewKeys> {
         log_key: keys.log.as_ref().map(|key| key.verifier_key().to_string()),
         ca_certificate: STANDARD.encode(&ca_certificate),
     };
+
     // Validate it as the only founder of a founding file, before anyone relies on it.
     let founding = Founding {
         origin: origin.clone(),
@@ -183,15 +185,18 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<NewKeys> {
     if let Some(certificate) = &arguments.certificate {
         own_ca::check_member_certificate(certificate, &founding.founders[0])?;
     }
+
     files.push((FOUNDER_FILE, toml::to_string(&file).context("cannot write the founder file")?));
     let request = JoinRequest::sign(origin, *suite, founder(&file, 1)?, &keys.admission)?;
     files.push((JOIN_REQUEST, request.to_string()));
+
     if arguments.reuse {
         files.iter().try_for_each(|(name, text)| setup::write(&arguments.out.join(name), text))?;
     } else {
         secrets::write_new(&arguments.out, &files)?;
         Ticket::create(&arguments.out)?;
     }
+
     Ok(NewKeys { fingerprint: request.fingerprint(), remark })
 }
 
@@ -216,6 +221,7 @@ pub(crate) fn assemble(arguments: &FoundingArguments) -> anyhow::Result<String> 
             Ok(founder)
         })
         .collect();
+
     let founding = Founding {
         origin: arguments.origin.clone(),
         suite: arguments.suite,
@@ -225,6 +231,7 @@ pub(crate) fn assemble(arguments: &FoundingArguments) -> anyhow::Result<String> 
     founding.validate().map_err(|error| {
         anyhow!("{error}; create each founder file with this origin and suite, and list it once")
     })?;
+
     let trust = arguments.out.with_file_name(TRUST_FILE);
     for path in [&trust, &arguments.out] {
         if path.exists() {
@@ -235,6 +242,7 @@ pub(crate) fn assemble(arguments: &FoundingArguments) -> anyhow::Result<String> 
             );
         }
     }
+
     let write = |path: &Path, bytes: &[u8]| {
         fs::write(path, bytes).with_context(|| format!("cannot write {}", path.display()))
     };
@@ -244,6 +252,7 @@ pub(crate) fn assemble(arguments: &FoundingArguments) -> anyhow::Result<String> 
         // Remove both, so that a leftover file does not block the next attempt.
         [&trust, &arguments.out].iter().for_each(|path| drop(fs::remove_file(path)));
     }
+
     written.map(|()| founding.ledger_id().to_string())
 }
 
@@ -273,6 +282,7 @@ pub(crate) fn node_of(roster: &Roster, node: NodeId) -> anyhow::Result<&NodeEntr
 fn founder(file: &FounderFile, number: u32) -> anyhow::Result<Founder> {
     let key = |text: &str| VerifierKey::parse(text).with_context(|| format!("verifier key {text:?}"));
     let admission_key = STANDARD.decode(&file.admission_key).context("admission_key: not base64")?;
+
     // The file format accepts any text, so check it here: a ledger cannot change it later.
     Identifier::parse(&file.region).with_context(|| format!("region {:?}", file.region))?;
     for address in [&file.peer_address, &file.client_address] {
@@ -284,6 +294,7 @@ fn founder(file: &FounderFile, number: u32) -> anyhow::Result<Founder> {
             );
         }
     }
+
     Ok(Founder {
         number: BureauNumber(number),
         code: file.code.clone(),

@@ -33,11 +33,13 @@ pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     if !arguments.dir.is_dir() {
         return not_checked(&format!("{} is not a directory", arguments.dir.display()));
     }
+
     let disk: Arc<dyn Disk> = Arc::new(FileDisk);
     let report = match fsck(&disk, &arguments.dir, &check_leaves) {
         Ok(report) => report,
         Err(error) => return not_checked(&error.to_string()),
     };
+
     let written =
         if arguments.json || arguments.output.is_json() { print_json(&report) } else { print_text(&report) };
     match written {
@@ -63,6 +65,7 @@ fn print_text(report: &Report) -> io::Result<()> {
     for note in &report.notes {
         writeln!(out, "note: {note}")?;
     }
+
     let counts = &report.counts;
     let outcome = match report.findings.len() {
         0 => "sound".to_owned(),

@@ -42,6 +42,7 @@ impl InUse {
         if found.as_ref().map_or_else(|error| error.kind() == ErrorKind::PermissionDenied, |_| true) {
             access::check_data_dir(data)?;
         }
+
         ensure!(
             found.is_ok_and(|found| found == self.data_id),
             "data = {} is not the directory that this member is running on, which was {}; restore that \
@@ -49,6 +50,7 @@ impl InUse {
             data.display(),
             self.data.display()
         );
+
         let (log, pid) = (data.join("raft"), std::process::id());
         let files = fs::read_dir(&log).into_iter().flatten().flatten().map(|file| file.path());
         let segments = files.filter(|file| is_segment(file));
@@ -61,11 +63,13 @@ impl InUse {
              process ID",
             log.display()
         );
+
         ensure!(
             Identity::load(&FileDisk, data)?.is_some(),
             "the identity file in {} was deleted; stop the member, run `munimentd init`, and start it",
             data.display()
         );
+
         Ok(())
     }
 

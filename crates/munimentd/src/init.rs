@@ -54,9 +54,11 @@ pub(crate) fn run(config: &Config, arguments: &InitArguments) -> anyhow::Result<
              --first` once"
         );
     }
+
     access::check_owner(&config.data)?;
     access::check_data_dir(&config.data)?;
     check_not_nested(&config.data)?;
+
     let disk: Arc<dyn Disk> = Arc::new(FileDisk);
     let found = Identity::load(&*disk, &config.data)?;
     if let (Some(found), true) = (&found, arguments.if_needed)
@@ -64,6 +66,7 @@ pub(crate) fn run(config: &Config, arguments: &InitArguments) -> anyhow::Result<
     {
         return Ok(None);
     }
+
     let Files { roster, trust, .. } = Files::read(config)?;
     files::warn_of_lists(&trust, None);
     if arguments.first && roster.invitation(config.node).is_some() {
@@ -95,6 +98,7 @@ pub(crate) fn run(config: &Config, arguments: &InitArguments) -> anyhow::Result<
     if arguments.first {
         mark_first(&config.data)?;
     }
+
     Ok(message)
 }
 
@@ -237,6 +241,7 @@ fn check_not_nested(data: &Path) -> anyhow::Result<()> {
             );
         }
     }
+
     Ok(())
 }
 

@@ -51,10 +51,12 @@ impl LinkFiles {
         };
         let is_removed = roster.standing(config.node) == Some(Standing::Removed);
         let member = roster.nodes().find(is_successor).filter(|_| is_removed).unwrap_or(configured).clone();
+
         let trust = Trust::with_lists(&roster, &config.crls)?;
         if let Some(data) = data {
             ListStore::open(data).restore(&trust);
         }
+
         let (domain, code) = (&member.contact.trust_domain, &member.code);
         let chain = Credentials::load(&config.certificate, &config.key)?.chain();
         let (replica, backup) = (SpiffeId::replica(domain, code), SpiffeId::backup(domain, code));
@@ -67,8 +69,10 @@ impl LinkFiles {
             ),
             Err(_) => backup,
         };
+
         let holder = ExpectedIdentity { trust: Arc::clone(&trust), id, purposes };
         let credentials = Credentials::load_for(&config.certificate, &config.key, Some(holder))?;
+
         let address =
             if config.address.is_empty() { &member.contact.client_address } else { &config.address };
         Ok(Self { address: address.clone(), roster, member, trust, credentials })

@@ -22,8 +22,9 @@ pub(crate) fn root(file: &Path) -> anyhow::Result<(CertificateDer<'static>, Opti
     let mut all = certificates(file).map_err(|reason| anyhow!("CA certificate {name}: {reason}"))?;
     all.dedup();
     let parsed: Result<Vec<_>, _> =
-        all.iter().map(|der| parse_x509_certificate(der).map(|it| it.1)).collect();
+        all.iter().map(|der| parse_x509_certificate(der).map(|(_, certificate)| certificate)).collect();
     let parsed = parsed.map_err(|error| anyhow!("CA certificate {name}: cannot parse it: {error}"))?;
+
     let is_top = |(position, one): &(usize, &X509Certificate<'_>)| {
         let mut others = parsed.iter().enumerate().filter(|(other, _)| other != position);
         !others.any(|(_, other)| other.subject().as_raw() == one.issuer().as_raw())
@@ -32,9 +33,11 @@ pub(crate) fn root(file: &Path) -> anyhow::Result<(CertificateDer<'static>, Opti
     let [(position, top)] = tops[..] else {
         bail!("the certificates in {name} are not one chain; give a file with only your bureau's root CA");
     };
+
     // Other members would reject every certificate issued under a non-CA certificate.
     ensure!(top.is_ca(), "{name} is not a CA certificate: its basic constraints must have CA:TRUE");
     check_usable(&all[position]).with_context(|| format!("CA certificate {name}"))?;
+
     let remark = format!(
         "{name} has {} certificates; kept the root, {}. Put the intermediate CAs after the leaf in each \
          certificate file",
@@ -48,13 +51,15 @@ pub(crate) fn root(file: &Path) -> anyhow::Result<(CertificateDer<'static>, Opti
 pub(crate) fn check_usable(der: &[u8]) -> anyhow::Result<()> {
     ensure!(has_usable_key(der), "its key type is not supported; create a CA with one of {KINDS_OF_KEYS}");
     let (_, certificate) = parse_x509_certificate(der)?;
+
     let constraints = certificate.name_constraints()?.map(|extension| extension.value);
     let subtrees =
-        constraints.iter().flat_map(|it| it.permitted_subtrees.iter().chain(&it.excluded_subtrees));
+        constraints.iter().flat_map(|names| names.permitted_subtrees.iter().chain(&names.excluded_subtrees));
     ensure!(
         !subtrees.flatten().any(|subtree| matches!(subtree.base, GeneralName::URI(_))),
         "it has name constraints on URIs, which members cannot check; use a CA without them"
     );
+
     let days = certificate.validity().time_to_expiration().map(|left| left.whole_days());
     let ends_soon = days.filter(|days| *days < DAYS_MIN).map(|days| format!("it expires in {days} days"));
     let Some(what) = out_of_date(der).or(ends_soon) else { return Ok(()) };
@@ -78,9 +83,11 @@ pub(crate) fn check_certificate(
     purposes: &[Purpose],
 ) -> anyhow::Result<()> {
     // Trust depends on the CA alone.
-    let (origin, founders) = ("unfounded".to_owned(), vec![own.clone()]);
+    let origin = "unfounded".to_owned();
+    let founders = vec![own.clone()];
     let alone = Founding { origin, suite: Suite::Sha256, rules: RulesVersion::NEWEST, founders };
     let trust = Trust::new(&alone.into(), &BTreeMap::new())?;
+
     let chain = certificates(file).map_err(|reason| anyhow!("{}: {reason}", file.display()))?;
     for purpose in purposes {
         let found =
@@ -92,5 +99,6 @@ pub(crate) fn check_certificate(
             file.display()
         );
     }
+
     Ok(())
 }

@@ -13,7 +13,8 @@ const TERMINAL_INTERVAL: Duration = Duration::from_millis(100);
 const LOG_INTERVAL: Duration = Duration::from_secs(5);
 
 pub(crate) fn with_progress<T>(work: impl FnOnce(&Progress) -> T) -> T {
-    let (progress, (running, ended)) = (Progress::default(), mpsc::channel::<()>());
+    let progress = Progress::default();
+    let (running, ended) = mpsc::channel::<()>();
     std::thread::scope(|scope| {
         scope.spawn(|| show(&progress, ended));
         let _running = running;
@@ -23,8 +24,10 @@ pub(crate) fn with_progress<T>(work: impl FnOnce(&Progress) -> T) -> T {
 
 /// Prints progress until `ended` disconnects. Write errors are ignored, so that they cannot fail the work.
 fn show(progress: &Progress, ended: mpsc::Receiver<()>) {
-    let (mut out, mut last) = (io::stderr(), None::<(bool, Instant)>);
+    let mut out = io::stderr();
+    let mut last = None::<(bool, Instant)>;
     let is_terminal = out.is_terminal();
+
     while ended.recv_timeout(TERMINAL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
         let Some(now) = progress.now() else { continue };
         let is_checking = now.leaves > 0;
@@ -37,6 +40,7 @@ fn show(progress: &Progress, ended: mpsc::Receiver<()>) {
             last = Some((is_checking, Instant::now()));
         }
     }
+
     if is_terminal {
         write!(out, "\r\x1b[K").ok();
     }

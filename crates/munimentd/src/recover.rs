@@ -64,21 +64,25 @@ pub(crate) fn run(
         "--new-origin is the old ledger's origin. Lost members may have cosigned more than has survived, so a \
          second history under that name could contradict their receipts; choose another name"
     );
+
     let is_used = fs::read_dir(out).is_ok_and(|mut entries| entries.next().is_some());
     ensure!(!is_used, "{} is not empty; name a new directory", out.display());
     if let Some(missing) = sources.iter().find(|source| matches!(source.try_exists(), Ok(false))) {
         anyhow::bail!("{} does not exist", missing.display());
     }
+
     let work = out.join("work");
     let recovered = recover(sources, roster, new_origin, (out, &work), *spill_bytes);
     if work.exists() {
         fs::remove_dir_all(&work).with_context(|| format!("cannot remove {}", work.display()))?;
     }
+
     let (report, is_complete) = recovered?;
     output.print(Outcome::with_message(report, json!({ "complete": is_complete })))?;
     if is_complete {
         return Ok(ExitCode::SUCCESS);
     }
+
     let advice = "see \"What is missing\" in the report before you use the results";
     writeln!(io::stderr(), "munimentd: not all of the sources could be used; {advice}")?;
     Ok(ExitCode::from(INCOMPLETE))
@@ -94,6 +98,7 @@ fn recover(
 ) -> anyhow::Result<(String, bool)> {
     let Sources { roster, archives, checkpoints, mut leaves, lines, unused } =
         Sources::read(paths, roster, (work, spill_bytes))?;
+
     let founding = roster.founding();
     let mut report = format!("Ledger {}, ID {}\n\nSources\n", founding.origin, founding.ledger_id());
     lines.iter().try_for_each(|line| writeln!(report, "  {line}"))?;
@@ -102,13 +107,16 @@ fn recover(
         "no source has a cosigned checkpoint, so nothing can be recovered\n\n{report}\n{}",
         unused.join("\n")
     );
+
     let survey = Survey::of(archives, &checkpoints);
     let is_complete = unused.is_empty() && !survey.has_gaps();
     write!(report, "{}{}", survey.survivors(), survey.missing(&unused))?;
     leaves.extend(survey.unshared_decisions());
+
     for (number, checkpoint) in (1..).zip(survey.anchors()) {
         write(&out.join(format!("anchor-{number}.json")), anchor(checkpoint)?)?;
     }
+
     writeln!(report, "\nWritten to {}", out.display())?;
     for (number, history) in (1..).zip(survey.histories) {
         let name = format!("history-{number}");
@@ -117,9 +125,11 @@ fn recover(
             None => "it cannot be served without a checkpoint of its leaves",
         };
         writeln!(report, "  {name}/data: {usage}")?;
+
         let mut files = resubmit::Files::new(&roster, (out, &name));
         decisions::each(&history.archive, &leaves, SystemEnvironment.now(), |decision| files.add(decision))?;
         report.push_str(&files.finish()?);
+
         let proposals = governance::lines(&history.archive.view().state, &roster, SystemEnvironment.now())?;
         write(&out.join(&name).join("governance.jsonl"), proposals.concat())?;
         writeln!(
@@ -127,10 +137,13 @@ fn recover(
             "  {name}/governance.jsonl: {} proposals of roles and party lists",
             proposals.len()
         )?;
+
         save_history(history, &roster, &out.join(name))?;
     }
+
     write(&out.join(TRUST_FILE), roster.trust_file().to_json())?;
     write(&out.join("roster"), roster.encode())?;
+
     write!(
         report,
         "  anchor-*.json, {TRUST_FILE}, roster, report.txt\n\nNext\n  \
@@ -155,6 +168,7 @@ fn save_history(
         archive.keep(checkpoint, roster)?;
         write(&dir.join("checkpoint"), checkpoint.to_note())?;
     }
+
     let data = archive.dir();
     drop(archive);
     fs::create_dir_all(dir)

@@ -70,6 +70,7 @@ fn describe_subcommands(parent: &mut Command, page: &mut String) {
         let usage = command.render_usage().to_string().replace("Usage: ", "");
         let examples = command.get_after_help().map(|text| format!("\n\n{text}")).unwrap_or_default();
         *page += &format!("\n## {name}\n\n{about}\n\n```\n{usage}{examples}\n```\n");
+
         let mut head = "\n| Argument | Description |\n|---|---|\n";
         let shown = command.get_arguments().filter(|argument| !argument.is_hide_set());
         for argument in shown.filter(|argument| argument.get_id() != "help") {
@@ -83,6 +84,7 @@ fn describe_subcommands(parent: &mut Command, page: &mut String) {
             }
             *page += " |\n";
         }
+
         describe_subcommands(command, page);
     }
 }

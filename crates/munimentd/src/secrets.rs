@@ -47,6 +47,7 @@ pub(crate) fn write_new(dir: &Path, files: &Files) -> anyhow::Result<()> {
     fs::create_dir_all(dir).with_context(|| format!("cannot create {}", dir.display()))?;
     fs::set_permissions(dir, fs::Permissions::from_mode(0o700))
         .with_context(|| format!("cannot restrict the permissions of {}", dir.display()))?;
+
     let mut written = Vec::with_capacity(files.len());
     let result = files.iter().try_for_each(|(name, text)| {
         let path = dir.join(name);
@@ -56,6 +57,7 @@ pub(crate) fn write_new(dir: &Path, files: &Files) -> anyhow::Result<()> {
         file.sync_all().with_context(|| format!("cannot flush {name}"))
     });
     let result = result.and_then(|()| sync_dir(dir));
+
     if result.is_err() {
         // A partial set would fail the next call, which reports any file that cannot be removed here.
         written.iter().for_each(|path| drop(fs::remove_file(path)));
@@ -63,6 +65,7 @@ pub(crate) fn write_new(dir: &Path, files: &Files) -> anyhow::Result<()> {
             drop(fs::remove_dir(dir));
         }
     }
+
     result
 }
 
@@ -79,11 +82,13 @@ fn of_seeds(
 ) -> anyhow::Result<NodeKeys> {
     let key_name = format!("{origin}/{code}");
     let unnamed = || format!("{key_name:?} is not a valid key name (C2SP signed-note)");
+
     let cosigning = seed(COSIGNING)?;
     let log = match suite {
         Suite::Sha256 => Some(LogKey::from_seed(origin, &seed(LOG)?).with_context(unnamed)?),
         Suite::Blake3 | Suite::Sm3 => None,
     };
+
     Ok(NodeKeys {
         admission: SigningKey::from_seed(&seed(ADMISSION)?),
         cosigning: CosigningKey::from_seed(suite, &key_name, &cosigning).with_context(unnamed)?,
@@ -99,6 +104,7 @@ pub(crate) fn check_keys(keys: &NodeKeys, founder: &Founder) -> anyhow::Result<(
         (COSIGNING, *keys.cosigning.verifier_key() == founder.cosigning_key),
         (LOG, log == founder.log_key.as_ref()),
     ];
+
     match same.into_iter().find(|(_, same)| !same) {
         None => Ok(()),
         Some((file, _)) => bail!(
@@ -123,12 +129,14 @@ fn sync_dir(dir: &Path) -> anyhow::Result<()> {
 fn read(path: &Path) -> anyhow::Result<[u8; 32]> {
     let about = || format!("key {}", path.display());
     let found = fs::metadata(path).with_context(about)?;
+
     // A secret that Kubernetes mounts is owned by root and readable by the pod's group.
     let is_mounted = found.uid() == 0 && !rustix::process::geteuid().is_root();
     let mode = found.mode() & 0o777;
     if mode & (if is_mounted { 0o037 } else { 0o077 }) != 0 {
         bail!("key {} is accessible to other users (mode {mode:o}); run chmod 600 on it", path.display());
     }
+
     let text = muniment_io::read_small_text(path).with_context(about)?;
     key_file::decode(&text).with_context(|| {
         let fault = pem::fault(text.as_bytes(), pem::Wanted::PrivateKey);

@@ -48,8 +48,10 @@ pub(crate) fn run(config: &Config, given: ConfigArguments) -> anyhow::Result<()>
     let _log = logging::start(config.log);
     descriptors::raise();
     descriptors::insist_on(&config.accept)?;
+
     let runtime = runtime()?;
     let runtime_handle = runtime.handle().clone();
+
     // Check and record the directory now. `start_check` rereads the configuration, which may change by then.
     init::incarnation(&config.data)?;
     let in_use = InUse::of(config)?;
@@ -63,6 +65,7 @@ pub(crate) fn run(config: &Config, given: ConfigArguments) -> anyhow::Result<()>
         });
         checked.map_err(|error| format!("{error:#}"))
     });
+
     let start = async {
         let running = RunningMember::start(config, start_check).await?;
         tracing::info!(
@@ -75,6 +78,7 @@ pub(crate) fn run(config: &Config, given: ConfigArguments) -> anyhow::Result<()>
         );
         Ok(running)
     };
+
     serve_on(runtime, start)
 }
 
@@ -116,6 +120,7 @@ async fn serve(start: impl Future<Output = anyhow::Result<impl Served>>) -> anyh
             return Ok(());
         }
     };
+
     let failure = loop {
         match tokio::time::timeout(POLL_INTERVAL, signals.next()).await {
             Ok(Signal::Reload) => running.reload().await,
@@ -127,6 +132,7 @@ async fn serve(start: impl Future<Output = anyhow::Result<impl Served>>) -> anyh
             }
         }
     };
+
     let stop = async {
         if failure.is_none() {
             running.start_draining();
@@ -139,6 +145,7 @@ async fn serve(start: impl Future<Output = anyhow::Result<impl Served>>) -> anyh
         () = signals.stop() => Some("second stop signal: exiting immediately".to_owned()),
         () = tokio::time::sleep(STOP_MAX) => Some(format!("shutdown took over {STOP_MAX:?}: exiting immediately; check the disk")),
     };
+
     match (failure, cut_short) {
         (Some(reason), _) => Err(anyhow!(reason).context("the node failed")),
         (None, Some(why)) => bail!(why),
@@ -156,6 +163,7 @@ async fn reload(credentials: &[Arc<Credentials>], trust: &Arc<Trust>) {
             }
         }
     }
+
     let trust = Arc::clone(trust);
     match tokio::task::spawn_blocking(move || trust.reload_revocations()).await {
         Ok(Ok(cut)) => tracing::info!(cut, "revocation lists reloaded"),

@@ -185,6 +185,7 @@ pub(crate) fn run(command: &Command) -> anyhow::Result<Outcome> {
             issue(dir, bearer, *days)?
         }
     };
+
     Ok(Outcome::with_message(message, json!({})))
 }
 
@@ -196,6 +197,7 @@ fn new(
 ) -> anyhow::Result<Outcome> {
     let is_used = fs::read_dir(dir).is_ok_and(|mut entries| entries.next().is_some());
     ensure!(!is_used, "{} is not empty, and keys are never overwritten; name a new directory", dir.display());
+
     // Build it next to the target and then rename it, so that a mistyped argument leaves nothing behind.
     let target = path::absolute(dir)?;
     let parent = target.parent().context("name a directory below the root")?;
@@ -203,6 +205,7 @@ fn new(
         .and_then(|()| tempfile::Builder::new().permissions(owner_only()).tempdir_in(parent))
         .with_context(|| format!("cannot create a directory in {}", parent.display()))?;
     let at = |name: &str| draft.path().join(name);
+
     if let Some(file) = own_ca {
         write(&at("ca.pem"), pem::certificate(&crate::own_ca::root(file)?.0))?;
     } else {
@@ -213,6 +216,7 @@ fn new(
         write(&at("ca.pem"), certificate)?;
         write(&at("ca.key"), key)?;
     }
+
     let keys = KeysArguments {
         bureau: bureau.clone(),
         ca: at("ca.pem"),
@@ -224,9 +228,11 @@ fn new(
     write(&at("stream.key"), secrets::random()?)?;
     issue(draft.path(), Bearer::Bureau, DAYS)?;
     let kept = old.map(|old| old.copy_into(draft.path(), dir)).transpose()?.unwrap_or_default();
+
     fs::rename(draft.path(), &target)
         .and_then(|()| File::open(parent)?.sync_all())
         .with_context(|| format!("cannot create {}", dir.display()))?;
+
     let [founder_file, request] = [FOUNDER_FILE, JOIN_REQUEST].map(|name| dir.join("keys").join(name));
     let fingerprint = &keys.fingerprint;
     let mut next = format!(
@@ -242,13 +248,16 @@ fn new(
             "\nhave your CA sign each NAME.csr in {requests}, and save the result there as NAME.pem"
         ));
     }
+
     let Outcome { text: remark, json } = keys.outcome(&dir.join("keys"));
     Ok(Outcome::with_message(format!("{remark}\n{next}").trim_start().to_owned(), json))
 }
 
 fn finish(arguments: &FinishArguments) -> anyhow::Result<Outcome> {
     let dir = path::absolute(&arguments.dir)?;
-    let (own, roster) = (own_founder(&dir)?, founding::read(&arguments.founding)?);
+    let own = own_founder(&dir)?;
+    let roster = founding::read(&arguments.founding)?;
+
     requests::take_signed(&dir, &own)?;
     let unsigned = dir.join(requests::DIR).join("node.csr");
     ensure!(
@@ -256,6 +265,7 @@ fn finish(arguments: &FinishArguments) -> anyhow::Result<Outcome> {
         "have your CA sign {}, and save the certificate beside it as node.pem",
         unsigned.display()
     );
+
     let is_own = |listed: &&Founder| {
         **listed == Founder { number: listed.number, node_id: listed.node_id, ..own.clone() }
     };
@@ -268,6 +278,7 @@ fn finish(arguments: &FinishArguments) -> anyhow::Result<Outcome> {
             dir.join("keys").display()
         );
     };
+
     let founding = roster.founding();
     let is_founding = roster.nodes().count() == founding.founders.len() && roster.epoch() == 0;
     let text = if is_founding { founding.encode() } else { roster.encode() };
@@ -278,6 +289,7 @@ fn finish(arguments: &FinishArguments) -> anyhow::Result<Outcome> {
         "{} is already set up for this ledger. If its data directory is gone, run `munimentd init`",
         dir.display()
     );
+
     let is_other_member = |node: &&Founder| {
         node.number != own.number && roster.standing(node.node_id) == Some(Standing::Member)
     };
@@ -295,6 +307,7 @@ fn finish(arguments: &FinishArguments) -> anyhow::Result<Outcome> {
     let lists = lists.map(|lists| setting("crls", &lists.display().to_string()));
     let config = member_config::text(&dir, &dir.join("founding"), own.node_id, listen)?;
     let config: String = network.into_iter().chain(lists).chain([config]).collect();
+
     let mut draft = tempfile::NamedTempFile::new_in(&dir)?;
     draft.write_all(config.as_bytes())?;
     let given = [format!("founding={}", arguments.founding.display())];
@@ -313,10 +326,13 @@ fn finish(arguments: &FinishArguments) -> anyhow::Result<Outcome> {
         &dir.join(contexts::FILE),
         contexts::text(&members, std::slice::from_ref(own), |_| String::new(), ca),
     )?;
+
     // Written last, so that an interrupted step can be repeated.
     write(&dir.join("founding"), text)?;
     write(&dir.join(TRUST_FILE), trust)?;
-    let (ledger_id, config) = (founding.ledger_id(), dir.join(CONFIG));
+
+    let ledger_id = founding.ledger_id();
+    let config = dir.join(CONFIG);
     let fields = json!({ "ledger_id": ledger_id.to_string(), "config": config.to_string_lossy() });
     Ok(Outcome::with_message(after_finish(arguments, ledger_id, &config), fields))
 }
@@ -330,6 +346,7 @@ fn after_finish(arguments: &FinishArguments, ledger_id: LedgerId, config: &Path)
              in different cities, every bureau puts `network = \"wan\"` at the top of its configuration, here {config}."
         ),
     };
+
     format!(
         "ledger ID {ledger_id}{network}\nCompare the ID with the other bureaus over a separate channel. Then run:\n  \
          munimentd setup deploy {} --to systemd    # or --to kubernetes",
@@ -409,7 +426,9 @@ pub(crate) fn files_in(dir: &Path) -> anyhow::Result<Vec<String>> {
 
 /// As [`files_in`], without some paths. That of a directory ends with a slash.
 fn files_in_except(dir: &Path, unwanted: &[&str]) -> anyhow::Result<Vec<String>> {
-    let (mut files, mut unread) = (Vec::new(), Vec::from_iter(dir.exists().then(String::new)));
+    let mut files = Vec::new();
+    let mut unread = Vec::from_iter(dir.exists().then(String::new));
+
     while let Some(below) = unread.pop() {
         let about = || format!("cannot read {}", dir.join(&below).display());
         for entry in fs::read_dir(dir.join(&below)).with_context(about)? {
@@ -422,6 +441,7 @@ fn files_in_except(dir: &Path, unwanted: &[&str]) -> anyhow::Result<Vec<String>>
             }
         }
     }
+
     files.sort_unstable();
     Ok(files)
 }

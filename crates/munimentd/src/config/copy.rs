@@ -69,6 +69,7 @@ impl ReplicaConfig {
             "client.listen and internal.listen both use port {}; give each its own port",
             listen.port()
         );
+
         Ok(Self {
             data: layers.require("data")?.into(),
             link: LinkConfig::read(layers, "client")?,

@@ -42,14 +42,17 @@ impl Layers {
         flags: &[String],
     ) -> anyhow::Result<Self> {
         let mut layers = Self(BTreeMap::new(), file.map(Path::to_owned));
+
         for key in KEYS {
             if let Some(default) = key.default {
                 layers.set(key.name, default.to_owned(), Origin::Default)?;
             }
         }
+
         if let Some(path) = file {
             layers.load_file(path)?;
         }
+
         for (variable, value) in variables {
             if let Some(key) = KEYS.iter().find(|key| key.variable() == variable) {
                 layers.set(key.name, value, Origin::Variable(variable))?;
@@ -60,11 +63,13 @@ impl Layers {
                 );
             }
         }
+
         for flag in flags {
             let (name, value) =
                 flag.split_once('=').with_context(|| format!("--set {flag}: expected name=value"))?;
             layers.set(name, value.to_owned(), Origin::Flag)?;
         }
+
         Ok(layers)
     }
 
@@ -73,6 +78,7 @@ impl Layers {
         let text =
             muniment_io::read_small_text(path).with_context(|| format!("cannot read {}", path.display()))?;
         let table: toml::Table = text.parse().with_context(|| format!("{}: not TOML", path.display()))?;
+
         let origin = Origin::File(path.to_owned());
         for (name, value) in table {
             match (Key::find(&name), value) {
@@ -84,6 +90,7 @@ impl Layers {
                 (_, value) => self.set(&name, flatten(&value), origin.clone())?,
             }
         }
+
         Ok(())
     }
 
@@ -157,6 +164,7 @@ pub(crate) fn default_file() -> String {
     let mut text = String::from(
         "# Configuration of munimentd. Environment variables and --set name=value override this file.\n",
     );
+
     let mut table = "";
     for key in KEYS {
         let (of, name) = key.name.split_once('.').unwrap_or(("", key.name));
@@ -164,12 +172,14 @@ pub(crate) fn default_file() -> String {
             text.push_str(&format!("\n[{of}]\n"));
             table = of;
         }
+
         text.push_str(&format!("\n# {}\n# {}; {}\n", key.help, key.expected(), key.variable()));
         match key.default {
             None => text.push_str(&format!("#{name} =\n")),
             Some(default) => text.push_str(&format!("{name} = {}\n", to_toml(key.form, default))),
         }
     }
+
     text
 }
 

@@ -17,6 +17,7 @@ pub(super) async fn appoint(
 ) -> anyhow::Result<()> {
     let roster = members.first().context("a member")?.roster();
     let number = roster.founding().founders.last().context("a founder")?.number;
+
     let appointed = |entry: &mut BureauUpdated| {
         if roles.iter().any(|role| !entry.roles.contains(&i32::from(*role))) {
             entry.roles.extend(roles.iter().copied().map(i32::from));
@@ -25,6 +26,7 @@ pub(super) async fn appoint(
             entry.name.extend(entry.name.is_empty().then_some(name));
         }
     };
+
     update(members, number, appointed).await
 }
 
@@ -40,14 +42,17 @@ pub(super) async fn update(
             view.state.get::<Bureau>(&number).cloned().context("the bureau")?;
         let roles = roles.iter().filter_map(|role| i32::try_from(*role).ok()).collect();
         let entry = BureauUpdated { number: number.0, name, region, level, roles };
+
         let mut changed = entry.clone();
         change(&mut changed);
         anyhow::Ok((changed != entry).then_some(changed))
     };
+
     for member in members {
         let Some(updated) = pending().await? else { return Ok(()) };
         approve(member, Body::BureauUpdated(updated)).await?;
     }
+
     ensure!(pending().await?.is_none(), "the founders are no majority of this ledger's members");
     Ok(())
 }

@@ -85,6 +85,7 @@ impl Bureau {
     pub(super) fn config(&self) -> anyhow::Result<Config> {
         let load = |flags: &[String]| Layers::load(Some(&self.config_file()), std::iter::empty(), flags);
         let stored = load(&[])?;
+
         let data = Path::new(stored.require("data")?);
         let is_as_created = data.ends_with(Path::new(self.city.code).join("data"));
         let (Some(old_root), Some(new_root)) =
@@ -92,6 +93,7 @@ impl Bureau {
         else {
             return Config::read(&stored);
         };
+
         let paths = stored.values().filter(|(key, _)| key.form == Form::Path);
         let moved = paths.filter_map(|(key, value)| {
             let below = Path::new(&value?.0).strip_prefix(old_root).ok()?;
@@ -110,10 +112,12 @@ impl Bureau {
 pub(super) fn create_ledger_files(root: &Path, bureaus: &[Bureau], suite: Suite) -> anyhow::Result<()> {
     let mut ports = free_ports(bureaus.len() * 3)?.into_iter();
     let mut port = || ports.next().context("a free port");
+
     let founding = root.join("founding");
     let mut random = [0; 4];
     getrandom::fill(&mut random).context("cannot get random bytes")?;
     let origin = format!("{ORIGIN}{:08x}", u32::from_be_bytes(random));
+
     let mut founders = Vec::with_capacity(bureaus.len());
     for (bureau, node) in bureaus.iter().zip(1_u64..) {
         let (client, peer, internal) = (port()?, port()?, port()?);
@@ -121,6 +125,7 @@ pub(super) fn create_ledger_files(root: &Path, bureaus: &[Bureau], suite: Suite)
         let keys = bureau.dir.join("keys");
         certify(bureau)?;
         write(&bureau.dir.join("stream.key"), secrets::random()?)?;
+
         let about = BureauArguments {
             ticket: false,
             origin: origin.clone(),
@@ -146,6 +151,7 @@ pub(super) fn create_ledger_files(root: &Path, bureaus: &[Bureau], suite: Suite)
         let listen = [client, peer, internal].map(|port| format!("127.0.0.1:{port}"));
         write(&bureau.config_file(), member_config::text(&bureau.dir, &roster, NodeId(node), listen)?)?;
     }
+
     let arguments =
         FoundingArguments { origin, suite, out: founding, rules: RulesVersion::NEWEST.0, founders };
     assemble(&arguments)?;
@@ -162,6 +168,7 @@ fn certify(bureau: &Bureau) -> anyhow::Result<()> {
     let (authority, certificate) = Authority::create(&format!("{} (for trying things)", city.name))?;
     write(&dir.join("ca.pem"), certificate)?;
     write(&dir.join("ca.key"), authority.key_pem())?;
+
     let node = format!("node/{}", city.code);
     let replica = format!("node/{}", SpiffeId::replica(&bureau.trust_domain(), city.code).name);
     let others = [
@@ -172,12 +179,14 @@ fn certify(bureau: &Bureau) -> anyhow::Result<()> {
         ("checker", "checker/gateway"),
         ("stamper", "stamper/timestamp"),
     ];
+
     for (name, path) in [("node", &*node), ("replica", &*replica)].into_iter().chain(others) {
         let id = format!("spiffe://{}/{path}", bureau.trust_domain());
         let issued = authority.issue(name, &id, &["localhost", "127.0.0.1"], None)?;
         write(&dir.join(format!("{name}.pem")), issued.certificate)?;
         write(&dir.join(format!("{name}.key")), issued.key)?;
     }
+
     Ok(())
 }
 

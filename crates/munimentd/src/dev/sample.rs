@@ -30,15 +30,18 @@ pub(super) async fn may_fill(members: &[&Handle<SystemEnvironment>]) -> anyhow::
 /// Submits each record through its bureau's member. `members` are the nodes of `bureaus`.
 pub(super) async fn fill(members: &[&Handle<SystemEnvironment>], bureaus: &[Bureau]) -> anyhow::Result<()> {
     let ledger = TrustFile::of_founding(members.first().context("a member")?.roster().founding());
-    let keys = bureaus.iter().zip(1..).map(|(it, number)| keys(&it.dir.join("tag-keys"), &ledger, number));
+    let keys =
+        bureaus.iter().zip(1..).map(|(bureau, number)| keys(&bureau.dir.join("tag-keys"), &ledger, number));
     let keys = keys.collect::<anyhow::Result<Vec<_>>>()?;
+
     let append = async |submissions: Vec<Submission>| {
         let mut leaves = vec![LeafIndex(0); submissions.len()];
         for (chunk, leaves) in submissions.chunks(CHUNK_RECORDS).zip(leaves.chunks_mut(CHUNK_RECORDS)) {
             for (member, bureau) in members.iter().zip(1..) {
-                let own = chunk.iter().zip(&mut *leaves).filter(|(it, _)| it.bureau.0 == bureau);
+                let own =
+                    chunk.iter().zip(&mut *leaves).filter(|(submission, _)| submission.bureau.0 == bureau);
                 let (records, slots): (Vec<_>, Vec<_>) =
-                    own.map(|(it, leaf)| (it.record.clone(), leaf)).unzip();
+                    own.map(|(submission, leaf)| (submission.record.clone(), leaf)).unzip();
                 if !records.is_empty() {
                     for (slot, leaf) in slots.into_iter().zip(submit(member, &records).await?) {
                         *slot = leaf;
@@ -48,10 +51,12 @@ pub(super) async fn fill(members: &[&Handle<SystemEnvironment>], bureaus: &[Bure
         }
         anyhow::Ok(leaves)
     };
+
     for (bureau, number) in bureaus.iter().zip(1..) {
         let name = format!("{} Data Bureau", bureau.city.name);
         auditor::update(members, BureauNumber(number), |entry| entry.name.clone_from(&name)).await?;
     }
+
     let cities: Vec<&str> = bureaus.iter().map(|bureau| bureau.city.name).collect();
     let sample =
         Sample::new(ledger.ledger_id, &cities, SystemEnvironment.now()).context("the bureaus' cities")?;

@@ -36,9 +36,12 @@ pub(super) async fn submit(
             bytes: record::encode(record)?.into(),
         })
     };
-    let (records, random) = (records.iter().map(new).collect::<Result<_, _>>()?, secrets::random()?);
+
+    let records = records.iter().map(new).collect::<Result<_, _>>()?;
+    let random = secrets::random()?;
     let request_id = RequestId::new(SystemEnvironment.now(), std::array::from_fn(|at| random[at]));
     let submitted = member.submit_local(Submission { request_id, records, wait: Wait::Cosigned }).await?;
+
     let leaf = |outcome| match outcome {
         Outcome::Appended { leaf, .. } => Ok(leaf),
         other => bail!("a record was not appended: {other:?}"),

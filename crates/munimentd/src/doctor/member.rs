@@ -37,6 +37,7 @@ pub(super) fn check(
             let finding =
                 if is_ready { "ready".to_owned() } else { format!("not ready: {}", faults.join("; ")) };
             checks.add("member", !is_ready, finding, "follow the runbooks in docs/operate/runbooks");
+
             Metrics { text: &metrics, now }.check(checks);
             Some(Pages { readiness, metrics })
         }
@@ -56,7 +57,8 @@ fn is_other_member(metrics: &str, own: &str) -> bool {
 
 /// Whether the status is 200, and the body.
 fn get(address: SocketAddr, path: &str) -> io::Result<(bool, String)> {
-    let (mut stream, mut page) = (TcpStream::connect_timeout(&address, TIMEOUT)?, String::new());
+    let mut stream = TcpStream::connect_timeout(&address, TIMEOUT)?;
+    let mut page = String::new();
     stream.set_read_timeout(Some(TIMEOUT))?;
     stream.write_all(format!("GET {path} HTTP/1.0\r\nHost: {address}\r\n\r\n").as_bytes())?;
     stream.take(PAGE_BYTES_MAX).read_to_string(&mut page)?;
@@ -96,6 +98,7 @@ impl Metrics<'_> {
                 "name its internal port with --member, or upgrade it",
             );
         };
+
         for (node, silence) in self.series("muniment_peer_silence_seconds") {
             let finding = format!("node {node} last responded {silence} s ago");
             checks.add("peers", silence > 10, finding, &runbook("tell its bureau", "OtherMemberSilent"));
@@ -105,14 +108,17 @@ impl Metrics<'_> {
                 members that change it";
             checks.add("peers", true, format!("node {node} has another `network` than this member"), remedy);
         }
+
         let is_off = self.value("muniment_clock_unsynced") == Some(1);
         let finding =
             if is_off { "over 5 s from the other members'" } else { "no other member's differs by much" };
         checks.add("clock", is_off, finding.to_owned(), &runbook("synchronise it", "ClockWrong"));
+
         for (code, _) in self.series("muniment_listed_alarms") {
             let remedy = "look it up in docs/reference/alarms.md; it stays listed until the member restarts";
             checks.add("alarms", true, format!("{code} was raised"), remedy);
         }
+
         if let Some(count) = self.value("muniment_proposals_waiting").filter(|count| *count > 0) {
             checks.add(
                 "proposals",
@@ -121,6 +127,7 @@ impl Metrics<'_> {
                 "run `muniment proposal list`",
             );
         }
+
         self.check_expiries(checks);
         self.check_bindings(checks);
         self.check_jobs(started, checks);
@@ -141,6 +148,7 @@ impl Metrics<'_> {
                 );
             }
         }
+
         let list = |name| self.value(&format!("muniment_revocation_lists_{name}_timestamp_seconds"));
         if let Some((issued, end)) = list("issued").zip(list("expiry")).filter(|(_, end)| *end > 0) {
             let remedy = runbook("have its bureau issue a new one", "RevocationListsExpiring");
@@ -182,6 +190,7 @@ impl Metrics<'_> {
         ] {
             let last = self.value(&format!("muniment_{metric}_timestamp_seconds")).unwrap_or_default();
             let age = self.now - last.max(if last == 0 { started } else { 0 });
+
             let finding = match last {
                 0 => format!("none since the member started, {} hours ago", age / HOUR),
                 _ => format!("the last one was {} hours ago", age / HOUR),

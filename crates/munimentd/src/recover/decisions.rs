@@ -50,7 +50,8 @@ pub(super) fn each(
     mut take: impl FnMut(Decision) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     let is_creating = |stub: &Stub| CREATING_KINDS.iter().any(|kind| kind.number() == stub.kind);
-    let (view, mut missing) = (archive.view(), MissingRecords::about(archive, proven));
+    let view = archive.view();
+    let mut missing = MissingRecords::about(archive, proven);
     let leaves = (0..view.size.0).map(LeafIndex);
 
     let mut licence_changes = BTreeSet::new();
@@ -66,6 +67,7 @@ pub(super) fn each(
             }
         }
     }
+
     let mut finish = |mut decision: Decision| {
         if let Some(record) = &decision.record {
             let owner = name_of(record).and_then(|name| view.state.names().owner(name));
@@ -75,7 +77,8 @@ pub(super) fn each(
         }
         take(decision)
     };
-    let elsewhere = missing.lacking.iter().filter(|(_, it)| is_creating(&it.stub));
+
+    let elsewhere = missing.lacking.iter().filter(|(_, lacking)| is_creating(&lacking.stub));
     let mut elsewhere = elsewhere
         .map(|(source, ProvenLeaf { index, stub, record })| {
             let reasons = vec![format!("only {source} has it, so its later changes are unknown")];
@@ -88,11 +91,14 @@ pub(super) fn each(
             }
         })
         .peekable();
+
     for (leaf, stub) in leaves.filter_map(|leaf| Some((leaf, archive.stub(leaf).filter(is_creating)?))) {
-        while let Some(earlier) = elsewhere.next_if(|it| it.leaf < leaf) {
+        while let Some(earlier) = elsewhere.next_if(|decision| decision.leaf < leaf) {
             finish(earlier)?;
         }
-        let (mut record, mut reasons) = (read(archive, leaf), Vec::new());
+
+        let mut record = read(archive, leaf);
+        let mut reasons = Vec::new();
         let is_listed = match &mut record {
             Some(record) => view.state.read(|state| {
                 LatestTerms { archive, state, licence_changes: &licence_changes, now }.update(
@@ -103,13 +109,15 @@ pub(super) fn each(
             })?,
             None => {
                 reasons.push("its record is damaged".to_owned());
-                !missing.lacking.iter().any(|(_, it)| it.index == leaf)
+                !missing.lacking.iter().any(|(_, lacking)| lacking.index == leaf)
             }
         };
+
         if is_listed {
             finish(Decision { leaf, owner: stub.submitter, submitter: stub.submitter, record, reasons })?;
         }
     }
+
     elsewhere.try_for_each(finish)
 }
 
@@ -156,6 +164,7 @@ impl LatestTerms<'_> {
             }
             _ => None,
         };
+
         reasons.extend(is_open.is_none().then(|| NOT_IN_STATE.to_owned()));
         is_open.unwrap_or(true)
     }
@@ -180,6 +189,7 @@ impl LatestTerms<'_> {
             record.body =
                 Some(Body::CataloguePublished(v1::CataloguePublished { version: 1, ..entry.clone() }));
         }
+
         state.withdrawn.is_none()
     }
 
@@ -196,9 +206,11 @@ impl LatestTerms<'_> {
             *terms = amended;
         }
         terms.application = None;
+
         let is_pending = latest.effective > self.now;
-        let is_listed =
-            |data_set| self.state.get::<CatalogueEntry>(data_set).is_some_and(|it| it.withdrawn.is_none());
+        let is_listed = |data_set| {
+            self.state.get::<CatalogueEntry>(data_set).is_some_and(|entry| entry.withdrawn.is_none())
+        };
         let special = [
             (is_pending, "an amendment has yet to take effect"),
             (latest.quota_rows > 0, "the successor would count its quota from zero"),
@@ -206,6 +218,7 @@ impl LatestTerms<'_> {
         ];
         reasons
             .extend(special.into_iter().filter(|(applies, _)| *applies).map(|(_, reason)| reason.to_owned()));
+
         self.is_unrevoked(state.revoked_from, &state.suspensions, reasons)
             && (is_pending || latest.valid.until > self.now)
     }
@@ -253,7 +266,9 @@ impl LatestTerms<'_> {
         reasons: &mut Vec<String>,
     ) -> bool {
         reasons.extend(from.map(|_| "its revocation has yet to take effect".to_owned()));
-        let lasting = suspensions.iter().filter(|it| it.period.until > self.now.max(it.period.from));
+        let lasting = suspensions
+            .iter()
+            .filter(|suspension| suspension.period.until > self.now.max(suspension.period.from));
         reasons.extend(lasting.map(|suspension| format!("leaf {} suspends it", suspension.leaf)));
         from.is_none_or(|from| from > self.now)
     }

@@ -18,6 +18,7 @@ pub(super) fn lines(state: &StateView, roster: &Roster, now: UnixMillis) -> anyh
     for number in state.names().own_names().map(|(_, number)| number).collect::<BTreeSet<_>>() {
         let Some(bureau) = state.get::<Bureau>(&number).filter(|bureau| !bureau.suspended) else { continue };
         let code = roster.nodes().find(|node| node.number == number).map(|node| &node.code);
+
         for body in registration(number, bureau, code.is_some()).into_iter().chain(party_list(state, number))
         {
             let occurred_at = Some(Time::at(now));
@@ -29,6 +30,7 @@ pub(super) fn lines(state: &StateView, roster: &Roster, now: UnixMillis) -> anyh
             lines.push(format!("{line}\n"));
         }
     }
+
     Ok(lines)
 }
 
@@ -47,7 +49,9 @@ fn registration(BureauNumber(number): BureauNumber, bureau: &Bureau, is_member: 
 
 fn party_list(state: &StateView, number: BureauNumber) -> Option<Body> {
     let list = state.names().list(number).filter(|list| !list.parties.is_empty())?;
-    let words = list.parties.iter().map(|it| v1::Word { code: it.code.clone(), label: it.title.clone() });
-    let (name, words) = (parties::list_name(number), words.collect());
+    let words =
+        list.parties.iter().map(|party| v1::Word { code: party.code.clone(), label: party.title.clone() });
+    let name = parties::list_name(number);
+    let words = words.collect();
     Some(Body::VocabularyAdopted(v1::VocabularyAdopted { name, version: 1, words }))
 }

@@ -62,6 +62,7 @@ impl Survey {
     pub(super) fn of(mut archives: Vec<Named<Archive>>, checkpoints: &[Named<Checkpoint>]) -> Self {
         archives.sort_by_key(|(_, Archive { losses, .. })| (losses.gaps.len(), losses.not_in_state.len()));
         archives.sort_by_key(|(_, archive)| Reverse(archive.view().size));
+
         let mut histories: Vec<History> = Vec::new();
         for (name, archive) in archives {
             let (size, root) = (archive.view().size, archive.view().root);
@@ -72,19 +73,25 @@ impl Survey {
             let contains = |other: &&mut History| {
                 other.archive.root_at(size) == Some(root) && other.archive.losses.gaps.iter().all(lacks_too)
             };
+
             if let Some(other) = histories.iter_mut().find(contains) {
                 other.sources.push(name);
                 continue;
             }
-            let own = checkpoints.iter().map(|(_, checkpoint)| checkpoint).filter(|it| has(&archive, it));
+
+            let own = checkpoints.iter().map(|(_, checkpoint)| checkpoint);
+            let own = own.filter(|candidate| has(&archive, candidate));
             let checkpoint = own.max_by_key(|checkpoint| checkpoint.body.size).cloned();
             histories.push(History { archive, checkpoint, sources: vec![name] });
         }
         histories.sort_by_key(|history| Reverse(history.cosigned()));
+
         let is_matched = |checkpoint| histories.iter().any(|history| has(&history.archive, checkpoint));
-        let mut unmatched: Vec<_> = checkpoints.iter().filter(|(_, it)| !is_matched(it)).cloned().collect();
+        let mut unmatched: Vec<_> =
+            checkpoints.iter().filter(|(_, checkpoint)| !is_matched(checkpoint)).cloned().collect();
         unmatched.sort_by_key(|(_, checkpoint)| (Reverse(checkpoint.body.size), checkpoint.body.root.0));
         unmatched.dedup_by(|(_, one), (_, other)| one.body == other.body);
+
         Self { histories, unmatched }
     }
 
@@ -92,7 +99,7 @@ impl Survey {
     fn branches(&self) -> impl Iterator<Item = &Checkpoint> {
         self.histories.iter().enumerate().filter_map(|(at, history)| {
             let is_new = |checkpoint: &&Checkpoint| {
-                !self.histories[..at].iter().any(|it| has(&it.archive, checkpoint))
+                !self.histories[..at].iter().any(|history| has(&history.archive, checkpoint))
             };
             history.checkpoint.as_ref().filter(is_new)
         })
@@ -125,8 +132,11 @@ impl Survey {
     /// The report's section on what survives.
     pub(super) fn survivors(&self) -> String {
         let mut lines = vec!["\nWhat survives".to_owned()];
+
         for (number, history) in (1..).zip(&self.histories) {
-            let (size, cosigned, sources) = (history.size(), history.cosigned(), history.sources.join(", "));
+            let size = history.size();
+            let cosigned = history.cosigned();
+            let sources = history.sources.join(", ");
             lines.push(format!(
                 "  history {number}: {size} leaves, {cosigned} of them cosigned; from {sources}"
             ));
@@ -139,11 +149,13 @@ impl Survey {
             if !history.archive.losses.gaps.is_empty() {
                 lines.push("    some of its leaves are DAMAGED; see below".to_owned());
             }
+
             let shared = history.shared_with(&self.histories[0]);
             if number > 1 && shared < size {
                 lines.push(format!("    it differs from history 1 from leaf {shared} on"));
             }
         }
+
         if self.histories.is_empty() {
             lines.push("  no records".to_owned());
         }
@@ -153,12 +165,14 @@ impl Survey {
                     .to_owned(),
             );
         }
+
         lines.join("\n")
     }
 
     /// The report's section on what is missing. `unused` are the unusable sources and parts of sources.
     pub(super) fn missing(&self, unused: &[String]) -> String {
         let mut lines: Vec<String> = unused.iter().map(|line| format!("  {line}")).collect();
+
         for (number, History { archive, .. }) in (1..).zip(&self.histories) {
             for Gap { leaves: range, part } in archive.losses.gaps.iter().take(GAPS_NAMED_MAX) {
                 let what = match part {
@@ -169,12 +183,14 @@ impl Survey {
                 lines
                     .push(format!("  history {number}: {} have lost {what}", leaves(range.start, range.end)));
             }
+
             let more =
                 archive.losses.gaps.iter().skip(GAPS_NAMED_MAX).map(|gap| gap.leaves.end - gap.leaves.start);
             if let more @ 1.. = more.sum::<u64>() {
                 lines.push(format!("  history {number}: {more} later leaves are damaged too"));
             }
         }
+
         let longest = self.histories.iter().map(History::size).max().unwrap_or(0);
         for (name, checkpoint) in &self.unmatched {
             let size = checkpoint.body.size.0;
@@ -188,6 +204,7 @@ impl Survey {
                 }
             });
         }
+
         if lines.is_empty() {
             lines.push("  nothing that these sources prove".to_owned());
         }
@@ -195,6 +212,7 @@ impl Survey {
             "  Lost members may have had later records. Add every bureau's newest receipts to find out.\n"
                 .to_owned(),
         );
+
         format!("\n\nWhat is missing\n{}", lines.join("\n"))
     }
 }

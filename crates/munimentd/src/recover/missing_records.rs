@@ -55,11 +55,13 @@ impl<'a> MissingRecords<'a> {
             let name = kind.map_or("record", |kind| kind.row().name);
             reasons.push(format!("the {name} at leaf {index}, which {source} proves, {effect} it"));
         }
+
         let damaged =
             self.damaged.iter().filter(|(at, kind)| *at > leaf && may_change(*kind, self.rules, decision));
         reasons.extend(
             damaged.map(|(at, _)| at).max().map(|at| format!("leaf {at} is damaged, and may change it")),
         );
+
         reasons
     }
 }
@@ -68,6 +70,7 @@ impl<'a> MissingRecords<'a> {
 fn may_change(kind: Option<Kind>, rules: RulesVersion, decision: &Record) -> bool {
     let is_licence = matches!(decision.body, Some(Body::LicenceIssued(_)));
     let is_hold = matches!(decision.body, Some(Body::LegalHoldSet(_)));
+
     match kind {
         None => true,
         Some(Kind::LegalHoldLifted) => is_hold,
@@ -90,17 +93,20 @@ fn changes(later: &Record, leaf: LeafIndex, decision: &Record) -> bool {
         Some(Body::AuthorisationGranted(grant)) => grant.data_sets.contains(data_set),
         _ => false,
     };
+
     match &later.body {
-        Some(Body::AuthorisationAmended(it)) => is_about_leaf(it.authorisation),
-        Some(Body::AuthorisationSuspended(it)) => is_about_leaf(it.authorisation),
-        Some(Body::AuthorisationRevoked(it)) => is_about_leaf(it.authorisation),
-        Some(Body::LegalHoldLifted(it)) => is_about_leaf(it.hold),
+        Some(Body::AuthorisationAmended(amended)) => is_about_leaf(amended.authorisation),
+        Some(Body::AuthorisationSuspended(suspended)) => is_about_leaf(suspended.authorisation),
+        Some(Body::AuthorisationRevoked(revoked)) => is_about_leaf(revoked.authorisation),
+        Some(Body::LegalHoldLifted(lifted)) => is_about_leaf(lifted.hold),
         Some(Body::LicenceIssued(issued)) => is_about_licence(&issued.licence),
-        Some(Body::LicenceChanged(it)) => is_about_licence(&it.licence),
-        Some(Body::LicenceSuspended(it)) => is_about_licence(&it.licence),
-        Some(Body::LicenceRevoked(it)) => is_about_licence(&it.licence),
-        Some(Body::CatalogueUpdated(it)) => it.entry.as_ref().is_some_and(|entry| covers(&entry.data_set)),
-        Some(Body::CatalogueWithdrawn(it)) => covers(&it.data_set),
+        Some(Body::LicenceChanged(changed)) => is_about_licence(&changed.licence),
+        Some(Body::LicenceSuspended(suspended)) => is_about_licence(&suspended.licence),
+        Some(Body::LicenceRevoked(revoked)) => is_about_licence(&revoked.licence),
+        Some(Body::CatalogueUpdated(updated)) => {
+            updated.entry.as_ref().is_some_and(|entry| covers(&entry.data_set))
+        }
+        Some(Body::CatalogueWithdrawn(withdrawn)) => covers(&withdrawn.data_set),
         _ => false,
     }
 }

@@ -49,15 +49,16 @@ impl Proof {
         let mut bytes = Vec::new();
         File::open(path)?.take(RECEIPT_BYTES_MAX as u64 + 1).read_to_end(&mut bytes)?;
         let text = cleaned(&bytes);
+
         let mut proof = match (Receipt::decode(&text), Checkpoint::parse(&text)) {
             _ if text.trim_ascii_start().starts_with(TITLE_START.as_bytes()) => Self::of_answer(path, trust)?,
             (Ok(receipt), _) => {
                 let verification = verify(&text, trust);
                 trust.follow(&receipt.handovers)?;
-                let leaf = verification.proven.map(|it| ProvenLeaf {
-                    index: it.index,
-                    stub: it.stub,
-                    record: it.record,
+                let leaf = verification.proven.map(|proven| ProvenLeaf {
+                    index: proven.index,
+                    stub: proven.stub,
+                    record: proven.record,
                 });
                 let damage = verification.failure.map(|failure| failure.reason);
                 Self {
@@ -71,6 +72,7 @@ impl Proof {
                 bail!("it is neither a receipt nor a checkpoint nor a saved answer ({error})")
             }
         };
+
         proof.leaves.retain(|leaf| is_decision(&leaf.stub));
         Ok(proof)
     }
@@ -87,19 +89,23 @@ impl Proof {
         let mut file = BufReader::new(File::open(path)?);
         next_line(&mut file)?;
         let head = message(&next_line(&mut file)?.unwrap_or_default(), "head ")?;
-        let (mut answer, mut leaves) = (AnswerVerifier::new(&head, trust)?.unproven(), Vec::new());
+
+        let mut answer = AnswerVerifier::new(&head, trust)?.unproven();
+        let mut leaves = Vec::new();
+
         let mut read_pages = || -> anyhow::Result<()> {
             while let Some(line) = next_line(&mut file)? {
                 let page = answer.page(&message(&line, "page ")?)?.into_iter();
-                let page = page.map(|it| ProvenLeaf {
-                    index: it.index,
-                    stub: it.checked.stub,
-                    record: it.checked.record,
+                let page = page.map(|proven| ProvenLeaf {
+                    index: proven.index,
+                    stub: proven.checked.stub,
+                    record: proven.checked.record,
                 });
                 leaves.extend(page.filter(|leaf| is_decision(&leaf.stub)));
             }
             Ok(answer.finish()?)
         };
+
         let damage = read_pages().err().map(|error| describe(&error));
         Ok(Self { checkpoint: answer.checkpoint().checkpoint.clone(), leaves, damage })
     }

@@ -50,6 +50,7 @@ impl<'a> Files<'a> {
             let bureau = self.roster.nodes().find(|node| node.number == number);
             bureau.map_or_else(|| format!("bureau-{}", number.0), |node| node.code.clone())
         });
+
         let needs_review = !decision.reasons.is_empty();
         let lines = match self.files.entry((needs_review, code.clone())) {
             Entry::Occupied(lines) => lines.into_mut(),
@@ -74,11 +75,13 @@ impl<'a> Files<'a> {
                 })
             }
         };
+
         lines.count += 1;
         lines.taken_over += usize::from(submitter != code);
         if needs_review && lines.count <= NAMED_MAX {
             writeln!(lines.named, "    leaf {}: {}", decision.leaf, decision.reasons.join("; "))?;
         }
+
         let written = lines.file.write_all(decision_line(decision, &code, &submitter)?.as_bytes());
         written.with_context(|| format!("cannot write {}", lines.name))
     }
@@ -90,6 +93,7 @@ impl<'a> Files<'a> {
             file.flush()
                 .and_then(|()| file.get_ref().sync_all())
                 .with_context(|| format!("cannot write {name}"))?;
+
             let what = if needs_review {
                 "to review, which must NOT be submitted as they stand"
             } else {
@@ -103,6 +107,7 @@ impl<'a> Files<'a> {
                 )?;
             }
         }
+
         Ok(report)
     }
 }
@@ -119,6 +124,7 @@ fn decision_line(
     submitter: &str,
 ) -> anyhow::Result<String> {
     let mut line = line(&record.map(for_successor).unwrap_or_default())?;
+
     line["recovered"]["bureau"] = code.into();
     if submitter != code {
         line["recovered"]["recorded_by"] = submitter.into();
@@ -126,6 +132,7 @@ fn decision_line(
     if !reasons.is_empty() {
         line["review"] = json!({"leaf": leaf.0, "reasons": reasons});
     }
+
     Ok(format!("{line}\n"))
 }
 

@@ -40,11 +40,13 @@ impl Sources {
         let (archives, checkpoints, leaves, lines, unused) = Default::default();
         let mut sources = Self { roster, archives, checkpoints, leaves, lines, unused };
         fs::create_dir_all(work).with_context(|| format!("cannot create {}", work.display()))?;
+
         // Directories first: they may know the members that signed a file.
         let (dirs, files): (Vec<_>, Vec<_>) = paths.iter().partition(|path| path.is_dir());
         let mut salvages = Vec::new();
         for (number, path) in dirs.into_iter().enumerate() {
-            let (name, dir) = (path.display().to_string(), work.join(number.to_string()));
+            let name = path.display().to_string();
+            let dir = work.join(number.to_string());
             match with_progress(|progress| {
                 Salvage::begin(path, (&dir, spill_bytes), &sources.roster, progress)
             }) {
@@ -56,19 +58,24 @@ impl Sources {
                 Err(error) => bail!(error),
             }
         }
+
         for (name, salvage) in &salvages {
-            sources.checkpoints.extend(salvage.checkpoint(&sources.roster).map(|it| (name.clone(), it)));
+            let found = salvage.checkpoint(&sources.roster);
+            sources.checkpoints.extend(found.map(|checkpoint| (name.clone(), checkpoint)));
         }
         sources.read_files(&files);
+
         // One source's checkpoint or files may prove the leaves of another, which is damaged.
         let others: Vec<PathBuf> = salvages.iter().map(|(_, salvage)| salvage.files()).collect();
-        let checkpoints: Vec<Checkpoint> = sources.checkpoints.iter().map(|(_, it)| it.clone()).collect();
+        let checkpoints: Vec<Checkpoint> =
+            sources.checkpoints.iter().map(|(_, checkpoint)| checkpoint.clone()).collect();
         for (name, salvage) in salvages {
             let damage = salvage.damage.clone();
             let salvaged =
                 with_progress(|progress| salvage.finish(&sources.roster, (&checkpoints, &others), progress));
             sources.add(&name, damage, salvaged.with_context(|| format!("cannot rebuild {name}"))?);
         }
+
         sources.lines.sort_by_key(|line| {
             paths.iter().position(|path| line.starts_with(&format!("{}: ", path.display())))
         });
@@ -98,6 +105,7 @@ impl Sources {
     fn read_files(&mut self, files: &[&PathBuf]) {
         let mut trust = self.roster.trust_file();
         let first: Vec<_> = files.iter().map(|path| Proof::read(path, &mut trust)).collect();
+
         for (path, proof) in files.iter().zip(first) {
             let name = path.display().to_string();
             // A later file may have had the handovers that this one needs.

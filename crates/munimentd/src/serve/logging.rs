@@ -57,6 +57,7 @@ fn start_with(format: LogFormat, level: LevelFilter) -> WorkerGuard {
         Some(Ok(targets)) => (targets, None),
         Some(Err(error)) => (defaults, Some(error)),
     };
+
     let (writer, guard) =
         NonBlockingBuilder::default().buffered_lines_limit(WAITING_MAX).finish(std::io::stderr());
     DROPPED.get_or_init(|| writer.error_counter());
@@ -66,11 +67,14 @@ fn start_with(format: LogFormat, level: LevelFilter) -> WorkerGuard {
         LogFormat::Text => lines.boxed(),
         LogFormat::Json => lines.json().boxed(),
     };
+
     let started = tracing_subscriber::registry().with(lines.with_filter(filter)).try_init();
     // This fails only if a subscriber is already set, as in a test that runs two nodes in one process.
     started.unwrap_or_default();
+
     if let Some(error) = parse_error {
         tracing::warn!(%error, "ignoring RUST_LOG: expected a list such as info,muniment_raft=debug");
     }
+
     guard
 }

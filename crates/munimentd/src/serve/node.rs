@@ -78,10 +78,12 @@ impl RunningMember {
         let files = Files::read(config)?;
         files.remarks(config).iter().for_each(|remark| tracing::warn!("{remark}"));
         let incarnation = init::incarnation(&config.data)?;
+
         let runtime = PeerRuntime::start(peer_threads()).context("cannot start the peer threads")?;
         let transport = transport_options(config, &files, runtime.handle());
         let (ledger_id, peers) = (transport.ledger_id, Arc::clone(&transport.peers));
         let transport = GrpcTransport::new(transport)?;
+
         let Files { roster, keys, trust, client, peer } = files;
         let options = Options {
             environment: SystemEnvironment,
@@ -101,11 +103,13 @@ impl RunningMember {
         // Run Raft on the peer runtime, so that a flood of clients cannot cause an election.
         let starting = runtime.handle().spawn(Node::start_on_system(options));
         let handle = starting.await.context("cannot start the node")??;
+
         init::record_ports(config);
         // A request from before this start may have come with a restored disk.
         confirm_disk::discard_request(&config.data)?;
         let saving = addresses::save_changes(config.data.clone(), Arc::clone(&peers));
         runtime.handle().spawn(handle.guard("addresses", saving));
+
         let server = PeerServer::start(PeerServerOptions {
             ledger_id,
             me: config.node,
@@ -120,6 +124,7 @@ impl RunningMember {
             lanes: LaneLimits::default(),
         })
         .await?;
+
         let public = Server::start(ServerOptions {
             node: handle.clone().into(),
             lookup_dir: Some(config.data.join("lookup")),
@@ -139,14 +144,17 @@ impl RunningMember {
             internal_address: config.internal,
         })
         .await?;
+
         let bootstrapping = bootstrap(config.data.clone(), config.keys.clone(), handle.clone());
         let bootstrapping = tokio::spawn(handle.guard("ledger bootstrap", bootstrapping));
         let confirming = confirm_disk::accept_requests(config.data.clone(), handle.clone());
         let confirming = tokio::spawn(handle.guard("disk confirmation", confirming));
+
         let introducing = transport.peer_probe().run(Arc::clone(&peer));
         runtime.handle().spawn(handle.guard("certificate probe", introducing));
         let fetcher = ListFetcher::new(ListSource::Peers(transport), Arc::clone(&trust), config.data.clone());
         runtime.handle().spawn(handle.guard("fetching revocation lists", fetcher.run()));
+
         let credentials = [client, peer];
         let watch = FileWatch::start(&trust, &credentials, &handle);
         Ok(Self {
@@ -207,16 +215,20 @@ impl Served for RunningMember {
     async fn stop(self) {
         self.bootstrapping.abort();
         self.confirming.abort();
+
         transfer_leadership(&self.handle).await;
         self.public.stop().await;
         self.peer.shutdown(PEER_DRAIN).await;
+
         write_recovery_point(&self.handle).await;
         self.handle.shutdown().await;
+
         let runtime = self.runtime;
         // It blocks, which an async task must not.
         if let Err(error) = tokio::task::spawn_blocking(move || runtime.shutdown(PEER_DRAIN)).await {
             tracing::error!(%error, "cannot stop the peer threads");
         }
+
         tracing::info!("stopped");
     }
 }
@@ -269,6 +281,7 @@ async fn transfer_leadership(handle: &Handle<SystemEnvironment>) {
     if handle.transfer_leader(other).await.is_err() {
         return;
     }
+
     let transferred = async {
         while leads() {
             tokio::time::sleep(Duration::from_millis(20)).await;

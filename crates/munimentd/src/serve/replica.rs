@@ -30,6 +30,7 @@ impl RunningReplica {
         crate::files::list_remarks(&files.trust).iter().for_each(|remark| tracing::warn!("{remark}"));
         let link = (!is_offline).then(|| files.connect(tokio::runtime::Handle::current())).transpose()?;
         let LinkFiles { roster, member, trust, credentials, .. } = files;
+
         let feed = link.clone().map(|link| link as Arc<dyn Feed>);
         let options = ReplicaOptions {
             data_dir: config.data.clone(),
@@ -39,6 +40,7 @@ impl RunningReplica {
             feed,
         };
         let replica = tokio::task::spawn_blocking(|| Replica::start(options)).await??;
+
         let public = Server::start(ServerOptions {
             node: Node::Replica(replica.clone(), link.clone()),
             lookup_dir: Some(config.data.join("lookup")),
@@ -60,10 +62,12 @@ impl RunningReplica {
         .await?;
         let (client, internal) = (public.public_address, public.internal_address);
         tracing::info!(member = member.node_id.0, offline = is_offline, %client, %internal, "serving");
+
         if let Some(link) = link {
             let fetcher = ListFetcher::new(ListSource::Member(link), Arc::clone(&trust), config.data.clone());
             tokio::spawn(replica.guard("fetching revocation lists", fetcher.run()));
         }
+
         let credentials = [credentials];
         let watch = FileWatch::start(&trust, &credentials, &replica);
         Ok(Self { replica, public, trust, credentials, _watch: watch })

@@ -54,8 +54,8 @@ impl Subject<'_> {
 impl Authority {
     /// A new CA and its certificate. It does not expire, because changing it needs a new node.
     pub(crate) fn create(name: &str) -> anyhow::Result<(Self, String)> {
-        let (params, key) =
-            (authority_params(name), KeyPair::generate().context("cannot generate a CA key")?);
+        let params = authority_params(name);
+        let key = KeyPair::generate().context("cannot generate a CA key")?;
         let certificate = params.self_signed(&key).context("cannot create a CA certificate")?.pem();
         Ok((Self(Issuer::new(params, key)), certificate))
     }
@@ -97,6 +97,7 @@ impl Authority {
             params.not_before = now - BACKDATED;
             params.not_after = now + Duration::from_secs(u64::from(days) * 86_400);
         }
+
         let key = KeyPair::generate().context("cannot generate a key")?;
         let certificate = params.signed_by(&key, &self.0).context("cannot issue a certificate")?;
         Ok(Issued { certificate: certificate.pem(), key: key.serialize_pem() })
@@ -119,6 +120,7 @@ impl Authority {
             revoked_certs: revoked,
             key_identifier_method: KeyIdMethod::Sha256,
         };
+
         params.signed_by(&self.0).and_then(|list| list.pem()).context("cannot issue a revocation list")
     }
 }

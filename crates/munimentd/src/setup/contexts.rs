@@ -24,6 +24,7 @@ pub(crate) fn text(
         ])
     };
     let authorities: Vec<Table> = members.iter().map(authority).collect();
+
     let mut contexts = Table::new();
     for Founder { number, code, .. } in bureaus {
         let from_own = members.iter().cycle().skip_while(|founder| founder.number != *number);
@@ -42,6 +43,7 @@ pub(crate) fn text(
             contexts.insert(name, Value::from(context));
         }
     }
+
     let current = bureaus.first().map_or("", |bureau| &bureau.code);
     Table::from_iter([
         ("current".to_owned(), Value::from(current)),

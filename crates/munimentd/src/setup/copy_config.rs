@@ -37,9 +37,12 @@ fn configure(
     complete: impl FnOnce(&mut Table, &Path),
 ) -> anyhow::Result<(PathBuf, String)> {
     let member = settings(&dir.join(CONFIG))?.context("run `munimentd setup finish` first")?;
-    let (own, founding) = (path::absolute(dir.join(name))?, member.require("founding")?);
+
+    let own = path::absolute(dir.join(name))?;
+    let founding = member.require("founding")?;
     let text = read_small(Path::new(founding)).with_context(|| format!("cannot read {founding}"))?;
     write(&own.join("founding"), text)?;
+
     let file = own.join(CONFIG);
     let existing = settings(&file)?;
     let mut config = Table::new();
@@ -51,6 +54,7 @@ fn configure(
         set(&mut config, "client.key", path_value(&own.join(format!("{name}.key"))));
         complete(&mut config, &own);
     }
+
     // A backup accepts no calls, so it needs no revocation lists.
     let lacks_lists = name == REPLICA && !existing.as_ref().is_some_and(|existing| existing.is_set("crls"));
     let followed = [
@@ -58,6 +62,7 @@ fn configure(
         ("member.address", member.require("client.advertise")?),
         ("crls", if lacks_lists { member.require("crls")? } else { "" }),
     ];
+
     let mut changes = Vec::new();
     for (key, value) in followed.into_iter().filter(|(_, value)| !value.is_empty()) {
         if existing.as_ref().is_none_or(|existing| existing.require(key).ok() != Some(value)) {
@@ -68,6 +73,7 @@ fn configure(
     if !changes.is_empty() {
         write(&file, config.to_string())?;
     }
+
     let restart = if name == REPLICA { "; restart the replicas" } else { "" };
     let message = match existing.is_some() && !changes.is_empty() {
         true => format!("set {} in {}{restart}\n", changes.join(" and "), file.display()),

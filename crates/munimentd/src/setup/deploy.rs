@@ -177,7 +177,8 @@ impl Bureau<'_> {
         // The directory may have been moved since its configuration was written.
         let keys = Path::new(self.member.require("keys")?);
         for (key, name) in FILE_SETTINGS {
-            let (found, place) = (self.member.require(key)?, self.dir.join(name));
+            let found = self.member.require(key)?;
+            let place = self.dir.join(name);
             let is_usual = found.is_empty()
                 || Path::new(found) == keys.with_file_name(name)
                 || match fs::canonicalize(found) {
@@ -186,16 +187,18 @@ impl Bureau<'_> {
                 };
             ensure!(is_usual, "`{key}` names {found}, which is not deployed; use {}", place.display());
         }
+
         if let Some(file) = &arguments.stamps_ca {
             let chain = certificates(file).map_err(|why| anyhow!("--stamps-ca {}: {why}", file.display()))?;
             write(
                 &self.dir.join(STAMPS_CA),
-                chain.iter().map(|it| pem::certificate(it)).collect::<String>(),
+                chain.iter().map(|der| pem::certificate(der)).collect::<String>(),
             )?;
         }
         if self.plan.stamps.is_some() && !self.dir.join(STAMPS_CA).exists() {
             bail!("--stamps needs --stamps-ca, with the authority's root and issuing CAs");
         }
+
         restic::prepare(self.dir, &self.plan, earlier, &arguments.storage_options)?;
         console::prepare(self, &arguments.console)?;
         arguments.bridge.iter().try_for_each(|mapping| bridge::add_source(self.dir, mapping))
@@ -217,7 +220,8 @@ impl Bureau<'_> {
 
     /// The limited certificates of the chosen extras.
     fn certificates(&self, platform: Platform) -> Vec<Wanted> {
-        let (plan, replica) = (&self.plan, self.replica_address(platform));
+        let plan = &self.plan;
+        let replica = self.replica_address(platform);
         let intake = match platform {
             Platform::Kubernetes => format!("muniment-bridge.{}.svc", plan.namespace()),
             Platform::Systemd => host(self.client_address()).to_owned(),
@@ -239,8 +243,9 @@ impl Bureau<'_> {
     /// The member's own settings, without those that name a place on this machine.
     fn settings(&self) -> impl Iterator<Item = (&'static crate::config::Key, &String)> {
         let set = self.member.values().filter_map(|(key, value)| Some((key, &value?.0)));
-        let is_place =
-            |name| ["data", "founding"].contains(&name) || FILE_SETTINGS.iter().any(|it| it.0 == name);
+        let is_place = |name| {
+            ["data", "founding"].contains(&name) || FILE_SETTINGS.iter().any(|setting| setting.0 == name)
+        };
         set.filter(move |(key, _)| self.member.is_set(key.name) && !is_place(key.name))
     }
 
@@ -262,7 +267,8 @@ impl Bureau<'_> {
     }
 
     fn signing_keys(&self) -> anyhow::Result<Files> {
-        let (dir, mut files) = (self.dir.join("keys"), Files::default());
+        let dir = self.dir.join("keys");
+        let mut files = Files::default();
         let Founding { origin, suite, .. } = self.roster.founding();
         secrets::check_keys(&secrets::load(&dir, origin, &self.own.code, *suite)?, &self.own)?;
         let names = secrets::NAMES.into_iter().chain([used_keys::MARK, ticket::MARK]);
@@ -272,7 +278,8 @@ impl Bureau<'_> {
     }
 
     fn revocation_lists(&self) -> anyhow::Result<Files> {
-        let (dir, mut files) = (self.dir.join(revoke::DIR), Files::default());
+        let dir = self.dir.join(revoke::DIR);
+        let mut files = Files::default();
         files_in(&dir)?.iter().try_for_each(|name| files.copy(name, &dir.join(name)))?;
         Ok(files)
     }
@@ -288,6 +295,7 @@ impl Bureau<'_> {
         let mut files = self.identity(&format!("{}/{job}", issue::CLIENTS))?;
         files.copy(TRUST_FILE, &self.dir.join(TRUST_FILE))?;
         files.add("ca.pem", pem::certificate(&self.own.contact.ca_certificate));
+
         let bureau = self.own.number.0;
         let mut context = toml! {
             endpoints = [endpoint]
@@ -299,6 +307,7 @@ impl Bureau<'_> {
             state = state
         };
         context.extend(import_key.map(|file| ("import_key".to_owned(), file.into())));
+
         let contexts = Table::from_iter([(job.to_owned(), context.into())]);
         files.add(super::contexts::FILE, toml! { current = job contexts = contexts }.to_string());
         Ok(files)
@@ -306,7 +315,8 @@ impl Bureau<'_> {
 
     /// The variables of `muniment-timestamp.sh`, whose files are in `/etc/muniment-timestamp`.
     fn stamp_settings(&self, url: &str) -> String {
-        let (dir, suite) = ("/etc/muniment-timestamp", self.roster.founding().suite);
+        let dir = "/etc/muniment-timestamp";
+        let suite = self.roster.founding().suite;
         let digest = if suite == muniment_core::Suite::Sm3 { "sm3" } else { "sha256" };
         format!(
             "TSA_URL={url}\nTSA_CA={dir}/{STAMPS_CA}\nTSA_DIGEST={digest}\nMUNIMENT_CONFIG={dir}/contexts.toml\n\

@@ -82,7 +82,9 @@ impl Wanted {
             let chain = certificates(&path).map_err(|reason| anyhow!(reason))?;
             let SpiffeId { role, name, .. } = SpiffeId::of_certificate(&chain[0])?;
             let (_, certificate) = x509_parser::parse_x509_certificate(&chain[0])?;
-            let names = certificate.subject_alternative_name()?.map_or(&[][..], |it| &it.value.general_names);
+            let names = certificate
+                .subject_alternative_name()?
+                .map_or(&[][..], |extension| &extension.value.general_names);
             anyhow::Ok(Self { file, role, name, hosts: names.iter().filter_map(host_name).collect() })
         };
         let unreadable = || format!("cannot renew {}; remove it, and issue it again", path.display());
@@ -91,7 +93,8 @@ impl Wanted {
 
     /// Issues or requests it with a new key, and returns what to tell the operator.
     fn issue(&self, dir: &Path, own: &Founder, days: u16) -> anyhow::Result<String> {
-        let (file, name) = (&self.file, &format!("{}/{}", self.role, self.name));
+        let file = &self.file;
+        let name = &format!("{}/{}", self.role, self.name);
         let id = &format!("spiffe://{}/{name}", own.contact.trust_domain);
         let hosts = &self.hosts.iter().map(String::as_str).collect::<Vec<_>>();
         if has_own_ca(dir, own) {
@@ -149,7 +152,7 @@ fn host_name(name: &GeneralName<'_>) -> Option<String> {
         GeneralName::DNSName(name) => Some((*name).to_owned()),
         GeneralName::IPAddress(bytes) => {
             let address = <[u8; 4]>::try_from(*bytes).map(IpAddr::from);
-            address.or_else(|_| <[u8; 16]>::try_from(*bytes).map(IpAddr::from)).ok().map(|it| it.to_string())
+            address.or_else(|_| <[u8; 16]>::try_from(*bytes).map(IpAddr::from)).ok().map(|ip| ip.to_string())
         }
         _ => None,
     }
@@ -157,7 +160,7 @@ fn host_name(name: &GeneralName<'_>) -> Option<String> {
 
 /// All certificates that the directory has or must have, without their extensions.
 pub(crate) fn files(dir: &Path) -> anyhow::Result<Vec<String>> {
-    Ok(of_bureau(dir, &own_founder(dir)?)?.into_iter().map(|it| it.file).collect())
+    Ok(of_bureau(dir, &own_founder(dir)?)?.into_iter().map(|wanted| wanted.file).collect())
 }
 
 fn of_bureau(dir: &Path, Founder { code, contact, .. }: &Founder) -> anyhow::Result<Vec<Wanted>> {
@@ -178,7 +181,8 @@ fn of_bureau(dir: &Path, Founder { code, contact, .. }: &Founder) -> anyhow::Res
 /// The certificates in the directory that are issued only on request.
 fn others(dir: &Path) -> anyhow::Result<Vec<Wanted>> {
     let entries = fs::read_dir(dir.join(CLIENTS)).into_iter().flatten().flatten();
-    let names = entries.filter_map(|it| Some(it.file_name().to_str()?.strip_suffix(".pem")?.to_owned()));
+    let names =
+        entries.filter_map(|entry| Some(entry.file_name().to_str()?.strip_suffix(".pem")?.to_owned()));
     let mut files: Vec<String> = names.map(|name| format!("{CLIENTS}/{name}")).collect();
     files.sort_unstable();
     files.extend([REPLICA, BACKUP].map(|name| format!("{name}/{name}")));
@@ -293,9 +297,11 @@ pub(super) fn valid_copies(
 /// Fails if the bureau's own CA has yet to sign one that a deployment cannot do without.
 pub(super) fn renew_due(dir: &Path, extras: Vec<Wanted>) -> anyhow::Result<Vec<String>> {
     let own = own_founder(dir)?;
-    let (mut lines, mut all) = (requests::take_signed(dir, &own)?, of_bureau(dir, &own)?);
-    let is_needed = |it: &Wanted| it.file == "node" || extras.contains(it);
-    all.retain(|it| extras.iter().all(|extra| extra.file != it.file));
+    let mut lines = requests::take_signed(dir, &own)?;
+    let mut all = of_bureau(dir, &own)?;
+    let is_needed = |wanted: &Wanted| wanted.file == "node" || extras.contains(wanted);
+    all.retain(|wanted| extras.iter().all(|extra| extra.file != wanted.file));
+
     let mut is_complete = true;
     for wanted in all.iter().chain(&extras) {
         if revoke::is_revoked(dir, &own, &wanted.file) {
@@ -305,6 +311,7 @@ pub(super) fn renew_due(dir: &Path, extras: Vec<Wanted>) -> anyhow::Result<Vec<S
             is_complete &= !is_needed(wanted) || wanted.is_usable(dir)?;
         }
     }
+
     ensure!(
         is_complete,
         "the deployment lacks certificates:\n{}\nthen repeat this command",

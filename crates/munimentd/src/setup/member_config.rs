@@ -16,6 +16,7 @@ pub(crate) fn text(dir: &Path, founding: &Path, node: NodeId, listen: [String; 3
             ("key".to_owned(), path("node.key")),
         ])
     };
+
     let [client, peer, internal] = listen;
     let table = Table::from_iter([
         ("data".to_owned(), path("data")),

@@ -46,7 +46,8 @@ impl Predecessor {
     /// Opens the old member's directory. Fails if `dir` has nothing to take over, is another bureau's, or has
     /// a CA that cannot be used.
     pub(super) fn open(dir: &Path, bureau: &BureauArguments, wants_new_ca: bool) -> anyhow::Result<Self> {
-        let (name, code) = (dir.display(), &bureau.code);
+        let name = dir.display();
+        let code = &bureau.code;
         let found: Vec<bool> = ["ca.key"]
             .iter()
             .chain(&RECORD_KEYS)
@@ -58,10 +59,12 @@ impl Predecessor {
             found.contains(&true),
             "{name} has no ca.key, import.key or stream.key; give --from the old member's directory, or a copy"
         );
+
         let founder = own_founder(dir).ok();
         if let Some(old) = &founder {
             ensure!(old.code == *code, "{name} belongs to bureau {}, not to {code}; check --from", old.code);
         }
+
         let read_authority = || {
             let certificate = match &founder {
                 Some(old) => old.contact.ca_certificate.clone(),
@@ -76,6 +79,7 @@ impl Predecessor {
         let authority = (found[0] && !wants_new_ca).then(read_authority).transpose();
         let authority = authority
             .with_context(|| format!("cannot keep the CA of {name}; fix its files, or add --new-ca"))?;
+
         Ok(Self { dir: dir.to_owned(), code: code.clone(), authority })
     }
 
@@ -87,8 +91,10 @@ impl Predecessor {
     /// Copies what is kept into `draft`, which will be named `dir`. Returns lines for the operator, each
     /// after a line break.
     pub(super) fn copy_into(&self, draft: &Path, dir: &Path) -> anyhow::Result<String> {
-        let (old, list) = (self.dir.display(), revoke::file_name(&self.code));
+        let old = self.dir.display();
+        let list = revoke::file_name(&self.code);
         let mut lines = Vec::new();
+
         for name in RECORD_KEYS {
             if self.copy(Path::new(name), draft)? {
                 lines.push(format!("kept {name}"));
@@ -102,11 +108,13 @@ impl Predecessor {
         if self.copy(Path::new(TAG_KEYS), draft)? {
             lines.push(format!("kept {TAG_KEYS}/"));
         }
+
         let deployment =
             [plan::FILE, STAMPS_CA, bridge::DIR, console::DIR, restic::DIR, "deploy/kustomization.yaml"];
         for name in [revoke::DIR, &list].into_iter().chain(deployment) {
             self.copy(Path::new(name), draft)?;
         }
+
         if self.authority.is_some() {
             for name in ["issued", "clients", revoke::OPENSSL_DATABASE] {
                 self.copy(Path::new(name), draft)?;
@@ -127,6 +135,7 @@ impl Predecessor {
                 ));
             }
         }
+
         let lost = self.other_settings().join(", ");
         lines.extend(
             (!lost.is_empty()).then(|| format!("after `setup finish`, set again what {old} has: {lost}")),
@@ -151,6 +160,7 @@ impl Predecessor {
         if !source.try_exists().with_context(about)? {
             return Ok(false);
         }
+
         if source.is_dir() {
             for entry in fs::read_dir(&source).with_context(about)? {
                 self.copy(&name.join(entry.with_context(about)?.file_name()), draft)?;
@@ -158,6 +168,7 @@ impl Predecessor {
         } else {
             write(&draft.join(name), read_small(&source).with_context(about)?)?;
         }
+
         Ok(true)
     }
 }

@@ -36,13 +36,17 @@ pub(super) fn create(dir: &Path, file: &str, subject: &Subject<'_>) -> anyhow::R
 
 /// Puts the certificates that have arrived in their places, each with its key.
 pub(super) fn take_signed(dir: &Path, own: &Founder) -> anyhow::Result<Vec<String>> {
-    let (requests, mut lines) = (dir.join(DIR), Vec::new());
+    let requests = dir.join(DIR);
+    let mut lines = Vec::new();
+
     for name in files_in(&requests)?.iter().filter_map(|name| name.strip_suffix(".csr")) {
-        let [request, signed, key] = ["csr", "pem", "key"].map(|it| requests.join(format!("{name}.{it}")));
+        let [request, signed, key] =
+            ["csr", "pem", "key"].map(|extension| requests.join(format!("{name}.{extension}")));
         if signed.exists() {
             let issued = checked(own, [&request, &signed, &key]).with_context(|| {
                 format!("{} does not answer {}; have it signed again", signed.display(), request.display())
             })?;
+
             let file = name.replace('.', "/");
             lines.push(format!(
                 "installed {}{}",
@@ -52,18 +56,21 @@ pub(super) fn take_signed(dir: &Path, own: &Founder) -> anyhow::Result<Vec<Strin
             [request, signed, key].iter().try_for_each(fs::remove_file)?;
         }
     }
+
     Ok(lines)
 }
 
 fn checked(own: &Founder, [request, signed, key]: [&Path; 3]) -> anyhow::Result<Issued> {
-    let (chain, key) =
-        (certificates(signed).map_err(|why| anyhow!(why))?, String::from_utf8(read_small(key)?)?);
+    let chain = certificates(signed).map_err(|why| anyhow!(why))?;
+    let key = String::from_utf8(read_small(key)?)?;
     let (_, leaf) = x509_parser::parse_x509_certificate(&chain[0])?;
     let is_same = *leaf.public_key().subject_public_key.data == *KeyPair::from_pem(&key)?.public_key_raw();
     ensure!(is_same, "its first certificate is for another key");
+
     let (_, request) =
         x509_parser::pem::parse_x509_pem(&read_small(request)?).map_err(|why| anyhow!("{why}"))?;
     let (_, request) = X509CertificationRequest::from_der(&request.contents)?;
+
     let (mut id, mut purposes) = ("", vec![Purpose::Client]);
     for extension in request.requested_extensions().into_iter().flatten() {
         match extension {
@@ -71,7 +78,8 @@ fn checked(own: &Founder, [request, signed, key]: [&Path; 3]) -> anyhow::Result<
                 purposes.extend(usage.server_auth.then_some(Purpose::Server))
             }
             ParsedExtension::SubjectAlternativeName(names) => {
-                let found = leaf.subject_alternative_name()?.map_or(&[][..], |it| &it.value.general_names);
+                let found =
+                    leaf.subject_alternative_name()?.map_or(&[][..], |issued| &issued.value.general_names);
                 for name in &names.general_names {
                     ensure!(found.contains(name), "it lacks the requested name {name}");
                     if let GeneralName::URI(uri) = name {
@@ -82,6 +90,7 @@ fn checked(own: &Founder, [request, signed, key]: [&Path; 3]) -> anyhow::Result<
             _ => {}
         }
     }
+
     own_ca::check_certificate(signed, own, id, &purposes)?;
-    Ok(Issued { certificate: chain.iter().map(|it| pem::certificate(it)).collect(), key })
+    Ok(Issued { certificate: chain.iter().map(|der| pem::certificate(der)).collect(), key })
 }

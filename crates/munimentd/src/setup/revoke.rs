@@ -46,12 +46,15 @@ pub(super) fn file_name(code: &str) -> String {
 pub(super) fn run(dir: &Path, revoked: &[PathBuf], days: u16) -> anyhow::Result<String> {
     let name = file_name(&own_founder(dir)?.code);
     let count = issue_list(dir, revoked, days)?;
-    let (dir, mut lines) = (path::absolute(dir)?, Vec::new());
+
+    let dir = path::absolute(dir)?;
+    let mut lines = Vec::new();
     let list = dir.join(&name).display().to_string();
     lines.push(format!("wrote {list}, valid for {days} days; revoked certificates: {count}"));
     for config in [dir.join(CONFIG), dir.join(copy_config::REPLICA).join(CONFIG)] {
         lines.extend(enable(&config, &dir, &name)?);
     }
+
     lines.push(
         "once your member has it, the other members and the replicas fetch it\n\
          renew it before it expires, or your member refuses all your certificates"
@@ -68,9 +71,9 @@ pub(super) fn renew_due(dir: &Path, own: &Founder) -> anyhow::Result<Option<Stri
         Some(list.last_update().timestamp()..list.next_update()?.timestamp())
     };
     // The file may also have the older lists of previous CAs.
-    let newest =
-        Pem::iter_from_buffer(&text).map_while(Result::ok).filter_map(validity).max_by_key(|it| it.start);
-    let is_due = newest.is_some_and(|it| issue::is_due(&it)) && !issue::has_own_ca(dir, own);
+    let periods = Pem::iter_from_buffer(&text).map_while(Result::ok).filter_map(validity);
+    let newest = periods.max_by_key(|period| period.start);
+    let is_due = newest.is_some_and(|period| issue::is_due(&period)) && !issue::has_own_ca(dir, own);
     is_due.then(|| run(dir, &[], DAYS)).transpose()
 }
 
@@ -103,6 +106,7 @@ pub(super) fn issue_list(dir: &Path, revoked: &[PathBuf], days: u16) -> anyhow::
     // Without the lock, one of two concurrent commands could drop the other's revocations.
     let lock = File::open(dir.join("ca.key"))?;
     lock.lock().context("cannot lock ca.key")?;
+
     let (_, ca) = parse_x509_certificate(&own.contact.ca_certificate)?;
     let files = [dir.join(file_name(&own.code)), dir.join(DIR).join(file_name(&own.code))];
     let mut earlier = EarlierLists::default();
@@ -117,11 +121,13 @@ pub(super) fn issue_list(dir: &Path, revoked: &[PathBuf], days: u16) -> anyhow::
         dir.join(OPENSSL_DATABASE).display(),
         files[0].display()
     );
+
     for file in revoked {
         let serial =
             serial_of(file, &ca, dir).with_context(|| format!("cannot revoke {}", file.display()))?;
         earlier.revoked.entry(serial).or_insert_with(ASN1Time::now);
     }
+
     let entry = |(serial, time): (&Vec<u8>, &ASN1Time)| RevokedCertParams {
         serial_number: SerialNumber::from_slice(serial),
         revocation_time: time.to_datetime(),
@@ -130,6 +136,7 @@ pub(super) fn issue_list(dir: &Path, revoked: &[PathBuf], days: u16) -> anyhow::
     };
     let number = earlier.number.map_or(1, |number| number.saturating_add(1));
     let list = authority.revoke(earlier.revoked.iter().map(entry).collect(), number, days)?;
+
     let text: String = [list].into_iter().chain(earlier.of_other_cas).collect();
     // After a crash between the two, the next run reads both.
     files.iter().try_for_each(|file| write(file, &text))?;
@@ -139,6 +146,7 @@ pub(super) fn issue_list(dir: &Path, revoked: &[PathBuf], days: u16) -> anyhow::
 fn serial_of(file: &Path, ca: &X509Certificate<'_>, dir: &Path) -> anyhow::Result<Vec<u8>> {
     let chain = certificates(file).map_err(|reason| anyhow!(reason))?;
     let (_, certificate) = parse_x509_certificate(&chain[0])?;
+
     ensure!(!certificate.is_ca(), "it is a CA's certificate; to get a new CA, replace the member");
     ensure!(
         certificate.verify_signature(Some(ca.public_key())).is_ok(),
@@ -150,6 +158,7 @@ fn serial_of(file: &Path, ca: &X509Certificate<'_>, dir: &Path) -> anyhow::Resul
         "the member uses it, and would be cut off; first run `munimentd setup issue {}`",
         quote(dir.display())
     );
+
     Ok(certificate.raw_serial().to_vec())
 }
 
@@ -174,6 +183,7 @@ impl EarlierLists {
         let text = String::from_utf8_lossy(&read_small(file)?).replace('\u{feff}', "");
         let blocks: Vec<Pem> = Pem::iter_from_buffer(text.as_bytes()).collect::<Result<_, _>>()?;
         ensure!(!blocks.is_empty(), "it has no list in PEM");
+
         for block in blocks {
             let (_, list) = parse_x509_crl(&block.contents)?;
             if list.verify_signature(ca.public_key()).is_ok() {
@@ -185,12 +195,14 @@ impl EarlierLists {
                     .extend(entries.map(|entry| (entry.raw_serial().to_vec(), entry.revocation_date)));
                 continue;
             }
+
             let key = signing_key(list.extensions());
             ensure!(key.is_none() || key != signing_key(ca.extensions()), "its signature is invalid");
             if list.next_update().is_none_or(|end| end > ASN1Time::now()) {
                 self.of_other_cas.insert(to_pem(&block.contents));
             }
         }
+
         Ok(())
     }
 }

@@ -30,7 +30,8 @@ pub(crate) fn secrets(dir: &Path) -> anyhow::Result<Vec<PathBuf>> {
     }
     let (_, config) = read_toml(&dir.join(DIR).join(CONFIG))?;
     let sources = config.get("sources").and_then(Value::as_table).into_iter().flat_map(Table::values);
-    let named = sources.flat_map(|it| ["token_file", "tag_keys"].map(|key| it.get(key)?.as_str())).flatten();
+    let named =
+        sources.flat_map(|source| ["token_file", "tag_keys"].map(|key| source.get(key)?.as_str())).flatten();
     Ok(named.map(|name| dir.join(DIR).join(name)).chain([import_key(dir)]).collect())
 }
 
@@ -46,19 +47,23 @@ pub(super) fn read_toml(file: &Path) -> anyhow::Result<(String, Table)> {
 pub(super) fn add_source(dir: &Path, mapping: &Path) -> anyhow::Result<()> {
     let stem = mapping.file_stem().unwrap_or_default().to_string_lossy();
     let name = service_name(&stem).map_err(|why| anyhow::anyhow!("--bridge {}: {why}", mapping.display()))?;
-    let ((text, _), own) = (read_toml(mapping)?, dir.join(DIR));
+    let (text, _) = read_toml(mapping)?;
+    let own = dir.join(DIR);
     let (file, copy) = (own.join(CONFIG), own.join(format!("{name}.mapping.toml")));
     let (mut config, parsed) = if is_in(dir) { read_toml(&file)? } else { Default::default() };
+
     if parsed.get("sources").is_some_and(|sources| sources.get(&name).is_some()) {
         let is_same = read_toml(&copy).is_ok_and(|(kept, _)| kept == text);
         ensure!(is_same, "the bridge has a source {name} with another mapping; edit it in {}", own.display());
         return Ok(());
     }
+
     if !is_in(dir) && !import_key(dir).exists() {
         write(&import_key(dir), secrets::random()?)?;
     }
     write(&copy, &text)?;
     create_secret(&own.join(format!("{name}.token")))?;
+
     config.push_str(&format!(
         "\n[sources.{name}]\nmapping = \"{name}.mapping.toml\"\ntoken_file = \"{name}.token\"\n"
     ));
@@ -79,10 +84,13 @@ pub(super) struct Layout<'a> {
 
 /// Returns the files that are not secret, and those that are.
 pub(super) fn files(dir: &Path, layout: &Layout<'_>) -> anyhow::Result<(Files, Files)> {
-    let (own, key) = (dir.join(DIR), import_key(dir));
-    let ((_, mut config), mut public, mut secret) =
-        (read_toml(&own.join(CONFIG))?, Files::default(), Files::default());
+    let own = dir.join(DIR);
+    let key = import_key(dir);
+    let (_, mut config) = read_toml(&own.join(CONFIG))?;
+    let mut public = Files::default();
+    let mut secret = Files::default();
     secret.copy(IMPORT_KEY, &key)?;
+
     let sources = config.get_mut("sources").and_then(Value::as_table_mut).into_iter().flatten();
     for (name, source) in sources.filter_map(|(name, source)| Some((name, source.as_table_mut()?))) {
         ensure!(
@@ -94,6 +102,7 @@ pub(super) fn files(dir: &Path, layout: &Layout<'_>) -> anyhow::Result<(Files, F
             secret.copy(token, &own.join(&token))?;
             *token = format!("{}/{token}", layout.secrets);
         }
+
         if let Some(Value::String(keys)) = source.get_mut("tag_keys") {
             let (found, wanted) = (own.join(&keys), format!("../{TAG_KEYS}"));
             ensure!(*keys == wanted, "source {name} must have tag_keys = \"{wanted}\"; move the keys there");
@@ -107,12 +116,14 @@ pub(super) fn files(dir: &Path, layout: &Layout<'_>) -> anyhow::Result<(Files, F
             layout.secrets.clone_into(keys);
         }
     }
+
     for name in
         files_in(&own)?.into_iter().filter(|name| !secret.0.contains_key(name) && !name.ends_with(".token"))
     {
         ensure!(!name.contains('/'), "{} must have no subdirectory", own.display());
         public.add(&name, read_small(&own.join(&name))?);
     }
+
     let [certificate, key] = layout.identity;
     let defaults = [
         ("intake", "listen", "0.0.0.0:7450"),
@@ -125,6 +136,7 @@ pub(super) fn files(dir: &Path, layout: &Layout<'_>) -> anyhow::Result<(Files, F
             table.entry(key).or_insert_with(|| value.into());
         }
     }
+
     config.entry("state").or_insert_with(|| layout.state.into());
     public.add(CONFIG, config.to_string());
     Ok((public, secret))

@@ -72,8 +72,10 @@ pub(crate) fn secrets(dir: &Path) -> impl Iterator<Item = PathBuf> {
 /// The port of an address such as `https://console.example`.
 fn port(address: &str) -> anyhow::Result<u16> {
     let authority = address.strip_prefix("https://").unwrap_or_default().trim_end_matches('/');
-    let with_port = [authority.to_owned(), format!("{authority}:443")].into_iter().find(|it| is_address(it));
-    let port = with_port.and_then(|it| it.rsplit_once(':')?.1.parse().ok());
+    let with_port = [authority.to_owned(), format!("{authority}:443")]
+        .into_iter()
+        .find(|candidate| is_address(candidate));
+    let port = with_port.and_then(|candidate| candidate.rsplit_once(':')?.1.parse().ok());
     port.with_context(|| {
         format!("the console's address {address:?} must be https://HOST or https://HOST:PORT")
     })
@@ -81,7 +83,9 @@ fn port(address: &str) -> anyhow::Result<u16> {
 
 /// Creates the directory, or takes a renewed certificate. Adds the keys of further years.
 pub(super) fn prepare(bureau: &Bureau<'_>, options: &Options) -> anyhow::Result<()> {
-    let (dir, file) = (bureau.dir, bureau.dir.join(DIR).join(SETTINGS));
+    let dir = bureau.dir;
+    let file = bureau.dir.join(DIR).join(SETTINGS);
+
     match &options.console {
         None if !is_in(dir) => {
             ensure!(options.console_certificate.is_none(), "--console-certificate needs --console");
@@ -99,8 +103,11 @@ pub(super) fn prepare(bureau: &Bureau<'_>, options: &Options) -> anyhow::Result<
                 "the console has another address; edit {}",
                 file.display()
             );
-            let is_same =
-                options.console_issuer.as_ref().map_or(Ok(true), |it| has(PROXY, "oidc_issuer_url", it))?;
+
+            let is_same = options
+                .console_issuer
+                .as_ref()
+                .map_or(Ok(true), |issuer| has(PROXY, "oidc_issuer_url", issuer))?;
             ensure!(
                 is_same,
                 "the console has another issuer; edit {}, check every subject in [staff], and delete cookie.secret",
@@ -109,29 +116,34 @@ pub(super) fn prepare(bureau: &Bureau<'_>, options: &Options) -> anyhow::Result<
         }
         None => {}
     }
+
     take_certificate(dir, options)?;
     given_secret().iter().try_for_each(|secret| write(&dir.join(CLIENT_SECRET), secret))?;
     add_keys(bureau)
 }
 
 fn given_secret() -> Option<String> {
-    std::env::var(SECRET_VARIABLE).ok().filter(|it| !it.trim().is_empty())
+    std::env::var(SECRET_VARIABLE).ok().filter(|secret| !secret.trim().is_empty())
 }
 
 fn create(bureau: &Bureau<'_>, address: &str, options: &Options) -> anyhow::Result<()> {
     port(address)?;
-    let (dir, code) = (bureau.dir, bureau.own.code.as_str());
+    let dir = bureau.dir;
+    let code = bureau.own.code.as_str();
     let issuer = options.console_issuer.as_deref().context("--console needs --console-issuer")?;
     ensure!(issuer.starts_with("https://"), "--console-issuer {issuer}: expected an HTTPS address");
     ensure!(options.console_certificate.is_some(), "--console needs --console-certificate and --console-key");
     let secret =
         given_secret().with_context(|| format!("--console needs {SECRET_VARIABLE} in the environment"))?;
+
     take_certificate(dir, options)?;
     write(&dir.join(CLIENT_SECRET), secret)?;
     add_keys(bureau)?;
+
     let proxy = toml! { oidc_issuer_url = issuer client_id = "muniment-console" };
     let about = "# Further settings of oauth2-proxy. They can name the .pem files in this directory.";
     write(&dir.join(DIR).join(PROXY), format!("{about}\n{proxy}"))?;
+
     let own = toml! { address = address contexts = "../contexts.toml" context = code socket = SOCKET keys = "keys" };
     let staff = format!(
         "# The roles are {}. Keep former staff, without roles.\n[staff]\n# \"SUBJECT\" = [\"responder\"]\n",
@@ -145,21 +157,24 @@ fn take_certificate(dir: &Path, options: &Options) -> anyhow::Result<()> {
     let Some((chain, key)) = options.console_certificate.as_ref().zip(options.console_key.as_ref()) else {
         return Ok(());
     };
+
     let chain =
         certificates(chain).map_err(|why| anyhow!("--console-certificate {}: {why}", chain.display()))?;
     let wrong = |why: &dyn std::fmt::Display| anyhow!("--console-key {}: {why}", key.display());
     let private = muniment_io::pem::private_key(key).map_err(|why| wrong(&why))?;
     CertifiedKey::from_der(chain.clone(), private, &default_provider())
         .map_err(|why| wrong(&format_args!("it is not the key of that certificate ({why})")))?;
+
     write(&dir.join(WEB_KEY), read_small(key)?)?;
     write(
         &dir.join(WEB_CERTIFICATE),
-        chain.iter().map(|it| muniment_core::pem::certificate(it)).collect::<String>(),
+        chain.iter().map(|der| muniment_core::pem::certificate(der)).collect::<String>(),
     )
 }
 
 fn add_keys(bureau: &Bureau<'_>) -> anyhow::Result<()> {
-    let (dir, founding) = (bureau.dir.join(KEYS), bureau.roster.founding());
+    let dir = bureau.dir.join(KEYS);
+    let founding = bureau.roster.founding();
     let mut keys = if is_in(bureau.dir) {
         tag_keys::load(&dir).context("restore the console's keys: without them, nobody can tell who acted")?
     } else {
@@ -233,7 +248,8 @@ pub(super) fn files(
     context.add(SETTINGS, settings.to_string());
     files_in(&keys)?.iter().try_for_each(|name| context.copy(name, &keys.join(name)))?;
 
-    let (mut proxy, public) = (Files::default(), port(&address)?);
+    let mut proxy = Files::default();
+    let public = port(&address)?;
     let mut names = files_in(&own)?;
     names.retain(|name| name.ends_with(".pem") && !name.contains('/') || name == "web.key");
     names.iter().try_for_each(|name| proxy.copy(name, &own.join(name)))?;
@@ -306,7 +322,8 @@ fn missing_option(role: &str, plan: &Plan) -> Option<&'static str> {
 /// The shipped settings, the deployment's, and then the operator's.
 fn proxy_settings(dir: &Path, address: &str, listen: u16) -> anyhow::Result<Table> {
     let mut settings: Table =
-        shipped::starting_with("console/").map(|it| it.1).collect::<String>().parse()?;
+        shipped::starting_with("console/").map(|(_, text)| text).collect::<String>().parse()?;
+
     let secret = |name: &str| {
         let text = muniment_io::read_small_text(dir.join(name));
         anyhow::Ok(
@@ -314,11 +331,14 @@ fn proxy_settings(dir: &Path, address: &str, listen: u16) -> anyhow::Result<Tabl
         )
     };
     create_secret(&dir.join(COOKIE_SECRET))?;
+
     // The proxy takes a key of 32 characters.
     let (client, cookie) =
         (secret(CLIENT_SECRET)?, String::from_iter(secret(COOKIE_SECRET)?.chars().take(32)));
-    let (upstream, listen) = (format!("unix://{SOCKET}"), format!(":{listen}"));
+    let upstream = format!("unix://{SOCKET}");
+    let listen = format!(":{listen}");
     let callback = format!("{}/oauth2/callback", address.trim_end_matches('/'));
+
     settings.extend(toml! {
         client_secret = client
         cookie_secret = cookie
@@ -329,6 +349,7 @@ fn proxy_settings(dir: &Path, address: &str, listen: u16) -> anyhow::Result<Tabl
         tls_cert_file = "web.pem"
         tls_key_file = "web.key"
     });
+
     settings.extend(read_toml(&dir.join(DIR).join(PROXY))?.1);
     Ok(settings)
 }

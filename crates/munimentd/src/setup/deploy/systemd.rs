@@ -18,7 +18,9 @@ const MOUNTED_REPOSITORY: &str = "/var/lib/muniment-backup/repository";
 
 /// Returns the generated files, and the command that installs them.
 pub(super) fn files(bureau: &Bureau<'_>, out: &Path) -> anyhow::Result<(Files, String)> {
-    let (plan, mut files) = (&bureau.plan, Files::default());
+    let plan = &bureau.plan;
+    let mut files = Files::default();
+
     let context = |job: &str| {
         bureau.context(job, bureau.client_address(), &format!("/var/lib/muniment-{job}/client"), None)
     };
@@ -31,6 +33,7 @@ pub(super) fn files(bureau: &Bureau<'_>, out: &Path) -> anyhow::Result<(Files, S
     if plan.replica {
         add(&mut files, "muniment-replica", replica(bureau)?);
     }
+
     if let Some(repository) = plan.ledger_repository() {
         let mut own = node(bureau, ("muniment-backup", "backup/backup"), link(bureau)?)?;
         let is_directory = repository.starts_with('/');
@@ -43,12 +46,14 @@ pub(super) fn files(bureau: &Bureau<'_>, out: &Path) -> anyhow::Result<(Files, S
         let text = if is_directory { mount(&repository) } else { String::new() };
         files.add("units/muniment-backup.service.d/repository.conf", text);
     }
+
     if plan.watcher {
         add(&mut files, "muniment-watcher", with_time_zone(context("watcher")?));
     }
     if plan.export {
         add(&mut files, "muniment-export", context("export")?);
     }
+
     if let Some(url) = &plan.stamps {
         let mut own = context("timestamp")?;
         own.copy(STAMPS_CA, &bureau.dir.join(STAMPS_CA))?;
@@ -56,6 +61,7 @@ pub(super) fn files(bureau: &Bureau<'_>, out: &Path) -> anyhow::Result<(Files, S
         add(&mut files, "muniment-timestamp", own);
         add_shipped(&mut files, "timestamp/muniment-timestamp.sh", "bin");
     }
+
     if bridge::is_in(bureau.dir) {
         let layout = Layout {
             state: "/var/lib/muniment-bridge/bridge",
@@ -67,6 +73,7 @@ pub(super) fn files(bureau: &Bureau<'_>, out: &Path) -> anyhow::Result<(Files, S
         own.0.extend(secret.0.into_iter().chain(context("bridge")?.0));
         add(&mut files, "muniment-bridge", own);
     }
+
     if console::is_in(bureau.dir) {
         let mut own = context("console")?;
         let keys_dir = plan.console_lookups().then_some(subject_keys::DIR);
@@ -78,6 +85,7 @@ pub(super) fn files(bureau: &Bureau<'_>, out: &Path) -> anyhow::Result<(Files, S
         add(&mut files, "muniment-console", with_time_zone(deployed.console));
         add(&mut files, "muniment-console-proxy", deployed.proxy);
     }
+
     shipped::starting_with("systemd/install.sh").for_each(|(_, text)| files.add("install.sh", text));
     Ok((files, format!("sudo sh {}", out.join("generated/install.sh").display())))
 }
@@ -112,7 +120,8 @@ fn value(text: &str) -> Value {
 
 /// The files that a member, a replica and a backup all have. `identity` names its certificate and key.
 fn node(bureau: &Bureau<'_>, (unit, identity): (&str, &str), mut config: Table) -> anyhow::Result<Files> {
-    let (mut files, lists) = (bureau.identity(identity)?, bureau.revocation_lists()?);
+    let mut files = bureau.identity(identity)?;
+    let lists = bureau.revocation_lists()?;
     files.0.extend(bureau.founding()?.0);
     let paths = [("founding", "founding"), ("client.certificate", "tls.crt"), ("client.key", "tls.key")];
     for (key, file) in paths.into_iter().chain((!lists.0.is_empty()).then_some(("crls", revoke::DIR))) {
@@ -134,6 +143,7 @@ fn member(bureau: &Bureau<'_>) -> anyhow::Result<Files> {
     ] {
         set(&mut config, key, path.into());
     }
+
     let mut files = node(bureau, ("muniment", "node"), config)?;
     files.add_below("keys", bureau.signing_keys()?);
     Ok(files)
