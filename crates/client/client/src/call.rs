@@ -48,6 +48,7 @@ impl Purpose {
     /// refusal's reason does not call for that.
     pub(crate) fn reroute(&mut self, member: &Member, fault: &Fault) -> bool {
         let Fault::Refused(report) = fault else { return false };
+
         match (*self, report.reason) {
             // The member may be cut off from a majority that the client can reach.
             (_, Reason::NoQuorum | Reason::NotLeader | Reason::OutcomeUnknown) => {
@@ -62,6 +63,7 @@ impl Purpose {
             }
             _ => return false,
         }
+
         true
     }
 }
@@ -146,10 +148,12 @@ impl Caller {
                 order[..own].rotate_left(self.next.fetch_add(1, Ordering::Relaxed) % own.max(1));
             }
         }
+
         if matches!(purpose, Purpose::Write(_) | Purpose::Signed(_)) {
             let leader = self.leader.lock().clone();
             order.sort_by_key(|member| (member.bureau(), leader.as_ref() != Some(&member.address)));
         }
+
         order.retain(|member| self.is_candidate(member, purpose));
         if order.len() > 1 {
             order.iter().filter(|member| member.is_avoided()).for_each(|member| member.probe(&self.dialler));
@@ -246,8 +250,10 @@ impl Caller {
         let began = Instant::now();
         let end = began + self.deadline;
         let is_unsigned = matches!(purpose, Purpose::Write(_));
+
         let mut tried = Attempts::default();
         let (mut attempt, attempts) = (1, self.retry.attempts.max(1));
+
         'rounds: for round in 0.. {
             let mut pause = self.retry.pause(round);
             let (mut all_refused, mut is_reached) = (true, false);
@@ -256,6 +262,7 @@ impl Caller {
                 if left.is_zero() {
                     break 'rounds;
                 }
+
                 // Reserve time for another attempt, in case this member hangs.
                 let limit = if attempt < attempts { self.share(purpose, left) } else { left };
                 tried.tries += 1;
@@ -263,9 +270,11 @@ impl Caller {
                     Ok(response) => return Ok(Reply { response, member }),
                     Err(fault) => self.without_unproven_absence(purpose, &member, fault),
                 };
+
                 all_refused &=
                     matches!(fault, Fault::Dial(DialError::CertificateRefused(_)) | Fault::Untrusted(_));
                 is_reached |= !matches!(fault, Fault::Dial(_) | Fault::Untrusted(_));
+
                 let is_rerouted = purpose.reroute(&member, &fault);
                 let step = tried.note(purpose, &member, fault, name, is_rerouted)?;
                 match step {
@@ -276,13 +285,16 @@ impl Caller {
                     }
                 }
             }
+
+            let is_certificate_refused = all_refused && tried.certificate.is_some();
             let is_foreign = self.members.iter().all(|member| member.bureau() == Bureau::Other);
             let lacks_signer = is_foreign && matches!(purpose, Purpose::Write(_));
             let lacks_trusted = (self.needs_trust(purpose) || tried.met_untrusted)
                 && self.members.iter().all(|member| self.is_untrusted(member));
-            if (all_refused && tried.certificate.is_some()) || lacks_signer || lacks_trusted {
+            if is_certificate_refused || lacks_signer || lacks_trusted {
                 break;
             }
+
             let left = end.saturating_duration_since(Instant::now());
             attempt += u32::from(is_reached || !self.retry.wait_for_ready);
             if attempt > attempts || left.is_zero() {
@@ -303,12 +315,14 @@ impl Caller {
         {
             *last = format!("{last}. {}", self.trusted.explanation());
         }
+
         if let Error::Refused(refusal) = &mut error
             && is_unsigned
             && self.is_only_signer(&refusal.endpoint)
         {
             refusal.report.message.push_str(NO_OTHER_SIGNER);
         }
+
         Err(error)
     }
 
@@ -428,12 +442,14 @@ impl Attempts {
             Fault::Untrusted(_) => true,
             Fault::Dial(_) | Fault::Bare { .. } => false,
         };
+
         // The deadline cuts the last attempt short, and that timeout must not hide why the others failed.
         let hides_cause = self.others_failed && matches!(fault, Fault::Dial(DialError::TimedOut(_)));
         if !(is_foreign || hides_cause) || self.last.is_empty() {
             self.last = format!("{endpoint}: {fault}");
         }
         self.others_failed |= !is_foreign;
+
         let is_write = matches!(purpose, Purpose::Write(_) | Purpose::Signed(_));
         match fault {
             Fault::Dial(error) => {
@@ -461,6 +477,7 @@ impl Attempts {
                 if is_definite {
                     return Err(Error::refused(name, endpoint, report));
                 }
+
                 let asked = report.retry_after.unwrap_or_default();
                 self.refused = Some((endpoint.clone(), report));
                 Ok(match retry {

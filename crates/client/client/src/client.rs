@@ -84,10 +84,12 @@ impl Client {
                 return Err(OptionsError::Endpoint(endpoint.clone()));
             }
         }
+
         let dialler = Dialler::new(options)?;
         let trust = read_trust(options)?;
         let pins = Pins::new(options.state_dir.as_deref(), &trust.ledger_id);
         let caller = Caller::new(options.endpoints.clone(), dialler, options.deadline, options.retry);
+
         Ok(Self {
             inner: Arc::new(Inner {
                 caller,

@@ -54,10 +54,12 @@ impl Client {
         request: admin::GetStatusRequest,
     ) -> Result<admin::GetStatusResponse, Error> {
         const CALL: &str = "GetStatus";
-        let (caller, began) = (self.caller(), Instant::now());
+        let caller = self.caller();
+        let began = Instant::now();
         let reply = caller.once(member, request, caller.deadline, |channel, request| async move {
             ClusterServiceClient::new(channel).get_status(request).await
         });
+
         let response =
             reply.await.map_err(|fault| Self::member_error(CALL, member, fault, began.elapsed()))?;
         self.header(CALL, &member.address, response.header.clone())?;
@@ -87,14 +89,17 @@ impl Client {
 
     async fn checkpoint_of(&self, member: &Member) -> Result<(Header, Checkpoint), Error> {
         const CALL: &str = "GetCheckpoint";
-        let (caller, began) = (self.caller(), Instant::now());
+        let caller = self.caller();
+        let began = Instant::now();
         let request = v1::GetCheckpointRequest { min_size: 0 };
         let reply = caller.once(member, request, caller.deadline, |channel, request| async move {
             ledger(channel).get_checkpoint(request).await
         });
+
         let response =
             reply.await.map_err(|fault| Self::member_error(CALL, member, fault, began.elapsed()))?;
         let header = self.header(CALL, &member.address, response.header)?;
+
         let offered = Checkpoint::parse(&response.checkpoint);
         let offered = offered.map_err(|error| refuted(CALL, &member.address, error.into()))?;
         self.accept_checkpoint(CALL, &member.address, offered.clone(), Source::Newest).await?;

@@ -78,12 +78,14 @@ impl Client {
                 newest.body == offered.body || (source == Source::Receipt && pins.is_proven(&offered.body));
             is_known.then_some(newest)
         };
+
         if let Some(newest) = known() {
             return Ok(newest);
         }
         if source == Source::Receipt {
             self.comparisons().wait(&offered);
         }
+
         // A task whose checkpoint another one has pinned leaves the queue, and waits for no later flush.
         let mut turn = pin!(Arc::clone(&self.comparisons().turn).lock_owned());
         let turn = loop {
@@ -95,12 +97,14 @@ impl Client {
                 break Arc::new(turn);
             }
         };
+
         if source == Source::Receipt && known().is_none() {
             Box::pin(self.prove_waiting(&turn, call, endpoint)).await?;
         }
         if let Some(newest) = known() {
             return Ok(newest);
         }
+
         let newest = self.prove_and_pin(&turn, call, endpoint, &offered).await?;
         pins.mark_proven(&offered.body);
         self.comparisons().proven.notify_waiters();
@@ -110,15 +114,20 @@ impl Client {
     /// Proves all waiting checkpoints in at most one round trip, and stores the pin once. One that fails is
     /// left for its own task, which repeats the proof and reports the fault.
     async fn prove_waiting(&self, turn: &Turn, call: &'static str, endpoint: &str) -> Result<(), Error> {
-        let is_unproven =
-            |it: &Checkpoint| !self.is_proven(&it.body) && self.verifier().checkpoint(it).is_ok();
+        let is_unproven = |checkpoint: &Checkpoint| {
+            !self.is_proven(&checkpoint.body) && self.verifier().checkpoint(checkpoint).is_ok()
+        };
         let mut older: Vec<Checkpoint> = self.comparisons().take().filter(is_unproven).collect();
         let Some(newest) = older.pop().filter(|_| !older.is_empty()) else { return Ok(()) };
-        let proofs = join_all(older.iter().map(|it| self.prove_growth(&newest.body, &it.body, &newest.body)));
+
+        let proofs = join_all(
+            older.iter().map(|checkpoint| self.prove_growth(&newest.body, &checkpoint.body, &newest.body)),
+        );
         match join(self.prove_and_pin(turn, call, endpoint, &newest), proofs).await {
             (Ok(_), proofs) => {
                 let proven = older.iter().zip(proofs).filter(|(_, proof)| proof.is_ok());
-                proven.map(|(it, _)| it).chain([&newest]).for_each(|it| self.pins().mark_proven(&it.body));
+                let proven = proven.map(|(checkpoint, _)| checkpoint).chain([&newest]);
+                proven.for_each(|checkpoint| self.pins().mark_proven(&checkpoint.body));
                 self.comparisons().proven.notify_waiters();
                 Ok(())
             }
@@ -138,6 +147,7 @@ impl Client {
         let fault = |fault| Error::evidence(call, endpoint, fault);
         self.learn_epoch(offered).await?;
         self.verifier().checkpoint(offered).map_err(fault)?;
+
         let pins = self.pins();
         loop {
             let pinned = self.pin().await?;
@@ -147,6 +157,7 @@ impl Client {
                 }
                 continue;
             };
+
             let (old, new) = (&pinned.body, &offered.body);
             if new.size == old.size {
                 if new.root != old.root {
@@ -155,12 +166,14 @@ impl Client {
                 pins.set_newest(&pinned);
                 return Ok(pinned);
             }
+
             if new.size < old.size {
                 // Always ask: only a new response shows that the ledger still has the pinned tree.
                 self.prove(old, new, old).await?;
                 pins.set_newest(&pinned);
                 return Ok(pinned);
             }
+
             self.prove_growth(old, old, new).await?;
             if self.store(turn, Some(pinned), offered).await? {
                 return Ok(offered.clone());
@@ -178,11 +191,15 @@ impl Client {
         if self.state_dir().is_none() {
             return self.pins().replace(expected.as_ref(), new);
         }
-        let (client, new, turn) = (self.clone(), new.clone(), Arc::clone(turn));
+
+        let client = self.clone();
+        let new = new.clone();
+        let turn = Arc::clone(turn);
         let write = move || {
             let _turn = turn;
             client.pins().replace(expected.as_ref(), &new)
         };
+
         match tokio::task::spawn_blocking(write).await {
             Ok(stored) => stored,
             Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
@@ -233,6 +250,7 @@ impl Client {
         if older.size.0 == 0 {
             return Ok(Vec::new());
         }
+
         let offered = if pinned == newer { older } else { newer };
         // An invalid proof may be one member's fault, so try another member before reporting a fork.
         let mut why = String::new();
@@ -243,11 +261,13 @@ impl Client {
             let reply = self.call(CALL, purpose, request, |mut ledger, request| async move {
                 ledger.get_consistency_proof(request).await
             });
+
             let Reply { response, member } = match reply.await {
                 Ok(reply) => reply,
                 Err(error) => return Err(self.map_rollback(error, pinned)),
             };
             self.header(CALL, &member.address, response.header.clone())?;
+
             let proof = ConsistencyProof::try_from(&response)
                 .map_err(|fault| malformed(CALL, &member.address, fault))?;
             let sizes_match = proof.from == older.size && proof.to == newer.size;
@@ -256,9 +276,11 @@ impl Client {
                 Ok(()) => "the proof is for other sizes".clone_into(&mut why),
                 Err(error) => why = error.to_string(),
             }
+
             endpoint.clone_from(&member.address);
             purpose = self.caller().after(&member);
         }
+
         Err(Error::evidence(CALL, &endpoint, forked(pinned, offered, why)))
     }
 

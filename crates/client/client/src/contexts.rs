@@ -112,6 +112,7 @@ impl Contexts {
             let hint = "create one with `muniment context set`, or pass --config FILE";
             UsageError(format!("{} has no current context: {hint}", file.display()))
         })?;
+
         let found = self.contexts.get(name);
         let found = found.ok_or_else(|| {
             let known: Vec<&str> = self.contexts.keys().map(String::as_str).collect();
@@ -121,6 +122,7 @@ impl Contexts {
                 known.join(", ")
             ))
         })?;
+
         Ok((name.to_owned(), found))
     }
 }
@@ -130,8 +132,10 @@ impl Context {
     pub fn options(&self, file: &Path, name: &str) -> Result<Options, UsageError> {
         let at = |path: &Path| resolve(file, path);
         let identity = IdentityFiles { certificate: at(&self.certificate), key: at(&self.key) };
-        let authority =
-            |it: &ContextAuthority| Authority { trust_domain: it.trust_domain.clone(), ca: at(&it.ca) };
+        let authority = |entry: &ContextAuthority| Authority {
+            trust_domain: entry.trust_domain.clone(),
+            ca: at(&entry.ca),
+        };
         let authorities = self.authorities.iter().map(authority).collect();
         let mut options = Options::new(self.endpoints.clone(), identity, authorities, at(&self.trust));
         options.state_dir = Some(match &self.state {

@@ -42,6 +42,7 @@ impl<S: AsyncRead + Unpin> AsyncRead for FirstFrame<S> {
     ) -> Poll<io::Result<()>> {
         let before = buffer.filled().len();
         let polled = Pin::new(&mut self.stream).poll_read(context, buffer);
+
         match &polled {
             Poll::Pending => {}
             Poll::Ready(Ok(())) if buffer.filled().len() > before => self.report(Ok(())),

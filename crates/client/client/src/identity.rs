@@ -30,7 +30,9 @@ impl Identity {
         provider: &Arc<CryptoProvider>,
     ) -> Result<Arc<Self>, OptionsError> {
         let (key, trust_domain) = read(files, provider)?;
-        let (files, provider, current) = (files.clone(), Arc::clone(provider), Mutex::new(Arc::new(key)));
+        let files = files.clone();
+        let provider = Arc::clone(provider);
+        let current = Mutex::new(Arc::new(key));
         Ok(Arc::new(Self { files, provider, trust_domain, current }))
     }
 
@@ -65,6 +67,7 @@ fn read(files: &IdentityFiles, provider: &CryptoProvider) -> Result<(CertifiedKe
     let chain = certificates(certificate)?;
     let key = pem::private_key(key_file).map_err(|reason| fault(key_file, &reason))?;
     let key = provider.key_provider.load_private_key(key).map_err(|error| fault(key_file, &error))?;
+
     let belongs = |certificate: &CertificateDer<'static>| {
         let pair = CertifiedKey::new(vec![certificate.clone()], Arc::clone(&key)).keys_match();
         // Kinds of keys that can't be compared fail at the first handshake.
@@ -85,6 +88,7 @@ fn read(files: &IdentityFiles, provider: &CryptoProvider) -> Result<(CertifiedKe
             return Err(fault(key_file, &reason));
         }
     }
+
     let domain = uri_of(&chain[0]).and_then(|uri| trust_domain(&uri, None));
     let domain = domain.map_err(|error| fault(certificate, &error))?;
     Ok((CertifiedKey::new(chain, key), domain))

@@ -96,6 +96,7 @@ impl Client {
             page_token: String::new(),
             stale_ok: options.freshness.into(),
         };
+
         let pages = Pages {
             client: self.clone(),
             purpose,
@@ -106,6 +107,7 @@ impl Client {
             pinned: None,
             is_last: false,
         };
+
         try_unfold(pages, |mut pages| async move {
             loop {
                 if let Some(record) = pages.page.pop_front() {
@@ -129,6 +131,7 @@ impl Pages {
             // Retry a failed prefetch: its fault may be gone by now.
             Some(Err(_)) | None => self.fetch().await?,
         };
+
         let is_first = self.pinned.is_none();
         self.is_last = response.next_page_token.is_empty();
         self.request.page_token = response.next_page_token;
@@ -138,6 +141,7 @@ impl Pages {
             tokio::spawn(task);
             self.ahead = Some(handle);
         }
+
         let endpoint = &member.address;
         self.client.header(CALL, endpoint, response.header)?;
         if *self.pinned.get_or_insert(response.pinned_size) != response.pinned_size {
@@ -148,6 +152,7 @@ impl Pages {
             check_size(&self.request, &known.body, response.pinned_size)
                 .map_err(|fault| refuted(CALL, endpoint, fault))?;
         }
+
         let mut page = Vec::with_capacity(response.records.len());
         for stored in response.records {
             let stored = StoredRecord::try_from(stored).map_err(|fault| malformed(CALL, endpoint, fault))?;
@@ -160,12 +165,14 @@ impl Pages {
             self.next = LeafIndex(found.0.saturating_add(1));
             page.push(stored);
         }
+
         let mut records =
             self.client.verifier().records(page).map_err(|fault| refuted(CALL, endpoint, fault))?;
         if self.is_last {
             check_end(&self.request, self.next, response.pinned_size)
                 .map_err(|fault| refuted(CALL, endpoint, fault))?;
         }
+
         self.client.prove_page(CALL, endpoint, &mut records, response.proof).await?;
         self.page = records.into();
         Ok(())

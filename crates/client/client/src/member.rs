@@ -99,6 +99,7 @@ impl Member {
         if self.is_being_probed.swap(true, Ordering::Relaxed) {
             return;
         }
+
         let (member, dialler) = (Arc::clone(self), dialler.clone());
         tokio::spawn(async move {
             tokio::time::sleep(PROBE_INTERVAL).await;
@@ -106,6 +107,7 @@ impl Member {
                 let channel = member.channel(&dialler, PROBE_INTERVAL).await.ok()?;
                 ledger(channel).get_statistics(v1::GetStatisticsRequest::default()).await.ok()
             };
+
             match tokio::time::timeout(PROBE_INTERVAL, linearizable_read).await {
                 Ok(Some(_)) => {
                     member.responded();
@@ -113,6 +115,7 @@ impl Member {
                 }
                 Ok(None) | Err(_) => member.failed().await,
             }
+
             member.is_being_probed.store(false, Ordering::Relaxed);
         });
     }
@@ -125,6 +128,7 @@ impl Member {
         if let Some(channel) = &*slot {
             return Ok(channel.clone());
         }
+
         let dialled = dialler.dial(&self.address, limit).await?;
         let is_own = dialled.trust_domain.as_deref() == Some(dialler.trust_domain());
         self.learn(if is_own { Bureau::Own } else { Bureau::Other });
@@ -136,12 +140,14 @@ impl Member {
             let io = first.take().ok_or_else(|| std::io::Error::other("the connection is closed"));
             std::future::ready(io)
         });
+
         let endpoint = Endpoint::from_static("http://member.invalid")
             .http2_keep_alive_interval(KEEP_ALIVE)
             .keep_alive_timeout(KEEP_ALIVE)
             .keep_alive_while_idle(true);
         let channel = endpoint.connect_with_connector(connector).await;
         let first_frame = tokio::time::timeout(limit, dialled.first_frame).await;
+
         match (first_frame, channel) {
             (Ok(Ok(Err(refused))), _) => Err(refused),
             (_, Err(error)) => Err(DialError::Io(chain_of(&error))),

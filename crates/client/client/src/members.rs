@@ -57,7 +57,8 @@ impl Client {
     pub async fn list_members(&self) -> Vec<(String, Result<admin::ListMembersResponse, Error>)> {
         const CALL: &str = "ListMembers";
         let ask = async |member: &Member| {
-            let (caller, began) = (self.caller(), Instant::now());
+            let caller = self.caller();
+            let began = Instant::now();
             let reply =
                 caller.once(
                     member,
@@ -71,6 +72,7 @@ impl Client {
                 reply.await.map_err(|fault| Self::member_error(CALL, member, fault, began.elapsed()))?;
             self.header(CALL, &member.address, response.header.clone()).map(|_| response)
         };
+
         let with_address = async |member: &Arc<Member>| (member.address.clone(), ask(member).await);
         join_all(self.caller().members.iter().map(with_address)).await
     }
@@ -87,7 +89,8 @@ impl Client {
         });
         let Reply { response, member } = reply.await?;
         self.header(CALL, &member.address, response.header)?;
-        let invitation = Invitation::decode(&response.invitation).ok().filter(|it| it.request() == join);
+        let invitation =
+            Invitation::decode(&response.invitation).ok().filter(|invitation| invitation.request() == join);
         let fault = || FieldError::invalid("invitation", "is not an invitation for this join request");
         invitation.ok_or_else(|| malformed(CALL, &member.address, fault()))
     }
@@ -122,6 +125,7 @@ impl Client {
     ) -> Result<(String, v1::GetMembersResponse), Error> {
         let mut others = self.caller().members.len().saturating_sub(1);
         let mut purpose = Purpose::Proven;
+
         loop {
             let request = v1::GetMembersRequest { min_epoch, stale_ok: freshness.into() };
             let reply = self.call(CALL, purpose, request, |mut ledger, request| async move {
@@ -129,6 +133,7 @@ impl Client {
             });
             let Reply { response, member } = reply.await?;
             self.header(CALL, &member.address, response.header.clone())?;
+
             let handovers: Result<Vec<_>, _> =
                 response.handovers.iter().map(Handover::from_message).collect();
             let followed = handovers
@@ -141,6 +146,7 @@ impl Client {
                 Ok(()) => format!("end before epoch {min_epoch}"),
                 Err(error) => format!("are invalid: {error}"),
             };
+
             if others == 0 {
                 return Err(malformed(CALL, &member.address, FieldError::invalid("handovers", fault)));
             }

@@ -18,7 +18,8 @@ impl OfferedProofs {
     pub(crate) fn keep(&self, offered: &[v1::ConsistencyPath]) {
         let mut kept = self.0.lock();
         for message in offered.iter().take(RECEIPT_PROOFS_MAX) {
-            if !kept.iter().rev().any(|it| (it.from.0, it.to.0) == (message.from_size, message.to_size)) {
+            let sizes = (message.from_size, message.to_size);
+            if !kept.iter().rev().any(|proof| (proof.from.0, proof.to.0) == sizes) {
                 kept.extend(ConsistencyProof::try_from(message).ok());
             }
         }
@@ -28,6 +29,7 @@ impl OfferedProofs {
 
     /// The unverified path between two sizes.
     pub(crate) fn path(&self, from: TreeSize, to: TreeSize) -> Option<Vec<Hash>> {
-        self.0.lock().iter().rfind(|it| (it.from, it.to) == (from, to)).map(|it| it.path.clone())
+        let kept = self.0.lock();
+        kept.iter().rfind(|proof| (proof.from, proof.to) == (from, to)).map(|proof| proof.path.clone())
     }
 }

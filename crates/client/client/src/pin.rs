@@ -96,6 +96,7 @@ impl Pins {
             }
             Err(source) => return Err(StateError::Io { verb: "read", file: file.clone(), source }),
         };
+
         let damaged = |reason: String| StateError::Damaged { file: file.clone(), reason };
         let checkpoint =
             Checkpoint::parse(&bytes).map_err(|error: CheckpointError| damaged(error.to_string()))?;
@@ -142,10 +143,12 @@ impl Pins {
 
 fn replace_file(file: &Path, expected: Option<&Checkpoint>, new: &Checkpoint) -> Result<bool, StateError> {
     let failed = |verb, source| StateError::Io { verb, file: file.to_owned(), source };
+
     let dir = file.parent().unwrap_or(Path::new("."));
     state_dir::create_all(dir).map_err(|source| failed("create the directory of", source))?;
     let lock = state_dir::open_lock(&file.with_extension("lock")).map_err(|source| failed("lock", source))?;
     lock.lock().map_err(|source| failed("lock", source))?;
+
     let found = match muniment_io::read_small(file, muniment_core::note::NOTE_BYTES_MAX) {
         Ok(bytes) => Some(bytes),
         Err(error) if error.kind() == io::ErrorKind::NotFound => None,
@@ -155,13 +158,16 @@ fn replace_file(file: &Path, expected: Option<&Checkpoint>, new: &Checkpoint) ->
     if found.is_some() && found != expected {
         return Ok(false);
     }
+
     let mut draft = state_dir::draft(dir).map_err(|source| failed("write", source))?;
     draft.write_all(new.to_note().as_bytes()).map_err(|source| failed("write", source))?;
     draft.as_file().sync_all().map_err(|source| failed("sync", source))?;
     draft.persist(file).map_err(|error| failed("rename to", error.error))?;
+
     // The rename is durable only once the directory is synced.
     File::open(dir)
         .and_then(|dir| dir.sync_all())
         .map_err(|source| failed("sync the directory of", source))?;
+
     Ok(true)
 }

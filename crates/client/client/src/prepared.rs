@@ -65,7 +65,10 @@ impl Client {
             .zip(blinds)
             .map(|(bytes, blind)| NewRecord { blind: Blind(blind), bytes })
             .collect();
-        let digests = record_digests(self.trust().suite, records.iter().map(|it| (&it.blind, &it.bytes[..])));
+        let digests = record_digests(
+            self.trust().suite,
+            records.iter().map(|record| (&record.blind, &record.bytes[..])),
+        );
         Ok(Batch { request_id: self.request_id()?, records, digests })
     }
 

@@ -126,8 +126,10 @@ impl Client {
             by_days,
             ..v1::QueryRequest::default()
         };
+
         let known = self.pin().await?;
         let (endpoint, first) = self.query_page(request.clone()).await?;
+
         let invalid = |error: String| malformed(CALL, &endpoint, FieldError::invalid("checkpoint", error));
         let checkpoint = Checkpoint::parse(&first.checkpoint).map_err(|error| invalid(error.to_string()))?;
         let size = checkpoint.body.size;
@@ -136,12 +138,15 @@ impl Client {
             return Err(refuted(CALL, &endpoint, rolled_back(&known.body, Some(size.0))).into());
         }
         self.accept_checkpoint(CALL, &endpoint, checkpoint, Source::Receipt).await?;
-        let (question, checkpoint) = (request.question.clone(), first.checkpoint.to_vec());
+
+        let question = request.question.clone();
+        let checkpoint = first.checkpoint.to_vec();
         let head = evidence::AnswerHead { question, checkpoint, handovers: Vec::new() };
         let verifier = AnswerVerifier::new(&head, self.verifier().receipts().trust());
         let verifier =
             verifier.map_err(|failure| QueryError::Answer { endpoint: endpoint.clone(), failure })?;
         let verifier = if by_days { verifier.by_days() } else { verifier };
+
         Ok(Answer {
             client: self.clone(),
             request: v1::QueryRequest { tree_size: size.0, ..request },
@@ -184,9 +189,11 @@ impl Answer {
                 self.client.query_page(v1::QueryRequest { from_leaf: from.0, ..self.request.clone() }).await?
             }
         };
+
         let evidence = response.page.unwrap_or_default();
         let leaves =
             self.verifier.page(&evidence).map_err(|failure| QueryError::Answer { endpoint, failure })?;
+
         let size = TreeSize(self.request.tree_size);
         let records = leaves.into_iter().map(|leaf| LedgerRecord::of_answer(leaf, size)).collect();
         Ok(Some(Page { records, evidence }))

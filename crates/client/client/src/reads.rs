@@ -44,20 +44,24 @@ impl Client {
             prove: true,
             stale_ok: freshness.into(),
         };
+
         // A record shows its digest and is proven at its leaf, but nothing ties it to a submission.
         let purpose =
             if matches!(name, RecordName::Submission { .. }) { Purpose::Read } else { Purpose::Proven };
         let reply = self.call(CALL, purpose, request, |mut ledger, request| async move {
             ledger.get_record(request).await
         });
+
         let Reply { response, member } = reply.await?;
         let endpoint = &member.address;
         self.header(CALL, endpoint, response.header)?;
+
         let stored =
             response.record.ok_or_else(|| malformed(CALL, endpoint, FieldError::missing("record")))?;
         let stored = StoredRecord::try_from(stored).map_err(|fault| malformed(CALL, endpoint, fault))?;
         let mut record = self.verifier().record(stored).map_err(|fault| refuted(CALL, endpoint, fault))?;
         check_name(name, &record).map_err(|fault| refuted(CALL, endpoint, fault))?;
+
         let proof = response.proof.map(InclusionProof::try_from).transpose();
         let proof = proof.map_err(|fault| malformed(CALL, endpoint, fault))?;
         record.included_in = self.prove_inclusion(endpoint, &record, proof).await?;
@@ -115,9 +119,11 @@ impl Client {
             verified.map_err(|fault| refuted(call, endpoint, fault))?;
             records[..covered].iter_mut().for_each(|record| record.included_in = Some(body.size));
         }
+
         for record in &mut records[covered..] {
             record.included_in = self.prove_inclusion(endpoint, record, None).await?;
         }
+
         Ok(())
     }
 
@@ -139,19 +145,23 @@ impl Client {
             // Another bureau may have invented the record, so wait until it is cosigned.
             (_, None) => self.checkpoint(Some(TreeSize(leaf.0.saturating_add(1)))).await?,
         };
+
         let body = &pinned.body;
         if let Some(proof) = proof.filter(|proof| proof.size == body.size) {
             let verified = self.verifier().inclusion(leaf, &record.stub, &proof.path, body);
             verified.map_err(|fault| refuted("GetRecord", "the member asked", fault))?;
             return Ok(Some(body.size));
         }
+
         let request = v1::GetInclusionProofRequest { leaf_index: leaf.0, tree_size: body.size.0 };
         let reply = self.call(CALL, Purpose::Proven, request, |mut ledger, request| async move {
             ledger.get_inclusion_proof(request).await
         });
+
         let Reply { response, member } = reply.await.map_err(|error| self.map_rollback(error, body))?;
         let endpoint = &member.address;
         self.header(CALL, endpoint, response.header)?;
+
         let proof = response.proof.ok_or_else(|| malformed(CALL, endpoint, FieldError::missing("proof")))?;
         let proof = InclusionProof::try_from(proof).map_err(|fault| malformed(CALL, endpoint, fault))?;
         let verified = self.verifier().inclusion(leaf, &record.stub, &proof.path, body);
@@ -187,6 +197,7 @@ impl Client {
         let reply = self.call(CALL, Purpose::Proven, request, |mut ledger, request| async move {
             ledger.get_receipt(request).await
         });
+
         let Reply { response, member } = reply.await?;
         self.header(CALL, &member.address, response.header)?;
         self.comparisons().offered.keep(&response.consistency);
@@ -205,11 +216,13 @@ impl Client {
         if self.is_proven(&proven.checkpoint) {
             return Ok(VerifiedReceipt { text, proven });
         }
+
         let receipt = Receipt::decode(&text).map_err(|error| {
             let failure =
                 Failure { step: Step::Format, outcome: Outcome::Malformed, reason: error.to_string() };
             refuted(call, endpoint, EvidenceError::Receipt { leaf, failure })
         })?;
+
         self.accept_checkpoint(call, endpoint, receipt.checkpoint, Source::Receipt).await?;
         Ok(VerifiedReceipt { text, proven })
     }
@@ -225,6 +238,7 @@ impl Client {
         let reply = self.call(CALL, Purpose::Proven, request, |mut ledger, request| async move {
             ledger.get_checkpoint(request).await
         });
+
         let Reply { response, member } = match reply.await {
             Ok(reply) => reply,
             Err(error) => {
@@ -235,6 +249,7 @@ impl Client {
                 return Err(error);
             }
         };
+
         self.header(CALL, &member.address, response.header)?;
         let offered = Checkpoint::parse(&response.checkpoint);
         let offered = offered.map_err(|error| refuted(CALL, &member.address, error.into()))?;
@@ -334,7 +349,9 @@ impl Client {
         leaf: LeafIndex,
         freshness: Freshness,
     ) -> Result<v1::AuthorisationState, Error> {
-        let (mut versions, mut first) = (Vec::new(), 0);
+        let mut versions = Vec::new();
+        let mut first = 0;
+
         loop {
             let (mut state, next) = self.authorisation_page(leaf, freshness, first).await?;
             versions.append(&mut state.versions);
@@ -356,14 +373,18 @@ impl Client {
         const PAGE_SIZE: u32 = 32;
         /// Far more than the rules allow: a member cannot keep the client paging.
         const VERSIONS_MAX: u32 = 16_384;
-        let (stale_ok, page_size) = (freshness.into(), PAGE_SIZE);
+
+        let stale_ok = freshness.into();
+        let page_size = PAGE_SIZE;
         let request = v1::GetAuthorisationRequest { leaf_index: leaf.0, stale_ok, page_size, first_version };
         let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
             ledger.get_authorisation(request).await
         });
+
         let Reply { response, member } = reply.await?;
         let endpoint = &member.address;
         self.header(CALL, endpoint, response.header)?;
+
         let state = response.authorisation;
         let state = state.ok_or_else(|| malformed(CALL, endpoint, FieldError::missing("authorisation")))?;
         if state.leaf_index != leaf.0 {
@@ -371,6 +392,7 @@ impl Client {
             let fault = EvidenceError::OtherRecord { leaf: LeafIndex(state.leaf_index), what };
             return Err(refuted(CALL, endpoint, fault));
         }
+
         if ![0, first_version + PAGE_SIZE].contains(&response.next_version)
             || response.next_version > VERSIONS_MAX
         {
@@ -380,6 +402,7 @@ impl Client {
                 FieldError::invalid("next_version", "does not follow the page"),
             ));
         }
+
         Ok((state, response.next_version))
     }
 

@@ -46,6 +46,7 @@ impl Client {
                 Failure { step: Step::Format, outcome: Outcome::Malformed, reason: error.to_string() };
             refuted(CALL, &endpoint, EvidenceError::Receipt { leaf, failure })
         })?;
+
         let size = checkpoint.body.size;
         if receipt.checkpoint.body.size != size {
             receipt.leaf.path = self.inclusion_path(leaf, size).await?;
@@ -53,6 +54,7 @@ impl Client {
                 binding.leaf.path = self.inclusion_path(binding.leaf.index, size).await?;
             }
         }
+
         receipt.checkpoint = checkpoint.clone();
         receipt.handovers = roster.handovers_to(checkpoint.body.members_epoch).to_vec();
         self.accept_receipt(CALL, &endpoint, leaf, receipt.encode().into()).await

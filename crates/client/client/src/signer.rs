@@ -58,15 +58,18 @@ impl Client {
         submissions: impl IntoIterator<Item = (RequestId, &'a [Hash])>,
     ) -> Bytes {
         let Some(signer) = self.signer().filter(|_| bureau == Bureau::Other) else { return Bytes::new() };
+
         let (mut listed, mut digests) = (Vec::new(), Vec::new());
         for (request_id, records) in submissions {
             listed.push(Submission { request_id, count: u32::try_from(records.len()).unwrap_or(u32::MAX) });
             digests.extend_from_slice(records);
         }
+
         // The member refuses a batch of this size before it looks for a signature.
         if !(1..=BATCH_RECORDS_MAX).contains(&digests.len()) {
             return Bytes::new();
         }
+
         let trust = self.trust();
         Admission::sign(trust.suite, &trust.origin, &signer.key(), self.ledger_time(), listed, digests)
             .encode()

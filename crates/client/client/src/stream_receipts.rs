@@ -33,6 +33,7 @@ impl Client {
         if let Err(error) = self.pins().check_writable() {
             return Either::Left(stream::once(ready(Err(error.into()))));
         }
+
         let client = self.clone();
         // Each runs as a task, so that a slow reader does not hold up the pin for other calls.
         let complete = move |answered| {
@@ -40,8 +41,10 @@ impl Client {
             tokio::spawn(task);
             completed
         };
+
         let answers = self.submit_stream(submissions, StreamOptions { wait_for: Level::Cosigned, ..options });
         let completed = Box::pin(answers.map(complete).buffered(RECEIPTS_AHEAD));
+
         let until_error = stream::unfold(Some(completed), |rest| async move {
             let mut rest = rest?;
             let next = rest.next().await?;

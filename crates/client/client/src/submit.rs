@@ -65,10 +65,12 @@ impl Client {
         if wait_for == Level::Cosigned {
             self.pins().check_writable()?;
         }
+
         let refused = match Box::pin(self.submit_once(prepared, wait_for)).await {
             Err(error) if matches!(error.reason(), Some(Reason::Expired | Reason::ClientClock)) => error,
             done => return done,
         };
+
         // The ledger accepts no new attempt with this ID. An earlier one may still await a majority.
         match Box::pin(self.get(RecordName::Digest(prepared.digest), Freshness::Linearizable)).await {
             Ok(LedgerRecord { leaf, stub, .. }) => {
@@ -105,20 +107,24 @@ impl Client {
             pinned_size: if wait_for == Level::Cosigned { self.pins().size_hint().0 } else { 0 },
             trusted_epoch: self.trusted_epoch(),
         };
+
         let reply =
             self.call(CALL, self.write_purpose(prepared.request_id), request, |mut ledger, mut request| {
                 request.get_mut().admission =
                     self.admission(bureau_of(&request), [(prepared.request_id, &[prepared.digest][..])]);
                 async move { ledger.submit(request).await }
             });
+
         let Reply { response, member } = reply.await.map_err(|error| self.learn_clock(error))?;
         let endpoint = &member.address;
         self.header(CALL, endpoint, response.header)?;
         self.comparisons().offered.keep(&response.consistency);
+
         let record = response.submitted;
         let record = record.ok_or_else(|| malformed(CALL, endpoint, FieldError::missing("submitted")))?;
         let record = SubmittedRecord::try_from(record).map_err(|fault| malformed(CALL, endpoint, fault))?;
         let mut submitted = self.locate(self.submitted(record.clone()), prepared.digest).await?;
+
         let Some(place) = record.place else {
             return Box::pin(self.with_receipt(submitted, prepared.digest, wait_for)).await;
         };
@@ -155,6 +161,7 @@ impl Client {
     ) -> Result<VerifiedReceipt, Error> {
         const CALL: &str = "Submit";
         let receipt = self.accept_receipt(CALL, endpoint, place.leaf, text).await?;
+
         let proven = &receipt.proven;
         let parts = [
             ("record", proven.record_digest == digest),
@@ -202,12 +209,14 @@ impl Client {
             wait_for: v1::Level::from(wait_for).into(),
             admission: Bytes::new(),
         };
+
         let reply =
             self.call(CALL, self.write_purpose(batch.request_id), request, |mut ledger, mut request| {
                 request.get_mut().admission =
                     self.admission(bureau_of(&request), [(batch.request_id, &batch.digests[..])]);
                 async move { ledger.submit_batch(request).await }
             });
+
         let Reply { response, member } = reply.await.map_err(|error| self.learn_clock(error))?;
         let endpoint = &member.address;
         self.header(CALL, endpoint, response.header)?;
@@ -215,6 +224,7 @@ impl Client {
             let detail = format!("are {}, for {} records", response.results.len(), batch.records.len());
             return Err(malformed(CALL, endpoint, FieldError::invalid("results", detail)));
         }
+
         let mut results = Vec::with_capacity(response.results.len());
         for (result, digest) in response.results.into_iter().zip(&batch.digests) {
             results.push(match self.result(CALL, endpoint, result) {

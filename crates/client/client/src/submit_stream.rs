@@ -113,6 +113,7 @@ impl Client {
             refusals: CertificateRefusals::default(),
             tries: 0,
         };
+
         tokio::spawn(run.run());
         responses
     }
@@ -175,6 +176,7 @@ impl Run {
                 End::Fault(member, fault) => self.handle_fault(&member, fault).await,
                 end => Err(end),
             };
+
             let pause = match end {
                 Ok(pause) => pause,
                 Err(End::Error(error)) => {
@@ -184,6 +186,7 @@ impl Run {
                 }
                 Err(End::Done | End::Gone | End::Fault(..)) => return,
             };
+
             self.sent_before = self.next;
             let progressed = self.next - self.pending.len() as u64 > completed;
             round = if progressed { 0 } else { round + 1 };
@@ -201,17 +204,20 @@ impl Run {
         let has_own = caller.members.iter().any(|member| member.bureau() != Bureau::Other);
         let all_refused = self.refusals.note(caller, self.purpose, member, &fault);
         let is_over = all_refused || failing_since.elapsed() > caller.deadline;
+
         self.last = format!("{}: {fault}", member.address);
         self.certificate = match &fault {
             Fault::Dial(DialError::CertificateRefused(why)) => Some((member.address.clone(), why.clone())),
             _ => None,
         };
+
         let is_final = |reason| reason == Reason::AttributionRequired || retry_of(reason) == Retry::No;
         match &fault {
             Fault::Dial(_) | Fault::Untrusted(_) => {}
             Fault::Refused(report) if is_final(report.reason) => {}
             Fault::Refused(_) | Fault::Bare { .. } => self.lost_before = self.next,
         }
+
         match fault {
             Fault::Refused(report) if report.reason == Reason::AttributionRequired => {
                 member.learn(Bureau::Other);
@@ -242,11 +248,13 @@ impl Run {
         if !is_first {
             return Err(End::Error(error));
         }
+
         let error = self.client.learn_clock(error);
         // A broken call may have written the record. Only a refusal of the bytes themselves rules that out.
         let is_unknown =
             position.is_some_and(|at| at < self.lost_before) && report.code() != Code::InvalidArgument;
         let result = if is_unknown { Err(self.unknown()) } else { Err(error) };
+
         self.deliver(result).await?;
         if self.options.skip_refused && !is_unknown { Ok(None) } else { Err(End::Done) }
     }
@@ -278,6 +286,7 @@ impl Run {
             let last = "no endpoint".to_owned();
             return End::Error(Error::Unreachable { call: CALL, waited: Duration::ZERO, last });
         };
+
         let opened = self.open(&member).await;
         let mut session = match opened {
             Ok(session) => session,
@@ -286,11 +295,13 @@ impl Run {
                 return End::Fault(member, fault);
             }
         };
+
         let opened = Instant::now();
         let end = match self.resend(&mut session).await {
             Ok(()) => self.work(&mut session).await,
             Err(end) => end,
         };
+
         if self.pending.is_empty() && opened.elapsed() > self.client.caller().deadline / 2 {
             // The call stayed open for long with nothing pending, so it counts as healthy.
             self.failing_since = None;
@@ -299,6 +310,7 @@ impl Run {
             End::Fault(_, Fault::Bare { .. }) => member.failed().await,
             _ => member.responded(),
         }
+
         end
     }
 
@@ -317,8 +329,10 @@ impl Run {
     async fn resend(&mut self, session: &mut Session) -> Result<(), End> {
         self.progress = Instant::now();
         let mut from = 0;
+
         while from < self.pending.len() {
-            let (mut until, mut bytes) = (from, 0);
+            let mut until = from;
+            let mut bytes = 0;
             while until < self.pending.len() && until - from < MESSAGE_RECORDS_MAX {
                 bytes += weight(&self.pending[until].1);
                 if until > from && bytes > MESSAGE_BYTES_MAX {
@@ -326,9 +340,11 @@ impl Run {
                 }
                 until += 1;
             }
+
             self.send(session, from, until).await?;
             from = until;
         }
+
         Ok(())
     }
 
@@ -358,17 +374,20 @@ impl Run {
             request_id: Bytes::copy_from_slice(&prepared.request_id.0),
             record: Some(prepared.record.clone().into()),
         });
+
         let message = v1::SubmitStreamRequest {
             position,
             items: items.collect(),
             wait_for: v1::Level::from(self.options.wait_for).into(),
             admission: self.client.admission(session.member.bureau(), submissions),
         };
+
         let Some(messages) = &mut session.messages else { return Ok(()) };
         let sent = timeout(self.attempt_timeout(), messages.send(message)).await;
         if matches!(sent, Ok(Ok(()))) {
             return Ok(());
         }
+
         // The call has ended. Read its remaining results, and then its status, which says why.
         while let Ok(received) = timeout(Duration::from_secs(1), session.responses.message()).await {
             self.received(session, received).await?;
@@ -385,6 +404,7 @@ impl Run {
             if self.exhausted && self.pending.is_empty() {
                 return End::Done;
             }
+
             let idle = self.progress + self.attempt_timeout();
             let has_room = self.pending.len() < PENDING_MAX && self.bytes < PENDING_BYTES_MAX;
             let done = tokio::select! {
@@ -396,6 +416,7 @@ impl Run {
                     Err(lost(&session.member, "no response in time"))
                 }
             };
+
             if let Err(end) = done {
                 return end;
             }
@@ -408,17 +429,21 @@ impl Run {
         if from == 0 {
             self.progress = Instant::now();
         }
-        let (mut item, mut bytes) = (first, 0);
+
+        let mut item = first;
+        let mut bytes = 0;
         loop {
             let Some(prepared) = item else {
                 self.exhausted = true;
                 break;
             };
+
             let weight = weight(&prepared);
             bytes += weight;
             self.bytes += weight;
             self.pending.push_back((self.next, prepared));
             self.next += 1;
+
             if self.pending.len() - from >= MESSAGE_RECORDS_MAX || bytes >= MESSAGE_BYTES_MAX {
                 break;
             }
@@ -427,6 +452,7 @@ impl Run {
                 None => break,
             }
         }
+
         self.send(session, from, self.pending.len()).await
     }
 
@@ -443,12 +469,14 @@ impl Run {
             Ok(None) => return Err(lost(member, "the call ended early")),
             Err(status) => return Err(End::Fault(Arc::clone(member), Fault::of(&status))),
         };
+
         self.client.header(CALL, endpoint, message.header).map_err(End::Error)?;
         for (position, result) in (message.position..).zip(message.results) {
             if self.pending.front().map(|(at, _)| *at) != Some(position) {
                 let detail = format!("is {position}, which is not the first unacknowledged position");
                 return Err(End::Error(malformed(CALL, endpoint, FieldError::invalid("position", detail))));
             }
+
             let mut result = self.client.result(CALL, endpoint, result);
             if let (Ok(submitted), Some((_, prepared))) = (&result, self.pending.front())
                 && submitted.place.is_none()
@@ -458,6 +486,7 @@ impl Run {
             }
             self.deliver(result).await?;
         }
+
         Ok(())
     }
 

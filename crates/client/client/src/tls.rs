@@ -91,6 +91,7 @@ impl Dialler {
         // Choose ring explicitly, or rustls would use whichever provider is compiled in.
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let identity = Identity::read(&options.identity, &provider)?;
+
         let mut authorities = BTreeMap::new();
         for authority in &options.authorities {
             let domain = authority.trust_domain.clone().unwrap_or_else(|| identity.trust_domain.clone());
@@ -102,9 +103,11 @@ impl Dialler {
                 return Err(OptionsError::TwoAuthorities(domain));
             }
         }
+
         if authorities.is_empty() {
             return Err(OptionsError::NoAuthority);
         }
+
         let verifier = NodeVerifier::new(authorities, &provider);
         let mut config = ClientConfig::builder_with_provider(provider)
             .with_protocol_versions(&[&TLS13])?
@@ -113,6 +116,7 @@ impl Dialler {
             .with_client_cert_resolver(Arc::<Identity>::clone(&identity));
         config.alpn_protocols = vec![b"h2".to_vec()];
         config.resumption = Resumption::disabled();
+
         Ok(Self { config: Arc::new(config), identity })
     }
 
@@ -196,6 +200,7 @@ fn refused_certificate(alert: AlertDescription) -> Option<String> {
         | AlertDescription::DecryptError => return Some(format!("it is invalid ({alert:?})")),
         _ => return None,
     };
+
     Some(format!("{why} ({alert:?})"))
 }
 
@@ -215,6 +220,7 @@ pub(crate) fn uri_of(der: &CertificateDer<'_>) -> Result<String, CertificateName
     if !rest.is_empty() {
         return Err(CertificateNameError::Malformed(format!("{} trailing bytes", rest.len())));
     }
+
     // This also fails if the extension occurs twice.
     let names = certificate
         .subject_alternative_name()
@@ -224,6 +230,7 @@ pub(crate) fn uri_of(der: &CertificateDer<'_>) -> Result<String, CertificateName
         // It might be a URI that different parsers read differently.
         return Err(CertificateNameError::Malformed("it has a malformed name".to_owned()));
     }
+
     let uris =
         names.iter().filter_map(|name| if let GeneralName::URI(uri) = name { Some(*uri) } else { None });
     let uris: Vec<&str> = uris.collect();
@@ -237,10 +244,12 @@ pub(crate) fn uri_of(der: &CertificateDer<'_>) -> Result<String, CertificateName
 pub(crate) fn trust_domain(uri: &str, role: Option<&str>) -> Result<String, CertificateNameError> {
     let wrong = || CertificateNameError::Name(uri.chars().take(120).collect());
     let parts: Vec<&str> = uri.strip_prefix("spiffe://").ok_or_else(wrong)?.split('/').collect();
+
     let allowed = |byte: u8| byte.is_ascii_alphanumeric() || b".-_".contains(&byte);
     let is_segment = |text: &str| {
         (1..=255).contains(&text.len()) && text.bytes().all(allowed) && !matches!(text, "." | "..")
     };
+
     match parts[..] {
         [domain, found, name]
             if is_segment(domain)
@@ -284,6 +293,7 @@ impl ServerCertVerifier for NodeVerifier {
         let roots = self.roots(end_entity);
         let roots =
             roots.map_err(|refusal| Error::from(CertificateError::Other(OtherError(Arc::new(refusal)))))?;
+
         let parsed = ParsedCertificate::try_from(end_entity)?;
         verify_server_cert_signed_by_trust_anchor(&parsed, roots, intermediates, now, self.algorithms.all)?;
         Ok(ServerCertVerified::assertion())

@@ -64,7 +64,8 @@ impl Verifier {
 
     /// Verifies that q bureaus of its epoch cosigned a checkpoint of this ledger.
     pub(crate) fn checkpoint(&self, checkpoint: &Checkpoint) -> Result<(), EvidenceError> {
-        let (receipts, epoch) = (self.receipts(), checkpoint.body.members_epoch);
+        let receipts = self.receipts();
+        let epoch = checkpoint.body.members_epoch;
         let Some(members) = receipts.trust().epoch(epoch) else {
             return Err(EvidenceError::UnknownEpoch { epoch, last: self.latest_epoch() });
         };
@@ -104,6 +105,7 @@ impl Verifier {
     pub(crate) fn records(&self, page: Vec<StoredRecord>) -> Result<Vec<LedgerRecord>, EvidenceError> {
         let mut records = Vec::with_capacity(page.len());
         let mut page = page.into_iter();
+
         while page.len() > 0 {
             let some = &page.as_slice()[..page.len().min(CHUNK_LEAVES)];
             let stubs: Vec<_> = some.iter().map(|stored| stored.stub.encode()).collect();
@@ -114,6 +116,7 @@ impl Verifier {
             let open: Vec<OpenLeaf<'_>> = open.collect();
             let mut checked =
                 check_each(self.trust().suite, &self.trust().ledger_id, &open, identity).into_iter();
+
             for stored in page.by_ref().take(stubs.len()) {
                 records.push(match stored.content {
                     Content::Withheld { .. } => self.record(stored)?,
@@ -124,6 +127,7 @@ impl Verifier {
                 });
             }
         }
+
         Ok(records)
     }
 
@@ -138,6 +142,7 @@ impl Verifier {
         let stubs: Vec<_> = records.iter().map(|record| record.stub.encode()).collect();
         let leaves = records.iter().map(|record| record.leaf).zip(suite.leaves(Tree::Ledger, &stubs));
         let leaves: Vec<(LeafIndex, Hash)> = leaves.collect();
+
         let tree = TreeAt { suite, tree: Tree::Ledger, size: checkpoint.size };
         let leaf = leaves.first().map_or(LeafIndex(0), |(leaf, _)| *leaf);
         let verified = tree.verify_multiproof(&leaves, hashes, checkpoint.root);

@@ -77,6 +77,7 @@ impl Client {
             refusals: CertificateRefusals::default(),
             round: 0,
         };
+
         try_unfold(watch, |mut watch| async move {
             loop {
                 if let Some(watched) = watch.ready.pop_front() {
@@ -100,6 +101,7 @@ impl Watch {
         let member = Arc::clone(member);
         let message = timeout(SILENCE_MAX, stream.message()).await;
         let message = message.unwrap_or_else(|_| Err(Status::deadline_exceeded("the stream timed out")));
+
         let fault = match message {
             Ok(Some(message)) => {
                 self.failing_since = None;
@@ -110,6 +112,7 @@ impl Watch {
             Ok(None) => Fault::of(&Status::unavailable("the watch ended")),
             Err(status) => Fault::of(&status),
         };
+
         self.open = None;
         self.handle_fault(&member, fault).await
     }
@@ -127,17 +130,20 @@ impl Watch {
             let last = "no endpoint".to_owned();
             return Err(Error::Unreachable { call: CALL, waited: Duration::ZERO, last });
         };
+
         let request = v1::WatchRecordsRequest {
             from_leaf: self.next.0,
             filter: self.options.filter.clone(),
             decode: false,
         };
+
         let opened = async {
             let channel = caller.connect(purpose, &member, limit).await?;
             let opened = timeout(limit, ledger(channel).watch_records(request)).await;
             let opened = opened.unwrap_or_else(|_| Err(Status::deadline_exceeded("not opened in time")));
             opened.map(tonic::Response::into_inner).map_err(|status| Fault::of(&status))
         };
+
         match opened.await {
             Ok(stream) => {
                 self.open = Some((member, stream));
@@ -154,6 +160,7 @@ impl Watch {
         let mut retry_after = Duration::ZERO;
         let purpose = self.purpose();
         let all_refused = self.refusals.note(self.client.caller(), purpose, member, &fault);
+
         match fault {
             Fault::Refused(report) if retry_of(report.reason) == Retry::No => {
                 let error = Error::refused(CALL, endpoint, report);
@@ -173,10 +180,12 @@ impl Watch {
             Fault::Untrusted(_) => {}
             Fault::Refused(_) | Fault::Bare { .. } | Fault::Dial(_) => member.failed().await,
         }
+
         let waited = since.elapsed();
         if all_refused || waited > self.client.caller().deadline {
             return Err(Error::unanswered(CALL, endpoint, fault, waited));
         }
+
         let pause = self.client.caller().retry.pause(self.round).max(retry_after);
         self.round += 1;
         tokio::time::sleep(pause).await;
@@ -192,6 +201,7 @@ impl Watch {
     ) -> Result<(), Error> {
         let endpoint = &member.address;
         self.client.header(CALL, endpoint, message.header)?;
+
         let mut page = Vec::with_capacity(message.records.len());
         for stored in message.records {
             let stored = StoredRecord::try_from(stored).map_err(|fault| malformed(CALL, endpoint, fault))?;
@@ -204,12 +214,14 @@ impl Watch {
             page.push(stored);
             self.next = LeafIndex(found.0.saturating_add(1));
         }
+
         let mut records =
             self.client.verifier().records(page).map_err(|fault| refuted(CALL, endpoint, fault))?;
         self.client.prove_page(CALL, endpoint, &mut records, message.proof).await?;
         if let Some(unproven) = records.iter().find(|record| record.included_in.is_none()) {
             return Err(refuted(CALL, endpoint, EvidenceError::Unproven(unproven.leaf)));
         }
+
         self.ready.extend(records.into_iter().map(|record| Watched::Record(Box::new(record))));
         let (next_leaf, sealed_size) = (LeafIndex(message.next_leaf), TreeSize(message.sealed_size));
         let skips = self.options.filter.is_none() && next_leaf > self.next;
@@ -217,6 +229,7 @@ impl Watch {
             let detail = format!("is {next_leaf}, after leaves up to {} were delivered", self.next);
             return Err(malformed(CALL, endpoint, FieldError::invalid("next_leaf", detail)));
         }
+
         self.next = next_leaf;
         self.ready.push_back(Watched::Progress { next_leaf, sealed_size });
         Ok(())
