@@ -112,21 +112,26 @@ pub fn run(arguments: &BenchArguments, reconcile: Reconcile) -> anyhow::Result<R
     if arguments.queries && arguments.leaves == 0 {
         return Err(UsageError("--queries needs a filled ledger: set --leaves above 0".to_owned()).into());
     }
+
     let scratch = disk::Scratch::create(&parent)?;
     let runtime = tokio::runtime::Runtime::new().context("start threads")?;
     let program = arguments.munimentd.as_deref();
     let mut processes =
         Processes::bootstrap_with(program, &scratch.path, Suite::from(arguments.suite), arguments.members)?;
+
     let is_wide = arguments.round_trip.is_some_and(|ms| ms > LAN_ROUND_TRIP_MAX_MS);
     let is_crowded = arguments.members > LAN_MEMBERS_MAX;
     processes.settings = if is_wide || is_crowded { UNLIMITED_WAN } else { UNLIMITED };
     let separated = arguments.round_trip.map(|ms| distance::separate(&mut processes, ms));
     let (_relays, round_trip) = separated.transpose()?.unzip();
+
     let mut report = Report::new(device, arguments.record_bytes, arguments.members, &scratch.path)?;
     report.round_trip = round_trip;
+
     let measured = runtime.block_on(measure(arguments, &loads, &mut processes, reconcile, &mut report));
     drop(processes);
     measured?;
+
     report.flush_after = Some(disk::probe(&scratch.path)?);
     Ok(report)
 }
@@ -139,6 +144,7 @@ impl BenchArguments {
         if self.only.is_empty() {
             return Ok(if distant.is_empty() { LOADS } else { distant }.iter().collect());
         }
+
         let known = || distant.iter().chain(LOADS);
         let is_unknown = |part: &&String| known().all(|load| !load.name.contains(part.as_str()));
         if let Some(unknown) = self.only.iter().find(is_unknown) {
@@ -149,6 +155,7 @@ impl BenchArguments {
                 names(DISTANT_LOADS)
             )));
         }
+
         Ok(known().filter(|load| self.only.iter().any(|part| load.name.contains(part.as_str()))).collect())
     }
 }
@@ -163,6 +170,7 @@ async fn measure(
     for member in 0..processes.len() {
         processes.start(member)?;
     }
+
     let founders: Vec<usize> = (0..processes.founding.founders.len()).collect();
     processes.leader(&founders, READY_TIMEOUT).await?;
     Box::pin(joining::complete(processes)).await.context("add the seventeenth member")?;
@@ -170,12 +178,15 @@ async fn measure(
     let members: Vec<usize> = (0..processes.len()).collect();
     let leader = processes.leader(&members, READY_TIMEOUT).await?;
     report.idle_rss_bytes = resource_usage::rss(processes)?;
+
     let window = Duration::from_secs(arguments.window);
     let warm_up = Duration::from_secs(arguments.warm_up);
     let record_bytes = usize::try_from(arguments.record_bytes).context("the size of a record")?;
-    let (round_trip, library) = (report.round_trip, &arguments.library[..]);
+    let round_trip = report.round_trip;
+    let library = &arguments.library[..];
     let plan = Plan { record_bytes, warm_up, window, round_trip, library };
     let (mixes, accesses): (Vec<&Load>, Vec<&Load>) = loads.iter().partition(|load| load.is_mix());
+
     let run = async |load: &Load, processes: &Processes, leader: usize, report: &mut Report| {
         console::note(format_args!("{} ...", load.name))?;
         let row = load::run(load, processes, leader, &plan).await?;
@@ -185,9 +196,11 @@ async fn measure(
         report.loads.push(row);
         Ok(())
     };
+
     for load in accesses {
         run(load, processes, leader, report).await?;
     }
+
     if arguments.leaves > 0 {
         report.tree = Some(tree::measure(processes, leader, arguments.leaves, record_bytes).await?);
     }
@@ -200,9 +213,11 @@ async fn measure(
     if arguments.copies {
         report.copies = Some(copies::measure(processes, leader, record_bytes, window).await?);
     }
+
     // Its licences would change the memory and the times of the parts above.
     for load in mixes {
         run(load, processes, processes.leader(&members, READY_TIMEOUT).await?, report).await?;
     }
+
     Ok(())
 }

@@ -148,10 +148,12 @@ fn bootstrap(
 ) -> anyhow::Result<Processes> {
     scenario::make_dir(dir)?;
     let processes = Processes::bootstrap(program, dir, suite)?;
+
     if scenario.trust != processes.trust_file() {
         let copied = std::fs::copy(processes.trust_file(), &scenario.trust);
         copied.with_context(|| format!("write {}", scenario.trust.display()))?;
     }
+
     scenario.write(dir)?;
     Ok(processes)
 }
@@ -170,6 +172,7 @@ fn check_arguments(arguments: &DemoArguments) -> Result<(), UsageError> {
             return Err(UsageError(what.to_owned()));
         }
     }
+
     let mut names = BTreeSet::new();
     match input.iter().find(|path| !names.insert(path.file_name())) {
         None => Ok(()),
@@ -185,6 +188,7 @@ fn scenario(arguments: &DemoArguments, dir: &Path) -> anyhow::Result<Scenario> {
     let full = |path: &PathBuf| absolute(path).with_context(|| format!("find {}", path.display()));
     let or_in_dir =
         |path: &Option<PathBuf>, name: &str| path.as_ref().map_or_else(|| Ok(dir.join(name)), full);
+
     let source = if arguments.input.is_empty() {
         Source::Generated { seed: arguments.seed, until_ms: now().0 }
     } else {
@@ -193,6 +197,7 @@ fn scenario(arguments: &DemoArguments, dir: &Path) -> anyhow::Result<Scenario> {
             |given: &PathBuf| if built_in::is_name(given) { Ok(given.clone()) } else { full(given) };
         let file = arguments.mapping.as_ref().map(name_or_full).transpose()?;
         let mapping = scenario::mapping(file.as_deref())?;
+
         for (position, input) in inputs.iter().enumerate() {
             let citations = sent::any_citations(&mapping);
             let (ledger_id, submitter) = (LedgerId([0; 32]), importer(position));
@@ -201,6 +206,7 @@ fn scenario(arguments: &DemoArguments, dir: &Path) -> anyhow::Result<Scenario> {
         }
         Source::Files { inputs, mapping: file }
     };
+
     Ok(Scenario {
         source,
         receipt: or_in_dir(&arguments.receipt, "receipt.txt")?,

@@ -62,6 +62,7 @@ impl Processes {
         bureaus: u8,
     ) -> anyhow::Result<Self> {
         let program = program.map_or_else(node_program, |given| Ok(given.to_owned()))?;
+
         fs::create_dir_all(dir).with_context(|| format!("create {}", dir.display()))?;
         let status = Command::new(&program)
             .args(["dev", "--files-only", "--nodes", &bureaus.to_string(), "--suite", suite.name(), "--data"])
@@ -72,6 +73,7 @@ impl Processes {
         if !status.success() {
             bail!("{} failed to bootstrap a ledger in {}: {status}", program.display(), dir.display());
         }
+
         let processes = Self::open(Some(&program), dir)?;
         let trust = TrustFile::of_founding(&processes.founding).to_json();
         fs::write(processes.trust_file(), trust).context("write the trust file")?;
@@ -229,7 +231,8 @@ impl Processes {
     /// # Errors
     /// When the program can't be run.
     pub fn start_replica(&mut self, member: usize, data: &Path, listen: &str) -> anyhow::Result<usize> {
-        let (dir, position) = (self.bureau_dir(member), self.add(&self.codes[member].clone()));
+        let dir = self.bureau_dir(member);
+        let position = self.add(&self.codes[member].clone());
         let mut replica = self.replica_command(member, data, &["replica"]);
         replica.args(["--set", &format!("client.listen={listen}"), "--set", "internal.listen=127.0.0.1:0"]);
         self.start_as(position, replica.stderr(LogFile(dir.join("replica.log")).append()?))?;
@@ -238,7 +241,8 @@ impl Processes {
 
     /// Builds a `munimentd` command with `arguments` and the configuration of a member's replica on `data`.
     pub fn replica_command(&self, member: usize, data: &Path, arguments: &[&str]) -> Command {
-        let (dir, mut command) = (self.bureau_dir(member), Command::new(&self.program));
+        let dir = self.bureau_dir(member);
+        let mut command = Command::new(&self.program);
         command.args(arguments).arg("--config").arg(dir.join("munimentd.toml"));
         let files =
             [("client.certificate", dir.join("replica.pem")), ("client.key", dir.join("replica.key"))];
@@ -311,6 +315,7 @@ impl Processes {
         // Poll instead of using the client's retries, whose longest pause exceeds an election.
         options.retry = RetryPolicy::ONCE;
         let client = Client::new(&options).context("create a client")?;
+
         let deadline = Instant::now() + timeout;
         loop {
             let response = client.statistics(Freshness::Linearizable).await;
@@ -320,6 +325,7 @@ impl Processes {
                 let position = nodes.iter().position(|node| node.node_id.0 == leader.node_id);
                 return position.context("the leader has joined since the files were made");
             }
+
             if Instant::now() > deadline {
                 response.context("ask for the leader")?;
                 bail!("no leader was elected");
@@ -342,15 +348,18 @@ impl Processes {
         let nodes = &self.nodes;
         let endpoints = members.iter().map(|member| nodes[*member].contact.client_address.clone());
         let dir = self.bureau_dir(bureau);
+
         let identity = IdentityFiles {
             certificate: dir.join(format!("{certificate}.pem")),
             key: dir.join(format!("{certificate}.key")),
         };
+
         let authority = |member: usize| Authority {
             trust_domain: Some(nodes[member].contact.trust_domain.clone()),
             ca: self.bureau_dir(member).join("ca.pem"),
         };
         let authorities = (0..nodes.len()).map(authority).collect();
+
         let mut options = Options::new(endpoints.collect(), identity, authorities, self.trust_file());
         // A temporary ledger leaves nothing in the user's home.
         options.state_dir = None;

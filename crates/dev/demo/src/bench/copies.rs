@@ -52,12 +52,14 @@ impl fmt::Display for CopiesRow {
             mib(self.bytes),
             self.copy_and_hash_s
         )?;
+
         for (name, seconds) in
             [("create", self.create_s), ("verify", self.verify_s), ("restore", self.restore_s)]
         {
             let share = 100.0 * self.copy_and_hash_s / seconds;
             writeln!(f, "backup {name}: {seconds:.2} s, {share:.0} % of that speed")?;
         }
+
         let Self { lag_records, lag_p50_ms: p50, lag_p99_ms: p99, lag_max_ms: max, .. } = self;
         write!(
             f,
@@ -93,7 +95,8 @@ pub(super) async fn measure(
     processes.start_replica(member, &data, &address)?;
     let mut options = processes.client_options(member, &[member], "client");
     (options.endpoints, options.deadline, options.retry.wait_for_ready) = (vec![address], TIMEOUT, true);
-    let (replica, writer) = (Client::new(&options)?, processes.client(member, &[member])?);
+    let replica = Client::new(&options)?;
+    let writer = processes.client(member, &[member])?;
     let records = Records::new(&writer, &processes.nodes[member].region, record_bytes, u64::MAX)?;
     let lags = lags(&writer, &replica, &records, window).await?;
     Ok(CopiesRow {
@@ -125,11 +128,15 @@ fn copy_and_hash(from: &Path, to: &Path) -> std::io::Result<u64> {
         };
         return fs::read_dir(from)?.map(copy).sum();
     }
-    let (mut source, mut target, mut buffer) = (File::open(from)?, File::create(to)?, vec![0; 1 << 20]);
+
+    let mut source = File::open(from)?;
+    let mut target = File::create(to)?;
+    let mut buffer = vec![0; 1 << 20];
     while let length @ 1.. = source.read(&mut buffer)? {
         std::hint::black_box(Suite::Blake3.hash(&[&buffer[..length]]));
         target.write_all(&buffer[..length])?;
     }
+
     target.sync_all()?;
     Ok(target.metadata()?.len())
 }
@@ -144,9 +151,12 @@ async fn lags(
     let from = replica.statistics(Freshness::Linearizable).await?.header.map_or(0, |header| header.tree_size);
     let batches = window.as_millis() / BATCH_INTERVAL.as_millis();
     let count = usize::try_from(batches)? * BATCH;
+
     let watch = replica.watch(WatchOptions { from: LeafIndex(from), filter: None });
     let arrivals = tokio::spawn(async move {
-        let (mut watch, mut arrivals, mut written) = (std::pin::pin!(watch), Vec::new(), 0);
+        let mut watch = std::pin::pin!(watch);
+        let mut arrivals = Vec::new();
+        let mut written = 0;
         while written < count {
             if let Some(Watched::Record(record)) = watch.try_next().await? {
                 // The ledger's own leaves have no record.
@@ -156,20 +166,26 @@ async fn lags(
         }
         anyhow::Ok(arrivals)
     });
-    let (mut calls, mut ticks) = (JoinSet::new(), tokio::time::interval(BATCH_INTERVAL));
+
+    let mut calls = JoinSet::new();
+    let mut ticks = tokio::time::interval(BATCH_INTERVAL);
     for _ in 0..batches {
         ticks.tick().await;
-        let (client, batch) = (writer.clone(), writer.prepare_batch((0..BATCH).map(|_| records.next()))?);
+        let client = writer.clone();
+        let batch = writer.prepare_batch((0..BATCH).map(|_| records.next()))?;
         calls.spawn(async move { (client.submit_batch(&batch, Level::Committed).await, Instant::now()) });
     }
+
     let mut acknowledged = Vec::with_capacity(count);
     for (results, at) in calls.join_all().await {
         for result in results? {
             acknowledged.push((result?.place.context("a record has no leaf")?.leaf, at));
         }
     }
+
     let arrivals =
         tokio::time::timeout(TIMEOUT, arrivals).await.context("the replica does not catch up")???;
+
     let lag = |(leaf, at): (LeafIndex, Instant)| {
         Some(arrivals.get(usize::try_from(leaf.0.checked_sub(from)?).ok()?)?.saturating_duration_since(at))
     };

@@ -54,6 +54,7 @@ pub(super) fn disk_device(dir: &Path) -> anyhow::Result<String> {
         let why = format!("{} is in memory: set --dir to a directory on a disk", dir.display());
         return Err(UsageError(why).into());
     }
+
     let dir = fs::canonicalize(dir).with_context(|| format!("find {}", dir.display()))?;
     let mounts = fs::read_to_string("/proc/self/mounts").context("read the mounts")?;
     let mounted = mounts.lines().filter_map(|line| {
@@ -61,6 +62,7 @@ pub(super) fn disk_device(dir: &Path) -> anyhow::Result<String> {
         let (device, at, kind) = (words.next()?, words.next()?, words.next()?);
         dir.starts_with(at).then(|| (at.len(), format!("{device} ({kind})")))
     });
+
     Ok(mounted.max_by_key(|(length, _)| *length).map_or_else(|| "unknown".to_owned(), |(_, name)| name))
 }
 
@@ -68,6 +70,7 @@ pub(super) fn disk_device(dir: &Path) -> anyhow::Result<String> {
 pub(super) fn probe(dir: &Path) -> anyhow::Result<FlushTime> {
     let path = dir.join("flush-probe");
     let mut file = File::create(&path).with_context(|| format!("write {}", path.display()))?;
+
     let block = [0x5a; 4096];
     let mut times = Vec::with_capacity(FLUSHES);
     for _ in 0..FLUSHES {
@@ -76,6 +79,7 @@ pub(super) fn probe(dir: &Path) -> anyhow::Result<FlushTime> {
         file.sync_data().context("flush a block")?;
         times.push(begun.elapsed());
     }
+
     fs::remove_file(&path).with_context(|| format!("remove {}", path.display()))?;
     times.sort_unstable();
     Ok(FlushTime { p50_ms: ms(quantile(&times, 50)), p99_ms: ms(quantile(&times, 99)) })

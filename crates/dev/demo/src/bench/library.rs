@@ -75,7 +75,8 @@ fn parse(line: &str) -> Option<(&str, Duration, Duration)> {
 
 /// Makes a grant, and returns an access that cites it, as a service would pass it to its library.
 async fn access(processes: &Processes, member: usize, bytes: usize) -> anyhow::Result<Record> {
-    let (client, run) = (processes.client(member, &[member])?, getrandom::u64()?);
+    let client = processes.client(member, &[member])?;
+    let run = getrandom::u64()?;
     let records = Records::new(&client, &processes.nodes[member].region, bytes, run)?;
     let Record { region, actor, body, .. } = Mix::prepare(&client, Arc::new(records), run).await?.access(0);
     Ok(Record { region, actor, body, ..Record::default() })

@@ -161,21 +161,26 @@ pub(super) async fn run(
         (_, []) => run_here(load, (worker_count, &members), processes, leader, plan).await,
         (Shape::Single(level), _) => {
             let mut workers = BTreeMap::new();
-            members.iter().cycle().take(worker_count).for_each(|it| *workers.entry(*it).or_default() += 1);
+            for member in members.iter().cycle().take(worker_count) {
+                *workers.entry(*member).or_default() += 1;
+            }
             library::run(plan, level, &workers, processes, leader).await
         }
         _ => Err(anyhow!("--library runs only workloads of single records: choose some with --only")),
     };
     let Measured { mut at_leader, mut at_followers, records, before, after } =
         measured.with_context(|| format!("load {}", load.name))?;
+
     let mut all = [&at_leader[..], &at_followers].concat();
     for times in [&mut all, &mut at_leader, &mut at_followers] {
         times.sort_unstable();
     }
+
     let nodes = as_f64(u64::try_from(processes.len()).unwrap_or(u64::MAX));
     let records_per_s = (as_f64(records) / plan.window.as_secs_f64()).round();
     let records = as_f64(records.max(1));
     let written = as_f64(after.0.written.saturating_sub(before.0.written));
+
     Ok(Row {
         name: load.name,
         workers: worker_count,
@@ -201,18 +206,22 @@ async fn run_here(
     plan: &Plan<'_>,
 ) -> anyhow::Result<Measured> {
     let callers = callers(load, members, processes, plan.record_bytes).await?;
+
     let from = Instant::now() + plan.warm_up;
     let span = Window { from, until: from + plan.window };
     let mut workers = JoinSet::new();
     for worker in 0..worker_count {
         let caller = &callers[worker % callers.len()];
-        let (is_at_leader, samples) = (caller.member == leader, work(load.shape, caller.clone(), span));
+        let is_at_leader = caller.member == leader;
+        let samples = work(load.shape, caller.clone(), span);
         workers.spawn(async move { samples.await.map(|samples| (is_at_leader, samples)) });
     }
+
     tokio::time::sleep_until(span.from.into()).await;
     let before = (cost::usage(processes)?, cost::own_cpu()?);
     tokio::time::sleep_until(span.until.into()).await;
     let after = (cost::usage(processes)?, cost::own_cpu()?);
+
     let mut measured = Measured { before, after, ..Measured::default() };
     while let Some(done) = workers.join_next().await {
         let (is_at_leader, samples) = done.context("a worker")??;
@@ -249,6 +258,7 @@ async fn callers(
 ) -> anyhow::Result<Vec<Caller>> {
     let mut run = [0; 8];
     getrandom::fill(&mut run).context("generate a random number")?;
+
     let mut callers = Vec::new();
     for (&member, connection) in members.iter().zip(0..) {
         // A node signs for its own bureau's clients only, so each bureau's clients call its own node.
@@ -256,6 +266,7 @@ async fn callers(
         let region = &processes.nodes[member].region;
         let run = u64::from_be_bytes(run).wrapping_add(connection);
         let records = Arc::new(Records::new(&client, region, record_bytes, run)?);
+
         let mix = if load.is_mix() {
             Some(Mix::prepare(&client, Arc::clone(&records), run).await?.into())
         } else {
@@ -263,12 +274,14 @@ async fn callers(
         };
         callers.push(Caller { member, client, records, mix });
     }
+
     Ok(callers)
 }
 
 async fn work(shape: Shape, caller: Caller, span: Window) -> anyhow::Result<Samples> {
     let Caller { client, records, mix, .. } = caller;
     let mut samples = Samples::default();
+
     while Instant::now() < span.until {
         let (begun, sent) = match shape {
             Shape::Single(level) => {
@@ -289,12 +302,14 @@ async fn work(shape: Shape, caller: Caller, span: Window) -> anyhow::Result<Samp
             }
             Shape::Stream => return stream(client, records, span).await,
         };
+
         let ended = Instant::now();
         if ended >= span.from && ended < span.until {
             samples.times.push(ended - begun);
             samples.records += sent;
         }
     }
+
     Ok(samples)
 }
 
@@ -304,6 +319,7 @@ async fn stream(client: Client, records: Arc<Records>, span: Window) -> anyhow::
     let mut name = [0; 8];
     getrandom::fill(&mut name).context("generate a name")?;
     let name = format!("outbox/{:016x}", u64::from_be_bytes(name));
+
     let preparing = client.clone();
     let submissions = futures::stream::iter(1_u64..)
         .map(move |sequence| preparing.prepare(records.next_in_stream(&name, sequence)))
@@ -314,6 +330,7 @@ async fn stream(client: Client, records: Arc<Records>, span: Window) -> anyhow::
             // This fails only once the responses have ended and the receiver is gone.
             sent.send(Instant::now()).unwrap_or_default();
         });
+
     let mut responses = std::pin::pin!(client.submit_stream(submissions, StreamOptions::default()));
     let mut samples = Samples::default();
     while let Some(response) = responses.next().await {
@@ -325,6 +342,7 @@ async fn stream(client: Client, records: Arc<Records>, span: Window) -> anyhow::
             samples.records += 1;
         }
     }
+
     Ok(samples)
 }
 

@@ -37,6 +37,7 @@ impl Mix {
             ..Default::default()
         };
         submit(client, [mix.with(Body::CataloguePublished(published))]).await?;
+
         let granted = |grant| v1::AuthorisationGranted {
             grantor: mix.party("provider", 0),
             grantee: mix.party("consumer", grant),
@@ -45,6 +46,7 @@ impl Mix {
             quota_rows: 1 << 40,
             ..Default::default()
         };
+
         let grants: Vec<Record> =
             (0..GRANTS).map(|grant| mix.with(Body::AuthorisationGranted(granted(grant)))).collect();
         mix.grants = submit(client, grants).await?;
@@ -53,8 +55,10 @@ impl Mix {
 
     pub(super) fn next(&self) -> Record {
         let serial = self.serial.fetch_add(1, Ordering::Relaxed);
-        let (round, random) = (serial / 5, Suite::Blake3.hash(&[&serial.to_be_bytes()]).0);
+        let round = serial / 5;
+        let random = Suite::Blake3.hash(&[&serial.to_be_bytes()]).0;
         let pick = |among: u64| random[..7].iter().fold(0, |sum, byte| sum << 8 | u64::from(*byte)) % among;
+
         match serial % 5 {
             0 => {
                 let (issuer, licence) = self.licence(round);
@@ -70,7 +74,8 @@ impl Mix {
             }
             // Any licence so far, so that most are not in memory once the state has spilled.
             1 => {
-                let ((issuer, licence), mode) = (self.licence(pick(round + 1)), v1::LicenceUse::Shown.into());
+                let (issuer, licence) = self.licence(pick(round + 1));
+                let mode = v1::LicenceUse::Shown.into();
                 let relying = self.party("consumer", pick(GRANTS));
                 self.with(Body::LicenceUsed(v1::LicenceUsed {
                     licence,
@@ -114,7 +119,10 @@ impl Mix {
 
 /// Fails if a record was flagged. The mix would then measure other code than it says.
 pub(super) fn ensure_unflagged(verdict: Option<Verdict>) -> anyhow::Result<()> {
-    ensure!(verdict.is_none_or(|it| it == Verdict::NONE), "a record of the mix was flagged {verdict:?}");
+    ensure!(
+        verdict.is_none_or(|given| given == Verdict::NONE),
+        "a record of the mix was flagged {verdict:?}"
+    );
     Ok(())
 }
 

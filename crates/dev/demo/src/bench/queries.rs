@@ -61,7 +61,8 @@ pub(super) async fn measure(processes: &mut Processes, leader: usize) -> anyhow:
     settle(processes).await?;
     let filling_peak_rss_bytes = peak_rss(processes)?.into_iter().max().unwrap_or_default();
     // A bureau that is not an auditor must name itself in the question.
-    let (data_sets, submitters) = (vec![RARE_DATA_SET.to_owned()], vec![processes.bureau(leader).0]);
+    let data_sets = vec![RARE_DATA_SET.to_owned()];
+    let submitters = vec![processes.bureau(leader).0];
     let question = Question { data_sets, submitters, ..Question::default() };
     let (matches, first) = ask(&client, &question).await?;
     let mut times = Vec::new();
@@ -89,7 +90,8 @@ pub(super) async fn measure(processes: &mut Processes, leader: usize) -> anyhow:
 
 /// Returns the number of matches, and the time.
 async fn ask(client: &Client, question: &Question) -> anyhow::Result<(usize, Duration)> {
-    let (began, mut matches) = (Instant::now(), 0);
+    let began = Instant::now();
+    let mut matches = 0;
     let options = QueryOptions { question: question.clone(), ..QueryOptions::default() };
     let mut answer = Box::pin(client.query(options)).await?;
     while let Some(page) = answer.next_page().await? {
@@ -101,10 +103,13 @@ async fn ask(client: &Client, question: &Question) -> anyhow::Result<(usize, Dur
 /// Waits until both parts of a member's secondary index cover `size` leaves.
 pub(super) async fn wait_indexed(processes: &Processes, member: usize, size: u64) -> anyhow::Result<()> {
     let address = internal_address(processes, member)?;
-    let (mut reached, mut progressed) = ([0; 2], Instant::now());
+    let mut reached = [0; 2];
+    let mut progressed = Instant::now();
+
     while reached.iter().any(|leaves| *leaves < size) {
         ensure!(progressed.elapsed() < TIMEOUT, "the index stays at {reached:?} of {size} leaves");
         tokio::time::sleep(POLL_INTERVAL).await;
+
         // A member that is starting has no metrics yet.
         let text = metrics(&address).unwrap_or_default();
         let gauge = |name| text.lines().find_map(|line| line.strip_prefix(name)?.parse().ok()).unwrap_or(0);
@@ -113,5 +118,6 @@ pub(super) async fn wait_indexed(processes: &Processes, member: usize, size: u64
             (reached, progressed) = (now, Instant::now());
         }
     }
+
     Ok(())
 }

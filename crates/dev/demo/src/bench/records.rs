@@ -39,6 +39,7 @@ impl Records {
             serial: AtomicU64::new(0),
             rare: (1, 0),
         };
+
         // Each added item also adds a tag and a length, so the size takes a few iterations to converge.
         let mut padding = 0;
         for _ in 0..8 {
@@ -46,6 +47,7 @@ impl Records {
             padding = (padding + bytes).saturating_sub(length);
             records.items = items(padding);
         }
+
         Ok(records)
     }
 
@@ -67,6 +69,7 @@ impl Records {
         let serial = self.serial.fetch_add(1, Ordering::Relaxed);
         let (distance, count) = self.rare;
         let is_rare = serial.is_multiple_of(distance) && serial / distance < count;
+
         let body = AccessExecuted {
             side: Side::Provider.into(),
             exchange: format!("bench-{:016x}-{serial:016x}", self.run),
@@ -80,6 +83,7 @@ impl Records {
             response_digest: vec![0x52; 32],
             ..AccessExecuted::default()
         };
+
         self.envelope(Body::AccessExecuted(body), stream)
     }
 

@@ -59,7 +59,9 @@ pub(crate) fn measure_round_trip(round_trip: Duration) -> io::Result<Duration> {
     let relay = Relay::start(listener.local_addr()?, round_trip)?;
     let mut near = TcpStream::connect(relay.address())?;
     let (mut far, _) = listener.accept()?;
-    let (mut shortest, mut byte) = (Duration::MAX, [0]);
+
+    let mut shortest = Duration::MAX;
+    let mut byte = [0];
     for _ in 0..PINGS {
         let begun = Instant::now();
         near.write_all(&byte)?;
@@ -68,6 +70,7 @@ pub(crate) fn measure_round_trip(round_trip: Duration) -> io::Result<Duration> {
         near.read_exact(&mut byte)?;
         shortest = shortest.min(begun.elapsed());
     }
+
     Ok(shortest)
 }
 
@@ -81,6 +84,7 @@ fn connect(caller: TcpStream, target: SocketAddr, delay: Duration) -> io::Result
 fn forward(mut from: TcpStream, mut to: TcpStream, delay: Duration) -> io::Result<()> {
     to.set_nodelay(true)?;
     let (queue, in_flight) = mpsc::channel::<(Instant, Vec<u8>)>();
+
     spawn(move || {
         for (due, bytes) in in_flight {
             thread::sleep(due.saturating_duration_since(Instant::now()));
@@ -91,6 +95,7 @@ fn forward(mut from: TcpStream, mut to: TcpStream, delay: Duration) -> io::Resul
         // This fails only if the receiver is gone already.
         drop(to.shutdown(Shutdown::Write));
     })?;
+
     spawn(move || {
         let mut buffer = vec![0; READ_BYTES_MAX];
         while let Ok(length @ 1..) = from.read(&mut buffer) {

@@ -71,6 +71,7 @@ impl Report {
             }
         }
         line(&mut text, format_args!("memory of an idle member: {}", mebibytes(&self.idle_rss_bytes)));
+
         if !self.loads.is_empty() {
             put_loads(&mut text, &self.loads);
         }
@@ -78,6 +79,7 @@ impl Report {
             line(&mut text, format_args!("\n{round_trip}"));
             put_latencies(&mut text, &self.loads);
         }
+
         if let Some(tree) = &self.tree {
             put_tree(&mut text, tree);
         }
@@ -90,6 +92,7 @@ impl Report {
         if let Some(copies) = &self.copies {
             line(&mut text, format_args!("\n{copies}"));
         }
+
         text.truncate(text.trim_end().len());
         text
     }
@@ -111,6 +114,7 @@ fn put_loads(text: &mut String, loads: &[Row]) {
             "written"
         ),
     );
+
     for row in loads {
         line(
             text,
@@ -138,6 +142,7 @@ fn put_latencies(text: &mut String, loads: &[Row]) {
             "load", "callers at", "calls", "p50 ms", "p99 ms", "p50 round trips", "p99 round trips"
         ),
     );
+
     for row in loads {
         for (place, latency) in [("leader", row.at_leader), ("followers", row.at_followers)] {
             let Some(Latency { calls, p50_ms, p99_ms, p50_round_trips, p99_round_trips }) = latency else {
@@ -161,6 +166,7 @@ fn put_tree(text: &mut String, tree: &TreeRow) {
         line(text, format_args!("second half of the fill: {:.0} records/s", tree.fill_records_per_s));
     }
     line(text, format_args!("memory of a member: {}", mebibytes(&tree.rss_bytes)));
+
     line(
         text,
         format_args!(
@@ -177,6 +183,7 @@ fn put_tree(text: &mut String, tree: &TreeRow) {
         ),
     );
     line(text, format_args!("the same receipts again: mean {:.1} us to build one", tree.receipt_remaking_us));
+
     line(
         text,
         format_args!(

@@ -48,7 +48,9 @@ pub(super) struct ReportsRow {
 impl fmt::Display for ReportsRow {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { exchanges, day_ms: [short, long], all_s, peak_rss_bytes } = self;
-        let (days, ratio, peak) = (DAYS / 10, long / short, mib(*peak_rss_bytes));
+        let days = DAYS / 10;
+        let ratio = long / short;
+        let peak = mib(*peak_rss_bytes);
         writeln!(
             f,
             "reconciling one day: {short:.0} ms of {days} days, {long:.0} ms of {DAYS} days, ratio {ratio:.2}"
@@ -63,16 +65,20 @@ pub(super) async fn measure(
     exchanges: u64,
     reconcile: Reconcile,
 ) -> anyhow::Result<ReportsRow> {
-    let (clients, daily) = ([processes.client(0, &[0])?, processes.client(1, &[1])?], exchanges / DAYS);
+    let clients = [processes.client(0, &[0])?, processes.client(1, &[1])?];
+    let daily = exchanges / DAYS;
+
     let period = |days: Range<u64>| {
         UnixMillis(START_MS + days.start * DAY_MS)..UnixMillis(START_MS + days.end * DAY_MS)
     };
     let time = async |days: Range<u64>| {
-        let (began, expected) = (Instant::now(), daily * (days.end - days.start));
+        let began = Instant::now();
+        let expected = daily * (days.end - days.start);
         let matched = reconcile(&clients[0], period(days)).await?;
         ensure!(matched as u64 == expected, "{matched} of {expected} exchanges are matched");
         Ok(began.elapsed())
     };
+
     let mut day_ms = [0.0; 2];
     for (days, median_ms) in [0..DAYS / 10, DAYS / 10..DAYS].into_iter().zip(&mut day_ms) {
         fill(processes, &clients, days.start * daily..days.end * daily, daily).await?;
@@ -83,6 +89,7 @@ pub(super) async fn measure(
         times.sort_unstable();
         *median_ms = ms(quantile(&times, 50));
     }
+
     let all_s = time(0..DAYS).await?.as_secs_f64();
     Ok(ReportsRow { exchanges: daily * DAYS, day_ms, all_s, peak_rss_bytes: own_peak_rss()? })
 }
@@ -99,17 +106,21 @@ async fn fill(
     let sides = batches.flat_map(|batch| {
         [(&clients[0], Side::Provider, batch.clone()), (&clients[1], Side::Consumer, batch)]
     });
+
     let submit = async |(client, side, batch): (&Client, Side, Range<u64>)| {
         let batch = client.prepare_batch(batch.map(|number| record(number, daily, side, &names)))?;
-        client.submit_batch(&batch, Level::Committed).await?.into_iter().try_for_each(|it| it.map(drop))?;
+        let results = client.submit_batch(&batch, Level::Committed).await?;
+        results.into_iter().try_for_each(|result| result.map(drop))?;
         anyhow::Ok(())
     };
+
     stream::iter(sides)
         .map(submit)
         .buffer_unordered(4)
         .try_collect::<()>()
         .await
         .context("fill the ledger")?;
+
     let size = tree_size(&clients[0]).await?;
     for member in 0..processes.len() {
         wait_indexed(processes, member, size).await?;
@@ -131,6 +142,7 @@ fn record(number: u64, daily: u64, side: Side, [provider, consumer]: &[String; 2
         response_digest: vec![2; 32],
         ..AccessExecuted::default()
     };
+
     let at = START_MS + number / daily * DAY_MS + number % daily * DAY_MS / daily;
     Record {
         actor: Some(Actor { system: "system:benchmark".to_owned(), ..Actor::default() }),

@@ -69,12 +69,14 @@ pub(super) async fn measure(
     let records = Records::new(&client, &processes.nodes[leader].region, record_bytes, leaves)?;
     let missing = leaves.saturating_sub(tree_size(&client).await?);
     let records = Arc::new(records.with_rare(MATCHES, missing));
+
     let halfway = fill(&client, Arc::clone(&records), leaves - missing / 2).await?;
     let begun = Instant::now();
     let size = fill(&client, records, leaves).await?;
     let fill_records_per_s = (as_f64(size.saturating_sub(halfway)) / begun.elapsed().as_secs_f64()).round();
     let rss_bytes = cost::rss(processes)?;
     settle(processes).await?;
+
     let internal = internal_address(processes, leader)?;
     let before = metrics(&internal)?;
     let times = receipts(&client, size).await?;
@@ -83,8 +85,10 @@ pub(super) async fn measure(
     let call = Histogram::between(&before, &after, "grpc_server_handling_seconds", "\"GetReceipt\"")?;
     receipts(&client, size).await?;
     let remaking = Histogram::between(&after, &metrics(&internal)?, "muniment_receipt_making_seconds", "")?;
+
     let follower = (leader + 1) % processes.len();
     let (restart_ms, restarted_rss_bytes) = restart(processes, follower).await?;
+
     Ok(TreeRow {
         leaves: size,
         fill_records_per_s,
@@ -110,6 +114,7 @@ async fn fill(client: &Client, records: Arc<Records>, leaves: u64) -> anyhow::Re
         if size >= leaves {
             return Ok(size);
         }
+
         let batches = (leaves - size).div_ceil(BATCH);
         let mut fillers = JoinSet::new();
         for filler in 0..FILLERS.min(batches) {
@@ -125,6 +130,7 @@ async fn fill(client: &Client, records: Arc<Records>, leaves: u64) -> anyhow::Re
                 anyhow::Ok(())
             });
         }
+
         while let Some(done) = fillers.join_next().await {
             done.context("fill the ledger")?.context("fill the ledger")?;
         }
@@ -162,6 +168,7 @@ async fn receipts(client: &Client, size: u64) -> anyhow::Result<Vec<Duration>> {
 
 async fn restart(processes: &mut Processes, member: usize) -> anyhow::Result<(f64, u64)> {
     processes.stop(member)?;
+
     let begun = Instant::now();
     processes.start(member)?;
     loop {
@@ -174,6 +181,7 @@ async fn restart(processes: &mut Processes, member: usize) -> anyhow::Result<(f6
         }
         tokio::time::sleep(RETRY_INTERVAL).await;
     }
+
     let took = begun.elapsed();
     let rss = cost::rss(processes)?;
     Ok((ms(took), rss.get(member).copied().unwrap_or_default()))
@@ -206,6 +214,7 @@ impl Histogram {
             let bound = |line: &str| line.split_once("le=\"")?.1.split('"').next()?.parse().ok();
             lines.filter_map(|line| Some((bound(line), line.rsplit(' ').next()?.parse().ok()?))).collect()
         };
+
         let grown = |part| -> Vec<(Option<f64>, f64)> {
             let earlier =
                 lines(before, part).into_iter().map(|(_, value)| value).chain(std::iter::repeat(0.0));
@@ -215,10 +224,12 @@ impl Histogram {
                 .map(|((bound, now), then)| (bound, now - then))
                 .collect()
         };
+
         let sum = |part| grown(part).first().map_or(0.0, |(_, value)| *value);
         let buckets =
             grown("bucket").into_iter().filter_map(|(bound, count)| Some((bound?, count))).collect();
         let count = sum("count");
+
         if count < 1.0 {
             bail!("the member counted nothing in {name}");
         }

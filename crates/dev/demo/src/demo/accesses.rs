@@ -73,7 +73,9 @@ impl Accesses {
                 let record = record.with_context(|| format!("leaf {leaf} is withheld from its submitter"))?;
                 let Some(stream) = record.stream else { continue };
                 let (cites, exchange) = match record.body {
-                    Some(Body::AccessExecuted(it)) => (it.authorisation.is_some(), (it.exchange, it.side)),
+                    Some(Body::AccessExecuted(access)) => {
+                        (access.authorisation.is_some(), (access.exchange, access.side))
+                    }
                     // A licence use has no exchange ID, so use its leaf index as one.
                     _ => (false, (leaf.to_string(), 0)),
                 };

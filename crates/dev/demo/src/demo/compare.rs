@@ -48,6 +48,7 @@ pub(super) fn compare(ledger_dirs: &[PathBuf]) -> anyhow::Result<Comparison> {
             list_files(dir, Path::new(family), &mut names)?;
         }
     }
+
     let Some((first, others)) = ledger_dirs.split_first() else { return Ok(comparison) };
     for name in names {
         comparison.files += 1;
@@ -65,6 +66,7 @@ pub(super) fn compare(ledger_dirs: &[PathBuf]) -> anyhow::Result<Comparison> {
             comparison.differences.extend(difference);
         }
     }
+
     Ok(comparison)
 }
 
@@ -74,6 +76,7 @@ fn list_files(dir: &Path, folder: &Path, names: &mut BTreeSet<PathBuf>) -> anyho
     if !path.exists() {
         return Ok(());
     }
+
     for entry in fs::read_dir(&path).with_context(|| format!("list {}", path.display()))? {
         let entry = entry.with_context(|| format!("list {}", path.display()))?;
         let name = folder.join(entry.file_name());
@@ -83,6 +86,7 @@ fn list_files(dir: &Path, folder: &Path, names: &mut BTreeSet<PathBuf>) -> anyho
             names.insert(name);
         }
     }
+
     Ok(())
 }
 
@@ -91,6 +95,7 @@ fn first_difference(one: &Path, other: &Path) -> anyhow::Result<(u64, Option<u64
     let open = |path: &Path| {
         File::open(path).map(BufReader::new).with_context(|| format!("open {}", path.display()))
     };
+
     let (mut left, mut right) = (open(one)?, open(other)?);
     let mut offset = 0;
     loop {
@@ -101,6 +106,7 @@ fn first_difference(one: &Path, other: &Path) -> anyhow::Result<(u64, Option<u64
             offset += ours.iter().zip(theirs).take_while(|(ours, theirs)| ours == theirs).count() as u64;
             return Ok((offset, (ours != theirs).then_some(offset)));
         }
+
         left.consume(length);
         right.consume(length);
         offset += length as u64;

@@ -85,6 +85,7 @@ async fn wait_durable(stage: &Stage, member: usize, leaf: LeafIndex) -> anyhow::
         if size > leaf.0 {
             return Ok(());
         }
+
         if Instant::now() > deadline {
             bail!(
                 "{}'s last recovery point has {size} leaves and does not cover leaf {leaf}",
@@ -106,6 +107,7 @@ fn find(stage: &Stage, member: usize, record: &LedgerRecord) -> anyhow::Result<T
     let Content::Open { record: bytes, .. } = &record.content else {
         bail!("leaf {} is withheld from its submitter", record.leaf);
     };
+
     let ledger = stage.processes.data_dir(member).join("ledger");
     for class in list(&ledger.join("records"))? {
         for path in list(&class)? {
@@ -120,6 +122,7 @@ fn find(stage: &Stage, member: usize, record: &LedgerRecord) -> anyhow::Result<T
             return Ok(TargetByte { name, offset, original: contents[at], path });
         }
     }
+
     bail!("leaf {} is in no file below {}", record.leaf, ledger.join("records").display())
 }
 
@@ -138,16 +141,19 @@ async fn check_other_members(
             bail!("{} serves different bytes for leaf {leaf}", stage.name(*other));
         }
     }
+
     let other = *others.first().context("another member")?;
     let body = super::failover::access(other, 0)?;
     let record = stage.record(other, "system:exchange-gateway", now(), body);
     let (place, submitted) =
         stage.submit(other, record, Level::Cosigned).await.context("submit to the others")?;
+
     let client = stage.processes.client(other, &[other])?;
     let receipt = match submitted.receipt {
         Some(receipt) => receipt,
         None => client.receipt(place.leaf).await.context("get a receipt of the others")?,
     };
+
     let other_names: Vec<String> = others.iter().map(|other| stage.name(*other)).collect();
     stage.narrator.say(format_args!(
         "{} still serve leaf {leaf} and accept writes: leaf {} appended, receipt cosigned by {} bureaus",
@@ -171,6 +177,7 @@ async fn wait_for_alarm(stage: &mut Stage, member: usize, byte: &TargetByte) -> 
             None => tokio::time::sleep(POLL_INTERVAL).await,
         }
     };
+
     stage.narrator.say(format_args!("{} raises an alarm: {alarm}", stage.name(member)))
 }
 
@@ -202,12 +209,14 @@ async fn wait_repaired(
     if served.content != original.content {
         bail!("{} serves different bytes for leaf {leaf} after the repair", stage.name(member));
     }
+
     let mut now = [0];
     let file = fs::File::open(&byte.path).with_context(|| format!("open {}", byte.path.display()))?;
     file.read_exact_at(&mut now, byte.offset).with_context(|| format!("read {}", byte.path.display()))?;
     if now != [byte.original] {
         bail!("{}: byte {} is still flipped", byte.path.display(), byte.offset);
     }
+
     let repair_alarm = loop {
         let alarms = stage.status(member).await?.alarms;
         match alarms.iter().find(|alarm| alarm.starts_with("EVIDENCE_REPAIRED: ")).cloned() {
@@ -216,6 +225,7 @@ async fn wait_repaired(
             None => tokio::time::sleep(POLL_INTERVAL).await,
         }
     };
+
     let name = stage.name(member);
     stage.narrator.say(format_args!("{name} serves the repaired record: {repair_alarm}"))
 }

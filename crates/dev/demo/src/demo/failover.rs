@@ -89,9 +89,11 @@ pub(super) async fn kill_leaders(stage: &mut Stage) -> anyhow::Result<()> {
 /// Kills the leader under load, waits for the others to elect a new one and accept writes, then restarts it.
 async fn kill_leader(stage: &mut Stage, kill: usize, load: &Load) -> anyhow::Result<()> {
     wait_load(load, ACKS_PER_STEP).await.context("wait for load")?;
+
     let all: Vec<usize> = (0..stage.processes.len()).collect();
     let leader = stage.processes.leader(&all, TIMEOUT).await?;
     let others: Vec<usize> = all.iter().copied().filter(|member| *member != leader).collect();
+
     let before = load.acknowledged.load(Ordering::SeqCst);
     stage.processes.kill(leader)?;
     let killed = Instant::now();
@@ -106,11 +108,14 @@ async fn kill_leader(stage: &mut Stage, kill: usize, load: &Load) -> anyhow::Res
         }
     };
     let led_after = killed.elapsed();
+
     wait_load(load, ACKS_PER_STEP).await.context("wait for load without the leader")?;
     let meanwhile = load.acknowledged.load(Ordering::SeqCst) - before;
+
     stage.processes.start(leader)?;
     let started = Instant::now();
     stage.wait_ready(leader).await?;
+
     let line = format!(
         "kill {kill}: leader {} killed after {before} acknowledged writes; {} elected {} ms later; \
          {meanwhile} more writes without {0}, which responds {} ms after restarting",
@@ -143,6 +148,7 @@ pub(super) async fn submit_until_stopped(
     load: Arc<Load>,
 ) -> anyhow::Result<Vec<Acknowledged>> {
     let mut acknowledged = Vec::new();
+
     for serial in 0_u64.. {
         let prepared = client.prepare(numbered(&template, serial))?;
         loop {
@@ -165,6 +171,7 @@ pub(super) async fn submit_until_stopped(
         }
         tokio::time::sleep(PAUSE).await;
     }
+
     Ok(acknowledged)
 }
 
@@ -179,6 +186,7 @@ async fn check_all(
     if leaves.len() != count {
         bail!("{count} acknowledgements name {} leaves", leaves.len());
     }
+
     let last = *leaves.last().context("nothing was acknowledged")?;
     let mut clients = Vec::new();
     for bureau in 0..stage.processes.len() {
@@ -187,6 +195,7 @@ async fn check_all(
     let (_, first) = clients.first().context("a ledger without members")?;
     let size =
         first.checkpoint(Some(TreeSize(last.0 + 1))).await.context("get the last checkpoint")?.body.size;
+
     let found = futures::stream::iter(acknowledged)
         .map(async |ack| {
             let client = clients.iter().find(|(bureau, _)| *bureau == ack.bureau).map(|(_, client)| client);
@@ -196,6 +205,7 @@ async fn check_all(
         .buffer_unordered(CONCURRENT_READS)
         .try_fold(0_usize, |found, ()| std::future::ready(Ok(found + 1)))
         .await?;
+
     stage.narrator.say(format_args!(
         "{count} writes acknowledged, {found} found by request ID, every receipt verified against the \
          checkpoint of size {size}; {unanswered} calls failed and were retried"
@@ -206,15 +216,18 @@ async fn check_all(
 /// Checks that a submission has the acknowledged leaf index and digest, and is in the checkpoint of `size`.
 async fn check_one(client: &Client, ack: &Acknowledged, size: TreeSize) -> anyhow::Result<()> {
     client.checkpoint(Some(size)).await?;
+
     let (submitter, request_id) = (ack.bureau, ack.prepared.request_id);
     let name = RecordName::Submission { submitter, request_id, position: 0 };
     let record = client.get(name, Freshness::Linearizable).await?;
+
     if record.leaf != ack.leaf || record.record_digest != ack.prepared.digest {
         bail!("its request ID resolves to leaf {}, digest {}", record.leaf, record.record_digest);
     }
     if record.included_in < Some(size) {
         bail!("it is not proven under the checkpoint of size {size}");
     }
+
     let receipt = client.receipt(ack.leaf).await?;
     if receipt.proven.record_digest != ack.prepared.digest {
         bail!("its receipt is for digest {}", receipt.proven.record_digest);

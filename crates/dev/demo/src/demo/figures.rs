@@ -39,12 +39,14 @@ impl Figures {
         let mut figures = Self { rows, bad_rows, ..Self::default() };
         let mut uses: BTreeMap<(String, i32), usize> = BTreeMap::new();
         let mut counted = BTreeSet::new();
+
         for due in expected {
             let Some(access) = find(due, members) else { continue };
             // Count each leaf for one row only.
             if !counted.insert(access.leaf) {
                 continue;
             }
+
             figures.leaves += 1;
             figures.in_force += u64::from(access.is_in_force());
             for flag in access.verdict.flags() {
@@ -53,6 +55,7 @@ impl Figures {
             *uses.entry(access.exchange.clone()).or_default() += 1;
             figures.score(due, access);
         }
+
         let mut most_by_exchange: BTreeMap<String, usize> = BTreeMap::new();
         for ((exchange, _), count) in uses {
             let most = most_by_exchange.entry(exchange).or_default();
@@ -61,12 +64,14 @@ impl Figures {
         for count in most_by_exchange.into_values().filter(|count| *count > 1) {
             *figures.reused.entry(count).or_default() += 1;
         }
+
         if expected.iter().any(|due| due.verdict.is_some()) {
             let injected =
                 expected.iter().filter(|due| due.verdict.is_some_and(|due| due != Verdict::NONE)).count();
             let found = figures.injected.map_or(0, |(_, found)| found);
             figures.injected = Some((u64::try_from(injected).unwrap_or(u64::MAX), found));
         }
+
         figures
     }
 
@@ -93,6 +98,7 @@ impl Figures {
         let flags: BTreeMap<_, _> = self.by_flag.iter().map(|(flag, count)| (flag.code(), count)).collect();
         let reused: BTreeMap<_, _> =
             self.reused.iter().map(|(times, ids)| (times.to_string(), ids)).collect();
+
         json!({
             "rows": self.rows,
             "bad_rows": self.bad_rows,
@@ -115,6 +121,7 @@ impl Figures {
     pub(super) fn story(&self) -> [String; 2] {
         let imported =
             format!("{} reports of data use are imported. Every server has all of them.", self.leaves);
+
         let judged = match self.injected {
             Some((planted, _)) => {
                 format!("The demo planted {planted} suspect ones. The ledger flags those, and no others.")
@@ -125,6 +132,7 @@ impl Figures {
                 self.flagged(Flag::A01)
             ),
         };
+
         [imported, judged]
     }
 
@@ -140,18 +148,21 @@ impl fmt::Display for Figures {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { rows, leaves, in_force, .. } = self;
         write!(f, "{rows} rows, {leaves} leaves, {in_force} authorised, {} A01", self.flagged(Flag::A01))?;
+
         if self.reused.is_empty() {
             f.write_str(", no exchange id used twice")?;
         }
         for (times, ids) in &self.reused {
             write!(f, ", {ids} exchange id{} used {times} times", if *ids == 1 { "" } else { "s" })?;
         }
+
         if let Some((injected, found)) = self.injected {
             write!(f, ", {found} of {injected} violations found, {} false positives", self.false_positives)?;
         }
         if self.bad_rows > 0 {
             write!(f, ", {} bad", self.bad_rows)?;
         }
+
         write!(f, ", {} lost", self.lost())
     }
 }

@@ -26,6 +26,7 @@ pub(super) fn check(stage: &mut Stage) -> anyhow::Result<()> {
 fn check_each(stage: &mut Stage) -> anyhow::Result<usize> {
     let disk: Arc<dyn Disk> = Arc::new(FileDisk);
     let mut damaged = 0;
+
     for member in 0..stage.processes.len() {
         let data_dir = stage.processes.data_dir(member);
         let report =
@@ -34,6 +35,7 @@ fn check_each(stage: &mut Stage) -> anyhow::Result<usize> {
             let file = data_dir.join(&finding.file);
             console::note(format_args!("{}: offset {}: {}", file.display(), finding.offset, finding.what))?;
         }
+
         damaged += report.findings.len();
         if report.is_sound() {
             let line =
@@ -41,6 +43,7 @@ fn check_each(stage: &mut Stage) -> anyhow::Result<usize> {
             stage.narrator.say(line)?;
         }
     }
+
     Ok(damaged)
 }
 
@@ -49,9 +52,11 @@ fn compare_members(stage: &mut Stage) -> anyhow::Result<usize> {
     let members = 0..stage.processes.len();
     let dirs: Vec<PathBuf> = members.map(|member| stage.processes.data_dir(member).join("ledger")).collect();
     let comparison = compare(&dirs)?;
+
     for difference in &comparison.differences {
         console::note(difference)?;
     }
+
     if comparison.differences.is_empty() {
         let (files, bytes) = (comparison.files, comparison.bytes);
         let count = dirs.len();

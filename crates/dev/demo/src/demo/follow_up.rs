@@ -33,7 +33,8 @@ pub(super) async fn follow(stage: &mut Stage, used: LeafIndex) -> anyhow::Result
     ensure_reason(stage, used, Some(Reason::Explained)).await?;
 
     appoint(stage).await.context("make Wuhu a supervisor")?;
-    let (bureau, answer_by) = (stage.processes.bureau(HEFEI), UnixMillis(now().0 + ANSWER_WITHIN_MS));
+    let bureau = stage.processes.bureau(HEFEI);
+    let answer_by = UnixMillis(now().0 + ANSWER_WITHIN_MS);
     let ground =
         CaseGround { bureau, kind, answer_by, text: "A licence was checked after the revocation".to_owned() };
     let case = write(stage, WUHU, ground.about(vec![used.0])).await.context("open the case")?;
@@ -56,7 +57,8 @@ pub(super) async fn follow(stage: &mut Stage, used: LeafIndex) -> anyhow::Result
     let (accused, lines) = Box::pin(view(&stage.client(HEFEI)?, used)).await?;
     lines.iter().try_for_each(|line| stage.narrator.say(format_args!("  {line}")))?;
     let (grantor, _) = Box::pin(view(&stage.client(BOZHOU)?, used)).await?;
-    let seen = [accused, grantor].map(|it| (it.replies.len(), it.cases.first().map(|case| case.state)));
+    let seen =
+        [accused, grantor].map(|shown| (shown.replies.len(), shown.cases.first().map(|case| case.state)));
     ensure!(
         seen == [(2, Some(CaseState::Closed)), (1, None)],
         "Hefei and Bozhou read these replies and cases: {seen:?}"
@@ -88,7 +90,9 @@ async fn write(stage: &Stage, bureau: usize, body: Body) -> anyhow::Result<LeafI
 
 async fn appoint(stage: &Stage) -> anyhow::Result<()> {
     let founder = &stage.processes.founding.founders[WUHU];
-    let (number, name, region) = (founder.number.0, stage.name(WUHU), founder.region.clone());
+    let number = founder.number.0;
+    let name = stage.name(WUHU);
+    let region = founder.region.clone();
     let updated = BureauUpdated {
         number,
         name,
@@ -96,6 +100,7 @@ async fn appoint(stage: &Stage) -> anyhow::Result<()> {
         roles: vec![Role::Supervisor.into()],
         ..BureauUpdated::default()
     };
+
     for member in [HEFEI, BOZHOU] {
         let client = Client::new(&stage.processes.client_options(member, &[member], "admin"))?;
         let body = Some(Body::BureauUpdated(updated.clone()));
@@ -103,6 +108,7 @@ async fn appoint(stage: &Stage) -> anyhow::Result<()> {
             client.prepare(Record { body, occurred_at: Some(Time::at(now())), ..Record::default() })?;
         client.submit(&record, Level::Committed).await?;
     }
+
     Ok(())
 }
 

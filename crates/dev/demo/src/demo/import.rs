@@ -64,6 +64,7 @@ async fn import_files(
     stage
         .narrator
         .say(format_args!("leaf {grant}: RestTest is granted; importing {} files", inputs.len()))?;
+
     let mut streams: BTreeMap<BureauNumber, Vec<(String, Rows)>> = BTreeMap::new();
     for (position, input) in inputs.iter().enumerate() {
         let submitter = importer(position);
@@ -72,12 +73,16 @@ async fn import_files(
         let rows = Rows::open(input, &mapping, import)?;
         streams.entry(submitter).or_default().push((scenario::stream(position), rows));
     }
+
     let bytes =
         inputs.iter().map(|input| std::fs::metadata(input).map_or(0, |metadata| metadata.len())).sum();
     let bar = progress_bar(bytes, "{bytes} of {total_bytes}");
+
     let mut tasks = JoinSet::new();
     for (bureau, files) in streams {
-        let (client, bar, strict) = (stage.client(stage.member(bureau)?)?, bar.clone(), stage.strict);
+        let client = stage.client(stage.member(bureau)?)?;
+        let bar = bar.clone();
+        let strict = stage.strict;
         tasks.spawn(async move {
             let mut submitted = 0;
             for (stream, rows) in files {
@@ -86,6 +91,7 @@ async fn import_files(
             Ok(submitted)
         });
     }
+
     let imported = join(tasks).await;
     bar.finish_and_clear();
     imported
@@ -104,13 +110,16 @@ async fn import_file(
         let (client, bar, stream) = (client.clone(), bar.clone(), stream.clone());
         move || read(&client, &bar, &stream, rows, strict, sender)
     });
+
     let refused = submit(client, prepared).await;
     let (numbers, read_result) = reading.await.context("the row reader stopped early")??;
+
     for (position, error) in refused? {
         let row = usize::try_from(position).ok().and_then(|position| numbers.get(position));
         let row = row.context("received a result without a matching row")?;
         bar.suspend(|| console::note(format_args!("{stream}: row {row}: {error}")))?;
     }
+
     // Rows that were read before the error are valid, and stay in the ledger.
     read_result?;
     Ok(u64::try_from(numbers.len()).unwrap_or(u64::MAX))
@@ -125,7 +134,9 @@ fn read(
     strict: bool,
     mut sender: mpsc::Sender<Prepared>,
 ) -> anyhow::Result<(Vec<u64>, anyhow::Result<()>)> {
-    let (mut numbers, mut seen) = (Vec::new(), 0);
+    let mut numbers = Vec::new();
+    let mut seen = 0;
+
     while let Some(row) = rows.next() {
         match row {
             Ok(Row { number, mut record, .. }) => {
@@ -139,10 +150,12 @@ fn read(
             Err(IntakeError::Row(error)) if !strict => bar.suspend(|| console::note(&error))?,
             Err(error) => return Ok((numbers, Err(error.into()))),
         }
+
         let now = rows.bytes_read();
         bar.inc(now - seen);
         seen = now;
     }
+
     Ok((numbers, Ok(())))
 }
 
@@ -153,6 +166,7 @@ async fn submit(
 ) -> anyhow::Result<Vec<(u64, muniment_client::Error)>> {
     let options = StreamOptions { skip_refused: true, ..StreamOptions::default() };
     let mut responses = std::pin::pin!(client.submit_stream(records, options));
+
     let mut refused = Vec::new();
     while let Some(response) = responses.next().await {
         let Answered { position, result, .. } = response?;
@@ -160,6 +174,7 @@ async fn submit(
             refused.push((position, error));
         }
     }
+
     Ok(refused)
 }
 
@@ -168,25 +183,31 @@ async fn import_traffic(stage: &mut Stage, seed: u64, until: UnixMillis) -> anyh
     let traffic = traffic(stage.ledger_id(), seed, until);
     let catalogue = traffic.catalogue().map(|submission| submission.record).collect();
     decide_all(stage, catalogue, INDEPENDENT_DECISIONS).await.context("publish the data sets")?;
+
     let applications = traffic.applications().map(|submission| submission.record).collect();
     let applications =
         decide_all(stage, applications, INDEPENDENT_DECISIONS).await.context("apply for data sets")?;
+
     let grants = traffic.grants(&applications).map(|submission| submission.record).collect();
     let grants = decide_all(stage, grants, INDEPENDENT_DECISIONS).await.context("grant data sets")?;
     stage
         .narrator
         .say(format_args!("{} data sets are granted; importing their synthetic traffic", grants.len()))?;
+
     let mut by_bureau: BTreeMap<BureauNumber, Vec<Record>> = BTreeMap::new();
     let decisions = traffic.case_decisions().map(|submission| submission.record).collect();
     let decisions = decide_all(stage, decisions, 1).await.context("issue licences and quotas")?;
     for submission in traffic.accesses(&grants).chain(traffic.cases(&decisions).map(|case| case.submission)) {
         by_bureau.entry(submission.bureau).or_default().push(submission.record);
     }
+
     let records = by_bureau.values().map(Vec::len).sum::<usize>();
     let bar = progress_bar(u64::try_from(records).unwrap_or(u64::MAX), "{pos} of {len} records");
+
     let mut tasks = JoinSet::new();
     for (bureau, records) in by_bureau {
-        let (client, bar) = (stage.client(stage.member(bureau)?)?, bar.clone());
+        let client = stage.client(stage.member(bureau)?)?;
+        let bar = bar.clone();
         tasks.spawn(async move {
             let (mut sender, prepared) = mpsc::channel(READ_AHEAD);
             let count = u64::try_from(records.len()).unwrap_or(u64::MAX);
@@ -200,6 +221,7 @@ async fn import_traffic(stage: &mut Stage, seed: u64, until: UnixMillis) -> anyh
                 }
                 anyhow::Ok(())
             });
+
             for (position, error) in submit(&client, prepared).await? {
                 console::note(format_args!("synthetic traffic: record {position}: {error}"))?;
             }
@@ -207,6 +229,7 @@ async fn import_traffic(stage: &mut Stage, seed: u64, until: UnixMillis) -> anyh
             Ok(count)
         });
     }
+
     let imported = join(tasks).await;
     bar.finish_and_clear();
     imported

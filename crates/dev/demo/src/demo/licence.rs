@@ -190,6 +190,7 @@ struct Explanation {
 async fn explain(client: &Client, leaf: LeafIndex) -> anyhow::Result<Explanation> {
     let record = client.get(RecordName::Leaf(leaf), Freshness::Linearizable).await?;
     let stub = &record.stub;
+
     let mut explanation = Explanation::default();
     explanation.lines.push(format!(
         "rule {} (rules version {}): the authorisation was not in force at the time of use, {}",
@@ -197,12 +198,14 @@ async fn explain(client: &Client, leaf: LeafIndex) -> anyhow::Result<Explanation
         stub.rules,
         format_time(stub.occurred_at.0)
     ));
+
     let cited = match record.record.and_then(|record| record.body) {
         Some(Body::LicenceUsed(used)) => used.authorisation,
         _ => None,
     };
     let cited = LeafIndex(cited.context("it cites no authorisation")?.index);
     let state = client.authorisation(cited, Freshness::Linearizable).await?;
+
     let in_effect = state.versions.iter().rposition(|version| version.effective_ms <= stub.occurred_at.0);
     if let Some(position) = in_effect {
         let version = &state.versions[position];
@@ -217,11 +220,13 @@ async fn explain(client: &Client, leaf: LeafIndex) -> anyhow::Result<Explanation
             until.map_or_else(|| "further notice".to_owned(), format_time)
         ));
     }
+
     if let Some(from) = state.revoked_from_ms {
         let by = revocation(client, cited).await?;
         explanation.revoked = Some((by, UnixMillis(from)));
         explanation.lines.push(format!("revoked by leaf {by}, effective {}", format_time(from)));
     }
+
     Ok(explanation)
 }
 
@@ -231,6 +236,7 @@ async fn revocation(client: &Client, grant: LeafIndex) -> anyhow::Result<LeafInd
     let filter = Some(RecordFilter { kinds, ..RecordFilter::default() });
     let options =
         ListOptions { from: grant, filter, freshness: Freshness::Linearizable, ..ListOptions::default() };
+
     let mut records = std::pin::pin!(client.list(options));
     while let Some(found) = records.try_next().await? {
         if let Some(Body::AuthorisationRevoked(revoked)) = found.record.and_then(|record| record.body)
@@ -239,6 +245,7 @@ async fn revocation(client: &Client, grant: LeafIndex) -> anyhow::Result<LeafInd
             return Ok(found.leaf);
         }
     }
+
     bail!("no leaf revokes it")
 }
 

@@ -60,6 +60,7 @@ async fn appoint(stage: &mut Stage) -> anyhow::Result<()> {
     const PROPOSER: usize = 0;
     const APPROVER: usize = 1;
     const APPOINTED: usize = 2;
+
     let founder = &stage.processes.founding.founders[APPOINTED];
     let body = Body::BureauUpdated(BureauUpdated {
         number: founder.number.0,
@@ -68,6 +69,7 @@ async fn appoint(stage: &mut Stage) -> anyhow::Result<()> {
         level: 2,
         roles: vec![Role::Supervisor.into()],
     });
+
     for (bureau, takes_effect) in [(PROPOSER, false), (APPROVER, true)] {
         let members: Vec<usize> = (0..stage.processes.len()).collect();
         let client = Client::new(&stage.processes.client_options(bureau, &members, "admin"))?;
@@ -75,16 +77,19 @@ async fn appoint(stage: &mut Stage) -> anyhow::Result<()> {
             Record { body: Some(body.clone()), occurred_at: Some(Time::at(now())), ..Record::default() };
         let submitted = client.submit(&client.prepare(record)?, Level::Committed).await?;
         let leaf = submitted.place.context("the response has no leaf index")?.leaf;
+
         let known = client.proposals(Freshness::Linearizable).await?;
         let adopted = known.proposals.iter().any(|proposal| proposal.adopted_leaf_index == Some(leaf.0));
         if adopted != takes_effect {
             bail!("leaf {leaf} took effect: {adopted}, expected: {takes_effect}");
         }
+
         let outcome = if adopted { "in effect" } else { "pending a second approval" };
         let (name, appointed) = (stage.name(bureau), stage.name(APPOINTED));
         stage
             .narrator
             .say(format_args!("leaf {leaf}: {name} votes to make {appointed} a supervisor: {outcome}"))?;
     }
+
     Ok(())
 }

@@ -46,7 +46,8 @@ pub(super) async fn join_and_leave(stage: &mut Stage) -> anyhow::Result<()> {
         Processes::bootstrap(Some(stage.processes.program()), &dir, stage.processes.founding.suite)?;
     (0..processes.len()).try_for_each(|member| processes.start(member))?;
     processes.leader(&[HEFEI, BOZHOU, WUHU], TIMEOUT).await?;
-    let (client, load) = (processes.client(HEFEI, &[HEFEI])?, Arc::new(Load::default()));
+    let client = processes.client(HEFEI, &[HEFEI])?;
+    let load = Arc::new(Load::default());
     let template = stage.record(HEFEI, "system:exchange-gateway", now(), failover::access(HEFEI, 0)?);
     let caller = tokio::spawn(failover::submit_until_stopped(
         client.clone(),
@@ -164,7 +165,9 @@ impl Scene<'_> {
         let all =
             [&["--config", config, "--context", &context, "--deadline", "30"], arguments, &["-o", "json"]]
                 .concat();
-        let (muniment, deadline) = (std::env::current_exe()?, std::time::Instant::now() + TIMEOUT);
+
+        let muniment = std::env::current_exe()?;
+        let deadline = std::time::Instant::now() + TIMEOUT;
         loop {
             match run(&muniment, &self.dir, &all) {
                 Err(error)
@@ -181,8 +184,8 @@ impl Scene<'_> {
     async fn save_receipt(&self, name: &str) -> anyhow::Result<Vec<String>> {
         failover::wait_load(&self.load, ACKS_PER_STEP).await?;
         let header = self.client.statistics(muniment_proto::header::Freshness::Linearizable).await?.header;
-        let receipt =
-            self.client.receipt(LeafIndex(header.map_or(0, |it| it.tree_size.saturating_sub(1)))).await?;
+        let last_leaf = LeafIndex(header.map_or(0, |latest| latest.tree_size.saturating_sub(1)));
+        let receipt = self.client.receipt(last_leaf).await?;
         fs::write(self.receipt_file(name), &receipt.text).context("write a receipt")?;
         let signers = receipt.proven.cosigned.times.iter();
         Ok(signers

@@ -119,6 +119,7 @@ impl Narrator {
         if self.output != Output::Json {
             return Ok(());
         }
+
         let document = json!({
             "ok": self.scenes.iter().chain(&self.ending).all(|report| report.ok),
             "elapsed_ms": millis(self.begun.elapsed()),
@@ -127,6 +128,7 @@ impl Narrator {
             "figures": self.figures,
             "dir": dir,
         });
+
         let text = serde_json::to_string_pretty(&document).context("describe the demo")?;
         Ok(console::result(text)?)
     }

@@ -49,11 +49,13 @@ impl FromStr for Scenes {
             let number = part.trim().parse().ok().filter(|number| (1..=TITLES.len()).contains(number));
             number.ok_or_else(|| format!("invalid scene {part:?}: the scenes are 1 to {}", TITLES.len()))
         };
+
         let mut scenes = Vec::new();
         for part in text.split(',') {
             let (first, last) = part.split_once('-').unwrap_or((part, part));
             scenes.extend(number(first)?..=number(last)?);
         }
+
         if scenes.is_empty() || !scenes.is_sorted_by(|one, next| one < next) {
             return Err("list scenes in ascending order without repeats, such as 1-4 or 5".to_owned());
         }

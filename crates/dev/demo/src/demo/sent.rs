@@ -36,11 +36,13 @@ pub(super) fn any_citations(mapping: &Mapping) -> BTreeMap<String, LeafIndex> {
 fn sent_files(inputs: &[PathBuf], mapping_file: Option<&Path>, ledger_id: LedgerId) -> anyhow::Result<Sent> {
     let mapping = mapping(mapping_file)?;
     let mut sent = Sent { rows: 0, bad_rows: 0, expected: Vec::new() };
+
     for (position, input) in inputs.iter().enumerate() {
         let submitter = importer(position);
         let citations = any_citations(&mapping);
         let rows = Rows::open(input, &mapping, Import::new(ledger_id, submitter, citations, now))?;
         let stream = stream(position);
+
         for row in rows {
             sent.rows += 1;
             match row {
@@ -53,6 +55,7 @@ fn sent_files(inputs: &[PathBuf], mapping_file: Option<&Path>, ledger_id: Ledger
             }
         }
     }
+
     Ok(sent)
 }
 
@@ -66,6 +69,7 @@ fn sent_traffic(seed: u64, until: UnixMillis, ledger_id: LedgerId) -> Sent {
             (key, injected.violation.verdict())
         })
         .collect();
+
     let mut expected = Vec::new();
     for submission in traffic.accesses(&[]) {
         let (Some(Body::AccessExecuted(access)), Some(stream)) =
@@ -73,17 +77,20 @@ fn sent_traffic(seed: u64, until: UnixMillis, ledger_id: LedgerId) -> Sent {
         else {
             continue;
         };
+
         let key = (stream.id, stream.sequence, access.exchange);
         let verdict = injected.get(&key).copied().unwrap_or_default();
         let (stream, sequence, exchange) = key;
         let place = (submission.bureau, stream, sequence);
         expected.push(Expected { position: place, exchange: Some(exchange), verdict: Some(verdict) });
     }
+
     for Case { submission, verdict } in traffic.cases(&[]) {
         let stream = submission.record.stream.unwrap_or_default();
         let place = (submission.bureau, stream.id, stream.sequence);
         expected.push(Expected { position: place, exchange: None, verdict: Some(verdict) });
     }
+
     let rows = u64::try_from(expected.len()).unwrap_or(u64::MAX);
     Sent { rows, bad_rows: 0, expected }
 }

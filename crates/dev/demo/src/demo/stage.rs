@@ -81,6 +81,7 @@ impl Stage {
     pub(super) async fn wait_ready(&self, member: usize) -> anyhow::Result<()> {
         let client = self.client_once(member, member, "client")?;
         let deadline = Instant::now() + TIMEOUT;
+
         loop {
             match client.statistics(Freshness::Linearizable).await {
                 Ok(_) => return Ok(()),
@@ -128,6 +129,7 @@ impl Stage {
         if self.scenario.imported {
             self.figures = Some(self.count().await?);
         }
+
         let deadline = Instant::now() + TIMEOUT;
         loop {
             let mut sizes = Vec::new();
@@ -135,10 +137,12 @@ impl Stage {
                 let status = self.status(member).await?;
                 sizes.push([status.tree_size, status.cosigned_size, status.sync_point_size]);
             }
+
             let first = sizes.first().map(|sizes| sizes[0]);
             if sizes.iter().flatten().all(|size| Some(*size) == first) {
                 break;
             }
+
             if Instant::now() > deadline {
                 bail!(
                     "the members did not converge: their applied, cosigned and recovery point sizes are \
@@ -147,12 +151,14 @@ impl Stage {
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
+
         let client = self.client(0)?;
         let mut agreed = None;
         for found in client.compare_checkpoints().await {
             let checkpoint = found.checkpoint.with_context(|| format!("checkpoint of {}", found.endpoint))?;
             agreed = Some(checkpoint.body);
         }
+
         let body = agreed.context("no member has a checkpoint")?;
         self.narrator.say(format_args!(
             "{} members' checkpoints are consistent; the latest has size {} and root {}",
