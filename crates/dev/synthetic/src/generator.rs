@@ -81,8 +81,8 @@ impl Traffic {
     /// Generates the traffic.
     #[must_use]
     pub fn new(options: Options) -> Self {
-        let (mut random, hours) =
-            (Random::new(options.seed), WorkingHours::before(options.until, SPAN_HOURS));
+        let mut random = Random::new(options.seed);
+        let hours = WorkingHours::before(options.until, SPAN_HOURS);
         let plan = Plan::draw(&options, CITIES.iter().map(|city| city.inhabitants), &mut random);
         let mut reports = reports::draw(&options, &plan, &hours, &mut random);
         let injected = violation::inject(&options, &plan, &mut reports, &mut random);
@@ -129,6 +129,7 @@ impl Traffic {
                 Cited::Unknown => Some(Leaf { index: UNKNOWN_LEAF }),
                 Cited::None => None,
             };
+
             let mut submission = self.submission(report.city, Body::AccessExecuted(access));
             submission.record.actor = Some(Actor { system: self.reporter(report), ..Actor::default() });
             submission.record.occurred_at = Some(Time::at(report.occurred_at));

@@ -227,6 +227,7 @@ impl Draw {
         let length = self.pick(&[0, 1, 1_000, 86_400_000, CLAIMED_TIME_MS]);
         let from_ms = self.time_ms().min(TIME_MS_MAX - length);
         let until_ms = if length == 0 { 0 } else { from_ms + length };
+
         Record {
             schema_version: record::SCHEMA_VERSION,
             ledger_id: LEDGER.0.to_vec(),

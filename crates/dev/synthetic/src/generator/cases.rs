@@ -43,6 +43,7 @@ impl Traffic {
             let entry = CataloguePublished { data_set, provider, title, version: 1, ..Default::default() };
             Body::CataloguePublished(CataloguePublished { share_class: class.into(), ..entry })
         });
+
         let licences = [VALID, EXPIRED, CONSENTING].map(|licence| {
             Body::LicenceIssued(LicenceIssued {
                 licence: licence.to_owned(),
@@ -57,6 +58,7 @@ impl Traffic {
                 consent_required: licence == CONSENTING,
             })
         });
+
         let grants = (0..self.options.violations).map(|_| {
             Body::AuthorisationGranted(AuthorisationGranted {
                 grantor: PROVIDER.to_owned(),
@@ -67,6 +69,7 @@ impl Traffic {
                 ..AuthorisationGranted::default()
             })
         });
+
         entries.into_iter().chain(licences).chain(grants).map(|body| self.submission(0, body))
     }
 
@@ -93,6 +96,7 @@ impl Traffic {
             change(&mut submission.record);
             submission
         };
+
         let read = |[provider, consumer, data_set]: [&str; 3], rows| {
             let [provider, consumer, data_set] = [provider, consumer, data_set].map(str::to_owned);
             let side = Side::Provider.into();
@@ -108,9 +112,11 @@ impl Traffic {
             // It occurred before its grant is recorded.
             fact(Body::AccessExecuted(access), &|record| record.historic = true)
         };
+
         let used = |licence: &str, consent_digest: &[u8]| {
             let [licence, issuer, relying] = [licence, ISSUER, CONSUMER].map(str::to_owned);
-            let (mode, consent_digest) = (LicenceUse::Shown.into(), consent_digest.to_vec());
+            let mode = LicenceUse::Shown.into();
+            let consent_digest = consent_digest.to_vec();
             Body::LicenceUsed(LicenceUsed {
                 licence,
                 issuer,
@@ -120,6 +126,7 @@ impl Traffic {
                 ..Default::default()
             })
         };
+
         let earlier = |minutes: u64| {
             let time = Time::at(UnixMillis(self.options.until.0.saturating_sub(minutes * MINUTE_MS)));
             fact(used(VALID, &[]), &|record| record.occurred_at = Some(time))
@@ -127,6 +134,7 @@ impl Traffic {
         let unbound = |record: &mut Record| record.actor.get_or_insert_default().certificate = vec![3; 32];
         let hidden =
             |record: &mut Record| (record.visibility, record.supervisor) = (Visibility::Hidden.into(), 1);
+
         [
             (read([PROVIDER, CONSUMER, NOT_SHARED], 1), Some(Flag::A10)),
             (read([PROVIDER, CONSUMER, SHARED], QUOTA_ROWS - 1), None),

@@ -105,6 +105,7 @@ impl Plan {
                 DataSet { code, provider, rank }
             })
             .collect();
+
         let mut grants = Vec::new();
         for (data_set, set) in data_sets.iter().enumerate() {
             let mut consumers = vec![set.provider];
@@ -120,6 +121,7 @@ impl Plan {
                 }
             }
         }
+
         let in_force = grants.len();
         let lapsed = Period {
             from_ms: VALID_FROM_MS,
@@ -133,6 +135,7 @@ impl Plan {
             }
             grants.push(Grant { data_set, consumer, valid: lapsed });
         }
+
         Self { data_sets, grants, in_force }
     }
 

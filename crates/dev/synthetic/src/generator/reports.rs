@@ -43,7 +43,7 @@ pub(super) struct Report {
 /// Draws the reports, sorted by time.
 pub(super) fn draw(options: &Options, plan: &Plan, hours: &WorkingHours, random: &mut Random) -> Vec<Report> {
     let by_rank = popularity(plan);
-    let exchanges = (0..options.exchanges).map(|_| exchange(plan, &by_rank, |it| hours.draw(it), random));
+    let exchanges = (0..options.exchanges).map(|_| exchange(plan, &by_rank, |rng| hours.draw(rng), random));
     let mut reports: Vec<Report> = exchanges.flatten().collect();
     reports.sort_by(|a, b| (a.occurred_at, &a.exchange).cmp(&(b.occurred_at, &b.exchange)));
     reports
@@ -68,6 +68,7 @@ pub(super) fn exchange(
     let grant = grants[random.index(grants.len())];
     let requested_at = time(random);
     let consumer = plan.grants[grant].consumer;
+
     let request = Report {
         city: consumer.city,
         sequence: 0,
@@ -81,12 +82,14 @@ pub(super) fn exchange(
         rows: 1 + random.below(40),
         request_bytes: 300 + random.below(1_700),
     };
+
     let response = Report {
         city: plan.data_sets[data_set].provider.city,
         side: Side::Provider,
         occurred_at: UnixMillis(requested_at.0 + 5 + random.below(200)),
         ..request.clone()
     };
+
     [request, response]
 }
 

@@ -62,17 +62,21 @@ impl Sample {
         if cities.first() != Some(&0) {
             return None;
         }
+
         let mut bureaus = vec![BureauNumber(1); CITIES.len()];
         for (city, number) in cities.iter().zip(1..) {
             bureaus[*city] = BureauNumber(number);
         }
+
         let small = Options::small(1, ledger_id, u32::try_from(cities.len()).ok()?, until);
         let options = Options { exchanges: 2_400, violations: 9, ..small };
         let mut random = Random::new(options.seed);
         let weights = (0..CITIES.len()).map(|city| u64::from(cities.contains(&city)));
         let plan = Plan::draw(&options, weights, &mut random);
+
         let traffic = Traffic { options, plan, reports: Vec::new(), injected: Vec::new(), bureaus };
         let mut sample = Self { traffic, cities, details: Vec::new(), omissions: Vec::new() };
+
         let (reports, omissions) = Month::draw(&sample.traffic, sample.second_city(), random);
         (sample.traffic.reports, sample.details) = reports.into_iter().unzip();
         sample.omissions = omissions.into_iter().chain(sample.claimed_omissions()).collect();
@@ -101,29 +105,36 @@ impl Sample {
     ) -> Result<(), E> {
         let traffic = &self.traffic;
         let early = |submission| self.days_ago(SET_UP_DAYS, submission);
+
         submit(self.party_lists().map(early).collect()).await?;
         submit(self.catalogue().map(early).collect()).await?;
         let applications = submit(traffic.applications().map(early).collect()).await?;
         let grants = submit(traffic.grants(&applications).map(early).collect()).await?;
         let decisions = submit(traffic.case_decisions().map(early).collect()).await?;
+
         let story = |submission| tagged(keys, submission, &[stories::PERSON]);
         let granted = submit(self.story_decisions().into_iter().map(story).collect())
             .await?
             .last()
             .map(|leaf| Leaf { index: leaf.0 });
+
         let accesses = traffic.accesses(&grants).zip(&self.details);
         let accesses =
             submit(accesses.map(|(access, detail)| detail.added_to(access, keys)).collect()).await?;
         submit(self.corrections(&accesses).collect()).await?;
         submit(self.cases(&decisions).flat_map(with_consumer_side).collect()).await?;
+
         let reviewed = submit(self.review_decisions()).await?.last().map(|leaf| Leaf { index: leaf.0 });
-        let disputed =
-            self.disputed_uses(reviewed).into_iter().map(|it| tagged(keys, it, &[findings::PERSON]));
+        let disputed = self.disputed_uses(reviewed).into_iter();
+        let disputed = disputed.map(|submission| tagged(keys, submission, &[findings::PERSON]));
         let disputed = submit(disputed.collect()).await?;
         submit(self.amends(reviewed, disputed.last())).await?;
-        let uses = stories::USED.map(|day| self.story_uses(granted, day).map(|it| self.days_ago(day, it)));
+
+        let uses = stories::USED
+            .map(|day| self.story_uses(granted, day).map(|submission| self.days_ago(day, submission)));
         submit(uses.into_iter().flatten().map(story).collect()).await?;
         submit(self.story_revocations(granted)).await?;
+
         // A revocation takes effect no earlier than the ledger accepts it.
         let later = Some(Time::at(now()));
         let mut misuses = self.story_uses(granted, 0);
@@ -131,6 +142,7 @@ impl Sample {
             misuse.record.occurred_at = later;
         }
         let misuses = submit(misuses.map(story).into()).await?;
+
         let cases = submit(self.opened_cases(&disputed, misuses[1], now())).await?;
         submit(self.replies(&disputed, &cases, now())).await?;
         submit(vec![self.closing(cases[0], now())]).await?;
@@ -171,6 +183,7 @@ impl Sample {
                 value: report.rows.to_string(),
                 reason: "The gateway counted a retried request twice".to_owned(),
             };
+
             let time = UnixMillis(report.occurred_at.0 + DAY_MS).min(self.traffic.options.until);
             let mut submission = self.traffic.submission(report.city, Body::Corrected(corrected));
             submission.record.actor =

@@ -78,11 +78,13 @@ pub(super) fn inject(
     random: &mut Random,
 ) -> Vec<Injected> {
     let targets = draw_targets(options, reports, random);
+
     let mut marked = Vec::with_capacity(reports.len());
     let mut next_sequence = BTreeMap::new();
     let mut injected = Vec::new();
     let lapsed = plan.grants.len() - plan.in_force;
     let mut lapsed_used = 0;
+
     for (position, mut report) in std::mem::take(reports).into_iter().enumerate() {
         let violation = targets.get(&position).copied();
         let sequence: &mut u64 = next_sequence.entry(report.city).or_default();
@@ -91,6 +93,7 @@ pub(super) fn inject(
         }
         report.sequence = *sequence;
         *sequence += 1;
+
         // The first two violations add a second access beside a valid one.
         let second = match violation {
             Some(Violation::StreamReuse) => {
@@ -112,6 +115,7 @@ pub(super) fn inject(
             }
             None => None,
         };
+
         let culprit = second.as_ref().unwrap_or(&report);
         injected.extend(violation.map(|violation| Injected {
             violation,
@@ -119,9 +123,11 @@ pub(super) fn inject(
             sequence: culprit.sequence,
             exchange: culprit.exchange.clone(),
         }));
+
         marked.push(report);
         marked.extend(second);
     }
+
     *reports = marked;
     injected
 }

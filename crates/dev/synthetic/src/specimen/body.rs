@@ -32,6 +32,7 @@ impl Draw {
             .map(|code| Item { code, name: self.text(0, 256), sensitivity: self.number(0, 4) })
             .collect();
         items.truncate(40);
+
         CataloguePublished {
             data_set: self.identifier(),
             provider: self.identifier(),

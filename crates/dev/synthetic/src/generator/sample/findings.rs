@@ -30,6 +30,7 @@ impl Sample {
             version: 1,
             ..CataloguePublished::default()
         };
+
         let grants =
             [self.terms("pilot-study", 10, 0), self.terms(PURPOSE, 300, 100)].map(Body::AuthorisationGranted);
         let bodies = std::iter::once(Body::CataloguePublished(entry)).chain(grants);
@@ -72,8 +73,10 @@ impl Sample {
             };
             self.reported(city, day, Body::AccessExecuted(access))
         };
+
         let (uncited, refused) =
             ((PURPOSE, None, Outcome::Succeeded), ("marketing", grant, Outcome::Refused));
+
         let mut all: Vec<_> = CLAIMED.map(|day| report(0, Side::Provider, day, uncited)).into();
         all.extend([report(0, Side::Provider, 7, refused), report(consumer, Side::Consumer, 7, refused)]);
         all.extend(third.map(|city| report(city, Side::Consumer, 5, uncited)));
@@ -87,12 +90,14 @@ impl Sample {
         let [field, value, reason] = ["purpose", PURPOSE, "A typing error"].map(str::to_owned);
         let corrected =
             Corrected { target: mistyped.map(|leaf| Leaf { index: leaf.0 }), field, value, reason };
+
         let amended = AuthorisationAmended {
             authorisation: grant,
             effective_ms: self.traffic.options.until.0,
             terms: Some(self.terms(PURPOSE, 300, 500)),
             reason: "More households are reviewed".to_owned(),
         };
+
         vec![
             self.reported(self.second_city(), 3, Body::Corrected(corrected)),
             self.traffic.submission(0, Body::AuthorisationAmended(amended)),

@@ -34,6 +34,7 @@ impl Sample {
             ),
             (misuse, FindingType::OutsideGrant, 0, "Data was used after the grant had been revoked"),
         ];
+
         let open = |(leaf, kind, within_ms, text): (LeafIndex, _, u64, &str)| {
             let ground =
                 CaseGround { bureau, kind, answer_by: UnixMillis(now.0 + within_ms), text: text.to_owned() };
@@ -65,6 +66,7 @@ impl Sample {
                 "A clerk chose the wrong purpose, and was refused",
             ),
         ];
+
         let reply = |(target, answer, kind, text): (_, _, _, &str)| {
             let note = ReplyNote { answer, is_for_all: false, kind, text: text.to_owned() };
             self.by_staff(self.second_city(), note.about(target), now)

@@ -105,6 +105,7 @@ impl<'a> Month<'a> {
         month.add_history();
         month.add_late();
         month.add_current();
+
         let Self { mut reports, omissions, .. } = month;
         reports.sort_by_key(|(report, _)| report.occurred_at);
         let mut next = BTreeMap::new();
@@ -113,6 +114,7 @@ impl<'a> Month<'a> {
             (report.sequence, *sequence) = (*sequence, *sequence + 1);
         }
         reports.retain(|(_, detail)| !detail.is_lost);
+
         (reports, omissions)
     }
 
@@ -121,6 +123,7 @@ impl<'a> Month<'a> {
         let hours = WorkingHours::before(self.ago(2 * CURRENT_SPAN_MS), DAYS * 24);
         let mut times: Vec<UnixMillis> = (0..count).map(|_| hours.draw(&mut self.random)).collect();
         times.sort_unstable();
+
         let mut faults = BTreeMap::new();
         for (fault, number) in FAULTS {
             let wanted = faults.len() + number;
@@ -129,14 +132,16 @@ impl<'a> Month<'a> {
                 faults.entry(self.random.below(count).min(self.random.below(count))).or_insert(fault);
             }
         }
+
         for (position, time) in (0..).zip(times) {
             let sides = self.exchange(time);
             if let Some(fault) = faults.get(&position) {
                 self.add_faulty(sides, *fault);
                 continue;
             }
-            let (careless, improved) =
-                (self.careless, (OMITTED_AT_START - OMITTED_AT_END) * position / count);
+
+            let careless = self.careless;
+            let improved = (OMITTED_AT_START - OMITTED_AT_END) * position / count;
             let rate = |city| if city == careless { OMITTED_AT_START - improved } else { OMITTED_BY_OTHERS };
             let omitted = sides.iter().position(|(report, _)| self.random.below(1_000) < rate(report.city));
             self.add(sides, omitted);
@@ -197,6 +202,7 @@ impl<'a> Month<'a> {
                     bureau,
                 });
             }
+
             if !is_lost || self.omissions.len().is_multiple_of(10) {
                 self.reports.push((report, Detail { is_lost, ..detail }));
             }
@@ -206,6 +212,7 @@ impl<'a> Month<'a> {
     fn add_faulty(&mut self, mut sides: Sides, fault: Fault) {
         let Traffic { options, plan, .. } = self.traffic;
         let [(request, stated), (response, _)] = &mut sides;
+
         match fault {
             Fault::Misuse(violation) => {
                 if violation == Violation::Expired {
@@ -214,6 +221,7 @@ impl<'a> Month<'a> {
                 } else {
                     apply_violation(violation, options, plan, request, &mut self.random);
                 }
+
                 request.city = request.consumer.city;
                 let city = plan.data_sets[request.data_set].provider.city;
                 *response = Report {
@@ -236,6 +244,7 @@ impl<'a> Month<'a> {
                 }
             }
         }
+
         self.add(sides, None);
     }
 }

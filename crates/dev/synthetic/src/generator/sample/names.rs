@@ -29,7 +29,8 @@ impl Sample {
         let sets = &self.traffic.plan.data_sets;
         sets.iter().enumerate().map(|(rank, set)| {
             let earlier = sets[..rank].iter().filter(|other| other.provider == set.provider).count();
-            let (city, matter) = (set.provider.city, set.provider.matter().replace('-', " "));
+            let city = set.provider.city;
+            let matter = set.provider.matter().replace('-', " ");
             let mut entry = set.entry();
             if let Some(series) = SERIES.get(earlier) {
                 entry.title = format!("{} {matter} {series}", CITIES[city].name);
@@ -47,12 +48,14 @@ impl Sample {
             (0, cases::CONSUMER, "Housing Fund"),
             (0, cases::THIRD_PARTY, "Mortgage Bank"),
         ];
-        let scripted =
-            scripted.into_iter().filter(|it| it.0 == city).map(|it| (it.1.to_owned(), it.2.to_owned()));
+        let scripted = scripted.into_iter().filter(|(home, ..)| *home == city);
+        let scripted = scripted.map(|(_, code, title)| (code.to_owned(), title.to_owned()));
+
         let departments = DEPARTMENTS.iter().enumerate().map(|(number, (name, _))| {
             let title = format!("{} Department", capitalised(name.trim_end_matches(" bureau")));
             (Department { city, number }.identifier(), title)
         });
+
         let word = |(code, title)| Word { code, label: format!("{} {title}", CITIES[city].name) };
         let mut words: Vec<Word> = scripted.chain(departments).map(word).collect();
         words.sort_by(|one, other| one.code.cmp(&other.code));

@@ -25,6 +25,7 @@ impl Sample {
     pub(super) fn story_decisions(&self) -> Vec<Submission> {
         let from_ms = self.traffic.options.until.0.saturating_sub(DAYS * DAY_MS);
         let valid = Some(Period { from_ms, to_ms: from_ms + 365 * DAY_MS });
+
         let entry = CataloguePublished {
             data_set: DATA_SET.to_owned(),
             provider: PROVIDER.to_owned(),
@@ -34,6 +35,7 @@ impl Sample {
             version: 1,
             ..CataloguePublished::default()
         };
+
         let licence = LicenceIssued {
             licence: LICENCE.to_owned(),
             r#type: "food-business".to_owned(),
@@ -43,6 +45,7 @@ impl Sample {
             digest: vec![6; 32],
             consent_required: false,
         };
+
         let grant = AuthorisationGranted {
             grantor: PROVIDER.to_owned(),
             grantee: CONSUMER.to_owned(),
@@ -52,6 +55,7 @@ impl Sample {
             valid,
             ..AuthorisationGranted::default()
         };
+
         [Body::CataloguePublished(entry), Body::LicenceIssued(licence), Body::AuthorisationGranted(grant)]
             .map(|body| self.days_ago(DAYS, self.traffic.submission(0, body)))
             .into()
@@ -74,6 +78,7 @@ impl Sample {
                 ..AccessExecuted::default()
             })
         };
+
         let used = Body::LicenceUsed(LicenceUsed {
             licence: LICENCE.to_owned(),
             issuer: ISSUER.to_owned(),
@@ -81,12 +86,14 @@ impl Sample {
             mode: LicenceUse::Fetched.into(),
             ..LicenceUsed::default()
         });
+
         let (sent, received) = (40 + day, if day == USED[3] { 12 } else { 40 + day });
         let reports = [
             (0, PROVIDER, access(Side::Provider, sent)),
             (self.second_city(), CONSUMER, access(Side::Consumer, received)),
             (self.second_city(), CONSUMER, used),
         ];
+
         reports.map(|(city, system, body)| {
             let mut submission = self.traffic.submission(city, body);
             submission.record.actor = Some(Actor { system: system.to_owned(), ..Actor::default() });
