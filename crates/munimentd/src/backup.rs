@@ -11,7 +11,7 @@ use muniment_core::trust::TrustFile;
 use muniment_core::verify::verify_checkpoint;
 use muniment_replica::{Backup, BackupCheck, Sizes, has_been_used};
 use muniment_storage::{FileDisk, Identity, SEGMENT_BYTES};
-use serde_json::json;
+use serde::Serialize;
 use x509_parser::time::ASN1Time;
 
 use crate::cli::ConfigArguments;
@@ -99,6 +99,13 @@ pub(crate) fn run(command: &Command, output: Output) -> anyhow::Result<ExitCode>
     Ok(ExitCode::SUCCESS)
 }
 
+#[derive(Serialize)]
+struct CreateOutput {
+    leaves: u64,
+    copied_bytes: u64,
+    bytes: u64,
+}
+
 fn create(dir: &Path, given: &ConfigArguments) -> anyhow::Result<Outcome> {
     let files = LinkFiles::of_backup(&LinkConfig::of_backup(&given.layers()?)?)?;
 
@@ -115,7 +122,7 @@ fn create(dir: &Path, given: &ConfigArguments) -> anyhow::Result<Outcome> {
         size(copied),
         size(backup.bytes())
     );
-    Ok(Outcome { text, json: json!({ "leaves": leaves.0, "copied_bytes": copied, "bytes": backup.bytes() }) })
+    Ok(Outcome::new(text, CreateOutput { leaves: leaves.0, copied_bytes: copied, bytes: backup.bytes() }))
 }
 
 fn read_trust(file: &Path) -> anyhow::Result<TrustFile> {
@@ -151,6 +158,22 @@ fn check_trust(backup: &Backup, trust: &TrustFile) -> anyhow::Result<()> {
     Ok(())
 }
 
+#[derive(Serialize)]
+struct VerifyOutput<'a> {
+    intact: bool,
+    findings: Vec<fsck::FindingOutput<'a>>,
+    later_backup_unfinished: bool,
+    origin: Option<&'a str>,
+    ledger_id: Option<String>,
+    leaves: Option<u64>,
+    root: Option<String>,
+    created_at_ms: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    part: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    checked_leaves: Option<u64>,
+}
+
 fn verify(arguments: &VerifyArguments, output: Output) -> anyhow::Result<ExitCode> {
     let trust = read_trust(&arguments.trust)
         .with_context(|| format!("cannot read the trust file {}", arguments.trust.display()))?;
@@ -172,21 +195,18 @@ fn verify(arguments: &VerifyArguments, output: Output) -> anyhow::Result<ExitCod
     let is_interrupted = !report.notes.is_empty();
     if arguments.json || output.is_json() {
         let body = backup.as_ref().map(|backup| &backup.checkpoint().body);
-        let mut value = json!({
-            "intact": report.is_sound(),
-            "findings": report.findings.iter().map(fsck::finding_json).collect::<Vec<_>>(),
-            "later_backup_unfinished": is_interrupted,
-            "origin": body.map(|body| &body.origin),
-            "ledger_id": ledger_id.map(|id| id.to_string()),
-            "leaves": body.map(|body| body.size.0),
-            "root": body.map(|body| body.root.to_string()),
-            "created_at_ms": backup.as_ref().map(|backup| backup.created_at().0),
-        });
-        if let Some(part) = part {
-            value["part"] = json!(part.to_string());
-            value["checked_leaves"] = json!(report.counts.leaves);
-        }
-
+        let value = serde_json::to_value(VerifyOutput {
+            intact: report.is_sound(),
+            findings: report.findings.iter().map(fsck::finding_output).collect(),
+            later_backup_unfinished: is_interrupted,
+            origin: body.map(|body| body.origin.as_str()),
+            ledger_id: ledger_id.map(|id| id.to_string()),
+            leaves: body.map(|body| body.size.0),
+            root: body.map(|body| body.root.to_string()),
+            created_at_ms: backup.as_ref().map(|backup| backup.created_at().0),
+            part: part.map(|part| part.to_string()),
+            checked_leaves: part.map(|_| report.counts.leaves),
+        })?;
         print_line(&format!("{value:#}"))?;
     } else {
         report.findings.iter().try_for_each(|finding| print_line(&format!("damaged: {finding}")))?;
@@ -219,6 +239,13 @@ fn summary(backup: &Backup) -> String {
     format!("{leaves} leaves of {origin}, ledger ID {id}, backed up {time} (this time is not signed)")
 }
 
+#[derive(Serialize)]
+struct RestoreOutput {
+    restored: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    leaves: Option<u64>,
+}
+
 fn restore(
     RestoreArguments { dir, given, replica, if_needed }: &RestoreArguments,
 ) -> anyhow::Result<Outcome> {
@@ -243,7 +270,7 @@ fn restore(
     access::check_owner(&data)?;
     if *if_needed && has_been_used(&data) {
         let text = format!("{} has been used, and is left as it is", data.display());
-        return Ok(Outcome::with_message(text, json!({ "restored": false })));
+        return Ok(Outcome::with_message(text, RestoreOutput { restored: false, leaves: None }));
     }
 
     ensure!(
@@ -261,5 +288,6 @@ fn restore(
         false => "the member votes once all others have responded and it has caught up",
     };
     let text = format!("restored {}\nStart the node on {}: {next}.", summary(&backup), data.display());
-    Ok(Outcome::with_message(text, json!({ "restored": true, "leaves": backup.checkpoint().body.size.0 })))
+    let leaves = Some(backup.checkpoint().body.size.0);
+    Ok(Outcome::with_message(text, RestoreOutput { restored: true, leaves }))
 }

@@ -5,7 +5,6 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, ensure};
 use clap::Args;
-use serde_json::json;
 
 use crate::output::Outcome;
 use crate::ticket::Ticket;
@@ -32,7 +31,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<Outcome> {
     ticket.spend(claim)?;
     let message = arguments.run_init(&["--first", "--granted-claim", claim])?;
 
-    Ok(Outcome::with_message(message, json!({})))
+    Ok(Outcome::with_message(message, ()))
 }
 
 impl Arguments {

@@ -12,7 +12,6 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
 use muniment_raft::{Handle, SystemEnvironment};
-use serde_json::json;
 
 use crate::access;
 use crate::output::Outcome;
@@ -37,7 +36,7 @@ pub(crate) fn run(data: &Path) -> anyhow::Result<Outcome> {
     );
 
     let message = "the disk is confirmed for this start: the member goes on as soon as it reaches a majority";
-    Ok(Outcome::with_message(message.to_owned(), json!({})))
+    Ok(Outcome::with_message(message.to_owned(), ()))
 }
 
 /// Returns whether the member accepts in time. Asks again if a member that was just starting discards the request.

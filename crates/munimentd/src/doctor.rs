@@ -10,7 +10,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::cli::ConfigArguments;
 use crate::config::Layers;
@@ -76,6 +76,12 @@ impl Checks {
     }
 }
 
+#[derive(Serialize)]
+struct DoctorOutput<'a> {
+    problems: usize,
+    checks: &'a [Check],
+}
+
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let mut checks = Checks::default();
     let now = setup::issue::now();
@@ -99,15 +105,16 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     }
     let pages = member::check(address, identity(&layers).as_deref(), now, &mut checks);
 
-    let json = json!({"problems": checks.problems(), "checks": checks.0});
+    let outcome =
+        Outcome::new(checks.text(), DoctorOutput { problems: checks.problems(), checks: &checks.0 });
     if let Some(file) = &arguments.bundle {
         setup::write(
             &std::path::absolute(file)?,
-            format!("{:#}\n", bundle(json.clone(), &layers, pages, now)),
+            format!("{:#}\n", bundle(outcome.json.clone(), &layers, pages, now)),
         )?;
     }
 
-    arguments.output.print(Outcome { text: checks.text(), json })?;
+    arguments.output.print(outcome)?;
     Ok(if checks.problems() == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
@@ -137,7 +144,7 @@ fn bundle(mut results: Value, layers: &Layers, pages: Option<Pages>, now: i64) -
     results["version"] = env!("MUNIMENT_BUILD_VERSION").into();
     results["created_at"] = now.into();
     for (key, value) in layers.values() {
-        results["settings"][key.name] = json!(value.map(|(value, _)| value));
+        results["settings"][key.name] = Value::from(value.map(|(value, _)| value.as_str()));
     }
     if let Some(Pages { readiness, metrics }) = pages {
         results["readiness"] = readiness.lines().collect();

@@ -18,7 +18,6 @@ use muniment_core::roster::Roster;
 use muniment_core::trust::TrustFile;
 use muniment_core::{BureauNumber, NodeId, RulesVersion, Suite};
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 
 use crate::output::Outcome;
 use crate::ticket::Ticket;
@@ -130,6 +129,13 @@ pub(crate) fn suite(name: &str) -> Result<Suite, String> {
     Suite::from_name(name).ok_or_else(|| format!("{name:?} is not blake3, sha256 or sm3"))
 }
 
+#[derive(Serialize)]
+struct KeysOutput {
+    founder_file: String,
+    join_request: String,
+    fingerprint: String,
+}
+
 /// What an operator needs to know about a node's new keys.
 pub(crate) struct NewKeys {
     pub(crate) fingerprint: String,
@@ -140,11 +146,11 @@ pub(crate) struct NewKeys {
 impl NewKeys {
     /// The result of a command that wrote the keys to `dir`.
     pub(crate) fn outcome(self, dir: &Path) -> Outcome {
-        let fields = json!({
-            "founder_file": dir.join(FOUNDER_FILE).to_string_lossy(),
-            "join_request": dir.join(JOIN_REQUEST).to_string_lossy(),
-            "fingerprint": self.fingerprint,
-        });
+        let fields = KeysOutput {
+            founder_file: dir.join(FOUNDER_FILE).display().to_string(),
+            join_request: dir.join(JOIN_REQUEST).display().to_string(),
+            fingerprint: self.fingerprint,
+        };
         Outcome::with_message(self.remark.unwrap_or_default(), fields)
     }
 }

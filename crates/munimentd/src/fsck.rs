@@ -9,7 +9,7 @@ use clap::Args;
 use muniment_storage::FileDisk;
 use muniment_storage::disk::Disk;
 use muniment_storage::fsck::{Finding, Report, check_leaves, fsck};
-use serde_json::json;
+use serde::Serialize;
 
 use crate::output::Output;
 
@@ -78,21 +78,41 @@ fn print_text(report: &Report) -> io::Result<()> {
     )
 }
 
-pub(crate) fn finding_json(Finding { file, offset, length, what }: &Finding) -> serde_json::Value {
-    json!({ "file": file, "offset": offset, "length": length, "what": what })
+#[derive(Serialize)]
+pub(crate) struct FindingOutput<'a> {
+    file: &'a str,
+    offset: u64,
+    length: u64,
+    what: &'a str,
+}
+
+pub(crate) fn finding_output(Finding { file, offset, length, what }: &Finding) -> FindingOutput<'_> {
+    FindingOutput { file, offset: *offset, length: *length, what }
+}
+
+#[derive(Serialize)]
+struct ReportOutput<'a> {
+    sound: bool,
+    findings: Vec<FindingOutput<'a>>,
+    notes: &'a [String],
+    leaves: u64,
+    admissions: u64,
+    nodes: u64,
+    checkpoints: u64,
+    log_frames: u64,
 }
 
 fn print_json(report: &Report) -> io::Result<()> {
     let counts = &report.counts;
-    let value = json!({
-        "sound": report.is_sound(),
-        "findings": report.findings.iter().map(finding_json).collect::<Vec<_>>(),
-        "notes": report.notes,
-        "leaves": counts.leaves,
-        "admissions": counts.admissions,
-        "nodes": counts.nodes,
-        "checkpoints": counts.checkpoints,
-        "log_frames": counts.log_frames,
-    });
+    let value = serde_json::to_value(ReportOutput {
+        sound: report.is_sound(),
+        findings: report.findings.iter().map(finding_output).collect(),
+        notes: &report.notes,
+        leaves: counts.leaves,
+        admissions: counts.admissions,
+        nodes: counts.nodes,
+        checkpoints: counts.checkpoints,
+        log_frames: counts.log_frames,
+    })?;
     writeln!(io::stdout().lock(), "{value:#}")
 }

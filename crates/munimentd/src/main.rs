@@ -32,11 +32,12 @@ mod shell;
 mod ticket;
 mod used_keys;
 
+use std::collections::BTreeMap;
 use std::io::{self, Write as _};
 use std::process::ExitCode;
 
 use clap::Parser as _;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::{Cli, Command, ConfigArguments, ConfigCommand};
 use crate::output::Outcome;
@@ -58,6 +59,16 @@ fn main() -> ExitCode {
     })
 }
 
+#[derive(Serialize)]
+struct FoundingOutput {
+    ledger_id: String,
+}
+
+#[derive(Serialize)]
+struct InitOutput {
+    data: String,
+}
+
 fn run(command: Command) -> anyhow::Result<ExitCode> {
     match command {
         Command::Fsck(arguments) => return Ok(fsck::run(&arguments)),
@@ -70,7 +81,7 @@ fn run(command: Command) -> anyhow::Result<ExitCode> {
         }
         Command::Founding { arguments, output } => {
             let ledger_id = founding::assemble(&arguments)?;
-            output.print(Outcome { json: json!({ "ledger_id": ledger_id }), text: ledger_id })
+            output.print(Outcome::new(ledger_id.clone(), FoundingOutput { ledger_id }))
         }
         Command::Init { given, arguments, output } => {
             let config = given.config()?;
@@ -80,7 +91,8 @@ fn run(command: Command) -> anyhow::Result<ExitCode> {
 
             let message = init::run(&config, &arguments)?.unwrap_or_default();
             let message = if arguments.print_claim { init::claim(&config)? } else { message };
-            output.print(Outcome::with_message(message, json!({ "data": config.data.to_string_lossy() })))
+            let fields = InitOutput { data: config.data.display().to_string() };
+            output.print(Outcome::with_message(message, fields))
         }
         Command::Bootstrap { arguments, output } => output.print(bootstrap::run(&arguments)?),
         Command::Serve(given) => serve::run(&given.config()?, given),
@@ -107,6 +119,13 @@ fn describe(error: &anyhow::Error) -> String {
     })
 }
 
+#[derive(Serialize)]
+struct CheckOutput {
+    valid: bool,
+    user: Option<u32>,
+    warnings: Vec<String>,
+}
+
 fn check_config(given: &ConfigArguments, is_replica: bool) -> anyhow::Result<Outcome> {
     let (user, warnings) = if is_replica {
         let config = given.replica_config()?;
@@ -115,21 +134,29 @@ fn check_config(given: &ConfigArguments, is_replica: bool) -> anyhow::Result<Out
         let config = given.config()?;
         (access::become_owner(&config.data)?, given.check(&config, &[])?.1)
     };
-    let json = json!({ "valid": true, "user": user, "warnings": warnings });
+
     let condition = user.map(|user| format!(" if user {user} runs the member")).unwrap_or_default();
-    let text = [warnings, vec![format!("the configuration is valid{condition}")]].concat().join("\n");
-    Ok(Outcome { text, json })
+    let text = [warnings.clone(), vec![format!("the configuration is valid{condition}")]].concat().join("\n");
+    Ok(Outcome::new(text, CheckOutput { valid: true, user, warnings }))
+}
+
+#[derive(Serialize)]
+struct SettingOutput {
+    value: String,
+    origin: String,
 }
 
 fn show_config(given: &ConfigArguments, with_origin: bool) -> anyhow::Result<Outcome> {
-    let (mut lines, mut json) = (Vec::new(), json!({}));
+    let mut lines = Vec::new();
+    let mut settings = BTreeMap::new();
     for (key, value) in given.layers()?.values() {
         let Some((value, origin)) = value else { continue };
         let comment = if with_origin { format!("    # {origin}") } else { String::new() };
         lines.push(format!("{} = {value}{comment}", key.name));
-        json[key.name] = json!({ "value": value, "origin": origin.to_string() });
+        settings.insert(key.name, SettingOutput { value: value.clone(), origin: origin.to_string() });
     }
-    Ok(Outcome { text: lines.join("\n"), json })
+
+    Ok(Outcome::new(lines.join("\n"), settings))
 }
 
 fn print_line(text: &str) -> anyhow::Result<()> {

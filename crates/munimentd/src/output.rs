@@ -1,7 +1,8 @@
 //! Prints a command's result as text or as JSON.
 
 use clap::{Args, ValueEnum};
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 
 use crate::print_line;
 
@@ -26,10 +27,17 @@ pub(crate) struct Outcome {
 }
 
 impl Outcome {
+    /// A result whose JSON has `fields`, sorted by name.
+    pub(crate) fn new(text: String, fields: impl Serialize) -> Self {
+        Self { text, json: serde_json::to_value(fields).expect("the keys are strings") }
+    }
+
     /// A result whose text tells the operator what to do next. The JSON adds it to `fields` as `message`.
-    pub(crate) fn with_message(text: String, mut fields: Value) -> Self {
-        fields["message"] = json!(text);
-        Self { text, json: fields }
+    /// Pass `()` if there are no other fields.
+    pub(crate) fn with_message(text: String, fields: impl Serialize) -> Self {
+        let mut outcome = Self::new(text, fields);
+        outcome.json["message"] = Value::from(outcome.text.as_str());
+        outcome
     }
 }
 

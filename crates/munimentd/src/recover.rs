@@ -19,7 +19,7 @@ use clap::Args;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::roster::Roster;
 use muniment_raft::{Environment as _, SystemEnvironment};
-use serde_json::json;
+use serde::Serialize;
 
 use crate::founding::{self, TRUST_FILE};
 use crate::output::{Outcome, Output};
@@ -53,6 +53,11 @@ pub(crate) struct Arguments {
     output: Output,
 }
 
+#[derive(Serialize)]
+struct RecoverOutput {
+    complete: bool,
+}
+
 /// Writes the results, and prints the report. Fails if the new origin is the old one, or no source has a
 /// cosigned checkpoint.
 pub(crate) fn run(
@@ -78,7 +83,7 @@ pub(crate) fn run(
     }
 
     let (report, is_complete) = recovered?;
-    output.print(Outcome::with_message(report, json!({ "complete": is_complete })))?;
+    output.print(Outcome::with_message(report, RecoverOutput { complete: is_complete }))?;
     if is_complete {
         return Ok(ExitCode::SUCCESS);
     }

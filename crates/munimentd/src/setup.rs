@@ -26,7 +26,7 @@ use muniment_core::founding::Founder;
 use muniment_core::roster::Standing;
 use muniment_core::{LedgerId, pem};
 use muniment_peer::tls::Role;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::config::{Config, Layers};
 use crate::founding::{self, BureauArguments, FOUNDER_FILE, JOIN_REQUEST, KeysArguments, TRUST_FILE};
@@ -186,7 +186,7 @@ pub(crate) fn run(command: &Command) -> anyhow::Result<Outcome> {
         }
     };
 
-    Ok(Outcome::with_message(message, json!({})))
+    Ok(Outcome::with_message(message, ()))
 }
 
 fn new(
@@ -251,6 +251,12 @@ fn new(
 
     let Outcome { text: remark, json } = keys.outcome(&dir.join("keys"));
     Ok(Outcome::with_message(format!("{remark}\n{next}").trim_start().to_owned(), json))
+}
+
+#[derive(Serialize)]
+struct FinishOutput {
+    ledger_id: String,
+    config: String,
 }
 
 fn finish(arguments: &FinishArguments) -> anyhow::Result<Outcome> {
@@ -333,7 +339,7 @@ fn finish(arguments: &FinishArguments) -> anyhow::Result<Outcome> {
 
     let ledger_id = founding.ledger_id();
     let config = dir.join(CONFIG);
-    let fields = json!({ "ledger_id": ledger_id.to_string(), "config": config.to_string_lossy() });
+    let fields = FinishOutput { ledger_id: ledger_id.to_string(), config: config.display().to_string() };
     Ok(Outcome::with_message(after_finish(arguments, ledger_id, &config), fields))
 }
 

@@ -12,7 +12,8 @@ use anyhow::Context as _;
 use muniment_core::roster::Roster;
 use muniment_core::v1::Record;
 use prost_reflect::{DescriptorPool, DynamicMessage, MessageDescriptor, SerializeOptions};
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::{Map, Value};
 
 use super::decisions::Decision;
 use crate::setup::write;
@@ -117,6 +118,12 @@ fn for_successor(Record { region, actor, occurred_at, visibility, supervisor, bo
     Record { region, actor, occurred_at, visibility, supervisor, body, historic: true, ..Record::default() }
 }
 
+#[derive(Serialize)]
+struct Review {
+    leaf: u64,
+    reasons: Vec<String>,
+}
+
 /// The line for a decision of the bureau `code`. `muniment record submit` refuses one with a `review` field.
 fn decision_line(
     Decision { leaf, record, reasons, .. }: Decision,
@@ -130,7 +137,7 @@ fn decision_line(
         line["recovered"]["recorded_by"] = submitter.into();
     }
     if !reasons.is_empty() {
-        line["review"] = json!({"leaf": leaf.0, "reasons": reasons});
+        line["review"] = serde_json::to_value(Review { leaf: leaf.0, reasons })?;
     }
 
     Ok(format!("{line}\n"))
@@ -139,7 +146,7 @@ fn decision_line(
 /// A record for `muniment record submit`, which takes one with the field `recovered` only once.
 pub(super) fn line(record: &Record) -> anyhow::Result<Value> {
     let mut line = to_json(record)?;
-    line["recovered"] = json!({});
+    line["recovered"] = Value::Object(Map::new());
     Ok(line)
 }
 
