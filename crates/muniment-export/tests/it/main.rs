@@ -7,7 +7,7 @@ mod manifests;
 mod stored;
 
 /// The fuzz target of the manifests. Its seeds are checked here, where Parquet is compiled anyway.
-#[path = "../../../../tests/fuzz/src"]
+#[path = "../../../../fuzz/checks/src"]
 #[allow(dead_code, unreachable_pub, reason = "only a part of that crate is needed")]
 mod fuzz {
     mod exports;

@@ -19,7 +19,7 @@ use crate::Target;
 use crate::fixtures::{self, RELEASE, SUITES, choose, chosen, read};
 use crate::frames::{NEXT_FILE, expand, first_file, unfold};
 
-const TOKENS: [&str; 2] = ["tests/fuzz/stamps/p256.tsr", "tests/fuzz/stamps/rsa.tsr"];
+const TOKENS: [&str; 2] = ["fuzz/checks/stamps/p256.tsr", "fuzz/checks/stamps/rsa.tsr"];
 /// The first byte of a token.
 const SEQUENCE: u8 = 0x30;
 const ZIP: &[u8] = b"PK";
@@ -59,7 +59,8 @@ impl Target for Packages {
         let stamp_names = ["2.note", "2.tst", "2.opaque", "3.note", "3.tst"].map(|it| format!("stamps/{it}"));
         let names = ledgers.iter().flat_map(|ledger| &ledger.files).map(|(name, _)| name.clone());
         let names = names.chain(others.map(str::to_owned)).chain(stamp_names).collect();
-        let authorities = Authorities::read(&fixtures::path("tests/fuzz/stamps/ca.pem")).expect("it has CAs");
+        let authorities =
+            Authorities::read(&fixtures::path("fuzz/checks/stamps/ca.pem")).expect("it has CAs");
         let note = ledgers[1].receipt.checkpoint.to_note().into_bytes();
         let stamp = |name| Token::parse(&read(name)).and_then(|token| token.verify(&note, &authorities));
         let stamps = TOKENS.map(|name| stamp(name).expect("the token is valid")).into();
