@@ -99,7 +99,7 @@ pub(crate) fn registry(root: &Path) -> Result<Command, String> {
 pub(crate) fn large(root: &Path, options: &[&str]) -> Result<Command, String> {
     let modules = std::env::join_paths([root.join("tests/gateway"), root.join("tests/compat")]);
     let mut python = Command::new("python3");
-    python.arg("-uB").arg(root.join("tests/large/measure_large.py"));
+    python.arg("-uB").arg(root.join("benches/large/measure_large.py"));
     python.env("PYTHONPATH", modules.map_err(|error| error.to_string())?);
     if options.contains(&"--help") || options.contains(&"-h") {
         return Ok(python);
@@ -182,7 +182,7 @@ impl Bench {
         for (name, package) in [("etcd", "go.etcd.io/etcd/server/v3"), ("etcdload", ".")] {
             let mut go = Command::new("go");
             go.args(["build", "-o"]).arg(dir.join(name)).arg(package);
-            part::succeed(go.current_dir(root.join("tests/etcd")))?;
+            part::succeed(go.current_dir(root.join("benches/etcd")))?;
         }
         // etcd gets the same kind of certificates.
         let mut keys = Command::new(programs.join("munimentd"));

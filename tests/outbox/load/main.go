@@ -1,4 +1,4 @@
-// Command load is the Go library's part of `cargo xtask bench large`, which is in tests/large. It is in this module
+// Command load is the Go library's part of `cargo xtask bench large`, which is in benches/large. It is in this module
 // for the database driver.
 //
 //	load CONTEXTS fill ACCESSES        writes what the ledger lacks of so many accesses

@@ -1,4 +1,4 @@
-// Command traffic writes the records of `cargo xtask bench store`, which is in tests/large. Each city has a context,
+// Command traffic writes the records of `cargo xtask bench store`, which is in benches/large. Each city has a context,
 // from city-0 on. DAY counts from 1970.
 //
 //	traffic CONTEXTS CITIES DAY grants                              prints the leaf of the first grant

@@ -1,4 +1,4 @@
-//! `cargo xtask bench store`, and its small run among the tests. Both are in `tests/large`.
+//! `cargo xtask bench store`, and its small run among the tests. Both are in `benches/large`.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -10,7 +10,7 @@ use crate::{compat, tools};
 /// It builds the programs only if these options need them.
 pub(crate) fn measure(root: &Path, options: &[&str]) -> Result<Command, String> {
     let mut python = Command::new(tools::python(root, &[DUCKDB])?);
-    python.arg("-uB").arg(root.join("tests/large/measure_store.py")).env("PYTHONPATH", modules(root)?);
+    python.arg("-uB").arg(root.join("benches/large/measure_store.py")).env("PYTHONPATH", modules(root)?);
     if options.contains(&"--help") || options.contains(&"-h") {
         return Ok(python);
     }
@@ -33,7 +33,7 @@ pub(crate) fn test(root: &Path) -> Outcome {
 }
 
 fn modules(root: &Path) -> Result<PathBuf, String> {
-    let dirs = ["tests/large", "tests/export", "tests/gateway", "tests/compat"].map(|dir| root.join(dir));
+    let dirs = ["benches/large", "tests/export", "tests/gateway", "tests/compat"].map(|dir| root.join(dir));
     std::env::join_paths(dirs).map(PathBuf::from).map_err(|error| error.to_string())
 }
 
