@@ -170,7 +170,7 @@ def purge_log(cluster: Cluster) -> None:
 
 def create_authority(home: Path, key_type: str = "p256", ca: str = "tsa.pem") -> None:
     """A time-stamp authority in `home`/tsa, whose CA is copied to the file `ca`."""
-    run(["sh", Path(__file__).resolve().parents[1] / "evidence/authority.sh", "tsa", key_type], home)
+    run(["sh", Path(__file__).resolve().parents[1] / "support/evidence/authority.sh", "tsa", key_type], home)
     shutil.copy(home / "tsa/ca.pem", home / ca)
 
 

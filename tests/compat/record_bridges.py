@@ -58,7 +58,7 @@ def write_files(cluster: Cluster, source: Path, grant: int) -> None:
     """The stored ledger has the rows of each `SOURCE.log`, and not those of `SOURCE.new`."""
 
     def sample(name: str) -> str:
-        return (source / f"tests/synthetic/{name}.jsonl").read_text()
+        return next(source.glob(f"tests/**/synthetic/{name}.jsonl")).read_text()
 
     files = {}
     for name, (config, mapping) in EXAMPLES.items():

@@ -112,7 +112,7 @@ def write_licences(cluster: Cluster, source: Path) -> None:
     cluster.muniment("bozhou", *unknown.split(), code=4)
 
     fixture.approve(cluster, "hefei", cluster.json("hefei-admin", "party", "add", "hefei", OFFICE))
-    shutil.copy(source / "tests/synthetic/cn-permits.csv", cluster.home / "permits.csv")
+    shutil.copy(next(source.glob("tests/**/synthetic/cn-permits.csv")), cluster.home / "permits.csv")
     cluster.muniment("hefei", "tag", "keys", "permit-keys", "--from=2020")
     cluster.muniment("hefei", *IMPORT.split())
 

@@ -450,11 +450,11 @@ class Kills(unittest.TestCase):
 
 
 class Samples(unittest.TestCase):
-    """Each log in tests/synthetic has a served request, a denied one, a failed login and an unusable purpose."""
+    """Each log in tests/support/synthetic has a served request, a denied one, a failed login and an unusable purpose."""
 
     def check(self, mapping, data_set, as_list=False):
         # The rows are old, so they are judged only by what they cite.
-        user, text = f"sample-{mapping}", (ROOT / f"tests/synthetic/{mapping}.jsonl").read_text()
+        user, text = f"sample-{mapping}", (ROOT / f"tests/support/synthetic/{mapping}.jsonl").read_text()
         grant = ledger.grant(f"user:{user}", data_set)
         rows = text.replace("bozhou", user).splitlines()
         body = (f"[{','.join(rows)}]" if as_list else "\n".join(rows)).encode()

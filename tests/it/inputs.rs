@@ -12,7 +12,7 @@ fn checkout() -> &'static Path {
 }
 
 pub(crate) fn synthetic(name: &str) -> PathBuf {
-    checkout().join("tests/synthetic").join(name)
+    checkout().join("tests/support/synthetic").join(name)
 }
 
 /// A file or folder of the public data. If it is missing, panics if the variable is set, and otherwise

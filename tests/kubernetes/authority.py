@@ -1,4 +1,4 @@
-"""Serves a time-stamp authority of `tests/evidence/authority.sh`: authority.py ADDRESS PORT CONFIGURATION"""
+"""Serves a time-stamp authority of `tests/support/evidence/authority.sh`: authority.py ADDRESS PORT CONFIGURATION"""
 
 import subprocess
 import sys

@@ -83,7 +83,7 @@ start_neighbours() {
 END
   "$lab" host "$root/target/seaweedfs/bin/weed" server -dir=storage -ip="$outside" -ip.bind="$outside" -master.telemetry=false \
     -master.volumeSizeLimitMB=256 -volume.max=40 -s3 -s3.port=8333 -s3.port.iceberg=0 -s3.config=s3.json >weed.log 2>&1 &
-  sh "$root/tests/evidence/authority.sh" authority
+  sh "$root/tests/support/evidence/authority.sh" authority
   cp authority/ca.pem tsa.pem
   "$lab" host python3 -B "$here/authority.py" "$outside" 3161 "$work/authority/tsa.cnf" >authority.log 2>&1 &
   eventually 60 "$lab" host curl --silent --output /dev/null "http://$outside:8333/"

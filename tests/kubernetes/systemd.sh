@@ -232,7 +232,7 @@ without_root() {
 # The same server again, with nothing of the above, by docs/operate/setup.md.
 deploys() {
   cut_power && rm -rf "$disk"/{etc,var/lib}/muniment "$disk"/etc/systemd/system/* "${disk:?}$home" && mkdir "$disk$home" &&
-    cp "$root"/tests/{kubernetes/authority.py,evidence/authority.sh} "$disk$home" && start_server || return 1
+    cp "$root"/tests/{kubernetes/authority.py,support/evidence/authority.sh} "$disk$home" && start_server || return 1
   echo 'CODE=hefei PEER=127.0.0.1:7444 CLIENT=127.0.0.1:7443 INTERNAL=127.0.0.1:7445 PLACE=/srv/vault TSA_URL=http://127.0.0.1:3161/' \
     >"$disk$home/member.env"
   server bash -euc 'cd; sh authority.sh authority; cp authority/ca.pem tsa.pem

@@ -165,7 +165,7 @@ class Audit:
     def export(self, provider: str) -> None:
         """Stamps the ledger, and exports the accesses that name a provider."""
         home, environment = self.ledger.home, self.ledger.environment()
-        run(["sh", ROOT / "tests/evidence/authority.sh", "tsa"], home)
+        run(["sh", ROOT / "tests/support/evidence/authority.sh", "tsa"], home)
         self.ledger.muniment("hefei", "checkpoint", "save", "note")
         run("openssl ts -query -data note -sha256 -cert -out request".split(), home)
         run(

@@ -74,7 +74,7 @@ const PROBLEMS: Record<string, string> = {
 for (const suite of SUITE_NAMES) {
   test(`${suite}: copied, hostile and forged packages end as their names say`, async () => {
     const [dir, out] = [join(storedDir(suite), "package"), test.info().outputPath()];
-    execFileSync("python3", ["-B", join(TESTS, "evidence/transfers.py"), dir, out]);
+    execFileSync("python3", ["-B", join(TESTS, "support/evidence/transfers.py"), dir, out]);
     const [cases, { ledgerId }] = [Object.entries(filesIn(out)), storedTrust(suite)];
     expect(cases.length).toBeGreaterThanOrEqual(42);
     const digests = new Set<string>();

@@ -11,19 +11,19 @@ use crate::fixtures::{literals, read, text};
 
 /// The name of each built-in mapping, with a log.
 const BUILT_IN: [(&str, &str); 14] = [
-    ("nginx-json", "tests/synthetic/nginx-json.jsonl"),
+    ("nginx-json", "tests/support/synthetic/nginx-json.jsonl"),
     ("kubernetes-audit", "tests/compat/logs/kubernetes-audit.log"),
     ("cloudevents", "crates/recording/log-parser/tests/samples/cloudevents.json"),
     ("nginx", "crates/recording/log-parser/tests/samples/nginx.log"),
-    ("apisix", "tests/synthetic/apisix.jsonl"),
-    ("fhir-audit-event", "tests/synthetic/fhir-audit-events.json"),
-    ("kong", "tests/synthetic/kong.jsonl"),
-    ("nginx-consumer", "tests/synthetic/nginx-consumer.jsonl"),
-    ("nhs-agreements", "tests/synthetic/nhs-register.jsonl"),
-    ("nhs-catalogue", "tests/synthetic/nhs-register.jsonl"),
-    ("nhs-register", "tests/synthetic/nhs-register.jsonl"),
-    ("nhs-releases", "tests/synthetic/nhs-register.jsonl"),
-    ("traefik", "tests/synthetic/traefik.jsonl"),
+    ("apisix", "tests/support/synthetic/apisix.jsonl"),
+    ("fhir-audit-event", "tests/support/synthetic/fhir-audit-events.json"),
+    ("kong", "tests/support/synthetic/kong.jsonl"),
+    ("nginx-consumer", "tests/support/synthetic/nginx-consumer.jsonl"),
+    ("nhs-agreements", "tests/support/synthetic/nhs-register.jsonl"),
+    ("nhs-catalogue", "tests/support/synthetic/nhs-register.jsonl"),
+    ("nhs-register", "tests/support/synthetic/nhs-register.jsonl"),
+    ("nhs-releases", "tests/support/synthetic/nhs-register.jsonl"),
+    ("traefik", "tests/support/synthetic/traefik.jsonl"),
     ("xroad-opmon", "tests/compat/logs/xroad-opmon.log"),
 ];
 /// Positions in [`samples`].

@@ -1,6 +1,6 @@
 //! Evidence packages, their reports, and time-stamp tokens.
 //!
-//! The tokens in `stamps/` are replies of `tests/evidence/authority.sh` for the note of `sha256/open.txt`.
+//! The tokens in `stamps/` are replies of `tests/support/evidence/authority.sh` for the note of `sha256/open.txt`.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -89,8 +89,8 @@ impl Target for Packages {
             (0..).zip(SUITES).map(|(at, it)| self.seed(at, &[("answer", &released(it, "answer.txt"))]));
         let zips = ["roster", "../cover"].map(|name| self.zip_seed("", name, false));
         // These stamp another note.
-        let tokens =
-            ["sm2", "ber", "rsa-pss"].map(|it| read(format!("tests/evidence/bouncy-castle/{it}.tsr")));
+        let tokens = ["sm2", "ber", "rsa-pss"]
+            .map(|it| read(format!("tests/support/evidence/bouncy-castle/{it}.tsr")));
         answers.chain(zips).chain(tokens).collect()
     }
 

@@ -8,7 +8,7 @@ use std::process::Command;
 
 use crate::muniment::ended;
 
-const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/evidence/authority.sh");
+const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/support/evidence/authority.sh");
 
 /// Creates an authority in `dir`, whose CA is `ca.pem`. `key` is `rsa` or `p256`.
 pub(crate) fn create(dir: &Path, key: &str) {

@@ -89,7 +89,7 @@ fn a_mapping_with_its_former_sources_writes_no_row_again() {
 fn xroad_exchanges_under_one_message_id_are_distinguished() {
     let ledger = Ledger::of_members("1 --auditor");
     let sample: Value = serde_json::from_str(
-        include_str!("../../../../tests/synthetic/xroad-opmon.jsonl").lines().next().unwrap(),
+        include_str!("../../../../tests/support/synthetic/xroad-opmon.jsonl").lines().next().unwrap(),
     )
     .unwrap();
     let half = |number: u64| {

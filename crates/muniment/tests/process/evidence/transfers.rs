@@ -28,7 +28,8 @@ fn verified(dir: &tempfile::TempDir, package: &str) -> Value {
 #[test]
 fn a_zip_file_verifies_however_it_was_packed_and_a_hostile_or_forged_one_does_not() {
     let dir = tempfile::tempdir().unwrap();
-    run(&dir, r#"python3 -B "$ROOT/tests/evidence/transfers.py" "$STORED/package" zips"#).expect_code(0);
+    run(&dir, r#"python3 -B "$ROOT/tests/support/evidence/transfers.py" "$STORED/package" zips"#)
+        .expect_code(0);
     let original = verified(&dir, "\"$STORED/package\"");
     let mut codes = Vec::new();
     for file in fs::read_dir(dir.path().join("zips")).unwrap() {
@@ -75,8 +76,8 @@ fn an_sm2_stamp_verifies_also_if_it_was_recorded_as_opaque() {
     for name in ["7.tst", "7.opaque"] {
         let script = format!(
             r#"rm -rf case; cp -r "$STORED/package" case; cd case; rm stamps/7.tst
-            cp "$ROOT/tests/evidence/bouncy-castle/sm2.tsr" stamps/{name}; {RECOMPUTE}
-            verify . --tsa-ca "$ROOT/tests/evidence/bouncy-castle/sm2.pem" -o json"#
+            cp "$ROOT/tests/support/evidence/bouncy-castle/sm2.tsr" stamps/{name}; {RECOMPUTE}
+            verify . --tsa-ca "$ROOT/tests/support/evidence/bouncy-castle/sm2.pem" -o json"#
         );
         let result = json(&run(&dir, &script).expect_code(0));
         assert_eq!(result["package"]["stamps"][0]["time"], "2026-12-29T08:13:12.000Z");

@@ -240,7 +240,7 @@ fn start_with_permit_office() -> Ledger {
 #[test]
 fn the_national_layout_of_permits_is_built_in() {
     let ledger = start_with_permit_office();
-    let sample = include_str!("../../../../../tests/synthetic/cn-permits.csv");
+    let sample = include_str!("../../../../../tests/support/synthetic/cn-permits.csv");
     let import = |text: &str| {
         fs::write(ledger.dir.join("permits.csv"), text).unwrap();
         let words = format!(
@@ -271,7 +271,7 @@ fn the_national_layout_of_permits_is_built_in() {
 #[test]
 fn permits_with_status_codes_are_refused_until_the_coding_is_chosen() {
     let ledger = start_with_permit_office();
-    let current = include_str!("../../../../../tests/synthetic/cn-permits.csv");
+    let current = include_str!("../../../../../tests/support/synthetic/cn-permits.csv");
     let older = current.replace(",1,", ",0,").replace(",注销,", ",1,").replace(",暂扣,", ",2,");
     let run = |words: String| ended(ledger.command("hefei").args(words.split(' ')).current_dir(&ledger.dir));
     let import = |text: &str, mapping: &str| {

@@ -20,7 +20,7 @@ use tempfile::TempDir;
 use super::*;
 
 const NOTE: &[u8] = b"a note\n";
-const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../tests/evidence/authority.sh");
+const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../tests/support/evidence/authority.sh");
 
 struct Authority(TempDir);
 

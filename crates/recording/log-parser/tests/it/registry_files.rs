@@ -204,7 +204,7 @@ fn a_number_that_may_be_formatted_gets_a_warning() {
 
 /// Reads one permit in the national layout, whose cells are replaced by column.
 fn permit(changes: &[(&str, &str)]) -> Outcome {
-    let mut lines = include_str!("../../../../../tests/synthetic/cn-permits.csv").lines();
+    let mut lines = include_str!("../../../../../tests/support/synthetic/cn-permits.csv").lines();
     let header = lines.next().unwrap();
     let usual = [("许可决定日期", "2024/03/05"), ("当前状态", "有效")];
 

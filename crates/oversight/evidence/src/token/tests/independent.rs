@@ -11,7 +11,8 @@ fn tokens_of_another_signer_verify_and_fail_when_changed() {
     let root = Path::new(ROOT);
     let note =
         fs::read(root.join("tests/compat/releases/cbd94cdc/receipts/sm3/package/stamps/7.note")).unwrap();
-    let file = |profile: &str, end: &str| root.join(format!("tests/evidence/bouncy-castle/{profile}.{end}"));
+    let file =
+        |profile: &str, end: &str| root.join(format!("tests/support/evidence/bouncy-castle/{profile}.{end}"));
     for profile in ["sm2", "rsa-pss", "ber", "ed25519"] {
         let (reply, trusted) =
             (fs::read(file(profile, "tsr")).unwrap(), Authorities::read(&file(profile, "pem")).unwrap());
