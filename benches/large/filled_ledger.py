@@ -1,4 +1,4 @@
-"""A ledger that tests/outbox/load fills, and what the kernel counts for its members."""
+"""A ledger that tests/integrations/outbox/load fills, and what the kernel counts for its members."""
 
 import os
 import re

@@ -104,7 +104,7 @@ def measure(part: str, comparison: Comparison) -> bool:
 def compare(options: argparse.Namespace, scratch: Path) -> bool:
     programs = options.programs.resolve()
     load = scratch / "load"
-    run(["go", "build", "-o", load, "./load"], ROOT / "tests/outbox")
+    run(["go", "build", "-o", load, "./load"], ROOT / "tests/integrations/outbox")
 
     home = options.dir.resolve() if options.dir else scratch / "large"
     with running(FilledLedger(home, programs, load, options.members)) as large:

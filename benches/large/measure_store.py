@@ -64,7 +64,7 @@ class Benchmark:
 
     def tables(self) -> Iterator[tuple[str, Table]]:
         self.home.mkdir(parents=True, exist_ok=True)
-        run(["go", "build", "-o", self.home / "traffic", "./traffic"], ROOT / "tests/outbox")
+        run(["go", "build", "-o", self.home / "traffic", "./traffic"], ROOT / "tests/integrations/outbox")
 
         options = self.options
         daily_exchanges = options.records // options.days // 2

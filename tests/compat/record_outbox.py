@@ -78,7 +78,8 @@ def fill(outbox: Outbox) -> Json:
 def write(cluster: Cluster, source: Path, out: Path, postgres_programs: Path) -> Json:
     """Dumps an outbox of each dialect, and returns their rows."""
     driver = cluster.home.parent / "driver"
-    run(["go", "build", "-buildvcs=false", "-o", driver, "./driver"], source / "tests/outbox")
+    module = next(source.glob("tests/**/outbox/go.mod")).parent
+    run(["go", "build", "-buildvcs=false", "-o", driver, "./driver"], module)
 
     rows = {}
     with postgres.server(postgres_programs) as postgresql, mariadb.server() as mysql:

@@ -1,7 +1,7 @@
 """The Go and Java libraries against what releases left: their programs, and their stored outboxes.
 
 The programs of 0.5.0 and later are built with the current libraries, and run against their release's ledger. Each also
-adds a row to the release's outboxes, and relays what is waiting there. tests/outbox has the numbered outbox of 0.3.0.
+adds a row to the release's outboxes, and relays what is waiting there. tests/integrations/outbox has the numbered outbox of 0.3.0.
 """
 
 import json
@@ -18,7 +18,7 @@ import fixture
 import interface
 from cluster import ENVIRONMENT, directory, event, run, scratch, wait_until
 
-DRIVERS = Path(__file__).resolve().parents[1] / "outbox/driver"
+DRIVERS = Path(__file__).resolve().parents[1] / "integrations/outbox/driver"
 PROGRAMS = directory("MUNIMENT_PROGRAMS")
 CLASSPATH = os.environ["MUNIMENT_CLASSPATH"]
 SPRING_CLASSPATH = os.environ["MUNIMENT_SPRING_CLASSPATH"]
@@ -110,7 +110,7 @@ class Programs(Outboxes):
 
 
 class Drivers(Outboxes):
-    """The drivers of tests/outbox, for a release without programs. A later release's programs need its own ledger."""
+    """The drivers of tests/integrations/outbox, for a release without programs. A later release's programs need its own ledger."""
 
     def add_and_relay(self, driver, urls):
         for dialect, url in urls.items():

@@ -1,4 +1,4 @@
-//! The tests in `tests/export`, which read the Parquet export with real engines.
+//! The tests in `tests/integrations/export`, which read the Parquet export with real engines.
 
 use std::path::{Path, PathBuf};
 
@@ -30,7 +30,7 @@ pub(crate) fn spark(root: &Path) -> Outcome {
 
 fn unittest(root: &Path, modules: &[&str], spark: Option<PathBuf>) -> Result<Outcome, String> {
     let python = tools::python(root, &[DUCKDB, compat::YAML])?;
-    let mut paths = vec![("PYTHONPATH", root.join("tests/export"))];
+    let mut paths = vec![("PYTHONPATH", root.join("tests/integrations/export"))];
     paths.extend(spark.map(|prefix| ("MUNIMENT_SPARK", prefix)));
 
     Ok(compat::unittest(root, python, modules, &tools::long_programs()?, &paths))

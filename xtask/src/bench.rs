@@ -97,7 +97,7 @@ pub(crate) fn registry(root: &Path) -> Result<Command, String> {
 
 /// The command of `cargo xtask bench large`. It builds the programs only if these options need them.
 pub(crate) fn large(root: &Path, options: &[&str]) -> Result<Command, String> {
-    let modules = std::env::join_paths([root.join("tests/gateway"), root.join("tests/compat")]);
+    let modules = std::env::join_paths([root.join("tests/integrations/gateway"), root.join("tests/compat")]);
     let mut python = Command::new("python3");
     python.arg("-uB").arg(root.join("benches/large/measure_large.py"));
     python.env("PYTHONPATH", modules.map_err(|error| error.to_string())?);

@@ -1,4 +1,4 @@
-//! The tests and the demo in `tests/gateway`, which run the bridge with real gateways and a log shipper.
+//! The tests and the demo in `tests/integrations/gateway`, which run the bridge with real gateways and a log shipper.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -7,10 +7,10 @@ use std::process::Command;
 use crate::part::{self, Outcome};
 use crate::{files, tools};
 
-/// Runs every test in `tests/gateway`. Its modules mostly wait, so they run side by side.
+/// Runs every test in `tests/integrations/gateway`. Its modules mostly wait, so they run side by side.
 pub(crate) fn test(root: &Path) -> Outcome {
     let tests = || {
-        let (dir, mut python) = (root.join("tests/gateway"), python(&tools::long_programs()?)?);
+        let (dir, mut python) = (root.join("tests/integrations/gateway"), python(&tools::long_programs()?)?);
         tools::debian_packages(&[("faketime", "faketime")], "faketime")?;
         python.arg(root.join("tests/compat/run.py")).arg("--side-by-side").args(modules(&dir)?);
         python.env("PYTHONPATH", &dir);
@@ -31,7 +31,7 @@ pub(crate) fn test(root: &Path) -> Outcome {
 /// When the programs can't be built or installed.
 pub(crate) fn demo(root: &Path) -> Result<Command, String> {
     let mut python = python(&tools::programs()?)?;
-    python.arg(root.join("tests/gateway/demo.py"));
+    python.arg(root.join("tests/integrations/gateway/demo.py"));
     Ok(python)
 }
 
@@ -41,7 +41,7 @@ pub(crate) fn demo(root: &Path) -> Result<Command, String> {
 /// When the programs can't be built or installed.
 pub(crate) fn measure(root: &Path) -> Result<Command, String> {
     let mut python = python(&tools::release_build(&["--bins"])?)?;
-    python.arg(root.join("tests/gateway/bench.py"));
+    python.arg(root.join("tests/integrations/gateway/bench.py"));
     Ok(python)
 }
 

@@ -1,4 +1,4 @@
-//! The tests in `tests/outbox`, which run the Go and Java outboxes against PostgreSQL and MariaDB.
+//! The tests in `tests/integrations/outbox`, which run the Go and Java outboxes against PostgreSQL and MariaDB.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -34,7 +34,7 @@ pub(crate) fn measure(root: &Path) -> Result<Command, String> {
 fn go_test(root: &Path) -> Result<Command, String> {
     clients::java_build(root)?;
     debian_programs()?;
-    let mut go = clients::go_test(&root.join("tests/outbox"), &tools::long_programs()?);
+    let mut go = clients::go_test(&root.join("tests/integrations/outbox"), &tools::long_programs()?);
     go.env("MUNIMENT_POSTGRES_BIN", postgres()?);
     go.env("MUNIMENT_CLASSPATH", clients::java_dependencies(root, "tests")?);
     Ok(go)

@@ -1,4 +1,4 @@
-//! The scenario in `tests/province`, which compares a whole deployment with its own count of the truth.
+//! The scenario in `tests/integrations/province`, which compares a whole deployment with its own count of the truth.
 
 use std::path::{Path, PathBuf};
 
@@ -22,7 +22,7 @@ fn run(root: &Path, class: &str, first_programs: Result<PathBuf, String>) -> Res
     tools::restic()?;
     let python = tools::python(root, &[analytics::DUCKDB])?;
 
-    let modules = ["tests/province", "tests/gateway", "tests/export"];
+    let modules = ["tests/integrations/province", "tests/integrations/gateway", "tests/integrations/export"];
     let modules = std::env::join_paths(modules.map(|dir| root.join(dir)));
     let paths = [
         ("PYTHONPATH", modules.map_err(|error| error.to_string())?.into()),

@@ -1,4 +1,4 @@
-//! The scenarios and measurements in `tests/clients`, which drive the Rust, Go and Java libraries alike.
+//! The scenarios and measurements in `tests/integrations/retries`, which drive the Rust, Go and Java libraries alike.
 
 use std::os::unix::fs::symlink;
 use std::path::Path;
@@ -47,7 +47,10 @@ fn script(root: &Path, name: &str, programs: &Path) -> Result<Command, String> {
         symlink(built, drivers.join(link)).map_err(files::at(&drivers))?;
     }
     let mut python = Command::new("python3");
-    python.arg("-B").arg(root.join("tests/clients").join(name)).env("PYTHONPATH", root.join("tests/compat"));
+    python
+        .arg("-B")
+        .arg(root.join("tests/integrations/retries").join(name))
+        .env("PYTHONPATH", root.join("tests/compat"));
     python.arg("--programs").arg(programs).arg("--drivers").arg(drivers);
     Ok(python)
 }

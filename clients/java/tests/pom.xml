@@ -49,7 +49,7 @@
       <version>5.3.31</version>
       <scope>test</scope>
     </dependency>
-    <!-- The rest are for the repository's tests/outbox, which uses this module's class path. -->
+    <!-- The rest are for the repository's tests/integrations/outbox, which uses this module's class path. -->
     <dependency>
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>

@@ -33,7 +33,8 @@ pub(crate) fn test(root: &Path) -> Outcome {
 }
 
 fn modules(root: &Path) -> Result<PathBuf, String> {
-    let dirs = ["benches/large", "tests/export", "tests/gateway", "tests/compat"].map(|dir| root.join(dir));
+    let dirs = ["benches/large", "tests/integrations/export", "tests/integrations/gateway", "tests/compat"]
+        .map(|dir| root.join(dir));
     std::env::join_paths(dirs).map(PathBuf::from).map_err(|error| error.to_string())
 }
 

@@ -1,4 +1,4 @@
-//! The export's parsers. `tests/export` runs the program.
+//! The export's parsers. `tests/integrations/export` runs the program.
 
 #![cfg(test)]
 

@@ -1,4 +1,4 @@
-//! `muniment audit run --state`. Its kills are in `tests/export`, with those of the export.
+//! `muniment audit run --state`. Its kills are in `tests/integrations/export`, with those of the export.
 
 use std::fs;
 

@@ -14,7 +14,7 @@ import muniment.client.records.CatalogueWithdrawn;
 import muniment.client.records.LedgerRecord;
 import org.junit.jupiter.api.Test;
 
-/** What needs no database. The repository's tests/outbox has the rest. */
+/** What needs no database. The repository's tests/integrations/outbox has the rest. */
 final class OutboxTest {
   private static final LedgerRecord VALID =
       LedgerRecord.of(new CatalogueWithdrawn("dataset:lawyers", "replaced"));

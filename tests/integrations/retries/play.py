@@ -17,7 +17,7 @@ from driver import LIBRARIES, Driver
 from ledger import Ledger
 from scenarios import SCENARIOS
 
-TABLE = Path(__file__).parents[2] / "docs/reference/retries.md"
+TABLE = Path(__file__).parents[3] / "docs/reference/retries.md"
 # Most of a scenario is waiting.
 SIDE_BY_SIDE = 6
 # On a busy machine, the default would cause elections that the scenarios do not expect.

@@ -1,4 +1,4 @@
-"""A bureau's service and its relay: the Go or Java driver of tests/outbox."""
+"""A bureau's service and its relay: the Go or Java driver of tests/integrations/outbox."""
 
 import base64
 import os
@@ -17,7 +17,7 @@ Drivers = Mapping[str, Sequence[str]]
 
 def build_drivers(into: Path) -> Drivers:
     """Returns each language's command."""
-    sources, classes = ROOT / "tests/outbox", os.environ["MUNIMENT_CLASSPATH"]
+    sources, classes = ROOT / "tests/integrations/outbox", os.environ["MUNIMENT_CLASSPATH"]
     quick = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"]
     run(["go", "build", "-ldflags=-s", "-o", into / "driver", "./driver"], sources)
     run(

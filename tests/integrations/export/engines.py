@@ -6,7 +6,7 @@ from typing import Any
 
 import duckdb
 
-GUIDE = (Path(__file__).resolve().parents[2] / "docs/analytics.md").read_text()
+GUIDE = (Path(__file__).resolve().parents[3] / "docs/analytics.md").read_text()
 BLOCKS: dict[str, str] = dict(re.findall(r"(?s)```\w+ (\w+)\n(.*?)```", GUIDE))
 QUERIES = {name: BLOCKS[name] for name in ("sharing", "nights", "purposes", "findings", "unmatched")}
 

@@ -1,5 +1,5 @@
 // The path is below the library's, so that the tests may import its internal packages.
-module muniment.example/muniment/tests/outbox
+module muniment.example/muniment/tests/integrations/outbox
 
 go 1.26.0
 

@@ -15,10 +15,10 @@ import (
 
 const (
 	// numberedRelease has the dump of a numbered outbox. Its ledger has half of the batch that is being sent.
-	numberedRelease = "../compat/releases/cbd94cdc"
+	numberedRelease = "../../compat/releases/cbd94cdc"
 	// lastNumberedCommit is release 0.5.0, the last one whose library has the numbered outbox.
 	lastNumberedCommit = "b276367e"
-	migrationFile      = "../../clients/go/outbox/migrate-numbered.sql"
+	migrationFile      = "../../../clients/go/outbox/migrate-numbered.sql"
 )
 
 // A migrationScene is the stored numbered outbox and its ledger.
@@ -79,12 +79,12 @@ func newMigrationScene(t *testing.T) *migrationScene {
 	return s
 }
 
-// buildOldDriver builds the Go driver and library of 0.5.0 from git history.
+// buildOldDriver builds the Go driver and library of 0.5.0 from git history. The paths are that commit's.
 func buildOldDriver(t *testing.T) string {
 	source := t.TempDir()
 	archive := filepath.Join(source, "source.tar")
 	check(t, complete(exec.Command(
-		"git", "-C", "../..", "archive", "--output", archive, lastNumberedCommit, "clients/go", "tests/outbox")))
+		"git", "-C", "../../..", "archive", "--output", archive, lastNumberedCommit, "clients/go", "tests/outbox")))
 	check(t, complete(exec.Command("tar", "-xf", archive, "-C", source)))
 
 	program := filepath.Join(source, "driver")

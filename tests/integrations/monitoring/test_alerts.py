@@ -15,7 +15,7 @@ from pathlib import Path
 
 from cluster import PATIENCE_S, Cluster, Json, event, run, wait_until
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 MONITORING = ROOT / "deploy/monitoring"
 # Hefei is the claimant, so it can read the records, but nothing concerns it. Wuhu is the supervisor.
 WATCHED = ("hefei", "bozhou")

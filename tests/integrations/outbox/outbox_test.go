@@ -128,7 +128,7 @@ func TestNativeTypesKeepEveryField(t *testing.T) {
 }
 
 func blocks(t *testing.T, language string) (found []string) {
-	page := must(os.ReadFile("../../docs/clients/outbox.md"))(t)
+	page := must(os.ReadFile("../../../docs/clients/outbox.md"))(t)
 	for _, match := range regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllSubmatch(page, -1) {
 		found = append(found, string(match[1]))
 	}

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from email.message import Message
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 sys.path.append(str(ROOT / "tests/compat"))
 
 from cluster import ENVIRONMENT, PATIENCE_S, Cluster, Defer, Json, event, run, wait_until  # noqa: E402

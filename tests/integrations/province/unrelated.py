@@ -5,7 +5,7 @@ import time
 from consortium import DAY_S, SHARING_ROLES, Consortium
 from harness import ROOT, run
 
-# The contexts that tests/outbox/traffic expects, with their bureaus' numbers.
+# The contexts that tests/integrations/outbox/traffic expects, with their bureaus' numbers.
 CITIES = {"city-0": 102, "city-1": 103}
 DAYS_AGO = 120
 
@@ -22,7 +22,7 @@ def fill(ledger: Consortium, records: int) -> None:
         ledger.admit_without_member(city, number, SHARING_ROLES)
 
     program = ledger.home / "traffic"
-    run(["go", "build", "-ldflags=-s", "-o", program, "./traffic"], ROOT / "tests/outbox")
+    run(["go", "build", "-ldflags=-s", "-o", program, "./traffic"], ROOT / "tests/integrations/outbox")
     day = ledger.now_ms() // 1000 // DAY_S
     command = [str(it) for it in (program, ledger.home / "ledger/moved.toml", len(CITIES), day)]
 
