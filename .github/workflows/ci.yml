@@ -41,7 +41,7 @@ jobs:
             go-cache: |
               clients/go/**/go.sum
               examples/go/go.sum
-              tests/c2sp/go.sum
+              tests/clients/c2sp/go.sum
             maven-cache: clients/java/**/pom.xml
             npm-cache: explorer/package-lock.json
     steps:

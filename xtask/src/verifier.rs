@@ -13,7 +13,7 @@ use crate::{files, tools};
 
 const SUITES: [&str; 3] = ["blake3", "sha256", "sm3"];
 const CASES: &str = "target/verifier";
-const RECORDS: &str = "tests/verifier/records";
+const RECORDS: &str = "tests/clients/verifier/records";
 const GENERATOR: &str = "examples/verifier_cases";
 /// The number of mutations of each suite's receipts.
 const MUTATIONS: &str = "3400";
@@ -21,7 +21,9 @@ const MUTATIONS: &str = "3400";
 /// Checks our notes, proofs and roots with Go's transparency log libraries.
 pub(crate) fn c2sp(root: &Path) -> Outcome {
     part::go_test(
-        Command::new("go").args(["test", "-v", "-count=1", "./..."]).current_dir(root.join("tests/c2sp")),
+        Command::new("go")
+            .args(["test", "-v", "-count=1", "./..."])
+            .current_dir(root.join("tests/clients/c2sp")),
     )
 }
 

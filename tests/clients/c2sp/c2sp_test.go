@@ -31,7 +31,7 @@ const suite = "sha256"
 // read unmarshals the sha256 part of a vector file.
 func read[T any](t *testing.T, file string) T {
 	t.Helper()
-	data, err := os.ReadFile(filepath.Join("..", "vectors", file))
+	data, err := os.ReadFile(filepath.Join("..", "..", "vectors", file))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-module muniment.example/tests/c2sp
+module muniment.example/tests/clients/c2sp
 
 go 1.26.0
 
