@@ -11,7 +11,7 @@ fail() {
 for program in go micromamba npm; do
   command -v "$program" >/dev/null || fail "$program is not on the path: install it"
 done
-tests/kubernetes/lab/can-run.sh
+tests/packaging/kubernetes/lab/can-run.sh
 unshare --map-root-user --mount --net true || fail "user namespaces are refused: use a privileged container"
 
 work=$(mktemp --directory)

@@ -1,6 +1,6 @@
 """The options of `munimentd setup deploy` for Kubernetes, on the directory that release 0.4.0 wrote.
 
-`tests/kubernetes/deploy.sh` applies such overlays to a cluster.
+`tests/packaging/kubernetes/deploy.sh` applies such overlays to a cluster.
 """
 
 import json

@@ -28,7 +28,7 @@ fn obstacle(tests: &Path) -> Option<Outcome> {
 
 /// Installs what [`manifests`] needs.
 pub(crate) fn prepare(root: &Path) -> Outcome {
-    let tests = root.join("tests/kubernetes");
+    let tests = root.join("tests/packaging/kubernetes");
     let prepare = |name| part::check(script(root, name).arg("--prepare"));
     obstacle(&tests).unwrap_or_else(|| prepare("lab/up.sh").and(prepare("manifests.sh")))
 }
@@ -59,19 +59,19 @@ pub(crate) fn run(root: &Path) -> Outcome {
 /// Runs a test with the image's archive and the programs' directory, if the lab can run here.
 fn with_image(root: &Path, test: impl FnOnce(&Path, &Path) -> Outcome) -> Outcome {
     let run = || Ok(test(&image::build(Build::Debug)?, &tools::long_programs()?));
-    obstacle(&root.join("tests/kubernetes"))
+    obstacle(&root.join("tests/packaging/kubernetes"))
         .unwrap_or_else(|| run().unwrap_or_else(|error: String| Outcome::broken(&error)))
 }
 
 fn script(root: &Path, name: &str) -> Command {
-    let mut script = Command::new(root.join("tests/kubernetes").join(name));
+    let mut script = Command::new(root.join("tests/packaging/kubernetes").join(name));
     script.env("LAB", root.join(LAB));
     script
 }
 
 /// Deploys three bureaus with all extras, by the commands of `docs/operate/setup.md`.
 pub(crate) fn deploy(root: &Path) -> Outcome {
-    let tests = root.join("tests/kubernetes");
+    let tests = root.join("tests/packaging/kubernetes");
     let command = || {
         tools::storage(root)?;
         crate::explorer::login(root)?;

@@ -44,7 +44,7 @@ const JAVA: &str = "a JDK with Maven";
 const NPM: &str = "the explorer's npm packages";
 const PYTHON: &str = "Python libraries";
 const GO_TOOLS: &str = "protoc-gen-go and grpcurl";
-const LAB: &str = "the packages of tests/kubernetes/lab";
+const LAB: &str = "the packages of tests/packaging/kubernetes/lab";
 const DATABASES: &[&str] = &[JAVA, "PostgreSQL", "MariaDB", "faketime"];
 const PROVINCE: &[&str] = &[JAVA, "PostgreSQL", "MariaDB", "faketime", "nginx", "syslog-ng", "restic"];
 

@@ -1,5 +1,5 @@
 //! `munimentd setup deploy`, `setup save` and `doctor`, as `docs/operate/setup.md` has them.
-//! `tests/kubernetes` runs the results.
+//! `tests/packaging/kubernetes` runs the results.
 
 mod console_choices;
 mod doctor;

@@ -1,4 +1,4 @@
-//! `setup deploy --export`. `tests/kubernetes` and `tests/compat` run the job.
+//! `setup deploy --export`. `tests/packaging/kubernetes` and `tests/compat` run the job.
 
 use std::fs;
 

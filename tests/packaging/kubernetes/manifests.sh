@@ -4,7 +4,7 @@
 #
 #   LAB=DIRECTORY manifests.sh    where lab/up.sh left its programs; with --prepare it only installs its tools
 set -euo pipefail
-root=$(cd "$(dirname "$0")/../.." && pwd)
+root=$(cd "$(dirname "$0")/../../.." && pwd)
 : "${LAB:?the directory of the Kubernetes lab}"
 python=$root/target/tools/manifests/bin/python3
 work=$(mktemp --directory)
@@ -24,7 +24,7 @@ check() { # WHAT COMMAND...
 }
 
 install_tools() {
-  "$root/tests/kubernetes/lab/compile.sh" --no-addons
+  "$root/tests/packaging/kubernetes/lab/compile.sh" --no-addons
   [ -x "$python" ] || python3 -m venv "$root/target/tools/manifests"
   local install=("$python" -m pip install --quiet --no-compile --disable-pip-version-check checkov==3.3.30 kubernetes-validate==1.37.0)
   # pip does not ask again for a download that arrived damaged.
@@ -38,7 +38,7 @@ render() { # DIRECTORY [NAME]: into a file of that name, or of the directory's. 
   "$LAB/bin/kubernetes" kubectl kustomize "$1" 2>&1 >"$work/${2:-$(basename "$1")}.yaml" | tee "$work/warnings" && [ ! -s "$work/warnings" ]
 }
 render_full_example() {
-  "$root/tests/kubernetes/full-example.sh" "$work/deploy" && render "$work/deploy/kustomize/overlays/bureau-example" full-example
+  "$root/tests/packaging/kubernetes/full-example.sh" "$work/deploy" && render "$work/deploy/kustomize/overlays/bureau-example" full-example
 }
 
 # An overlay of release 0.2.0 has no Secret for backups, and no custom metrics. Call it after render_full_example.

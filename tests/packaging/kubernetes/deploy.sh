@@ -4,7 +4,7 @@
 #   deploy.sh IMAGE-ARCHIVE PROGRAMS    what `cargo xtask image` made, and the directory of the same programs
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-root=$(cd "$here/../.." && pwd)
+root=$(cd "$here/../../.." && pwd)
 archive=$(realpath "$1") programs=$(realpath "$2")
 : "${LAB:?a directory for the Kubernetes lab}"
 export LAB

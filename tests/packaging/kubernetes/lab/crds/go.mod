@@ -1,4 +1,4 @@
-module muniment.example/tests/kubernetes/lab/crds
+module muniment.example/tests/packaging/kubernetes/lab/crds
 
 go 1.26.0
 

@@ -6,7 +6,7 @@
 # shellcheck disable=SC2016 # other shells and programs expand these
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-root=$(cd "$here/../.." && pwd)
+root=$(cd "$here/../../.." && pwd)
 archive=$(realpath "$1") programs=$(realpath "$2")
 : "${LAB:?a directory for the Kubernetes lab}"
 export LAB

@@ -7,12 +7,12 @@
 set -euo pipefail
 # Whatever is mounted from here on is gone with this process.
 [ -n "${OWN_MOUNTS:-}" ] || OWN_MOUNTS=1 exec unshare --mount "$0" "$@"
-root=$(cd "$(dirname "$0")/../.." && pwd)
+root=$(cd "$(dirname "$0")/../../.." && pwd)
 work=$(mktemp --directory)
 disk=$work/disk home=/srv/hefei
 cgroups=$work/cgroups cgroup=$work/cgroups/muniment-systemd-$$
 trap 'cut_power; umount --recursive --lazy "$work"; rmdir "$work"' EXIT
-. "$root/tests/kubernetes/console.sh"
+. "$root/tests/packaging/kubernetes/console.sh"
 
 passed=0 failed=0
 check() { # WHAT COMMAND...
@@ -232,7 +232,7 @@ without_root() {
 # The same server again, with nothing of the above, by docs/operate/setup.md.
 deploys() {
   cut_power && rm -rf "$disk"/{etc,var/lib}/muniment "$disk"/etc/systemd/system/* "${disk:?}$home" && mkdir "$disk$home" &&
-    cp "$root"/tests/{kubernetes/authority.py,support/evidence/authority.sh} "$disk$home" && start_server || return 1
+    cp "$root"/tests/{packaging/kubernetes/authority.py,support/evidence/authority.sh} "$disk$home" && start_server || return 1
   echo 'CODE=hefei PEER=127.0.0.1:7444 CLIENT=127.0.0.1:7443 INTERNAL=127.0.0.1:7445 PLACE=/srv/vault TSA_URL=http://127.0.0.1:3161/' \
     >"$disk$home/member.env"
   server bash -euc 'cd; sh authority.sh authority; cp authority/ca.pem tsa.pem

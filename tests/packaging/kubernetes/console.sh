@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # What the tests of a deployed console share. They have no identity provider: explorer/tests/browser tests the login.
 
-oauth2_proxy=$(realpath --canonicalize-missing "$(dirname "${BASH_SOURCE[0]}")/../../target/oauth2-proxy/bin/oauth2-proxy")
+oauth2_proxy=$(realpath --canonicalize-missing "$(dirname "${BASH_SOURCE[0]}")/../../../target/oauth2-proxy/bin/oauth2-proxy")
 has_proxy() { [ -x "$oauth2_proxy" ]; }
 
 web_certificate() { # DIRECTORY

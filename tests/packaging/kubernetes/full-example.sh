@@ -3,7 +3,7 @@
 #
 #   full-example.sh DIRECTORY    where the copy goes; must not exist
 set -euo pipefail
-cp --recursive "$(dirname "$0")/../../deploy" "$1"
+cp --recursive "$(dirname "$0")/../../../deploy" "$1"
 overlay=$1/kustomize/overlays/bureau-example/kustomization.yaml
 sed --in-place 's|^  # \(- ../../components/\)|  \1|' "$overlay"
 for component in "$1"/kustomize/components/*; do

@@ -1,4 +1,4 @@
-module muniment.example/tests/kubernetes/lab/kubernetes
+module muniment.example/tests/packaging/kubernetes/lab/kubernetes
 
 go 1.26.0
 

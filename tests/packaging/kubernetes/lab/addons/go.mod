@@ -1,4 +1,4 @@
-module muniment.example/tests/kubernetes/lab/addons
+module muniment.example/tests/packaging/kubernetes/lab/addons
 
 go 1.26.0
 
