@@ -34,7 +34,7 @@ mod import_same_start;
 mod import_silent_failures;
 mod import_traffic;
 mod import_without_ids;
-#[path = "../../../../tests/it/inputs.rs"]
+#[path = "../../../../tests/cluster/it/inputs.rs"]
 mod inputs;
 #[path = "../../../oversight/findings/tests/it/invariants.rs"]
 mod invariants;

@@ -8,7 +8,7 @@ mod damaged;
 mod encodings;
 mod envelopes;
 mod gateways;
-#[path = "../../../../../tests/it/inputs.rs"]
+#[path = "../../../../../tests/cluster/it/inputs.rs"]
 mod inputs;
 mod mapping;
 mod names;

@@ -212,7 +212,7 @@ fn check_xroad_verdicts(path: &Path, records: usize, uncited: u64, reused: u64) 
     let grant = decision(&driver, Body::AuthorisationGranted(grant));
     let grant = driver.submit_record(&grant);
 
-    let mapping = Path::new(env!("CARGO_MANIFEST_DIR")).join("../mappings/xroad-opmon.toml");
+    let mapping = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../mappings/xroad-opmon.toml");
     let mapping = Mapping::read(&mapping).expect("the project's own mapping");
     let citations = BTreeMap::from([("resttest".to_owned(), grant)]);
     let import = Import::new(driver.founding.ledger_id(), BureauNumber(3), citations, || {

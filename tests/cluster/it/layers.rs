@@ -139,7 +139,8 @@ fn documented(crate_dir: &Path) -> BTreeMap<String, usize> {
 #[test]
 fn no_module_imports_upwards() {
     for name in CRATES {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the tests lie in the project");
+        let root =
+            Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("the tests lie in the project");
         let crate_dir = root.join("crates").join(name);
         let (source, rows) = (Source::read(&crate_dir), documented(&crate_dir));
         let actual: BTreeSet<&String> = source.modules.keys().map(|module| &module[0]).collect();
