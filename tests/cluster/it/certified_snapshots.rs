@@ -63,7 +63,7 @@ async fn leave_behind(scene: &mut Scene, batches: usize) {
     }
     certify(scene).await;
     for node in scene.cluster.running() {
-        until("the log is purged", || node.status().purged_index > last_known).await;
+        scene.write_until_purged(|| node.status().purged_index > last_known).await;
     }
 }
 
@@ -164,8 +164,7 @@ async fn a_member_gets_a_snapshot_if_that_is_faster_than_the_log() {
         scene.submit(1, 300).await;
     }
     let nodes = [leader, scene.cluster.node(2)];
-    until("the leader's log is purged", || nodes.iter().any(|node| node.status().purged_index > last_known))
-        .await;
+    scene.write_until_purged(|| nodes.iter().any(|node| node.status().purged_index > last_known)).await;
     let size = scene.submit(2, 5).await;
     scene.start(3).await;
     until("it has caught up", || scene.status(3).size >= size).await;

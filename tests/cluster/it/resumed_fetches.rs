@@ -171,7 +171,7 @@ async fn left_behind() -> (Scene, Meter) {
     }
     scene.derive_leaf().await;
     for node in scene.cluster.running() {
-        until("the log is purged", || node.status().purged_index > last_known).await;
+        scene.write_until_purged(|| node.status().purged_index > last_known).await;
     }
     (scene, meter)
 }

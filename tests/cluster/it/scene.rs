@@ -113,6 +113,18 @@ impl Scene {
         }
     }
 
+    /// Writes at member 1 until a log is purged. That takes two state dumps, and an idle ledger writes none, so a
+    /// fast machine may not have got the second one from a test's own records.
+    pub(crate) async fn write_until_purged(&mut self, is_purged: impl Fn() -> bool) {
+        let deadline = Instant::now() + TIMEOUT;
+
+        while !is_purged() {
+            assert!(Instant::now() < deadline, "the log is not purged within {TIMEOUT:?}");
+            self.submit(1, 20).await;
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+    }
+
     /// Submits `count` records at a node, once.
     pub(crate) async fn try_submit(
         &mut self,
